@@ -15,34 +15,34 @@ import asyncpg
 from relay.domain.telemetry.events import LoopHeldUp
 from relay.store.db.database import Database
 from relay.store.db.migrate import migrate
-from tests.support.days import DROP_DAYS_TO_COME, make_day
-from tests.support.dispatching import House
+from tests.support.days import DROP_FUTURE_PARTITIONS, create_partition
+from tests.support.dispatching import DispatchHarness
 from tests.support.postgres import throwaway_server
 from tests.support.receiver import Receiver
-from tests.support.world import hurried_ambient
+from tests.support.world import fast_runtime
 
 APPENDS, INTERVAL_SECONDS = 200, 0.005
 MAX_SECONDS = 0.4
 """The limit for the second slowest append. One that queued behind a lock request would wait for half a second."""
 
 
-async def measure(house: House, receiver: Receiver) -> list[float]:
+async def measure(house: DispatchHarness, receiver: Receiver) -> list[float]:
     """Return the sorted durations of appends while two dispatchers try to create and drop partitions."""
     for table in ("journal", "delivery_attempts"):
-        await make_day(house.database, table, datetime.now(UTC).date() - timedelta(days=100))
-    await house.execute(DROP_DAYS_TO_COME)
+        await create_partition(house.database, table, datetime.now(UTC).date() - timedelta(days=100))
+    await house.execute(DROP_FUTURE_PARTITIONS)
     endpoint = await house.endpoint(receiver.url("/ok"))
-    often, durations = hurried_ambient(0.3), []
+    often, durations = fast_runtime(0.3), []
     reader = await asyncpg.connect(house.dsn)
     try:
         await reader.execute("begin; select (select count(*) from journal), (select count(*) from delivery_attempts)")
         async with house.dispatching(ambient=often), house.dispatching(ambient=often):
-            await house.until(lambda: bool(house.heard(LoopHeldUp)))
+            await house.until(lambda: bool(house.emitted(LoopHeldUp)))
             for _ in range(APPENDS):
                 await asyncio.sleep(INTERVAL_SECONDS)
-                began = time.monotonic()
+                started = time.monotonic()
                 await house.event(endpoint)
-                durations.append(time.monotonic() - began)
+                durations.append(time.monotonic() - started)
     finally:
         await reader.close()
     return sorted(durations)
@@ -54,7 +54,7 @@ async def run(dsn: str) -> list[float]:
     try:
         await migrate(database)
         with Receiver() as receiver:
-            return await measure(House(dsn, database), receiver)
+            return await measure(DispatchHarness(dsn, database), receiver)
     finally:
         await database.close()
 

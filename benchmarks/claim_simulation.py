@@ -30,7 +30,7 @@ CLAIM_MS, ROW_MS = 0.6, 0.024
 RECORD_MS, RECORDED_MS = 0.4, 0.035
 APPEND_MS, NEXT_DUE_MS = 0.06, 0.2
 PACE_MS, CONTENDED_MS, WAKE_MS, SEND_MS = 10.0, 3.0, 1.0, 20.0
-BATCH, OPEN_LANES, IN_FLIGHT, PER_LANE = 300, 64, 512, 50
+BATCH, MAX_QUEUES_PER_CLAIM, IN_FLIGHT, MAX_PER_ENDPOINT = 300, 64, 512, 50
 
 
 Work = Callable[[], tuple[float, Callable[[], None]]]
@@ -38,34 +38,34 @@ Work = Callable[[], tuple[float, Callable[[], None]]]
 
 
 @dataclass(frozen=True, slots=True)
-class Case:
+class SimulationCase:
     """The parameters of one simulation. `rate` is in events per second."""
 
     dispatchers: int
     cores: int
     rate: float
-    lanes: int
+    endpoints: int
     seconds: float
     seed: int = 1
-    woken: bool = True
+    wake_all: bool = True
     """Whether an append wakes every idle dispatcher, or only one, as with a broker."""
 
 
 @dataclass(slots=True)
-class Dispatcher:
+class SimulatedDispatcher:
     """A dispatcher's claim cursor and in-flight deliveries."""
 
     after: int = -1
-    under_way: Counter[int] = field(default_factory=Counter)
-    rests: bool = True
+    in_flight: Counter[int] = field(default_factory=Counter)
+    is_idle: bool = True
 
     @property
-    def room(self) -> int:
-        return IN_FLIGHT - self.under_way.total()
+    def free_slots(self) -> int:
+        return IN_FLIGHT - self.in_flight.total()
 
 
 @dataclass(slots=True)
-class Seen:
+class SimulationResult:
     """The totals of one simulation."""
 
     delivered: int = 0
@@ -79,28 +79,28 @@ class Seen:
 class Simulation:
     """A discrete-event simulation. Times are in milliseconds."""
 
-    def __init__(self, case: Case) -> None:
-        self.case, self.seen, self.now = case, Seen(), 0.0
-        self._draw = random.Random(case.seed)
+    def __init__(self, case: SimulationCase) -> None:
+        self.case, self.result, self.now = case, SimulationResult(), 0.0
+        self._rng = random.Random(case.seed)
         self._events: list[tuple[float, int, Callable[[], None]]] = []
-        self._numbers = itertools.count()
+        self._sequence = itertools.count()
         self._waiting: deque[Work] = deque()
         self._free = case.cores
         self._due: dict[int, list[float]] = {}
-        self._held: set[int] = set()
-        self._weights = list(itertools.accumulate(1.0 / (place + 1) for place in range(case.lanes)))
-        self._fleet = [Dispatcher() for _ in range(case.dispatchers)]
+        self._locked: set[int] = set()
+        self._weights = list(itertools.accumulate(1.0 / (rank + 1) for rank in range(case.endpoints)))
+        self._dispatchers = [SimulatedDispatcher() for _ in range(case.dispatchers)]
 
-    def run(self) -> Seen:
+    def run(self) -> SimulationResult:
         """Run the simulation to the end."""
         self._arrive()
         while self._events and self._events[0][0] < 1000.0 * self.case.seconds:
-            self.now, _, happen = heapq.heappop(self._events)
-            happen()
-        return self.seen
+            self.now, _, callback = heapq.heappop(self._events)
+            callback()
+        return self.result
 
-    def _after(self, ms: float, happen: Callable[[], None]) -> None:
-        heapq.heappush(self._events, (self.now + ms, next(self._numbers), happen))
+    def _after(self, ms: float, callback: Callable[[], None]) -> None:
+        heapq.heappush(self._events, (self.now + ms, next(self._sequence), callback))
 
     def _serve(self, work: Work) -> None:
         """Run a statement as soon as a core is free."""
@@ -112,7 +112,7 @@ class Simulation:
     def _begin(self, work: Work) -> None:
         self._free -= 1
         cost, done = work()
-        self.seen.busy_ms += cost
+        self.result.busy_ms += cost
 
         def end() -> None:
             self._free += 1
@@ -123,83 +123,89 @@ class Simulation:
         self._after(cost, end)
 
     def _arrive(self) -> None:
-        self._after(self._draw.expovariate(self.case.rate / 1000.0), self._arrive)
-        (lane,) = self._draw.choices(range(self.case.lanes), cum_weights=self._weights)
+        self._after(self._rng.expovariate(self.case.rate / 1000.0), self._arrive)
+        (endpoint,) = self._rng.choices(range(self.case.endpoints), cum_weights=self._weights)
 
         def appended() -> None:
-            self._due.setdefault(lane, []).append(self.now)
-            resting = [each for each in self._fleet if each.rests]
-            for each in resting if self.case.woken else resting[:1]:
-                each.rests = False
+            self._due.setdefault(endpoint, []).append(self.now)
+            idle = [each for each in self._dispatchers if each.is_idle]
+            for each in idle if self.case.wake_all else idle[:1]:
+                each.is_idle = False
                 self._after(WAKE_MS, partial(self._claim, each))
 
         self._serve(lambda: (APPEND_MS, appended))
 
-    def _claim(self, by: Dispatcher) -> None:
-        if by.room < BATCH // 2:
-            self._after(PACE_MS, lambda: self._claim(by))
+    def _claim(self, dispatcher: SimulatedDispatcher) -> None:
+        if dispatcher.free_slots < BATCH // 2:
+            self._after(PACE_MS, lambda: self._claim(dispatcher))
             return
-        began = self.now
+        started = self.now
 
         def work() -> tuple[float, Callable[[], None]]:
-            picked, contended = self._pick(by)
+            picked, contended = self._pick(dispatcher)
             rows = sum(len(due) for due in picked.values())
-            self._held.update(picked)
-            return CLAIM_MS + ROW_MS * rows, lambda: self._claimed(by, began, picked, contended)
+            self._locked.update(picked)
+            return CLAIM_MS + ROW_MS * rows, lambda: self._claimed(dispatcher, started, picked, contended)
 
         self._serve(work)
 
-    def _pick(self, by: Dispatcher) -> tuple[dict[int, list[float]], bool]:
+    def _pick(self, dispatcher: SimulatedDispatcher) -> tuple[dict[int, list[float]], bool]:
         """Return the rows that a claim takes from each endpoint, and whether it found a locked queue."""
-        lanes = sorted(self._due, key=lambda lane: (lane <= by.after, lane))
-        contended = any(lane in self._held for lane in lanes[: 8 * OPEN_LANES])
-        opened = [lane for lane in lanes if lane not in self._held and by.under_way[lane] < PER_LANE][:OPEN_LANES]
-        batch = min(BATCH, by.room)
-        share = -(-batch // max(len(opened), 1))
+        endpoints = sorted(self._due, key=lambda endpoint: (endpoint <= dispatcher.after, endpoint))
+        contended = any(endpoint in self._locked for endpoint in endpoints[: 8 * MAX_QUEUES_PER_CLAIM])
+        available = [
+            endpoint
+            for endpoint in endpoints
+            if endpoint not in self._locked and dispatcher.in_flight[endpoint] < MAX_PER_ENDPOINT
+        ][:MAX_QUEUES_PER_CLAIM]
+        batch = min(BATCH, dispatcher.free_slots)
+        share = -(-batch // max(len(available), 1))
         picked: dict[int, list[float]] = {}
-        for lane in opened:
-            take = min(share, batch, PER_LANE - by.under_way[lane])
+        for endpoint in available:
+            take = min(share, batch, MAX_PER_ENDPOINT - dispatcher.in_flight[endpoint])
             if take <= 0:
                 break
-            due = self._due[lane]
-            picked[lane], left = due[:take], due[take:]
-            batch -= len(picked[lane])
-            by.after = lane
-            if left:
-                self._due[lane] = left
+            due = self._due[endpoint]
+            picked[endpoint], remaining = due[:take], due[take:]
+            batch -= len(picked[endpoint])
+            dispatcher.after = endpoint
+            if remaining:
+                self._due[endpoint] = remaining
             else:
-                del self._due[lane]
+                del self._due[endpoint]
         return picked, contended
 
-    def _claimed(self, by: Dispatcher, began: float, picked: dict[int, list[float]], contended: bool) -> None:
-        self._held.difference_update(picked)
-        self.seen.claims += 1
-        self.seen.contended += contended
-        self.seen.empty += not picked
+    def _claimed(
+        self, dispatcher: SimulatedDispatcher, started: float, picked: dict[int, list[float]], contended: bool
+    ) -> None:
+        self._locked.difference_update(picked)
+        self.result.claims += 1
+        self.result.contended += contended
+        self.result.empty += not picked
         rows = 0
-        for lane, due in picked.items():
-            self.seen.waited_ms += [self.now - at for at in due]
-            by.under_way[lane] += len(due)
+        for endpoint, due in picked.items():
+            self.result.waited_ms += [self.now - at for at in due]
+            dispatcher.in_flight[endpoint] += len(due)
             rows += len(due)
         if picked:
-            self._after(SEND_MS, lambda: self._record(by, picked, rows))
+            self._after(SEND_MS, lambda: self._record(dispatcher, picked, rows))
         if not picked and not contended and not self._due:
-            self._serve(lambda: (NEXT_DUE_MS, lambda: self._rest(by)))
+            self._serve(lambda: (NEXT_DUE_MS, lambda: self._go_idle(dispatcher)))
             return
         pause = CONTENDED_MS if contended else PACE_MS
-        self._after(0.0 if rows >= BATCH else max(0.0, began + pause - self.now), lambda: self._claim(by))
+        self._after(0.0 if rows >= BATCH else max(0.0, started + pause - self.now), lambda: self._claim(dispatcher))
 
-    def _rest(self, by: Dispatcher) -> None:
+    def _go_idle(self, dispatcher: SimulatedDispatcher) -> None:
         """Go idle, unless an event arrived during the query and its wakeup was missed."""
-        by.rests = not self._due
-        if not by.rests:
-            self._after(PACE_MS, lambda: self._claim(by))
+        dispatcher.is_idle = not self._due
+        if not dispatcher.is_idle:
+            self._after(PACE_MS, lambda: self._claim(dispatcher))
 
-    def _record(self, by: Dispatcher, picked: dict[int, list[float]], rows: int) -> None:
+    def _record(self, dispatcher: SimulatedDispatcher, picked: dict[int, list[float]], rows: int) -> None:
         def recorded() -> None:
-            self.seen.delivered += rows
-            for lane, due in picked.items():
-                by.under_way[lane] -= len(due)
+            self.result.delivered += rows
+            for endpoint, due in picked.items():
+                dispatcher.in_flight[endpoint] -= len(due)
 
         self._serve(lambda: (RECORD_MS + RECORDED_MS * rows, recorded))
 
@@ -210,20 +216,20 @@ def percentile(values: list[float], share: float) -> float:
     return ordered[min(len(ordered) - 1, int(share * len(ordered)))] if ordered else 0.0
 
 
-def row(case: Case) -> str:
+def row(case: SimulationCase) -> str:
     """Simulate a case and format its table row."""
-    seen = Simulation(case).run()
-    rows = len(seen.waited_ms)
+    result = Simulation(case).run()
+    rows = len(result.waited_ms)
     return (
-        f"| {case.dispatchers} | {case.cores} | {case.rate:,.0f} | {'all' if case.woken else 'one'} |"
-        f" {seen.delivered / case.seconds:,.0f} | {rows / max(seen.claims - seen.empty, 1):.0f} |"
-        f" {seen.empty / max(seen.claims, 1):.0%} | {seen.contended / max(seen.claims, 1):.0%} |"
-        f" {percentile(seen.waited_ms, 0.5):.0f} | {percentile(seen.waited_ms, 0.99):.0f} |"
-        f" {seen.busy_ms / (1000.0 * case.seconds * case.cores):.0%} |"
+        f"| {case.dispatchers} | {case.cores} | {case.rate:,.0f} | {'all' if case.wake_all else 'one'} |"
+        f" {result.delivered / case.seconds:,.0f} | {rows / max(result.claims - result.empty, 1):.0f} |"
+        f" {result.empty / max(result.claims, 1):.0%} | {result.contended / max(result.claims, 1):.0%} |"
+        f" {percentile(result.waited_ms, 0.5):.0f} | {percentile(result.waited_ms, 0.99):.0f} |"
+        f" {result.busy_ms / (1000.0 * case.seconds * case.cores):.0%} |"
     )
 
 
-HEAD = (
+HEADER = (
     "| dispatchers | cores | events/s | an append wakes | delivered/s | rows per claim | empty claims | "
     "contended claims | due to claimed p50, ms | p99, ms | server busy |\n|"
 ) + "---|" * 11
@@ -235,10 +241,10 @@ def main() -> int:
     parser.add_argument("--lanes", type=int, default=10_000)
     parser.add_argument("--seconds", type=float, default=4.0)
     parser.add_argument("--seed", type=int, default=1)
-    asked = parser.parse_args()
-    print(HEAD)
-    for dispatchers, cores, rate, woken in CASES:
-        case = Case(dispatchers, cores, rate, asked.lanes, asked.seconds, asked.seed, woken)
+    options = parser.parse_args()
+    print(HEADER)
+    for dispatchers, cores, rate, wake_all in CASES:
+        case = SimulationCase(dispatchers, cores, rate, options.lanes, options.seconds, options.seed, wake_all)
         print(row(case), flush=True)
     return 0
 

@@ -22,21 +22,21 @@ from unittest.mock import patch
 import asyncpg
 
 from benchmarks import horizon
-from benchmarks.flat_cases import CASES, PLAIN, WITHIN_SECONDS, Case, owe, prepare
+from benchmarks.flat_cases import CASES, PLAIN, TIMEOUT_SECONDS, FlatCase, add_backlog, prepare
 from relay.store.db.database import Database
-from relay.tools.loadtest.installation import Installation, installation, sink_url
+from relay.tools.loadtest.installation import BenchEnvironment, bench_environment, sink_url
 from relay.tools.loadtest.measurement.cpu import POSTGRES
-from relay.tools.loadtest.processes import Child, child
-from relay.tools.loadtest.scenarios.bench import bare_client
+from relay.tools.loadtest.processes import ChildProcess, child_process
+from relay.tools.loadtest.scenarios.bench import measure_client_baseline
 from tests.docs.tree import ROOT
 from tests.support.certificates import issue
 
 WORKERS = 2
-LIMIT_SECONDS = 300.0
+DRAIN_TIMEOUT_SECONDS = 300.0
 HORIZON = "horizon"
-MOST_PER_SECOND = 14_000
+MAX_PER_SECOND = 14_000
 """An upper bound on the delivery rate, used to size a backlog that lasts for the whole measurement."""
-REST = 0.15
+MARGIN = 0.15
 """Extra rows per round, as a fraction, so that neither the start nor the end of a drain is measured."""
 TRUSTING = ROOT / "tests" / "support" / "trusting"
 NOTE = (
@@ -45,12 +45,12 @@ NOTE = (
 )
 
 
-def say(line: str) -> None:
+def report(line: str) -> None:
     print(line, flush=True)
 
 
 @dataclass(frozen=True, slots=True)
-class Drained:
+class DrainResult:
     """A drain's deliveries per second, with the CPU microseconds and WAL bytes per delivery."""
 
     rate: float
@@ -60,7 +60,7 @@ class Drained:
     floor: float | None = None
 
     @property
-    def processor_us(self) -> float:
+    def cpu_us(self) -> float:
         """Return the combined CPU time of the dispatcher and PostgreSQL."""
         return self.dispatcher_us + self.postgres_us
 
@@ -69,17 +69,17 @@ class Drained:
 class Round:
     """One drain of the plain case and one of the case under test."""
 
-    plain: Drained
-    case: Drained
+    plain: DrainResult
+    case: DrainResult
 
-    def ratio(self, case: Case) -> float:
+    def ratio(self, case: FlatCase) -> float:
         """Return the CPU cost per delivery relative to the plain case.
 
         If the case has its own client baseline, compare the fractions of the baselines that were reached instead.
         """
-        if case.own_floor and self.case.floor and self.plain.floor:
+        if case.own_baseline and self.case.floor and self.plain.floor:
             return (self.plain.rate / self.plain.floor) / (self.case.rate / self.case.floor)
-        return self.case.processor_us / self.plain.processor_us
+        return self.case.cpu_us / self.plain.cpu_us
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,141 +94,144 @@ class Row:
     us_per_kib: float | None
     rate_ratio: float
     ratio: float
-    wanted: float
+    max_ratio: float
 
     @property
     def met(self) -> bool:
         """Return whether the ratio is within the limit."""
-        return self.ratio <= self.wanted
+        return self.ratio <= self.max_ratio
 
     def text(self) -> str:
         """Format the row."""
         costs = (self.dispatcher_us, self.postgres_us, self.wal_bytes, self.us_per_kib)
         numbers = "".join(f"{'-' if each is None else format(each, ',.1f'):>12}" for each in costs)
-        judged = f"{self.rate_ratio:10.2f}{self.ratio:10.2f}{self.wanted:10.2f}  {'met' if self.met else 'missed'}"
-        return f"{self.name:{WIDTH}}{self.rate:12,.0f}{numbers}{judged}"
+        verdict = f"{self.rate_ratio:10.2f}{self.ratio:10.2f}{self.max_ratio:10.2f}  {'met' if self.met else 'missed'}"
+        return f"{self.name:{WIDTH}}{self.rate:12,.0f}{numbers}{verdict}"
 
 
 WIDTH = 48
-HEAD = f"{'':{WIDTH}}{'per second':>12}{'dispatcher':>12}{'PostgreSQL':>12}{'WAL bytes':>12}{'per KiB':>12}" + "".join(
-    f"{each:>10}" for each in ("vs. plain", "ratio", "limit")
+HEADER = (
+    f"{'':{WIDTH}}{'per second':>12}{'dispatcher':>12}{'PostgreSQL':>12}{'WAL bytes':>12}{'per KiB':>12}"
+    + "".join(f"{each:>10}" for each in ("vs. plain", "ratio", "limit"))
 )
 
 
-def rows(case: Case, rounds: list[Round]) -> list[Row]:
+def rows(case: FlatCase, rounds: list[Round]) -> list[Row]:
     """Return the table rows of a case and of the plain drains that it is compared with."""
 
-    def row(name: str, of: Case, drained: list[Drained], rate_ratio: float, ratio: float, wanted: float) -> Row:
+    def row(
+        name: str, source: FlatCase, drained: list[DrainResult], rate_ratio: float, ratio: float, max_ratio: float
+    ) -> Row:
         return Row(
             name,
             statistics.median(each.rate for each in drained),
             statistics.median(each.dispatcher_us for each in drained),
             statistics.median(each.postgres_us for each in drained),
             statistics.median(each.wal_bytes for each in drained),
-            statistics.median(each.processor_us for each in drained) / (of.payload_bytes / 1024),
-            *(rate_ratio, ratio, wanted),
+            statistics.median(each.cpu_us for each in drained) / (source.payload_bytes / 1024),
+            *(rate_ratio, ratio, max_ratio),
         )
 
     rate = statistics.median(each.case.rate / each.plain.rate for each in rounds)
     ratio = statistics.median(each.ratio(case) for each in rounds)
     return [
         row(f"plain, for {case.name}", PLAIN, [each.plain for each in rounds], 1.0, 1.0, 1.0),
-        row(f"{case.name}: {case.title}", case, [each.case for each in rounds], rate, ratio, case.wanted),
+        row(f"{case.name}: {case.title}", case, [each.case for each in rounds], rate, ratio, case.max_ratio),
     ]
 
 
 @dataclass(frozen=True, slots=True)
-class Side:
+class CaseEnvironment:
     """A case's environment and sink, with the sink's CA certificate if it uses TLS."""
 
-    case: Case
-    ground: Installation
+    case: FlatCase
+    env: BenchEnvironment
     database: Database
-    sink: Child
+    sink: ChildProcess
     url: str
-    authority: Path | None
+    ca_file: Path | None
 
     async def prepare(self) -> None:
         """Create the case's data, deliver once to each endpoint, and run a checkpoint to flush the setup's writes."""
-        began = time.monotonic()
-        await prepare(self.case, self.ground, self.database, self.url)
-        with self.ground.dispatcher(WORKERS) as dispatcher:
-            await self._arrived(self.case.endpoints, dispatcher)
-        connection = await asyncpg.connect(self.ground.superuser_dsn)
-        await connection.execute("checkpoint", timeout=WITHIN_SECONDS)
+        started = time.monotonic()
+        await prepare(self.case, self.env, self.database, self.url)
+        with self.env.dispatcher(WORKERS) as dispatcher:
+            await self._wait_for_requests(self.case.endpoints, dispatcher)
+        connection = await asyncpg.connect(self.env.superuser_dsn)
+        await connection.execute("checkpoint", timeout=TIMEOUT_SECONDS)
         await connection.close()
-        say(f"{self.case.name} is ready after {time.monotonic() - began:.0f} s")
+        report(f"{self.case.name} is ready after {time.monotonic() - started:.0f} s")
 
-    async def turn(self, *, floor: bool) -> Drained:
+    async def drain(self, *, floor: bool) -> DrainResult:
         """Drain the case's rows. With `floor`, first measure the HTTP client alone with as many requests."""
         bare = None
         if floor:
-            bare = await bare_client(
-                *(self.ground, self.sink, self.url, self.case.rows, self.case.payload_bytes, WORKERS, self.authority)
+            bare = await measure_client_baseline(
+                *(self.env, self.sink, self.url, self.case.rows, self.case.payload_bytes, WORKERS, self.ca_file)
             )
-        await owe(self.case, self.database, int(self.case.rows * (1 + REST)))
-        first = self.sink.ask()["requests"]
-        with self.ground.dispatcher(WORKERS) as dispatcher:
-            had = await self._arrived(first + int(self.case.rows * REST), dispatcher)
-            before = await self.ground.spent(dispatcher=dispatcher)
-            has = await self._arrived(first + self.case.rows, dispatcher)
-            spent = (await self.ground.spent(dispatcher=dispatcher)).since(before)
-        cost = spent.each(has - had)
-        return Drained(
-            rate=(has - had) / spent.seconds,
+        await add_backlog(self.case, self.database, int(self.case.rows * (1 + MARGIN)))
+        first = self.sink.request_counts()["requests"]
+        with self.env.dispatcher(WORKERS) as dispatcher:
+            start_count = await self._wait_for_requests(first + int(self.case.rows * MARGIN), dispatcher)
+            before = await self.env.usage(dispatcher=dispatcher)
+            end_count = await self._wait_for_requests(first + self.case.rows, dispatcher)
+            usage = (await self.env.usage(dispatcher=dispatcher)).since(before)
+        cost = usage.per_item(end_count - start_count)
+        return DrainResult(
+            rate=(end_count - start_count) / usage.seconds,
             dispatcher_us=cost.us["dispatcher"],
             postgres_us=cost.us[POSTGRES],
             wal_bytes=cost.wal_bytes,
             floor=None if bare is None else bare.rate,
         )
 
-    async def _arrived(self, number: int, dispatcher: Child) -> int:
+    async def _wait_for_requests(self, number: int, dispatcher: ChildProcess) -> int:
         """Wait until the sink has received at least `number` requests, and return its count."""
-        ends = time.monotonic() + LIMIT_SECONDS
-        while (arrived := int(self.sink.ask()["requests"])) < number:
-            if dispatcher.process.poll() is not None or time.monotonic() > ends:
+        deadline = time.monotonic() + DRAIN_TIMEOUT_SECONDS
+        while (arrived := int(self.sink.request_counts()["requests"])) < number:
+            if dispatcher.process.poll() is not None or time.monotonic() > deadline:
                 raise RuntimeError(f"{self.case.name}: deliveries stopped after {arrived:,} of {number:,}")
             await asyncio.sleep(0.05)
         return arrived
 
 
 @contextlib.asynccontextmanager
-async def side(case: Case) -> AsyncIterator[Side]:
+async def case_environment(case: FlatCase) -> AsyncIterator[CaseEnvironment]:
     """Start a temporary environment for the case."""
-    with installation(lambda _: None) as ground, contextlib.ExitStack() as stack:
-        authority = None
+    with bench_environment(lambda _: None) as env, contextlib.ExitStack() as stack:
+        ca_file = None
         if case.tls:
-            issued = issue(ground.folder, "127.0.0.1")
-            authority = issued.authority
-            stack.enter_context(trusting(authority))
-            sink = stack.enter_context(child("benchmarks.tls_sink", str(issued.certificate), str(issued.key)))
+            issued = issue(env.directory, "127.0.0.1")
+            ca_file = issued.ca_file
+            stack.enter_context(trusting(ca_file))
+            sink = stack.enter_context(child_process("benchmarks.tls_sink", str(issued.certificate), str(issued.key)))
             url = sink_url(sink).replace("http:", "https:")
         else:
-            sink = stack.enter_context(child("relay.tools.loadtest.sink"))
+            sink = stack.enter_context(child_process("relay.tools.loadtest.sink"))
             url = sink_url(sink)
-        database = await Database.connect(ground.dsn, name="relay-flat", size=2, within=WITHIN_SECONDS)
+        database = await Database.connect(env.dsn, name="relay-flat", size=2, timeout=TIMEOUT_SECONDS)
         try:
-            yield Side(case, ground, database, sink, url, authority)
+            yield CaseEnvironment(case, env, database, sink, url, ca_file)
         finally:
             await database.close()
 
 
-def trusting(authority: Path) -> AbstractContextManager[object]:
+def trusting(ca_file: Path) -> AbstractContextManager[object]:
     """Make Relay processes started in the block trust this certificate authority as if it were the system's."""
-    return patch.dict(os.environ, {"TRUSTED_AUTHORITY": str(authority), "PYTHONPATH": str(TRUSTING)})
+    return patch.dict(os.environ, {"TRUSTED_AUTHORITY": str(ca_file), "PYTHONPATH": str(TRUSTING)})
 
 
-async def measure(case: Case, plain: Case, number: int) -> list[Row]:
+async def measure(case: FlatCase, plain: FlatCase, number: int) -> list[Row]:
     """Measure a case for `number` rounds and return its table rows."""
-    async with side(plain) as beside, side(case) as special:
-        await beside.prepare()
-        await special.prepare()
+    async with case_environment(plain) as plain_env, case_environment(case) as case_env:
+        await plain_env.prepare()
+        await case_env.prepare()
         rounds = []
         for _ in range(number):
-            plain_turn = await beside.turn(floor=case.own_floor)
-            case_turn = await special.turn(floor=case.own_floor)
+            plain_turn = await plain_env.drain(floor=case.own_baseline)
+            case_turn = await case_env.drain(floor=case.own_baseline)
             rounds.append(Round(plain_turn, case_turn))
-            say(f"{case.name}: plain {plain_turn}, case {case_turn}")
+            report(f"{case.name}: plain {plain_turn}, case {case_turn}")
     return rows(case, rounds)
 
 
@@ -237,11 +240,23 @@ async def measure_horizon(share: float) -> list[Row]:
     usual, pinned = 30.0 * share, 130.0 * share
     # Each of the three phases can overrun by one sample.
     seconds = horizon.WARM_UP_SECONDS + 2 * usual + pinned + 3 * horizon.SAMPLE_SECONDS
-    plan = horizon.Plan(min(horizon.EVENTS, int(MOST_PER_SECOND * seconds)), 10, usual, pinned)
-    with installation(lambda _: None) as ground:
-        left = await horizon.measure(plan, ground)
+    plan = horizon.HorizonPlan(min(horizon.EVENTS, int(MAX_PER_SECOND * seconds)), 10, usual, pinned)
+    with bench_environment(lambda _: None) as env:
+        result = await horizon.measure(plan, env)
     title = f"{HORIZON}: a snapshot held for {plan.pinned_seconds:.0f} s"
-    return [Row(title, left.pinned, None, None, None, None, left.share, 1 / left.share, 1 / horizon.WANTED)]
+    return [
+        Row(
+            title,
+            result.pinned,
+            None,
+            None,
+            None,
+            None,
+            result.share,
+            1 / result.share,
+            1 / horizon.MIN_THROUGHPUT_SHARE,
+        )
+    ]
 
 
 def main() -> int:
@@ -251,19 +266,19 @@ def main() -> int:
     parser.add_argument("--only", choices=names, action="append", help="case to run; repeatable")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--share", type=float, default=1.0, help="fraction of the rows to use, for a quick trial run")
-    asked = parser.parse_args()
+    options = parser.parse_args()
     table: list[Row] = []
     try:
         for case in CASES:
-            if case.name in (asked.only or names):
-                made, plain = case.smaller(asked.share), PLAIN.smaller(asked.share)
-                table += asyncio.run(measure(made, plain, asked.rounds))
-        if HORIZON in (asked.only or names):
-            table += asyncio.run(measure_horizon(asked.share))
-    except RuntimeError as fault:
-        say(f"the measurement failed: {fault}")
+            if case.name in (options.only or names):
+                scaled, plain = case.scaled(options.share), PLAIN.scaled(options.share)
+                table += asyncio.run(measure(scaled, plain, options.rounds))
+        if HORIZON in (options.only or names):
+            table += asyncio.run(measure_horizon(options.share))
+    except RuntimeError as error:
+        report(f"the measurement failed: {error}")
         return 1
-    say("\n".join([HEAD, *(row.text() for row in table), NOTE]))
+    report("\n".join([HEADER, *(row.text() for row in table), NOTE]))
     return 0 if all(row.met for row in table) else 1
 
 

@@ -13,28 +13,28 @@ from uuid import UUID
 from relay.store.db.database import Connection, Database
 from relay.store.encryption.vault import Vault, new_key
 from relay.tools.loadtest import backlog
-from relay.tools.loadtest.backlog import Shape
-from relay.tools.loadtest.installation import Installation
+from relay.tools.loadtest.backlog import BacklogShape
+from relay.tools.loadtest.installation import BenchEnvironment
 from tests.store import bulk
 from tests.support import past
 
-FLAT = 1.5
+MAX_COST_RATIO = 1.5
 """Maximum cost per delivery relative to the plain case. Claims have the same limit."""
 
-SAME_SHARE = 1.25
+MAX_BASELINE_RATIO = 1.25
 """Maximum factor by which a case may reach less of its client baseline than the plain case does."""
 
 DAYS = 28
 """Days of history, all within the retention period."""
 
-WITHIN_SECONDS = 600.0
+TIMEOUT_SECONDS = 600.0
 
 NO_TIME = timedelta()
 """A round's deliveries are due immediately, like newly appended ones, so they sort after those already claimed."""
 
 
 @dataclass(frozen=True, slots=True)
-class Case:
+class FlatCase:
     """A benchmark case.
 
     Each round drains `rows` deliveries. `due` more deliveries stay due throughout, and `history` more are from past
@@ -51,29 +51,36 @@ class Case:
     due: int = 0
     history: int = 0
     tls: bool = False
-    own_floor: bool = False
-    wanted: float = FLAT
+    own_baseline: bool = False
+    max_ratio: float = MAX_COST_RATIO
 
-    def smaller(self, share: float) -> Case:
+    def scaled(self, share: float) -> FlatCase:
         """Return a copy with a fraction of the rows, for a quick trial run."""
         rows = max(self.fan_out, int(self.rows * share))
         return replace(self, rows=rows, due=int(self.due * share), history=int(self.history * share))
 
 
-PLAIN = Case("plain", "10 endpoints, payloads of 300 bytes")
+PLAIN = FlatCase("plain", "10 endpoints, payloads of 300 bytes")
 CASES = (
-    Case("due", "1,000,000 rows due", due=1_000_000),
-    Case("history", "10,000,000 events in 28 days of history", history=10_000_000),
-    Case("endpoints", "10,000 endpoints", rows=80_000, endpoints=10_000),
-    Case("fan-out", "1,000 deliveries per receipt", endpoints=1_000, fan_out=1_000),
-    Case("payload", "payloads of 100 KiB", rows=4_000, payload_bytes=102_400, own_floor=True, wanted=SAME_SHARE),
-    Case("tls", "receivers with TLS", tls=True, own_floor=True, wanted=SAME_SHARE),
+    FlatCase("due", "1,000,000 rows due", due=1_000_000),
+    FlatCase("history", "10,000,000 events in 28 days of history", history=10_000_000),
+    FlatCase("endpoints", "10,000 endpoints", rows=80_000, endpoints=10_000),
+    FlatCase("fan-out", "1,000 deliveries per receipt", endpoints=1_000, fan_out=1_000),
+    FlatCase(
+        "payload",
+        "payloads of 100 KiB",
+        rows=4_000,
+        payload_bytes=102_400,
+        own_baseline=True,
+        max_ratio=MAX_BASELINE_RATIO,
+    ),
+    FlatCase("tls", "receivers with TLS", tls=True, own_baseline=True, max_ratio=MAX_BASELINE_RATIO),
 )
 
 
-async def prepare(case: Case, ground: Installation, database: Database, url: str) -> None:
+async def prepare(case: FlatCase, env: BenchEnvironment, database: Database, url: str) -> None:
     """Create the endpoints with one pending event each, and the case's history and standing backlog."""
-    await ground.fill(url, Shape(case.endpoints, case.endpoints, 300))
+    await env.fill(url, BacklogShape(case.endpoints, case.endpoints, 300))
     today = datetime.now(UTC).date()
     for days in range(DAYS if case.history else 0):
         day = today - timedelta(days=days + 1)
@@ -81,27 +88,29 @@ async def prepare(case: Case, ground: Installation, database: Database, url: str
         await past.attempts(database, day, case.history // DAYS)
     async with database.connection() as connection:
         if case.due:
-            await bulk.owe(connection, case.due, await lanes(connection), since=NO_TIME, apart=NO_TIME)
+            await bulk.enqueue(connection, case.due, await endpoint_ids(connection), since=NO_TIME, spacing=NO_TIME)
         await bulk.analyze(connection)
 
 
-async def owe(case: Case, database: Database, rows: int) -> None:
+async def add_backlog(case: FlatCase, database: Database, rows: int) -> None:
     """Add `rows` pending deliveries."""
     async with database.connection() as connection:
-        to = await lanes(connection)
+        endpoints = await endpoint_ids(connection)
         if case.fan_out == 1:
-            await bulk.owe(connection, rows, to, payload=odd_payload(case.payload_bytes), since=NO_TIME, apart=NO_TIME)
+            await bulk.enqueue(
+                connection, rows, endpoints, payload=hex_payload(case.payload_bytes), since=NO_TIME, spacing=NO_TIME
+            )
     if case.fan_out > 1:
-        shape = Shape(-(-rows // case.fan_out), len(to), case.payload_bytes, fan_out=case.fan_out)
-        await backlog.fill(database, Vault([new_key()]), to, shape)
+        shape = BacklogShape(-(-rows // case.fan_out), len(endpoints), case.payload_bytes, fan_out=case.fan_out)
+        await backlog.fill(database, Vault([new_key()]), endpoints, shape)
 
 
-async def lanes(connection: Connection) -> list[UUID]:
+async def endpoint_ids(connection: Connection) -> list[UUID]:
     """Return the IDs of all endpoints that have not been removed."""
     return [row[0] for row in await connection.fetch("select id from endpoints where removed_at is null order by id")]
 
 
-def odd_payload(size: int) -> bytes:
+def hex_payload(size: int) -> bytes:
     """Return `size` bytes of hex digests, which compress only to about half."""
     digests, length = [], 0
     while length < size:

@@ -17,8 +17,8 @@ import asyncpg
 
 from relay.store.db.database import Database
 from relay.store.encryption.vault import Vault, new_key
-from relay.tools.loadtest.installation import Installation, installation
-from tests.store.world import World, event
+from relay.tools.loadtest.installation import BenchEnvironment, bench_environment
+from tests.store.world import Harness, event
 
 APPENDERS = (1, 4, 16, 64)
 SECONDS = 3.0
@@ -32,59 +32,59 @@ where a.datname = current_database() and a.application_name = 'appends' and a.st
 """
 
 
-def say(line: str) -> None:
+def report(line: str) -> None:
     print(line, flush=True)
 
 
 @dataclass(slots=True)
-class Run:
+class AppendResults:
     """The duration of each append, and the sampled wait events."""
 
-    took_ms: list[float] = field(default_factory=list)
+    durations_ms: list[float] = field(default_factory=list)
     waits: Counter[str] = field(default_factory=Counter)
 
     def row(self, appenders: int, title: str) -> str:
         """Format the table row."""
-        cuts = statistics.quantiles(self.took_ms, n=100)
-        seen = max(self.waits.total(), 1)
+        percentiles = statistics.quantiles(self.durations_ms, n=100)
+        samples = max(self.waits.total(), 1)
         return (
-            f"| {appenders} | {title} | {len(self.took_ms) / SECONDS:,.0f} | {cuts[49]:.0f} | {cuts[98]:.0f} |"
-            f" {self.waits['another append'] / seen:.0%} |"
+            f"| {appenders} | {title} | {len(self.durations_ms) / SECONDS:,.0f} | {percentiles[49]:.0f} | {percentiles[98]:.0f} |"
+            f" {self.waits['another append'] / samples:.0%} |"
         )
 
 
-async def played(ground: Installation, appenders: int, *, one_partition: bool) -> Run:
+async def run_appenders(env: BenchEnvironment, appenders: int, *, one_partition: bool) -> AppendResults:
     """Run concurrent appenders against one partition, or against all partitions round-robin."""
-    run = Run()
-    database = await Database.connect(ground.dsn, name="appends", size=appenders)
-    looking = await asyncpg.connect(ground.dsn)
-    world = World.over(database, vault=Vault([new_key()]))
-    versions = await world.versions()
-    ends = time.monotonic() + SECONDS
+    run = AppendResults()
+    database = await Database.connect(env.dsn, name="appends", size=appenders)
+    monitor = await asyncpg.connect(env.dsn)
+    store = Harness.for_database(database, vault=Vault([new_key()]))
+    versions = await store.versions()
+    deadline = time.monotonic() + SECONDS
 
     async def append(first: int) -> None:
-        place = first
-        while time.monotonic() < ends:
+        index = first
+        while time.monotonic() < deadline:
             group = []
             for _ in range(EVENTS):
-                place += 1
-                group.append(event(partition=6 if one_partition else place % PARTITIONS))
-            began = time.perf_counter()
-            await world.journal.append(versions, group)
-            run.took_ms.append(1e3 * (time.perf_counter() - began))
+                index += 1
+                group.append(event(partition=6 if one_partition else index % PARTITIONS))
+            started = time.perf_counter()
+            await store.journal.append(versions, group)
+            run.durations_ms.append(1e3 * (time.perf_counter() - started))
 
-    async def look() -> None:
-        while time.monotonic() < ends:
-            run.waits.update(row[0] for row in await looking.fetch(_WAITS))
+    async def sample_waits() -> None:
+        while time.monotonic() < deadline:
+            run.waits.update(row[0] for row in await monitor.fetch(_WAITS))
             await asyncio.sleep(0.02)
 
     try:
         async with asyncio.TaskGroup() as group:
-            group.create_task(look())
+            group.create_task(sample_waits())
             for number in range(appenders):
                 group.create_task(append(number * 5))
     finally:
-        await looking.close()
+        await monitor.close()
         await database.close()
     return run
 
@@ -92,19 +92,19 @@ async def played(ground: Installation, appenders: int, *, one_partition: bool) -
 async def count() -> list[str]:
     """Run all cases and return the table rows."""
     rows = []
-    with installation(say) as ground:
-        await ground.migrate()
+    with bench_environment(report) as env:
+        await env.migrate()
         for appenders in APPENDERS:
             for title, one in (("all, round-robin", False), ("one", True)):
-                rows.append((await played(ground, appenders, one_partition=one)).row(appenders, title))
+                rows.append((await run_appenders(env, appenders, one_partition=one)).row(appenders, title))
     return rows
 
 
 def main() -> int:
     """Run the benchmark and print the table."""
     rows = asyncio.run(count())
-    say("| appenders | partitions | appends/s | p50, ms | p99, ms | active appends waiting for another append |")
-    say("|---|---|---|---|---|---|\n" + "\n".join(rows))
+    report("| appenders | partitions | appends/s | p50, ms | p99, ms | active appends waiting for another append |")
+    report("|---|---|---|---|---|---|\n" + "\n".join(rows))
     return 0
 
 

@@ -17,20 +17,20 @@ from itertools import pairwise
 
 import asyncpg
 
-from relay.tools.loadtest.backlog import Shape
-from relay.tools.loadtest.installation import Installation, installation, sink_url
+from relay.tools.loadtest.backlog import BacklogShape
+from relay.tools.loadtest.installation import BenchEnvironment, bench_environment, sink_url
 from relay.tools.loadtest.measurement.cpu import tree_seconds
-from relay.tools.loadtest.processes import Child, child
+from relay.tools.loadtest.processes import ChildProcess, child_process
 
 EVENTS = 2_500_000
-WANTED = 0.7
+MIN_THROUGHPUT_SHARE = 0.7
 """The fraction of normal throughput that must remain."""
 SAMPLE_SECONDS = 10.0
 WARM_UP_SECONDS = 10.0
 
 
 @dataclass(frozen=True, slots=True)
-class Plan:
+class HorizonPlan:
     """The backlog size, and the durations of the phases without and with the snapshot."""
 
     events: int
@@ -40,14 +40,14 @@ class Plan:
 
 
 @dataclass(frozen=True, slots=True)
-class Left:
+class PinnedThroughput:
     """Deliveries per second while the snapshot is held, and their fraction of the normal rate."""
 
     pinned: float
     share: float
 
 
-def say(line: str) -> None:
+def report(line: str) -> None:
     print(line, flush=True)
 
 
@@ -64,12 +64,12 @@ async def snapshot(dsn: str) -> AsyncIterator[None]:
 
 
 @dataclass(frozen=True, slots=True)
-class Running:
+class RunningDrain:
     """A drain of `events` deliveries in progress."""
 
-    ground: Installation
-    dispatchers: Child
-    sink: Child
+    env: BenchEnvironment
+    dispatchers: ChildProcess
+    sink: ChildProcess
     events: int
 
     def sample(self) -> tuple[float, int, float]:
@@ -77,48 +77,53 @@ class Running:
 
         Raise `RuntimeError` if the backlog is empty.
         """
-        arrived = self.sink.ask()["requests"]
+        arrived = self.sink.request_counts()["requests"]
         if arrived >= self.events:
             raise RuntimeError("The backlog ran out before the measurement ended. Increase --events.")
-        return time.monotonic(), arrived, tree_seconds(self.dispatchers.pid) + self.ground.postgres_seconds()
+        return time.monotonic(), arrived, tree_seconds(self.dispatchers.pid) + self.env.postgres_seconds()
 
     async def rates(self, seconds: float, title: str) -> list[float]:
         """Return the deliveries per second of each sample. Raise `RuntimeError` if the backlog runs out."""
-        seen = [self.sample()]
-        while seen[-1][0] < seen[0][0] + seconds:
+        samples = [self.sample()]
+        while samples[-1][0] < samples[0][0] + seconds:
             await asyncio.sleep(SAMPLE_SECONDS)
-            seen.append(self.sample())
-            (began, had, used), (now, has, uses) = seen[-2:]
-            if has == had:
+            samples.append(self.sample())
+            (start, start_count, start_cpu), (now, end_count, end_cpu) = samples[-2:]
+            if end_count == start_count:
                 raise RuntimeError("Deliveries have stopped. See dispatcher.log.")
-            cost = (uses - used) / (has - had) * 1e6
-            say(f"{title:>20} {(has - had) / (now - began):8,.0f} deliveries/s {cost:7,.0f} µs of CPU time each")
-        return [(has - had) / (now - began) for (began, had, _), (now, has, _) in pairwise(seen)]
+            cost = (end_cpu - start_cpu) / (end_count - start_count) * 1e6
+            report(
+                f"{title:>20} {(end_count - start_count) / (now - start):8,.0f} deliveries/s {cost:7,.0f} µs of CPU time each"
+            )
+        return [
+            (end_count - start_count) / (now - start)
+            for (start, start_count, _), (now, end_count, _) in pairwise(samples)
+        ]
 
 
-async def measure(plan: Plan, ground: Installation) -> Left:
+async def measure(plan: HorizonPlan, env: BenchEnvironment) -> PinnedThroughput:
     """Print the rates and return the throughput while the snapshot is held."""
-    with child("relay.tools.loadtest.sink") as sink:
-        await ground.fill(sink_url(sink), Shape(plan.events, plan.endpoints, 300))
-        with ground.dispatcher(2) as dispatchers:
-            running = Running(ground, dispatchers, sink, plan.events)
+    with child_process("relay.tools.loadtest.sink") as sink:
+        await env.fill(sink_url(sink), BacklogShape(plan.events, plan.endpoints, 300))
+        with env.dispatcher(2) as dispatchers:
+            running = RunningDrain(env, dispatchers, sink, plan.events)
             await asyncio.sleep(WARM_UP_SECONDS)
             before = await running.rates(plan.usual_seconds, "before")
-            async with snapshot(ground.dsn):
+            async with snapshot(env.dsn):
                 pinned = await running.rates(plan.pinned_seconds, "with an old snapshot")
             after = await running.rates(plan.usual_seconds, "after")
     usual = [mean(before), mean(after)]
     last = pinned[-max(len(pinned) // 3, 1) :]
-    say(
+    report(
         f"before {usual[0]:,.0f}/s, during {mean(pinned):,.0f}/s (last third {mean(last):,.0f}/s), after "
         f"{usual[1]:,.0f}/s"
     )
-    left = Left(mean(pinned), mean(pinned) / mean(usual))
-    say(
-        f"throughput: {left.share:.0%} of normal, {mean(last) / mean(usual):.0%} in the last third; target: "
-        f"{WANTED:.0%}"
+    result = PinnedThroughput(mean(pinned), mean(pinned) / mean(usual))
+    report(
+        f"throughput: {result.share:.0%} of normal, {mean(last) / mean(usual):.0%} in the last third; target: "
+        f"{MIN_THROUGHPUT_SHARE:.0%}"
     )
-    return left
+    return result
 
 
 def mean(values: list[float]) -> float:
@@ -132,13 +137,13 @@ def main() -> int:
     parser.add_argument("--endpoints", type=int, default=10)
     parser.add_argument("--usual-seconds", type=float, default=30.0)
     parser.add_argument("--pinned-seconds", type=float, default=130.0)
-    asked = parser.parse_args()
-    plan = Plan(asked.events, asked.endpoints, asked.usual_seconds, asked.pinned_seconds)
+    options = parser.parse_args()
+    plan = HorizonPlan(options.events, options.endpoints, options.usual_seconds, options.pinned_seconds)
     try:
-        with installation(say) as ground:
-            return 0 if asyncio.run(measure(plan, ground)).share >= WANTED else 1
-    except RuntimeError as fault:
-        say(str(fault))
+        with bench_environment(report) as env:
+            return 0 if asyncio.run(measure(plan, env)).share >= MIN_THROUGHPUT_SHARE else 1
+    except RuntimeError as error:
+        report(str(error))
         return 1
 
 

@@ -12,9 +12,9 @@ import time
 from pathlib import Path
 
 from tests.support.installation import Installation, add_endpoint, cpu_seconds
-from tests.support.link import Link
+from tests.support.link import FaultyProxy
 from tests.support.postgres import throwaway_server
-from tests.support.producer import Producer, numbered
+from tests.support.producer import Producer, numbered_events
 from tests.support.receiver import Receiver
 
 GATEWAYS, DISPATCHERS = 2, 4
@@ -26,29 +26,29 @@ MAX_CORE_SHARE = 0.05
 MAX_STATEMENTS_PER_SECOND = 2 * GATEWAYS + 8 * DISPATCHERS
 
 
-async def measure(installation: Installation, link: Link, receiver: Receiver) -> tuple[dict[str, float], float]:
+async def measure(installation: Installation, link: FaultyProxy, receiver: Receiver) -> tuple[dict[str, float], float]:
     """Return each process's share of a core, and the statements per second of all processes together."""
     gateways = [installation.gateway(heartbeat_secs="5") for _ in range(GATEWAYS)]
     services = [*gateways, *(installation.dispatcher(heartbeat_secs="5") for _ in range(DISPATCHERS))]
     await asyncio.to_thread(lambda: [service.started for service in services])
     await asyncio.to_thread(add_endpoint, gateways[0], receiver.url())
-    await Producer([gateway.url for gateway in gateways]).post(numbered(WARM_UP_EVENTS), DEADLINE)
-    await installation.all_closed(WARM_UP_EVENTS, DEADLINE)
+    await Producer([gateway.url for gateway in gateways]).post(numbered_events(WARM_UP_EVENTS), DEADLINE)
+    await installation.wait_until_delivered(WARM_UP_EVENTS, DEADLINE)
 
     pids = {
         f"{each} {role}": pid for each in services for role, pid in (("parent", each.pid), ("worker", each.worker()))
     }
     used = {name: cpu_seconds(pid) for name, pid in pids.items()}
-    statements, began = link.statements, time.monotonic()
+    statements, started = link.statements, time.monotonic()
     await asyncio.sleep(IDLE_SECONDS)
-    elapsed = time.monotonic() - began
+    elapsed = time.monotonic() - started
     shares = {name: (cpu_seconds(pid) - used[name]) / elapsed for name, pid in pids.items()}
     return shares, (link.statements - statements) / elapsed
 
 
 async def run(installation: Installation, dsn: str) -> tuple[dict[str, float], float]:
     """Measure through a proxy that counts statements, then stop the processes."""
-    async with Link(dsn) as link:
+    async with FaultyProxy(dsn) as link:
         installation.environment["DATABASE_URL"] = link.dsn
         with Receiver() as receiver:
             try:

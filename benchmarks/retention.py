@@ -14,24 +14,24 @@ import time
 from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
 
-from relay.dispatcher.maintenance.partitions import Maintainer
+from relay.dispatcher.maintenance.partitions import PartitionMaintainer
 from relay.dispatcher.maintenance.pruner import Pruner
 from relay.domain.telemetry.events import LoopHeldUp
 from relay.domain.telemetry.maintenance import DaysDropped
 from relay.store.db.database import Database
-from relay.store.maintenance.health import Health
-from relay.store.maintenance.retention import Retention, Windows
-from relay.tools.loadtest.installation import Installation, installation
-from relay.tools.loadtest.reports.latency import times_head, times_row
-from relay.tools.loadtest.scenarios.steady import Load, measure
+from relay.store.maintenance.health import HealthStore
+from relay.store.maintenance.retention import Retention, RetentionPeriods
+from relay.tools.loadtest.installation import BenchEnvironment, bench_environment
+from relay.tools.loadtest.reports.latency import latency_header, latency_row
+from relay.tools.loadtest.scenarios.steady import LoadSpec, measure
 from tests.support import past
-from tests.support.world import Ear, real_ambient
+from tests.support.world import EventRecorder, real_runtime
 
-WANTED = 1.5
+MAX_RATIO = 1.5
 """Maximum ratio of the p99 ingest latency with retention running to the p99 without it."""
 DAYS = 30
-LIMIT_SECONDS = 120.0
-AFTER_SECONDS = 3.0
+TIMEOUT_SECONDS = 120.0
+START_DELAY_SECONDS = 3.0
 """How long the load runs before retention starts."""
 
 _DEAD_ROWS = """
@@ -39,21 +39,21 @@ select coalesce(sum(n_dead_tup), 0)::integer from pg_stat_all_tables where relna
 """
 
 
-def say(line: str) -> None:
+def report(line: str) -> None:
     print(line, flush=True)
 
 
 @dataclass(slots=True)
-class Bench:
+class RetentionBench:
     """The expired data to remove during the load: `attempts` over thirty days and `events` in one day."""
 
     attempts: int
     events: int
     posting: asyncio.Event = field(default_factory=asyncio.Event)
 
-    def tell(self, line: str) -> None:
+    def on_progress(self, line: str) -> None:
         """Print a progress message, and detect the one that marks the start of the load."""
-        say(line)
+        report(line)
         if line.startswith("posting"):
             self.posting.set()
 
@@ -66,64 +66,64 @@ class Bench:
         async with database.connection() as connection:
             await past.analyze(connection)
 
-    async def retain(self, database: Database) -> None:
+    async def run_retention(self, database: Database) -> None:
         """Remove the expired data, starting a few seconds into the load."""
         await self.posting.wait()
-        await asyncio.sleep(AFTER_SECONDS)
-        ear, windows, world = Ear(), Windows(), real_ambient()
-        maintainer = Maintainer(
-            store=Health(database),
+        await asyncio.sleep(START_DELAY_SECONDS)
+        recorder, windows, runtime = EventRecorder(), RetentionPeriods(), real_runtime()
+        maintainer = PartitionMaintainer(
+            store=HealthStore(database),
             retention=Retention(database),
             attempts_days=windows.attempts_days,
-            ambient=world,
-            emit=ear,
+            runtime=runtime,
+            emit=recorder,
         )
-        pruner = Pruner(store=Retention(database), windows=windows, ambient=world, emit=ear)
-        began = time.monotonic()
+        pruner = Pruner(store=Retention(database), windows=windows, runtime=runtime, emit=recorder)
+        started = time.monotonic()
         async with asyncio.TaskGroup() as group:
             loops = [group.create_task(maintainer.run()), group.create_task(pruner.run())]
-            await ear.until(lambda: len(ear.of(DaysDropped)) == DAYS + 1, LIMIT_SECONDS)
-            say(
+            await recorder.until(lambda: len(recorder.of_type(DaysDropped)) == DAYS + 1, TIMEOUT_SECONDS)
+            report(
                 f"dropped {self.attempts:,} attempts in {DAYS} days, and a day of events, in "
-                f"{time.monotonic() - began:.1f} s"
+                f"{time.monotonic() - started:.1f} s"
             )
-            while await self._left(database):
-                await ear.until(lambda: True)
+            while await self._days_remaining(database):
+                await recorder.until(lambda: True)
                 await asyncio.sleep(0.1)
-            say(f"pruned {self.events:,} events with receipts and deliveries in {time.monotonic() - began:.1f} s")
-            say(f"blocked maintenance rounds: {len(ear.of(LoopHeldUp))}")
+            report(f"pruned {self.events:,} events with receipts and deliveries in {time.monotonic() - started:.1f} s")
+            report(f"blocked maintenance rounds: {len(recorder.of_type(LoopHeldUp))}")
             for each in loops:
                 each.cancel()
 
-    async def _left(self, database: Database) -> int:
+    async def _days_remaining(self, database: Database) -> int:
         async with database.connection() as connection:
             return int(await connection.fetchval("select count(*) from old_days where swept_at is null"))
 
 
-async def run(bench: Bench, load: Load, ground: Installation) -> bool:
+async def run(bench: RetentionBench, load: LoadSpec, env: BenchEnvironment) -> bool:
     """Run the measurements and return whether retention stayed within its limits."""
-    await ground.subscribe(["http://127.0.0.1:1/none"])
-    database = await Database.connect(ground.dsn, name="relay retention", size=2, within=300.0)
+    await env.subscribe(["http://127.0.0.1:1/none"])
+    database = await Database.connect(env.dsn, name="relay retention", size=2, timeout=300.0)
     # Create the data before the first run, so that the server's follow-up work does not skew the comparison.
     await bench.fill(database)
-    alone = await measure(load, ground)
+    alone = await measure(load, env)
     bench.posting.clear()
-    removing = asyncio.create_task(bench.retain(database))
-    beside = await measure(load, ground)
+    removing = asyncio.create_task(bench.run_retention(database))
+    during = await measure(load, env)
     await removing
-    again = await measure(load, ground)
+    after = await measure(load, env)
     async with database.connection() as connection:
         dead = await connection.fetchval(_DEAD_ROWS)
     await database.close()
-    say(times_head("ingest latency, ms"))
-    for title, steady in (("alone", alone), ("during retention", beside), ("alone again", again)):
-        say(times_row(title, steady.answered_ms) + f"  {steady.answers}")
-    ratio = beside.answered_ms["p99"] / max(alone.answered_ms["p99"], again.answered_ms["p99"])
-    say(
+    report(latency_header("ingest latency, ms"))
+    for title, steady in (("alone", alone), ("during retention", during), ("alone again", after)):
+        report(latency_row(title, steady.answered_ms) + f"  {steady.answers}")
+    ratio = during.answered_ms["p99"] / max(alone.answered_ms["p99"], after.answered_ms["p99"])
+    report(
         f"dead rows in delivery_attempts: {dead}; p99 during retention: {ratio:.2f} x the slower run alone, limit "
-        f"{WANTED} x"
+        f"{MAX_RATIO} x"
     )
-    return ratio <= WANTED and dead == 0
+    return ratio <= MAX_RATIO and dead == 0
 
 
 def main() -> int:
@@ -133,14 +133,14 @@ def main() -> int:
     parser.add_argument("--events", type=int, default=50_000)
     parser.add_argument("--rate", type=float, default=200.0)
     parser.add_argument("--seconds", type=float, default=30.0)
-    asked = parser.parse_args()
+    options = parser.parse_args()
     # Stop the dispatchers from removing the expired data, because this process does that.
     os.environ |= {"RELAY_RETAIN_ATTEMPTS_DAYS": "3650", "RELAY_RETAIN_DELIVERED_DAYS": "3650"}
     os.environ["RELAY_RETAIN_DEAD_DAYS"] = "3650"
-    bench = Bench(asked.attempts, asked.events)
-    load = Load(asked.rate, asked.seconds, 1, 500, 1, 1)
-    with installation(bench.tell) as ground:
-        return 0 if asyncio.run(run(bench, load, ground)) else 1
+    bench = RetentionBench(options.attempts, options.events)
+    load = LoadSpec(options.rate, options.seconds, 1, 500, 1, 1)
+    with bench_environment(bench.on_progress) as env:
+        return 0 if asyncio.run(run(bench, load, env)) else 1
 
 
 if __name__ == "__main__":

@@ -25,21 +25,21 @@ from relay.domain.telemetry.events import Process
 from relay.observability.metrics import Metrics
 from relay.store.auth.snapshot import CredentialReader
 from relay.store.db import statements
-from relay.store.db.database import Commits, Database
+from relay.store.db.database import CommitMode, Database
 from relay.store.encryption.vault import Vault, new_key
-from relay.store.endpoints.config import Endpoints
-from relay.store.maintenance.health import LANES_AT_ONCE
-from relay.store.queue.deliveries import FIRST_LANE, Queue
-from relay.tools.loadtest.installation import Installation, installation
+from relay.store.endpoints.config import EndpointStore
+from relay.store.maintenance.health import LAG_SCAN_SIZE
+from relay.store.queue.deliveries import FIRST_ENDPOINT, Queue
+from relay.tools.loadtest.installation import BenchEnvironment, bench_environment
 from tests.store import bulk
 
-WITHIN_SECONDS = 600.0
-Answer = TypeVar("Answer")
+TIMEOUT_SECONDS = 600.0
+Result = TypeVar("Answer")
 
 PER_TENANT = 100
 KEYS = 100_000
-TIMES = 5
-TICK = 0.05
+REPETITIONS = 5
+MIN_CPU_SECONDS = 0.05
 """CPU times below this cannot be distinguished from zero."""
 CLAIMS = 20
 BATCH = 300
@@ -70,9 +70,9 @@ insert into keys (id, tenant, name, scopes, secret_sha256)
 select gen_random_uuid(), m.id, 'own', '{admin}', sha256(convert_to(m.id, 'UTF8')) from made m
 """
 # These statements run periodically or for a page, and are listed with typical arguments.
-_ASKED: tuple[tuple[str, str, tuple[object, ...]], ...] = (
+_PERIODIC_QUERIES: tuple[tuple[str, str, tuple[object, ...]], ...] = (
     ("measure_queue", "queue gauges, every 5 s", (1800.0, 259_200.0, 300.0)),
-    ("measure_lateness", "queue lag, every 5 s and per /readyz", (FIRST_LANE, LANES_AT_ONCE)),
+    ("measure_lateness", "queue lag, every 5 s and per /readyz", (FIRST_ENDPOINT, LAG_SCAN_SIZE)),
     ("bury_removed", "the reaper, every 5 s", (500,)),
     ("next_due", "next due time", ([], [], [], 4, True, 256)),
     ("list_endpoints", "a page of 50 endpoints", ("acct_1", uuid.UUID(int=(1 << 128) - 1), 51, None)),
@@ -80,7 +80,7 @@ _ASKED: tuple[tuple[str, str, tuple[object, ...]], ...] = (
 )
 
 
-def say(line: str) -> None:
+def report(line: str) -> None:
     print(line, flush=True)
 
 
@@ -93,55 +93,57 @@ class Column:
 
 
 @dataclass(frozen=True, slots=True)
-class Bench:
+class ScaleBench:
     """The measurements against one database of endpoints."""
 
-    ground: Installation
+    env: BenchEnvironment
     database: Database
     claims: Database
     column: Column
 
-    def tell(self, row: str, cell: str) -> None:
+    def add_cell(self, row: str, cell: str) -> None:
         self.column.cells[row] = cell
-        say(f"{self.column.title:>30}  {row}: {cell}")
+        report(f"{self.column.title:>30}  {row}: {cell}")
 
     async def count(self) -> None:
         """Measure with an empty queue, then with a backlog on a few endpoints, then with a backlog on many."""
         await self.count_snapshot()
-        await self.count_asked("empty queue")
+        await self.count_queries("empty queue")
         await self.count_claims("empty queue", CLAIMS)
         async with self.database.connection() as connection:
-            lanes = [row[0] for row in await connection.fetch("select id from endpoints order by id")]
-        await self.owe(BATCH * CLAIMS, lanes[:BATCH])
+            endpoint_ids = [row[0] for row in await connection.fetch("select id from endpoints order by id")]
+        await self.add_backlog(BATCH * CLAIMS, endpoint_ids[:BATCH])
         await self.count_claims(f"backlog on {BATCH} endpoints", CLAIMS)
-        await self.count_asked(f"backlog on {BATCH} endpoints")
-        if len(lanes) > 100_000:
-            await self.owe(200_000, lanes[: len(lanes) // 10])
+        await self.count_queries(f"backlog on {BATCH} endpoints")
+        if len(endpoint_ids) > 100_000:
+            await self.add_backlog(200_000, endpoint_ids[: len(endpoint_ids) // 10])
             await self.count_claims("backlog on 10% of endpoints", CLAIMS)
-            await self.count_asked("backlog on 10% of endpoints")
+            await self.count_queries("backlog on 10% of endpoints")
             await self.count_credentials()
 
-    async def owe(self, rows: int, lanes: list[uuid.UUID]) -> None:
+    async def add_backlog(self, rows: int, endpoint_ids: list[uuid.UUID]) -> None:
         """Add `rows` pending deliveries."""
         async with self.database.connection() as connection:
-            await bulk.owe(connection, rows, lanes)
+            await bulk.enqueue(connection, rows, endpoint_ids)
             await bulk.analyze(connection)
 
     async def count_snapshot(self) -> None:
         """Measure the cost of a gateway's routing snapshot."""
-        endpoints = Endpoints(self.database, Vault([new_key()]))
+        endpoints = EndpointStore(self.database, Vault([new_key()]))
         before = _memory()
-        took, stall, snapshot = await _watched(endpoints.snapshot)
+        cpu_seconds, stall, snapshot = await _measure_stall(endpoints.snapshot)
         rules = sum(1 for _ in snapshot.rules.rules)
-        self.tell("a gateway loads all routing rules", f"{took:.1f} s of CPU, longest stall {1e3 * stall:.0f} ms")
-        self.tell("gateway memory", f"{(_memory() - before) / max(rules, 1):,.0f} bytes per endpoint")
+        self.add_cell(
+            "a gateway loads all routing rules", f"{cpu_seconds:.1f} s of CPU, longest stall {1e3 * stall:.0f} ms"
+        )
+        self.add_cell("gateway memory", f"{(_memory() - before) / max(rules, 1):,.0f} bytes per endpoint")
         tenant = snapshot.rules.rules[0].tenant
-        began = time.process_time()
-        for place in range(1, 1001):
-            snapshot.rules.route(tenant, f"order.paid.{place}")
-        self.tell(f"routing an event to {PER_TENANT} endpoints", f"{1e3 * (time.process_time() - began):.0f} µs")
+        started = time.process_time()
+        for index in range(1, 1001):
+            snapshot.rules.route(tenant, f"order.paid.{index}")
+        self.add_cell(f"routing an event to {PER_TENANT} endpoints", f"{1e3 * (time.process_time() - started):.0f} µs")
         spent = []
-        for _ in range(TIMES):
+        for _ in range(REPETITIONS):
             await endpoints.create(
                 tenant,
                 uuid.uuid4(),
@@ -150,10 +152,10 @@ class Bench:
                 secret=Secret("whsec_x"),
             )
             known = snapshot
-            began = time.process_time()
+            started = time.process_time()
             snapshot = await endpoints.snapshot(known)
-            spent.append(time.process_time() - began)
-        self.tell("a gateway applies one change", f"{1e3 * min(spent):.1f} ms of CPU")
+            spent.append(time.process_time() - started)
+        self.add_cell("a gateway applies one change", f"{1e3 * min(spent):.1f} ms of CPU")
 
     async def count_credentials(self) -> None:
         """Measure the credential reload that every gateway performs after a key changes."""
@@ -162,64 +164,67 @@ class Bench:
             for table in ("tenants", "keys"):
                 await connection.execute(f"vacuum (analyze) {table}")
         reader = CredentialReader(self.database, Vault([new_key()]), monotonic=time.monotonic)
-        before, spent = _memory(), self.ground.postgres_seconds()
-        took, stall, found = await _watched(lambda: reader.read(None))
-        spent = self.ground.postgres_seconds() - spent
+        before, spent = _memory(), self.env.postgres_seconds()
+        cpu_seconds, stall, found = await _measure_stall(lambda: reader.read(None))
+        spent = self.env.postgres_seconds() - spent
         assert found is not None, "the first read always returns credentials"
-        self.tell(
+        self.add_cell(
             f"a gateway loads {KEYS:,} tenants with one key each",
             (
-                f"{spent:.1f} s of database CPU, {took:.1f} s of gateway CPU, longest stall {1e3 * stall:.0f} ms, "
+                f"{spent:.1f} s of database CPU, {cpu_seconds:.1f} s of gateway CPU, longest stall {1e3 * stall:.0f} ms, "
                 f"{(_memory() - before) / KEYS:,.0f} bytes each"
             ),
         )
 
-    async def count_asked(self, title: str) -> None:
+    async def count_queries(self, title: str) -> None:
         """Count the database blocks that each periodic statement reads."""
-        for name, what, arguments in _ASKED:
-            began = self.ground.postgres_seconds()
+        for name, label, arguments in _PERIODIC_QUERIES:
+            started = self.env.postgres_seconds()
             async with self.database.connection() as connection, connection.transaction():
                 text = await connection.fetchval(
                     f"explain (analyze, buffers, format json) {statements.text(name)}", *arguments
                 )
             top = json.loads(text)[0]
             blocks = top["Plan"]["Shared Hit Blocks"] + top["Plan"]["Shared Read Blocks"]
-            spent = self.ground.postgres_seconds() - began
-            self.tell(f"{what} ({title})", f"{blocks:,} blocks" + (f", {1e3 * spent:.0f} ms" if spent >= TICK else ""))
+            spent = self.env.postgres_seconds() - started
+            self.add_cell(
+                f"{label} ({title})",
+                f"{blocks:,} blocks" + (f", {1e3 * spent:.0f} ms" if spent >= MIN_CPU_SECONDS else ""),
+            )
 
     async def count_claims(self, title: str, claims: int) -> None:
         """Measure the database CPU time and row count of consecutive claims."""
         queue = Queue(self.claims, self.database)
-        after, rows = FIRST_LANE, 0
+        after, rows = FIRST_ENDPOINT, 0
         await queue.claim_due(after=after, batch=1, token=uuid.uuid4(), lease_seconds=600)
-        began = self.ground.postgres_seconds()
+        started = self.env.postgres_seconds()
         for _ in range(claims):
             claim = await queue.claim_due(after=after, batch=BATCH, token=uuid.uuid4(), lease_seconds=600)
             after = claim.resume_after
             rows += len(claim.deliveries)
-        spent = self.ground.postgres_seconds() - began
+        spent = self.env.postgres_seconds() - started
         cell = f"{rows / claims:.0f} rows, {1e3 * spent / claims:.1f} ms of database CPU"
-        self.tell(f"a claim ({title})", cell + (f", {1e6 * spent / rows:.0f} µs per row" if rows else ""))
+        self.add_cell(f"a claim ({title})", cell + (f", {1e6 * spent / rows:.0f} µs per row" if rows else ""))
 
 
-async def _watched(work: Callable[[], Awaitable[Answer]]) -> tuple[float, float, Answer]:
+async def _measure_stall(work: Callable[[], Awaitable[Result]]) -> tuple[float, float, Result]:
     """Run `work`, and return its CPU seconds, the longest time that it blocked the event loop, and its result."""
-    longest, over = 0.0, asyncio.Event()
+    longest, finished = 0.0, asyncio.Event()
 
     async def watch() -> None:
         nonlocal longest
-        while not over.is_set():
-            began = time.process_time()
+        while not finished.is_set():
+            started = time.process_time()
             await asyncio.sleep(0.002)
-            longest = max(longest, time.process_time() - began)
+            longest = max(longest, time.process_time() - started)
 
     async with asyncio.TaskGroup() as group:
         group.create_task(watch())
-        began = time.process_time()
-        answer = await work()
-        took = time.process_time() - began
-        over.set()
-    return took, longest, answer
+        started = time.process_time()
+        result = await work()
+        cpu_seconds = time.process_time() - started
+        finished.set()
+    return cpu_seconds, longest, result
 
 
 def _memory() -> int:
@@ -228,18 +233,18 @@ def _memory() -> int:
 
 
 @asynccontextmanager
-async def filled(ground: Installation, endpoints: int, column: Column) -> AsyncIterator[Bench]:
+async def filled(env: BenchEnvironment, endpoints: int, column: Column) -> AsyncIterator[ScaleBench]:
     """Fill the environment's database with endpoints."""
-    await ground.migrate()
-    database = await Database.connect(ground.dsn, name="scale", size=2, within=WITHIN_SECONDS)
-    claims = await Database.connect(ground.dsn, name="scale", size=1, commits=Commits.LAZY, within=WITHIN_SECONDS)
+    await env.migrate()
+    database = await Database.connect(env.dsn, name="scale", size=2, timeout=TIMEOUT_SECONDS)
+    claims = await Database.connect(env.dsn, name="scale", size=1, commits=CommitMode.LAZY, timeout=TIMEOUT_SECONDS)
     try:
         async with database.connection() as connection:
             await connection.execute(_TENANTS, 1 + endpoints // PER_TENANT)
             await connection.execute(_ENDPOINTS, endpoints, PER_TENANT)
             await connection.execute("vacuum (analyze) tenants")
             await bulk.analyze(connection)
-        yield Bench(ground, database, claims, column)
+        yield ScaleBench(env, database, claims, column)
     finally:
         await claims.close()
         await database.close()
@@ -248,7 +253,7 @@ async def filled(ground: Installation, endpoints: int, column: Column) -> AsyncI
 def exposition_bytes(consumers: int) -> tuple[int, int]:
     """Return the bytes and lines of a dispatcher's metrics after it has seen this many endpoints."""
     metrics = Metrics(Process.DISPATCHER)
-    metrics.introduce(f"consumer-{n}" for n in range(consumers))
+    metrics.register_consumers(f"consumer-{n}" for n in range(consumers))
     text = metrics.exposition()[1]
     metrics.close()
     return len(text), text.count(b"\n")
@@ -266,20 +271,20 @@ def main() -> int:
     """Run the benchmark for each endpoint count and print the table."""
     parser = argparse.ArgumentParser(prog="python -m benchmarks.scale")
     parser.add_argument("--endpoints", type=int, nargs="+", default=[1_000, 1_000_000])
-    asked = parser.parse_args()
+    options = parser.parse_args()
     columns = []
 
-    async def count(ground: Installation, number: int) -> None:
+    async def count(env: BenchEnvironment, number: int) -> None:
         columns.append(Column(f"{number:,} endpoints"))
-        async with filled(ground, number, columns[-1]) as bench:
+        async with filled(env, number, columns[-1]) as bench:
             await bench.count()
         size, lines = exposition_bytes(number)
-        bench.tell("/metrics of a dispatcher", f"{size / 1024:,.0f} KiB in {lines:,} lines")
+        bench.add_cell("/metrics of a dispatcher", f"{size / 1024:,.0f} KiB in {lines:,} lines")
 
-    for number in asked.endpoints:
-        with installation(say) as ground:
-            asyncio.run(count(ground, number))
-    say(table(columns))
+    for number in options.endpoints:
+        with bench_environment(report) as env:
+            asyncio.run(count(env, number))
+    report(table(columns))
     return 0
 
 

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from relay import __version__, settings
-from relay.api.app import description
+from relay.api.app import openapi_document
 from relay.api.openapi import curl_examples
 from relay.console.pages.endpoints import snippets
 from relay.domain.events import verification
@@ -28,7 +28,7 @@ COMMAND = "python -m scripts.generate_docs"
 
 
 @dataclass(frozen=True, slots=True)
-class Part:
+class GeneratedSection:
     """A named section of a page, and the function that generates it."""
 
     page: Path
@@ -39,48 +39,52 @@ class Part:
         """Return a pattern that matches the opening marker, the content and the closing marker."""
         return re.compile(rf"(<!-- {self.name}: made by [^>]*-->\n\n)(.*?)(\n<!-- {self.name}: end -->)", re.DOTALL)
 
-    def written(self) -> str:
+    def read(self) -> str:
         """Return the section's current content. Raise `LookupError` if the page does not have it."""
-        found = self.pattern().search(self.page.read_text())
-        if found is None:
+        match = self.pattern().search(self.page.read_text())
+        if match is None:
             raise LookupError(f"{self.page.relative_to(ROOT)} has no section named {self.name}")
-        return found[2]
+        return match[2]
 
     def write(self) -> None:
         """Regenerate the section in the page."""
-        self.written()
-        page = self.pattern().sub(lambda found: found[1] + self.make() + found[3], self.page.read_text())
+        self.read()
+        page = self.pattern().sub(lambda match: match[1] + self.make() + match[3], self.page.read_text())
         self.page.write_text(page)
 
 
 DOCS = ROOT / "docs"
-SETTINGS = Part(DOCS / "reference/settings.md", "settings", settings.reference)
-METRICS = Part(DOCS / "reference/metrics.md", "metrics", metrics.reference)
-LOGS = Part(DOCS / "reference/logs.md", "logs", definitions.reference)
-COMMANDS = Part(DOCS / "reference/cli.md", "commands", commands.reference)
-ERROR_CODES = Part(DOCS / "reference/errors.md", "errors", problems.reference)
-CALLS = Part(DOCS / "reference/api.md", "calls", lambda: curl_examples.reference(description(__version__)))
-ANSWERS = Part(DOCS / "guides/retries.md", "answers", responses_table.reference)
-SCHEDULES = Part(DOCS / "guides/retries.md", "schedules", retry_table.reference)
-REFUSALS = Part(DOCS / "operations/security.md", "refusals", rejections_table.reference)
-FAULTS = Part(DOCS / "operations/maintenance.md", "faults", verification.reference)
+SETTINGS = GeneratedSection(DOCS / "reference/settings.md", "settings", settings.reference)
+METRICS = GeneratedSection(DOCS / "reference/metrics.md", "metrics", metrics.reference)
+LOGS = GeneratedSection(DOCS / "reference/logs.md", "logs", definitions.reference)
+COMMANDS = GeneratedSection(DOCS / "reference/cli.md", "commands", commands.reference)
+ERROR_CODES = GeneratedSection(DOCS / "reference/errors.md", "errors", problems.reference)
+CALLS = GeneratedSection(
+    DOCS / "reference/api.md", "calls", lambda: curl_examples.reference(openapi_document(__version__))
+)
+RESPONSES = GeneratedSection(DOCS / "guides/retries.md", "answers", responses_table.reference)
+SCHEDULES = GeneratedSection(DOCS / "guides/retries.md", "schedules", retry_table.reference)
+REJECTIONS = GeneratedSection(DOCS / "operations/security.md", "refusals", rejections_table.reference)
+VIOLATIONS = GeneratedSection(DOCS / "operations/maintenance.md", "faults", verification.reference)
 SWEEP_PAGE = DOCS / "performance.md"
 SWEEP_RESULT = SWEEP_PAGE.with_suffix("") / "sweep.json"
-SWEEP = Part(SWEEP_PAGE, "sweep", lambda: sweep_report.part(sweep.read(SWEEP_RESULT.read_bytes()), SWEEP_PAGE.stem))
-PARTS = (SETTINGS, METRICS, LOGS, COMMANDS, ERROR_CODES, CALLS, ANSWERS, SCHEDULES, REFUSALS, FAULTS, SWEEP)
+SWEEP = GeneratedSection(
+    SWEEP_PAGE, "sweep", lambda: sweep_report.render_section(sweep.decode(SWEEP_RESULT.read_bytes()), SWEEP_PAGE.stem)
+)
+SECTIONS = (SETTINGS, METRICS, LOGS, COMMANDS, ERROR_CODES, CALLS, RESPONSES, SCHEDULES, REJECTIONS, VIOLATIONS, SWEEP)
 
 RECEIVERS = ROOT / "src" / "relay" / "console" / "receivers"
 
 
 def receivers() -> dict[Path, str]:
     """Return the console's receiver snippets by path, extracted from the tested examples in the documentation."""
-    return {RECEIVERS / name: block(*place).text + "\n" for name, place in snippets.FILES.items()}
+    return {RECEIVERS / name: block(*location).text + "\n" for name, location in snippets.FILES.items()}
 
 
 if __name__ == "__main__":
-    for part in PARTS:
-        part.write()
-    for name, drawn in sweep_report.plots(sweep.read(SWEEP_RESULT.read_bytes())).items():
-        (SWEEP_RESULT.parent / name).write_text(drawn)
+    for section in SECTIONS:
+        section.write()
+    for name, svg in sweep_report.plots(sweep.decode(SWEEP_RESULT.read_bytes())).items():
+        (SWEEP_RESULT.parent / name).write_text(svg)
     for path, text in receivers().items():
         path.write_text(text, encoding="utf-8")

@@ -19,52 +19,52 @@ from playwright.async_api import Browser
 from relay.store.db.database import Database
 from tests.console.browser.conftest import sign_in
 from tests.docs.tree import ROOT
-from tests.support.browser import DARK, LIGHT, PHONE, find_browser, running, watched
+from tests.support.browser import DARK, LIGHT, PHONE, find_browser, monitored, running_browser
 from tests.support.installation import eventually
-from tests.support.scene import SEEN_SECONDS, Scene, scene_of_its_own
+from tests.support.scene import WAIT_SECONDS, Showcase, standalone_showcase
 
-FOLDER = ROOT / "docs" / "images"
-MOST_BYTES = 150_000
-DESK: Mapping[str, Any] = {"viewport": {"width": 1280, "height": 760}}
-LOOKS: Mapping[str, Mapping[str, Any]] = {
-    "": {**DESK, **LIGHT},
-    "-dark": {**DESK, **DARK},
+IMAGE_DIRECTORY = ROOT / "docs" / "images"
+MAX_BYTES = 150_000
+DESKTOP: Mapping[str, Any] = {"viewport": {"width": 1280, "height": 760}}
+VARIANTS: Mapping[str, Mapping[str, Any]] = {
+    "": {**DESKTOP, **LIGHT},
+    "-dark": {**DESKTOP, **DARK},
     "-phone": {**PHONE, **LIGHT},
 }
 """Browser options by file name suffix."""
 LIVE_SECONDS = 2.5
-TALLEST = 1400
+MAX_HEIGHT = 1400
 """Screenshots are cropped to this many pixels."""
 
 
-class Shot(NamedTuple):
+class Screenshot(NamedTuple):
     """A page to capture, its file name, and its variants."""
 
     name: str
     path: str
-    looks: tuple[str, ...] = ("",)
+    variants: tuple[str, ...] = ("",)
 
 
-def shots(scene: Scene) -> list[Shot]:
+def shots(scene: Showcase) -> list[Screenshot]:
     """List the screenshots to take."""
-    everywhere = tuple(LOOKS)
+    all_variants = tuple(VARIANTS)
     return [
-        Shot("overview", "/console/", everywhere),
-        Shot("events", "/console/events", ("", "-phone")),
-        Shot("receipt", f"/console/receipts/{scene.receipts['dead']}", everywhere),
-        Shot("receipt-waiting", f"/console/receipts/{scene.receipts['retried']}"),
-        Shot("endpoints", "/console/endpoints"),
-        Shot("endpoint", f"/console/endpoints/{scene.endpoints['crm']}"),
-        Shot("dead-letters", "/console/dead-letters", ("", "-phone")),
-        Shot("redrive", "/console/dead-letters/redrive"),
-        Shot("endpoint-new", "/console/endpoints/new"),
-        Shot("tail", "/console/tail"),
-        Shot("settings", "/console/settings"),
-        *(Shot(name, f"/console/settings/{name}") for name in ("keys", "sources", "schemas", "audit")),
+        Screenshot("overview", "/console/", all_variants),
+        Screenshot("events", "/console/events", ("", "-phone")),
+        Screenshot("receipt", f"/console/receipts/{scene.receipts['dead']}", all_variants),
+        Screenshot("receipt-waiting", f"/console/receipts/{scene.receipts['retried']}"),
+        Screenshot("endpoints", "/console/endpoints"),
+        Screenshot("endpoint", f"/console/endpoints/{scene.endpoints['crm']}"),
+        Screenshot("dead-letters", "/console/dead-letters", ("", "-phone")),
+        Screenshot("redrive", "/console/dead-letters/redrive"),
+        Screenshot("endpoint-new", "/console/endpoints/new"),
+        Screenshot("tail", "/console/tail"),
+        Screenshot("settings", "/console/settings"),
+        *(Screenshot(name, f"/console/settings/{name}") for name in ("keys", "sources", "schemas", "audit")),
     ]
 
 
-_A_MONTH_BEHIND = """
+_INSERT_HISTORY = """
 create temporary view days as select (now() at time zone 'UTC')::date - ago as day from generate_series(1, 30) ago;
 update tenants set created_at = now() - interval '31 days';
 insert into commit_days select day, 100000, 0.004, 0.014 from days;
@@ -77,21 +77,21 @@ from days, unnest(array['warehouse', 'accounting']) consumer;
 """A month of synthetic history, from which the overview computes its normal ranges."""
 
 
-async def settle(scene: Scene) -> None:
+async def settle(scene: Showcase) -> None:
     """Insert the history, then wait until the signals, which lag by a few seconds, include the recent events."""
     assert scene.installation.dsn is not None
-    database = await Database.connect(scene.installation.dsn, name="relay screenshots", size=1, within=SEEN_SECONDS)
+    database = await Database.connect(scene.installation.dsn, name="relay screenshots", size=1, timeout=WAIT_SECONDS)
     try:
         async with database.connection() as connection:
-            await connection.execute(_A_MONTH_BEHIND)
+            await connection.execute(_INSERT_HISTORY)
     finally:
         await database.close()
 
-    async def is_told() -> bool:
+    async def has_signals() -> bool:
         signals = scene.call("GET", "/v1/signals")
         return bool(signals["commit_latency"]["events"] and signals["throughput"]["acked_per_second"])
 
-    await eventually(is_told, SEEN_SECONDS, "the signals")
+    await eventually(has_signals, WAIT_SECONDS, "the signals")
 
 
 def write_small(png: bytes, path: Path) -> None:
@@ -101,50 +101,50 @@ def write_small(png: bytes, path: Path) -> None:
     )
 
 
-async def take(scene: Scene, browser: Browser, look: str, folder: Path) -> list[Path]:
+async def take(scene: Showcase, browser: Browser, variant: str, directory: Path) -> list[Path]:
     """Take all screenshots of one variant and return their paths."""
     taken = []
-    async with watched(browser, scene.gateway.url, **LOOKS[look]) as watch:
+    async with monitored(browser, scene.gateway.url, **VARIANTS[variant]) as watch:
         page = await watch.context.new_page()
         await sign_in(page, scene.admin)
         await page.wait_for_url("**/console/?*")
-        for shot in (each for each in shots(scene) if look in each.looks):
+        for shot in (each for each in shots(scene) if variant in each.variants):
             await page.goto(shot.path)
             if shot.name == "tail":
-                await asyncio.to_thread(_go_on, scene)
+                await asyncio.to_thread(_send_events, scene)
             await page.wait_for_timeout(LIVE_SECONDS * 1000)
-            height = min(TALLEST, await page.evaluate("document.documentElement.scrollHeight"))
-            width = LOOKS[look]["viewport"]["width"]
+            height = min(MAX_HEIGHT, await page.evaluate("document.documentElement.scrollHeight"))
+            width = VARIANTS[variant]["viewport"]["width"]
             picture = await page.screenshot(full_page=True, clip={"x": 0, "y": 0, "width": width, "height": height})
-            path = folder / f"console-{shot.name}{look}.png"
+            path = directory / f"console-{shot.name}{variant}.png"
             write_small(picture, path)
             taken.append(path)
     return taken
 
 
-def _go_on(scene: Scene) -> None:
+def _send_events(scene: Showcase) -> None:
     """Send events for the live tail to show."""
     for kind in ("order.paid", "order.shipped", "payout.made", "order.paid"):
         scene.send(kind)
 
 
-async def run(scene: Scene, folder: Path) -> list[Path]:
+async def run(scene: Showcase, directory: Path) -> list[Path]:
     """Take all screenshots and return their paths."""
     await settle(scene)
     with tempfile.TemporaryDirectory(prefix="relay-browser-") as home:
-        async with running(find_browser(Path(home)), Path(home)) as browser:
-            return [path for look in LOOKS for path in await take(scene, browser, look, folder)]
+        async with running_browser(find_browser(Path(home)), Path(home)) as browser:
+            return [path for variant in VARIANTS for path in await take(scene, browser, variant, directory)]
 
 
 def main() -> int:
     """Write the screenshots. Return 1 if any is too large."""
-    FOLDER.mkdir(exist_ok=True)
-    with scene_of_its_own() as scene:
-        taken = asyncio.run(run(scene, FOLDER))
+    IMAGE_DIRECTORY.mkdir(exist_ok=True)
+    with standalone_showcase() as scene:
+        taken = asyncio.run(run(scene, IMAGE_DIRECTORY))
     for path in taken:
         size = path.stat().st_size
         print(f"{path.relative_to(ROOT)} {size // 1000} kB")
-    return int(any(path.stat().st_size > MOST_BYTES for path in taken))
+    return int(any(path.stat().st_size > MAX_BYTES for path in taken))
 
 
 if __name__ == "__main__":

@@ -12,22 +12,22 @@ from relay.cli.main import relay
 
 def commands() -> Iterator[tuple[click.Context, click.Command]]:
     """Yield every command that is not a group, in help order, with a context that has its full name."""
-    yield from _below(click.Context(relay, info_name="relay"), relay)
+    yield from _leaf_commands(click.Context(relay, info_name="relay"), relay)
 
 
-def _below(ctx: click.Context, group: click.Group) -> Iterator[tuple[click.Context, click.Command]]:
+def _leaf_commands(ctx: click.Context, group: click.Group) -> Iterator[tuple[click.Context, click.Command]]:
     for name in group.list_commands(ctx):
         command = group.get_command(ctx, name)
         if command is None:
             continue
         inner = click.Context(command, parent=ctx, info_name=name)
         if isinstance(command, click.Group):
-            yield from _below(inner, command)
+            yield from _leaf_commands(inner, command)
         else:
             yield inner, command
 
 
-def example_of(command: click.Command) -> list[str]:
+def example_lines(command: click.Command) -> list[str]:
     """Return the lines of the command's example."""
     _, _, lines = (command.epilog or "").partition("Example:\n")
     return [line.strip() for line in lines.splitlines()]
@@ -40,7 +40,7 @@ def reference() -> str:
 
 def _section(ctx: click.Context, command: click.Command) -> Iterator[str]:
     yield from (f"### relay {' '.join(ctx.command_path.split()[1:])}", "", *_help(command), "")
-    yield from ("```sh", *example_of(command), "```", "")
+    yield from ("```sh", *example_lines(command), "```", "")
     yield f"Usage: `{' '.join([ctx.command_path, *command.collect_usage_pieces(ctx)])}`"
     options = [row for row in map(_row, command.get_params(ctx)) if row]
     if options:

@@ -15,17 +15,17 @@ Move = TypeVar("Move", bound=StrEnum)
 def diagram(start: State, moves: Mapping[tuple[State, Move], State]) -> str:
     """Render a transition table with one arrow per pair of states, labeled with all of its transitions."""
     arrows: dict[tuple[State, State], list[Move]] = {}
-    for (state, move), after in moves.items():
-        arrows.setdefault((state, after), []).append(move)
-    lines = [f"    {state} --> {after}: {', '.join(labels)}" for (state, after), labels in arrows.items()]
+    for (state, move), next_state in moves.items():
+        arrows.setdefault((state, next_state), []).append(move)
+    lines = [f"    {state} --> {next_state}: {', '.join(labels)}" for (state, next_state), labels in arrows.items()]
     return "\n".join(["stateDiagram-v2", f"    [*] --> {start}", *lines, ""])
 
 
 def delivery_diagram() -> str:
     """Render the delivery lifecycle."""
-    return diagram(lifecycle.DeliveryStatus.PENDING, lifecycle.MOVES)
+    return diagram(lifecycle.DeliveryStatus.PENDING, lifecycle.TRANSITIONS)
 
 
 def breaker_diagram() -> str:
     """Render the states of an endpoint's circuit breaker."""
-    return diagram(circuit_breaker.BreakerState.CLOSED, circuit_breaker.MOVES)
+    return diagram(circuit_breaker.BreakerState.CLOSED, circuit_breaker.TRANSITIONS)

@@ -5,36 +5,36 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from relay.domain.egress.addresses import SPECIAL_IPV4, SPECIAL_IPV6
-from relay.domain.egress.policy import NEVER_OPENED, OPENED_FOR_DEVELOPMENT
-from relay.domain.egress.rejection import RefusalReason
+from relay.domain.egress.policy import ALLOWED_IN_DEVELOPMENT, NEVER_ALLOWED
+from relay.domain.egress.rejection import EgressRejectionReason
 
-_SAID = {
-    RefusalReason.MALFORMED: "whitespace, control characters, backslashes, unescaped percent signs,"
+_DESCRIPTIONS = {
+    EgressRejectionReason.MALFORMED: "whitespace, control characters, backslashes, unescaped percent signs,"
     " and `.` or `..` path segments",
-    RefusalReason.TOO_LONG: "a URL longer than 2,048 characters",
-    RefusalReason.SCHEME: "any scheme but `https`; `http` is allowed if `RELAY_REQUIRE_HTTPS` is false",
-    RefusalReason.USERINFO: "credentials before an `@`; send them in a header instead",
-    RefusalReason.FRAGMENT: "a `#` fragment",
-    RefusalReason.HOST: "non-canonical IP addresses (`127.1`, `0x7f000001`, `2130706433`, zone IDs)"
+    EgressRejectionReason.TOO_LONG: "a URL longer than 2,048 characters",
+    EgressRejectionReason.SCHEME: "any scheme but `https`; `http` is allowed if `RELAY_REQUIRE_HTTPS` is false",
+    EgressRejectionReason.USERINFO: "credentials before an `@`; send them in a header instead",
+    EgressRejectionReason.FRAGMENT: "a `#` fragment",
+    EgressRejectionReason.HOST: "non-canonical IP addresses (`127.1`, `0x7f000001`, `2130706433`, zone IDs)"
     " and invalid hostnames",
-    RefusalReason.PORT: "a port that is not in `RELAY_ALLOWED_PORTS` or is not a plain number",
-    RefusalReason.CREDENTIAL: (
+    EgressRejectionReason.PORT: "a port that is not in `RELAY_ALLOWED_PORTS` or is not a plain number",
+    EgressRejectionReason.CREDENTIAL: (
         "a Discord webhook or Telegram bot URL that contains its token, checked when you save the endpoint; see "
         "[Telegram and Discord](../guides/endpoints.md#telegram-and-discord)"
     ),
-    RefusalReason.NO_ADDRESS: "a hostname that resolves to no address",
-    RefusalReason.UNREADABLE_ADDRESS: "a resolved address that cannot be parsed or was not validated before connecting",
-    RefusalReason.OWN_ADDRESS: "an address that Relay itself listens on; if loopback is allowed, only its own ports",
+    EgressRejectionReason.NO_ADDRESS: "a hostname that resolves to no address",
+    EgressRejectionReason.UNREADABLE_ADDRESS: "a resolved address that cannot be parsed or was not validated before connecting",
+    EgressRejectionReason.OWN_ADDRESS: "an address that Relay itself listens on; if loopback is allowed, only its own ports",
 }
 """Descriptions of the reasons that are not defined by address ranges."""
 
 FOR_DEVELOPMENT = "`RELAY_ALLOW_PRIVATE_ENDPOINTS`, `RELAY_EGRESS_ALLOW_CIDRS`"
 BY_RANGE = "`RELAY_EGRESS_ALLOW_CIDRS`"
-_OPENED_BY = {
-    RefusalReason.SCHEME: "`RELAY_REQUIRE_HTTPS`",
-    RefusalReason.PORT: "`RELAY_ALLOWED_PORTS`",
-    RefusalReason.OWN_ADDRESS: "`RELAY_ALLOW_PRIVATE_ENDPOINTS`",
-    RefusalReason.METADATA: f"{BY_RANGE} with that exact address",
+_ALLOWED_BY = {
+    EgressRejectionReason.SCHEME: "`RELAY_REQUIRE_HTTPS`",
+    EgressRejectionReason.PORT: "`RELAY_ALLOWED_PORTS`",
+    EgressRejectionReason.OWN_ADDRESS: "`RELAY_ALLOW_PRIVATE_ENDPOINTS`",
+    EgressRejectionReason.METADATA: f"{BY_RANGE} with that exact address",
 }
 
 
@@ -44,26 +44,26 @@ def reference() -> str:
         [
             "| reason | rejected | allowed by |",
             "|---|---|---|",
-            *(f"| `{reason}` | {_what(reason)} | {_opened_by(reason)} |" for reason in RefusalReason),
+            *(f"| `{reason}` | {_describe(reason)} | {_allowed_by(reason)} |" for reason in EgressRejectionReason),
             "",
         ]
     )
 
 
-def _what(reason: RefusalReason) -> str:
-    return _SAID.get(reason) or ", ".join(f"`{text}`" for text in _ranges(reason))
+def _describe(reason: EgressRejectionReason) -> str:
+    return _DESCRIPTIONS.get(reason) or ", ".join(f"`{text}`" for text in _ranges(reason))
 
 
-def _ranges(reason: RefusalReason) -> Iterator[str]:
+def _ranges(reason: EgressRejectionReason) -> Iterator[str]:
     for row in (*SPECIAL_IPV4, *SPECIAL_IPV6):
         if row.reason is reason:
             single = row.network.prefixlen == row.network.max_prefixlen
             yield str(row.network[0]) if single else str(row.network)
 
 
-def _opened_by(reason: RefusalReason) -> str:
-    if reason in _OPENED_BY:
-        return _OPENED_BY[reason]
-    if reason in _SAID or reason in NEVER_OPENED:
+def _allowed_by(reason: EgressRejectionReason) -> str:
+    if reason in _ALLOWED_BY:
+        return _ALLOWED_BY[reason]
+    if reason in _DESCRIPTIONS or reason in NEVER_ALLOWED:
         return "nothing"
-    return FOR_DEVELOPMENT if reason in OPENED_FOR_DEVELOPMENT else BY_RANGE
+    return FOR_DEVELOPMENT if reason in ALLOWED_IN_DEVELOPMENT else BY_RANGE

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from relay.domain.delivery.outcome import OutcomeReason, Ruling, rule
-from relay.domain.delivery.request import ErrorClass, SendFacts
+from relay.domain.delivery.outcome import Classification, OutcomeReason, classify_result
+from relay.domain.delivery.request import ErrorClass, SendResult
 
 STATUSES = range(100, 1000)
 """All three-digit status codes."""
 
-TO = "\N{EN DASH}"
+RANGE_DASH = "\N{EN DASH}"
 
-_THEN = {
+_ACTIONS = {
     OutcomeReason.ACCEPTED: "acknowledged, even if reading the body fails",
     OutcomeReason.NOT_READY: "retried",
     OutcomeReason.THROTTLED: "retried; all deliveries to this endpoint wait for `Retry-After`",
@@ -33,26 +33,28 @@ _THEN = {
 
 def reference() -> str:
     """Render one row per classification, in the order of `OutcomeReason`."""
-    came: dict[Ruling, list[str]] = {}
-    for ruling, statuses in _ranges():
-        came.setdefault(ruling, []).append(
-            f"{statuses[0]}" if len(statuses) == 1 else f"{statuses[0]}{TO}{statuses[-1]}"
+    results: dict[Classification, list[str]] = {}
+    for classification, statuses in _ranges():
+        results.setdefault(classification, []).append(
+            f"{statuses[0]}" if len(statuses) == 1 else f"{statuses[0]}{RANGE_DASH}{statuses[-1]}"
         )
     for error in ErrorClass:
-        came.setdefault(rule(SendFacts(error_class=error)), []).append(f"`{error}`")
+        results.setdefault(classify_result(SendResult(error_class=error)), []).append(f"`{error}`")
     rows = [
-        f"| {', '.join(came[ruling])} | {ruling.outcome_class} | `{ruling.reason}` | {_THEN[ruling.reason]} |"
-        for ruling in sorted(came, key=lambda ruling: list(OutcomeReason).index(ruling.reason))
+        f"| {', '.join(results[classification])} | {classification.outcome_class} | `{classification.reason}` | {_ACTIONS[classification.reason]} |"
+        for classification in sorted(
+            results, key=lambda classification: list(OutcomeReason).index(classification.reason)
+        )
     ]
     return "\n".join(["| status or error | class | reason | action |", "|---|---|---|---|", *rows, ""])
 
 
-def _ranges(statuses: Iterable[int] = STATUSES) -> Iterator[tuple[Ruling, list[int]]]:
+def _ranges(statuses: Iterable[int] = STATUSES) -> Iterator[tuple[Classification, list[int]]]:
     """Group consecutive status codes that have the same classification."""
     run: list[int] = []
     for status in statuses:
-        if run and rule(SendFacts(run[0])) is not rule(SendFacts(status)):
-            yield rule(SendFacts(run[0])), run
+        if run and classify_result(SendResult(run[0])) is not classify_result(SendResult(status)):
+            yield classify_result(SendResult(run[0])), run
             run = []
         run.append(status)
-    yield rule(SendFacts(run[0])), run
+    yield classify_result(SendResult(run[0])), run

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
-from relay.api.app import description
+from relay.api.app import openapi_document
 
-DOCUMENT = description("1.2.3")
+DOCUMENT = openapi_document("1.2.3")
 
 
 def operations(document: Any = DOCUMENT) -> dict[str, Any]:
@@ -19,17 +19,17 @@ def operations(document: Any = DOCUMENT) -> dict[str, Any]:
     }
 
 
-def contents() -> Iterator[tuple[str, str, dict[str, Any]]]:
+def media_types() -> Iterator[tuple[str, str, dict[str, Any]]]:
     """Yield the operation ID, a label and the media type object of every request and response body."""
     for name, operation in operations().items():
         bodies = operation.get("requestBody", {}).get("content", {})
-        answers = {
-            f"{status} {media_type}": said
+        responses = {
+            f"{status} {media_type}": media
             for status, response in operation["responses"].items()
-            for media_type, said in response.get("content", {}).items()
+            for media_type, media in response.get("content", {}).items()
         }
-        for which, said in {**bodies, **answers}.items():
-            yield name, which, said
+        for label, media in {**bodies, **responses}.items():
+            yield name, label, media
 
 
 def response_example(name: str) -> Any:

@@ -7,46 +7,46 @@ from typing import Any
 
 import pytest
 
-from relay.domain.delivery.lifecycle import DeliveryMove
+from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.telemetry.events import DeliveriesAcked, ReceiptsClosed
-from relay.services.receipts.batcher import Acking
+from relay.services.receipts.batcher import AckBatcher
 from relay.store.db.errors import StoreUnavailable
-from relay.store.queue.acks import AckWanted
-from tests.api.world import World, new_id
+from relay.store.queue.acks import AckRequest
+from tests.api.world import Harness, new_id
 from tests.support.administration import TENANT
 from tests.support.asgi import Reply
-from tests.support.world import Ear, real_ambient
+from tests.support.world import EventRecorder, real_runtime
 
 
-async def received(world: World) -> Any:
+async def received_event(harness: Harness) -> Any:
     """Return an event that its endpoint has received but not acknowledged."""
-    await world.create(name="ledger", ack="explicit")
-    accepted = await world.post_event()
-    await world.attempt(DeliveryMove.RECEIVE, OutcomeClass.SUCCESS)
+    await harness.create(name="ledger", ack="explicit")
+    accepted = await harness.post_event()
+    await harness.attempt(DeliveryTransition.RECEIVE, OutcomeClass.SUCCESS)
     return accepted
 
 
-async def ack(world: World, receipt: str, **body: object) -> Reply:
-    return await world.send("POST", f"/v1/receipts/{receipt}/acks", body)
+async def ack(harness: Harness, receipt: str, **body: object) -> Reply:
+    return await harness.send("POST", f"/v1/receipts/{receipt}/acks", body)
 
 
-async def test_what_was_received_waits_for_its_ack(world: World) -> None:
-    accepted = await received(world)
-    shown = (await world.get(f"/v1/receipts/{accepted['receipt_id']}")).json()
-    (delivery,) = shown["deliveries"]
+async def test_received_delivery_waits_for_ack(harness: Harness) -> None:
+    accepted = await received_event(harness)
+    view = (await harness.get(f"/v1/receipts/{accepted['receipt_id']}")).json()
+    (delivery,) = view["deliveries"]
     assert (delivery["status"], delivery["waiting_for"], delivery["boundary"]) == ("in_flight", "ack", "B4")
-    assert shown["state"] == "open"
+    assert view["state"] == "open"
 
 
-async def test_an_ack_closes_the_receipt_and_says_so(world: World) -> None:
-    accepted = await received(world)
+async def test_ack_closes_receipt(harness: Harness) -> None:
+    accepted = await received_event(harness)
     delivery = accepted["deliveries"][0]
-    reply = await ack(world, accepted["receipt_id"], delivery_id=delivery["id"])
+    reply = await ack(harness, accepted["receipt_id"], delivery_id=delivery["id"])
     assert reply.status == 200
-    said = reply.json()
-    acked_at = said.pop("acked_at")
-    assert said == {
+    body = reply.json()
+    acked_at = body.pop("acked_at")
+    assert body == {
         "receipt_id": accepted["receipt_id"],
         "delivery_id": delivery["id"],
         "endpoint_id": delivery["endpoint_id"],
@@ -54,75 +54,75 @@ async def test_an_ack_closes_the_receipt_and_says_so(world: World) -> None:
         "state": "closed",
         "outcome": "delivered",
     }
-    shown = (await world.get(f"/v1/receipts/{accepted['receipt_id']}")).json()
-    assert (shown["outcome"], shown["deliveries"][0]["acked_at"]) == ("delivered", acked_at)
-    assert [entry["what"] for entry in shown["timeline"]][-2:] == ["acked", "closed"]
+    view = (await harness.get(f"/v1/receipts/{accepted['receipt_id']}")).json()
+    assert (view["outcome"], view["deliveries"][0]["acked_at"]) == ("delivered", acked_at)
+    assert [entry["what"] for entry in view["timeline"]][-2:] == ["acked", "closed"]
 
 
-async def test_an_ack_names_its_consumer_as_well(world: World) -> None:
-    accepted = await received(world)
-    reply = await ack(world, accepted["receipt_id"], consumer="ledger")
+async def test_ack_by_consumer_name(harness: Harness) -> None:
+    accepted = await received_event(harness)
+    reply = await ack(harness, accepted["receipt_id"], consumer="ledger")
     assert (reply.status, reply.json()["delivery_id"]) == (200, accepted["deliveries"][0]["id"])
 
 
 @pytest.mark.parametrize("removed_first", [True, False])
-async def test_a_name_acks_nothing_of_the_endpoint_that_had_it_before(world: World, removed_first: bool) -> None:
+async def test_ack_by_name_ignores_removed_endpoint_of_same_name(harness: Harness, removed_first: bool) -> None:
     """An endpoint is removed, and another endpoint with a delivery of the same event takes its name."""
-    made = [await world.create(name=name, ack="explicit") for name in ("one", "other")]
-    old, new = made if removed_first else reversed(made)
-    receipt = (await world.post_event())["receipt_id"]
-    await world.send("DELETE", f"/v1/endpoints/{old['id']}")
-    await world.send("PATCH", f"/v1/endpoints/{new['id']}", {"name": old["name"]})
+    created = [await harness.create(name=name, ack="explicit") for name in ("one", "other")]
+    old, new = created if removed_first else reversed(created)
+    receipt = (await harness.post_event())["receipt_id"]
+    await harness.send("DELETE", f"/v1/endpoints/{old['id']}")
+    await harness.send("PATCH", f"/v1/endpoints/{new['id']}", {"name": old["name"]})
     for _ in range(2):
-        assert (await ack(world, receipt, consumer=old["name"])).json()["state"] == "open"
-    shown = (await world.get(f"/v1/receipts/{receipt}")).json()
-    (acked,) = [each for each in shown["deliveries"] if each["status"] == "delivered"]
+        assert (await ack(harness, receipt, consumer=old["name"])).json()["state"] == "open"
+    view = (await harness.get(f"/v1/receipts/{receipt}")).json()
+    (acked,) = [each for each in view["deliveries"] if each["status"] == "delivered"]
     assert acked["endpoint_id"] == new["id"]
-    assert [each["delivery_id"] for each in shown["timeline"] if each["what"] == "acked"] == [acked["id"]]
+    assert [each["delivery_id"] for each in view["timeline"] if each["what"] == "acked"] == [acked["id"]]
 
 
-async def test_the_same_ack_again_is_answered_with_the_same_bytes_and_told_once(world: World) -> None:
-    accepted = await received(world)
-    replies = [await ack(world, accepted["receipt_id"], consumer="ledger") for _ in range(3)]
+async def test_repeated_ack_returns_same_body_and_emits_once(harness: Harness) -> None:
+    accepted = await received_event(harness)
+    replies = [await ack(harness, accepted["receipt_id"], consumer="ledger") for _ in range(3)]
     assert len({reply.body for reply in replies}) == 1
-    assert [len(each.acks) for each in world.ear.of(DeliveriesAcked)] == [1]
-    assert [each.count for each in world.ear.of(ReceiptsClosed)] == [1]
+    assert [len(each.acks) for each in harness.recorder.of_type(DeliveriesAcked)] == [1]
+    assert [each.count for each in harness.recorder.of_type(ReceiptsClosed)] == [1]
 
 
-async def test_an_ack_is_taken_before_the_answer_to_its_delivery(world: World) -> None:
-    await world.create(name="ledger", ack="explicit")
-    accepted = await world.post_event()
-    await world.claim()
-    assert (await ack(world, accepted["receipt_id"], consumer="ledger")).json()["outcome"] == "delivered"
+async def test_ack_is_accepted_before_delivery_response(harness: Harness) -> None:
+    await harness.create(name="ledger", ack="explicit")
+    accepted = await harness.post_event()
+    await harness.claim()
+    assert (await ack(harness, accepted["receipt_id"], consumer="ledger")).json()["outcome"] == "delivered"
 
 
-async def test_acks_that_come_together_share_their_transactions(world: World) -> None:
+async def test_concurrent_acks_share_transactions(harness: Harness) -> None:
     """Each ack gets its own response, and exactly one of them closes the receipt."""
     for number in range(20):
-        await world.create(name=f"n-{number}", ack="explicit")
-    accepted = await world.post_event()
-    calls = (ack(world, accepted["receipt_id"], consumer=f"n-{number}") for number in range(20))
-    replies = await asyncio.gather(*calls, ack(world, accepted["receipt_id"], consumer="nobody"))
+        await harness.create(name=f"n-{number}", ack="explicit")
+    accepted = await harness.post_event()
+    calls = (ack(harness, accepted["receipt_id"], consumer=f"n-{number}") for number in range(20))
+    replies = await asyncio.gather(*calls, ack(harness, accepted["receipt_id"], consumer="nobody"))
     assert [reply.status for reply in replies] == [200] * 20 + [404]
     assert {reply.json()["consumer"] for reply in replies[:20]} == {f"n-{number}" for number in range(20)}
-    assert [each.count for each in world.ear.of(ReceiptsClosed)] == [1]
-    assert len(world.ear.of(DeliveriesAcked)) < 20
+    assert [each.count for each in harness.recorder.of_type(ReceiptsClosed)] == [1]
+    assert len(harness.recorder.of_type(DeliveriesAcked)) < 20
 
 
-async def test_an_ack_for_an_unknown_consumer_says_that_it_is_the_consumer(world: World) -> None:
-    accepted = await received(world)
+async def test_unknown_consumer_and_unknown_delivery_have_different_errors(harness: Harness) -> None:
+    accepted = await received_event(harness)
 
-    by_name = await ack(world, accepted["receipt_id"], consumer="nobody")
-    by_id = await ack(world, accepted["receipt_id"], delivery_id=str(new_id()))
+    by_name = await ack(harness, accepted["receipt_id"], consumer="nobody")
+    by_id = await ack(harness, accepted["receipt_id"], delivery_id=str(new_id()))
 
     assert (by_name.code, by_id.code) == ("not_found", "not_found")
     assert by_name.json()["detail"] != by_id.json()["detail"]
 
 
-async def test_there_is_no_ack_for_what_is_not_owed(world: World) -> None:
-    accepted = await received(world)
-    other = await world.post_event()
-    await world.create(name="later")
+async def test_ack_without_matching_delivery_returns_404(harness: Harness) -> None:
+    accepted = await received_event(harness)
+    other = await harness.post_event()
+    await harness.create(name="later")
     unknown = "rcp_" + "0" * 32
     delivery = accepted["deliveries"][0]["id"]
     for receipt, body in (
@@ -134,9 +134,9 @@ async def test_there_is_no_ack_for_what_is_not_owed(world: World) -> None:
         (unknown, {"delivery_id": delivery}),
         ("rcp_1", {"delivery_id": delivery}),
     ):
-        reply = await ack(world, receipt, **body)
+        reply = await ack(harness, receipt, **body)
         assert (reply.status, reply.code) == (404, "not_found"), body
-    assert (await world.get(f"/v1/receipts/{accepted['receipt_id']}")).json()["state"] == "open"
+    assert (await harness.get(f"/v1/receipts/{accepted['receipt_id']}")).json()["state"] == "open"
 
 
 @pytest.mark.parametrize(
@@ -151,34 +151,34 @@ async def test_there_is_no_ack_for_what_is_not_owed(world: World) -> None:
     ],
     ids=str,
 )
-async def test_a_call_that_names_no_delivery_or_two_is_refused(world: World, body: dict[str, object]) -> None:
-    reply = await ack(world, "rcp_" + "0" * 32, **body)
+async def test_ack_requires_exactly_one_identifier(harness: Harness, body: dict[str, object]) -> None:
+    reply = await ack(harness, "rcp_" + "0" * 32, **body)
     assert (reply.status, reply.code) == (422, "invalid")
 
 
-async def test_a_late_ack_takes_a_dead_letter_off_the_list(world: World) -> None:
-    accepted = await received(world)
-    await world.sql("update deliveries set status = 'dead', dead_at = now(), dead_reason = 'exhausted'")
-    (letter,) = (await world.get("/v1/dead-letters")).json()["data"]
+async def test_late_ack_clears_dead_letter(harness: Harness) -> None:
+    accepted = await received_event(harness)
+    await harness.sql("update deliveries set status = 'dead', dead_at = now(), dead_reason = 'exhausted'")
+    (letter,) = (await harness.get("/v1/dead-letters")).json()["data"]
     assert (letter["boundary"], letter["reason"]) == ("B4", "exhausted")
-    assert (await ack(world, accepted["receipt_id"], consumer="ledger")).json()["state"] == "closed"
-    assert (await world.get("/v1/dead-letters")).json()["data"] == []
-    shown = (await world.get(f"/v1/receipts/{accepted['receipt_id']}")).json()
-    assert [entry["what"] for entry in shown["timeline"]][-3:] == ["dead_lettered", "acked", "closed"]
+    assert (await ack(harness, accepted["receipt_id"], consumer="ledger")).json()["state"] == "closed"
+    assert (await harness.get("/v1/dead-letters")).json()["data"] == []
+    view = (await harness.get(f"/v1/receipts/{accepted['receipt_id']}")).json()
+    assert [entry["what"] for entry in view["timeline"]][-3:] == ["dead_lettered", "acked", "closed"]
 
 
-async def test_a_database_that_is_away_is_told_to_all_who_wait_at_once() -> None:
+async def test_database_outage_fails_all_waiting_acks_at_once() -> None:
     """Otherwise each transaction would time out in turn, and the last caller would wait for all of them."""
-    asked: list[int] = []
+    batch_sizes: list[int] = []
 
     class Unavailable:
-        async def acknowledge(self, wanted):
-            asked.append(len(wanted))
+        async def acknowledge(self, requested):
+            batch_sizes.append(len(requested))
             raise StoreUnavailable("away")
 
-    taking = Acking(acks=Unavailable(), ambient=real_ambient(), emit=Ear(), max_batch=1)
+    batcher = AckBatcher(acks=Unavailable(), runtime=real_runtime(), emit=EventRecorder(), max_batch=1)
 
-    calls = (taking.take(AckWanted(TENANT, new_id(), None, "ledger")) for _ in range(3))
+    calls = (batcher.acknowledge(AckRequest(TENANT, new_id(), None, "ledger")) for _ in range(3))
 
     assert [type(each) for each in await asyncio.gather(*calls, return_exceptions=True)] == [StoreUnavailable] * 3
-    assert asked == [1]
+    assert batch_sizes == [1]

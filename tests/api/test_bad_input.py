@@ -9,7 +9,7 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from tests.api.world import ENDPOINTS, JSON, MAX_BODY_BYTES, URL, World
+from tests.api.world import ENDPOINTS, JSON, MAX_BODY_BYTES, URL, Harness
 from tests.support.asgi import Reply, call
 
 INVALID: list[tuple[str, dict[str, Any]]] = [
@@ -89,7 +89,7 @@ INVALID: list[tuple[str, dict[str, Any]]] = [
     ("/id", {"url": URL, "id": "ep_1"}),
 ]
 
-REFUSED_URLS = {
+REJECTED_URLS = {
     "http://example.com/": "scheme",
     "ftp://example.com/": "scheme",
     "javascript:alert(1)": "malformed",
@@ -122,71 +122,71 @@ def assert_problem(reply: Reply) -> None:
     assert reply.code
 
 
-async def stored(world: World) -> list[int]:
+async def row_counts(harness: Harness) -> list[int]:
     """Return the row count of each table that stores part of an endpoint."""
-    (counts,) = await world.sql(
+    (counts,) = await harness.sql(
         "select (select count(*) from endpoints), (select count(*) from endpoint_state), (select count(*) from secrets)"
     )
     return list(counts)
 
 
 @pytest.mark.parametrize(("pointer", "body"), INVALID)
-async def test_a_bad_field_is_named(world: World, pointer: str, body: dict[str, Any]) -> None:
-    before = await stored(world)
-    reply = await world.send("POST", ENDPOINTS, body)
+async def test_invalid_field_is_reported_by_pointer(harness: Harness, pointer: str, body: dict[str, Any]) -> None:
+    before = await row_counts(harness)
+    reply = await harness.send("POST", ENDPOINTS, body)
     assert (reply.status, reply.code) == (422, "invalid")
     assert pointer in [error["pointer"] for error in reply.json()["errors"]]
-    assert await stored(world) == before
+    assert await row_counts(harness) == before
 
 
 @pytest.mark.parametrize(("pointer", "body"), [each for each in INVALID if each[0] not in ("/url", "/secret", "/name")])
-async def test_a_bad_change_changes_nothing(world: World, pointer: str, body: dict[str, Any]) -> None:
-    endpoint = await world.create()
+async def test_invalid_patch_changes_nothing(harness: Harness, pointer: str, body: dict[str, Any]) -> None:
+    endpoint = await harness.create()
     del endpoint["secret"]
     path = f"{ENDPOINTS}/{endpoint['id']}"
-    reply = await world.send("PATCH", path, {**body, "burst": body.get("burst", 7)})
+    reply = await harness.send("PATCH", path, {**body, "burst": body.get("burst", 7)})
     assert (reply.status, reply.code) == (422, "invalid")
     assert pointer in [error["pointer"] for error in reply.json()["errors"]]
-    assert (await world.get(path)).json() == endpoint
+    assert (await harness.get(path)).json() == endpoint
 
 
 @pytest.mark.parametrize(
     "field", ["url", "name", "event_types", "rate_per_second", "burst", "max_in_flight", "ack", "headers"]
 )
-async def test_a_change_to_null_is_refused_where_null_means_nothing(world: World, field: str) -> None:
-    path = f"{ENDPOINTS}/{(await world.create())['id']}"
-    reply = await world.send("PATCH", path, {field: None})
+async def test_patch_rejects_null_for_required_fields(harness: Harness, field: str) -> None:
+    path = f"{ENDPOINTS}/{(await harness.create())['id']}"
+    reply = await harness.send("PATCH", path, {field: None})
     assert [error["pointer"] for error in reply.json()["errors"]] == [f"/{field}"]
 
 
 @pytest.mark.parametrize("field", ["transport", "secret", "id", "state", "created_at"])
-async def test_what_cannot_be_changed_is_no_field_of_a_change(world: World, field: str) -> None:
-    path = f"{ENDPOINTS}/{(await world.create())['id']}"
-    reply = await world.send("PATCH", path, {field: "http"})
+async def test_patch_rejects_read_only_fields(harness: Harness, field: str) -> None:
+    path = f"{ENDPOINTS}/{(await harness.create())['id']}"
+    reply = await harness.send("PATCH", path, {field: "http"})
     assert [error["pointer"] for error in reply.json()["errors"]] == [f"/{field}"]
 
 
-@pytest.mark.parametrize(("url", "reason"), REFUSED_URLS.items())
-async def test_a_url_that_is_not_sent_to_is_refused_with_its_reason(world: World, url: str, reason: str) -> None:
-    before = await stored(world)
-    reply = await world.send("POST", ENDPOINTS, {"url": url})
+@pytest.mark.parametrize(("url", "reason"), REJECTED_URLS.items())
+async def test_forbidden_url_is_rejected_with_reason(harness: Harness, url: str, reason: str) -> None:
+    before = await row_counts(harness)
+    reply = await harness.send("POST", ENDPOINTS, {"url": url})
     assert (reply.status, reply.code, reply.json()["reason"]) == (422, "url_refused", reason)
-    assert await stored(world) == before
+    assert await row_counts(harness) == before
 
 
-async def test_a_url_is_judged_when_it_is_changed(world: World) -> None:
-    path = f"{ENDPOINTS}/{(await world.create())['id']}"
-    reply = await world.send("PATCH", path, {"url": "https://127.0.0.1/"})
+async def test_patch_validates_url(harness: Harness) -> None:
+    path = f"{ENDPOINTS}/{(await harness.create())['id']}"
+    reply = await harness.send("PATCH", path, {"url": "https://127.0.0.1/"})
     assert (reply.status, reply.code) == (422, "url_refused")
-    assert (await world.get(path)).json()["url"] == URL
+    assert (await harness.get(path)).json()["url"] == URL
 
 
-async def test_a_name_that_does_not_resolve_is_accepted(world: World) -> None:
-    assert (await world.create(url="https://no-such-host.invalid/"))["url"] == "https://no-such-host.invalid/"
+async def test_unresolvable_hostname_is_accepted(harness: Harness) -> None:
+    assert (await harness.create(url="https://no-such-host.invalid/"))["url"] == "https://no-such-host.invalid/"
 
 
-async def test_all_faults_are_told_at_once(world: World) -> None:
-    reply = await world.send("POST", ENDPOINTS, {"url": URL, "burst": 0, "x": 1, "event_types": ["a..b", "*", "?"]})
+async def test_all_field_errors_are_reported_together(harness: Harness) -> None:
+    reply = await harness.send("POST", ENDPOINTS, {"url": URL, "burst": 0, "x": 1, "event_types": ["a..b", "*", "?"]})
     assert sorted(error["pointer"] for error in reply.json()["errors"]) == [
         "/burst",
         "/event_types/0",
@@ -195,12 +195,12 @@ async def test_all_faults_are_told_at_once(world: World) -> None:
     ]
 
 
-async def test_no_answer_repeats_a_secret(world: World) -> None:
+async def test_errors_do_not_echo_secrets(harness: Harness) -> None:
     for body in (
         {"url": URL, "secret": "hunter2hunter2 "},
         {"url": 7, "secret": "hunter2hunter2hunter2", "burst": "x"},
     ):
-        reply = await world.send("POST", ENDPOINTS, body)
+        reply = await harness.send("POST", ENDPOINTS, body)
         assert reply.status == 422
         assert b"hunter2" not in reply.body
 
@@ -229,12 +229,10 @@ async def test_no_answer_repeats_a_secret(world: World) -> None:
     ids=lambda value: repr(value[:20]) if isinstance(value, bytes) else None,
 )
 @pytest.mark.parametrize("method", ["POST", "PATCH"])
-async def test_a_body_that_is_no_object_is_refused(
-    world: World, method: str, body: bytes, status: int, code: str
-) -> None:
+async def test_non_object_body_is_rejected(harness: Harness, method: str, body: bytes, status: int, code: str) -> None:
     path = ENDPOINTS if method == "POST" else f"{ENDPOINTS}/ep_{'0' * 32}"
     for pieces in ([body], [body[:5], body[5:]]):
-        reply = await call(world.app, method, path, headers=[JSON], body=pieces, declared=len(pieces) == 1)
+        reply = await call(harness.app, method, path, headers=[JSON], body=pieces, declared=len(pieces) == 1)
         assert (reply.status, reply.code) == (status, code)
         assert len(reply.body) < 10_000
 
@@ -242,14 +240,14 @@ async def test_a_body_that_is_no_object_is_refused(
 @pytest.mark.parametrize(
     "content_type", ["", "text/plain", "application/json; charset=test", "multipart/form-data; boundary=z"]
 )
-async def test_a_body_of_another_content_type_is_refused_unread(world: World, content_type: str) -> None:
+async def test_wrong_content_type_is_rejected_unread(harness: Harness, content_type: str) -> None:
     headers = [("Content-Type", content_type)] if content_type else []
-    reply = await call(world.app, "POST", ENDPOINTS, headers=headers, body=b'{"url":"https://example.com/"}')
+    reply = await call(harness.app, "POST", ENDPOINTS, headers=headers, body=b'{"url":"https://example.com/"}')
     assert (reply.status, reply.code, reply.headers["connection"]) == (415, "content_type", "close")
 
 
-async def test_a_content_coding_is_refused(world: World) -> None:
-    reply = await call(world.app, "POST", ENDPOINTS, headers=[JSON, ("Content-Encoding", "gzip")], body=b"x")
+async def test_content_encoding_is_rejected(harness: Harness) -> None:
+    reply = await call(harness.app, "POST", ENDPOINTS, headers=[JSON, ("Content-Encoding", "gzip")], body=b"x")
     assert reply.code == "content_type"
 
 
@@ -264,16 +262,16 @@ async def test_a_content_coding_is_refused(world: World) -> None:
         ("GET", "/v1/events", "POST"),
     ],
 )
-async def test_a_wrong_method_is_told_the_right_ones(world: World, method: str, path: str, allowed: str) -> None:
-    reply = await call(world.app, method, path)
+async def test_wrong_method_returns_allow_header(harness: Harness, method: str, path: str, allowed: str) -> None:
+    reply = await call(harness.app, method, path)
     assert (reply.status, reply.code, reply.headers["allow"]) == (405, "method_not_allowed", allowed)
 
 
 @pytest.mark.parametrize(
     "path", ["/", "/v1", "/v1/endpoints/", "/v1/event", "//", "/v1/endpoints/a/b/c", "/redoc", "/é"]
 )
-async def test_an_unknown_path_is_not_found(world: World, path: str) -> None:
-    reply = await call(world.app, "GET", path.encode().decode("latin-1"))
+async def test_unknown_path_returns_404(harness: Harness, path: str) -> None:
+    reply = await call(harness.app, "GET", path.encode().decode("latin-1"))
     assert (reply.status, reply.code) == (404, "not_found")
 
 
@@ -287,11 +285,13 @@ FIELDS = [
     "headers", "secret", "timeout_seconds", "preset", "max_attempts", "\x00", "é",
 ]  # fmt: skip
 objects = st.dictionaries(st.sampled_from(FIELDS), json_values, max_size=5)
-likely = st.fixed_dictionaries({"url": st.just(URL)}).flatmap(lambda base: objects.map(lambda more: {**more, **base}))
+objects_with_url = st.fixed_dictionaries({"url": st.just(URL)}).flatmap(
+    lambda base: objects.map(lambda more: {**more, **base})
+)
 raw_bodies = (
     st.binary(max_size=100)
     | objects.map(lambda value: json.dumps(value).encode())
-    | likely.map(lambda value: json.dumps(value).encode())
+    | objects_with_url.map(lambda value: json.dumps(value).encode())
     | st.dictionaries(st.text(max_size=4), json_values, max_size=3).map(lambda value: json.dumps(value).encode())
 )
 
@@ -300,25 +300,25 @@ fuzzed = settings(suppress_health_check=[HealthCheck.function_scoped_fixture], m
 
 @fuzzed
 @given(body=raw_bodies)
-async def test_whatever_is_posted_as_an_endpoint_it_is_created_or_refused(world: World, body: bytes) -> None:
-    before = await stored(world)
-    reply = await call(world.app, "POST", ENDPOINTS, headers=[JSON], body=body)
+async def test_fuzzed_create_succeeds_or_is_rejected_cleanly(harness: Harness, body: bytes) -> None:
+    before = await row_counts(harness)
+    reply = await call(harness.app, "POST", ENDPOINTS, headers=[JSON], body=body)
     if reply.status == 201:
-        assert (await world.send("DELETE", f"{ENDPOINTS}/{reply.json()['id']}")).status == 204
+        assert (await harness.send("DELETE", f"{ENDPOINTS}/{reply.json()['id']}")).status == 204
     else:
         assert_problem(reply)
-        assert await stored(world) == before
+        assert await row_counts(harness) == before
 
 
 @fuzzed
 @given(bodies=st.lists(raw_bodies, min_size=1, max_size=3))
-async def test_whatever_an_endpoint_is_changed_to_it_can_be_shown(world: World, bodies: list[bytes]) -> None:
-    path = f"{ENDPOINTS}/{(await world.create())['id']}"
+async def test_fuzzed_patch_leaves_endpoint_readable(harness: Harness, bodies: list[bytes]) -> None:
+    path = f"{ENDPOINTS}/{(await harness.create())['id']}"
     for body in bodies:
-        reply = await call(world.app, "PATCH", path, headers=[JSON], body=body)
+        reply = await call(harness.app, "PATCH", path, headers=[JSON], body=body)
         if reply.status != 200:
             assert_problem(reply)
-    assert (await world.get(path)).status == 200
+    assert (await harness.get(path)).status == 200
 
 
 @fuzzed
@@ -329,8 +329,6 @@ async def test_whatever_an_endpoint_is_changed_to_it_can_be_shown(world: World, 
     | st.text(st.characters(codec="latin-1"), max_size=30).map(lambda tail: f"/v1/receipts/{tail}"),
     body=st.binary(max_size=30),
 )
-async def test_whatever_path_is_asked_for_the_answer_is_no_fault_of_relays(
-    world: World, method: str, path: str, body: bytes
-) -> None:
-    reply = await call(world.app, method, path, headers=[JSON], body=body)
+async def test_fuzzed_path_never_returns_5xx(harness: Harness, method: str, path: str, body: bytes) -> None:
+    reply = await call(harness.app, method, path, headers=[JSON], body=body)
     assert reply.status == 200 or 400 <= reply.status < 500

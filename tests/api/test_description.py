@@ -15,45 +15,43 @@ from relay import gateway
 from relay.api.openapi import curl_examples
 from relay.api.openapi import document as documentation
 from relay.web.problems import ERRORS, ErrorCode
-from tests.api.description import DOCUMENT, contents, operations
-from tests.api.world import World
+from tests.api.description import DOCUMENT, media_types, operations
+from tests.api.world import Harness
 from tests.support.administration import bearer
 
 
-async def document(world: World) -> Any:
-    reply = await world.get("/openapi.json")
+async def document(harness: Harness) -> Any:
+    reply = await harness.get("/openapi.json")
     assert reply.status == 200
     return reply.json()
 
 
-async def test_the_description_is_openapi_3_1_of_this_version(world: World) -> None:
-    described = await document(world)
-    assert described["openapi"].startswith("3.1")
-    assert described["info"]["version"] == "1.2.3"
+async def test_document_is_openapi_3_1_with_current_version(harness: Harness) -> None:
+    spec = await document(harness)
+    assert spec["openapi"].startswith("3.1")
+    assert spec["info"]["version"] == "1.2.3"
 
 
-async def test_no_call_has_the_description_made_while_others_wait(
-    world: World, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    made: list[object] = []
-    monkeypatch.setattr(documentation, "describe", made.append)
+async def test_requests_do_not_regenerate_document(harness: Harness, monkeypatch: pytest.MonkeyPatch) -> None:
+    calls: list[object] = []
+    monkeypatch.setattr(documentation, "describe", calls.append)
     for path in ("/v1/receipts", "/v1/dead-letters", "/docs", "/openapi.json"):
-        assert (await world.get(path)).status == 200
-    assert made == []
+        assert (await harness.get(path)).status == 200
+    assert calls == []
 
 
-async def test_every_route_is_described_and_every_described_one_is_there(world: World) -> None:
+async def test_document_matches_served_routes(harness: Harness) -> None:
     served = {
         (method, route.path_format)
-        for route in world.api.routes
+        for route in harness.api.routes
         if isinstance(route, APIRoute) and route.include_in_schema
         for method in route.methods or ()
     }
-    described = {(each["method"], each["path"]) for each in operations(await document(world)).values()}
-    assert described == served | {("POST", path) for path in world.ingest}
+    spec = {(each["method"], each["path"]) for each in operations(await document(harness)).values()}
+    assert spec == served | {("POST", path) for path in harness.ingest}
 
 
-def test_every_error_is_described_as_a_problem_document() -> None:
+def test_errors_are_documented_as_problem_documents() -> None:
     others = [
         (name, status)
         for name, operation in operations().items()
@@ -63,7 +61,7 @@ def test_every_error_is_described_as_a_problem_document() -> None:
     assert others == [("readyz", "503")]
 
 
-def test_every_call_is_described_in_words() -> None:
+def test_every_operation_has_descriptions() -> None:
     for name, operation in operations().items():
         assert re.fullmatch(r"[A-Z][a-z].+[^.]", operation["summary"]), name
         assert operation["summary"] != name.replace("_", " ").title(), f"{name} has FastAPI's default summary"
@@ -74,19 +72,19 @@ def test_every_call_is_described_in_words() -> None:
             assert response["description"] != "Successful Response", name
 
 
-def test_every_body_and_every_answer_has_an_example_of_its_shape() -> None:
-    faults = []
-    for name, which, said in contents():
-        examples = [each["value"] for each in said["examples"].values()] if "examples" in said else [said["example"]]
-        shape = {**said.get("schema", {}), "components": DOCUMENT["components"]}
-        validator = jsonschema_rs.Draft202012Validator(shape, validate_formats=True)
-        faults += [(name, which, str(fault)) for example in examples for fault in validator.iter_errors(example)]
-    assert faults == []
+def test_every_body_has_valid_example() -> None:
+    errors = []
+    for name, label, media in media_types():
+        examples = [each["value"] for each in media["examples"].values()] if "examples" in media else [media["example"]]
+        schema = {**media.get("schema", {}), "components": DOCUMENT["components"]}
+        validator = jsonschema_rs.Draft202012Validator(schema, validate_formats=True)
+        errors += [(name, label, str(error)) for example in examples for error in validator.iter_errors(example)]
+    assert errors == []
 
 
-async def test_the_examples_of_bodies_are_taken(world: World) -> None:
-    world.shown.append(bearer((await world.credentials.key("operator")).secret))
-    endpoint, accepted = await world.create(), await world.post_event()
+async def test_request_examples_are_accepted(harness: Harness) -> None:
+    harness.default_headers.append(bearer((await harness.credentials.key("operator")).secret))
+    endpoint, accepted = await harness.create(), await harness.post_event()
     bodies = {
         name: each["requestBody"]["content"]["application/json"]["example"]
         for name, each in operations().items()
@@ -95,7 +93,7 @@ async def test_the_examples_of_bodies_are_taken(world: World) -> None:
     ids = {
         "endpoints": endpoint["id"],
         "receipts": accepted["receipt_id"],
-        "sources": (await world.send("POST", "/v1/sources", {"name": "older", "auth": ["hmac"]})).json()["id"],
+        "sources": (await harness.send("POST", "/v1/sources", {"name": "older", "auth": ["hmac"]})).json()["id"],
         "tenants": bodies["create_tenant"]["id"],
     }
     for name, body in bodies.items():
@@ -107,28 +105,28 @@ async def test_the_examples_of_bodies_are_taken(world: World) -> None:
         for each in operation.get("parameters", ()):
             if each["in"] == "path" and each["name"] != "id":
                 path = path.replace(f"{{{each['name']}}}", each["schema"]["examples"][0])
-        reply = await world.send(operation["method"], path, value)
+        reply = await harness.send(operation["method"], path, value)
         assert str(reply.status) in operation["responses"], (name, reply)
         assert reply.status < 300, (name, reply)
 
 
-async def test_the_codes_of_a_problem_are_those_of_the_table(world: World) -> None:
-    problem = (await document(world))["components"]["schemas"]["Problem"]
+async def test_problem_codes_match_error_table(harness: Harness) -> None:
+    problem = (await document(harness))["components"]["schemas"]["Problem"]
     assert problem["properties"]["code"]["enum"] == [str(code) for code in ERRORS]
 
 
-def test_the_ingest_names_every_code_with_which_it_refuses() -> None:
+def test_ingest_documents_all_its_error_codes() -> None:
     sources = "".join(source.read_text() for source in Path(gateway.__file__).parent.rglob("*.py"))
-    refused = {str(ErrorCode[name]) for name in re.findall(r"ErrorCode\.([A-Z_]+)", sources)}
+    codes = {str(ErrorCode[name]) for name in re.findall(r"ErrorCode\.([A-Z_]+)", sources)}
     responses = str(operations()["post_event"]["responses"])
     # These two codes belong to other HTTP methods and to test events whose endpoint was removed.
-    assert {code for code in refused if f"`{code}`" not in responses} == {"method_not_allowed", "not_found"}
+    assert {code for code in codes if f"`{code}`" not in responses} == {"method_not_allowed", "not_found"}
 
 
-async def test_every_reference_leads_somewhere_and_every_shape_is_referred_to(world: World) -> None:
-    described = await document(world)
-    referred = set(re.findall(r"#/components/schemas/(\w+)", str(described)))
-    assert referred == set(described["components"]["schemas"])
+async def test_references_and_schemas_match(harness: Harness) -> None:
+    spec = await document(harness)
+    referenced = set(re.findall(r"#/components/schemas/(\w+)", str(spec)))
+    assert referenced == set(spec["components"]["schemas"])
 
 
 def test_operation_ids_are_unique() -> None:
@@ -136,8 +134,8 @@ def test_operation_ids_are_unique() -> None:
     assert len(names) == len(set(names))
 
 
-async def test_only_what_hands_out_a_new_secret_has_one_in_its_answer(world: World) -> None:
-    schemas = (await document(world))["components"]["schemas"]
+async def test_only_expected_schemas_have_secret_field(harness: Harness) -> None:
+    schemas = (await document(harness))["components"]["schemas"]
     with_a_secret = {name for name, schema in schemas.items() if "secret" in schema.get("properties", {})}
     assert with_a_secret == {
         *("EndpointNew", "EndpointCreated", "SecretGiven", "SecretRotated"),
@@ -145,18 +143,18 @@ async def test_only_what_hands_out_a_new_secret_has_one_in_its_answer(world: Wor
     }
 
 
-async def test_the_page_shows_every_call_and_every_code(world: World) -> None:
-    reply = await world.get("/docs")
+async def test_docs_page_lists_every_path_and_code(harness: Harness) -> None:
+    reply = await harness.get("/docs")
     page = reply.body.decode()
     assert reply.headers["content-type"] == "text/html; charset=utf-8"
-    for path in (await document(world))["paths"]:
+    for path in (await document(harness))["paths"]:
         assert f"<code>{path}</code>" in page
     for code in ERRORS:
         assert f'id="{code}"' in page
 
 
-async def test_the_page_is_for_people(world: World) -> None:
-    page = (await world.get("/docs")).body.decode()
+async def test_docs_page_renders_summaries_parameters_and_examples(harness: Harness) -> None:
+    page = (await harness.get("/docs")).body.decode()
     assert "`" not in page
     for operation in operations().values():
         assert f"<span>{html.escape(operation['summary'])}</span>" in page
@@ -166,8 +164,8 @@ async def test_the_page_is_for_people(world: World) -> None:
         assert f"<pre>{html.escape(line)}</pre>" in page
 
 
-async def test_the_page_needs_nothing_from_elsewhere(world: World) -> None:
-    reply = await world.get("/docs")
+async def test_docs_page_loads_no_external_resources(harness: Harness) -> None:
+    reply = await harness.get("/docs")
     assert "default-src 'none'" in reply.headers["content-security-policy"]
     assert "unsafe" not in reply.headers["content-security-policy"]
     assert not re.search(rb"(?:src|href)=\"(?!/openapi\.json|#)", reply.body)

@@ -14,8 +14,8 @@ from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.endpoints.config import Destination
 from relay.domain.telemetry.events import DeadLettered
 from relay.services.endpoints import validation
-from tests.api.world import ENDPOINTS, URL, World, new_id
-from tests.support.odd_urls import REFUSED
+from tests.api.world import ENDPOINTS, URL, Harness, new_id
+from tests.support.odd_urls import REJECTED
 
 SECRET = "whsec_" + "c2VjcmV0c2VjcmV0c2VjcmV0c2VjcmV0"
 CHANGES: list[tuple[str, Any]] = [
@@ -33,24 +33,24 @@ CHANGES: list[tuple[str, Any]] = [
 ]
 
 
-async def destination(world: World, endpoint: Any) -> Destination:
+async def destination(harness: Harness, endpoint: Any) -> Destination:
     """Return the endpoint as the dispatcher reads it."""
     endpoint_id = ids.parse(ids.ENDPOINT, endpoint["id"])
-    read = (await world.destinations.read([endpoint_id]))[endpoint_id]
+    read = (await harness.destinations.read([endpoint_id]))[endpoint_id]
     assert isinstance(read, Destination)
     return read
 
 
-async def test_an_endpoint_needs_only_a_url(world: World) -> None:
-    reply = await world.send("POST", ENDPOINTS, {"url": URL})
+async def test_endpoint_needs_only_url(harness: Harness) -> None:
+    reply = await harness.send("POST", ENDPOINTS, {"url": URL})
     endpoint = reply.json()
     assert reply.status == 201
     assert reply.headers["location"] == f"{ENDPOINTS}/{endpoint['id']}"
     assert re.fullmatch(r"ep_[0-9a-f]{32}", endpoint.pop("id"))
     assert re.fullmatch(r"example\.com-[0-9a-f]{6}", endpoint.pop("name"))
     assert re.fullmatch(r"whsec_[A-Za-z0-9+/]{43}=", endpoint.pop("secret"))
-    for instant in ("created_at", "updated_at"):
-        assert re.fullmatch(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z", endpoint.pop(instant))
+    for timestamp in ("created_at", "updated_at"):
+        assert re.fullmatch(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z", endpoint.pop(timestamp))
     assert endpoint == {
         "url": URL,
         "transport": "http",
@@ -71,84 +71,93 @@ async def test_an_endpoint_needs_only_a_url(world: World) -> None:
     }
 
 
-async def test_a_secret_is_shown_at_its_creation_and_never_again(world: World) -> None:
-    endpoint = await world.create()
+async def test_secret_is_returned_only_on_creation(harness: Harness) -> None:
+    endpoint = await harness.create()
     secret = endpoint.pop("secret")
-    shown = await world.get(f"{ENDPOINTS}/{endpoint['id']}")
-    listed = await world.get(ENDPOINTS)
-    changed = await world.send("PATCH", f"{ENDPOINTS}/{endpoint['id']}", {"burst": 3})
-    assert shown.json() == endpoint
-    assert all(secret.encode() not in reply.body and b'secret"' not in reply.body for reply in (shown, listed, changed))
+    view = await harness.get(f"{ENDPOINTS}/{endpoint['id']}")
+    listed = await harness.get(ENDPOINTS)
+    changed = await harness.send("PATCH", f"{ENDPOINTS}/{endpoint['id']}", {"burst": 3})
+    assert view.json() == endpoint
+    assert all(secret.encode() not in reply.body and b'secret"' not in reply.body for reply in (view, listed, changed))
 
 
-async def test_a_secret_of_ones_own_is_taken(world: World) -> None:
-    endpoint = await world.create(secret=SECRET)
+async def test_custom_secret_is_accepted(harness: Harness) -> None:
+    endpoint = await harness.create(secret=SECRET)
     assert endpoint["secret"] == SECRET
-    assert (await destination(world, endpoint)).secret.expose() == SECRET
+    assert (await destination(harness, endpoint)).secret.expose() == SECRET
 
 
-async def test_a_url_of_two_meanings_is_refused_with_its_reason_and_never_breaks_the_call(world: World) -> None:
-    endpoint = await world.create()
-    for url, reason in REFUSED.items():
-        made = await world.send("POST", ENDPOINTS, {"url": url})
-        changed = await world.send("PATCH", f"{ENDPOINTS}/{endpoint['id']}", {"url": url})
-        for reply in (made, changed):
-            told = reply.json()
+async def test_ambiguous_url_is_rejected_with_reason(harness: Harness) -> None:
+    endpoint = await harness.create()
+    for url, reason in REJECTED.items():
+        created = await harness.send("POST", ENDPOINTS, {"url": url})
+        changed = await harness.send("PATCH", f"{ENDPOINTS}/{endpoint['id']}", {"url": url})
+        for reply in (created, changed):
+            problem = reply.json()
             # A lone surrogate fails JSON parsing, and an empty or huge URL fails field validation.
-            refused = (told["status"], told["code"]) in ((400, "malformed"), (422, "invalid"))
-            assert refused or (told["status"], told["code"], told["reason"]) == (422, "url_refused", reason), url
-    assert (await world.get(f"{ENDPOINTS}/{endpoint['id']}")).json()["url"] == URL
+            is_rejected = (problem["status"], problem["code"]) in ((400, "malformed"), (422, "invalid"))
+            assert is_rejected or (problem["status"], problem["code"], problem["reason"]) == (
+                422,
+                "url_refused",
+                reason,
+            ), url
+    assert (await harness.get(f"{ENDPOINTS}/{endpoint['id']}")).json()["url"] == URL
 
 
 CREDENTIALS = {"Authorization": "Bearer s3cret", "X-Api-Key": "s3cret", "X-Team": "billing"}
-SHOWN = {"Authorization": "***", "X-Api-Key": "***", "X-Team": "billing"}
+MASKED = {"Authorization": "***", "X-Api-Key": "***", "X-Team": "billing"}
 
 
-async def test_a_header_that_is_a_credential_is_in_no_answer(world: World) -> None:
-    made = await world.send("POST", ENDPOINTS, {"url": URL, "headers": CREDENTIALS})
-    path = f"{ENDPOINTS}/{made.json()['id']}"
-    replies = [made, await world.get(path), await world.get(ENDPOINTS), await world.send("PATCH", path, {"burst": 3})]
+async def test_credential_headers_are_masked(harness: Harness) -> None:
+    created = await harness.send("POST", ENDPOINTS, {"url": URL, "headers": CREDENTIALS})
+    path = f"{ENDPOINTS}/{created.json()['id']}"
+    replies = [
+        created,
+        await harness.get(path),
+        await harness.get(ENDPOINTS),
+        await harness.send("PATCH", path, {"burst": 3}),
+    ]
     assert [b"s3cret" in reply.body for reply in replies] == [False] * 4
-    assert made.json()["headers"] == SHOWN
-    assert dict((await destination(world, made.json())).headers) == CREDENTIALS
+    assert created.json()["headers"] == MASKED
+    assert dict((await destination(harness, created.json())).headers) == CREDENTIALS
 
 
-async def test_headers_that_are_sent_back_as_they_were_shown_stay_what_they_are(world: World) -> None:
-    endpoint = await world.create(headers=CREDENTIALS)
+async def test_masked_header_keeps_its_stored_value(harness: Harness) -> None:
+    endpoint = await harness.create(headers=CREDENTIALS)
     changed = {"authorization": "***", "X-Api-Key": "another", "X-Team": "***"}
-    reply = await world.send("PATCH", f"{ENDPOINTS}/{endpoint['id']}", {"headers": changed})
+    reply = await harness.send("PATCH", f"{ENDPOINTS}/{endpoint['id']}", {"headers": changed})
     assert reply.status == 200
     kept = {"authorization": "Bearer s3cret", "X-Api-Key": "another", "X-Team": "***"}
-    assert dict((await destination(world, endpoint)).headers) == kept
+    assert dict((await destination(harness, endpoint)).headers) == kept
 
 
-async def test_stars_that_stand_for_no_value_are_refused(world: World) -> None:
-    endpoint = await world.create(headers={"X-Team": "billing"})
-    wanted = {"headers": {"Authorization": "***"}}
-    changed = await world.send("PATCH", f"{ENDPOINTS}/{endpoint['id']}", wanted)
-    made = await world.send("POST", ENDPOINTS, {"url": URL, **wanted})
-    for reply in (changed, made):
+async def test_mask_without_stored_value_is_rejected(harness: Harness) -> None:
+    endpoint = await harness.create(headers={"X-Team": "billing"})
+    requested = {"headers": {"Authorization": "***"}}
+    changed = await harness.send("PATCH", f"{ENDPOINTS}/{endpoint['id']}", requested)
+    created = await harness.send("POST", ENDPOINTS, {"url": URL, **requested})
+    for reply in (changed, created):
         assert (reply.status, reply.json()["code"]) == (422, "invalid")
         assert reply.json()["errors"][0]["pointer"] == "/headers"
         assert "Authorization" in reply.json()["errors"][0]["detail"]
 
 
-async def test_an_endpoint_is_stored_with_the_normal_form_of_its_url(world: World) -> None:
-    assert (await world.create(url="HTTPS://Example.COM:443/Hook?q=1"))["url"] == "https://example.com/Hook?q=1"
+async def test_url_is_normalized(harness: Harness) -> None:
+    assert (await harness.create(url="HTTPS://Example.COM:443/Hook?q=1"))["url"] == "https://example.com/Hook?q=1"
 
 
 @pytest.mark.parametrize(("field", "value"), CHANGES)
-async def test_what_is_wanted_of_an_endpoint_is_what_is_shown(world: World, field: str, value: object) -> None:
-    endpoint = await world.create(**{field: value})
+async def test_create_returns_requested_value(harness: Harness, field: str, value: object) -> None:
+    endpoint = await harness.create(**{field: value})
     assert endpoint[field] == value
 
 
 @pytest.mark.parametrize(("field", "value"), CHANGES)
-async def test_a_change_changes_what_it_names_and_nothing_else(world: World, field: str, value: object) -> None:
-    await world.create()
-    await world.sql("update endpoints set updated_at = updated_at - interval '1 second'")
-    (before,) = await world.pages(ENDPOINTS)
-    reply = await world.send("PATCH", f"{ENDPOINTS}/{before['id']}", {field: value})
+async def test_patch_changes_only_given_field(harness: Harness, field: str, value: object) -> None:
+    await harness.create()
+    await harness.sql("update endpoints set updated_at = updated_at - interval '1 second'")
+    (before,) = await harness.pages(ENDPOINTS)
+    reply = await harness.send("PATCH", f"{ENDPOINTS}/{before['id']}", {field: value})
     after = reply.json()
     assert reply.status == 200
     assert after.pop("updated_at") > before.pop("updated_at")
@@ -156,88 +165,88 @@ async def test_a_change_changes_what_it_names_and_nothing_else(world: World, fie
 
 
 @pytest.mark.parametrize("field", ["retry", "timeout_seconds"])
-async def test_null_goes_back_to_the_installations_own(world: World, field: str) -> None:
-    endpoint = await world.create(retry={"max_attempts": 3}, timeout_seconds=3)
-    assert (await world.send("PATCH", f"{ENDPOINTS}/{endpoint['id']}", {field: None})).json()[field] is None
+async def test_null_restores_default(harness: Harness, field: str) -> None:
+    endpoint = await harness.create(retry={"max_attempts": 3}, timeout_seconds=3)
+    assert (await harness.send("PATCH", f"{ENDPOINTS}/{endpoint['id']}", {field: None})).json()[field] is None
 
 
-async def test_a_change_of_nothing_changes_nothing(world: World) -> None:
-    endpoint = await world.create()
-    reply = await world.send("PATCH", f"{ENDPOINTS}/{endpoint['id']}", {})
+async def test_empty_patch_changes_nothing(harness: Harness) -> None:
+    endpoint = await harness.create()
+    reply = await harness.send("PATCH", f"{ENDPOINTS}/{endpoint['id']}", {})
     assert (reply.status, reply.json()["updated_at"]) == (200, endpoint["updated_at"])
 
 
-async def test_patterns_that_repeat_count_once(world: World) -> None:
-    assert (await world.create(event_types=["b", "a", "b"]))["event_types"] == ["b", "a"]
+async def test_duplicate_patterns_are_merged(harness: Harness) -> None:
+    assert (await harness.create(event_types=["b", "a", "b"]))["event_types"] == ["b", "a"]
 
 
-async def test_a_name_belongs_to_one_endpoint(world: World) -> None:
-    await world.create(name="ledger")
-    other = await world.create()
-    made = await world.send("POST", ENDPOINTS, {"url": URL, "name": "ledger"})
-    renamed = await world.send("PATCH", f"{ENDPOINTS}/{other['id']}", {"name": "ledger"})
-    for reply in (made, renamed):
+async def test_endpoint_names_are_unique(harness: Harness) -> None:
+    await harness.create(name="ledger")
+    other = await harness.create()
+    created = await harness.send("POST", ENDPOINTS, {"url": URL, "name": "ledger"})
+    renamed = await harness.send("PATCH", f"{ENDPOINTS}/{other['id']}", {"name": "ledger"})
+    for reply in (created, renamed):
         assert (reply.status, reply.code) == (422, "invalid")
         assert [error["pointer"] for error in reply.json()["errors"]] == ["/name"]
-    assert await world.count("endpoints") == 2
+    assert await harness.count("endpoints") == 2
 
 
-async def test_a_drawn_name_that_is_taken_is_drawn_anew(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_generated_name_is_retried_on_conflict(harness: Harness, monkeypatch: pytest.MonkeyPatch) -> None:
     names = iter(["one", "one", "two"])
     monkeypatch.setattr(validation, "_name_for", lambda *_: next(names))
-    assert [(await world.create())["name"] for _ in range(2)] == ["one", "two"]
+    assert [(await harness.create())["name"] for _ in range(2)] == ["one", "two"]
 
 
-async def test_the_name_of_a_removed_endpoint_is_free_again(world: World) -> None:
-    endpoint = await world.create(name="ledger")
-    await world.send("DELETE", f"{ENDPOINTS}/{endpoint['id']}")
-    assert (await world.create(name="ledger"))["name"] == "ledger"
+async def test_removed_endpoints_name_can_be_reused(harness: Harness) -> None:
+    endpoint = await harness.create(name="ledger")
+    await harness.send("DELETE", f"{ENDPOINTS}/{endpoint['id']}")
+    assert (await harness.create(name="ledger"))["name"] == "ledger"
 
 
-async def test_a_long_host_makes_a_name_that_fits(world: World) -> None:
+async def test_generated_name_is_truncated_for_long_host(harness: Harness) -> None:
     host = ".".join(["a" * 50] * 4) + ".com"
-    assert len((await world.create(url=f"https://{host}/"))["name"]) == 100
+    assert len((await harness.create(url=f"https://{host}/"))["name"]) == 100
 
 
-async def test_the_list_shows_every_endpoint_once_newest_first(world: World) -> None:
-    made = [(await world.create())["id"] for _ in range(5)]
+async def test_list_returns_each_endpoint_once_newest_first(harness: Harness) -> None:
+    created = [(await harness.create())["id"] for _ in range(5)]
     seen: list[str] = []
     path = f"{ENDPOINTS}?limit=2"
     sizes: list[int] = []
     while path:
-        page = (await world.get(path)).json()
+        page = (await harness.get(path)).json()
         seen += [endpoint["id"] for endpoint in page["data"]]
         sizes.append(len(page["data"]))
         path = f"{ENDPOINTS}?limit=2&cursor={page['next_cursor']}" if page["next_cursor"] else ""
-    assert seen == made[::-1]
+    assert seen == created[::-1]
     assert sizes == [2, 2, 1]
 
 
-async def test_a_page_is_not_moved_by_what_is_made_and_removed_meanwhile(world: World) -> None:
-    made = [(await world.create())["id"] for _ in range(4)]
-    first = (await world.get(f"{ENDPOINTS}?limit=2")).json()
-    await world.create()
-    await world.send("DELETE", f"{ENDPOINTS}/{made[2]}")
-    second = (await world.get(f"{ENDPOINTS}?limit=2&cursor={first['next_cursor']}")).json()
-    assert [endpoint["id"] for endpoint in second["data"]] == [made[1], made[0]]
+async def test_paging_is_stable_during_changes(harness: Harness) -> None:
+    created = [(await harness.create())["id"] for _ in range(4)]
+    first = (await harness.get(f"{ENDPOINTS}?limit=2")).json()
+    await harness.create()
+    await harness.send("DELETE", f"{ENDPOINTS}/{created[2]}")
+    second = (await harness.get(f"{ENDPOINTS}?limit=2&cursor={first['next_cursor']}")).json()
+    assert [endpoint["id"] for endpoint in second["data"]] == [created[1], created[0]]
 
 
-async def test_an_empty_list_is_a_page(world: World) -> None:
-    assert (await world.get(ENDPOINTS)).json() == {"data": [], "next_cursor": None}
+async def test_empty_list_is_a_valid_page(harness: Harness) -> None:
+    assert (await harness.get(ENDPOINTS)).json() == {"data": [], "next_cursor": None}
 
 
 @pytest.mark.parametrize(
     "query", ["limit=0", "limit=-1", "limit=101", "limit=1e9", "limit=abc", "limit=", "limt=5", "x"]
 )
-async def test_a_bad_filter_is_refused_with_the_valid_ones(world: World, query: str) -> None:
-    reply = await world.get(f"{ENDPOINTS}?{query}=" if query == "x" else f"{ENDPOINTS}?{query}")
+async def test_bad_filter_error_names_valid_parameters(harness: Harness, query: str) -> None:
+    reply = await harness.get(f"{ENDPOINTS}?{query}=" if query == "x" else f"{ENDPOINTS}?{query}")
     assert (reply.status, reply.code) == (400, "bad_filter")
     assert "limit" in reply.json()["detail"]
 
 
 @pytest.mark.parametrize("cursor", ["", "abc", "AAAA", "%00", "é", "x" * 5000])
-async def test_a_bad_cursor_is_refused(world: World, cursor: str) -> None:
-    reply = await world.get(f"{ENDPOINTS}?cursor={cursor}")
+async def test_bad_cursor_is_rejected(harness: Harness, cursor: str) -> None:
+    reply = await harness.get(f"{ENDPOINTS}?cursor={cursor}")
     assert (reply.status, reply.code) == (400, "bad_cursor")
 
 
@@ -245,128 +254,128 @@ async def test_a_bad_cursor_is_refused(world: World, cursor: str) -> None:
     ("method", "path"),
     [("GET", ""), ("PATCH", ""), ("DELETE", ""), ("POST", "/pause"), ("POST", "/resume"), ("POST", "/rotate-secret")],
 )
-async def test_an_id_that_nobody_has_is_not_found(world: World, method: str, path: str) -> None:
-    strangers = ["ep_" + "0" * 32, "ep_", "x", "rcp_" + "0" * 32, "ep_" + "A" * 32, "\x00", "ep_" + "0" * 5000]
-    for stranger in strangers:
+async def test_unknown_id_returns_404(harness: Harness, method: str, path: str) -> None:
+    unknown_ids = ["ep_" + "0" * 32, "ep_", "x", "rcp_" + "0" * 32, "ep_" + "A" * 32, "\x00", "ep_" + "0" * 5000]
+    for unknown_id in unknown_ids:
         body = {"burst": 1} if method == "PATCH" else None
-        reply = await world.send(method, f"{ENDPOINTS}/{stranger}{path}", body)
+        reply = await harness.send(method, f"{ENDPOINTS}/{unknown_id}{path}", body)
         assert (reply.status, reply.code) == (404, "not_found")
 
 
-async def test_a_paused_endpoint_is_resumed(world: World) -> None:
-    path = f"{ENDPOINTS}/{(await world.create())['id']}"
-    states = [(await world.send("POST", f"{path}/{call}")).json()["state"] for call in ("pause", "pause", "resume")]
+async def test_pause_and_resume(harness: Harness) -> None:
+    path = f"{ENDPOINTS}/{(await harness.create())['id']}"
+    states = [(await harness.send("POST", f"{path}/{call}")).json()["state"] for call in ("pause", "pause", "resume")]
     assert states == ["paused", "paused", "active"]
 
 
 @pytest.mark.parametrize(("method", "call", "body"), [("POST", "/resume", None), ("PATCH", "", {"burst": 7})])
-async def test_what_may_open_a_lane_wakes_the_dispatchers(
-    world: World, method: str, call: str, body: dict[str, Any] | None
+async def test_resume_and_patch_wake_dispatchers(
+    harness: Harness, method: str, call: str, body: dict[str, Any] | None
 ) -> None:
-    path = f"{ENDPOINTS}/{(await world.create())['id']}"
-    await world.send("POST", f"{path}/pause")
-    woken = world.wakeups.sent
-    assert (await world.send(method, f"{path}{call}", body)).status == 200
-    await world.wakeups.until_sent(woken + 1)
+    path = f"{ENDPOINTS}/{(await harness.create())['id']}"
+    await harness.send("POST", f"{path}/pause")
+    sent_before = harness.wakeups.sent
+    assert (await harness.send(method, f"{path}{call}", body)).status == 200
+    await harness.wakeups.until_sent(sent_before + 1)
 
 
-async def test_events_still_match_a_paused_endpoint(world: World) -> None:
-    endpoint = await world.create()
-    await world.send("POST", f"{ENDPOINTS}/{endpoint['id']}/pause")
-    assert [each["endpoint_id"] for each in (await world.post_event())["deliveries"]] == [endpoint["id"]]
+async def test_paused_endpoint_still_receives_deliveries(harness: Harness) -> None:
+    endpoint = await harness.create()
+    await harness.send("POST", f"{ENDPOINTS}/{endpoint['id']}/pause")
+    assert [each["endpoint_id"] for each in (await harness.post_event())["deliveries"]] == [endpoint["id"]]
 
 
-async def test_a_rotated_secret_is_new_and_the_old_one_counts_for_a_while(world: World) -> None:
-    endpoint = await world.create(secret=SECRET)
-    reply = await world.send("POST", f"{ENDPOINTS}/{endpoint['id']}/rotate-secret")
+async def test_rotation_keeps_previous_secret_during_overlap(harness: Harness) -> None:
+    endpoint = await harness.create(secret=SECRET)
+    reply = await harness.send("POST", f"{ENDPOINTS}/{endpoint['id']}/rotate-secret")
     rotated = reply.json()
     assert (reply.status, rotated["id"]) == (200, endpoint["id"])
     assert rotated["secret"] != SECRET
-    known = await destination(world, endpoint)
-    assert known.secret.expose() == rotated["secret"]
-    assert known.previous_secret is not None
-    assert known.previous_secret.expose() == SECRET
-    shown = (await world.get(f"{ENDPOINTS}/{endpoint['id']}")).json()
-    assert shown["previous_secret_expires_at"] == rotated["previous_secret_expires_at"]
+    loaded = await destination(harness, endpoint)
+    assert loaded.secret.expose() == rotated["secret"]
+    assert loaded.previous_secret is not None
+    assert loaded.previous_secret.expose() == SECRET
+    view = (await harness.get(f"{ENDPOINTS}/{endpoint['id']}")).json()
+    assert view["previous_secret_expires_at"] == rotated["previous_secret_expires_at"]
     expires, now = (
-        datetime.fromisoformat(each) for each in (rotated["previous_secret_expires_at"], shown["updated_at"])
+        datetime.fromisoformat(each) for each in (rotated["previous_secret_expires_at"], view["updated_at"])
     )
     assert 3599 < (expires - now).total_seconds() < 3601
 
 
-async def test_a_profile_that_the_secret_does_not_suit_needs_a_rotation_first(world: World) -> None:
-    endpoint = await world.create(secret="a secret of some other kind")
+async def test_incompatible_signature_profile_requires_rotation(harness: Harness) -> None:
+    endpoint = await harness.create(secret="a secret of some other kind")
     path = f"{ENDPOINTS}/{endpoint['id']}"
-    refused = await world.send("PATCH", path, {"signature": "standard"})
-    assert (refused.status, refused.json()["errors"][0]["pointer"]) == (422, "/signature")
-    await world.send("POST", f"{path}/rotate-secret")
-    still = await world.send("PATCH", path, {"signature": "standard"})
-    assert still.status == 422, "the previous secret is still used for signing"
-    await world.send("POST", f"{path}/rotate-secret")
-    assert (await world.send("PATCH", path, {"signature": "standard"})).json()["signature"] == "standard"
+    is_rejected = await harness.send("PATCH", path, {"signature": "standard"})
+    assert (is_rejected.status, is_rejected.json()["errors"][0]["pointer"]) == (422, "/signature")
+    await harness.send("POST", f"{path}/rotate-secret")
+    second_try = await harness.send("PATCH", path, {"signature": "standard"})
+    assert second_try.status == 422, "the previous secret is still used for signing"
+    await harness.send("POST", f"{path}/rotate-secret")
+    assert (await harness.send("PATCH", path, {"signature": "standard"})).json()["signature"] == "standard"
 
 
-async def test_what_a_removed_endpoint_was_owed_becomes_dead_letters(world: World) -> None:
-    endpoint = await world.create()
+async def test_removal_dead_letters_pending_deliveries(harness: Harness) -> None:
+    endpoint = await harness.create()
     for _ in range(3):
-        await world.post_event()
-    reply = await world.send("DELETE", f"{ENDPOINTS}/{endpoint['id']}")
+        await harness.post_event()
+    reply = await harness.send("DELETE", f"{ENDPOINTS}/{endpoint['id']}")
     assert (reply.status, reply.body) == (204, b"")
-    rows = await world.sql("select status::text, dead_reason::text as reason from deliveries")
+    rows = await harness.sql("select status::text, dead_reason::text as reason from deliveries")
     assert {(row["status"], row["reason"]) for row in rows} == {("dead", "endpoint_removed")}
-    assert world.ear.of(DeadLettered) == [DeadLettered(endpoint["name"], DeadReason.ENDPOINT_REMOVED, 3)]
-    assert (await world.get(f"{ENDPOINTS}/{endpoint['id']}")).status == 404
-    assert (await world.post_event())["deliveries"] == []
+    assert harness.recorder.of_type(DeadLettered) == [DeadLettered(endpoint["name"], DeadReason.ENDPOINT_REMOVED, 3)]
+    assert (await harness.get(f"{ENDPOINTS}/{endpoint['id']}")).status == 404
+    assert (await harness.post_event())["deliveries"] == []
 
 
-async def test_the_deliveries_of_other_endpoints_are_left_alone(world: World) -> None:
-    gone, stays = await world.create(), await world.create()
-    await world.post_event()
-    await world.send("DELETE", f"{ENDPOINTS}/{gone['id']}")
+async def test_removal_leaves_other_endpoints_deliveries(harness: Harness) -> None:
+    gone, stays = await harness.create(), await harness.create()
+    await harness.post_event()
+    await harness.send("DELETE", f"{ENDPOINTS}/{gone['id']}")
     kept = ids.parse(ids.ENDPOINT, stays["id"])
-    rows = await world.sql("select status::text from deliveries where endpoint_id = $1", kept)
+    rows = await harness.sql("select status::text from deliveries where endpoint_id = $1", kept)
     assert [row["status"] for row in rows] == ["pending"]
 
 
-async def test_endpoints_of_another_tenant_are_not_found(world: World) -> None:
-    endpoint = await world.create()
-    await world.sql("insert into tenants (id, name, partition) values ('acct_other', 'other', 1)")
-    await world.sql("update endpoints set tenant = 'acct_other'")
+async def test_other_tenants_endpoint_returns_404(harness: Harness) -> None:
+    endpoint = await harness.create()
+    await harness.sql("insert into tenants (id, name, partition) values ('acct_other', 'other', 1)")
+    await harness.sql("update endpoints set tenant = 'acct_other'")
     path = f"{ENDPOINTS}/{endpoint['id']}"
     replies = [
-        await world.get(path),
-        await world.send("PATCH", path, {"burst": 1}),
-        await world.send("POST", f"{path}/pause"),
-        await world.send("POST", f"{path}/rotate-secret"),
-        await world.send("DELETE", path),
+        await harness.get(path),
+        await harness.send("PATCH", path, {"burst": 1}),
+        await harness.send("POST", f"{path}/pause"),
+        await harness.send("POST", f"{path}/rotate-secret"),
+        await harness.send("DELETE", path),
     ]
     assert {reply.status for reply in replies} == {404}
-    assert (await world.get(ENDPOINTS)).json()["data"] == []
+    assert (await harness.get(ENDPOINTS)).json()["data"] == []
 
 
-async def test_changes_at_once_lose_none(world: World) -> None:
-    path = f"{ENDPOINTS}/{(await world.create())['id']}"
+async def test_concurrent_patches_all_apply(harness: Harness) -> None:
+    path = f"{ENDPOINTS}/{(await harness.create())['id']}"
     changes: list[dict[str, object]] = [{"burst": 7}, {"rate_per_second": 3.0}, {"max_in_flight": 9}, {"name": "n"}]
-    await asyncio.gather(*[world.send("PATCH", path, change) for change in changes])
-    shown = (await world.get(path)).json()
-    assert [shown[field] for change in changes for field in change] == [7, 3.0, 9, "n"]
+    await asyncio.gather(*[harness.send("PATCH", path, change) for change in changes])
+    view = (await harness.get(path)).json()
+    assert [view[field] for change in changes for field in change] == [7, 3.0, 9, "n"]
 
 
-async def test_a_database_that_is_away_is_a_503(own_world: World) -> None:
-    await own_world.database.close()
+async def test_database_outage_returns_503(isolated_harness: Harness) -> None:
+    await isolated_harness.database.close()
     replies = [
-        await own_world.send("POST", ENDPOINTS, {"url": URL}),
-        await own_world.get(f"{ENDPOINTS}/ep_{new_id().hex}"),
+        await isolated_harness.send("POST", ENDPOINTS, {"url": URL}),
+        await isolated_harness.get(f"{ENDPOINTS}/ep_{new_id().hex}"),
     ]
     assert [(reply.code, reply.headers["retry-after"]) for reply in replies] == [("database_unavailable", "1")] * 2
 
 
-async def test_a_gateway_of_retired_keys_makes_no_secret_that_nobody_could_open(world: World) -> None:
-    endpoint = await world.create()
-    await world.sql(
+async def test_retired_encryption_key_stores_no_new_secret(harness: Harness) -> None:
+    endpoint = await harness.create()
+    await harness.sql(
         "insert into key_marks (sealed, key_id, retired_at) select 'mark', key_id, now() from secrets limit 1"
     )
     for path, body in ((ENDPOINTS, {"url": URL}), (f"{ENDPOINTS}/{endpoint['id']}/rotate-secret", {})):
-        reply = await world.send("POST", path, body)
+        reply = await harness.send("POST", path, body)
         assert (reply.status, reply.code) == (503, "database_unavailable")
-    assert (await world.sql("select count(*) from secrets"))[0][0] == 1
+    assert (await harness.sql("select count(*) from secrets"))[0][0] == 1

@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 
 from tests.api.description import operations
-from tests.api.world import MAX_BODY_BYTES, World
+from tests.api.world import MAX_BODY_BYTES, Harness
 from tests.support.asgi import Reply, call
 
-PLACES = {
+PATH_VALUES = {
     "{type}": "invoice.paid",
     "{version}": "v1",
     "/tenants/{id}": f"/tenants/acct_{'1' * 32}",
@@ -20,23 +20,25 @@ PLACES = {
 WITH_A_BODY = {name for name, operation in operations().items() if "requestBody" in operation}
 LIMITS = {"post_batch": 4 * MAX_BODY_BYTES}
 
-each_call = pytest.mark.parametrize("name", sorted(WITH_A_BODY))
+each_operation = pytest.mark.parametrize("name", sorted(WITH_A_BODY))
 
 
-async def ask(world: World, name: str, body: bytes | list[bytes], content_type: str = "application/json") -> Reply:
+async def call_operation(
+    harness: Harness, name: str, body: bytes | list[bytes], content_type: str = "application/json"
+) -> Reply:
     """Call an operation by its ID, with path parameters that match no resource."""
     operation = operations()[name]
     path = operation["path"]
-    for place, value in PLACES.items():
-        path = path.replace(place, value)
+    for placeholder, value in PATH_VALUES.items():
+        path = path.replace(placeholder, value)
     assert "{" not in path, path
     headers = [("Content-Type", content_type)]
     return await call(
-        world.app, operation["method"], path, headers=headers, body=body, declared=isinstance(body, bytes)
+        harness.app, operation["method"], path, headers=headers, body=body, declared=isinstance(body, bytes)
     )
 
 
-@each_call
+@each_operation
 @pytest.mark.parametrize(
     ("content_type", "body", "status", "code"),
     [
@@ -48,32 +50,30 @@ async def ask(world: World, name: str, body: bytes | list[bytes], content_type: 
         ("application/json", '{"type":"a"}'.encode("utf-16"), 400, "malformed"),
     ],
 )
-async def test_a_body_is_utf_8_without_a_byte_order_mark(
-    world: World, name: str, content_type: str, body: bytes, status: int, code: str
+async def test_body_must_be_utf8_without_bom(
+    harness: Harness, name: str, content_type: str, body: bytes, status: int, code: str
 ) -> None:
     """Any other charset, known or not, returns 415. Invalid UTF-8 or a byte order mark returns 400."""
-    reply = await ask(world, name, body, content_type)
+    reply = await call_operation(harness, name, body, content_type)
     assert (reply.status, reply.code) == (status, code)
 
 
-@each_call
+@each_operation
 @pytest.mark.parametrize("content_type", ["multipart/form-data; boundary=zz", "application/x-www-form-urlencoded"])
-async def test_a_form_is_refused_unread(world: World, name: str, content_type: str) -> None:
+async def test_form_body_is_rejected_unread(harness: Harness, name: str, content_type: str) -> None:
     """The server responds and closes the connection without waiting for the body."""
     for body in ([b"no boundary\r\n" * 500, b"never"], b"&" * 1_000_000):
-        reply = await ask(world, name, body, content_type)
+        reply = await call_operation(harness, name, body, content_type)
         assert (reply.status, reply.code, reply.headers["connection"]) == (415, "content_type", "close")
 
 
-@each_call
+@each_operation
 @pytest.mark.parametrize("declared", [True, False])
-async def test_a_body_of_exactly_the_limit_is_read_and_a_byte_more_is_not(
-    world: World, name: str, declared: bool
-) -> None:
+async def test_body_size_limit_is_exact(harness: Harness, name: str, declared: bool) -> None:
     """The limit applies to bodies with a Content-Length and to chunked bodies, and the error reports it."""
     limit = LIMITS.get(name, MAX_BODY_BYTES)
     for size, is_read in ((limit, True), (limit + 1, False)):
         text = b"x" * size
-        reply = await ask(world, name, text if declared else [text[:-1], text[-1:]])
+        reply = await call_operation(harness, name, text if declared else [text[:-1], text[-1:]])
         assert (reply.status, reply.code) == ((400, "malformed") if is_read else (413, "payload_too_large"))
         assert is_read or reply.json()["limit_bytes"] == limit

@@ -9,11 +9,11 @@ from urllib.parse import quote, urlencode
 
 import pytest
 
-from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.services.fields import parse_timestamp
-from relay.store.queue.deliveries import FIRST_LANE
-from tests.api.world import ENDPOINTS, World, new_id
+from relay.store.queue.deliveries import FIRST_ENDPOINT
+from tests.api.world import ENDPOINTS, Harness, new_id
 
 RECEIPTS = "/v1/receipts"
 TIED = 150
@@ -23,93 +23,95 @@ def ids_of(items: list[Any], field: str = "receipt_id") -> list[str]:
     return [item[field] for item in items]
 
 
-async def deliver_some(world: World) -> None:
+async def deliver_some(harness: Harness) -> None:
     """Claim up to 30 due deliveries and mark the first 10 as delivered."""
-    claim = await world.queue.claim_due(after=FIRST_LANE, batch=30, token=new_id(), lease_seconds=60.0)
-    await world.sql(
+    claim = await harness.queue.claim_due(after=FIRST_ENDPOINT, batch=30, token=new_id(), lease_seconds=60.0)
+    await harness.sql(
         "update deliveries set status = 'delivered', acked_at = now(), lease_token = null, lease_until = null"
         " where id = any($1::uuid[])",
         [delivery.id for delivery in claim.deliveries[:10]],
     )
-    await world.sql(
+    await harness.sql(
         "update receipts set outcome = 'delivered', acked = 1, closed_at = now() where id = any($1::uuid[])",
         [delivery.receipt_id for delivery in claim.deliveries[:10]],
     )
 
 
-async def test_receipts_of_one_millisecond_are_all_listed_once_while_others_come_and_go_on(world: World) -> None:
-    await world.create()
-    there = ids_of(await world.post_batch(TIED))
-    assert len({receipt[:16] for receipt in there}) == 1
+async def test_paging_lists_tied_receipts_once_during_writes(harness: Harness) -> None:
+    await harness.create()
+    existing = ids_of(await harness.post_batch(TIED))
+    assert len({receipt[:16] for receipt in existing}) == 1
 
-    async def meanwhile() -> None:
-        await world.post_batch(20)
-        await deliver_some(world)
+    async def between_pages() -> None:
+        await harness.post_batch(20)
+        await deliver_some(harness)
 
-    for path in (RECEIPTS, f"{RECEIPTS}?type=invoice.*", f"{RECEIPTS}?consumer={await name(world)}"):
-        listed = ids_of(await world.pages(path, 40, meanwhile))
+    for path in (RECEIPTS, f"{RECEIPTS}?type=invoice.*", f"{RECEIPTS}?consumer={await endpoint_name(harness)}"):
+        listed = ids_of(await harness.pages(path, 40, between_pages))
         assert listed == sorted(listed, reverse=True)
         assert len(set(listed)) == len(listed)
-        assert set(there) <= set(listed)
+        assert set(existing) <= set(listed)
 
 
-async def name(world: World) -> str:
-    (endpoint,) = (await world.get(ENDPOINTS)).json()["data"]
-    answer: str = endpoint["name"]
-    return answer
+async def endpoint_name(harness: Harness) -> str:
+    (endpoint,) = (await harness.get(ENDPOINTS)).json()["data"]
+    result: str = endpoint["name"]
+    return result
 
 
 @pytest.mark.parametrize("status", ["", "status=pending"])
-async def test_deliveries_that_stay_are_all_listed_once_while_others_move(world: World, status: str) -> None:
-    endpoint = await world.create()
-    accepted = await world.post_batch(TIED)
-    stay = {event["deliveries"][0]["id"] for event in accepted[::2]}
-    await world.sql("update endpoints set rate_per_second = 1e5, burst = 1e5")
-    await world.sql("update deliveries set due_at = now() + interval '1 day' where id = any($1::uuid[])", list(stay))
+async def test_paging_lists_unchanged_deliveries_once_during_claims(harness: Harness, status: str) -> None:
+    endpoint = await harness.create()
+    accepted = await harness.post_batch(TIED)
+    unchanged = {event["deliveries"][0]["id"] for event in accepted[::2]}
+    await harness.sql("update endpoints set rate_per_second = 1e5, burst = 1e5")
+    await harness.sql(
+        "update deliveries set due_at = now() + interval '1 day' where id = any($1::uuid[])", list(unchanged)
+    )
 
-    async def meanwhile() -> None:
-        await world.post_batch(20)
-        claim = await world.queue.claim_due(after=FIRST_LANE, batch=30, token=new_id(), lease_seconds=60.0)
+    async def between_pages() -> None:
+        await harness.post_batch(20)
+        claim = await harness.queue.claim_due(after=FIRST_ENDPOINT, batch=30, token=new_id(), lease_seconds=60.0)
         assert claim.deliveries
 
-    listed = ids_of(await world.pages(f"{ENDPOINTS}/{endpoint['id']}/deliveries?{status}", 50, meanwhile), "id")
+    listed = ids_of(await harness.pages(f"{ENDPOINTS}/{endpoint['id']}/deliveries?{status}", 50, between_pages), "id")
     assert len(set(listed)) == len(listed)
-    assert stay <= set(listed)
+    assert unchanged <= set(listed)
 
 
 @pytest.mark.parametrize("state", ["open", "closed"])
-async def test_receipts_that_keep_their_state_are_all_listed_once(world: World, state: str) -> None:
-    await world.create()
-    accepted = ids_of(await world.post_batch(40))
+async def test_state_filter_lists_each_receipt_once(harness: Harness, state: str) -> None:
+    await harness.create()
+    accepted = ids_of(await harness.post_batch(40))
     for receipt in accepted[::2]:
-        await world.sql(
+        await harness.sql(
             "update receipts set outcome = 'delivered', closed_at = now(), acked = 1 where id = $1::uuid", receipt[4:]
         )
-        await world.sql(
+        await harness.sql(
             "update deliveries set status = 'delivered', acked_at = now() where receipt_id = $1::uuid", receipt[4:]
         )
-    listed = ids_of(await world.pages(f"{RECEIPTS}?state={state}", 7))
+    listed = ids_of(await harness.pages(f"{RECEIPTS}?state={state}", 7))
     assert sorted(listed) == sorted(accepted[::2] if state == "closed" else accepted[1::2])
 
 
-async def test_endpoints_of_one_millisecond_are_all_listed_once_while_others_come_and_go(world: World) -> None:
-    passing = (await world.create())["id"]
-    await world.sql(
+async def test_paging_lists_tied_endpoints_once_during_writes(harness: Harness) -> None:
+    removed = (await harness.create())["id"]
+    await harness.sql(
         "insert into endpoints select (jsonb_populate_record(e, jsonb_build_object("
         " 'id', left(e.id::text, 13) || substr(md5(n::text), 1, 4) || '-8' || substr(md5(n::text), 5, 3) || '-'"
         " || substr(md5(n::text), 8, 12), 'name', 'c' || n))).* from endpoints e, generate_series(1, $1) as n",
         TIED,
     )
-    there = {f"ep_{row['id'].hex}" for row in await world.sql("select id from endpoints where name like 'c%'")}
-    assert (len(there), len({endpoint[:15] for endpoint in there})) == (TIED, 1)
+    existing = {f"ep_{row['id'].hex}" for row in await harness.sql("select id from endpoints where name like 'c%'")}
+    assert (len(existing), len({endpoint[:15] for endpoint in existing})) == (TIED, 1)
 
-    async def meanwhile() -> None:
-        await world.create()
-        await world.send("DELETE", f"{ENDPOINTS}/{passing}")
+    async def between_pages() -> None:
+        await harness.create()
+        await harness.send("DELETE", f"{ENDPOINTS}/{removed}")
 
-    listed = ids_of(await world.pages(ENDPOINTS, 40, meanwhile), "id")
+    listed = ids_of(await harness.pages(ENDPOINTS, 40, between_pages), "id")
     assert len(set(listed)) == len(listed)
-    assert there <= set(listed)
+    assert existing <= set(listed)
 
 
 PATTERNS = [
@@ -118,25 +120,25 @@ PATTERNS = [
 TYPES = ["order.created", "order.created_v2", "orderXcreated", "order.created.eu", "Order.Created", "order"]
 
 
-async def test_a_type_filter_means_what_a_subscription_means(world: World) -> None:
+async def test_type_filter_matches_like_subscription(harness: Harness) -> None:
     for number, pattern in enumerate(PATTERNS):
-        await world.create(name=f"c{number}", event_types=[pattern])
+        await harness.create(name=f"c{number}", event_types=[pattern])
     for event_type in TYPES:
-        await world.post_event(event_type)
+        await harness.post_event(event_type)
     for number, pattern in enumerate(PATTERNS):
-        filtered = ids_of(await world.pages(f"{RECEIPTS}?{urlencode({'type': pattern})}"))
-        routed = ids_of(await world.pages(f"{RECEIPTS}?consumer=c{number}"))
+        filtered = ids_of(await harness.pages(f"{RECEIPTS}?{urlencode({'type': pattern})}"))
+        routed = ids_of(await harness.pages(f"{RECEIPTS}?consumer=c{number}"))
         assert filtered == routed, pattern
 
 
-async def test_a_list_answers_exactly_what_is_asked_for(world: World) -> None:
-    await world.create(name="ledger", event_types=["invoice.*"])
-    paid = await world.post_event("invoice.paid", Idempotency_Key="k1")
-    await world.attempt(DeliveryMove.ACK, OutcomeClass.SUCCESS)
-    sent = await world.post_event("invoice.sent")
-    nobody = await world.post_event("nobody.wants")
-    asked = {
-        "state=open": [nobody, sent],
+async def test_receipt_filters_select_exact_matches(harness: Harness) -> None:
+    await harness.create(name="ledger", event_types=["invoice.*"])
+    paid = await harness.post_event("invoice.paid", Idempotency_Key="k1")
+    await harness.attempt(DeliveryTransition.ACK, OutcomeClass.SUCCESS)
+    sent = await harness.post_event("invoice.sent")
+    unrouted = await harness.post_event("nobody.wants")
+    cases = {
+        "state=open": [unrouted, sent],
         "state=closed": [paid],
         "type=invoice.paid": [paid],
         "event_id=k1": [paid],
@@ -145,63 +147,63 @@ async def test_a_list_answers_exactly_what_is_asked_for(world: World) -> None:
         "consumer=ledger": [sent, paid],
         "consumer=ledger&state=closed&type=invoice.*": [paid],
         "type=invoice.sent&state=closed": [],
-        "since=2020-01-01T00:00:00Z": [nobody, sent, paid],
+        "since=2020-01-01T00:00:00Z": [unrouted, sent, paid],
         "until=2020-01-01T00:00:00Z": [],
         f"since={sent['received_at']}&until=2999-01-01T00:00:00Z&type=invoice.sent": [sent],
         f"until={paid['received_at']}": [],
     }
-    for query, wanted in asked.items():
-        assert ids_of(await world.pages(f"{RECEIPTS}?{query}")) == ids_of(wanted), query
+    for query, expected in cases.items():
+        assert ids_of(await harness.pages(f"{RECEIPTS}?{query}")) == ids_of(expected), query
 
 
-async def test_a_removed_consumer_can_still_be_asked_for(world: World) -> None:
-    endpoint = await world.create(name="ledger")
-    accepted = await world.post_event()
-    await world.send("DELETE", f"{ENDPOINTS}/{endpoint['id']}")
-    assert ids_of(await world.pages(f"{RECEIPTS}?consumer=ledger")) == [accepted["receipt_id"]]
+async def test_filter_accepts_removed_consumer(harness: Harness) -> None:
+    endpoint = await harness.create(name="ledger")
+    accepted = await harness.post_event()
+    await harness.send("DELETE", f"{ENDPOINTS}/{endpoint['id']}")
+    assert ids_of(await harness.pages(f"{RECEIPTS}?consumer=ledger")) == [accepted["receipt_id"]]
 
 
-async def test_an_item_of_the_list_is_the_receipt(world: World) -> None:
-    await world.create()
-    accepted = await world.post_event()
-    (item,) = await world.pages(RECEIPTS)
-    assert item == (await world.get(f"{RECEIPTS}/{accepted['receipt_id']}")).json()
+async def test_list_item_equals_receipt(harness: Harness) -> None:
+    await harness.create()
+    accepted = await harness.post_event()
+    (item,) = await harness.pages(RECEIPTS)
+    assert item == (await harness.get(f"{RECEIPTS}/{accepted['receipt_id']}")).json()
 
 
-async def test_a_receipt_of_many_deliveries_shows_the_first_in_a_list_and_counts_all(world: World) -> None:
+async def test_list_truncates_deliveries_but_counts_all(harness: Harness) -> None:
     for _ in range(101):
-        await world.create()
-    accepted = await world.post_event()
-    (item,) = await world.pages(RECEIPTS)
+        await harness.create()
+    accepted = await harness.post_event()
+    (item,) = await harness.pages(RECEIPTS)
     assert (len(item["deliveries"]), item["delivery_count"]) == (100, 101)
-    whole = (await world.get(f"{RECEIPTS}/{accepted['receipt_id']}")).json()
-    assert (len(whole["deliveries"]), whole["delivery_count"]) == (101, 101)
+    full = (await harness.get(f"{RECEIPTS}/{accepted['receipt_id']}")).json()
+    assert (len(full["deliveries"]), full["delivery_count"]) == (101, 101)
 
 
-@pytest.mark.parametrize("most", [0, 1])
-async def test_a_list_shows_no_more_deliveries_than_are_asked_for(world: World, most: int) -> None:
+@pytest.mark.parametrize("limit", [0, 1])
+async def test_deliveries_parameter_limits_list_items(harness: Harness, limit: int) -> None:
     for _ in range(2):
-        await world.create()
-    await world.post_event()
-    (whole,) = await world.pages(RECEIPTS)
-    (item,) = (await world.get(f"{RECEIPTS}?deliveries={most}")).json()["data"]
-    assert item == {**whole, "deliveries": whole["deliveries"][:most]}
+        await harness.create()
+    await harness.post_event()
+    (full,) = await harness.pages(RECEIPTS)
+    (item,) = (await harness.get(f"{RECEIPTS}?deliveries={limit}")).json()["data"]
+    assert item == {**full, "deliveries": full["deliveries"][:limit]}
 
 
-async def test_deliveries_are_listed_by_status(world: World) -> None:
-    endpoint = await world.create()
-    wanted = {}
-    wanted["delivered"] = await world.post_event()
-    await world.attempt(DeliveryMove.ACK, OutcomeClass.SUCCESS)
-    wanted["dead"] = await world.post_event()
-    await world.attempt(DeliveryMove.BURY, OutcomeClass.PERMANENT, dead_reason=DeadReason.PERMANENT_FAILURE)
-    wanted["in_flight"] = await world.post_event()
-    await world.claim()
-    wanted["pending"] = await world.post_event()
-    for status, accepted in wanted.items():
-        (item,) = await world.pages(f"{ENDPOINTS}/{endpoint['id']}/deliveries?status={status}")
+async def test_deliveries_are_filtered_by_status(harness: Harness) -> None:
+    endpoint = await harness.create()
+    expected = {}
+    expected["delivered"] = await harness.post_event()
+    await harness.attempt(DeliveryTransition.ACK, OutcomeClass.SUCCESS)
+    expected["dead"] = await harness.post_event()
+    await harness.attempt(DeliveryTransition.BURY, OutcomeClass.PERMANENT, dead_reason=DeadReason.PERMANENT_FAILURE)
+    expected["in_flight"] = await harness.post_event()
+    await harness.claim()
+    expected["pending"] = await harness.post_event()
+    for status, accepted in expected.items():
+        (item,) = await harness.pages(f"{ENDPOINTS}/{endpoint['id']}/deliveries?status={status}")
         assert (item["receipt_id"], item["status"]) == (accepted["receipt_id"], status)
-    assert len(await world.pages(f"{ENDPOINTS}/{endpoint['id']}/deliveries")) == len(wanted)
+    assert len(await harness.pages(f"{ENDPOINTS}/{endpoint['id']}/deliveries")) == len(expected)
 
 
 BAD_FILTERS = {
@@ -243,26 +245,26 @@ BAD_FILTERS = {
 
 
 @pytest.mark.parametrize("path", BAD_FILTERS)
-async def test_what_a_list_does_not_know_is_refused_with_what_it_knows(world: World, path: str) -> None:
-    endpoint = await world.create(name="ledger")
-    reply = await world.get(path.replace("ID", endpoint["id"]))
+async def test_bad_filter_error_names_valid_values(harness: Harness, path: str) -> None:
+    endpoint = await harness.create(name="ledger")
+    reply = await harness.get(path.replace("ID", endpoint["id"]))
     assert (reply.status, reply.code) == (400, "bad_filter")
     assert set(BAD_FILTERS[path].split()) <= set(re.findall(r"\w+", reply.json()["detail"]))
 
 
-async def test_an_unknown_consumer_is_answered_with_some_that_there_are(world: World) -> None:
+async def test_unknown_consumer_error_suggests_existing_ones(harness: Harness) -> None:
     for number in range(12):
-        await world.create(name=f"c{number}")
-    detail: str = (await world.get(f"{RECEIPTS}?consumer=c99")).json()["detail"]
+        await harness.create(name=f"c{number}")
+    detail: str = (await harness.get(f"{RECEIPTS}?consumer=c99")).json()["detail"]
     named = set(re.findall(r"\bc\d+", detail)) - {"c99"}
     assert len(named) == 10
     assert ENDPOINTS in detail
     assert named <= {f"c{number}" for number in range(12)}
 
 
-async def test_a_cursor_is_for_the_list_and_the_filter_that_gave_it(world: World) -> None:
-    first, second = await world.create(), await world.create()
-    await world.post_batch(3)
+async def test_cursor_is_bound_to_its_list_and_filter(harness: Harness) -> None:
+    first, second = await harness.create(), await harness.create()
+    await harness.post_batch(3)
     paths = [
         ENDPOINTS,
         RECEIPTS,
@@ -276,23 +278,23 @@ async def test_a_cursor_is_for_the_list_and_the_filter_that_gave_it(world: World
     ]
     for path in paths:
         join = "&" if "?" in path else "?"
-        cursor = (await world.get(f"{path}{join}limit=1")).json()["next_cursor"]
+        cursor = (await harness.get(f"{path}{join}limit=1")).json()["next_cursor"]
         for other in paths:
             join = "&" if "?" in other else "?"
-            reply = await world.get(f"{other}{join}limit=2&cursor={cursor}")
+            reply = await harness.get(f"{other}{join}limit=2&cursor={cursor}")
             assert (reply.status if reply.status == 200 else reply.code) == (200 if other == path else "bad_cursor")
 
 
-async def test_the_same_instant_written_otherwise_is_the_same_filter(world: World) -> None:
-    await world.create()
-    await world.post_batch(2)
-    cursor = (await world.get(f"{RECEIPTS}?limit=1&since=2020-01-01T01:00:00Z")).json()["next_cursor"]
+async def test_equivalent_timestamps_share_a_cursor(harness: Harness) -> None:
+    await harness.create()
+    await harness.post_batch(2)
+    cursor = (await harness.get(f"{RECEIPTS}?limit=1&since=2020-01-01T01:00:00Z")).json()["next_cursor"]
     for spelling in ("2020-01-01T02:00:00%2B01:00", "2020-01-01T02:00:00.000+01:00", "2020-01-01t01:00:00z"):
-        assert len((await world.get(f"{RECEIPTS}?cursor={cursor}&since={spelling}")).json()["data"]) == 1
+        assert len((await harness.get(f"{RECEIPTS}?cursor={cursor}&since={spelling}")).json()["data"]) == 1
 
 
 @pytest.mark.parametrize(
-    ("text", "instant"),
+    ("text", "timestamp"),
     [
         ("2026-11-30T09:05:00Z", datetime(2026, 11, 30, 9, 5, tzinfo=UTC)),
         ("2026-11-30T09:05:00.123456789Z", datetime(2026, 11, 30, 9, 5, 0, 123456, tzinfo=UTC)),
@@ -301,22 +303,22 @@ async def test_the_same_instant_written_otherwise_is_the_same_filter(world: Worl
         ("2026-11-30T09:05:00 01:00", datetime(2026, 11, 30, 9, 5, tzinfo=timezone(timedelta(hours=1)))),
     ],
 )
-def test_an_instant_is_read_in_every_form_of_the_standard(text: str, instant: datetime) -> None:
-    assert parse_timestamp(text) == instant
+def test_timestamp_parser_accepts_rfc_3339_forms(text: str, timestamp: datetime) -> None:
+    assert parse_timestamp(text) == timestamp
 
 
-async def test_a_list_has_nothing_of_another_tenant(world: World) -> None:
-    endpoint = await world.create(name="ledger")
-    await world.post_batch(3)
-    await world.sql("insert into tenants (id, name, partition) values ('acct_other', 'other', 1)")
+async def test_lists_exclude_other_tenants(harness: Harness) -> None:
+    endpoint = await harness.create(name="ledger")
+    await harness.post_batch(3)
+    await harness.sql("insert into tenants (id, name, partition) values ('acct_other', 'other', 1)")
     for table in ("journal", "receipts", "deliveries", "endpoints"):
-        await world.sql(f"update {table} set tenant = 'acct_other'")  # noqa: S608 - the table names are constants
+        await harness.sql(f"update {table} set tenant = 'acct_other'")  # noqa: S608 - the table names are constants
     for path in (RECEIPTS, f"{RECEIPTS}?state=open", f"{RECEIPTS}?type=invoice.paid", ENDPOINTS):
-        assert await world.pages(path) == []
-    assert (await world.get(f"{RECEIPTS}?consumer=ledger")).code == "bad_filter"
-    assert (await world.get(f"{ENDPOINTS}/{endpoint['id']}/deliveries")).code == "not_found"
+        assert await harness.pages(path) == []
+    assert (await harness.get(f"{RECEIPTS}?consumer=ledger")).code == "bad_filter"
+    assert (await harness.get(f"{ENDPOINTS}/{endpoint['id']}/deliveries")).code == "not_found"
 
 
-async def test_an_endpoint_that_nobody_has_has_no_list(world: World) -> None:
+async def test_deliveries_of_unknown_endpoint_return_404(harness: Harness) -> None:
     for endpoint in ("x", "ep_" + "0" * 32, quote("ep_\0")):
-        assert (await world.get(f"{ENDPOINTS}/{endpoint}/deliveries")).code == "not_found"
+        assert (await harness.get(f"{ENDPOINTS}/{endpoint}/deliveries")).code == "not_found"

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.api.world import JSON, World
+from tests.api.world import JSON, Harness
 from tests.support.administration import bearer
 from tests.support.asgi import call
 
@@ -23,22 +23,22 @@ CROSS_SITE = [("Host", "127.0.0.1:8080"), ("Origin", "http://evil.example"), ("S
         ("POST", "/v1/events/batch", b'[{"type": "order.paid", "payload": 1}]'),
     ],
 )
-async def test_without_keys_a_page_from_elsewhere_is_refused(
-    world: World, headers: list[tuple[str, str]], method: str, path: str, body: bytes
+async def test_anonymous_cross_site_request_is_rejected(
+    harness: Harness, headers: list[tuple[str, str]], method: str, path: str, body: bytes
 ) -> None:
-    reply = await call(world.app, method, path, headers=[*headers, JSON], body=body)
+    reply = await call(harness.app, method, path, headers=[*headers, JSON], body=body)
     assert (reply.status, reply.code) == (401, "credential_missing")
 
 
-async def test_without_keys_a_form_of_another_site_pauses_nothing(world: World) -> None:
-    endpoint = await world.create()
-    reply = await call(world.app, "POST", f"/v1/endpoints/{endpoint['id']}/pause", headers=CROSS_SITE)
+async def test_cross_site_form_cannot_pause_endpoint(harness: Harness) -> None:
+    endpoint = await harness.create()
+    reply = await call(harness.app, "POST", f"/v1/endpoints/{endpoint['id']}/pause", headers=CROSS_SITE)
     assert reply.status == 401
-    assert (await world.get(f"/v1/endpoints/{endpoint['id']}")).json()["state"] == "active"
+    assert (await harness.get(f"/v1/endpoints/{endpoint['id']}")).json()["state"] == "active"
 
 
 @pytest.mark.parametrize("headers", [REBOUND, CROSS_SITE], ids=["rebound", "cross-site"])
-async def test_a_key_is_taken_wherever_it_comes_from(world: World, headers: list[tuple[str, str]]) -> None:
-    key = await world.credentials.key()
-    reply = await call(world.app, "GET", "/v1/receipts", headers=[*headers, bearer(key.secret)])
+async def test_cross_site_request_with_key_is_accepted(harness: Harness, headers: list[tuple[str, str]]) -> None:
+    key = await harness.credentials.key()
+    reply = await call(harness.app, "GET", "/v1/receipts", headers=[*headers, bearer(key.secret)])
     assert reply.status == 200

@@ -8,113 +8,111 @@ import pytest
 
 from relay.domain.telemetry.events import QuorumLost, QuorumRegained
 from relay.services.context import _NO_QUORUM, _UNCONFIRMED
-from tests.api.world import DEADLINE, ENDPOINTS, URL, World
+from tests.api.world import DEADLINE, ENDPOINTS, URL, Harness
 from tests.support.cluster import Cluster
 from tests.support.installation import eventually
 
 
 @pytest.fixture
-async def world(cluster: Cluster, cluster_database: str) -> AsyncIterator[World]:
+async def harness(cluster: Cluster, cluster_database: str) -> AsyncIterator[Harness]:
     """Run a gateway with a quorum timeout that does not fire."""
-    async with World.over(cluster.dsn(cluster_database), quorum=2) as made:
-        yield made
+    async with Harness.start(cluster.dsn(cluster_database), quorum=2) as created:
+        yield created
         cluster.thaw()
 
 
 @pytest.fixture
-async def hasty(world: World, cluster: Cluster) -> AsyncIterator[World]:
+async def short_timeout(harness: Harness, cluster: Cluster) -> AsyncIterator[Harness]:
     """Run a second gateway with a short quorum timeout, for requests that the standbys cannot confirm."""
-    async with World.over(world.dsn, quorum=2, quorum_seconds=0.25) as made:
-        yield made
+    async with Harness.start(harness.dsn, quorum=2, quorum_seconds=0.25) as created:
+        yield created
         cluster.thaw()
 
 
-async def test_a_change_that_the_quorum_has_is_answered_with_yes(world: World) -> None:
-    created = await world.create(name="ledger")
-    assert (await world.send("PATCH", f"{ENDPOINTS}/{created['id']}", {"burst": 5})).status == 200
-    assert (await world.send("DELETE", f"{ENDPOINTS}/{created['id']}")).status == 204
+async def test_confirmed_change_succeeds(harness: Harness) -> None:
+    created = await harness.create(name="ledger")
+    assert (await harness.send("PATCH", f"{ENDPOINTS}/{created['id']}", {"burst": 5})).status == 200
+    assert (await harness.send("DELETE", f"{ENDPOINTS}/{created['id']}")).status == 204
 
 
-async def test_an_ack_is_answered_with_yes_once_the_quorum_has_it_and_taken_once_however_often_it_comes(
-    world: World, hasty: World, cluster: Cluster
-) -> None:
-    await world.create(name="ledger", ack="explicit")
-    receipt = (await world.post_event())["receipt_id"]
+async def test_ack_needs_quorum_and_applies_once(harness: Harness, short_timeout: Harness, cluster: Cluster) -> None:
+    await harness.create(name="ledger", ack="explicit")
+    receipt = (await harness.post_event())["receipt_id"]
     path, body = f"/v1/receipts/{receipt}/acks", {"consumer": "ledger"}
     cluster.freeze()
-    reply = await hasty.send("POST", path, body)
+    reply = await short_timeout.send("POST", path, body)
     assert (reply.status, reply.code) == (503, "journal_quorum")
     cluster.thaw()
-    assert (await world.send("POST", path, body)).json()["outcome"] == "delivered"
-    assert await world.count("receipts where acked = 1") == 1
+    assert (await harness.send("POST", path, body)).json()["outcome"] == "delivered"
+    assert await harness.count("receipts where acked = 1") == 1
 
 
-async def test_a_change_that_no_standby_confirms_is_not_answered_with_yes(hasty: World, cluster: Cluster) -> None:
+async def test_unconfirmed_change_returns_503(short_timeout: Harness, cluster: Cluster) -> None:
     cluster.freeze()
-    reply = await hasty.send("POST", ENDPOINTS, {"url": URL, "name": "ledger"})
+    reply = await short_timeout.send("POST", ENDPOINTS, {"url": URL, "name": "ledger"})
     assert (reply.status, reply.code, reply.headers["retry-after"]) == (503, "journal_quorum", "1")
     assert reply.json()["detail"] == _UNCONFIRMED.detail
 
 
-async def test_while_the_quorum_is_missing_nothing_is_changed_and_everything_can_be_read(
-    world: World, hasty: World, cluster: Cluster
+async def test_lost_quorum_blocks_writes_but_not_reads(
+    harness: Harness, short_timeout: Harness, cluster: Cluster
 ) -> None:
-    created = await world.create(name="ledger")
+    created = await harness.create(name="ledger")
     path = f"{ENDPOINTS}/{created['id']}"
     cluster.freeze()
-    assert (await hasty.send("PATCH", path, {"burst": 7})).status == 503
-    refused = await hasty.send("PATCH", path, {"burst": 9})
-    assert (refused.status, refused.code) == (503, "journal_quorum")
-    assert refused.json()["detail"] == _NO_QUORUM.detail
-    assert (await hasty.get(path)).json()["burst"] == 7
+    assert (await short_timeout.send("PATCH", path, {"burst": 7})).status == 503
+    rejected = await short_timeout.send("PATCH", path, {"burst": 9})
+    assert (rejected.status, rejected.code) == (503, "journal_quorum")
+    assert rejected.json()["detail"] == _NO_QUORUM.detail
+    assert (await short_timeout.get(path)).json()["burst"] == 7
     cluster.thaw()
-    await hasty.ear.until(lambda: hasty.ear.of(QuorumRegained) != [], within=DEADLINE)
+    await short_timeout.recorder.until(lambda: short_timeout.recorder.of_type(QuorumRegained) != [], timeout=DEADLINE)
 
     async def is_accepted() -> bool:
-        return (await hasty.send("PATCH", path, {"burst": 9})).status == 200
+        return (await short_timeout.send("PATCH", path, {"burst": 9})).status == 200
 
     await eventually(is_accepted, DEADLINE, "a change is accepted again")
 
 
-async def test_a_refusal_needs_no_quorum(hasty: World, cluster: Cluster) -> None:
+async def test_client_error_needs_no_quorum(short_timeout: Harness, cluster: Cluster) -> None:
     cluster.freeze()
-    assert (await hasty.send("PATCH", f"{ENDPOINTS}/ep_0", {"burst": 7})).status == 404
-    assert hasty.ear.of(QuorumLost) == []
+    assert (await short_timeout.send("PATCH", f"{ENDPOINTS}/ep_0", {"burst": 7})).status == 404
+    assert short_timeout.recorder.of_type(QuorumLost) == []
 
 
-async def test_readiness_says_in_words_that_the_quorum_is_missing(hasty: World, cluster: Cluster) -> None:
+async def test_readiness_reports_lost_quorum(short_timeout: Harness, cluster: Cluster) -> None:
     cluster.freeze()
-    reply = await hasty.get("/readyz")
+    reply = await short_timeout.get("/readyz")
     assert reply.status == 503
-    assert reply.json()["checks"]["journal"] == hasty.barrier.missing != "ok"
+    assert reply.json()["checks"]["journal"] == short_timeout.barrier.missing != "ok"
     assert reply.json()["checks"]["database"] == "ok"
     assert reply.json()["durability"]["confirmed"] == 2
 
 
-async def test_readiness_names_what_the_server_no_longer_promises(world: World, cluster: Cluster) -> None:
+async def test_readiness_reports_weakened_replication_setting(harness: Harness, cluster: Cluster) -> None:
     await cluster.alter_system(synchronous_standby_names="")
     try:
-        said = (await world.get("/readyz")).json()["checks"]["journal"]
+        message = (await harness.get("/readyz")).json()["checks"]["journal"]
     finally:
         await cluster.alter_system(synchronous_standby_names=None)
-    assert "synchronous_standby_names" in said
+    assert "synchronous_standby_names" in message
 
 
-async def test_a_change_on_a_server_that_stood_still_while_another_was_promoted_is_not_answered_with_yes(
-    world: World, hasty: World, cluster: Cluster
-) -> None:
+async def test_change_on_stale_primary_returns_503(harness: Harness, short_timeout: Harness, cluster: Cluster) -> None:
     """The old server still acts as a primary, but the new primary's standbys must not confirm its writes."""
-    created = await world.create(name="ledger")
-    await hasty.get(f"{ENDPOINTS}/{created['id']}")  # This leaves an idle connection to the old primary.
+    created = await harness.create(name="ledger")
+    await short_timeout.get(f"{ENDPOINTS}/{created['id']}")  # This leaves an idle connection to the old primary.
     lost = cluster.primary
-    await cluster.part(*cluster.standbys)
+    await cluster.disconnect(*cluster.standbys)
     cluster.freeze(lost)
     try:
         await cluster.promote_furthest()
-        assert not await hasty.barrier.confirmed()
-        await hasty.ear.until(lambda: hasty.ear.of(QuorumRegained) != [], within=DEADLINE)
+        assert not await short_timeout.barrier.confirmed()
+        await short_timeout.recorder.until(
+            lambda: short_timeout.recorder.of_type(QuorumRegained) != [], timeout=DEADLINE
+        )
         cluster.thaw(lost)
-        reply = await hasty.send("PATCH", f"{ENDPOINTS}/{created['id']}", {"burst": 7})
+        reply = await short_timeout.send("PATCH", f"{ENDPOINTS}/{created['id']}", {"burst": 7})
         assert (reply.status, reply.code) == (503, "journal_quorum")
         assert reply.json()["detail"] == _UNCONFIRMED.detail
     finally:

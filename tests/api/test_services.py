@@ -18,13 +18,13 @@ from relay.services.parsing import parse_body
 from relay.services.publisher import NewEvent
 from relay.services.schemas import put_schema
 from relay.web.auth.caller import ANONYMOUS
-from relay.web.problems import Refused
+from relay.web.problems import ProblemError
 from tests.api.world import MAX_BODY_BYTES, URL
 
 
 @pytest.fixture
-def client(world):
-    return Client(world.api.state.deps, ANONYMOUS)
+def client(harness):
+    return Client(harness.api.state.deps, ANONYMOUS)
 
 
 async def test_every_use_case_rejects_a_caller_without_its_scope(client):
@@ -35,7 +35,7 @@ async def test_every_use_case_rejects_a_caller_without_its_scope(client):
     assert create_endpoint in use_cases
     for use_case in use_cases:
         caller = replace(ANONYMOUS, scopes=frozenset(Scope) - {use_case.scope})
-        with pytest.raises(Refused) as raised:
+        with pytest.raises(ProblemError) as raised:
             await use_case(replace(client, caller=caller))
         assert raised.value.problem.code == "scope_missing"
 
@@ -47,13 +47,13 @@ async def test_direct_change_is_audited(client):
 
 
 def test_parse_body_reports_json_pointers():
-    with pytest.raises(Refused) as raised:
+    with pytest.raises(ProblemError) as raised:
         parse_body(EndpointNew, {"url": URL, "retry": {"max_attempts": 0}})
     assert [error["pointer"] for error in raised.value.problem.extra["errors"]] == ["/retry/max_attempts"]
 
 
-async def test_publish_routes_an_event_once_per_key(world, client):
-    await world.create(name="ledger")
+async def test_publish_routes_an_event_once_per_key(harness, client):
+    await harness.create(name="ledger")
     event = NewEvent("invoice.paid", b"{}", idempotency_key="invoice-1")
     first, second = await ingest.publish(client, event), await ingest.publish(client, event)
     assert [delivery.consumer for delivery in first.result.deliveries] == ["ledger"]
@@ -69,9 +69,9 @@ async def test_publish_routes_an_event_once_per_key(world, client):
     ],
     ids=["schema", "type", "size"],
 )
-async def test_publish_rejects_an_invalid_event(world, client, event, code):
+async def test_publish_rejects_an_invalid_event(harness, client, event, code):
     await put_schema(client, "invoice.paid", "v1", b'{"required": ["amount"]}')
-    with pytest.raises(Refused) as raised:
+    with pytest.raises(ProblemError) as raised:
         await ingest.publish(client, event)
     assert raised.value.problem.code == code
-    assert await world.count("receipts") == 0
+    assert await harness.count("receipts") == 0

@@ -9,10 +9,10 @@ from urllib.parse import unquote
 import pytest
 
 from relay.domain import ids
-from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from tests.api.description import operations
-from tests.api.world import JSON, World, new_id
+from tests.api.world import JSON, Harness, new_id
 from tests.support.administration import bearer
 from tests.support.asgi import Reply, call
 
@@ -59,9 +59,9 @@ LISTS = {
 COUNTS = {"group_dead_letters"}
 """List operations whose responses carry a timestamp and therefore never repeat exactly."""
 
-IN_BULK = {"redrive_dead_letters", "discard_dead_letters"}
+BULK = {"redrive_dead_letters", "discard_dead_letters"}
 
-MAKING: dict[str, Any] = {
+CREATES: dict[str, Any] = {
     "post_event": {"type": "invoice.paid"},
     "post_batch": [{"type": "invoice.paid", "payload": {}}],
     "create_endpoint": {"url": "https://example.com/", "name": "ours"},
@@ -71,53 +71,53 @@ MAKING: dict[str, Any] = {
 }
 """Create operations, with names that the other tenant also uses."""
 
-OPERATORS: dict[str, object] = {
+OPERATOR_ONLY: dict[str, object] = {
     "create_tenant": {"name": "x"},
     "change_tenant": {"strict_schemas": True},
     "remove_tenant": None,
 }
-SHOWS_ITS_OWN = {"list_tenants", "read_signals"}
-OF_THE_PROCESS = {"healthz", "readyz", "metrics"}
+OWN_TENANT_ONLY = {"list_tenants", "read_signals"}
+PROCESS_ROUTES = {"healthz", "readyz", "metrics"}
 
 
 @dataclass(frozen=True)
-class Two:
+class TwoTenants:
     """The authentication headers of two tenants, and the IDs of the first tenant's resources."""
 
-    world: World
+    harness: Harness
     ours: list[tuple[str, str]]
     theirs: list[tuple[str, str]]
-    there: dict[str, str]
+    resource_ids: dict[str, str]
 
-    async def ask(self, name: str, body: object = None, *, tenant: list[tuple[str, str]], **places: str) -> Reply:
+    async def call(self, name: str, body: object = None, *, tenant: list[tuple[str, str]], **path_values: str) -> Reply:
         """Call an operation by its ID."""
         operation = operations()[name]
         path = operation["path"]
-        for place, value in places.items():
-            path = path.replace(f"{{{place}}}", value)
+        for placeholder, value in path_values.items():
+            path = path.replace(f"{{{placeholder}}}", value)
         if operation["path"].endswith("/wait"):
             path += "?timeout=0"
-        self.world.shown[:] = tenant
-        return await self.world.send(operation["method"], path, body)
+        self.harness.default_headers[:] = tenant
+        return await self.harness.send(operation["method"], path, body)
 
     async def state(self) -> list[bytes]:
         """Return everything that the first tenant can read."""
-        shown = [await self.ask(name, tenant=self.ours) for name in sorted(LISTS)]
-        shown += [
-            await self.ask(name, tenant=self.ours, **places(name, self.there))
+        visible = [await self.call(name, tenant=self.ours) for name in sorted(LISTS)]
+        visible += [
+            await self.call(name, tenant=self.ours, **path_values(name, self.resource_ids))
             for name in ("get_endpoint", "get_receipt", "get_payload", "get_delivery", "get_schema")
         ]
-        assert {reply.status for reply in shown} == {200}
-        return [reply.body for reply in shown]
+        assert {reply.status for reply in visible} == {200}
+        return [reply.body for reply in visible]
 
 
-def places(name: str, there: dict[str, str]) -> dict[str, str]:
+def path_values(name: str, resource_ids: dict[str, str]) -> dict[str, str]:
     """Return the path parameters of an operation on one resource."""
     kind, _ = BY_ID[name]
-    return {"type": there["type"], "version": "v1"} if kind == "schema" else {"id": there[kind]}
+    return {"type": resource_ids["type"], "version": "v1"} if kind == "schema" else {"id": resource_ids[kind]}
 
 
-NOWHERE = {
+UNKNOWN_IDS = {
     "endpoint": f"ep_{'1' * 32}",
     "receipt": f"rcp_{'1' * 32}",
     "delivery": "11111111-1111-1111-1111-111111111111",
@@ -127,75 +127,75 @@ NOWHERE = {
 }
 
 
-async def two(world: World) -> Two:
+async def create_tenants(harness: Harness) -> TwoTenants:
     """Create a tenant with one resource of each kind, and a second tenant."""
-    ours = [bearer((await world.credentials.key("admin")).secret)]
-    await world.credentials.tenant(THEIRS)
-    theirs = [bearer((await world.credentials.key("admin", tenant=THEIRS)).secret)]
-    world.shown[:] = ours
-    endpoint = await world.create(name="ours")
-    accepted = await world.post_event()
-    await world.attempt(DeliveryMove.BURY, OutcomeClass.PERMANENT, dead_reason=DeadReason.PERMANENT_FAILURE)
+    ours = [bearer((await harness.credentials.key("admin")).secret)]
+    await harness.credentials.tenant(THEIRS)
+    theirs = [bearer((await harness.credentials.key("admin", tenant=THEIRS)).secret)]
+    harness.default_headers[:] = ours
+    endpoint = await harness.create(name="ours")
+    accepted = await harness.post_event()
+    await harness.attempt(DeliveryTransition.BURY, OutcomeClass.PERMANENT, dead_reason=DeadReason.PERMANENT_FAILURE)
     schema = await call(
-        world.app, "PUT", "/v1/schemas/our.type/v1", headers=[*ours, ("Content-Type", "application/json")], body=b"{}"
+        harness.app, "PUT", "/v1/schemas/our.type/v1", headers=[*ours, ("Content-Type", "application/json")], body=b"{}"
     )
     assert schema.status == 201, schema
-    there = {
+    resource_ids = {
         "endpoint": endpoint["id"],
         "receipt": accepted["receipt_id"],
         "delivery": accepted["deliveries"][0]["id"],
-        "source": ids.write(ids.SOURCE, (await world.credentials.source("hmac")).id),
-        "key": ids.write(ids.KEY, (await world.credentials.key("read")).id),
+        "source": ids.write(ids.SOURCE, (await harness.credentials.source("hmac")).id),
+        "key": ids.write(ids.KEY, (await harness.credentials.key("read")).id),
         "type": "our.type",
     }
-    return Two(world, ours, theirs, there)
+    return TwoTenants(harness, ours, theirs, resource_ids)
 
 
-def test_every_route_has_a_case_here() -> None:
+def test_every_route_has_a_case() -> None:
     assert set(operations()) == {
         *BY_ID,
         *LISTS,
         *COUNTS,
-        *IN_BULK,
-        *MAKING,
-        *OPERATORS,
-        *SHOWS_ITS_OWN,
-        *OF_THE_PROCESS,
+        *BULK,
+        *CREATES,
+        *OPERATOR_ONLY,
+        *OWN_TENANT_ONLY,
+        *PROCESS_ROUTES,
     }
 
 
-async def test_what_is_another_tenants_is_as_if_it_were_not_there(world: World) -> None:
-    tenants = await two(world)
+async def test_other_tenants_id_looks_like_unknown_id(harness: Harness) -> None:
+    tenants = await create_tenants(harness)
     before = await tenants.state()
     for name, (_, body) in BY_ID.items():
-        foreign = await tenants.ask(name, body, tenant=tenants.theirs, **places(name, tenants.there))
-        nobodys = await tenants.ask(name, body, tenant=tenants.theirs, **places(name, NOWHERE))
+        foreign = await tenants.call(name, body, tenant=tenants.theirs, **path_values(name, tenants.resource_ids))
+        unknown = await tenants.call(name, body, tenant=tenants.theirs, **path_values(name, UNKNOWN_IDS))
         assert foreign.status == 404, (name, foreign)
-        assert foreign.body == nobodys.body, name
+        assert foreign.body == unknown.body, name
     assert await tenants.state() == before
 
 
 @pytest.mark.parametrize("name", sorted(LISTS | COUNTS))
-async def test_a_list_has_nothing_of_another_tenants(world: World, name: str) -> None:
-    tenants = await two(world)
-    ours = await tenants.ask(name, tenant=tenants.ours)
-    theirs = await tenants.ask(name, tenant=tenants.theirs)
+async def test_lists_exclude_other_tenants(harness: Harness, name: str) -> None:
+    tenants = await create_tenants(harness)
+    ours = await tenants.call(name, tenant=tenants.ours)
+    theirs = await tenants.call(name, tenant=tenants.theirs)
     assert len(ours.json()["data"]) >= 1
-    shown = [each for each in theirs.json()["data"] if each.get("tenant") != THEIRS]
-    assert shown == []
+    visible = [each for each in theirs.json()["data"] if each.get("tenant") != THEIRS]
+    assert visible == []
 
 
-@pytest.mark.parametrize("name", sorted(IN_BULK))
+@pytest.mark.parametrize("name", sorted(BULK))
 @pytest.mark.parametrize("dry_run", [True, False])
-async def test_what_is_done_in_bulk_reaches_nothing_of_another_tenants(world: World, name: str, dry_run: bool) -> None:
+async def test_bulk_actions_skip_other_tenants(harness: Harness, name: str, dry_run: bool) -> None:
     """Whatever the filter, nothing matches. Another tenant's endpoint name is treated as unknown."""
-    tenants = await two(world)
+    tenants = await create_tenants(harness)
     before = await tenants.state()
-    for wanted in ({}, {"type": "invoice.*"}, {"reason": "permanent_failure"}):
-        reply = await tenants.ask(name, {**wanted, "dry_run": dry_run}, tenant=tenants.theirs)
+    for requested in ({}, {"type": "invoice.*"}, {"reason": "permanent_failure"}):
+        reply = await tenants.call(name, {**requested, "dry_run": dry_run}, tenant=tenants.theirs)
         assert (reply.status, reply.json()["count"]) == (202, 0)
     by_name = [
-        await tenants.ask(name, {"consumer": consumer, "dry_run": dry_run}, tenant=tenants.theirs)
+        await tenants.call(name, {"consumer": consumer, "dry_run": dry_run}, tenant=tenants.theirs)
         for consumer in ("ours", "none")
     ]
     assert [reply.code for reply in by_name] == ["bad_filter"] * 2
@@ -203,58 +203,60 @@ async def test_what_is_done_in_bulk_reaches_nothing_of_another_tenants(world: Wo
     assert await tenants.state() == before
 
 
-@pytest.mark.parametrize("name", sorted(MAKING))
-async def test_what_a_tenant_makes_is_its_own_whatever_another_one_has(world: World, name: str) -> None:
-    tenants = await two(world)
+@pytest.mark.parametrize("name", sorted(CREATES))
+async def test_create_does_not_affect_other_tenant(harness: Harness, name: str) -> None:
+    tenants = await create_tenants(harness)
     before = await tenants.state()
-    made = await tenants.ask(name, MAKING[name], tenant=tenants.theirs, type=tenants.there["type"], version="v1")
-    assert made.status in (201, 202), made
+    created = await tenants.call(
+        name, CREATES[name], tenant=tenants.theirs, type=tenants.resource_ids["type"], version="v1"
+    )
+    assert created.status in (201, 202), created
     assert await tenants.state() == before
 
 
-async def test_one_request_name_of_two_tenants_is_two_requests(world: World) -> None:
+async def test_idempotency_keys_are_per_tenant(harness: Harness) -> None:
     """An idempotency key that another tenant used for a re-drive is still available."""
-    tenants = await two(world)
+    tenants = await create_tenants(harness)
     named = ("Idempotency-Key", "K")
-    for shown in (tenants.ours, tenants.theirs):
+    for visible in (tenants.ours, tenants.theirs):
         path = "/v1/dead-letters/redrive"
-        reply = await call(world.app, "POST", path, headers=[*shown, named, JSON], body=b"{}")
+        reply = await call(harness.app, "POST", path, headers=[*visible, named, JSON], body=b"{}")
         assert "relay-idempotent-replay" not in reply.headers
-        assert reply.json()["count"] == (1 if shown is tenants.ours else 0)
+        assert reply.json()["count"] == (1 if visible is tenants.ours else 0)
 
 
-@pytest.mark.parametrize("name", sorted(OPERATORS))
-async def test_tenants_themselves_are_an_operators(world: World, name: str) -> None:
-    tenants = await two(world)
+@pytest.mark.parametrize("name", sorted(OPERATOR_ONLY))
+async def test_tenant_management_requires_operator(harness: Harness, name: str) -> None:
+    tenants = await create_tenants(harness)
     for tenant in (THEIRS, "acct_default", "acct_nobody"):
-        reply = await tenants.ask(name, OPERATORS[name], tenant=tenants.ours, id=tenant)
+        reply = await tenants.call(name, OPERATOR_ONLY[name], tenant=tenants.ours, id=tenant)
         assert (reply.status, reply.code) == (403, "scope_missing")
 
 
 @pytest.mark.parametrize("tenant", ["acct_nobody", "nobody", "acct_%00", "%00"])
-async def test_a_tenant_that_there_is_not_is_not_found(world: World, tenant: str) -> None:
-    world.shown.append(bearer((await world.credentials.key("operator")).secret))
+async def test_unknown_tenant_returns_404(harness: Harness, tenant: str) -> None:
+    harness.default_headers.append(bearer((await harness.credentials.key("operator")).secret))
     for method, body in (("DELETE", None), ("PATCH", {"strict_schemas": True})):
-        assert (await world.send(method, f"/v1/tenants/{unquote(tenant)}", body)).status == 404
+        assert (await harness.send(method, f"/v1/tenants/{unquote(tenant)}", body)).status == 404
 
 
-async def test_a_tenant_sees_no_other_tenant(world: World) -> None:
-    tenants = await two(world)
-    reply = await tenants.ask("list_tenants", tenant=tenants.theirs)
+async def test_tenant_list_shows_only_own_tenant(harness: Harness) -> None:
+    tenants = await create_tenants(harness)
+    reply = await tenants.call("list_tenants", tenant=tenants.theirs)
     assert [each["id"] for each in reply.json()["data"]] == [THEIRS]
 
 
-async def test_a_tenants_signals_are_of_its_own_events(world: World) -> None:
+async def test_signals_cover_only_own_events(harness: Harness) -> None:
     """Commit latency is the exception, because all tenants share the journal."""
-    tenants = await two(world)
-    told = (await tenants.ask("read_signals", tenant=tenants.theirs)).json()
-    assert (await tenants.ask("read_signals", tenant=tenants.ours)).json()["dead_letter_inflow"]["data"] != []
-    assert told["dead_letter_inflow"]["data"] == []
-    assert told["throughput"] == {"accepted_per_second": 0.0, "acked_per_second": 0.0}
-    assert {told["depth"][each] for each in ("pending", "in_flight", "dead")} == {0}
+    tenants = await create_tenants(harness)
+    signals = (await tenants.call("read_signals", tenant=tenants.theirs)).json()
+    assert (await tenants.call("read_signals", tenant=tenants.ours)).json()["dead_letter_inflow"]["data"] != []
+    assert signals["dead_letter_inflow"]["data"] == []
+    assert signals["throughput"] == {"accepted_per_second": 0.0, "acked_per_second": 0.0}
+    assert {signals["depth"][each] for each in ("pending", "in_flight", "dead")} == {0}
 
 
-async def test_an_id_that_is_made_up_is_found_by_nobody(world: World) -> None:
-    tenants = await two(world)
-    reply = await tenants.ask("get_receipt", tenant=tenants.ours, id=ids.write(ids.RECEIPT, new_id()))
+async def test_unknown_receipt_returns_404(harness: Harness) -> None:
+    tenants = await create_tenants(harness)
+    reply = await tenants.call("get_receipt", tenant=tenants.ours, id=ids.write(ids.RECEIPT, new_id()))
     assert reply.status == 404

@@ -23,40 +23,40 @@ from relay.api import create_api
 from relay.domain import ids
 from relay.domain.delivery.attempt import AttemptRecord
 from relay.domain.delivery.backoff import DEFAULT
-from relay.domain.delivery.lifecycle import ClaimedDelivery, DeadReason, DeliveryMove
+from relay.domain.delivery.lifecycle import ClaimedDelivery, DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
-from relay.domain.delivery.request import Phases
+from relay.domain.delivery.request import PhaseTimings
 from relay.domain.egress.policy import EgressPolicy
-from relay.gateway import IngestLimits, Rulebook, Senders, create_gateway
-from relay.sandbox.pool import Judge, JudgeLimits
+from relay.gateway import IngestAuth, IngestLimits, IngestRules, create_gateway
+from relay.sandbox.pool import JudgeLimits, ValidatorPool
 from relay.services import EndpointLimits, ServiceDeps
-from relay.store.auth.audit import Audit
-from relay.store.auth.credentials import Issuer
+from relay.store.auth.audit import AuditLog
+from relay.store.auth.credentials import CredentialStore
 from relay.store.auth.signed_requests import SignedRequests
-from relay.store.db.database import Commits, Database
+from relay.store.db.database import CommitMode, Database
 from relay.store.dead_letters.listing import DeadLetters
-from relay.store.dead_letters.redrive import Redrives
+from relay.store.dead_letters.redrive import RedriveStore
 from relay.store.encryption.vault import Vault, new_key
-from relay.store.endpoints.config import Destinations, Endpoints
-from relay.store.endpoints.health import EndpointsHealth
+from relay.store.endpoints.config import Destinations, EndpointStore
+from relay.store.endpoints.health import EndpointHealthReader
 from relay.store.history.listing import History
-from relay.store.history.receipts import Receipts
-from relay.store.history.signals import Signals
+from relay.store.history.receipts import ReceiptReader
+from relay.store.history.signals import SignalStore
 from relay.store.journal.append import Journal
-from relay.store.journal.schemas import Schemas
-from relay.store.maintenance.health import Health
-from relay.store.queue.acks import Acks
-from relay.store.queue.deliveries import FIRST_LANE, Queue
+from relay.store.journal.schemas import SchemaStore
+from relay.store.maintenance.health import HealthStore
+from relay.store.queue.acks import AckStore
+from relay.store.queue.deliveries import FIRST_ENDPOINT, Queue
 from relay.store.queue.wakeups import WakeupSender
-from relay.store.replication.barrier import NAME as BARRIER
+from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
 from relay.store.replication.barrier import Barrier
 from relay.transports.base import Platforms
-from relay.web.auth.authenticator import Prover
-from relay.web.auth.replay_guard import Once
-from relay.web.middleware import by_path
-from tests.support.administration import Administration, prover_of
+from relay.web.auth.authenticator import Authenticator
+from relay.web.auth.replay_guard import ReplayGuard
+from relay.web.middleware import route_by_path
+from tests.support.administration import CredentialFactory, make_authenticator
 from tests.support.asgi import Reply, call
-from tests.support.world import Ear, real_ambient
+from tests.support.world import EventRecorder, real_runtime
 
 _T = TypeVar("_T")
 
@@ -79,7 +79,7 @@ def new_id() -> UUID:
 
 def attempt_record(
     claimed: ClaimedDelivery,
-    move: DeliveryMove,
+    move: DeliveryTransition,
     outcome_class: OutcomeClass,
     *,
     status_code: int | None = 200,
@@ -104,39 +104,39 @@ def attempt_record(
         status_code=status_code,
         error_class=None,
         snippet="thanks",
-        phases=Phases(wait_ms=1.0, connect_ms=2.0, send_ms=0.5, first_byte_ms=3.0, total_ms=7.0),
+        phases=PhaseTimings(wait_ms=1.0, connect_ms=2.0, send_ms=0.5, first_byte_ms=3.0, total_ms=7.0),
         display_url=URL,
     )
 
 
-class Watched(Receipts):
+class ObservedReceipts(ReceiptReader):
     """A receipt store that records the number, size and concurrency of `closed_among` polls."""
 
     def __init__(self, database: Database) -> None:
         super().__init__(database)
-        self.asked = self.last = self.most_at_once = self._at_once = 0
+        self.polls = self.last_size = self.max_concurrent = self._concurrent = 0
         self._changed = asyncio.Event()
 
     async def closed_among(self, receipts: Collection[UUID]) -> set[UUID]:
-        self.asked += 1
-        self.last = len(receipts)
-        self._at_once += 1
-        self.most_at_once = max(self.most_at_once, self._at_once)
+        self.polls += 1
+        self.last_size = len(receipts)
+        self._concurrent += 1
+        self.max_concurrent = max(self.max_concurrent, self._concurrent)
         self._changed.set()
         try:
             return await super().closed_among(receipts)
         finally:
-            self._at_once -= 1
+            self._concurrent -= 1
 
-    async def until(self, holds: Callable[[], bool]) -> None:
+    async def until(self, condition: Callable[[], bool]) -> None:
         """Wait until `condition()` is true, checking after each poll. Raise `TimeoutError` at the deadline."""
         async with asyncio.timeout(DEADLINE):
-            while not holds():
+            while not condition():
                 self._changed.clear()
                 await self._changed.wait()
 
 
-class Counted(WakeupSender):
+class CountingWakeups(WakeupSender):
     """A wake-up sender that counts the wake-ups it has sent."""
 
     def __init__(self, database: Database) -> None:
@@ -157,7 +157,7 @@ class Counted(WakeupSender):
                 await self._changed.wait()
 
 
-class Switch:
+class DrainFlag:
     """A settable flag that says whether the process is draining."""
 
     def __init__(self) -> None:
@@ -174,27 +174,27 @@ class Resources:
     dsn: str
     database: Database
     barrier_database: Database
-    judge: Judge
+    validator_pool: ValidatorPool
 
     @classmethod
     @asynccontextmanager
     async def open(cls, dsn: str) -> AsyncIterator[Resources]:
         async with AsyncExitStack() as stack:
             database = await Database.connect(
-                dsn, name="relay-tests", size=4, within=DEADLINE, connect_seconds=DEADLINE
+                dsn, name="relay-tests", size=4, timeout=DEADLINE, connect_seconds=DEADLINE
             )
             stack.push_async_callback(database.close)
             barrier_database = await Database.connect(
-                dsn, name=BARRIER, size=1, commits=Commits.AS_SERVER_SAYS, connect_seconds=DEADLINE
+                dsn, name=BARRIER, size=1, commits=CommitMode.SERVER_DEFAULT, connect_seconds=DEADLINE
             )
             stack.push_async_callback(barrier_database.close)
-            judge = Judge(JudgeLimits(waiting_seconds=DEADLINE, answering_seconds=DEADLINE))
-            stack.push_async_callback(judge.close)
-            yield cls(dsn, database, barrier_database, judge)
+            validator_pool = ValidatorPool(JudgeLimits(waiting_seconds=DEADLINE, answering_seconds=DEADLINE))
+            stack.push_async_callback(validator_pool.close)
+            yield cls(dsn, database, barrier_database, validator_pool)
 
 
 @dataclass(frozen=True, slots=True)
-class World:
+class Harness:
     """One gateway process, with helpers to call it and to inspect its database."""
 
     dsn: str
@@ -204,23 +204,23 @@ class World:
     database: Database
     destinations: Destinations
     queue: Queue
-    receipts: Watched
-    wakeups: Counted
-    health: Health
-    draining: Switch
-    ear: Ear
+    receipts: ObservedReceipts
+    wakeups: CountingWakeups
+    health: HealthStore
+    draining: DrainFlag
+    recorder: EventRecorder
     barrier: Barrier
-    credentials: Administration
-    prover: Prover
-    shown: list[tuple[str, str]] = field(default_factory=list)
+    credentials: CredentialFactory
+    authenticator: Authenticator
+    default_headers: list[tuple[str, str]] = field(default_factory=list)
     """Headers added to every request that the helper methods send."""
 
     @classmethod
     @asynccontextmanager
-    async def over(cls, dsn: str, **options: Any) -> AsyncIterator[World]:
+    async def start(cls, dsn: str, **options: Any) -> AsyncIterator[Harness]:
         """Start a harness with its own connections to the database. The options are those of `using`."""
-        async with Resources.open(dsn) as resources, cls.using(resources, **options) as world:
-            yield world
+        async with Resources.open(dsn) as resources, cls.using(resources, **options) as harness:
+            yield harness
 
     @classmethod
     @asynccontextmanager
@@ -231,25 +231,27 @@ class World:
         quorum: int = 1,
         quorum_seconds: float = DEADLINE,
         max_body_bytes: int = MAX_BODY_BYTES,
-    ) -> AsyncIterator[World]:
+    ) -> AsyncIterator[Harness]:
         """Start a harness on existing resources, and leave them open afterward."""
-        dsn, database, judge = resources.dsn, resources.database, resources.judge
-        vault, ambient, draining, ear = Vault([_VAULT_KEY]), real_ambient(), Switch(), Ear()
-        endpoints = Endpoints(database, vault)
+        dsn, database, validator_pool = resources.dsn, resources.database, resources.validator_pool
+        vault, runtime, draining, recorder = Vault([_VAULT_KEY]), real_runtime(), DrainFlag(), EventRecorder()
+        endpoints = EndpointStore(database, vault)
         destinations = Destinations(database, vault, default_retry=DEFAULT)
-        receipts, wakeups = Watched(database), Counted(database)
-        queue, health = Queue(database, database), Health(database)
-        schemas = Schemas(database)
-        barrier = Barrier(resources.barrier_database, quorum=quorum, seconds=quorum_seconds, ambient=ambient, emit=ear)
+        receipts, wakeups = ObservedReceipts(database), CountingWakeups(database)
+        queue, health = Queue(database, database), HealthStore(database)
+        schemas = SchemaStore(database)
+        barrier = Barrier(
+            resources.barrier_database, quorum=quorum, seconds=quorum_seconds, runtime=runtime, emit=recorder
+        )
         await barrier.check()
-        prover = prover_of(database, vault, ambient)
+        authenticator = make_authenticator(database, vault, runtime)
         gateway = create_gateway(
             journal=Journal(database, key_retention_seconds=86_400.0),
-            rulebook=Rulebook(endpoints, schemas, schemas, judge),
-            senders=Senders(prover=prover, requests=SignedRequests(database)),
+            rules=IngestRules(endpoints, schemas, schemas, validator_pool),
+            senders=IngestAuth(authenticator=authenticator, requests=SignedRequests(database)),
             wakeups=wakeups,
-            ambient=ambient,
-            emit=ear,
+            runtime=runtime,
+            emit=recorder,
             barrier=barrier,
             limits=IngestLimits(max_body_bytes, 4 * max_body_bytes),
         )
@@ -259,40 +261,40 @@ class World:
                 destinations=destinations,
                 receipts=receipts,
                 history=History(database),
-                endpoints_health=EndpointsHealth(database),
+                endpoints_health=EndpointHealthReader(database),
                 dead_letters=DeadLetters(database),
-                redrives=Redrives(database, entropy=ambient.entropy, key_retention_seconds=86_400.0),
-                acks=Acks(database),
-                audit=Audit(database),
+                redrives=RedriveStore(database, entropy=runtime.entropy, key_retention_seconds=86_400.0),
+                acks=AckStore(database),
+                audit=AuditLog(database),
                 queue=queue,
-                signals=Signals(database),
+                signals=SignalStore(database),
                 schemas=schemas,
-                judge=judge,
-                issuer=Issuer(database, vault),
-                prover=prover,
+                validators=validator_pool,
+                credentials=CredentialStore(database, vault),
+                authenticator=authenticator,
                 health=health,
                 intake=health,
                 barrier=barrier,
-                ambient=ambient,
-                emit=ear,
+                runtime=runtime,
+                emit=recorder,
                 egress=EgressPolicy(),
                 platforms=Platforms(),
-                limits=EndpointLimits(in_flight=32, most_in_flight=256, most_timeout_seconds=55.0, retry=DEFAULT),
+                limits=EndpointLimits(in_flight=32, max_in_flight=256, max_timeout_seconds=55.0, retry=DEFAULT),
                 secret_overlap_seconds=3600.0,
                 ready_late_seconds=READY_LATE_SECONDS,
-                wake=gateway.wakeups.announce,
+                wake=gateway.wakeups.notify,
                 publisher=gateway.publisher,
                 is_leaving=draining,
                 is_draining=draining,
                 ready_check_seconds=DEADLINE,
                 credential_turn_seconds=DEADLINE,
             ),
-            once=Once(SignedRequests(database)),
+            replay_guard=ReplayGuard(SignedRequests(database)),
             max_body_bytes=max_body_bytes,
             exposition=lambda accept: (f"text/plain; asked={accept!r}", b"relay_up 1\n"),
             version="1.2.3",
         )
-        app = by_path(gateway.routes, api)
+        app = route_by_path(gateway.routes, api)
         try:
             async with barrier.running():
                 yield cls(
@@ -307,22 +309,24 @@ class World:
                     wakeups,
                     health,
                     draining,
-                    ear,
+                    recorder,
                     barrier,
-                    Administration(database, vault),
-                    prover,
+                    CredentialFactory(database, vault),
+                    authenticator,
                 )
         finally:
             await gateway.drain(DEADLINE)
 
     async def get(self, path: str, *headers: tuple[str, str]) -> Reply:
-        return await call(self.app, "GET", path, headers=[*self.shown, *headers])
+        return await call(self.app, "GET", path, headers=[*self.default_headers, *headers])
 
     async def send(self, method: str, path: str, value: object = None) -> Reply:
         """Send a request with `value` as its JSON body, or with no body if `value` is None."""
         if value is None:
-            return await call(self.app, method, path, headers=self.shown)
-        return await call(self.app, method, path, headers=[*self.shown, JSON], body=json.dumps(value).encode())
+            return await call(self.app, method, path, headers=self.default_headers)
+        return await call(
+            self.app, method, path, headers=[*self.default_headers, JSON], body=json.dumps(value).encode()
+        )
 
     async def race_for_endpoints(self, *changes: Awaitable[_T]) -> list[_T]:
         """Hold the endpoint row locks until all changes are blocked on them. Raise `TimeoutError` at the deadline."""
@@ -344,9 +348,13 @@ class World:
 
     async def post_event(self, event_type: str = "invoice.paid", **headers: str) -> Any:
         """Post an event and return the 202 body."""
-        lines = [JSON, *self.shown, *((name.replace("_", "-"), value) for name, value in headers.items())]
+        request_headers = [
+            JSON,
+            *self.default_headers,
+            *((name.replace("_", "-"), value) for name, value in headers.items()),
+        ]
         body = json.dumps({"type": event_type}).encode()
-        reply = await call(self.app, "POST", "/v1/events", headers=lines, body=body)
+        reply = await call(self.app, "POST", "/v1/events", headers=request_headers, body=body)
         assert reply.status == 202, reply
         return reply.json()
 
@@ -363,10 +371,10 @@ class World:
         """Return all items of a paged list, calling `between` between pages."""
         items: list[Any] = []
         cursors: set[str] = set()
-        following = ""
+        cursor_param = ""
         join = "&" if "?" in path else "?"
         while True:
-            reply = await self.get(f"{path}{join}limit={limit}{following}")
+            reply = await self.get(f"{path}{join}limit={limit}{cursor_param}")
             assert reply.status == 200, reply
             page = reply.json()
             assert len(page["data"]) <= limit
@@ -376,25 +384,25 @@ class World:
                 return items
             assert cursor not in cursors, "the list repeated a cursor"
             cursors.add(cursor)
-            following = f"&cursor={cursor}"
+            cursor_param = f"&cursor={cursor}"
             if between is not None:
                 await between()
 
     async def claim(self) -> ClaimedDelivery:
         """Claim the only due delivery."""
-        claim = await self.queue.claim_due(after=FIRST_LANE, batch=10, token=new_id(), lease_seconds=60.0)
+        claim = await self.queue.claim_due(after=FIRST_ENDPOINT, batch=10, token=new_id(), lease_seconds=60.0)
         (claimed,) = claim.deliveries
         return claimed
 
     async def attempt(
         self,
-        move: DeliveryMove,
+        move: DeliveryTransition,
         outcome_class: OutcomeClass,
-        **facts: Any,
+        **fields: Any,
     ) -> ClaimedDelivery:
         """Claim the only due delivery and record an attempt."""
         claimed = await self.claim()
-        record = attempt_record(claimed, move, outcome_class, **facts)
+        record = attempt_record(claimed, move, outcome_class, **fields)
         recorded = await self.queue.record([record])
         assert not recorded.lost
         return claimed

@@ -13,7 +13,7 @@ from tests.support.installation import LOOPBACK, Installation, Service, free_por
 
 @pytest.fixture(scope="session")
 def small_bundle(tmp_path_factory):
-    return str(issue(tmp_path_factory.mktemp("bundle"), "localhost").authority)
+    return str(issue(tmp_path_factory.mktemp("bundle"), "localhost").ca_file)
 
 
 @pytest.fixture(autouse=True)
@@ -23,7 +23,7 @@ def _load_one_certificate_authority(small_bundle, monkeypatch):
 
 
 @pytest.fixture
-def alone(tmp_path: Path) -> Iterator[Installation]:
+def standalone(tmp_path: Path) -> Iterator[Installation]:
     """Provide an installation with its own embedded database."""
     installation = Installation(tmp_path, None)
     try:
@@ -33,11 +33,11 @@ def alone(tmp_path: Path) -> Iterator[Installation]:
 
 
 @pytest.fixture
-def testkit(alone: Installation) -> Service:
+def testkit(standalone: Installation) -> Service:
     """Start the smallest service, a parent with one receiver worker. It needs no database."""
-    environment = alone.environment | {"RELAY_TESTKIT_BIND": f"{LOOPBACK}:{free_port()}"}
-    service = Service("testkit", ("testkit",), environment, alone.folder / "testkit.log")
-    alone.services.append(service)
+    environment = standalone.environment | {"RELAY_TESTKIT_BIND": f"{LOOPBACK}:{free_port()}"}
+    service = Service("testkit", ("testkit",), environment, standalone.directory / "testkit.log")
+    standalone.services.append(service)
     service.start()
     assert service.started
     return service

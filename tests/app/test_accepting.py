@@ -12,13 +12,13 @@ from functools import partial
 import pytest
 
 from relay.process.sockets import listen
-from relay.settings import Bind
+from relay.settings import BindAddress
 from relay.web.server.acceptor import Acceptor
 
-PATIENCE_SECONDS = 20.0
+TIMEOUT_SECONDS = 20.0
 
 
-class Counted(asyncio.Protocol):
+class NamedProtocol(asyncio.Protocol):
     """A protocol that sends its worker's name and closes the connection."""
 
     def __init__(self, name: str) -> None:
@@ -32,12 +32,12 @@ class Counted(asyncio.Protocol):
 
 @pytest.fixture
 def listener() -> Iterator[socket.socket]:
-    with listen(Bind("127.0.0.1", 0), "RELAY_BIND") as bound:
+    with listen(BindAddress("127.0.0.1", 0), "RELAY_BIND") as bound:
         yield bound
 
 
-async def owner(address: tuple[str, int]) -> bytes:
-    async with asyncio.timeout(PATIENCE_SECONDS):
+async def accepting_worker(address: tuple[str, int]) -> bytes:
+    async with asyncio.timeout(TIMEOUT_SECONDS):
         reader, writer = await asyncio.open_connection(*address)
         try:
             return await reader.read()
@@ -45,35 +45,36 @@ async def owner(address: tuple[str, int]) -> bytes:
             writer.close()
 
 
-async def test_a_burst_of_connections_is_not_all_one_workers(listener: socket.socket) -> None:
-    with listener.dup() as of_the_other:
+async def test_connection_burst_is_spread_across_workers(listener: socket.socket) -> None:
+    with listener.dup() as duplicate:
         workers = [
-            Acceptor(each, partial(Counted, name), None, 1.0) for name, each in (("a", listener), ("b", of_the_other))
+            Acceptor(each, partial(NamedProtocol, name), None, 1.0)
+            for name, each in (("a", listener), ("b", duplicate))
         ]
-        whose = Counter(await asyncio.gather(*(owner(listener.getsockname()) for _ in range(40))))
+        counts = Counter(await asyncio.gather(*(accepting_worker(listener.getsockname()) for _ in range(40))))
         for worker in workers:
             worker.close()
             await worker.wait_closed()
-    assert min(whose[b"a"], whose[b"b"]) >= 10
+    assert min(counts[b"a"], counts[b"b"]) >= 10
 
 
-async def test_a_socket_that_another_worker_emptied_is_no_trouble(listener: socket.socket) -> None:
-    acceptor = Acceptor(listener, partial(Counted, "a"), None, 1.0)
+async def test_accept_on_empty_backlog_is_harmless(listener: socket.socket) -> None:
+    acceptor = Acceptor(listener, partial(NamedProtocol, "a"), None, 1.0)
     acceptor._accept()
-    assert await owner(listener.getsockname()) == b"a"
+    assert await accepting_worker(listener.getsockname()) == b"a"
     acceptor.close()
 
 
-class Exhausted:
+class ExhaustedSocket:
     """A listening socket whose first `accept` fails with EMFILE."""
 
     def __init__(self, listener: socket.socket) -> None:
         self._listener = listener
-        self.asked = 0
+        self.accept_calls = 0
 
     def accept(self) -> tuple[socket.socket, object]:
-        self.asked += 1
-        if self.asked == 1:
+        self.accept_calls += 1
+        if self.accept_calls == 1:
             raise OSError(errno.EMFILE, "Too many open files")
         return self._listener.accept()
 
@@ -84,9 +85,9 @@ class Exhausted:
         return self._listener.fileno()
 
 
-async def test_a_system_without_descriptors_is_given_a_moment(listener: socket.socket) -> None:
-    exhausted = Exhausted(listener)
-    acceptor = Acceptor(exhausted, partial(Counted, "a"), None, 1.0, pause_seconds=0.01)
-    assert await owner(listener.getsockname()) == b"a"
-    assert exhausted.asked == 2
+async def test_accept_retries_after_running_out_of_descriptors(listener: socket.socket) -> None:
+    exhausted = ExhaustedSocket(listener)
+    acceptor = Acceptor(exhausted, partial(NamedProtocol, "a"), None, 1.0, pause_seconds=0.01)
+    assert await accepting_worker(listener.getsockname()) == b"a"
+    assert exhausted.accept_calls == 2
     acceptor.close()

@@ -12,7 +12,13 @@ import asyncpg
 import httpx
 import pytest
 
-from relay.app.connections import MOST, SPARE, check_connections, of_everything, of_server
+from relay.app.connections import (
+    MAX_EMBEDDED_CONNECTIONS,
+    SPARE_CONNECTIONS,
+    check_connections,
+    embedded_max_connections,
+    total_connections,
+)
 from relay.process.errors import CannotRun
 from relay.settings import Settings, read
 from relay.store.db.database import Database
@@ -29,22 +35,20 @@ def settings(workers: int, pool: int) -> Settings:
 
 
 @pytest.mark.parametrize(("workers", "pool"), [*itertools.product([1, 2, 5, 6, 8, 16, 64], [6, 9, 12, 100, 1000])])
-def test_an_embedded_server_has_a_connection_for_every_place_in_every_pool_or_is_not_started(
-    workers: int, pool: int
-) -> None:
-    asked = settings(workers, pool)
-    if of_everything(asked) * 1.25 > MOST - SPARE:
+def test_embedded_server_fits_every_pool_or_fails_to_start(workers: int, pool: int) -> None:
+    requested = settings(workers, pool)
+    if total_connections(requested) * 1.25 > MAX_EMBEDDED_CONNECTIONS - SPARE_CONNECTIONS:
         with pytest.raises(CannotRun, match="DATABASE_URL"):
-            of_server(asked)
+            embedded_max_connections(requested)
     else:
-        assert of_everything(asked) + RESERVED < of_server(asked) <= MOST
+        assert total_connections(requested) + RESERVED < embedded_max_connections(requested) <= MAX_EMBEDDED_CONNECTIONS
 
 
-def test_the_defaults_of_any_number_of_workers_fit() -> None:
-    assert all(of_server(settings(workers, 8)) for workers in range(1, 65))
+def test_default_pool_fits_any_worker_count() -> None:
+    assert all(embedded_max_connections(settings(workers, 8)) for workers in range(1, 65))
 
 
-async def test_as_many_as_the_server_allows_are_allowed_and_not_one_more(database: Database) -> None:
+async def test_connection_check_allows_exactly_the_server_limit(database: Database) -> None:
     async with database.connection() as connection:
         allowed = int(await connection.fetchval("show max_connections")) - RESERVED
     await check_connections(database, allowed, settings(1, 8))
@@ -53,7 +57,7 @@ async def test_as_many_as_the_server_allows_are_allowed_and_not_one_more(databas
 
 
 @pytest.fixture
-def outside(tmp_path: Path, database_dsn: str) -> Iterator[Installation]:
+def external(tmp_path: Path, database_dsn: str) -> Iterator[Installation]:
     """Provide an installation that uses an external database."""
     installation = Installation(tmp_path, database_dsn)
     try:
@@ -62,7 +66,7 @@ def outside(tmp_path: Path, database_dsn: str) -> Iterator[Installation]:
         installation.close()
 
 
-def refused(service: Service) -> str:
+def startup_error(service: Service) -> str:
     """Return the single line logged by a service that fails to start."""
     assert service.wait(START_SECONDS) == 1
     (line,) = service.log.read_text().splitlines()
@@ -70,25 +74,23 @@ def refused(service: Service) -> str:
 
 
 @pytest.mark.parametrize("kind", [pytest.param("gateway", marks=pytest.mark.slow), "dispatcher"])
-def test_a_service_that_may_ask_for_more_than_the_server_allows_does_not_start(
-    outside: Installation, kind: str
-) -> None:
-    line = refused(getattr(outside, kind)(workers="2", database_pool="150"))
+def test_service_exceeding_connection_limit_does_not_start(external: Installation, kind: str) -> None:
+    line = startup_error(getattr(external, kind)(workers="2", database_pool="150"))
     assert {2, 150, 300} <= set(numbers(line))
     assert all(name in line for name in ("RELAY_WORKERS", "RELAY_DATABASE_POOL", "max_connections"))
 
 
-def test_up_counts_the_workers_of_both_kinds(outside: Installation) -> None:
-    assert 200 in numbers(refused(outside.up(database_pool="100")))
-    assert outside.processes() == []
+def test_up_counts_gateway_and_dispatcher_workers(external: Installation) -> None:
+    assert 200 in numbers(startup_error(external.up(database_pool="100")))
+    assert external.processes() == []
 
 
 @pytest.mark.slow
-async def test_eight_workers_of_each_kind_have_their_connections_and_deliver(alone: Installation) -> None:
-    service = alone.up("--dev", "--workers", "8")
+async def test_eight_workers_of_each_kind_connect_and_deliver(standalone: Installation) -> None:
+    service = standalone.up("--dev", "--workers", "8")
     assert service.started
     assert len(service.workers()) == 8
-    dsn = running_dsn(alone.folder / "data")
+    dsn = running_dsn(standalone.directory / "data")
     assert dsn is not None
     add_endpoint(service, f"{service.started['receiver']}/ok")
     posts = [asyncio.to_thread(post, service, b'{"type": "a.type"}') for _ in range(64)]
@@ -100,16 +102,16 @@ async def test_eight_workers_of_each_kind_have_their_connections_and_deliver(alo
             return bool(await connection.fetchval("select count(*) = 64 from receipts where outcome = 'delivered'"))
 
         await eventually(all_closed, START_SECONDS, "every receipt closes")
-        await fill(connection, dsn, of_everything(settings(8, 8)))
+        await fill(connection, dsn, total_connections(settings(8, 8)))
     finally:
         await connection.close()
     async with httpx.AsyncClient(base_url=service.url, trust_env=False) as client:
         assert (await client.get("/readyz")).status_code == 200
 
 
-async def fill(connection: asyncpg.Connection, dsn: str, number: int) -> None:
+async def fill(connection: asyncpg.Connection, dsn: str, total: int) -> None:
     """Open connections until the total equals the combined size of all pools."""
-    there = int(await connection.fetchval("select count(*) from pg_stat_activity where usename = session_user"))
+    existing = int(await connection.fetchval("select count(*) from pg_stat_activity where usename = session_user"))
     async with contextlib.AsyncExitStack() as stack:
-        for _ in range(number - there):
+        for _ in range(total - existing):
             stack.push_async_callback((await asyncpg.connect(dsn)).close)

@@ -22,12 +22,12 @@ from tests.support.installation import (
 )
 
 
-def successor_of(service: Service, pid: int) -> Callable[[], Awaitable[int]]:
-    async def ask() -> int:
+def replacement_check(service: Service, pid: int) -> Callable[[], Awaitable[int]]:
+    async def check() -> int:
         now = service.workers().get(0, pid)
         return 0 if now == pid else now
 
-    return ask
+    return check
 
 
 def notices(service: Service) -> list[str]:
@@ -35,7 +35,7 @@ def notices(service: Service) -> list[str]:
     return [record["detail"] for record in records if record["event"] == "notice"]
 
 
-async def test_a_killed_worker_is_replaced_and_its_port_never_refuses(testkit: Service) -> None:
+async def test_killed_worker_is_replaced_without_refusing_connections(testkit: Service) -> None:
     pid = testkit.worker()
 
     kill(pid, signal.SIGKILL)
@@ -43,21 +43,21 @@ async def test_a_killed_worker_is_replaced_and_its_port_never_refuses(testkit: S
         # The parent owns the socket, so the connection waits in the backlog for the replacement worker.
         assert (await client.get(f"{testkit.url}/received")).is_success
 
-    assert await successor_of(testkit, pid)()
+    assert await replacement_check(testkit, pid)()
     assert any("receiver" in notice and "SIGKILL" in notice for notice in notices(testkit))
 
 
 @pytest.mark.slow
-async def test_a_worker_that_somebody_stops_is_replaced_too(testkit: Service) -> None:
+async def test_terminated_worker_is_replaced(testkit: Service) -> None:
     pid = testkit.worker()
     kill(pid, signal.SIGTERM)
-    assert await eventually(successor_of(testkit, pid), START_SECONDS, "a replacement worker")
+    assert await eventually(replacement_check(testkit, pid), START_SECONDS, "a replacement worker")
 
 
-async def test_workers_do_not_outlive_a_killed_parent(alone: Installation, testkit: Service) -> None:
+async def test_workers_exit_when_parent_is_killed(standalone: Installation, testkit: Service) -> None:
     testkit.signal(signal.SIGKILL)
     testkit.wait()
-    await alone.no_strays()
+    await standalone.wait_for_no_orphans()
 
 
 @pytest.mark.parametrize(
@@ -65,15 +65,15 @@ async def test_workers_do_not_outlive_a_killed_parent(alone: Installation, testk
     [signal.SIGINT, *(pytest.param(each, marks=pytest.mark.slow) for each in (signal.SIGTERM, signal.SIGHUP))],
     ids=lambda number: number.name,
 )
-async def test_a_signal_stops_parent_and_worker_with_status_0(
-    alone: Installation, testkit: Service, number: signal.Signals
+async def test_signal_stops_parent_and_worker_with_status_0(
+    standalone: Installation, testkit: Service, number: signal.Signals
 ) -> None:
     testkit.signal(number)
     assert testkit.wait() == 0
-    assert alone.processes() == []
+    assert standalone.processes() == []
 
 
-async def test_a_worker_that_cannot_stop_is_killed_by_a_second_signal(alone: Installation, testkit: Service) -> None:
+async def test_second_signal_kills_stuck_worker(standalone: Installation, testkit: Service) -> None:
     kill(testkit.worker(), signal.SIGSTOP)
     testkit.signal(signal.SIGINT)
 
@@ -85,29 +85,29 @@ async def test_a_worker_that_cannot_stop_is_killed_by_a_second_signal(alone: Ins
 
     await eventually(ended, GONE_SECONDS, "the service exits")
     assert testkit.wait() == 0
-    assert alone.processes() == []
+    assert standalone.processes() == []
     assert ["receiver" in notice for notice in notices(testkit)] == [True]
 
 
-async def test_a_start_that_is_refused_is_told_once_and_leaves_no_worker(
-    database_server: Server, alone: Installation
+async def test_startup_failure_is_reported_once_and_leaves_no_worker(
+    database_server: Server, standalone: Installation
 ) -> None:
     await database_server.run("create database relay_never_migrated")
     try:
-        environment = alone.environment | {
+        environment = standalone.environment | {
             "DATABASE_URL": database_server.dsn("relay_never_migrated"),
             "RELAY_SECRET_KEYS": "kfZbZCwrqZg0cxyVZxVGmOn9KdVsz8jzbz8BPzrWmv8=",
             "RELAY_METRICS_BIND": f"{LOOPBACK}:{free_port()}",
             "RELAY_WORKERS": "2",
         }
-        service = Service("dispatcher", ("dispatcher",), environment, alone.folder / "dispatcher.log")
-        alone.services.append(service)
+        service = Service("dispatcher", ("dispatcher",), environment, standalone.directory / "dispatcher.log")
+        standalone.services.append(service)
         service.start()
 
         assert service.wait(START_SECONDS) == 1
         lines = service.log.read_text().splitlines()
         assert [line for line in lines if "relay migrate" in line] == lines
         assert len(lines) == 1
-        assert alone.processes() == []
+        assert standalone.processes() == []
     finally:
         await database_server.run("drop database relay_never_migrated with (force)")

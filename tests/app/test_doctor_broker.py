@@ -8,12 +8,12 @@ from uuid import UUID
 
 import pytest
 
-from relay.admin.doctor.broker import examine_broker, examine_strangers
+from relay.admin.doctor.broker import diagnose_broker, diagnose_shared_stream
 from relay.admin.doctor.findings import Level
-from relay.broker import RedisStreams, read_address
+from relay.broker import RedisStreams, parse_broker_url
 from relay.settings import read
 from relay.store.db.database import Database
-from tests.support.dispatching import House
+from tests.support.dispatching import DispatchHarness
 from tests.support.installation import LOOPBACK, free_port
 from tests.support.messages import numbers
 from tests.support.stream_server import StreamServer, valkey
@@ -25,80 +25,80 @@ def server(tmp_path: Path) -> Iterator[StreamServer]:
         yield running
 
 
-async def examined(url: str) -> tuple[Level, str]:
-    (finding,) = await examine_broker(read({"RELAY_BROKER_URL": url}))
+async def broker_finding(url: str) -> tuple[Level, str]:
+    (finding,) = await diagnose_broker(read({"RELAY_BROKER_URL": url}))
     assert finding.check == "broker"
     return finding.level, finding.text
 
 
-async def test_without_a_broker_there_is_nothing_to_examine() -> None:
-    assert await examine_broker(read({})) == ()
+async def test_check_is_skipped_without_broker() -> None:
+    assert await diagnose_broker(read({})) == ()
 
 
-async def test_a_broker_that_answers_is_told_with_what_it_holds(server: StreamServer) -> None:
-    broker = RedisStreams(read_address(server.url), consumer="a", emit=lambda _: None)
+async def test_healthy_broker_reports_its_backlog(server: StreamServer) -> None:
+    broker = RedisStreams(parse_broker_url(server.url), consumer="a", emit=lambda _: None)
     await broker.receive(count=1, wait_seconds=0)
     await broker.announce([[UUID(int=1)], [UUID(int=2)]])
     await broker.receive(count=1, wait_seconds=0)
-    level, text = await examined(server.url)
+    level, text = await broker_finding(server.url)
     assert (level, numbers(text.partition(server.url)[2])) == (Level.OK, [1, 1])
     assert "Valkey " in text
     await broker.close()
 
 
-async def test_the_examination_leaves_nothing_there(server: StreamServer) -> None:
-    await examined(server.url)
+async def test_check_writes_nothing_to_broker(server: StreamServer) -> None:
+    await broker_finding(server.url)
     assert server.client.keys() == []
 
 
-async def test_a_broker_that_is_away_is_a_fault_without_its_password() -> None:
-    level, text = await examined(f"redis://:hunter2@{LOOPBACK}:{free_port()}")
+async def test_unreachable_broker_is_an_error_without_password() -> None:
+    level, text = await broker_finding(f"redis://:hunter2@{LOOPBACK}:{free_port()}")
     assert level is Level.FAULT
     assert LOOPBACK in text
     assert "hunter2" not in text
 
 
-async def test_a_broker_that_hangs_is_a_fault_within_the_check(server: StreamServer) -> None:
+async def test_hanging_broker_is_an_error(server: StreamServer) -> None:
     server.freeze()
-    level, text = await examined(server.url)
+    level, text = await broker_finding(server.url)
     assert (level, server.url in text) == (Level.FAULT, True)
 
 
-async def test_a_broker_that_evicts_is_a_warning_with_what_to_set(server: StreamServer) -> None:
+async def test_eviction_policy_is_a_warning_naming_the_setting(server: StreamServer) -> None:
     server.client.config_set("maxmemory-policy", "allkeys-lfu")
-    assert (await examined(server.url))[0] is Level.OK  # Nothing is evicted without a memory limit.
+    assert (await broker_finding(server.url))[0] is Level.OK  # Nothing is evicted without a memory limit.
     server.client.config_set("maxmemory", "64mb")
-    level, text = await examined(server.url)
+    level, text = await broker_finding(server.url)
     assert (level, "allkeys-lfu" in text and "noeviction" in text) == (Level.WARNING, True)
 
 
-async def test_a_replica_is_a_fault(server: StreamServer) -> None:
+async def test_replica_is_an_error(server: StreamServer) -> None:
     server.client.replicaof(LOOPBACK, free_port())
-    level, text = await examined(server.url)
+    level, text = await broker_finding(server.url)
     assert (level, "RELAY_BROKER_URL" in text) == (Level.FAULT, True)
 
 
 @pytest.mark.slow
-async def test_a_server_that_is_asked_for_tls_and_speaks_none_says_what_to_look_at(server: StreamServer) -> None:
+async def test_tls_url_for_plaintext_server_mentions_tls(server: StreamServer) -> None:
     """The server waits for the rest of a command, so the connection hangs as it would behind a firewall."""
-    level, text = await examined(server.url.replace("redis://", "rediss://"))
+    level, text = await broker_finding(server.url.replace("redis://", "rediss://"))
     assert (level, "TLS" in text) == (Level.FAULT, True)
 
 
-async def test_a_stream_that_another_installation_uses_too_is_a_warning(
+async def test_stream_shared_with_another_installation_is_a_warning(
     server: StreamServer, database_dsn: str, database: Database
 ) -> None:
-    house, settings = House(database_dsn, database), read({"RELAY_BROKER_URL": server.url})
-    broker = RedisStreams(read_address(server.url), consumer="a", emit=lambda _: None)
-    assert await examine_strangers(settings, database) == ()
-    await house.events(2, await house.endpoint(f"https://{LOOPBACK}:1/"))
+    harness, settings = DispatchHarness(database_dsn, database), read({"RELAY_BROKER_URL": server.url})
+    broker = RedisStreams(parse_broker_url(server.url), consumer="a", emit=lambda _: None)
+    assert await diagnose_shared_stream(settings, database) == ()
+    await harness.events(2, await harness.endpoint(f"https://{LOOPBACK}:1/"))
     async with database.connection() as connection:
         ours = [row[0] for row in await connection.fetch("select id from deliveries")]
     await broker.announce([ours])
-    assert await examine_strangers(settings, database) == ()
+    assert await diagnose_shared_stream(settings, database) == ()
     await broker.announce([[UUID(int=1)]])
     await broker.receive(count=9, wait_seconds=0)
-    (finding,) = await examine_strangers(settings, database)
+    (finding,) = await diagnose_shared_stream(settings, database)
     assert (finding.check, finding.level) == ("broker", Level.WARNING)
     assert (numbers(finding.text)[:2], server.url in finding.text) == ([1, 3], True)
     await broker.close()

@@ -9,11 +9,11 @@ from contextlib import AsyncExitStack, asynccontextmanager
 import asyncpg
 
 from relay.admin.doctor.findings import Level
-from relay.admin.doctor.sessions import examine_connections, examine_locks
+from relay.admin.doctor.sessions import diagnose_connections, diagnose_locks
 from relay.settings import read
 from relay.store.db.database import Database
-from tests.app.test_doctor import examined
-from tests.store.world import World
+from tests.app.test_doctor import run_doctor
+from tests.store.world import Harness
 from tests.support.messages import numbers
 
 
@@ -27,8 +27,8 @@ async def connected(dsn: str, *names: str) -> AsyncIterator[None]:
         yield
 
 
-async def told(database: Database, pool: str = "9") -> tuple[Level, str]:
-    (found,) = await examine_connections(database, read({"RELAY_DATABASE_POOL": pool}))
+async def connections_finding(database: Database, pool: str = "9") -> tuple[Level, str]:
+    (found,) = await diagnose_connections(database, read({"RELAY_DATABASE_POOL": pool}))
     assert found.check == "connections"
     return found.level, found.text
 
@@ -37,46 +37,40 @@ GATEWAY = ("relay gateway wake-ups", "relay gateway appends", "relay gateway app
 DISPATCHER = ("relay dispatcher wake-ups", "relay dispatcher claims", "relay dispatcher records")
 
 
-async def test_what_is_there_is_counted_by_process_and_with_what_it_may_open(
-    database: Database, database_dsn: str
-) -> None:
+async def test_connections_are_counted_by_process(database: Database, database_dsn: str) -> None:
     async with connected(database_dsn, *GATEWAY, *GATEWAY, *DISPATCHER):
-        level, text = await told(database)
+        level, text = await connections_finding(database)
     assert level is Level.OK
     # Connections for these settings, gateways, dispatchers, and their connections.
     assert numbers(text) == [18, 2, 1, 27]
 
 
-async def test_where_those_that_are_there_may_open_more_than_there_is_that_is_a_warning(
-    database: Database, database_dsn: str
-) -> None:
+async def test_potential_connections_above_limit_are_a_warning(database: Database, database_dsn: str) -> None:
     """No pool is full yet, so nothing has failed so far."""
     async with database.connection() as connection:
-        most = await connection.fetchval("select current_setting('max_connections')::integer")
-    pool = str(most // 2 - 10)
-    assert (await told(database, pool))[0] is Level.OK
+        max_connections = await connection.fetchval("select current_setting('max_connections')::integer")
+    pool = str(max_connections // 2 - 10)
+    assert (await connections_finding(database, pool))[0] is Level.OK
     async with connected(database_dsn, *GATEWAY, *DISPATCHER, *DISPATCHER):
-        level, text = await told(database, pool)
+        level, text = await connections_finding(database, pool)
     assert (level, numbers(text)[:2]) == (Level.WARNING, [1, 2])
     assert "max_connections" in text
 
 
-async def test_nobody_connected_is_told_as_that(database: Database) -> None:
-    level, text = await told(database)
+async def test_no_connected_processes_is_ok(database: Database) -> None:
+    level, text = await connections_finding(database)
     assert (level, numbers(text)) == (Level.OK, [18])
 
 
-async def test_who_holds_a_lock_that_relay_waits_for_is_named_with_the_table(
-    database: Database, database_dsn: str
-) -> None:
+async def test_blocking_session_is_reported_with_its_table(database: Database, database_dsn: str) -> None:
     holder = await asyncpg.connect(database_dsn, server_settings={"application_name": "psql"})
     waiter = await asyncpg.connect(database_dsn, server_settings={"application_name": "relay dispatcher claims"})
     try:
         async with asyncio.timeout(20):
             await holder.execute("begin; lock table endpoint_state in access exclusive mode")
             waiting = asyncio.create_task(waiter.execute("select count(*) from endpoint_state"))
-            await World.over(database).until_blocked(waiting)
-            (found,) = await examine_locks(database, held_seconds=0.0)
+            await Harness.for_database(database).until_blocked(waiting)
+            (found,) = await diagnose_locks(database, held_seconds=0.0)
             await holder.execute("commit")
             await waiting
         assert (found.check, found.level) == ("locks", Level.WARNING)
@@ -88,17 +82,17 @@ async def test_who_holds_a_lock_that_relay_waits_for_is_named_with_the_table(
         await holder.close()
 
 
-async def test_where_nobody_waits_nothing_is_said_of_locks(database: Database) -> None:
-    assert await examine_locks(database) == ()
+async def test_no_lock_finding_without_waiters(database: Database) -> None:
+    assert await diagnose_locks(database) == ()
 
 
-async def test_a_lock_that_keeps_the_doctor_itself_waiting_is_named(database_dsn: str) -> None:
+async def test_lock_blocking_the_doctor_is_reported(database_dsn: str) -> None:
     """No Relay process is running, and the doctor's own query on the table times out."""
     holder = await asyncpg.connect(database_dsn)
     pid = holder.get_server_pid()
     try:
         await holder.execute("begin; lock table endpoint_state in access exclusive mode")
-        found = await examined(database_dsn)
+        found = await run_doctor(database_dsn)
     finally:
         await holder.close()
     assert pid in numbers(found["locks"].text)

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from relay.app.wiring import interfaces
-from relay.app.wiring.egress import policy_of
-from relay.domain.egress.policy import RefusalReason, judge_address
+from relay.app.wiring.egress import egress_policy
+from relay.domain.egress.policy import EgressRejectionReason, check_address
 from relay.settings import read
 from tests.support.network import OWN_ADDRESS
 
@@ -38,7 +38,7 @@ IPV6 = """\
 fe8000000000000000fc00fffe000001 02 40 20 80     eth0
 00000000000000000000000000000001 01 80 10 80       lo
 """
-OURS = {"93.184.215.14", "198.41.0.4", "2a03::7", "fe80::fc:ff:fe00:1"}
+OWN_ADDRESSES = {"93.184.215.14", "198.41.0.4", "2a03::7", "fe80::fc:ff:fe00:1"}
 
 
 @pytest.fixture
@@ -49,12 +49,12 @@ def tables(tmp_path: Path) -> tuple[Path, Path]:
     return paths
 
 
-def test_every_address_of_the_interfaces_is_known_but_loopback(tables: tuple[Path, Path]) -> None:
-    assert {str(each) for each in interfaces.addresses(*tables)} == OURS
+def test_finds_all_interface_addresses_except_loopback(tables: tuple[Path, Path]) -> None:
+    assert {str(each) for each in interfaces.addresses(*tables)} == OWN_ADDRESSES
 
 
 @pytest.mark.parametrize("text", ["", "nonsense\n\n|-- \n/32 host LOCAL\n", "\xff"])
-def test_a_table_that_reads_otherwise_leads_to_fewer_addresses(tables: tuple[Path, Path], text: str) -> None:
+def test_unparsable_or_missing_tables_yield_no_addresses(tables: tuple[Path, Path], text: str) -> None:
     for path in tables:
         path.write_text(text, encoding="latin-1")
     assert interfaces.addresses(*tables) == frozenset()
@@ -62,17 +62,17 @@ def test_a_table_that_reads_otherwise_leads_to_fewer_addresses(tables: tuple[Pat
 
 
 @pytest.mark.isolated
-def test_the_address_from_which_this_machine_speaks_is_among_them() -> None:
+def test_includes_outbound_address() -> None:
     assert ip_address(OWN_ADDRESS) in interfaces.addresses()
 
 
 @pytest.mark.parametrize("bind", ["0.0.0.0:9091", "[::]:9091"])
-def test_a_relay_that_listens_everywhere_sends_to_none_of_its_addresses(
+def test_wildcard_bind_blocks_all_own_addresses(
     tables: tuple[Path, Path], bind: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     known = interfaces.addresses(*tables)
     monkeypatch.setattr(interfaces, "addresses", lambda: known)
-    policy = policy_of(read({"RELAY_METRICS_BIND": bind}))
+    policy = egress_policy(read({"RELAY_METRICS_BIND": bind}))
     assert policy.own_addresses == known
-    refusals = [judge_address(policy, ip) for ip in ("93.184.215.14", "2a03::7")]
-    assert [each and each.reason for each in refusals] == [RefusalReason.OWN_ADDRESS] * 2
+    rejections = [check_address(policy, ip) for ip in ("93.184.215.14", "2a03::7")]
+    assert [each and each.reason for each in rejections] == [EgressRejectionReason.OWN_ADDRESS] * 2

@@ -12,7 +12,7 @@ from contextlib import contextmanager
 
 import pytest
 
-PATIENCE_SECONDS = 30.0
+TIMEOUT_SECONDS = 30.0
 
 PROGRAM = """
 import asyncio, sys
@@ -44,71 +44,71 @@ def running(
         text=True,
         preexec_fn=prepare,  # noqa: PLW1509 - it only sets one signal handler
     )
-    guard = threading.Timer(PATIENCE_SECONDS, process.kill)
-    guard.start()
+    watchdog = threading.Timer(TIMEOUT_SECONDS, process.kill)
+    watchdog.start()
     try:
         with process:
             yield process
     finally:
-        guard.cancel()
+        watchdog.cancel()
         process.kill()
 
 
-def says(process: subprocess.Popen[str]) -> str:
+def read_line(process: subprocess.Popen[str]) -> str:
     assert process.stdout is not None
     return process.stdout.readline().strip()
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGHUP], ids=lambda number: number.name)
-def test_a_body_cleans_up_and_the_interruption_is_told(number: signal.Signals) -> None:
+def test_signal_runs_cleanup_and_reports_interruption(number: signal.Signals) -> None:
     with running(0.0, "end") as process:
-        assert says(process) == "working"
+        assert read_line(process) == "working"
         process.send_signal(number)
-        assert [says(process) for _ in range(3)] == ["cleaning up", "clean", "interrupted True"]
+        assert [read_line(process) for _ in range(3)] == ["cleaning up", "clean", "interrupted True"]
 
 
-def test_a_signal_after_the_end_is_swallowed() -> None:
+def test_signal_after_completion_is_ignored() -> None:
     with running(0.0, "end") as process:
-        assert says(process) == "working"
+        assert read_line(process) == "working"
         process.send_signal(signal.SIGINT)
-        assert [says(process) for _ in range(3)] == ["cleaning up", "clean", "interrupted True"]
+        assert [read_line(process) for _ in range(3)] == ["cleaning up", "clean", "interrupted True"]
         for number in (signal.SIGINT, signal.SIGTERM):
             process.send_signal(number)
-        process.communicate("\n", timeout=PATIENCE_SECONDS)
+        process.communicate("\n", timeout=TIMEOUT_SECONDS)
         assert process.returncode == 0
 
 
-def test_a_later_signal_asks_for_hurry() -> None:
+def test_second_signal_requests_fast_shutdown() -> None:
     with running(0.0, "wait") as process:
-        assert says(process) == "working"
+        assert read_line(process) == "working"
         process.send_signal(signal.SIGTERM)
-        assert says(process) == "cleaning up"
+        assert read_line(process) == "cleaning up"
         process.send_signal(signal.SIGTERM)
-        assert says(process) == "clean"
+        assert read_line(process) == "clean"
 
 
-def test_a_signal_that_comes_twice_at_once_is_one() -> None:
-    with running(PATIENCE_SECONDS, "wait") as process:
-        assert says(process) == "working"
+def test_rapid_duplicate_signals_count_once() -> None:
+    with running(TIMEOUT_SECONDS, "wait") as process:
+        assert read_line(process) == "working"
         process.send_signal(signal.SIGINT)
-        assert says(process) == "cleaning up"
+        assert read_line(process) == "cleaning up"
         process.send_signal(signal.SIGINT)
         process.send_signal(signal.SIGINT)
         assert process.poll() is None
         process.kill()
-        assert says(process) == ""
+        assert read_line(process) == ""
 
 
-def test_ctrl_c_is_heeded_although_a_shell_had_it_ignored_in_the_background() -> None:
+def test_sigint_is_handled_even_if_inherited_as_ignored() -> None:
     with running(0.0, "end", lambda: signal.signal(signal.SIGINT, signal.SIG_IGN)) as process:
-        assert says(process) == "working"
+        assert read_line(process) == "working"
         process.send_signal(signal.SIGINT)
-        assert says(process) == "cleaning up"
+        assert read_line(process) == "cleaning up"
 
 
-def test_the_end_of_the_terminal_is_ignored_under_nohup() -> None:
+def test_sighup_is_ignored_under_nohup() -> None:
     with running(0.0, "end", lambda: signal.signal(signal.SIGHUP, signal.SIG_IGN)) as process:
-        assert says(process) == "working"
+        assert read_line(process) == "working"
         os.kill(process.pid, signal.SIGHUP)
         process.send_signal(signal.SIGTERM)
-        assert [says(process) for _ in range(3)] == ["cleaning up", "clean", "interrupted True"]
+        assert [read_line(process) for _ in range(3)] == ["cleaning up", "clean", "interrupted True"]

@@ -13,9 +13,9 @@ from relay.store.encryption.vault import new_key
 from tests.support.administration import TENANT
 
 
-async def test_a_key_that_was_made_locally_is_entered_into_the_audit_as_such(database_dsn: str) -> None:
+async def test_local_key_creation_is_audited(database_dsn: str) -> None:
     settings = read({"DATABASE_URL": database_dsn, "RELAY_SECRET_KEYS": new_key().expose()})
-    key, _ = await create_local_key(settings, name="first", scopes=[Scope.ADMIN], tenant=TENANT, say=lambda _: None)
+    key, _ = await create_local_key(settings, name="first", scopes=[Scope.ADMIN], tenant=TENANT, log=lambda _: None)
     connection = await asyncpg.connect(database_dsn)
     try:
         (entry,) = await connection.fetch("select actor, action, subject, name from audit")
@@ -32,17 +32,17 @@ async def test_a_key_that_was_made_locally_is_entered_into_the_audit_as_such(dat
         ("acct_nobody", "first", Scope.ADMIN, "acct_nobody"),
     ],
 )
-async def test_a_key_that_cannot_be_made_locally_is_refused_in_one_line(
+async def test_invalid_local_key_gives_one_line_error(
     database_dsn: str, refused: str, name: str, scope: Scope, tenant: str
 ) -> None:
     settings = read({"DATABASE_URL": database_dsn, "RELAY_SECRET_KEYS": new_key().expose()})
-    with pytest.raises(CannotRun, match=refused) as fault:
-        await create_local_key(settings, name=name, scopes=[scope], tenant=tenant, say=lambda _: None)
-    assert "\n" not in str(fault.value)
+    with pytest.raises(CannotRun, match=refused) as error:
+        await create_local_key(settings, name=name, scopes=[scope], tenant=tenant, log=lambda _: None)
+    assert "\n" not in str(error.value)
 
 
-async def test_a_name_that_is_taken_is_refused_locally_as_well(database_dsn: str) -> None:
+async def test_duplicate_key_name_is_rejected(database_dsn: str) -> None:
     settings = read({"DATABASE_URL": database_dsn, "RELAY_SECRET_KEYS": new_key().expose()})
-    await create_local_key(settings, name="first", scopes=[Scope.ADMIN], tenant=TENANT, say=lambda _: None)
+    await create_local_key(settings, name="first", scopes=[Scope.ADMIN], tenant=TENANT, log=lambda _: None)
     with pytest.raises(CannotRun, match="'first'"):
-        await create_local_key(settings, name="first", scopes=[Scope.READ], tenant=TENANT, say=lambda _: None)
+        await create_local_key(settings, name="first", scopes=[Scope.READ], tenant=TENANT, log=lambda _: None)

@@ -13,43 +13,41 @@ from relay.domain.auth.secret import Secret
 from relay.store.db import migrate
 from relay.store.db.migrate import Migration, migrations
 
-LIMIT_SECONDS = 60.0
+TIMEOUT_SECONDS = 60.0
 SHORT_SECONDS = 0.1
 
 
-class Impatient(Installation):
+class ShortTimeoutInstallation(Installation):
     """An installation whose database work has a short timeout unless the caller passes its own."""
 
-    async def open(self, name, size, *, within=None, **options):
-        return await super().open(name, size, within=within or SHORT_SECONDS, **options)
+    async def open(self, name, size, *, timeout=None, **options):
+        return await super().open(name, size, timeout=timeout or SHORT_SECONDS, **options)
 
 
-async def test_a_migration_may_take_longer_than_any_other_work(
-    database_dsn: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_migration_is_exempt_from_default_timeout(database_dsn: str, monkeypatch: pytest.MonkeyPatch) -> None:
     slow = Migration(len(migrations()) + 1, "9999_slow", f"select pg_sleep({3 * SHORT_SECONDS})")
-    all_of_them = [*migrations(), slow]
-    monkeypatch.setattr(migrate, "migrations", lambda: all_of_them)
-    said: list[str] = []
-    assert await migrate_database(Impatient(Secret(database_dsn), ()), said.append) == ["9999_slow"]
-    assert ["9999_slow" in line for line in said] == [True]
+    all_migrations = [*migrations(), slow]
+    monkeypatch.setattr(migrate, "migrations", lambda: all_migrations)
+    messages: list[str] = []
+    assert await migrate_database(ShortTimeoutInstallation(Secret(database_dsn), ()), messages.append) == ["9999_slow"]
+    assert ["9999_slow" in line for line in messages] == [True]
 
 
-async def test_whoever_migrates_second_waits_for_the_first_and_says_so(database_dsn: str) -> None:
+async def test_concurrent_migration_waits_and_reports_it(database_dsn: str) -> None:
     first = await asyncpg.connect(database_dsn)
     await first.execute("select pg_advisory_lock($1)", migrate._LOCK)
-    said: list[str] = []
+    messages: list[str] = []
     waits = asyncio.Event()
 
-    def tell(text: str) -> None:
-        said.append(text)
+    def report(text: str) -> None:
+        messages.append(text)
         waits.set()
 
-    async with asyncio.timeout(LIMIT_SECONDS), asyncio.TaskGroup() as group:
-        second = group.create_task(migrate_database(Impatient(Secret(database_dsn), ()), tell))
+    async with asyncio.timeout(TIMEOUT_SECONDS), asyncio.TaskGroup() as group:
+        second = group.create_task(migrate_database(ShortTimeoutInstallation(Secret(database_dsn), ()), report))
         await waits.wait()
         await first.execute("select pg_sleep($1)", 3 * SHORT_SECONDS)
         assert not second.done()
         await first.close()
-    assert len(said) == 1
+    assert len(messages) == 1
     assert second.result() == []

@@ -8,51 +8,51 @@ from pathlib import Path
 
 import pytest
 
-from relay.process.metrics_dir import hold, number_folder
+from relay.process.metrics_dir import lock_directory, metrics_directory
 
 PREFIX = "relay-tried-"
 
 
 @pytest.fixture(autouse=True)
-def place(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+def temp_root(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """Redirect temporary directories to `tmp_path`."""
     monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
     return tmp_path
 
 
-def left_behind(place: Path, *, age: float) -> Path:
-    folder = place / f"{PREFIX}left"
-    folder.mkdir()
-    (folder / "in-use").touch()
-    now = (folder / "in-use").stat().st_mtime
-    os.utime(folder / "in-use", (now - age, now - age))
-    return folder
+def make_leftover(temp_root: Path, *, age: float) -> Path:
+    directory = temp_root / f"{PREFIX}left"
+    directory.mkdir()
+    (directory / "in-use").touch()
+    now = (directory / "in-use").stat().st_mtime
+    os.utime(directory / "in-use", (now - age, now - age))
+    return directory
 
 
-def test_a_folder_that_nobody_uses_any_more_is_removed_by_the_next_start(place: Path) -> None:
-    folder = left_behind(place, age=3600)
-    with number_folder(PREFIX) as ours:
-        assert not folder.exists()
+def test_stale_directory_is_removed_on_next_start(temp_root: Path) -> None:
+    directory = make_leftover(temp_root, age=3600)
+    with metrics_directory(PREFIX) as ours:
+        assert not directory.exists()
         assert ours.is_dir()
     assert not ours.exists()
 
 
-def test_a_folder_that_a_worker_still_uses_stays(place: Path) -> None:
-    folder = left_behind(place, age=3600)
-    held = hold(folder)
-    with number_folder(PREFIX):
-        assert folder.exists()
+def test_directory_in_use_is_kept(temp_root: Path) -> None:
+    directory = make_leftover(temp_root, age=3600)
+    held = lock_directory(directory)
+    with metrics_directory(PREFIX):
+        assert directory.exists()
     os.close(held)
 
 
-def test_a_folder_that_may_be_being_made_stays(place: Path) -> None:
-    folder = left_behind(place, age=0)
-    with number_folder(PREFIX):
-        assert folder.exists()
+def test_recently_created_directory_is_kept(temp_root: Path) -> None:
+    directory = make_leftover(temp_root, age=0)
+    with metrics_directory(PREFIX):
+        assert directory.exists()
 
 
-def test_what_only_has_such_a_name_stays(place: Path) -> None:
-    stranger = place / f"{PREFIX}stranger"
-    stranger.mkdir()
-    with number_folder(PREFIX):
-        assert stranger.exists()
+def test_unrelated_directory_with_same_prefix_is_kept(temp_root: Path) -> None:
+    unrelated = temp_root / f"{PREFIX}stranger"
+    unrelated.mkdir()
+    with metrics_directory(PREFIX):
+        assert unrelated.exists()

@@ -4,30 +4,30 @@ from __future__ import annotations
 
 import pytest
 
-from relay.app.installation import check_reach
+from relay.app.installation import check_public_bind
 from relay.process.errors import CannotRun
-from relay.settings import Bind
+from relay.settings import BindAddress
 from relay.store.db.database import Database
 from relay.store.encryption.vault import Vault, new_key
-from tests.support.administration import Administration
+from tests.support.administration import CredentialFactory
 
-OPEN = ["0.0.0.0", "::", "192.0.2.1", "relay.example"]
+PUBLIC_HOSTS = ["0.0.0.0", "::", "192.0.2.1", "relay.example"]
 
 
-async def test_without_credentials_an_open_address_is_refused(database: Database) -> None:
-    made = Administration(database, Vault([new_key()]))
-    for host in OPEN:
+async def test_public_bind_is_rejected_without_credentials(database: Database) -> None:
+    credentials = CredentialFactory(database, Vault([new_key()]))
+    for host in PUBLIC_HOSTS:
         with pytest.raises(CannotRun, match="relay keys create --local"):
-            await check_reach(made.issuer, Bind(host, 8080))
+            await check_public_bind(credentials.issuer, BindAddress(host, 8080))
 
 
-async def test_with_a_key_it_is_not(database: Database) -> None:
-    made = Administration(database, Vault([new_key()]))
-    await made.key("admin")
-    for host in OPEN:
-        await check_reach(made.issuer, Bind(host, 8080))
+async def test_public_bind_is_allowed_with_a_key(database: Database) -> None:
+    credentials = CredentialFactory(database, Vault([new_key()]))
+    await credentials.key("admin")
+    for host in PUBLIC_HOSTS:
+        await check_public_bind(credentials.issuer, BindAddress(host, 8080))
 
 
 async def test_loopback_needs_no_credentials(database: Database) -> None:
     for host in ("127.0.0.1", "127.8.8.8", "::1", "localhost"):
-        await check_reach(Administration(database, Vault([new_key()])).issuer, Bind(host, 8080))
+        await check_public_bind(CredentialFactory(database, Vault([new_key()])).issuer, BindAddress(host, 8080))

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from relay.app.wiring import telemetry
 from relay.broker import redis_streams
-from relay.dispatcher.broker.consumer import LET_GO_SECONDS
+from relay.dispatcher.broker.consumer import RELEASE_TIMEOUT_SECONDS
 from relay.dispatcher.dispatcher import RECORD_GRACE_SECONDS
 from relay.gateway import APPEND_SECONDS
 from relay.observability.logs import formatting
-from relay.process.roles import LAST_APPENDS_SECONDS, MARGIN_SECONDS, Role, bounds
+from relay.process.roles import LAST_APPENDS_SECONDS, STOP_MARGIN_SECONDS, Role, shutdown_timeouts
 from relay.settings import read
 from relay.store.db.database import CLOSE_SECONDS
 
@@ -16,26 +16,30 @@ POOLS = 5
 SENDER_SECONDS = METRICS_SECONDS = 1.0
 
 
-def test_what_a_stopping_worker_waits_for_fits_into_its_margin() -> None:
-    telling = formatting.FLUSH_SECONDS + telemetry.FLUSH_SECONDS
+def test_shutdown_steps_fit_within_margin() -> None:
+    flushing = formatting.FLUSH_SECONDS + telemetry.FLUSH_SECONDS
     closing = POOLS * CLOSE_SECONDS
-    assert LAST_APPENDS_SECONDS + closing + telling < MARGIN_SECONDS
-    assert SENDER_SECONDS + RECORD_GRACE_SECONDS + METRICS_SECONDS + closing + telling < MARGIN_SECONDS
+    assert LAST_APPENDS_SECONDS + closing + flushing < STOP_MARGIN_SECONDS
+    assert SENDER_SECONDS + RECORD_GRACE_SECONDS + METRICS_SECONDS + closing + flushing < STOP_MARGIN_SECONDS
 
 
-def test_the_leave_of_a_broker_that_hangs_is_over_before_the_drain_must_be() -> None:
+def test_hanging_broker_closes_before_drain_deadline() -> None:
     forget, forget_idle, close = [redis_streams.CLOSE_SECONDS] * 3
-    assert LET_GO_SECONDS + forget + forget_idle + close < SENDER_SECONDS + RECORD_GRACE_SECONDS
+    assert RELEASE_TIMEOUT_SECONDS + forget + forget_idle + close < SENDER_SECONDS + RECORD_GRACE_SECONDS
 
 
-def test_an_append_under_way_may_come_to_its_end() -> None:
+def test_append_in_progress_has_time_to_finish() -> None:
     assert APPEND_SECONDS < LAST_APPENDS_SECONDS
 
 
-def test_the_delay_of_a_gateways_stop_is_no_part_of_the_time_after_which_it_is_killed() -> None:
-    soon, later = (bounds(Role.GATEWAY, read({"RELAY_SHUTDOWN_DELAY_SECS": seconds})) for seconds in ("0", "30"))
+def test_shutdown_delay_extends_gateway_kill_timeout() -> None:
+    soon, later = (
+        shutdown_timeouts(Role.GATEWAY, read({"RELAY_SHUTDOWN_DELAY_SECS": seconds})) for seconds in ("0", "30")
+    )
     assert (later.delay, later.stop - later.delay) == (30.0, soon.stop)
 
 
-def test_a_dispatcher_to_which_nobody_is_routed_delays_nothing() -> None:
-    assert bounds(Role.DISPATCHER, read({"RELAY_SHUTDOWN_DELAY_SECS": "30"})) == bounds(Role.DISPATCHER, read({}))
+def test_shutdown_delay_does_not_apply_to_dispatcher() -> None:
+    assert shutdown_timeouts(Role.DISPATCHER, read({"RELAY_SHUTDOWN_DELAY_SECS": "30"})) == shutdown_timeouts(
+        Role.DISPATCHER, read({})
+    )

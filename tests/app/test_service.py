@@ -12,18 +12,18 @@ from pathlib import Path
 
 import pytest
 
-from relay.app.service import _shared_numbers, sockets_of
-from relay.app.up import Site
+from relay.app.service import _shared_metrics_dir, bind_sockets
+from relay.app.up import LocalStack
 from relay.process.errors import CannotRun
 from relay.process.roles import Role
 from relay.process.worker_pool import _signal
 from relay.settings import read
 from tests.support.installation import LOOPBACK, free_port
 
-LIMIT_SECONDS = 10.0
+TIMEOUT_SECONDS = 10.0
 
 
-def test_every_address_that_is_in_use_is_told_at_once_and_none_stays_bound() -> None:
+def test_all_bind_conflicts_are_reported_and_sockets_released() -> None:
     with ExitStack() as stack:
         taken = [stack.enter_context(socket.create_server((LOOPBACK, 0))).getsockname()[1] for _ in range(2)]
         free = free_port()
@@ -34,33 +34,35 @@ def test_every_address_that_is_in_use_is_told_at_once_and_none_stays_bound() -> 
                 "RELAY_TESTKIT_BIND": f"{LOOPBACK}:{taken[1]}",
             }
         )
-        with pytest.raises(CannotRun) as refused:
-            sockets_of([Role.RECEIVER, Role.DISPATCHER, Role.GATEWAY], settings)
-        told = str(refused.value).splitlines()
-        assert [f":{taken[1]}" in told[0], f":{taken[0]}" in told[1]] == [True, True]
+        with pytest.raises(CannotRun) as rejected:
+            bind_sockets([Role.RECEIVER, Role.DISPATCHER, Role.GATEWAY], settings)
+        lines = str(rejected.value).splitlines()
+        assert [f":{taken[1]}" in lines[0], f":{taken[0]}" in lines[1]] == [True, True]
         stack.enter_context(socket.create_server((LOOPBACK, free)))
 
 
-def test_no_room_for_the_shared_numbers_is_told_in_words(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_unusable_temp_directory_error_mentions_tmpdir(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(tempfile, "tempdir", str(tmp_path / "nowhere"))
-    with pytest.raises(CannotRun, match=r"nowhere.*TMPDIR"), _shared_numbers(Role.GATEWAY):
+    with pytest.raises(CannotRun, match=r"nowhere.*TMPDIR"), _shared_metrics_dir(Role.GATEWAY):
         pass
 
 
-async def test_a_keeper_of_the_database_that_dies_of_a_bug_is_noticed() -> None:
+async def test_database_supervisor_crash_is_propagated() -> None:
     async def die() -> None:
         raise LookupError("a bug")
 
-    site = Site("", "", None, None, crews=(), asks_for_keys=False, keeper=asyncio.create_task(die()))
-    async with asyncio.timeout(LIMIT_SECONDS):
+    stack = LocalStack(
+        "", "", None, None, pools=(), requires_auth=False, database_supervisor=asyncio.create_task(die())
+    )
+    async with asyncio.timeout(TIMEOUT_SECONDS):
         with pytest.raises(LookupError):
-            await site.watch()
+            await stack.watch()
 
 
-async def test_whoever_stops_watching_leaves_the_keeper_at_work() -> None:
+async def test_canceling_watch_leaves_database_supervisor_running() -> None:
     keeper = asyncio.create_task(asyncio.Event().wait())
-    site = Site("", "", None, None, asks_for_keys=False, crews=(), keeper=keeper)  # type: ignore[arg-type] # only the task's completion matters
-    watching = asyncio.create_task(site.watch())
+    stack = LocalStack("", "", None, None, requires_auth=False, pools=(), database_supervisor=keeper)  # type: ignore[arg-type] # only the task's completion matters
+    watching = asyncio.create_task(stack.watch())
     await asyncio.sleep(0)
     watching.cancel()
     await asyncio.wait([watching])
@@ -69,7 +71,7 @@ async def test_whoever_stops_watching_leaves_the_keeper_at_work() -> None:
     await asyncio.wait([keeper])
 
 
-async def test_a_worker_that_is_told_twice_to_end_keeps_its_exit_status(caplog: pytest.LogCaptureFixture) -> None:
+async def test_repeated_signals_preserve_worker_exit_status(caplog: pytest.LogCaptureFixture) -> None:
     caplog.set_level(logging.WARNING)
     for _ in range(10):
         process = await asyncio.create_subprocess_exec("sleep", "60")

@@ -39,7 +39,7 @@ def running(tmp_path_factory):
     installation = Installation(tmp_path_factory.mktemp("up"), None)
     try:
         service = installation.up("--dev", "--demo")
-        demonstrated(service)
+        wait_for_demo(service)
         yield installation
         assert service.stop() == 0
         assert installation.processes() == []
@@ -47,12 +47,12 @@ def running(tmp_path_factory):
         installation.close()
 
 
-def demonstrated(service: Service) -> dict[str, object]:
+def wait_for_demo(service: Service) -> dict[str, object]:
     record = service.wait_for(lambda line: "demonstration" in line, START_SECONDS, "shows a receipt")
     return dict(record["demonstration"])
 
 
-async def closed(service: Service, receipt_id: str) -> dict[str, Any]:
+async def wait_until_closed(service: Service, receipt_id: str) -> dict[str, Any]:
     found: dict[str, Any] = {}
 
     async def is_closed() -> bool:
@@ -64,7 +64,7 @@ async def closed(service: Service, receipt_id: str) -> dict[str, Any]:
     return found
 
 
-def pasted(command: str, **environment: str) -> dict[str, Any]:
+def run_printed_command(command: str, **environment: str) -> dict[str, Any]:
     """Run a printed command in a shell and return its JSON output."""
     done = subprocess.run(
         ["sh", "-c", command], env={"PATH": os.environ["PATH"], **environment}, capture_output=True, check=True
@@ -72,19 +72,19 @@ def pasted(command: str, **environment: str) -> dict[str, Any]:
     return dict(json.loads(done.stdout))
 
 
-def up_that_fails(alone: Installation, **settings: str) -> Service:
+def run_failing_up(standalone: Installation, **settings: str) -> Service:
     binds = {f"RELAY_{name}": f"{LOOPBACK}:{free_port()}" for name in ("BIND", "METRICS_BIND", "TESTKIT_BIND")}
-    environment = {**alone.environment, **binds, **settings}
-    service = Service("second", ("up", "--dev"), environment, alone.folder / "second.log")
-    alone.services.append(service)
+    environment = {**standalone.environment, **binds, **settings}
+    service = Service("second", ("up", "--dev"), environment, standalone.directory / "second.log")
+    standalone.services.append(service)
     service.start()
     assert service.wait(START_SECONDS) == 1
     return service
 
 
-async def test_it_sends_an_event_by_itself_and_shows_its_receipt_closing(running: Installation) -> None:
+async def test_demo_sends_event_and_shows_closed_receipt(running: Installation) -> None:
     service = running.services[0]
-    receipt = demonstrated(service)
+    receipt = wait_for_demo(service)
     assert (receipt["state"], receipt["outcome"]) == ("closed", "delivered")
 
     async with httpx.AsyncClient(trust_env=False) as client:
@@ -93,146 +93,148 @@ async def test_it_sends_an_event_by_itself_and_shows_its_receipt_closing(running
 
 
 @pytest.mark.slow
-def test_ctrl_c_stops_every_process_and_the_database(alone: Installation) -> None:
-    service = alone.up("--dev", "--demo")
-    demonstrated(service)
+def test_ctrl_c_stops_every_process_and_the_database(standalone: Installation) -> None:
+    service = standalone.up("--dev", "--demo")
+    wait_for_demo(service)
     service.signal(signal.SIGINT)
     assert service.wait(STOP_SECONDS) == 0
-    assert alone.processes() == []
-    assert Postmaster.running(alone.folder / "data" / "pg" / "r1") is None
+    assert standalone.processes() == []
+    assert Postmaster.running(standalone.directory / "data" / "pg" / "r1") is None
 
 
 @pytest.mark.slow
-async def test_a_second_start_on_the_same_data_goes_on_where_the_first_ended(alone: Installation) -> None:
-    first = alone.up("--dev", "--demo")
-    earlier = demonstrated(first)
-    key = (alone.folder / "data" / "secret-keys").read_text()
+async def test_restart_keeps_existing_data(standalone: Installation) -> None:
+    first = standalone.up("--dev", "--demo")
+    earlier = wait_for_demo(first)
+    key = (standalone.directory / "data" / "secret-keys").read_text()
     first.stop()
 
-    second = alone.up("--dev", "--demo")
-    assert demonstrated(second)["outcome"] == "delivered"
+    second = standalone.up("--dev", "--demo")
+    assert wait_for_demo(second)["outcome"] == "delivered"
     async with httpx.AsyncClient(base_url=second.url, trust_env=False) as client:
         kept = (await client.get(f"/v1/receipts/{earlier['receipt_id']}")).json()
         endpoints = (await client.get("/v1/endpoints")).json()["data"]
     assert kept["outcome"] == "delivered"
     assert [each["name"] for each in endpoints] == ["demo"]
-    assert (alone.folder / "data" / "secret-keys").read_text() == key
+    assert (standalone.directory / "data" / "secret-keys").read_text() == key
 
 
 @pytest.mark.slow
-async def test_the_demonstrations_endpoint_still_gets_events_after_a_start_without_a_demonstration(
-    alone: Installation,
+async def test_demo_endpoint_works_after_restart_without_demo(
+    standalone: Installation,
 ) -> None:
     receiver = f"{LOOPBACK}:{free_port()}"
-    first = alone.up("--dev", "--demo", testkit_bind=receiver)
-    demonstrated(first)
+    first = standalone.up("--dev", "--demo", testkit_bind=receiver)
+    wait_for_demo(first)
     first.stop()
 
-    second = alone.up("--dev", testkit_bind=receiver)
+    second = standalone.up("--dev", testkit_bind=receiver)
     sent = post(second, b'{"type": "invoice.paid"}').json()
-    assert (await closed(second, sent["receipt_id"]))["outcome"] == "delivered"
-    assert stat.S_IMODE((alone.folder / "data" / "receiver-secrets").stat().st_mode) == 0o600
+    assert (await wait_until_closed(second, sent["receipt_id"]))["outcome"] == "delivered"
+    assert stat.S_IMODE((standalone.directory / "data" / "receiver-secrets").stat().st_mode) == 0o600
 
 
-async def test_the_event_that_is_printed_goes_to_the_demonstrations_endpoint(running: Installation) -> None:
+async def test_printed_event_command_reaches_demo_endpoint(running: Installation) -> None:
     service = running.services[0]
-    receipt = await closed(service, pasted(service.started["first_event"])["receipt_id"])
+    receipt = await wait_until_closed(service, run_printed_command(service.started["first_event"])["receipt_id"])
     assert [(each["consumer"], each["status"]) for each in receipt["deliveries"]] == [("demo", "delivered")]
 
 
 @pytest.mark.slow
-async def test_a_relay_that_has_keys_prints_commands_that_take_one_and_says_that_a_demonstration_needs_it(
-    alone: Installation,
+async def test_printed_commands_and_demo_use_api_key_once_keys_exist(
+    standalone: Installation,
 ) -> None:
-    alone.up("--dev").stop()
-    made = alone.run("keys", "create", "--local", "--json")
-    secret = json.loads(made.stdout)["secret"]
+    standalone.up("--dev").stop()
+    created = standalone.run("keys", "create", "--local", "--json")
+    secret = json.loads(created.stdout)["secret"]
 
     receiver = f"{LOOPBACK}:{free_port()}"
-    without = alone.up("--dev", "--demo", testkit_bind=receiver)
+    without = standalone.up("--dev", "--demo", testkit_bind=receiver)
     record = without.wait_for(lambda line: "demonstration" in line, START_SECONDS, "explains why the demo was skipped")
     assert record["demonstration"] is None
     assert "RELAY_API_KEY" in record["fault"]
-    endpoint = pasted(without.started["first_endpoint"], RELAY_API_KEY=secret)
-    event = pasted(without.started["first_event"], RELAY_API_KEY=secret)
+    endpoint = run_printed_command(without.started["first_endpoint"], RELAY_API_KEY=secret)
+    event = run_printed_command(without.started["first_event"], RELAY_API_KEY=secret)
     assert [each["endpoint_id"] for each in event["deliveries"]] == [endpoint["id"]]
     without.stop()
 
-    assert demonstrated(alone.up("--dev", "--demo", testkit_bind=receiver, api_key=secret))["outcome"] == "delivered"
+    assert (
+        wait_for_demo(standalone.up("--dev", "--demo", testkit_bind=receiver, api_key=secret))["outcome"] == "delivered"
+    )
 
 
-async def test_two_on_one_data_folder_are_refused_in_a_line_and_the_first_goes_on(running: Installation) -> None:
+async def test_second_instance_on_same_data_directory_is_rejected(running: Installation) -> None:
     first = running.services[0]
-    second = up_that_fails(running)
+    second = run_failing_up(running)
     (line,) = second.log.read_text().splitlines()
-    assert str(running.folder / "data") in line
+    assert str(running.directory / "data") in line
     assert post(first, b'{"type": "still.there"}').status_code == 202
 
 
-async def test_a_port_that_is_taken_is_told_before_anything_starts(alone: Installation) -> None:
+async def test_port_conflict_is_reported_before_startup(standalone: Installation) -> None:
     with socket.create_server((LOOPBACK, 0)) as taken:
         address = f"{LOOPBACK}:{taken.getsockname()[1]}"
-        second = up_that_fails(alone, RELAY_TESTKIT_BIND=address)
+        second = run_failing_up(standalone, RELAY_TESTKIT_BIND=address)
     (line,) = second.log.read_text().splitlines()
     assert address in line
     assert "RELAY_TESTKIT_BIND" in line
-    assert not (alone.folder / "data").exists()
+    assert not (standalone.directory / "data").exists()
 
 
 @pytest.mark.isolated
-def test_an_open_address_is_refused_while_there_are_no_credentials(tmp_path: Path, database_dsn: str) -> None:
-    outside = Installation(tmp_path, database_dsn)
+def test_public_bind_is_rejected_without_credentials(tmp_path: Path, database_dsn: str) -> None:
+    external = Installation(tmp_path, database_dsn)
     try:
-        gateway = outside.gateway(bind=f"0.0.0.0:{free_port()}")
+        gateway = external.gateway(bind=f"0.0.0.0:{free_port()}")
         assert gateway.wait(START_SECONDS) == 1
     finally:
-        outside.close()
+        external.close()
     assert "relay keys create --local" in gateway.log.read_text()
 
 
-async def test_the_data_folder_and_its_key_are_for_their_owner_alone(running: Installation) -> None:
-    data = running.folder / "data"
+async def test_data_directory_and_key_are_private(running: Installation) -> None:
+    data = running.directory / "data"
     assert stat.S_IMODE((data / "secret-keys").stat().st_mode) == 0o600
     assert stat.S_IMODE(data.stat().st_mode) & 0o066 == 0
 
 
-async def test_a_database_that_dies_is_started_again_and_events_are_taken_again(running: Installation) -> None:
+async def test_crashed_database_is_restarted(running: Installation) -> None:
     service = running.services[0]
-    cluster = running.folder / "data" / "pg" / "r1"
+    cluster = running.directory / "data" / "pg" / "r1"
     database = Postmaster.running(cluster)
     assert database is not None
     kill(database.pid, signal.SIGKILL)
 
-    async def lives_again() -> bool:
+    async def has_restarted() -> bool:
         now = Postmaster.running(cluster)
         return now is not None and now.pid != database.pid
 
-    async def takes_events() -> bool:
+    async def accepts_events() -> bool:
         return post(service, b'{"type": "after.the.crash"}').status_code == 202
 
-    await eventually(lives_again, START_SECONDS, "a new server")
-    await eventually(takes_events, START_SECONDS, "an event is accepted")
+    await eventually(has_restarted, START_SECONDS, "a new server")
+    await eventually(accepts_events, START_SECONDS, "an event is accepted")
 
 
-async def test_an_interrupted_start_leaves_no_server_running(alone: Installation) -> None:
-    environment = {**alone.environment, "RELAY_BIND": f"{LOOPBACK}:0", "RELAY_METRICS_BIND": f"{LOOPBACK}:0"}
-    service = Service("up", ("up",), environment, alone.folder / "up.log")
-    alone.services.append(service)
+async def test_interrupted_start_leaves_no_server_running(standalone: Installation) -> None:
+    environment = {**standalone.environment, "RELAY_BIND": f"{LOOPBACK}:0", "RELAY_METRICS_BIND": f"{LOOPBACK}:0"}
+    service = Service("up", ("up",), environment, standalone.directory / "up.log")
+    standalone.services.append(service)
     service.start()
 
     async def creates_a_database() -> bool:
-        return any((alone.folder / "data" / "pg").glob("r1*/PG_VERSION"))
+        return any((standalone.directory / "data" / "pg").glob("r1*/PG_VERSION"))
 
     await eventually(creates_a_database, START_SECONDS, "the database is being created")
     service.signal(signal.SIGINT)
     assert service.wait(STOP_SECONDS) == 0
-    assert Postmaster.running(alone.folder / "data" / "pg" / "r1") is None
-    assert alone.processes() == []
+    assert Postmaster.running(standalone.directory / "data" / "pg" / "r1") is None
+    assert standalone.processes() == []
 
 
 @pytest.mark.slow
-async def test_any_worker_answers_for_the_numbers_of_all(alone: Installation) -> None:
-    service = alone.up("--workers", "2")
+async def test_any_worker_serves_metrics_of_all_workers(standalone: Installation) -> None:
+    service = standalone.up("--workers", "2")
     assert service.started
     assert len(service.workers()) == 2
     for number in range(20):
@@ -242,32 +244,32 @@ async def test_any_worker_answers_for_the_numbers_of_all(alone: Installation) ->
 
 
 @pytest.mark.slow
-def test_the_folder_of_a_stopped_installation_holds_nothing_of_its_processes(alone: Installation) -> None:
-    service = alone.up()
+def test_shutdown_leaves_no_temporary_files(standalone: Installation) -> None:
+    service = standalone.up()
     assert service.started
     assert service.stop() == 0
-    assert list(alone.folder.glob("relay-*")) == []
-    assert not list(Path(alone.folder / "data" / "pg").glob("*.new-*"))
+    assert list(standalone.directory.glob("relay-*")) == []
+    assert not list(Path(standalone.directory / "data" / "pg").glob("*.new-*"))
 
 
 @pytest.mark.slow
-async def test_a_key_that_is_gone_is_never_replaced_in_silence(alone: Installation) -> None:
-    alone.up("--dev").stop()
-    key = alone.folder / "data" / "secret-keys"
+async def test_missing_key_file_is_not_silently_replaced(standalone: Installation) -> None:
+    standalone.up("--dev").stop()
+    key = standalone.directory / "data" / "secret-keys"
     aside = key.rename(key.with_name("moved-away"))
-    second = up_that_fails(alone)
+    second = run_failing_up(standalone)
     assert str(key) in second.log_tail()
     assert not key.exists()
     aside.rename(key)
-    assert alone.up("--dev").stop() == 0
+    assert standalone.up("--dev").stop() == 0
 
 
 async def test_no_new_key_is_created_beside_a_database_with_encrypted_secrets(running: Installation) -> None:
-    key = running.folder / "data" / "secret-keys"
+    key = running.directory / "data" / "secret-keys"
     aside = key.rename(key.with_name("moved-away"))
     try:
         with pytest.raises(CannotRun, match="secret-keys"):
-            await local_database._keys(read({}), key.parent)
+            await local_database._ensure_key(read({}), key.parent)
         assert not key.exists()
     finally:
         aside.replace(key)

@@ -7,13 +7,13 @@ import resource
 
 import pytest
 
-from relay.admin.verify import Pace, verify
+from relay.admin.verify import AdaptiveWindow, verify
 from relay.app.installation import Installation
 from relay.domain.auth.secret import Secret
 from relay.process.errors import CannotRun
 from relay.store.db.database import Database
 from tests.store import bulk
-from tests.store.world import World, event
+from tests.store.world import Harness, event
 
 MEBIBYTE = 1024  # `ru_maxrss` is in kibibytes.
 
@@ -24,93 +24,91 @@ def installation(database_dsn: str) -> Installation:
 
 
 @pytest.fixture
-def world(database: Database) -> World:
-    return World.over(database)
+def harness(database: Database) -> Harness:
+    return Harness.for_database(database)
 
 
-def nobody(*_: object) -> None:
+def ignore(*_: object) -> None:
     """Discard progress updates and notes."""
 
 
-async def test_one_that_came_to_its_end_is_kept(world: World, installation: Installation) -> None:
-    await world.append(event())
-    assert (await verify(installation, nobody, nobody)).ok
-    assert await world.value("select ok and events = 1 and unaccounted = 0 from last_verification")
+async def test_completed_verification_is_recorded(harness: Harness, installation: Installation) -> None:
+    await harness.append(event())
+    assert (await verify(installation, ignore, ignore)).ok
+    assert await harness.value("select ok and events = 1 and unaccounted = 0 from last_verification")
 
 
-async def test_one_that_is_interrupted_leaves_nothing(world: World, installation: Installation) -> None:
-    await world.append(event())
+async def test_interrupted_verification_leaves_nothing(harness: Harness, installation: Installation) -> None:
+    await harness.append(event())
 
     def interrupt(_: int, __: int) -> None:
         raise KeyboardInterrupt
 
     with pytest.raises(KeyboardInterrupt):
-        await verify(installation, interrupt, nobody)
-    assert await world.rows_in("last_verification") == 0
-    await gone(world)
+        await verify(installation, interrupt, ignore)
+    assert await harness.count_rows("last_verification") == 0
+    await wait_until_disconnected(harness)
 
 
-async def test_one_that_is_cancelled_leaves_nothing(world: World, installation: Installation) -> None:
-    await world.append(event())
+async def test_canceled_verification_leaves_nothing(harness: Harness, installation: Installation) -> None:
+    await harness.append(event())
     begun = asyncio.Event()
-    walk = asyncio.create_task(verify(installation, lambda *_: begun.set(), nobody))
+    task = asyncio.create_task(verify(installation, lambda *_: begun.set(), ignore))
     await begun.wait()
-    walk.cancel()
+    task.cancel()
     with pytest.raises(asyncio.CancelledError):
-        await walk
-    assert await world.rows_in("last_verification") == 0
-    await gone(world)
+        await task
+    assert await harness.count_rows("last_verification") == 0
+    await wait_until_disconnected(harness)
 
 
-async def gone(world: World) -> None:
+async def wait_until_disconnected(harness: Harness) -> None:
     """Wait until the verification's connections are closed, or raise `TimeoutError`."""
     async with asyncio.timeout(60):
-        while await world.value("select count(*) from pg_stat_activity where application_name = 'relay verify'"):
+        while await harness.value("select count(*) from pg_stat_activity where application_name = 'relay verify'"):
             pass
 
 
-async def test_a_database_that_takes_no_writes_is_verified_all_the_same(
-    world: World, installation: Installation
-) -> None:
-    await world.append(event())
-    name = await world.value("select current_database()")
-    await world.sql(f"alter database {name} set default_transaction_read_only = on")
-    noted: list[str] = []
-    assert (await verify(installation, nobody, noted.append)).ok
-    assert len(noted) == 1
-    assert await world.rows_in("last_verification") == 0
+async def test_read_only_database_is_verified(harness: Harness, installation: Installation) -> None:
+    await harness.append(event())
+    name = await harness.value("select current_database()")
+    await harness.sql(f"alter database {name} set default_transaction_read_only = on")
+    notes: list[str] = []
+    assert (await verify(installation, ignore, notes.append)).ok
+    assert len(notes) == 1
+    assert await harness.count_rows("last_verification") == 0
 
 
-async def test_a_database_that_is_not_migrated_is_refused(world: World, installation: Installation) -> None:
-    await world.sql("delete from schema_migrations where number = 1")
+async def test_unmigrated_database_is_rejected(harness: Harness, installation: Installation) -> None:
+    await harness.sql("delete from schema_migrations where number = 1")
     with pytest.raises(CannotRun, match="relay migrate"):
-        await verify(installation, nobody, nobody)
+        await verify(installation, ignore, ignore)
 
 
-async def test_a_journal_of_several_windows_is_verified_to_its_end(world: World, installation: Installation) -> None:
-    async with world.database.connection() as connection:
-        await bulk.owe(connection, 2_500, await bulk.add_lanes(connection, 10))
-    assert (await verify(installation, nobody, nobody)).tally.events == 2_500
+async def test_journal_spanning_several_windows_is_fully_verified(harness: Harness, installation: Installation) -> None:
+    async with harness.database.connection() as connection:
+        await bulk.enqueue(connection, 2_500, await bulk.add_endpoints(connection, 10))
+    assert (await verify(installation, ignore, ignore)).tally.events == 2_500
 
 
 @pytest.mark.slow
-async def test_a_long_journal_takes_no_more_memory_than_a_short_one(world: World, installation: Installation) -> None:
-    async with world.database.connection() as connection:
-        lanes = await bulk.add_lanes(connection, 10)
-        await bulk.owe(connection, 20_000, lanes)
-    await verify(installation, nobody, nobody)
+async def test_memory_does_not_grow_with_journal_size(harness: Harness, installation: Installation) -> None:
+    async with harness.database.connection() as connection:
+        queues = await bulk.add_endpoints(connection, 10)
+        await bulk.enqueue(connection, 20_000, queues)
+    await verify(installation, ignore, ignore)
     before = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
-    async with world.database.connection() as connection:
-        await bulk.owe(connection, 200_000, lanes)
-    found = await verify(installation, nobody, nobody)
+    async with harness.database.connection() as connection:
+        await bulk.enqueue(connection, 200_000, queues)
+    found = await verify(installation, ignore, ignore)
     assert found.tally.events == 220_000
     assert resource.getrusage(resource.RUSAGE_SELF).ru_maxrss - before < 16 * MEBIBYTE
 
 
-def test_a_window_grows_while_its_answers_are_quick_and_shrinks_when_they_are_slow() -> None:
-    pace = Pace(window=100, least=50, most=300)
+def test_window_grows_on_fast_queries_and_shrinks_on_slow_ones() -> None:
+    window = AdaptiveWindow(window=100, minimum=50, maximum=300)
     windows = []
     for seconds in (0.01, 0.01, 0.2, 1.0, 1.0, 1.0):
-        pace.took(seconds)
-        windows.append(pace.window)
+        window.adjust(seconds)
+        windows.append(window.window)
     assert windows == [200, 300, 300, 150, 75, 50]

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 import pytest
 
 from relay.process import worker
-from relay.process.control_socket import Ready, Refused, WorkerEnd, decode
+from relay.process.control_socket import ControlSocket, Ready, StartupFailure, decode
 
 
 @pytest.fixture
@@ -23,20 +23,20 @@ def unfrozen() -> Iterator[None]:
 
 
 @pytest.mark.usefixtures("unfrozen")
-def test_what_a_worker_starts_with_is_walked_by_no_later_collection() -> None:
-    ours, its = socket.socketpair()
-    started_with = [[] for _ in range(1000)]  # type: ignore[var-annotated] # the contents do not matter
-    with ours:
-        tether = WorkerEnd(its.detach())
-        worker.ready(tether)
-        walked = gc.get_objects()
-        assert gc.get_freeze_count() > len(walked)
-        assert not {id(each) for each in started_with} & {id(each) for each in walked}
-        assert decode(ours.recv(1024)) == Ready()
-        tether.close()
+def test_startup_objects_are_frozen_from_garbage_collection() -> None:
+    parent_end, worker_end = socket.socketpair()
+    startup_objects = [[] for _ in range(1000)]  # type: ignore[var-annotated] # the contents do not matter
+    with parent_end:
+        control_socket = ControlSocket(worker_end.detach())
+        worker.ready(control_socket)
+        tracked = gc.get_objects()
+        assert gc.get_freeze_count() > len(tracked)
+        assert not {id(each) for each in startup_objects} & {id(each) for each in tracked}
+        assert decode(parent_end.recv(1024)) == Ready()
+        control_socket.close()
 
 
-def test_a_worker_that_lacks_a_library_is_refused_in_words_and_does_not_crash() -> None:
+def test_missing_library_is_reported_as_startup_failure() -> None:
     """The broker client is imported lazily, inside the worker's main function."""
     program = """
 import sys
@@ -46,14 +46,14 @@ async def body(work):
     import missing_part
 sys.exit(main(Role.DISPATCHER, body, sys.argv[1:]))
 """
-    ours, its = socket.socketpair()
-    with ours, its, socket.create_server(("127.0.0.1", 0)) as listener:
-        numbers = (listener.fileno(), its.fileno())
-        words = ["--slot=0", f"--listen={numbers[0]}", f"--tether={numbers[1]}"]
+    parent_end, worker_end = socket.socketpair()
+    with parent_end, worker_end, socket.create_server(("127.0.0.1", 0)) as listener:
+        descriptors = (listener.fileno(), worker_end.fileno())
+        args = ["--slot=0", f"--listen={descriptors[0]}", f"--tether={descriptors[1]}"]
         done = subprocess.run(
-            [sys.executable, "-c", program, *words], pass_fds=numbers, env={}, capture_output=True, check=False
+            [sys.executable, "-c", program, *args], pass_fds=descriptors, env={}, capture_output=True, check=False
         )
         assert (done.returncode, done.stderr) == (1, b"")
-        refused = decode(ours.recv(4096))
-    assert isinstance(refused, Refused)
-    assert "No module named 'missing_part'" in refused.reason
+        failure = decode(parent_end.recv(4096))
+    assert isinstance(failure, StartupFailure)
+    assert "No module named 'missing_part'" in failure.reason

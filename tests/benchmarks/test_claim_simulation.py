@@ -6,56 +6,56 @@ from dataclasses import replace
 
 import pytest
 
-from benchmarks.claim_simulation import CLAIM_MS, Case, Dispatcher, Seen, Simulation
+from benchmarks.claim_simulation import CLAIM_MS, SimulatedDispatcher, Simulation, SimulationCase, SimulationResult
 
-SMALL = Case(dispatchers=4, cores=4, rate=2_000.0, lanes=200, seconds=0.5)
+SMALL = SimulationCase(dispatchers=4, cores=4, rate=2_000.0, endpoints=200, seconds=0.5)
 
 
-def played(case: Case) -> Seen:
+def simulate(case: SimulationCase) -> SimulationResult:
     return Simulation(case).run()
 
 
-def test_the_same_seed_plays_the_same_and_another_one_does_not() -> None:
-    first, again, other = played(SMALL), played(SMALL), played(replace(SMALL, seed=2))
+def test_simulation_is_deterministic_for_a_seed() -> None:
+    first, again, other = simulate(SMALL), simulate(SMALL), simulate(replace(SMALL, seed=2))
 
     assert first == again
     assert first.waited_ms != other.waited_ms
 
 
-def test_what_comes_is_claimed_within_the_pace_where_the_server_has_room() -> None:
-    seen = played(SMALL)
+def test_deliveries_are_claimed_promptly_below_capacity() -> None:
+    result = simulate(SMALL)
 
-    assert seen.delivered > 0.9 * SMALL.rate * SMALL.seconds
-    assert max(seen.waited_ms) < 40.0
+    assert result.delivered > 0.9 * SMALL.rate * SMALL.seconds
+    assert max(result.waited_ms) < 40.0
 
 
-def test_no_lane_is_held_by_two_claims(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_no_endpoint_queue_is_held_by_two_claims(monkeypatch: pytest.MonkeyPatch) -> None:
     held: set[int] = set()
     pick = Simulation._pick  # The invariant is visible only in the simulation's private state.
 
-    def looked_at(self: Simulation, by: Dispatcher) -> tuple[dict[int, list[float]], bool]:
-        held.update(self._held)
-        before = set(self._held)
+    def checked_pick(self: Simulation, by: SimulatedDispatcher) -> tuple[dict[int, list[float]], bool]:
+        held.update(self._locked)
+        before = set(self._locked)
         picked, contended = pick(self, by)
         assert before.isdisjoint(picked)
         return picked, contended
 
-    monkeypatch.setattr(Simulation, "_pick", looked_at)
-    played(replace(SMALL, rate=8_000.0))
+    monkeypatch.setattr(Simulation, "_pick", checked_pick)
+    simulate(replace(SMALL, rate=8_000.0))
     assert held
 
 
-def test_a_server_with_too_few_cores_is_busy_and_delivers_what_it_can() -> None:
-    seen = played(replace(SMALL, cores=1, rate=40_000.0))
+def test_overloaded_server_saturates() -> None:
+    result = simulate(replace(SMALL, cores=1, rate=40_000.0))
 
-    assert seen.busy_ms > 0.9 * 1000.0 * SMALL.seconds
-    assert seen.delivered < 0.5 * 40_000.0 * SMALL.seconds
+    assert result.busy_ms > 0.9 * 1000.0 * SMALL.seconds
+    assert result.delivered < 0.5 * 40_000.0 * SMALL.seconds
 
 
-def test_wake_ups_for_everybody_cost_claims_in_vain_and_those_for_one_do_not() -> None:
+def test_broadcast_wakeups_cause_more_empty_claims() -> None:
     fleet = replace(SMALL, dispatchers=50, cores=32, rate=200.0)
 
-    everybody, one = played(fleet), played(replace(fleet, woken=False))
+    broadcast, targeted = simulate(fleet), simulate(replace(fleet, wake_all=False))
 
-    assert everybody.empty > 10 * one.empty
-    assert everybody.busy_ms > CLAIM_MS * everybody.empty
+    assert broadcast.empty > 10 * targeted.empty
+    assert broadcast.busy_ms > CLAIM_MS * broadcast.empty

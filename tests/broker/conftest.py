@@ -12,7 +12,7 @@ import uvloop
 
 from relay.broker import RedisStreams
 from relay.domain.telemetry.events import Listener
-from tests.broker.grounds import Ground, MemoryGround, RedisGround, address_of
+from tests.broker.grounds import Backend, MemoryBackend, RedisBackend, parse_url
 from tests.support.memory_broker import MemoryStream
 from tests.support.stream_server import KINDS, StreamServer, find_stream_program
 from tests.support.variants import slow_after
@@ -69,31 +69,31 @@ async def connect() -> AsyncIterator[Callable[..., RedisStreams]]:
     """Yield a function that creates a consumer from a URL. The consumers are closed after the test."""
     async with AsyncExitStack() as stack:
 
-        def made(url: str, consumer: str = "a", emit: Listener = lambda _: None) -> RedisStreams:
-            broker = RedisStreams(address_of(url), consumer=consumer, emit=emit)
+        def create(url: str, consumer: str = "a", emit: Listener = lambda _: None) -> RedisStreams:
+            broker = RedisStreams(parse_url(url), consumer=consumer, emit=emit)
             stack.push_async_callback(broker.close)
             return broker
 
-        yield made
+        yield create
 
 
 @pytest.fixture
-async def redis_ground(server: StreamServer) -> AsyncIterator[RedisGround]:
+async def redis_backend(server: StreamServer) -> AsyncIterator[RedisBackend]:
     """Yield a backend on a real server, once for each kind."""
-    ground = RedisGround(server)
-    yield ground
-    await ground.close()
+    backend = RedisBackend(server)
+    yield backend
+    await backend.close()
 
 
 @pytest.fixture(params=["memory", *KINDS])
-async def ground(request: pytest.FixtureRequest, servers: Callable[[str], StreamServer]) -> AsyncIterator[Ground]:
+async def backend(request: pytest.FixtureRequest, servers: Callable[[str], StreamServer]) -> AsyncIterator[Backend]:
     """Yield each broker backend, including the in-memory one."""
-    made: Ground
+    created: Backend
     if request.param == "memory":
-        made = MemoryGround(MemoryStream())
+        created = MemoryBackend(MemoryStream())
     else:
         running = servers(request.param)
         running.client.flushall()
-        made = RedisGround(running)
-    yield made
-    await made.close()
+        created = RedisBackend(running)
+    yield created
+    await created.close()

@@ -12,13 +12,13 @@ from uuid import UUID
 
 import pytest
 
-from relay.broker import Broker, BrokerUnavailable, Message, RedisStreams, read_address
-from relay.broker.redis_streams import GONE_SECONDS
-from relay.domain.telemetry.events import Happening
+from relay.broker import Broker, BrokerUnavailable, Message, RedisStreams, parse_broker_url
+from relay.broker.redis_streams import CONSUMER_IDLE_SECONDS
+from relay.domain.telemetry.events import TelemetryEvent
 from tests.support.memory_broker import MemoryBroker, MemoryStream
 from tests.support.stream_server import StreamServer
 
-address_of = cache(read_address)
+parse_url = cache(parse_broker_url)
 """Parsing a URL loads the system's CA certificates, which takes longer than most tests."""
 
 
@@ -50,23 +50,23 @@ def unavailable_because(*reasons):
     assert raised.value.reason in reasons, raised.value
 
 
-class Ground(ABC):
+class Backend(ABC):
     """A broker implementation under test. `events` holds its consumers' telemetry events."""
 
     def __init__(self) -> None:
-        self.told: list[Happening] = []
-        self._made: list[Broker] = []
+        self.events: list[TelemetryEvent] = []
+        self._brokers: list[Broker] = []
 
     def consumer(self, name: str = "a") -> Broker:
         """Create a consumer that is closed after the test."""
-        made = self._make(name)
-        self._made.append(made)
-        return made
+        broker = self._make(name)
+        self._brokers.append(broker)
+        return broker
 
     async def close(self) -> None:
         """Close every consumer."""
-        for made in self._made:
-            await made.close()
+        for broker in self._brokers:
+            await broker.close()
 
     @abstractmethod
     def _make(self, name: str) -> Broker: ...
@@ -76,7 +76,7 @@ class Ground(ABC):
         """Delete all data on the server."""
 
     @abstractmethod
-    def insert_alien(self) -> None:
+    def insert_foreign_entry(self) -> None:
         """Add an entry that Relay did not write."""
 
     @abstractmethod
@@ -84,7 +84,7 @@ class Ground(ABC):
         """Return the names of the consumers that the server knows."""
 
 
-class MemoryGround(Ground):
+class MemoryBackend(Backend):
     """The in-memory broker."""
 
     def __init__(self, stream: MemoryStream) -> None:
@@ -92,35 +92,37 @@ class MemoryGround(Ground):
         self.stream = stream
 
     def _make(self, name: str) -> Broker:
-        return MemoryBroker(self.stream, consumer=name, emit=self.told.append)
+        return MemoryBroker(self.stream, consumer=name, emit=self.events.append)
 
     def flush(self) -> None:
         self.stream.flush()
 
-    def insert_alien(self) -> None:
-        self.stream.insert_alien()
+    def insert_foreign_entry(self) -> None:
+        self.stream.insert_foreign_entry()
 
     def consumers(self) -> set[str]:
         return self.stream.consumers
 
 
-class RedisGround(Ground):
+class RedisBackend(Backend):
     """Redis Streams on a real server."""
 
     def __init__(self, server: StreamServer, url: str | None = None) -> None:
         super().__init__()
         self.server = server
-        self.gone_seconds = GONE_SECONDS
+        self.consumer_idle_seconds = CONSUMER_IDLE_SECONDS
         self.url = server.url if url is None else url
-        self.stream = address_of(self.url).stream
+        self.stream = parse_url(self.url).stream
 
     def _make(self, name: str) -> RedisStreams:
-        return RedisStreams(address_of(self.url), consumer=name, emit=self.told.append, gone_seconds=self.gone_seconds)
+        return RedisStreams(
+            parse_url(self.url), consumer=name, emit=self.events.append, gone_seconds=self.consumer_idle_seconds
+        )
 
     def flush(self) -> None:
         self.server.client.flushall()
 
-    def insert_alien(self) -> None:
+    def insert_foreign_entry(self) -> None:
         self.server.client.xadd(self.stream, {"payload": "hello"})
 
     def consumers(self) -> set[str]:

@@ -7,56 +7,63 @@ from pathlib import Path
 
 import pytest
 
-from relay.broker import LONGEST_WAIT_SECONDS, Address, AddressRefused, read_address
+from relay.broker import MAX_WAIT_SECONDS, BrokerAddress, InvalidBrokerUrl, parse_broker_url
 from relay.broker.client import SOCKET_SECONDS
 from tests.support.certificates import issue
 
 
-def test_a_plain_url_is_a_host_with_the_usual_port() -> None:
-    assert read_address("redis://cache") == Address("redis://cache", (("cache", 6379),))
+def test_plain_url_uses_default_port() -> None:
+    assert parse_broker_url("redis://cache") == BrokerAddress("redis://cache", (("cache", 6379),))
 
 
-def test_every_part_of_a_url_is_read() -> None:
-    read = read_address("redis://rel%40y:p%2Fw@cache:7000/3?stream=relay.second&socket_timeout=30")
-    assert (read.hosts, read.database, read.username, read.password) == ((("cache", 7000),), 3, "rel@y", "p/w")
-    assert (read.stream, read.socket_timeout, read.tls, read.service) == ("relay.second", 30.0, None, None)
+def test_every_url_part_is_parsed() -> None:
+    address = parse_broker_url("redis://rel%40y:p%2Fw@cache:7000/3?stream=relay.second&socket_timeout=30")
+    assert (address.hosts, address.database, address.username, address.password) == (
+        (("cache", 7000),),
+        3,
+        "rel@y",
+        "p/w",
+    )
+    assert (address.stream, address.socket_timeout, address.tls, address.service) == ("relay.second", 30.0, None, None)
 
 
-def test_a_password_may_stand_alone() -> None:
-    read = read_address("redis://:secret@cache")
-    assert (read.username, read.password) == (None, "secret")
+def test_password_without_username() -> None:
+    address = parse_broker_url("redis://:secret@cache")
+    assert (address.username, address.password) == (None, "secret")
 
 
-def test_an_address_of_six_parts_needs_brackets() -> None:
-    assert read_address("redis://[::1]:7000").hosts == (("::1", 7000),)
+def test_ipv6_address_in_brackets() -> None:
+    assert parse_broker_url("redis://[::1]:7000").hosts == (("::1", 7000),)
 
 
-def test_sentinels_are_named_with_what_they_watch() -> None:
-    read = read_address("redis+sentinel://:pw@one,two:26380,[::1]/mymaster/2?sentinel_username=w&sentinel_password=s")
-    assert read.hosts == (("one", 26379), ("two", 26380), ("::1", 26379))
-    assert (read.service, read.database, read.password) == ("mymaster", 2, "pw")
-    assert (read.sentinel_username, read.sentinel_password) == ("w", "s")
+def test_sentinel_url_has_hosts_and_service() -> None:
+    address = parse_broker_url(
+        "redis+sentinel://:pw@one,two:26380,[::1]/mymaster/2?sentinel_username=w&sentinel_password=s"
+    )
+    assert address.hosts == (("one", 26379), ("two", 26380), ("::1", 26379))
+    assert (address.service, address.database, address.password) == ("mymaster", 2, "pw")
+    assert (address.sentinel_username, address.sentinel_password) == ("w", "s")
 
 
 @pytest.mark.parametrize("scheme", ["rediss", "rediss+sentinel"])
-def test_tls_has_its_files_from_the_url(scheme: str, tmp_path: Path) -> None:
-    authority = issue(tmp_path, "cache").authority
-    read = read_address(f"{scheme}://cache/1?ssl_ca_certs={authority}&ssl_check_hostname=false&ssl_cert_reqs=none")
-    assert read.tls == {"ssl_ca_certs": str(authority), "ssl_check_hostname": False, "ssl_cert_reqs": "none"}
+def test_tls_options_come_from_url(scheme: str, tmp_path: Path) -> None:
+    ca_file = issue(tmp_path, "cache").ca_file
+    address = parse_broker_url(f"{scheme}://cache/1?ssl_ca_certs={ca_file}&ssl_check_hostname=false&ssl_cert_reqs=none")
+    assert address.tls == {"ssl_ca_certs": str(ca_file), "ssl_check_hostname": False, "ssl_cert_reqs": "none"}
 
 
 def test_tls_needs_no_options() -> None:
-    assert read_address("rediss://cache").tls == {}
+    assert parse_broker_url("rediss://cache").tls == {}
 
 
-def test_no_credential_is_shown() -> None:
-    read = read_address("redis+sentinel://user:hunter2@one,two/mymaster/2?sentinel_password=hunter3")
-    assert read.shown == "redis+sentinel://one,two/mymaster/2"
-    assert "hunter" not in repr(read)
+def test_credentials_are_not_displayed() -> None:
+    address = parse_broker_url("redis+sentinel://user:hunter2@one,two/mymaster/2?sentinel_password=hunter3")
+    assert address.display_url == "redis+sentinel://one,two/mymaster/2"
+    assert "hunter" not in repr(address)
 
 
 @pytest.mark.parametrize(
-    ("options", "why"),
+    ("options", "expected"),
     [
         ("ssl_ca_certs={key}", "ssl_ca_certs"),
         ("ssl_ca_certs={folder}", "ssl_ca_certs"),
@@ -64,29 +71,29 @@ def test_no_credential_is_shown() -> None:
         ("ssl_certfile={authority}", "ssl_certfile"),
     ],
 )
-def test_a_file_for_tls_that_is_none_is_named_with_its_option(options: str, why: str, tmp_path: Path) -> None:
-    made = issue(tmp_path, "cache")
-    with pytest.raises(AddressRefused, match=why):
-        read_address("rediss://cache?" + options.format(key=made.key, authority=made.authority, folder=tmp_path))
+def test_invalid_tls_file_error_names_option(options: str, expected: str, tmp_path: Path) -> None:
+    issued = issue(tmp_path, "cache")
+    with pytest.raises(InvalidBrokerUrl, match=expected):
+        parse_broker_url("rediss://cache?" + options.format(key=issued.key, authority=issued.ca_file, folder=tmp_path))
 
 
-def test_a_certificate_of_ones_own_comes_with_its_key(tmp_path: Path) -> None:
-    made = issue(tmp_path, "cache")
-    read = read_address(f"rediss://cache?ssl_certfile={made.certificate}&ssl_keyfile={made.key}")
-    assert read.tls == {"ssl_certfile": str(made.certificate), "ssl_keyfile": str(made.key)}
+def test_client_certificate_and_key_are_parsed(tmp_path: Path) -> None:
+    issued = issue(tmp_path, "cache")
+    address = parse_broker_url(f"rediss://cache?ssl_certfile={issued.certificate}&ssl_keyfile={issued.key}")
+    assert address.tls == {"ssl_certfile": str(issued.certificate), "ssl_keyfile": str(issued.key)}
 
 
-def test_a_url_needs_a_host() -> None:
-    with pytest.raises(AddressRefused):
-        read_address("redis://")
+def test_url_needs_host() -> None:
+    with pytest.raises(InvalidBrokerUrl):
+        parse_broker_url("redis://")
 
 
-def test_a_scheme_may_be_written_large() -> None:
-    assert read_address("REDIS://cache").shown == "redis://cache"
+def test_scheme_is_case_insensitive() -> None:
+    assert parse_broker_url("REDIS://cache").display_url == "redis://cache"
 
 
 @pytest.mark.parametrize(
-    ("url", "why"),
+    ("url", "expected"),
     [
         ("redis://cache:0", "cache:0"),
         ("cache:6379", "rediss://"),
@@ -108,9 +115,9 @@ def test_a_scheme_may_be_written_large() -> None:
         ("redis://cache?sentinel_password=x", "sentinel_password"),
     ],
 )
-def test_a_url_that_cannot_be_used_says_why(url: str, why: str) -> None:
-    with pytest.raises(AddressRefused, match=re.escape(why)):
-        read_address(url)
+def test_invalid_url_error_names_the_problem(url: str, expected: str) -> None:
+    with pytest.raises(InvalidBrokerUrl, match=re.escape(expected)):
+        parse_broker_url(url)
 
 
 @pytest.mark.parametrize(
@@ -125,18 +132,18 @@ def test_a_url_that_cannot_be_used_says_why(url: str, why: str) -> None:
         "redis://cache?Hunter2hunter2",
     ],
 )
-def test_a_refusal_shows_no_credential(url: str) -> None:
-    with pytest.raises(AddressRefused) as refused:
-        read_address(url)
-    assert "hunter2" not in str(refused.value)
+def test_error_shows_no_credentials(url: str) -> None:
+    with pytest.raises(InvalidBrokerUrl) as raised:
+        parse_broker_url(url)
+    assert "hunter2" not in str(raised.value)
 
 
 @pytest.mark.parametrize("seconds", ["5", "0.5", "0", "-1", "nan"])
-def test_a_socket_timeout_shorter_than_an_idle_read_is_refused(seconds: str) -> None:
+def test_socket_timeout_shorter_than_blocking_read_is_rejected(seconds: str) -> None:
     """Every idle read would time out."""
-    with pytest.raises(AddressRefused, match=f"socket_timeout={seconds}"):
-        read_address(f"redis://cache?socket_timeout={seconds}")
+    with pytest.raises(InvalidBrokerUrl, match=f"socket_timeout={seconds}"):
+        parse_broker_url(f"redis://cache?socket_timeout={seconds}")
 
 
-def test_the_socket_timeout_is_longer_than_an_idle_read() -> None:
-    assert SOCKET_SECONDS > LONGEST_WAIT_SECONDS
+def test_default_socket_timeout_exceeds_blocking_read() -> None:
+    assert SOCKET_SECONDS > MAX_WAIT_SECONDS

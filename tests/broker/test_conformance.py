@@ -5,5 +5,5 @@ from __future__ import annotations
 from tests.broker.conformance import Conformance
 
 
-class TestEveryTransport(Conformance):
+class TestEveryBackend(Conformance):
     """The conformance suite, run against each backend in `conftest.py`."""

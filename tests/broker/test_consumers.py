@@ -6,61 +6,63 @@ import asyncio
 
 import pytest
 
-from tests.broker.grounds import RedisGround, deliveries, ids
+from tests.broker.grounds import RedisBackend, deliveries, ids
 
 
 @pytest.fixture
-def gone_at_once(redis_ground: RedisGround) -> None:
+def no_idle_grace(redis_backend: RedisBackend) -> None:
     """Make every consumer without pending messages eligible for removal immediately."""
-    redis_ground.gone_seconds = 0.0
+    redis_backend.consumer_idle_seconds = 0.0
 
 
-async def test_a_killed_consumer_that_holds_nothing_is_forgotten(gone_at_once: None, redis_ground: RedisGround) -> None:
-    killed, alive = redis_ground.consumer("killed"), redis_ground.consumer("alive")
+async def test_dead_consumer_without_pending_messages_is_removed(
+    no_idle_grace: None, redis_backend: RedisBackend
+) -> None:
+    killed, alive = redis_backend.consumer("killed"), redis_backend.consumer("alive")
     await killed.announce([ids(1)])
     (message,) = await killed.receive(count=1, wait_seconds=0)
     await killed.acknowledge([message.id])
     await alive.reclaim(idle_seconds=60, count=1)
-    assert "killed" not in redis_ground.consumers()
+    assert "killed" not in redis_backend.consumers()
 
 
-async def test_a_consumer_that_has_just_asked_is_not_forgotten(redis_ground: RedisGround) -> None:
-    away, alive = redis_ground.consumer("away"), redis_ground.consumer("alive")
-    await away.announce([ids(1)])
-    (message,) = await away.receive(count=1, wait_seconds=0)
-    await away.acknowledge([message.id])
+async def test_recently_active_consumer_is_kept(redis_backend: RedisBackend) -> None:
+    idle, alive = redis_backend.consumer("away"), redis_backend.consumer("alive")
+    await idle.announce([ids(1)])
+    (message,) = await idle.receive(count=1, wait_seconds=0)
+    await idle.acknowledge([message.id])
     await alive.reclaim(idle_seconds=0, count=1)
-    assert "away" in redis_ground.consumers()
+    assert "away" in redis_backend.consumers()
 
 
-async def test_a_killed_consumer_is_kept_until_all_that_it_held_is_taken_over(
-    gone_at_once: None, redis_ground: RedisGround
+async def test_dead_consumer_is_kept_until_all_messages_are_reclaimed(
+    no_idle_grace: None, redis_backend: RedisBackend
 ) -> None:
     """Removing the consumer after the first reclaim would lose the other nine messages."""
-    killed, heir = redis_ground.consumer("killed"), redis_ground.consumer("heir")
+    killed, successor = redis_backend.consumer("killed"), redis_backend.consumer("heir")
     await killed.announce([[each] for each in ids(10)])
     await killed.receive(count=10, wait_seconds=0)
-    taken = list(await heir.reclaim(idle_seconds=0, count=1))
-    assert "killed" in redis_ground.consumers()
-    while len(taken) < 10:
-        taken += await heir.reclaim(idle_seconds=0, count=3)
-    assert set(deliveries(taken)) == set(ids(10))
-    await heir.acknowledge([message.id for message in taken])
-    await heir.reclaim(idle_seconds=60, count=1)
-    assert redis_ground.consumers() == set()
+    reclaimed = list(await successor.reclaim(idle_seconds=0, count=1))
+    assert "killed" in redis_backend.consumers()
+    while len(reclaimed) < 10:
+        reclaimed += await successor.reclaim(idle_seconds=0, count=3)
+    assert set(deliveries(reclaimed)) == set(ids(10))
+    await successor.acknowledge([message.id for message in reclaimed])
+    await successor.reclaim(idle_seconds=60, count=1)
+    assert redis_backend.consumers() == set()
 
 
-async def test_a_forgotten_consumer_reads_on(gone_at_once: None, redis_ground: RedisGround) -> None:
-    away, alive = redis_ground.consumer("away"), redis_ground.consumer("alive")
-    await away.receive(count=1, wait_seconds=0)
+async def test_removed_consumer_can_keep_reading(no_idle_grace: None, redis_backend: RedisBackend) -> None:
+    idle, alive = redis_backend.consumer("away"), redis_backend.consumer("alive")
+    await idle.receive(count=1, wait_seconds=0)
     await alive.reclaim(idle_seconds=0, count=1)
     await alive.announce([ids(1)])
-    assert deliveries(tuple(await away.receive(count=1, wait_seconds=0))) == ids(1)
+    assert deliveries(tuple(await idle.receive(count=1, wait_seconds=0))) == ids(1)
 
 
-async def test_nothing_is_lost_between_reading_and_forgetting(gone_at_once: None, redis_ground: RedisGround) -> None:
+async def test_concurrent_read_and_cleanup_lose_nothing(no_idle_grace: None, redis_backend: RedisBackend) -> None:
     """The check for pending messages and the removal are atomic."""
-    reader, cleaner, heir = (redis_ground.consumer(name) for name in ("reader", "cleaner", "heir"))
+    reader, cleaner, successor = (redis_backend.consumer(name) for name in ("reader", "cleaner", "heir"))
     await reader.announce([[each] for each in ids(200)])
 
     async def read() -> None:
@@ -72,13 +74,13 @@ async def test_nothing_is_lost_between_reading_and_forgetting(gone_at_once: None
             await cleaner.reclaim(idle_seconds=3600, count=1)
 
     await asyncio.gather(read(), clean())
-    assert deliveries(tuple(await heir.reclaim(idle_seconds=0, count=200))) == ids(200)
+    assert deliveries(tuple(await successor.reclaim(idle_seconds=0, count=200))) == ids(200)
 
 
-async def test_a_long_pending_list_is_looked_through_in_turns(redis_ground: RedisGround) -> None:
+async def test_long_pending_list_is_reclaimed_incrementally(redis_backend: RedisBackend) -> None:
     """The server scans ten times the requested count, and the next call resumes from its cursor."""
-    holder, heir = redis_ground.consumer("holder"), redis_ground.consumer("heir")
+    holder, successor = redis_backend.consumer("holder"), redis_backend.consumer("heir")
     await holder.announce([[each] for each in ids(100)])
     await holder.receive(count=100, wait_seconds=0)
-    taken = [message for _ in range(25) for message in await heir.reclaim(idle_seconds=0, count=4)]
-    assert deliveries(taken) == ids(100)
+    reclaimed = [message for _ in range(25) for message in await successor.reclaim(idle_seconds=0, count=4)]
+    assert deliveries(reclaimed) == ids(100)

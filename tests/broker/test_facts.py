@@ -9,27 +9,29 @@ from tests.support.installation import LOOPBACK, free_port
 from tests.support.stream_server import StreamServer
 
 
-async def test_a_server_tells_what_it_is_and_when_it_evicts(
+async def test_server_info_has_version_and_eviction_policy(
     own_server: Callable[..., StreamServer], connect: Callable[..., RedisStreams]
 ) -> None:
     server = own_server("--maxmemory", "64mb", "--maxmemory-policy", "allkeys-lru")
-    facts = await connect(server.url).facts()
-    name, _, version = facts.server.partition(" ")
+    info = await connect(server.url).server_info()
+    name, _, version = info.server.partition(" ")
     assert server.client.info("server")[f"{name.lower()}_version"] == version
-    assert facts == ServerFacts(facts.server, is_replica=False, eviction="allkeys-lru", memory_bound=64 << 20)
+    assert info == ServerFacts(info.server, is_replica=False, eviction="allkeys-lru", max_memory=64 << 20)
 
 
-async def test_a_replica_says_so(own_server: Callable[..., StreamServer], connect: Callable[..., RedisStreams]) -> None:
+async def test_replica_is_detected(
+    own_server: Callable[..., StreamServer], connect: Callable[..., RedisStreams]
+) -> None:
     server = own_server("--replicaof", f"{LOOPBACK} {free_port()}")
-    assert (await connect(server.url).facts()).is_replica
+    assert (await connect(server.url).server_info()).is_replica
 
 
-async def test_who_asks_for_facts_makes_nothing(
+async def test_reading_server_info_creates_no_keys(
     own_server: Callable[..., StreamServer], connect: Callable[..., RedisStreams]
 ) -> None:
     server = own_server()
     broker = connect(server.url)
-    await broker.facts()
-    await broker.standing()
+    await broker.server_info()
+    await broker.backlog()
     await broker.close()
     assert server.client.keys() == []

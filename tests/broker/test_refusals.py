@@ -12,7 +12,7 @@ import pytest
 import redis
 
 from relay.broker import BrokerUnavailable, RedisStreams
-from relay.broker.errors import unavailable
+from relay.broker.errors import translate_error
 from tests.broker.grounds import deliveries, ids, unavailable_because, writes
 from tests.support.installation import LOOPBACK, eventually, free_port
 from tests.support.stream_server import StreamServer
@@ -22,90 +22,88 @@ OwnServer = Callable[..., StreamServer]
 Connect = Callable[..., RedisStreams]
 
 
-async def refuses(broker: RedisStreams, *reasons: str) -> str:
+async def assert_unavailable(broker: RedisStreams, *reasons: str) -> str:
     """Check that announcing fails for one of these reasons, without quoting the command. Return the message."""
-    with unavailable_because(*reasons) as refused:
+    with unavailable_because(*reasons) as raised:
         await broker.announce([ids(1)])
-    assert "XADD" not in str(refused.value)
-    assert "\n" not in str(refused.value)
-    return str(refused.value)
+    assert "XADD" not in str(raised.value)
+    assert "\n" not in str(raised.value)
+    return str(raised.value)
 
 
-async def works(broker: RedisStreams) -> None:
+async def assert_works(broker: RedisStreams) -> None:
     await broker.announce([ids(1)])
     (message,) = await broker.receive(count=1, wait_seconds=1)
     await broker.acknowledge([message.id])
     await broker.reclaim(idle_seconds=0, count=1)
-    await broker.standing()
+    await broker.backlog()
 
 
-async def test_a_server_that_is_not_there_is_named(connect: Connect) -> None:
+async def test_unreachable_server_is_named(connect: Connect) -> None:
     port = free_port()
-    message = await refuses(connect(f"redis://user:hunter2@{LOOPBACK}:{port}/1"), "unreachable")
+    message = await assert_unavailable(connect(f"redis://user:hunter2@{LOOPBACK}:{port}/1"), "unreachable")
     assert f"redis://{LOOPBACK}:{port}/1" in message
     assert "hunter2" not in message
 
 
 @pytest.mark.isolated
-async def test_a_host_that_does_not_exist_is_named(connect: Connect) -> None:
-    assert "nowhere.invalid" in await refuses(connect("redis://nowhere.invalid"), "unreachable", "timeout")
+async def test_unknown_host_is_named(connect: Connect) -> None:
+    assert "nowhere.invalid" in await assert_unavailable(connect("redis://nowhere.invalid"), "unreachable", "timeout")
 
 
-async def test_a_replica_takes_nothing_until_it_is_promoted(own_server: OwnServer, connect: Connect) -> None:
+async def test_replica_rejects_writes_until_promoted(own_server: OwnServer, connect: Connect) -> None:
     server = own_server()
     broker = connect(server.url)
-    await works(broker)
+    await assert_works(broker)
     server.client.replicaof(LOOPBACK, free_port())
-    assert "RELAY_BROKER_URL" in await refuses(broker, "READONLY")
+    assert "RELAY_BROKER_URL" in await assert_unavailable(broker, "READONLY")
     with unavailable_because("READONLY"):
         await broker.receive(count=1, wait_seconds=0)
     server.client.replicaof("NO", "ONE")
-    await works(broker)
+    await assert_works(broker)
 
 
-async def test_a_server_that_takes_no_writes_answers_what_it_holds_and_nothing_else(
-    own_server: OwnServer, connect: Connect
-) -> None:
+async def test_read_only_server_serves_only_backlog(own_server: OwnServer, connect: Connect) -> None:
     """A successful `standing` call does not prove that the broker is usable."""
     server = own_server()
     broker = connect(server.url)
     await broker.announce([ids(1)])
     await broker.receive(count=1, wait_seconds=0)
     server.client.config_set("min-replicas-to-write", 1)
-    assert (await broker.standing()).pending == 1
+    assert (await broker.backlog()).pending == 1
     for call in writes(broker):
         with unavailable_because("NOREPLICAS"):
             await call
     server.client.config_set("min-replicas-to-write", 0)
     server.client.replicaof(LOOPBACK, free_port())
-    assert (await broker.standing()).pending == 1
+    assert (await broker.backlog()).pending == 1
     for call in writes(broker):
         with unavailable_because("READONLY"):
             await call
 
 
-async def test_a_read_that_waits_on_a_primary_that_is_demoted_ends(own_server: OwnServer, connect: Connect) -> None:
+async def test_blocking_read_ends_when_primary_is_demoted(own_server: OwnServer, connect: Connect) -> None:
     server = own_server()
     broker = connect(server.url)
     await broker.receive(count=1, wait_seconds=0)
     waiting = asyncio.create_task(broker.receive(count=1, wait_seconds=5))
 
-    async def waits() -> bool:
+    async def is_blocked() -> bool:
         return bool(server.client.info("clients")["blocked_clients"])
 
-    await eventually(waits, 30, "the read is blocked")
+    await eventually(is_blocked, 30, "the read is blocked")
     server.client.replicaof(LOOPBACK, free_port())
     with unavailable_because("READONLY"):
         await waiting
 
 
-async def test_a_server_that_cannot_save_says_where_to_look(own_server: OwnServer, connect: Connect) -> None:
+async def test_failed_snapshot_is_reported_as_misconf(own_server: OwnServer, connect: Connect) -> None:
     server = own_server("--dbfilename", "occupied.rdb")
     broker = connect(server.url)
-    await works(broker)
-    folder = server.client.config_get("dir")["dir"]
-    occupied = server.folder / "occupied.rdb"
-    assert str(server.folder) == folder
+    await assert_works(broker)
+    directory = server.client.config_get("dir")["dir"]
+    occupied = server.directory / "occupied.rdb"
+    assert str(server.directory) == directory
     occupied.mkdir()
     server.client.config_set("save", "3600 1")
     server.client.bgsave()
@@ -114,25 +112,25 @@ async def test_a_server_that_cannot_save_says_where_to_look(own_server: OwnServe
         return bool(server.client.info("persistence")["rdb_last_bgsave_status"] == "err")
 
     await eventually(failed, 30, "the snapshot failed")
-    await refuses(broker, "MISCONF")
+    await assert_unavailable(broker, "MISCONF")
     with unavailable_because("MISCONF"):
         await broker.acknowledge(["1-0"])
     server.client.config_set("save", "")
-    await works(broker)
+    await assert_works(broker)
 
 
-async def test_a_full_server_says_so(own_server: OwnServer, connect: Connect) -> None:
+async def test_full_server_is_reported_as_oom(own_server: OwnServer, connect: Connect) -> None:
     server = own_server()
     broker = connect(server.url)
     await broker.announce([ids(2)])
     server.client.config_set("maxmemory", 1)
-    await refuses(broker, "OOM")
-    assert (await broker.standing()).unread == 0
+    await assert_unavailable(broker, "OOM")
+    assert (await broker.backlog()).unread == 0
     server.client.config_set("maxmemory", 0)
-    await works(broker)
+    await assert_works(broker)
 
 
-async def test_a_full_server_still_gives_what_it_has(own_server: OwnServer, connect: Connect) -> None:
+async def test_full_server_still_serves_reads(own_server: OwnServer, connect: Connect) -> None:
     server = own_server()
     broker = connect(server.url)
     await broker.receive(count=1, wait_seconds=0)
@@ -143,7 +141,7 @@ async def test_a_full_server_still_gives_what_it_has(own_server: OwnServer, conn
     assert message.deliveries == tuple(ids(2))
 
 
-async def test_a_server_that_loads_is_waited_for(own_server: OwnServer, connect: Connect) -> None:
+async def test_loading_server_is_unavailable_until_loaded(own_server: OwnServer, connect: Connect) -> None:
     server = own_server()
     broker = connect(server.url)
     await broker.announce([[each] for each in ids(3)])
@@ -153,14 +151,14 @@ async def test_a_server_that_loads_is_waited_for(own_server: OwnServer, connect:
     server.kill()
     server.start("--key-load-delay", "20000", "--loading-process-events-interval-bytes", "1024", wait=False)
 
-    async def loads() -> bool:
+    async def is_loading() -> bool:
         try:
             await broker.announce([ids(1)])
-        except BrokerUnavailable as refused:
-            return refused.reason == "LOADING"
+        except BrokerUnavailable as raised:
+            return raised.reason == "LOADING"
         raise AssertionError("the server finished loading too early")
 
-    await eventually(loads, 30, "the server reports LOADING")
+    await eventually(is_loading, 30, "the server reports LOADING")
     server.client.config_set("key-load-delay", 0)
 
     async def loaded() -> bool:
@@ -171,57 +169,55 @@ async def test_a_server_that_loads_is_waited_for(own_server: OwnServer, connect:
     await eventually(loaded, 30, "the server has loaded its data")
 
 
-async def test_a_password_that_is_missing_or_wrong_is_told_apart(own_server: OwnServer, connect: Connect) -> None:
+async def test_missing_and_wrong_password_are_distinguished(own_server: OwnServer, connect: Connect) -> None:
     port = own_server("--requirepass", "hunter2").port
-    await refuses(connect(f"redis://{LOOPBACK}:{port}"), "NOAUTH")
-    await refuses(connect(f"redis://:wrong@{LOOPBACK}:{port}"), "WRONGPASS")
-    await works(connect(f"redis://:hunter2@{LOOPBACK}:{port}"))
+    await assert_unavailable(connect(f"redis://{LOOPBACK}:{port}"), "NOAUTH")
+    await assert_unavailable(connect(f"redis://:wrong@{LOOPBACK}:{port}"), "WRONGPASS")
+    await assert_works(connect(f"redis://:hunter2@{LOOPBACK}:{port}"))
 
 
 @pytest.mark.parametrize("database", [0, 1])
-async def test_a_user_with_the_rights_that_are_asked_for_suffices(
-    own_server: OwnServer, connect: Connect, database: int
-) -> None:
+async def test_acl_permissions_in_error_are_sufficient(own_server: OwnServer, connect: Connect, database: int) -> None:
     server = own_server()
     server.client.execute_command("ACL", "SETUSER", "relay", "on", ">pw", f"~{STREAM}", "+info")
     broker = connect(f"redis://relay:pw@{LOOPBACK}:{server.port}/{database}")
-    with unavailable_because("NOPERM") as refused:
+    with unavailable_because("NOPERM") as raised:
         await broker.announce([ids(1)])
-    rights = re.findall(r"[~+]@?\w+(?:\.\w+)?", str(refused.value))
-    server.client.execute_command("ACL", "SETUSER", "relay", *rights)
-    await works(broker)
+    permissions = re.findall(r"[~+]@?\w+(?:\.\w+)?", str(raised.value))
+    server.client.execute_command("ACL", "SETUSER", "relay", *permissions)
+    await assert_works(broker)
     await broker.close()
     server.client.select(database)
     assert server.client.xinfo_consumers(STREAM, "dispatchers") == []
 
 
-async def test_a_key_that_holds_something_else_is_named(own_server: OwnServer, connect: Connect) -> None:
+async def test_key_of_wrong_type_is_named(own_server: OwnServer, connect: Connect) -> None:
     server = own_server()
     broker = connect(server.url)
     server.client.set(STREAM, "hello")
-    for call in (broker.announce([ids(1)]), broker.receive(count=1, wait_seconds=0), broker.standing()):
-        with unavailable_because("WRONGTYPE") as refused:
+    for call in (broker.announce([ids(1)]), broker.receive(count=1, wait_seconds=0), broker.backlog()):
+        with unavailable_because("WRONGTYPE") as raised:
             await call
-        assert STREAM in str(refused.value)
-    await works(connect(f"{server.url}?stream=relay.second"))
+        assert STREAM in str(raised.value)
+    await assert_works(connect(f"{server.url}?stream=relay.second"))
 
 
-async def test_a_stream_that_has_come_to_the_last_id_is_to_be_removed(own_server: OwnServer, connect: Connect) -> None:
+async def test_exhausted_stream_id_error_suggests_del(own_server: OwnServer, connect: Connect) -> None:
     server = own_server()
     broker = connect(server.url)
-    await works(broker)
+    await assert_works(broker)
     last = 2**64 - 1
     server.client.xadd(STREAM, {"a": "b"}, id=f"{last}-{last}")
     await broker.receive(count=1, wait_seconds=0)
-    for call in (broker.announce([ids(1)]), broker.standing()):
-        with unavailable_because("last_id") as refused:
+    for call in (broker.announce([ids(1)]), broker.backlog()):
+        with unavailable_because("last_id") as raised:
             await call
-        assert f"DEL {STREAM}" in str(refused.value)
+        assert f"DEL {STREAM}" in str(raised.value)
     server.client.delete(STREAM)
-    await works(broker)
+    await assert_works(broker)
 
 
-async def test_two_streams_on_one_server_know_nothing_of_each_other(own_server: OwnServer, connect: Connect) -> None:
+async def test_streams_on_one_server_are_isolated(own_server: OwnServer, connect: Connect) -> None:
     server = own_server()
     first, second = connect(server.url), connect(f"{server.url}?stream=relay.second")
     other_database = connect(f"{server.url}/1")
@@ -231,40 +227,38 @@ async def test_two_streams_on_one_server_know_nothing_of_each_other(own_server: 
     assert deliveries(tuple(await first.receive(count=1, wait_seconds=0))) == ids(1)
 
 
-async def test_a_cluster_is_refused_with_what_to_use_instead(own_server: OwnServer, connect: Connect) -> None:
+async def test_cluster_is_rejected(own_server: OwnServer, connect: Connect) -> None:
     server = own_server("--cluster-enabled", "yes", "--cluster-port", str(free_port()))
-    await refuses(connect(server.url), "CLUSTERDOWN", "MOVED")
+    await assert_unavailable(connect(server.url), "CLUSTERDOWN", "MOVED")
 
 
-async def test_no_room_for_a_connection_is_told(own_server: OwnServer, connect: Connect) -> None:
+async def test_max_clients_error_is_reported(own_server: OwnServer, connect: Connect) -> None:
     server = own_server("--maxclients", "1")
     server.client.ping()
-    assert "max number of clients reached" in await refuses(connect(server.url), "unreachable")
+    assert "max number of clients reached" in await assert_unavailable(connect(server.url), "unreachable")
 
 
 @pytest.mark.parametrize("version", ["6.2.14", "5.0.7"])
-async def test_an_old_server_is_refused_with_its_version(connect: Connect, version: str) -> None:
-    facts = f"# Server\r\nredis_version:{version}\r\n".encode()
+async def test_old_server_is_rejected_with_its_version(connect: Connect, version: str) -> None:
+    info = f"# Server\r\nredis_version:{version}\r\n".encode()
 
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         await reader.readuntil(b"server\r\n")
-        writer.write(b"$%d\r\n%b\r\n" % (len(facts), facts))
+        writer.write(b"$%d\r\n%b\r\n" % (len(info), info))
         await reader.read()
         writer.close()
 
     async with await asyncio.start_server(serve, LOOPBACK, 0) as server:
         port = server.sockets[0].getsockname()[1]
         broker = connect(f"redis://{LOOPBACK}:{port}")
-        message = await refuses(broker, "unusable")
+        message = await assert_unavailable(broker, "unusable")
         assert version in message
         assert "7.0" in message.replace(version, "").replace(LOOPBACK, "")
         await broker.close()
 
 
 @pytest.mark.parametrize("answer", [b"", b"HTTP/1.1 400 Bad Request\r\n\r\n", b"E"])
-async def test_what_was_reached_and_is_something_else_is_not_said_to_be_out_of_reach(
-    connect: Connect, answer: bytes
-) -> None:
+async def test_other_service_is_unusable_not_unreachable(connect: Connect, answer: bytes) -> None:
     """The peer imitates a web server, PostgreSQL, or a service that expects a TLS handshake."""
 
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -274,7 +268,7 @@ async def test_what_was_reached_and_is_something_else_is_not_said_to_be_out_of_r
 
     async with await asyncio.start_server(serve, LOOPBACK, 0) as server:
         broker = connect(f"redis://{LOOPBACK}:{server.sockets[0].getsockname()[1]}")
-        await refuses(broker, "unusable")
+        await assert_unavailable(broker, "unusable")
         await broker.close()
 
 
@@ -292,7 +286,7 @@ async def test_what_was_reached_and_is_something_else_is_not_said_to_be_out_of_r
         b"-\xff\xfe\r\n",
     ],
 )
-async def test_a_server_that_is_no_redis_is_a_fault_and_no_bug(connect: Connect, answer: bytes) -> None:
+async def test_malformed_reply_raises_broker_unavailable(connect: Connect, answer: bytes) -> None:
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         await reader.read(1)
         writer.write(answer)
@@ -301,7 +295,7 @@ async def test_a_server_that_is_no_redis_is_a_fault_and_no_bug(connect: Connect,
     async with await asyncio.start_server(serve, LOOPBACK, 0) as server:
         port = server.sockets[0].getsockname()[1]
         broker = connect(f"redis://{LOOPBACK}:{port}")
-        await refuses(broker, "refused", "unreachable", "unusable")
+        await assert_unavailable(broker, "refused", "unreachable", "unusable")
         await broker.close()
 
 
@@ -317,7 +311,7 @@ async def test_a_server_that_is_no_redis_is_a_fault_and_no_bug(connect: Connect,
         (redis.TimeoutError("Timeout connecting to server"), "timeout", "3"),
     ],
 )
-def test_what_a_test_cannot_bring_about_has_its_words(error: Exception, reason: str, detail: str) -> None:
-    told = unavailable(error, shown="redis://cache", stream=STREAM, bound=3.0)
-    assert told.reason == reason
-    assert detail in str(told)
+def test_hard_to_reproduce_errors_are_translated(error: Exception, reason: str, detail: str) -> None:
+    translated = translate_error(error, display_url="redis://cache", stream=STREAM, timeout=3.0)
+    assert translated.reason == reason
+    assert detail in str(translated)

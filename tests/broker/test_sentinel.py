@@ -9,9 +9,9 @@ from dataclasses import dataclass
 
 import pytest
 
-from relay.broker import LONGEST_WAIT_SECONDS, BrokerUnavailable, RedisStreams
+from relay.broker import MAX_WAIT_SECONDS, BrokerUnavailable, RedisStreams
 from tests.broker.grounds import deliveries, ids, unavailable_because
-from tests.broker.test_losses import blocked
+from tests.broker.test_losses import until_blocked
 from tests.support.installation import LOOPBACK, eventually, free_port
 from tests.support.stream_server import StreamServer
 
@@ -20,7 +20,7 @@ Connect = Callable[..., RedisStreams]
 
 
 @dataclass(frozen=True, slots=True)
-class Watched:
+class SentinelSetup:
     """A primary, its replica and a Sentinel. `url` also lists a second Sentinel that is down."""
 
     primary: StreamServer
@@ -31,24 +31,24 @@ class Watched:
     def url(self) -> str:
         return f"redis+sentinel://{LOOPBACK}:{free_port()},{LOOPBACK}:{self.sentinel.port}/mymaster"
 
-    def replicate(self) -> None:
+    def wait_for_replica(self) -> None:
         """Wait until the replica has all writes so far. WAIT covers only this client's writes, so make one first."""
         self.primary.client.set("mark", "")
         assert self.primary.client.wait(1, 10_000) == 1
 
-    async def settled(self) -> None:
+    async def until_ready(self) -> None:
         """Wait until the Sentinel is able to promote the replica."""
 
-        async def known() -> bool:
+        async def knows_replica() -> bool:
             replicas = self.sentinel.client.execute_command("SENTINEL", "REPLICAS", "mymaster")
-            facts = [dict(zip(each[::2], each[1::2], strict=True)) for each in replicas]
-            return [each[b"master-link-status"] for each in facts] == [b"ok"]
+            details = [dict(zip(each[::2], each[1::2], strict=True)) for each in replicas]
+            return [each[b"master-link-status"] for each in details] == [b"ok"]
 
-        await eventually(known, FAILOVER_SECONDS, "the Sentinel knows the replica")
+        await eventually(knows_replica, FAILOVER_SECONDS, "the Sentinel knows the replica")
 
 
 @pytest.fixture
-async def watched(own_server: Callable[..., StreamServer]) -> Watched:
+async def sentinel_setup(own_server: Callable[..., StreamServer]) -> SentinelSetup:
     primary = own_server("--repl-diskless-sync-delay", "0")
     replica = own_server("--replicaof", f"{LOOPBACK} {primary.port}")
     lines = (
@@ -56,9 +56,9 @@ async def watched(own_server: Callable[..., StreamServer]) -> Watched:
         "sentinel down-after-milliseconds mymaster 500",
         "sentinel failover-timeout mymaster 5000",
     )
-    made = Watched(primary, replica, own_server(*lines, sentinel=True))
-    await made.settled()
-    return made
+    created = SentinelSetup(primary, replica, own_server(*lines, sentinel=True))
+    await created.until_ready()
+    return created
 
 
 @pytest.fixture
@@ -67,7 +67,7 @@ def sentinel(own_server):
     return own_server(f"sentinel monitor mymaster {LOOPBACK} {own_server().port} 1", sentinel=True)
 
 
-async def works_again(broker: RedisStreams) -> None:
+async def until_writable(broker: RedisStreams) -> None:
     async def announces() -> bool:
         with suppress(BrokerUnavailable):
             await broker.announce([ids(1, first=99)])
@@ -78,78 +78,78 @@ async def works_again(broker: RedisStreams) -> None:
 
 
 @pytest.mark.slow
-async def test_the_primary_is_found_though_a_sentinel_is_away(watched: Watched, connect: Connect) -> None:
-    broker = connect(watched.url)
+async def test_primary_is_found_while_one_sentinel_is_down(sentinel_setup: SentinelSetup, connect: Connect) -> None:
+    broker = connect(sentinel_setup.url)
     await broker.announce([ids(1)])
     assert deliveries(tuple(await broker.receive(count=1, wait_seconds=1))) == ids(1)
-    assert watched.primary.client.exists("relay.deliveries")
+    assert sentinel_setup.primary.client.exists("relay.deliveries")
 
 
-async def test_a_primary_that_dies_is_left_for_its_successor(watched: Watched, connect: Connect) -> None:
-    broker = connect(watched.url)
+async def test_failover_after_primary_dies(sentinel_setup: SentinelSetup, connect: Connect) -> None:
+    broker = connect(sentinel_setup.url)
     await broker.announce([ids(1)])
     (message,) = await broker.receive(count=1, wait_seconds=1)
-    waiting = asyncio.create_task(broker.receive(count=1, wait_seconds=LONGEST_WAIT_SECONDS))
-    await blocked(watched.primary)
-    watched.replicate()
-    watched.primary.kill()
+    waiting = asyncio.create_task(broker.receive(count=1, wait_seconds=MAX_WAIT_SECONDS))
+    await until_blocked(sentinel_setup.primary)
+    sentinel_setup.wait_for_replica()
+    sentinel_setup.primary.kill()
     with pytest.raises(BrokerUnavailable):
         await waiting
-    await works_again(broker)
+    await until_writable(broker)
     assert ids(1, first=99)[0] in deliveries(tuple(await broker.receive(count=9, wait_seconds=1)))
     assert message in await broker.reclaim(idle_seconds=0, count=9)  # The new primary has the pending entries.
 
 
 @pytest.mark.slow
-async def test_a_primary_that_hangs_is_left_for_its_successor(watched: Watched, connect: Connect) -> None:
+async def test_failover_after_primary_hangs(sentinel_setup: SentinelSetup, connect: Connect) -> None:
     """Its connections stay open but silent."""
-    broker = connect(watched.url)
+    broker = connect(sentinel_setup.url)
     await broker.announce([ids(1)])
     await broker.receive(count=1, wait_seconds=1)
     waiting = asyncio.create_task(broker.receive(count=1, wait_seconds=1))
-    await blocked(watched.primary)
-    watched.primary.freeze()
+    await until_blocked(sentinel_setup.primary)
+    sentinel_setup.primary.freeze()
     with pytest.raises(BrokerUnavailable):
         await waiting
-    await works_again(broker)
+    await until_writable(broker)
     assert ids(1, first=99)[0] in deliveries(tuple(await broker.receive(count=9, wait_seconds=1)))
-    assert watched.replica.client.info("replication")["role"] == "master"
+    assert sentinel_setup.replica.client.info("replication")["role"] == "master"
 
 
 @pytest.mark.slow
-async def test_a_primary_that_is_demoted_is_left_for_its_successor(watched: Watched, connect: Connect) -> None:
+async def test_failover_after_primary_is_demoted(sentinel_setup: SentinelSetup, connect: Connect) -> None:
     """The old primary still responds, with READONLY."""
-    broker = connect(watched.url)
+    broker = connect(sentinel_setup.url)
     await broker.announce([ids(1)])
-    watched.replicate()
-    watched.sentinel.client.execute_command("SENTINEL", "FAILOVER", "mymaster")
+    sentinel_setup.wait_for_replica()
+    sentinel_setup.sentinel.client.execute_command("SENTINEL", "FAILOVER", "mymaster")
 
     async def demoted() -> bool:
-        return bool(watched.primary.client.info("replication")["role"] == "slave")
+        return bool(sentinel_setup.primary.client.info("replication")["role"] == "slave")
 
     await eventually(demoted, FAILOVER_SECONDS, "the primary is demoted")
-    await works_again(broker)
+    await until_writable(broker)
     assert deliveries(tuple(await broker.receive(count=9, wait_seconds=1)))[:1] == ids(1)
-    assert watched.replica.client.info("replication")["role"] == "master"
+    assert sentinel_setup.replica.client.info("replication")["role"] == "master"
 
 
-async def test_a_name_that_no_sentinel_knows_is_told(sentinel, connect: Connect) -> None:
+async def test_unknown_service_name_is_reported(sentinel, connect: Connect) -> None:
     with unavailable_because("no_primary"):
-        await connect(f"redis+sentinel://{LOOPBACK}:{sentinel.port}/other").standing()
+        await connect(f"redis+sentinel://{LOOPBACK}:{sentinel.port}/other").backlog()
 
 
-async def test_a_server_that_is_taken_for_a_sentinel_is_told(own_server, connect: Connect) -> None:
+async def test_server_mistaken_for_sentinel_is_reported(own_server, connect: Connect) -> None:
     with unavailable_because("no_sentinel"):
-        await connect(f"redis+sentinel://{LOOPBACK}:{own_server().port}/mymaster").standing()
+        await connect(f"redis+sentinel://{LOOPBACK}:{own_server().port}/mymaster").backlog()
 
 
-async def test_a_sentinel_that_is_taken_for_a_server_is_told(sentinel, connect: Connect) -> None:
+async def test_sentinel_mistaken_for_server_is_reported(sentinel, connect: Connect) -> None:
     broker = connect(sentinel.url)
-    for call in (broker.announce([ids(1)]), broker.receive(count=1, wait_seconds=0), broker.standing()):
+    for call in (broker.announce([ids(1)]), broker.receive(count=1, wait_seconds=0), broker.backlog()):
         with unavailable_because("no_streams"):
             await call
 
 
-async def test_sentinels_that_are_all_away_are_told(connect: Connect) -> None:
+async def test_all_sentinels_down_is_reported(connect: Connect) -> None:
     with unavailable_because("no_primary"):
-        await connect(f"redis+sentinel://{LOOPBACK}:{free_port()},{LOOPBACK}:{free_port()}/mymaster").standing()
+        await connect(f"redis+sentinel://{LOOPBACK}:{free_port()},{LOOPBACK}:{free_port()}/mymaster").backlog()

@@ -8,32 +8,32 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.installation import NotInTime
+from tests.support.installation import WaitTimeout
 from tests.support.stream_server import StreamServer
 from tests.support.tools import Program
 
 
-def started_in(folder: Path) -> list[int]:
+def started_in(directory: Path) -> list[int]:
     """Return the PIDs whose environment mentions the directory, the way `tests.support.run` finds them."""
     found = []
     for entry in Path("/proc").iterdir():
         if entry.name.isdigit() and int(entry.name) != os.getpid():
             try:
-                if os.fsencode(folder) in (entry / "environ").read_bytes():
+                if os.fsencode(directory) in (entry / "environ").read_bytes():
                     found.append(int(entry.name))
             except OSError:  # The process has exited or belongs to another user.
                 continue
     return found
 
 
-def test_a_server_is_known_by_its_environment(own_server: Callable[..., StreamServer]) -> None:
+def test_server_is_identified_by_its_environment(own_server: Callable[..., StreamServer]) -> None:
     server = own_server()
-    assert len(started_in(server.folder)) == 1
+    assert len(started_in(server.directory)) == 1
 
 
-def test_a_server_that_never_answers_is_not_left_running(tmp_path: Path) -> None:
+def test_unresponsive_server_is_not_left_running(tmp_path: Path) -> None:
     (script := tmp_path / "silent").write_text("#!/bin/sh\nexec sleep 60\n")
     script.chmod(0o755)
-    with pytest.raises(NotInTime), StreamServer(Program(script), tmp_path, ready_seconds=0.1):
+    with pytest.raises(WaitTimeout), StreamServer(Program(script), tmp_path, ready_seconds=0.1):
         pass
     assert started_in(tmp_path) == []

@@ -21,7 +21,7 @@ from tests.support.certificates import issue
 from tests.support.installation import LOOPBACK, RELAY, START_SECONDS, Installation, Service
 
 EXAMPLE_KEY = "kfZbZCwrqZg0cxyVZxVGmOn9KdVsz8jzbz8BPzrWmv8="
-NO_PLATFORM = f"http://{LOOPBACK}:1"
+UNREACHABLE_TELEGRAM_URL = f"http://{LOOPBACK}:1"
 """Replaces Telegram's address, so that nothing is sent to Telegram."""
 
 
@@ -31,23 +31,23 @@ class Shell:
     def __init__(self, **settings: str) -> None:
         self.environment = {"PATH": os.environ["PATH"], "RELAY_URL": f"http://{LOOPBACK}:1", **settings}
 
-    def run(self, *words, stdin=b"", stdout=None, environment=None):
+    def run(self, *args, stdin=b"", stdout=None, environment=None):
         """Run a command in this process. `stdin` is bytes or an open file; `stdout` is an open file, if given."""
-        with tempfile.TemporaryFile() as fed, tempfile.TemporaryFile() as out, tempfile.TemporaryFile() as err:
+        with tempfile.TemporaryFile() as stdin_file, tempfile.TemporaryFile() as out, tempfile.TemporaryFile() as err:
             if isinstance(stdin, bytes):
-                fed.write(stdin)
-                fed.seek(0)
-                stdin = fed
+                stdin_file.write(stdin)
+                stdin_file.seek(0)
+                stdin = stdin_file
             descriptors = [each.fileno() for each in (stdin, stdout or out, err)]
-            code = run_in_process(words, {**self.environment, **(environment or {})}, *descriptors)
+            code = run_in_process(args, {**self.environment, **(environment or {})}, *descriptors)
             out.seek(0)
             err.seek(0)
-            return subprocess.CompletedProcess(words, code, out.read(), err.read())
+            return subprocess.CompletedProcess(args, code, out.read(), err.read())
 
-    def spawn(self, *words, stdin=b"", stdout=subprocess.PIPE, environment=None):
+    def spawn(self, *args, stdin=b"", stdout=subprocess.PIPE, environment=None):
         """Run a command as a subprocess. Use this for services, locales and imports, which belong to a process."""
         return subprocess.run(
-            [str(RELAY), *words],
+            [str(RELAY), *args],
             input=stdin,
             stdout=stdout,
             stderr=subprocess.PIPE,
@@ -56,17 +56,17 @@ class Shell:
             check=False,
         )
 
-    def document(self, *words: str, stdin: bytes = b"") -> Any:
+    def run_json(self, *args: str, stdin: bytes = b"") -> Any:
         """Run a command that must succeed and return its JSON output."""
-        done = self.run(*words, stdin=stdin)
+        done = self.run(*args, stdin=stdin)
         assert done.returncode == 0, done.stderr
         assert done.stdout.isascii()
         return json.loads(done.stdout)
 
 
-def broken(library: str, folder: Path) -> None:
+def write_broken_library(library: str, directory: Path) -> None:
     """Write a module that shadows `library` and fails to import because a dependency is missing."""
-    (folder / f"{library}.py").write_text("import missing_part\n")
+    (directory / f"{library}.py").write_text("import missing_part\n")
 
 
 def only_line(stderr: bytes) -> str:
@@ -76,34 +76,34 @@ def only_line(stderr: bytes) -> str:
     return line.removeprefix("relay: ")
 
 
-def on_a_terminal(shell: Shell, *words: str, columns: int = 200, typed: bytes = b"") -> str:
+def run_on_terminal(shell: Shell, *args: str, columns: int = 200, typed: bytes = b"") -> str:
     """Run a command on a pseudo-terminal and return its output as plain text. `typed` is input typed in advance."""
-    ours, its = pty.openpty()
+    master, slave = pty.openpty()
     environment = {**shell.environment, "TERM": "xterm", "COLUMNS": str(columns)}
-    os.write(ours, typed)
-    with os.fdopen(ours, "rb", buffering=0) as terminal, ThreadPoolExecutor(1) as pool:
-        shown = pool.submit(_read_until_hangup, terminal)
+    os.write(master, typed)
+    with os.fdopen(master, "rb", buffering=0) as terminal, ThreadPoolExecutor(1) as pool:
+        output = pool.submit(_read_until_hangup, terminal)
         try:
-            run_in_process(words, environment, its, its, its)
+            run_in_process(args, environment, slave, slave, slave)
         finally:
-            os.close(its)
-        return re.sub(r"\x1b\[[0-9;]*[mAK]", "", shown.result().decode())
+            os.close(slave)
+        return re.sub(r"\x1b\[[0-9;]*[mAK]", "", output.result().decode())
 
 
 def _read_until_hangup(terminal):
-    shown = b""
+    output = b""
     try:
         while piece := terminal.read(65_536):
-            shown += piece
+            output += piece
     except OSError as error:
         if error.errno != errno.EIO:  # Linux reports EIO when the other end has closed.
             raise
-    return shown
+    return output
 
 
 @pytest.fixture(scope="session")
 def small_bundle(tmp_path_factory):
-    return str(issue(tmp_path_factory.mktemp("bundle"), "localhost").authority)
+    return str(issue(tmp_path_factory.mktemp("bundle"), "localhost").ca_file)
 
 
 @pytest.fixture(autouse=True)
@@ -117,7 +117,7 @@ def relay(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Service]:
     """Run a gateway, a dispatcher and a receiver with their own database."""
     installation = Installation(tmp_path_factory.mktemp("relay"), None)
     try:
-        service = installation.up("--dev", telegram_url=NO_PLATFORM)
+        service = installation.up("--dev", telegram_url=UNREACHABLE_TELEGRAM_URL)
         assert service.started
         yield service
     finally:
@@ -127,10 +127,10 @@ def relay(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Service]:
 @pytest.fixture
 def shell(relay: Service) -> Shell:
     """Provide a shell that is connected to the running Relay."""
-    return Shell(RELAY_URL=relay.url, RELAY_TELEGRAM_URL=NO_PLATFORM)
+    return Shell(RELAY_URL=relay.url, RELAY_TELEGRAM_URL=UNREACHABLE_TELEGRAM_URL)
 
 
 @pytest.fixture
-def lonely() -> Shell:
+def offline() -> Shell:
     """Provide a shell with no Relay to connect to."""
     return Shell()

@@ -13,7 +13,7 @@ from unittest.mock import patch
 from relay.cli.main import main
 
 
-def run_in_process(words, environment, stdin, stdout, stderr):
+def run_in_process(args, environment, stdin, stdout, stderr):
     """Run a command on these three file descriptors and return its exit code."""
     encoding = environment.get("PYTHONIOENCODING", "utf-8")
     with ExitStack() as stack:
@@ -23,7 +23,7 @@ def run_in_process(words, environment, stdin, stdout, stderr):
             stream = stack.enter_context(os.fdopen(os.dup(descriptor), mode, encoding=encoding))
             stack.enter_context(patch.object(sys, name, stream))
         # Some commands start an event loop, and this thread may already be running one.
-        return stack.enter_context(ThreadPoolExecutor(1)).submit(main, words).result()
+        return stack.enter_context(ThreadPoolExecutor(1)).submit(main, args).result()
 
 
 @contextmanager

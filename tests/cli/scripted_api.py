@@ -24,9 +24,9 @@ class Call:
     key: str | None
 
 
-LOSE_THE_ANSWER = None
+DROP_RESPONSE = None
 
-Answer = tuple[int, Any] | None
+ScriptedResponse = tuple[int, Any] | None
 """A status and a JSON body, or None to close the connection without responding."""
 
 
@@ -34,30 +34,30 @@ Answer = tuple[int, Any] | None
 class ScriptedApi:
     """An API that handles each request with `respond` and records it."""
 
-    answer: Callable[[Call], Answer]
+    respond: Callable[[Call], ScriptedResponse]
     calls: list[Call] = field(default_factory=list)
     url: str = ""
 
 
 @contextmanager
-def scripted(answer: Callable[[Call], Answer], tls: SSLContext | None = None) -> Iterator[ScriptedApi]:
+def scripted(respond: Callable[[Call], ScriptedResponse], tls: SSLContext | None = None) -> Iterator[ScriptedApi]:
     """Run the server for the duration of the block, over TLS if `tls` is given."""
-    api = ScriptedApi(answer)
+    api = ScriptedApi(respond)
 
     class Handler(BaseHTTPRequestHandler):
         protocol_version = "HTTP/1.1"
         disable_nagle_algorithm = True
 
-        def _do(self) -> None:
+        def _handle(self) -> None:
             length = int(self.headers.get("content-length", 0))
             raw = self.rfile.read(length)
             call = Call(self.command, self.path, json.loads(raw) if raw else None, self.headers.get("idempotency-key"))
             api.calls.append(call)
-            answered = api.answer(call)
-            if answered is LOSE_THE_ANSWER:
+            response = api.respond(call)
+            if response is DROP_RESPONSE:
                 self.close_connection = True
                 return
-            status, document = answered
+            status, document = response
             body = json.dumps(document).encode()
             self.send_response(status)
             self.send_header("content-type", "application/json")
@@ -65,7 +65,7 @@ def scripted(answer: Callable[[Call], Answer], tls: SSLContext | None = None) ->
             self.end_headers()
             self.wfile.write(body)
 
-        do_GET = do_POST = do_PUT = do_PATCH = do_DELETE = _do  # noqa: N815 - http.server dispatches on these names
+        do_GET = do_POST = do_PUT = do_PATCH = do_DELETE = _handle  # noqa: N815 - http.server dispatches on these names
 
         def log_message(self, *_: object) -> None:
             """Suppress the access log."""

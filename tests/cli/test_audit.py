@@ -4,36 +4,36 @@ from __future__ import annotations
 
 import re
 
-from tests.cli.conftest import Shell, on_a_terminal, only_line
-from tests.cli.test_clients import receiver
+from tests.cli.conftest import Shell, only_line, run_on_terminal
+from tests.cli.test_clients import receiver_url
 from tests.support.installation import Service
 
 
-def test_a_change_is_shown_with_who_asked_for_it(relay: Service, shell: Shell) -> None:
-    endpoint = shell.document("endpoints", "add", receiver(relay, "/ok"), "--name", "audited", "--type", "audited")
-    shell.document("endpoints", "pause", "audited")
-    entries = shell.document("audit", "--subject", endpoint["id"])
+def test_change_is_listed_with_its_actor(relay: Service, shell: Shell) -> None:
+    endpoint = shell.run_json("endpoints", "add", receiver_url(relay, "/ok"), "--name", "audited", "--type", "audited")
+    shell.run_json("endpoints", "pause", "audited")
+    entries = shell.run_json("audit", "--subject", endpoint["id"])
     assert [each["action"] for each in entries] == ["endpoint.pause", "endpoint.create"]
     assert {each["actor"] for each in entries} == {"anonymous"}
-    assert shell.document("audit", "--subject", endpoint["id"], "--action", "endpoint.pause") == entries[:1]
-    assert shell.document("audit", "--subject", endpoint["id"], "--limit", "1") == entries[:1]
+    assert shell.run_json("audit", "--subject", endpoint["id"], "--action", "endpoint.pause") == entries[:1]
+    assert shell.run_json("audit", "--subject", endpoint["id"], "--limit", "1") == entries[:1]
 
 
-def test_a_person_sees_a_table(relay: Service, shell: Shell) -> None:
-    endpoint = shell.document(
-        "endpoints", "add", receiver(relay, "/ok"), "--name", "tabled", "--type", "tabled", "--burst", "7"
+def test_terminal_shows_table(relay: Service, shell: Shell) -> None:
+    endpoint = shell.run_json(
+        "endpoints", "add", receiver_url(relay, "/ok"), "--name", "tabled", "--type", "tabled", "--burst", "7"
     )
-    shell.document("endpoints", "change", "tabled", "--burst", "9")
-    seen = on_a_terminal(shell, "audit", "--subject", endpoint["id"], "--action", "endpoint.change")
-    assert re.search(rf"anonymous +endpoint\.change +{endpoint['id']} +tabled +burst\D+7\D+9", seen)
+    shell.run_json("endpoints", "change", "tabled", "--burst", "9")
+    output = run_on_terminal(shell, "audit", "--subject", endpoint["id"], "--action", "endpoint.change")
+    assert re.search(rf"anonymous +endpoint\.change +{endpoint['id']} +tabled +burst\D+7\D+9", output)
 
 
-def test_a_list_without_entries_says_so(relay: Service, shell: Shell) -> None:
-    assert len(on_a_terminal(shell, "audit", "--actor", "key:nobody").splitlines()) == 1
-    assert shell.document("audit", "--actor", "key:nobody") == []
+def test_empty_list_prints_one_line(relay: Service, shell: Shell) -> None:
+    assert len(run_on_terminal(shell, "audit", "--actor", "key:nobody").splitlines()) == 1
+    assert shell.run_json("audit", "--actor", "key:nobody") == []
 
 
-def test_an_unknown_action_is_wrong_usage(shell: Shell) -> None:
+def test_unknown_action_is_a_usage_error(shell: Shell) -> None:
     done = shell.run("audit", "--action", "endpoint.destroy")
     assert done.returncode == 2
     assert "endpoint.remove" in only_line(done.stderr)

@@ -7,78 +7,84 @@ from pathlib import Path
 import pytest
 
 from tests.cli.conftest import Shell, only_line
-from tests.cli.scripted_api import Answer, Call, scripted
-from tests.net.authority import Authority
+from tests.cli.scripted_api import Call, ScriptedResponse, scripted
+from tests.net.authority import CertificateAuthority
 from tests.support.installation import LOOPBACK
 
-HERE = "localhost"
-NOTHING_LISTENS = "http://127.0.0.1:9"
-PROXIES = {"HTTPS_PROXY": NOTHING_LISTENS, "ALL_PROXY": NOTHING_LISTENS}
+HOSTNAME = "localhost"
+CLOSED_PORT_URL = "http://127.0.0.1:9"
+PROXIES = {"HTTPS_PROXY": CLOSED_PORT_URL, "ALL_PROXY": CLOSED_PORT_URL}
 
 
-def nothing(_: Call) -> Answer:
+def empty_list(_: Call) -> ScriptedResponse:
     return 200, {"data": [], "next_cursor": None}
 
 
-def named(url: str) -> str:
+def with_hostname(url: str) -> str:
     """Replace the URL's IP address with the hostname in the certificates."""
-    return url.replace(LOOPBACK, HERE)
+    return url.replace(LOOPBACK, HOSTNAME)
 
 
 @pytest.fixture(scope="module")
-def authority() -> Authority:
+def authority() -> CertificateAuthority:
     """Create a private certificate authority."""
-    return Authority()
+    return CertificateAuthority()
 
 
-def test_a_private_authority_is_believed_on_this_machine_and_no_proxy_asked(
-    lonely: Shell, authority: Authority, tmp_path: Path
+def test_private_ca_is_trusted_and_proxy_bypassed_on_localhost(
+    offline: Shell, authority: CertificateAuthority, tmp_path: Path
 ) -> None:
     bundle = str(authority.bundle(tmp_path))
-    with scripted(nothing, authority.issue(HERE).context()) as api:
-        here = {"RELAY_URL": named(api.url), "SSL_CERT_FILE": bundle, **PROXIES}
-        done = lonely.run("keys", "list", environment=here)
+    with scripted(empty_list, authority.issue(HOSTNAME).context()) as api:
+        environment = {"RELAY_URL": with_hostname(api.url), "SSL_CERT_FILE": bundle, **PROXIES}
+        done = offline.run("keys", "list", environment=environment)
     assert (done.returncode, done.stdout) == (0, b"[]\n")
 
 
 @pytest.mark.parametrize(
     ("name", "expired", "trusted", "remedy"),
     [
-        (HERE, False, False, {"SSL_CERT_FILE"}),
+        (HOSTNAME, False, False, {"SSL_CERT_FILE"}),
         ("relay.example.com", False, True, {"RELAY_URL"}),
-        (HERE, True, True, set()),
+        (HOSTNAME, True, True, set()),
     ],
     ids=["unknown authority", "wrong hostname", "expired"],
 )
-def test_a_certificate_that_is_not_believed_is_told_with_the_remedy(
-    lonely: Shell, authority: Authority, tmp_path: Path, name: str, expired: bool, trusted: bool, remedy: set[str]
+def test_untrusted_certificate_error_names_the_fix(
+    offline: Shell,
+    authority: CertificateAuthority,
+    tmp_path: Path,
+    name: str,
+    expired: bool,
+    trusted: bool,
+    remedy: set[str],
 ) -> None:
     environment = {"SSL_CERT_FILE": str(authority.bundle(tmp_path))} if trusted else {}
-    with scripted(nothing, authority.issue(name, expired=expired).context()) as api:
-        done = lonely.run("keys", "list", environment={"RELAY_URL": named(api.url), **environment})
+    with scripted(empty_list, authority.issue(name, expired=expired).context()) as api:
+        done = offline.run("keys", "list", environment={"RELAY_URL": with_hostname(api.url), **environment})
     assert done.returncode == 1
-    said = only_line(done.stderr)
-    assert named(api.url) in said
-    assert {setting for setting in ("SSL_CERT_FILE", "RELAY_URL") if setting in said} == remedy
+    output = only_line(done.stderr)
+    assert with_hostname(api.url) in output
+    assert {setting for setting in ("SSL_CERT_FILE", "RELAY_URL") if setting in output} == remedy
     assert api.calls == []
 
 
-def test_authorities_that_cannot_be_read_are_told_of(lonely: Shell, tmp_path: Path) -> None:
-    none = {"RELAY_URL": f"https://{LOOPBACK}:9", "SSL_CERT_FILE": str(tmp_path / "none.pem")}
-    done = lonely.run("keys", "list", environment=none)
+def test_unreadable_ca_bundle_is_a_usage_error(offline: Shell, tmp_path: Path) -> None:
+    environment = {"RELAY_URL": f"https://{LOOPBACK}:9", "SSL_CERT_FILE": str(tmp_path / "none.pem")}
+    done = offline.run("keys", "list", environment=environment)
     assert done.returncode == 2
     assert "SSL_CERT_FILE" in only_line(done.stderr)
     assert "No such file or directory" in only_line(done.stderr)
 
 
-def test_authorities_are_not_looked_for_without_tls(lonely: Shell, tmp_path: Path) -> None:
-    with scripted(nothing) as api:
-        none = {"RELAY_URL": api.url, "SSL_CERT_FILE": str(tmp_path / "none.pem")}
-        assert lonely.run("keys", "list", environment=none).returncode == 0
+def test_ca_bundle_is_not_loaded_without_tls(offline: Shell, tmp_path: Path) -> None:
+    with scripted(empty_list) as api:
+        environment = {"RELAY_URL": api.url, "SSL_CERT_FILE": str(tmp_path / "none.pem")}
+        assert offline.run("keys", "list", environment=environment).returncode == 0
 
 
-def test_who_speaks_without_tls_to_a_server_of_tls_is_told(lonely: Shell, authority: Authority) -> None:
-    with scripted(nothing, authority.issue(HERE).context()) as api:
-        done = lonely.run("keys", "list", environment={"RELAY_URL": api.url.replace("https:", "http:")})
+def test_plaintext_request_to_tls_server_suggests_https(offline: Shell, authority: CertificateAuthority) -> None:
+    with scripted(empty_list, authority.issue(HOSTNAME).context()) as api:
+        done = offline.run("keys", "list", environment={"RELAY_URL": api.url.replace("https:", "http:")})
     assert done.returncode == 1
     assert "https://" in only_line(done.stderr)

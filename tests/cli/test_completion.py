@@ -12,7 +12,7 @@ from relay.cli.main import COMMANDS
 from tests.cli.conftest import Shell
 from tests.support.installation import RELAY, START_SECONDS
 
-ASK_BASH = """
+BASH_SCRIPT = """
 eval "$(_RELAY_COMPLETE=bash_source relay)"
 complete -p relay
 COMP_WORDS=("$@") COMP_CWORD=$(($# - 1))
@@ -21,11 +21,11 @@ printf '%s\\n' "${COMPREPLY[@]}"
 """
 
 
-def offered_by_bash(*words: str) -> list[str]:
+def bash_completions(*words: str) -> list[str]:
     """Return bash's completion spec for `relay`, followed by its completions for the last word."""
     path = os.pathsep.join([str(RELAY.parent), os.environ["PATH"]])
     done = subprocess.run(
-        ["bash", "--norc", "-c", ASK_BASH, "bash", *words],
+        ["bash", "--norc", "-c", BASH_SCRIPT, "bash", *words],
         env={"PATH": path},
         capture_output=True,
         text=True,
@@ -37,8 +37,8 @@ def offered_by_bash(*words: str) -> list[str]:
 
 
 @pytest.mark.requires_tool("bash")
-def test_bash_is_told_how_to_complete() -> None:
-    assert offered_by_bash("relay", "rec") == ["complete -o nosort -F _relay_completion relay", "receipt"]
+def test_bash_registers_completion() -> None:
+    assert bash_completions("relay", "rec") == ["complete -o nosort -F _relay_completion relay", "receipt"]
 
 
 @pytest.mark.parametrize(
@@ -50,28 +50,30 @@ def test_bash_is_told_how_to_complete() -> None:
     ],
     ids=lambda case: " ".join(case) if isinstance(case, tuple) else "",
 )
-def test_bash_offers_what_can_follow(lonely: Shell, words: tuple[str, ...], offers: list[str]) -> None:
-    asked = {"_RELAY_COMPLETE": "bash_complete", "COMP_WORDS": " ".join(words), "COMP_CWORD": str(len(words) - 1)}
-    assert lonely.run(environment=asked).stdout.decode().split() == [f"plain,{each}" for each in offers]
+def test_bash_completes_commands_options_and_choices(offline: Shell, words: tuple[str, ...], offers: list[str]) -> None:
+    environment = {"_RELAY_COMPLETE": "bash_complete", "COMP_WORDS": " ".join(words), "COMP_CWORD": str(len(words) - 1)}
+    assert offline.run(environment=environment).stdout.decode().split() == [f"plain,{each}" for each in offers]
 
 
 @pytest.mark.parametrize("shell_name", ["bash", "zsh", "fish"])
-def test_each_shell_gets_a_script_for_its_startup_file(lonely: Shell, shell_name: str) -> None:
+def test_each_shell_gets_a_completion_script(offline: Shell, shell_name: str) -> None:
     if shell_name == "bash" and shutil.which("bash") is None:
         pytest.skip("generating the bash script requires bash")
-    done = lonely.run(environment={"_RELAY_COMPLETE": f"{shell_name}_source"})
+    done = offline.run(environment={"_RELAY_COMPLETE": f"{shell_name}_source"})
     assert (done.returncode, done.stderr) == (0, b"")
     assert f"_RELAY_COMPLETE={shell_name}_complete" in done.stdout.decode()
 
 
 @pytest.mark.parametrize(
-    ("shell_name", "asked", "answer"),
+    ("shell_name", "environment", "answer"),
     [
         ("zsh", {"COMP_WORDS": "relay rec", "COMP_CWORD": "1"}, ["plain", "receipt", COMMANDS["receipt"].summary]),
         ("fish", {"COMP_WORDS": "relay", "COMP_CWORD": "rec"}, [f"plain,receipt\t{COMMANDS['receipt'].summary}"]),
     ],
     ids=["zsh", "fish"],
 )
-def test_shells_that_show_help_get_it(lonely: Shell, shell_name: str, asked: dict[str, str], answer: list[str]) -> None:
-    done = lonely.run(environment={**asked, "_RELAY_COMPLETE": f"{shell_name}_complete"})
+def test_zsh_and_fish_completions_include_help(
+    offline: Shell, shell_name: str, environment: dict[str, str], answer: list[str]
+) -> None:
+    done = offline.run(environment={**environment, "_RELAY_COMPLETE": f"{shell_name}_complete"})
     assert done.stdout.decode().splitlines() == answer

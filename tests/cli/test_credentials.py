@@ -9,23 +9,23 @@ from typing import Any
 
 import pytest
 
-from tests.cli.conftest import Shell, on_a_terminal, only_line
+from tests.cli.conftest import Shell, only_line, run_on_terminal
 from tests.cli.scripted_api import scripted
 from tests.support.installation import LOOPBACK, Installation, Service
 
 
 @pytest.fixture(scope="module")
-def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
+def relay_dir(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """Create the directory of this module's Relay."""
     return tmp_path_factory.mktemp("guarded")
 
 
 @pytest.fixture(scope="module")
-def guarded(folder: Path) -> Iterator[tuple[Service, str]]:
+def secured_relay(relay_dir: Path) -> Iterator[tuple[Service, str]]:
     """Create a key, start Relay, and provide the service and the key's secret."""
-    installation = Installation(folder, None)
+    installation = Installation(relay_dir, None)
     try:
-        lonely = Shell(RELAY_DATA_DIR=str(installation.folder / "data"))
+        lonely = Shell(RELAY_DATA_DIR=str(installation.directory / "data"))
         done = lonely.spawn("keys", "create", "--local", "--scope", "operator")
         assert done.returncode == 0, done.stderr
         made = json.loads(done.stdout)
@@ -37,44 +37,44 @@ def guarded(folder: Path) -> Iterator[tuple[Service, str]]:
 
 
 @pytest.fixture
-def admin(guarded: tuple[Service, str]) -> Shell:
+def admin(secured_relay: tuple[Service, str]) -> Shell:
     """Provide a shell that authenticates with the first key."""
-    service, secret = guarded
+    service, secret = secured_relay
     return Shell(RELAY_URL=service.url, RELAY_API_KEY=secret)
 
 
-def test_without_a_key_a_command_says_what_to_set(guarded: tuple[Service, str]) -> None:
-    done = Shell(RELAY_URL=guarded[0].url).run("keys", "list")
+def test_missing_key_error_names_the_setting(secured_relay: tuple[Service, str]) -> None:
+    done = Shell(RELAY_URL=secured_relay[0].url).run("keys", "list")
     assert done.returncode == 1
     assert "credential_missing" in only_line(done.stderr)
     assert "RELAY_API_KEY" in only_line(done.stderr)
 
 
-def test_a_key_is_made_shown_once_and_revoked(guarded: tuple[Service, str], admin: Shell) -> None:
-    made = admin.document("keys", "create", "shop", "--scope", "ingest")
-    shop = Shell(RELAY_URL=guarded[0].url, RELAY_API_KEY=made["secret"])
-    assert shop.document("send", "invoice.paid", stdin=b"{}")["receipt_id"]
+def test_key_is_created_shown_once_and_revoked(secured_relay: tuple[Service, str], admin: Shell) -> None:
+    made = admin.run_json("keys", "create", "shop", "--scope", "ingest")
+    shop = Shell(RELAY_URL=secured_relay[0].url, RELAY_API_KEY=made["secret"])
+    assert shop.run_json("send", "invoice.paid", stdin=b"{}")["receipt_id"]
     assert shop.run("keys", "list").returncode == 1
     listed = admin.run("keys", "list")
     assert made["secret"].encode() not in listed.stdout
     assert made["id"] in [each["id"] for each in json.loads(listed.stdout)]
-    assert admin.document("keys", "revoke", "shop", "--yes") == {"id": made["id"], "revoked": True}
+    assert admin.run_json("keys", "revoke", "shop", "--yes") == {"id": made["id"], "revoked": True}
     assert shop.run("send", "invoice.paid", stdin=b"{}").returncode == 1
 
 
-def test_a_source_is_made_rotated_and_removed(admin: Shell) -> None:
-    made = admin.document("sources", "create", "billing", "--auth", "bearer", "--auth", "hmac")
-    key = admin.document("keys", "create", "billing-2", "--scope", "ingest", "--source", "billing")
+def test_source_is_created_rotated_and_removed(admin: Shell) -> None:
+    made = admin.run_json("sources", "create", "billing", "--auth", "bearer", "--auth", "hmac")
+    key = admin.run_json("keys", "create", "billing-2", "--scope", "ingest", "--source", "billing")
     assert key["source"] == "billing"
-    rotated = admin.document("sources", "rotate", "billing")
+    rotated = admin.run_json("sources", "rotate", "billing")
     assert rotated["secret"] != made["secret"]
     again = admin.run("sources", "rotate", "billing")
     assert again.returncode == 1
     assert "--force" in only_line(again.stderr)
-    assert admin.document("sources", "rotate", "billing", "--force")["secret"] != rotated["secret"]
-    assert [each["name"] for each in admin.document("sources", "list")].count("billing") == 1
-    assert admin.document("sources", "remove", made["id"], "--yes") == {"id": made["id"], "removed": True}
-    assert "billing-2" not in [each["name"] for each in admin.document("keys", "list")]
+    assert admin.run_json("sources", "rotate", "billing", "--force")["secret"] != rotated["secret"]
+    assert [each["name"] for each in admin.run_json("sources", "list")].count("billing") == 1
+    assert admin.run_json("sources", "remove", made["id"], "--yes") == {"id": made["id"], "removed": True}
+    assert "billing-2" not in [each["name"] for each in admin.run_json("keys", "list")]
 
 
 @pytest.mark.parametrize(
@@ -86,83 +86,79 @@ def test_a_source_is_made_rotated_and_removed(admin: Shell) -> None:
         (("tenants", "create", "x", "--id", "acct_default"), "--id: "),
     ],
 )
-def test_what_is_refused_is_told_by_the_option_that_said_it(
-    admin: Shell, arguments: tuple[str, ...], option: str
-) -> None:
+def test_field_error_names_its_option(admin: Shell, arguments: tuple[str, ...], option: str) -> None:
     done = admin.run(*arguments)
     assert done.returncode == 1
     assert only_line(done.stderr).startswith(option)
 
 
-def test_who_lacks_an_operators_scope_is_told_how_such_a_key_is_made(
-    guarded: tuple[Service, str], admin: Shell
-) -> None:
-    made = admin.document("keys", "create", "admin-alone", "--scope", "admin")
-    done = Shell(RELAY_URL=guarded[0].url, RELAY_API_KEY=made["secret"]).run(
+def test_missing_operator_scope_suggests_creating_a_key(secured_relay: tuple[Service, str], admin: Shell) -> None:
+    made = admin.run_json("keys", "create", "admin-alone", "--scope", "admin")
+    done = Shell(RELAY_URL=secured_relay[0].url, RELAY_API_KEY=made["secret"]).run(
         "tenants", "change", "acct_default", "--strict-schemas"
     )
     assert done.returncode == 1
     assert "`relay keys create ops --local --scope operator`" in only_line(done.stderr)
 
 
-def test_a_sources_certificate_is_changed_and_taken_off(admin: Shell) -> None:
-    admin.document("sources", "create", "mesh", "--auth", "mtls", "--subject", "mesh.example.com")
-    changed = admin.document("sources", "change", "mesh", "--subject", "Mesh-2.example.com")
+def test_source_certificate_is_changed_and_removed(admin: Shell) -> None:
+    admin.run_json("sources", "create", "mesh", "--auth", "mtls", "--subject", "mesh.example.com")
+    changed = admin.run_json("sources", "change", "mesh", "--subject", "Mesh-2.example.com")
     assert (changed["certificate_subject"], changed["secret"]) == ("mesh-2.example.com", None)
     bare = admin.run("sources", "change", "mesh", "--no-certificate")
     assert bare.returncode == 2
     assert "--auth" in only_line(bare.stderr)
-    shown = on_a_terminal(admin, "sources", "change", "mesh", "--no-certificate", "--auth", "hmac")
+    shown = run_on_terminal(admin, "sources", "change", "mesh", "--no-certificate", "--auth", "hmac")
     assert "whsec_" in shown
-    again = on_a_terminal(admin, "sources", "change", "mesh", "--auth", "hmac")
+    again = run_on_terminal(admin, "sources", "change", "mesh", "--auth", "hmac")
     assert "whsec_" not in again
-    admin.document("sources", "remove", "mesh", "--yes")
+    admin.run_json("sources", "remove", "mesh", "--yes")
 
 
-def test_a_tenant_is_made_with_a_key_of_its_own_and_removed(guarded: tuple[Service, str], admin: Shell) -> None:
-    made = admin.document("tenants", "create", "Acme", "--id", "acct_acme")
+def test_tenant_is_created_with_a_key_and_removed(secured_relay: tuple[Service, str], admin: Shell) -> None:
+    made = admin.run_json("tenants", "create", "Acme", "--id", "acct_acme")
     assert (made["id"], made["name"], made["strict_schemas"]) == ("acct_acme", "Acme", False)
-    key = admin.document("keys", "create", "acme", "--scope", "admin", "--tenant", "acct_acme")
-    acme = Shell(RELAY_URL=guarded[0].url, RELAY_API_KEY=key["secret"])
-    assert acme.document("tenants", "list") == [made]
-    assert {"acct_default", "acct_acme"} <= {each["id"] for each in admin.document("tenants", "list")}
+    key = admin.run_json("keys", "create", "acme", "--scope", "admin", "--tenant", "acct_acme")
+    acme = Shell(RELAY_URL=secured_relay[0].url, RELAY_API_KEY=key["secret"])
+    assert acme.run_json("tenants", "list") == [made]
+    assert {"acct_default", "acct_acme"} <= {each["id"] for each in admin.run_json("tenants", "list")}
     in_use = admin.run("tenants", "remove", "acct_acme", "--yes")
     assert (in_use.returncode, "(tenant_in_use)" in only_line(in_use.stderr)) == (1, True)
-    made = admin.document("tenants", "create", "Bolt")
-    assert admin.document("tenants", "remove", made["id"], "--yes") == {"id": made["id"], "removed": True}
-    assert made["id"] not in [each["id"] for each in admin.document("tenants", "list")]
+    made = admin.run_json("tenants", "create", "Bolt")
+    assert admin.run_json("tenants", "remove", made["id"], "--yes") == {"id": made["id"], "removed": True}
+    assert made["id"] not in [each["id"] for each in admin.run_json("tenants", "list")]
     gone = admin.run("tenants", "remove", made["id"], "--yes")
     assert (gone.returncode, "(not_found)" in only_line(gone.stderr)) == (1, True)
 
 
-def test_a_tenant_is_strict_from_its_creation_or_from_a_change_on(guarded: tuple[Service, str], admin: Shell) -> None:
-    made = admin.document("tenants", "create", "Strict", "--id", "acct_strict", "--strict-schemas")
+def test_strict_schemas_can_be_set_on_create_and_change(secured_relay: tuple[Service, str], admin: Shell) -> None:
+    made = admin.run_json("tenants", "create", "Strict", "--id", "acct_strict", "--strict-schemas")
     assert made["strict_schemas"] is True
-    key = admin.document("keys", "create", "strict", "--scope", "admin", "--tenant", "acct_strict")
-    strict = Shell(RELAY_URL=guarded[0].url, RELAY_API_KEY=key["secret"])
-    refused = strict.run("send", "never.described", stdin=b"{}")
-    assert (refused.returncode, "(schema_" in only_line(refused.stderr)) == (1, True)
-    assert admin.document("tenants", "change", "acct_strict", "--no-strict-schemas")["strict_schemas"] is False
-    assert strict.document("send", "never.described", stdin=b"{}")["receipt_id"]
-    assert admin.document("tenants", "change", "acct_strict", "--strict-schemas")["strict_schemas"] is True
+    key = admin.run_json("keys", "create", "strict", "--scope", "admin", "--tenant", "acct_strict")
+    strict = Shell(RELAY_URL=secured_relay[0].url, RELAY_API_KEY=key["secret"])
+    rejected = strict.run("send", "never.described", stdin=b"{}")
+    assert (rejected.returncode, "(schema_" in only_line(rejected.stderr)) == (1, True)
+    assert admin.run_json("tenants", "change", "acct_strict", "--no-strict-schemas")["strict_schemas"] is False
+    assert strict.run_json("send", "never.described", stdin=b"{}")["receipt_id"]
+    assert admin.run_json("tenants", "change", "acct_strict", "--strict-schemas")["strict_schemas"] is True
     assert strict.run("send", "never.described", stdin=b"{}").returncode == 1
 
 
-def test_only_an_operator_makes_tenants(guarded: tuple[Service, str], admin: Shell) -> None:
-    key = admin.document("keys", "create", "no-operator", "--scope", "admin")
-    done = Shell(RELAY_URL=guarded[0].url, RELAY_API_KEY=key["secret"]).run("tenants", "create", "Mine")
+def test_only_operators_can_create_tenants(secured_relay: tuple[Service, str], admin: Shell) -> None:
+    key = admin.run_json("keys", "create", "no-operator", "--scope", "admin")
+    done = Shell(RELAY_URL=secured_relay[0].url, RELAY_API_KEY=key["secret"]).run("tenants", "create", "Mine")
     assert (done.returncode, "(scope_missing)" in only_line(done.stderr)) == (1, True)
 
 
-def test_a_person_sees_tables(admin: Shell) -> None:
-    admin.document("sources", "create", "shown", "--auth", "hmac")
-    assert "shown" in on_a_terminal(admin, "sources", "list")
-    assert "operator" in on_a_terminal(admin, "keys", "list")
-    assert "acct_default" in on_a_terminal(admin, "tenants", "list")
-    assert "rlk_" in on_a_terminal(admin, "keys", "create", "for-a-person", "--scope", "read")
+def test_terminal_shows_tables(admin: Shell) -> None:
+    admin.run_json("sources", "create", "shown", "--auth", "hmac")
+    assert "shown" in run_on_terminal(admin, "sources", "list")
+    assert "operator" in run_on_terminal(admin, "keys", "list")
+    assert "acct_default" in run_on_terminal(admin, "tenants", "list")
+    assert "rlk_" in run_on_terminal(admin, "keys", "create", "for-a-person", "--scope", "read")
 
 
-def test_a_name_that_there_is_not_is_told(admin: Shell) -> None:
+def test_unknown_name_is_reported(admin: Shell) -> None:
     done = admin.run("keys", "revoke", "nobody", "--yes")
     assert (done.returncode, "nobody" in only_line(done.stderr)) == (1, True)
 
@@ -185,27 +181,25 @@ def test_a_name_that_there_is_not_is_told(admin: Shell) -> None:
         (("tenants", "change", "acct_a"), "--strict-schemas"),
     ],
 )
-def test_a_wrong_usage_says_what_is_right(lonely: Shell, words: tuple[str, ...], says: str) -> None:
-    done = lonely.run(*words)
+def test_usage_error_names_the_fix(offline: Shell, words: tuple[str, ...], says: str) -> None:
+    done = offline.run(*words)
     assert done.returncode == 2
     assert says in done.stderr.decode()
 
 
-def test_a_local_key_is_made_beside_a_running_relay_and_works_there_at_once(
-    guarded: tuple[Service, str], folder: Path
-) -> None:
-    service, _ = guarded
-    shell = Shell(RELAY_DATA_DIR=str(folder / "data"))
-    made = shell.document("keys", "create", "rescue", "--local")
+def test_local_key_works_immediately_on_running_relay(secured_relay: tuple[Service, str], relay_dir: Path) -> None:
+    service, _ = secured_relay
+    shell = Shell(RELAY_DATA_DIR=str(relay_dir / "data"))
+    made = shell.run_json("keys", "create", "rescue", "--local")
     assert made["scopes"] == ["admin"]
     again = shell.run("keys", "create", "rescue", "--local")
     assert (again.returncode, "rescue" in again.stderr.decode()) == (1, True)
-    nowhere = shell.run("keys", "create", "--local", "--tenant", "acct_nobody")
-    assert (nowhere.returncode, "acct_nobody" in nowhere.stderr.decode()) == (1, True)
+    unknown_tenant = shell.run("keys", "create", "--local", "--tenant", "acct_nobody")
+    assert (unknown_tenant.returncode, "acct_nobody" in unknown_tenant.stderr.decode()) == (1, True)
     assert Shell(RELAY_URL=service.url, RELAY_API_KEY=made["secret"]).run("keys", "list").returncode == 0
 
 
-def test_a_local_key_needs_a_database_and_says_so() -> None:
+def test_local_key_requires_a_database() -> None:
     shell = Shell(DATABASE_URL=f"postgresql://nobody@{LOOPBACK}:1/none", RELAY_SECRET_KEYS="A" * 43 + "=")
     done = shell.run("keys", "create", "--local")
     assert done.returncode == 1
@@ -228,10 +222,8 @@ def test_a_local_key_needs_a_database_and_says_so() -> None:
         (("sources", "create", "shop", "--auth", "hmac"), {"auth": ["hmac"]}, ["s3cret", "hmac"]),
     ],
 )
-def test_a_person_is_told_what_the_secret_is_for_and_that_it_is_shown_once(
-    words: tuple[str, ...], made: dict[str, Any], says: list[str]
-) -> None:
+def test_terminal_shows_how_to_use_new_secret(words: tuple[str, ...], made: dict[str, Any], says: list[str]) -> None:
     with scripted(lambda _: (201, {"id": "x_1", "name": "shop", "secret": "s3cret", **made})) as api:
-        shown = on_a_terminal(Shell(RELAY_URL=api.url), *words)
+        shown = run_on_terminal(Shell(RELAY_URL=api.url), *words)
     for each in says:
         assert each in shown

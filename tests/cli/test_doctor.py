@@ -9,14 +9,14 @@ from typing import Any
 
 import pytest
 
-from relay.admin.doctor.findings import CHECK_SECONDS
-from tests.cli.conftest import Shell, broken, on_a_terminal
+from relay.admin.doctor.findings import CHECK_TIMEOUT_SECONDS
+from tests.cli.conftest import Shell, run_on_terminal, write_broken_library
 from tests.support.installation import LOOPBACK, Service, free_port
 from tests.support.messages import numbers
 
 
 @pytest.fixture
-def beside(relay: Service, shell: Shell) -> Shell:
+def configured_shell(relay: Service, shell: Shell) -> Shell:
     """Provide a shell with the running Relay's settings."""
     started = relay.started
     shell.environment |= {
@@ -30,20 +30,22 @@ def beside(relay: Service, shell: Shell) -> Shell:
 
 
 @pytest.fixture
-def lonely(lonely: Shell, tmp_path: Path) -> Shell:
+def offline(offline: Shell, tmp_path: Path) -> Shell:
     """Provide a shell that checks only this test's directory and ports, never the default ones."""
     binds = ("RELAY_BIND", "RELAY_METRICS_BIND", "RELAY_TESTKIT_BIND")
-    lonely.environment |= {"RELAY_DATA_DIR": str(tmp_path), **{name: f"{LOOPBACK}:{free_port()}" for name in binds}}
-    return lonely
+    offline.environment |= {"RELAY_DATA_DIR": str(tmp_path), **{name: f"{LOOPBACK}:{free_port()}" for name in binds}}
+    return offline
 
 
 def by_check(document: Any) -> dict[str, str]:
     return {each["check"]: each["level"] for each in document["checks"]}
 
 
-def test_nothing_is_wrong_with_a_relay_that_runs(relay: Service, beside: Shell) -> None:
-    beside.document("endpoints", "add", f"{relay.started['receiver']}/ok", "--name", "healthy", "--type", "healthy.*")
-    done = beside.run("doctor", "--endpoint", "healthy")
+def test_healthy_relay_passes_all_checks(relay: Service, configured_shell: Shell) -> None:
+    configured_shell.run_json(
+        "endpoints", "add", f"{relay.started['receiver']}/ok", "--name", "healthy", "--type", "healthy.*"
+    )
+    done = configured_shell.run("doctor", "--endpoint", "healthy")
     document = json.loads(done.stdout)
     levels = by_check(document)
     assert (document["ok"], done.returncode) == ((False, 1) if levels["disk"] == "fault" else (True, 0))
@@ -52,61 +54,63 @@ def test_nothing_is_wrong_with_a_relay_that_runs(relay: Service, beside: Shell) 
     assert {level for check, level in levels.items() if check != "disk"} == {"ok"}
 
 
-def test_a_shell_without_the_settings_of_the_relay_that_runs_is_told_so_once(relay: Service, beside: Shell) -> None:
-    del beside.environment["RELAY_ALLOW_PRIVATE_ENDPOINTS"]
-    beside.document(
+def test_settings_mismatch_and_stuck_deliveries_are_warnings(relay: Service, configured_shell: Shell) -> None:
+    del configured_shell.environment["RELAY_ALLOW_PRIVATE_ENDPOINTS"]
+    configured_shell.run_json(
         "endpoints", "add", f"{relay.started['receiver']}/status/410", "--name", "departed", "--type", "departed.now"
     )
-    receipt = beside.document("send", "departed.now")["receipt_id"]
-    beside.run("receipt", receipt, "--watch")
-    beside.document("endpoints", "add", f"{relay.started['receiver']}/ok", "--name", "local", "--type", "local.*")
-    checks = json.loads(beside.run("doctor").stdout)["checks"]
-    told = {each["check"]: (each["level"], each["text"]) for each in checks}
-    assert told["egress"][0] == "warning"
-    assert "endpoint local" not in told
-    level, text = told["endpoint departed"]
+    receipt = configured_shell.run_json("send", "departed.now")["receipt_id"]
+    configured_shell.run("receipt", receipt, "--watch")
+    configured_shell.run_json(
+        "endpoints", "add", f"{relay.started['receiver']}/ok", "--name", "local", "--type", "local.*"
+    )
+    checks = json.loads(configured_shell.run("doctor").stdout)["checks"]
+    findings = {each["check"]: (each["level"], each["text"]) for each in checks}
+    assert findings["egress"][0] == "warning"
+    assert "endpoint local" not in findings
+    level, text = findings["endpoint departed"]
     assert (level, "relay endpoints resume departed" in text) == ("warning", True)
-    level, text = told["dead letters"]
+    level, text = findings["dead letters"]
     assert (level, "relay dlq list" in text) == ("warning", True)
 
 
-def test_a_fault_is_1_and_a_person_sees_a_line_for_each_check(lonely: Shell, tmp_path: Path) -> None:
-    done = lonely.run("doctor")
+def test_error_exits_1_and_terminal_shows_one_line_per_check(offline: Shell, tmp_path: Path) -> None:
+    done = offline.run("doctor")
     assert (done.returncode, done.stderr) == (1, b"")
     document = json.loads(done.stdout)
     assert document["ok"] is False
-    lines = on_a_terminal(lonely, "doctor").splitlines()
+    lines = run_on_terminal(offline, "doctor").splitlines()
     assert [line.split()[0] for line in lines] == [each["level"] for each in document["checks"]]
     assert [line for line in lines if "`relay up`" in line]
     assert list(tmp_path.iterdir()) == []
 
 
-def test_a_check_that_hangs_for_ever_is_told_and_not_waited_for(lonely: Shell, tmp_path: Path) -> None:
+def test_hanging_check_times_out(offline: Shell, tmp_path: Path) -> None:
     never_written = tmp_path / "certificate.pem"
     os.mkfifo(never_written)
-    lonely.environment |= {
+    offline.environment |= {
         "RELAY_TLS_CERT": str(never_written),
         "RELAY_TLS_KEY": str(never_written),
     }
-    done = lonely.spawn("doctor")
+    done = offline.spawn("doctor")
     assert (done.returncode, done.stderr) == (1, b"")
     texts = {each["check"]: each["text"] for each in json.loads(done.stdout)["checks"]}
     assert by_check(json.loads(done.stdout))["certificate"] == "fault"
-    assert numbers(texts["certificate"]) == [CHECK_SECONDS]
+    assert numbers(texts["certificate"]) == [CHECK_TIMEOUT_SECONDS]
 
 
-def test_faults_of_the_settings_are_found_too(lonely: Shell) -> None:
-    done = lonely.run("doctor", environment={"RELAY_BINDD": "x", "RELAY_WORKERS": "many"})
+def test_invalid_settings_are_findings(offline: Shell) -> None:
+    done = offline.run("doctor", environment={"RELAY_BINDD": "x", "RELAY_WORKERS": "many"})
     assert done.returncode == 1
     checks = json.loads(done.stdout)["checks"]
     assert {(each["check"], each["level"]) for each in checks} == {("settings", "fault")}
     assert ("RELAY_BINDD" in checks[0]["text"], "RELAY_WORKERS" in checks[1]["text"]) == (True, True)
 
 
-def test_a_library_that_cannot_be_imported_is_a_finding_beside_the_others(lonely: Shell, tmp_path: Path) -> None:
+def test_import_error_is_a_finding_and_other_checks_run(offline: Shell, tmp_path: Path) -> None:
     """On Debian 12's Python, the broker client needs a library that later versions do not."""
-    broken("redis", tmp_path)
-    done = lonely.spawn(
+    write_broken_library("redis", tmp_path)
+    done = offline.spawn(
         "doctor", environment={"PYTHONPATH": str(tmp_path), "RELAY_BROKER_URL": f"redis://{LOOPBACK}:{free_port()}"}
     )
     assert (done.returncode, done.stderr) == (1, b"")

@@ -15,31 +15,40 @@ from threading import Thread
 import pytest
 
 from relay.cli.main import COMMANDS
-from tests.cli.conftest import EXAMPLE_KEY, Shell, broken, only_line
+from tests.cli.conftest import EXAMPLE_KEY, Shell, only_line, write_broken_library
 from tests.cli.scripted_api import scripted
 from tests.support.installation import LOOPBACK, free_port
 from tests.support.messages import numbers
 
-HEAVY = {"asyncio", "asyncpg", "fastapi", "httpx", "pycurl", "rich", "starlette", "uvicorn", "relay.app", "relay.store"}
+HEAVY_MODULES = {
+    "asyncio",
+    "asyncpg",
+    "fastapi",
+    "httpx",
+    "pycurl",
+    "rich",
+    "starlette",
+    "uvicorn",
+    "relay.app",
+    "relay.store",
+}
 
 
 def slow(command):
     return pytest.param(command, marks=pytest.mark.slow)
 
 
-def test_the_help_and_its_list_load_no_command_and_no_room() -> None:
+def test_help_imports_no_heavy_modules() -> None:
     program = "import sys; from relay.cli.main import main; main(['--help']); print(*sys.modules, file=sys.stderr)"
     done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True)
-    assert HEAVY & set(done.stderr.split()) == set()
+    assert HEAVY_MODULES & set(done.stderr.split()) == set()
     assert [name for name in COMMANDS if f"  {name}" not in done.stdout] == []
 
 
 @pytest.mark.parametrize(("command", "library"), [("verify", "asyncpg"), ("endpoints list", "httpx")])
-def test_a_library_that_cannot_be_imported_is_one_line_with_what_to_do(
-    lonely: Shell, tmp_path: Path, command: str, library: str
-) -> None:
-    broken(library, tmp_path)
-    done = lonely.spawn(*command.split(), environment={"PYTHONPATH": str(tmp_path)})
+def test_import_error_is_one_line_with_advice(offline: Shell, tmp_path: Path, command: str, library: str) -> None:
+    write_broken_library(library, tmp_path)
+    done = offline.spawn(*command.split(), environment={"PYTHONPATH": str(tmp_path)})
     assert done.returncode == 1
     assert "No module named 'missing_part'" in only_line(done.stderr)
     assert "requirements.lock" in only_line(done.stderr)
@@ -48,15 +57,15 @@ def test_a_library_that_cannot_be_imported_is_one_line_with_what_to_do(
 @pytest.mark.parametrize(
     "words", [(b"send", b"\xff"), (b"receipt", b"rcp_\xe9"), (b"dlq", b"list", b"--type", b"\xff.paid")]
 )
-def test_an_argument_that_is_no_text_is_a_wrong_usage(lonely: Shell, words: tuple[bytes, ...]) -> None:
-    done = lonely.run(*map(os.fsdecode, words))
+def test_undecodable_argument_is_a_usage_error(offline: Shell, words: tuple[bytes, ...]) -> None:
+    done = offline.run(*map(os.fsdecode, words))
     assert done.returncode == 2
     assert ascii(os.fsdecode(words[-1])) in only_line(done.stderr)
 
 
 @pytest.mark.parametrize("words", [(), ("endpoints",)], ids=["relay", "relay endpoints"])
-def test_without_a_command_the_help_is_shown_as_a_wrong_usage(lonely: Shell, words: tuple[str, ...]) -> None:
-    done = lonely.run(*words)
+def test_missing_command_prints_help_and_exits_2(offline: Shell, words: tuple[str, ...]) -> None:
+    done = offline.run(*words)
     assert done.returncode == 2
     assert b"Commands:" in done.stderr
 
@@ -85,16 +94,16 @@ def test_without_a_command_the_help_is_shown_as_a_wrong_usage(lonely: Shell, wor
     ],
     ids=lambda case: " ".join(case) if isinstance(case, tuple) else "",
 )
-def test_a_wrong_usage_is_one_line_and_2(lonely: Shell, words: tuple[str, ...], says: str) -> None:
-    done = lonely.run(*words)
+def test_usage_error_is_one_line_and_exits_2(offline: Shell, words: tuple[str, ...], says: str) -> None:
+    done = offline.run(*words)
     assert done.returncode == 2
     assert re.search(says, only_line(done.stderr))
     assert done.stdout == b""
 
 
 @pytest.mark.parametrize("command", ["config", "send a.b", "up", "gateway", "migrate", "testkit", "endpoints list"])
-def test_all_faults_of_the_settings_are_told_at_once_by_every_command(lonely: Shell, command: str) -> None:
-    done = lonely.run(*command.split(), environment={"RELAY_BINDD": "x", "RELAY_WORKERS": "many"})
+def test_every_command_reports_all_invalid_settings(offline: Shell, command: str) -> None:
+    done = offline.run(*command.split(), environment={"RELAY_BINDD": "x", "RELAY_WORKERS": "many"})
     assert done.returncode == 2
     unknown, invalid = done.stderr.decode().splitlines()
     assert set(re.findall(r"RELAY_\w+", unknown)) == {"RELAY_BINDD", "RELAY_BIND"}
@@ -114,49 +123,49 @@ def test_all_faults_of_the_settings_are_told_at_once_by_every_command(lonely: Sh
         "redis://default:9021?hunter2@127.0.0.1",
     ],
 )
-def test_a_brokers_url_that_a_dispatcher_refuses_is_found_before_it_starts(lonely: Shell, url: str) -> None:
-    done = lonely.run("config", environment={"RELAY_BROKER_URL": url})
+def test_config_rejects_invalid_broker_url(offline: Shell, url: str) -> None:
+    done = offline.run("config", environment={"RELAY_BROKER_URL": url})
     assert (done.returncode, b"hunter2" in done.stderr + done.stdout) == (2, False)
     assert "RELAY_BROKER_URL" in only_line(done.stderr)
 
 
-def test_the_dispatcher_rejects_a_broker_url_with_the_same_error_as_config(lonely: Shell) -> None:
+def test_the_dispatcher_rejects_a_broker_url_with_the_same_error_as_config(offline: Shell) -> None:
     environment = {"RELAY_BROKER_URL": f"redis://:hunter2@{LOOPBACK}:1/abc"}
-    told = [lonely.run("config", environment=environment), lonely.spawn("dispatcher", environment=environment)]
-    assert [(done.returncode, b"hunter2" in done.stderr + done.stdout) for done in told] == [(2, False)] * 2
-    assert told[0].stderr == told[1].stderr
+    results = [offline.run("config", environment=environment), offline.spawn("dispatcher", environment=environment)]
+    assert [(done.returncode, b"hunter2" in done.stderr + done.stdout) for done in results] == [(2, False)] * 2
+    assert results[0].stderr == results[1].stderr
 
 
 @pytest.mark.parametrize("command", ["gateway", "migrate", slow("dispatcher"), slow("up")])
-def test_an_outside_database_without_keys_is_a_wrong_usage(lonely: Shell, command: str) -> None:
+def test_external_database_without_keys_is_a_usage_error(offline: Shell, command: str) -> None:
     settings = {
         "DATABASE_URL": f"postgresql://relay@{LOOPBACK}:1/relay",
         "RELAY_BIND": f"{LOOPBACK}:0",
         "RELAY_METRICS_BIND": f"{LOOPBACK}:0",
     }
-    done = (lonely.run if command == "migrate" else lonely.spawn)(command, environment=settings)
+    done = (offline.run if command == "migrate" else offline.spawn)(command, environment=settings)
     assert done.returncode == 2
     assert "RELAY_SECRET_KEYS" in only_line(done.stderr)
     assert "relay secret-key" in only_line(done.stderr)
 
 
 @pytest.mark.parametrize("command", ["up", "migrate", slow("gateway"), slow("dispatcher")])
-def test_a_database_that_is_away_is_told_without_its_password(lonely: Shell, command: str) -> None:
+def test_unreachable_database_error_hides_password(offline: Shell, command: str) -> None:
     settings = {
         "DATABASE_URL": f"postgresql://relay:hunter2@{LOOPBACK}:1/relay",
         "RELAY_SECRET_KEYS": EXAMPLE_KEY,
         "RELAY_BIND": f"{LOOPBACK}:0",
         "RELAY_METRICS_BIND": f"{LOOPBACK}:0",
     }
-    done = (lonely.run if command == "migrate" else lonely.spawn)(command, environment=settings)
+    done = (offline.run if command == "migrate" else offline.spawn)(command, environment=settings)
     assert done.returncode == 1
     assert "DATABASE_URL" in only_line(done.stderr)
     assert b"hunter2" not in done.stderr + done.stdout
 
 
 @pytest.mark.parametrize("command", ["dispatcher", "migrate", slow("gateway")])
-def test_without_any_database_the_ways_to_one_are_named(lonely: Shell, command: str, tmp_path: Path) -> None:
-    done = (lonely.run if command == "migrate" else lonely.spawn)(
+def test_missing_database_error_lists_the_options(offline: Shell, command: str, tmp_path: Path) -> None:
+    done = (offline.run if command == "migrate" else offline.spawn)(
         command, environment={"RELAY_DATA_DIR": str(tmp_path)}
     )
     assert done.returncode == 1
@@ -164,19 +173,17 @@ def test_without_any_database_the_ways_to_one_are_named(lonely: Shell, command: 
     assert list(tmp_path.iterdir()) == []
 
 
-def test_the_url_of_no_broker_is_refused_at_the_start_and_its_password_is_not_told(
-    lonely: Shell, tmp_path: Path
-) -> None:
+def test_up_rejects_invalid_broker_url_and_hides_password(offline: Shell, tmp_path: Path) -> None:
     url = "redis+sentinel://:hunter2@127.0.0.1"
-    done = lonely.spawn("up", environment={"RELAY_BROKER_URL": url, "RELAY_DATA_DIR": str(tmp_path / "data")})
+    done = offline.spawn("up", environment={"RELAY_BROKER_URL": url, "RELAY_DATA_DIR": str(tmp_path / "data")})
     assert done.returncode == 2
     assert "RELAY_BROKER_URL" in only_line(done.stderr)
     assert b"hunter2" not in done.stderr
     assert list(tmp_path.iterdir()) == []
 
 
-def test_a_relay_that_is_not_there_is_told_with_the_remedy(lonely: Shell) -> None:
-    done = lonely.run("endpoints", "list")
+def test_unreachable_relay_suggests_relay_up(offline: Shell) -> None:
+    done = offline.run("endpoints", "list")
     assert done.returncode == 1
     assert re.search(r"Connection refused.*`relay up`", only_line(done.stderr))
 
@@ -185,24 +192,24 @@ def no_endpoints(_):
     return 200, {"data": [], "next_cursor": None}
 
 
-def test_a_proxy_of_the_environment_is_not_asked_for_a_relay_on_this_machine(lonely: Shell) -> None:
+def test_proxy_is_bypassed_for_local_relay(offline: Shell) -> None:
     with scripted(no_endpoints) as proxy, scripted(no_endpoints) as api:
-        done = lonely.run("endpoints", "list", environment={"HTTP_PROXY": proxy.url, "RELAY_URL": api.url})
+        done = offline.run("endpoints", "list", environment={"HTTP_PROXY": proxy.url, "RELAY_URL": api.url})
     assert (done.returncode, len(api.calls), proxy.calls) == (0, 1, [])
 
 
-def test_a_proxy_of_the_environment_is_asked_for_a_relay_elsewhere(lonely: Shell) -> None:
+def test_proxy_is_used_for_remote_relay(offline: Shell) -> None:
     # The command treats this spelling of 127.0.0.1 as a remote host. Even without the proxy, nothing leaves loopback.
     elsewhere = f"http://127.1:{free_port()}"
     with scripted(no_endpoints) as proxy:
-        done = lonely.run("endpoints", "list", environment={"HTTP_PROXY": proxy.url, "RELAY_URL": elsewhere})
+        done = offline.run("endpoints", "list", environment={"HTTP_PROXY": proxy.url, "RELAY_URL": elsewhere})
     assert done.returncode == 0
     assert [call.path.partition("?")[0] for call in proxy.calls] == [f"{elsewhere}/v1/endpoints"]
-    unreachable = lonely.run("endpoints", "list", environment={"RELAY_URL": elsewhere})
+    unreachable = offline.run("endpoints", "list", environment={"RELAY_URL": elsewhere})
     assert (unreachable.returncode, "relay up" in only_line(unreachable.stderr)) == (1, False)
 
 
-class Stranger(BaseHTTPRequestHandler):
+class NonRelayHandler(BaseHTTPRequestHandler):
     """A handler that returns the same HTML page for every GET."""
 
     status = 200
@@ -222,8 +229,8 @@ class Stranger(BaseHTTPRequestHandler):
 
 
 @contextmanager
-def stranger(status: int) -> Iterator[str]:
-    handler = type("Answering", (Stranger,), {"status": status})
+def non_relay_server(status: int) -> Iterator[str]:
+    handler = type("Answering", (NonRelayHandler,), {"status": status})
     with HTTPServer((LOOPBACK, 0), handler) as server:
         Thread(target=server.serve_forever, kwargs={"poll_interval": 0.01}, daemon=True).start()
         yield f"http://{LOOPBACK}:{server.server_port}"
@@ -231,21 +238,21 @@ def stranger(status: int) -> Iterator[str]:
 
 
 @pytest.mark.parametrize("status", [200, 302, 404, 502])
-def test_a_server_that_is_no_relay_is_recognised(lonely: Shell, status: int) -> None:
-    with stranger(status) as url:
-        done = lonely.run("receipt", "rcp_1", environment={"RELAY_URL": url})
+def test_non_relay_server_is_recognized(offline: Shell, status: int) -> None:
+    with non_relay_server(status) as url:
+        done = offline.run("receipt", "rcp_1", environment={"RELAY_URL": url})
     assert done.returncode == 1
     assert status in numbers(only_line(done.stderr))
     assert "RELAY_URL" in only_line(done.stderr)
 
 
-def test_a_key_with_odd_characters_is_a_wrong_usage(lonely: Shell) -> None:
-    done = lonely.run("endpoints", "list", environment={"RELAY_API_KEY": "key\x01"})
+def test_api_key_with_control_characters_is_a_usage_error(offline: Shell) -> None:
+    done = offline.run("endpoints", "list", environment={"RELAY_API_KEY": "key\x01"})
     assert done.returncode == 2
     assert "RELAY_API_KEY" in only_line(done.stderr)
 
 
-def test_the_environment_may_be_empty() -> None:
+def test_empty_environment_is_supported() -> None:
     done = subprocess.run(
         [sys.executable, "-m", "relay", "config"], env={}, cwd=os.fspath(Path.cwd()), capture_output=True, check=False
     )

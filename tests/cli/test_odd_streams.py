@@ -18,9 +18,9 @@ from typing import Any
 import pytest
 
 from scripts.docs.cli_reference import commands
-from tests.cli.conftest import EXAMPLE_KEY, Shell, on_a_terminal, only_line
-from tests.cli.scripted_api import Answer, Call, ScriptedApi, scripted
-from tests.cli.test_streams import ASCII, ODD
+from tests.cli.conftest import EXAMPLE_KEY, Shell, only_line, run_on_terminal
+from tests.cli.scripted_api import Call, ScriptedApi, ScriptedResponse, scripted
+from tests.cli.test_streams import ASCII, UNUSUAL_TEXT
 from tests.support.installation import RELAY, START_SECONDS
 
 RECEIPT_ID = "rcp_" + "1" * 32
@@ -35,7 +35,7 @@ DELIVERY = {
     "id": DELIVERY_ID,
     "receipt_id": RECEIPT_ID,
     "endpoint_id": ENDPOINT_ID,
-    "consumer": ODD,
+    "consumer": UNUSUAL_TEXT,
     "status": "dead",
     "attempts": 1,
     "generation": 0,
@@ -44,7 +44,7 @@ DELIVERY = {
     "waiting_for": None,
     "reason": "permanent_failure",
     "boundary": "B3",
-    "last_error": ODD,
+    "last_error": UNUSUAL_TEXT,
     "redriven_at": None,
     "discarded_at": None,
     "endpoint_state": "active",
@@ -58,7 +58,7 @@ ATTEMPT = {
     "deferred_for_ms": None,
     "status_code": 400,
     "error_class": None,
-    "snippet": ODD,
+    "snippet": UNUSUAL_TEXT,
     "wait_ms": 0.1,
     "connect_ms": None,
     "send_ms": None,
@@ -67,8 +67,8 @@ ATTEMPT = {
 }
 RECEIPT = {
     "receipt_id": RECEIPT_ID,
-    "event_id": ODD,
-    "type": ODD,
+    "event_id": UNUSUAL_TEXT,
+    "type": UNUSUAL_TEXT,
     "received_at": AT,
     "state": "closed",
     "outcome": "closed_incomplete",
@@ -76,15 +76,15 @@ RECEIPT = {
     "deliveries": [DELIVERY],
     "delivery_count": 1,
     "discarded": 1,
-    "timeline": [{"boundary": "B1", "what": "checked", "at_ms": 0.1, "consumer": ODD}],
+    "timeline": [{"boundary": "B1", "what": "checked", "at_ms": 0.1, "consumer": UNUSUAL_TEXT}],
 }
 ENDPOINT = {
     "id": ENDPOINT_ID,
-    "name": ODD,
-    "url": f"https://example.com/{ODD}",
+    "name": UNUSUAL_TEXT,
+    "url": f"https://example.com/{UNUSUAL_TEXT}",
     "event_types": ["*"],
     "state": "active",
-    "headers": {"X-Odd": ODD},
+    "headers": {"X-Odd": UNUSUAL_TEXT},
     "closed_by": None,
     "opens_at": None,
     "previous_secret_expires_at": None,
@@ -92,31 +92,38 @@ ENDPOINT = {
 LETTER = {
     "receipt_id": RECEIPT_ID,
     "delivery_id": DELIVERY_ID,
-    "consumer": ODD,
-    "type": ODD,
+    "consumer": UNUSUAL_TEXT,
+    "type": UNUSUAL_TEXT,
     "reason": "permanent_failure",
     "attempts": 1,
-    "last_error": ODD,
+    "last_error": UNUSUAL_TEXT,
     "dead_at": AT,
 }
-REDRIVEN = {"id": DELIVERY_ID, "endpoint_id": ENDPOINT_ID, "consumer": ODD, "generation": 1}
+REDRIVEN = {"id": DELIVERY_ID, "endpoint_id": ENDPOINT_ID, "consumer": UNUSUAL_TEXT, "generation": 1}
 
-KEY = {"id": KEY_ID, "tenant": TENANT_ID, "name": ODD, "scopes": ["read"], "source": ODD, "created_at": AT}
+KEY = {
+    "id": KEY_ID,
+    "tenant": TENANT_ID,
+    "name": UNUSUAL_TEXT,
+    "scopes": ["read"],
+    "source": UNUSUAL_TEXT,
+    "created_at": AT,
+}
 SOURCE = {
     "id": SOURCE_ID,
     "tenant": TENANT_ID,
-    "name": ODD,
+    "name": UNUSUAL_TEXT,
     "auth": ["hmac"],
-    "certificate_subject": ODD,
+    "certificate_subject": UNUSUAL_TEXT,
     "previous_secret_expires_at": None,
 }
-TENANT = {"id": TENANT_ID, "name": ODD, "strict_schemas": False, "created_at": AT}
-SCHEMA = {"name": "invoice.paid/v3", "type": "invoice.paid", "version": "v3", "created_at": AT, "digest": ODD}
+TENANT = {"id": TENANT_ID, "name": UNUSUAL_TEXT, "strict_schemas": False, "created_at": AT}
+SCHEMA = {"name": "invoice.paid/v3", "type": "invoice.paid", "version": "v3", "created_at": AT, "digest": UNUSUAL_TEXT}
 
-ANSWERS = {
-    "POST /v1/events": {"receipt_id": RECEIPT_ID, "deliveries": [{"consumer": ODD}]},
-    "POST /v1/events/batch": {"data": [{"receipt_id": RECEIPT_ID, "deliveries": [{"consumer": ODD}]}]},
-    "POST /v1/endpoints": {**ENDPOINT, "secret": ODD},
+RESPONSES = {
+    "POST /v1/events": {"receipt_id": RECEIPT_ID, "deliveries": [{"consumer": UNUSUAL_TEXT}]},
+    "POST /v1/events/batch": {"data": [{"receipt_id": RECEIPT_ID, "deliveries": [{"consumer": UNUSUAL_TEXT}]}]},
+    "POST /v1/endpoints": {**ENDPOINT, "secret": UNUSUAL_TEXT},
     f"PATCH /v1/endpoints/{ENDPOINT_ID}": ENDPOINT,
     f"DELETE /v1/endpoints/{ENDPOINT_ID}": None,
     f"POST /v1/endpoints/{ENDPOINT_ID}/resume": ENDPOINT,
@@ -124,10 +131,10 @@ ANSWERS = {
     "POST /v1/keys": {**KEY, "secret": "rk_x"},
     f"DELETE /v1/keys/{KEY_ID}": None,
     "GET /v1/sources": {"data": [SOURCE], "next_cursor": None},
-    "POST /v1/sources": {**SOURCE, "secret": ODD},
+    "POST /v1/sources": {**SOURCE, "secret": UNUSUAL_TEXT},
     f"PATCH /v1/sources/{SOURCE_ID}": SOURCE,
     f"DELETE /v1/sources/{SOURCE_ID}": None,
-    f"POST /v1/sources/{SOURCE_ID}/rotate": {"id": SOURCE_ID, "secret": ODD, "previous_secret_expires_at": AT},
+    f"POST /v1/sources/{SOURCE_ID}/rotate": {"id": SOURCE_ID, "secret": UNUSUAL_TEXT, "previous_secret_expires_at": AT},
     "POST /v1/tenants": TENANT,
     f"PATCH /v1/tenants/{TENANT_ID}": TENANT,
     f"DELETE /v1/tenants/{TENANT_ID}": None,
@@ -153,7 +160,7 @@ ANSWERS = {
     "POST /v1/dead-letters/discard": {"dry_run": False, "count": 2, "more": False},
 }
 
-SHOWING = [
+READ_COMMANDS = [
     f"receipt {RECEIPT_ID}",
     f"receipt {RECEIPT_ID} --watch",
     "receipt --state closed",
@@ -164,7 +171,7 @@ SHOWING = [
     "dlq list",
     "dlq redrive --dry-run",
 ]
-DOING = [
+WRITE_COMMANDS = [
     "send invoice.paid {folder}/schema.json",
     "send --batch {folder}/events.jsonl",
     "endpoints add https://example.com/hooks",
@@ -189,21 +196,21 @@ DOING = [
     "dlq redrive --yes",
     "dlq discard --yes",
 ]
-AT_HOME = ["migrate", "keys create --local", "keys reencrypt", "secret-key --add"]
+LOCAL_WRITE_COMMANDS = ["migrate", "keys create --local", "keys reencrypt", "secret-key --add"]
 """Commands that make changes without a running Relay."""
 
-CHANGES_NOTHING = {
+READ_ONLY = {
     *("audit", "config", "deliveries", "doctor", "endpoints list", "endpoints show", "keys list", "receipt", "verify"),
     *("schemas list", "schemas show", "sources list", "tenants list", "top", "dlq list"),
 }
-RUNS = {"up", "gateway", "dispatcher", "testkit"}
+SERVICES = {"up", "gateway", "dispatcher", "testkit"}
 
 DISK_FULL = os.strerror(errno.ENOSPC)
 
 QUIET: Any = {"stdin": subprocess.DEVNULL, "capture_output": True}
 """Keeps a subprocess from reading the test runner's stdin."""
 
-each_command = pytest.mark.parametrize("command", [*SHOWING, *DOING], indirect=True)
+each_command = pytest.mark.parametrize("command", [*READ_COMMANDS, *WRITE_COMMANDS], indirect=True)
 
 
 @pytest.fixture
@@ -214,118 +221,122 @@ def command(request: pytest.FixtureRequest, tmp_path: Path) -> str:
     return str(request.param).format(folder=tmp_path)
 
 
-def test_every_command_that_changes_something_is_among_these() -> None:
+def test_every_command_is_classified() -> None:
     """Add each new command to one of the lists above."""
     every = {" ".join(context.command_path.split()[1:]) for context, _ in commands()}
-    done = {name for name in every for line in (*DOING, *AT_HOME) if f"{line} ".startswith(f"{name} ")}
-    measures = {name for name in every if name.startswith("loadtest ")}
-    assert every == done | CHANGES_NOTHING | RUNS | measures
-    assert not done & CHANGES_NOTHING
+    done = {
+        name for name in every for line in (*WRITE_COMMANDS, *LOCAL_WRITE_COMMANDS) if f"{line} ".startswith(f"{name} ")
+    }
+    load_tests = {name for name in every if name.startswith("loadtest ")}
+    assert every == done | READ_ONLY | SERVICES | load_tests
+    assert not done & READ_ONLY
 
 
 @pytest.fixture
-def api(lonely: Shell) -> Iterator[ScriptedApi]:
+def api(offline: Shell) -> Iterator[ScriptedApi]:
     """Provide a fake API whose text fields contain non-ASCII and control characters."""
 
-    def answer(call: Call) -> Answer:
-        return 200, ANSWERS[f"{call.method} {call.path.partition('?')[0]}"]
+    def respond(call: Call) -> ScriptedResponse:
+        return 200, RESPONSES[f"{call.method} {call.path.partition('?')[0]}"]
 
-    with scripted(answer) as odd:
-        lonely.environment |= {**ASCII, "RELAY_URL": odd.url}
-        yield odd
-
-
-@each_command
-def test_in_an_ascii_locale_the_output_is_json_in_ascii(api: ScriptedApi, lonely: Shell, command: str) -> None:
-    assert lonely.document(*command.split())
+    with scripted(respond) as server:
+        offline.environment |= {**ASCII, "RELAY_URL": server.url}
+        yield server
 
 
 @each_command
-def test_on_an_ascii_terminal_odd_text_is_escaped(api: ScriptedApi, lonely: Shell, command: str) -> None:
-    shown = on_a_terminal(lonely, *command.split(), columns=80)
+def test_ascii_locale_gets_ascii_json(api: ScriptedApi, offline: Shell, command: str) -> None:
+    assert offline.run_json(*command.split())
+
+
+@each_command
+def test_ascii_terminal_gets_escaped_text(api: ScriptedApi, offline: Shell, command: str) -> None:
+    shown = run_on_terminal(offline, *command.split(), columns=80)
     assert "Traceback" not in shown
     assert shown.isascii()
     assert not set(shown) & {"\x1b", "\x07"} - ({"\x1b"} if "\x1b[?25" in shown else set())
 
 
 @each_command
-def test_a_reader_who_leaves_early_is_no_fault(api: ScriptedApi, lonely: Shell, command: str) -> None:
+def test_broken_pipe_is_not_an_error(api: ScriptedApi, offline: Shell, command: str) -> None:
     reading, writing = os.pipe()
     os.close(reading)
     with os.fdopen(writing, "wb") as pipe:
-        gone = lonely.run(*command.split(), stdout=pipe)
+        gone = offline.run(*command.split(), stdout=pipe)
     assert (gone.returncode, gone.stderr) == (0, b"")
 
 
 @pytest.mark.requires_tool("bash")
 @pytest.mark.slow
-def test_piping_into_head_succeeds(api: ScriptedApi, lonely: Shell) -> None:
-    words = ["bash", "-c", 'set -o pipefail; "$0" endpoints list | head -1', str(RELAY)]
-    done = subprocess.run(words, env=lonely.environment, timeout=START_SECONDS, check=False, **QUIET)
+def test_piping_into_head_succeeds(api: ScriptedApi, offline: Shell) -> None:
+    args = ["bash", "-c", 'set -o pipefail; "$0" endpoints list | head -1', str(RELAY)]
+    done = subprocess.run(args, env=offline.environment, timeout=START_SECONDS, check=False, **QUIET)
     assert (done.returncode, done.stderr) == (0, b"")
 
 
 @pytest.mark.parametrize("command", ["dlq list"])
 @pytest.mark.slow
-def test_a_closed_stdout_is_no_fault(api: ScriptedApi, lonely: Shell, command: str) -> None:
-    words = ["sh", "-c", f'exec "$0" {command} >&-', str(RELAY)]
-    done = subprocess.run(words, env=lonely.environment, timeout=START_SECONDS, check=False, **QUIET)
+def test_closed_stdout_is_not_an_error(api: ScriptedApi, offline: Shell, command: str) -> None:
+    args = ["sh", "-c", f'exec "$0" {command} >&-', str(RELAY)]
+    done = subprocess.run(args, env=offline.environment, timeout=START_SECONDS, check=False, **QUIET)
     assert (done.returncode, done.stderr) == (0, b"")
 
 
-def test_whoever_is_started_has_the_descriptors_that_were_closed() -> None:
+def test_child_processes_inherit_reopened_streams() -> None:
     """Otherwise, the workers of `relay up` exit silently when its stderr is closed."""
     child = "import os; [os.fstat(each) for each in range(3)]"
     code = (
-        "import subprocess, sys\nfrom relay.cli.output.streams import prepared_streams\n"
-        f"with prepared_streams():\n    sys.exit(subprocess.run([sys.executable, '-c', {child!r}]).returncode)"
+        "import subprocess, sys\nfrom relay.cli.output.streams import open_streams\n"
+        f"with open_streams():\n    sys.exit(subprocess.run([sys.executable, '-c', {child!r}]).returncode)"
     )
-    words = ["sh", "-c", 'exec "$0" -c "$1" <&- >&- 2>&-', sys.executable, code]
-    assert subprocess.run(words, timeout=START_SECONDS, check=False).returncode == 0
+    args = ["sh", "-c", 'exec "$0" -c "$1" <&- >&- 2>&-', sys.executable, code]
+    assert subprocess.run(args, timeout=START_SECONDS, check=False).returncode == 0
 
 
-@pytest.mark.parametrize("command", DOING, indirect=True)
-def test_a_deed_whose_description_cannot_be_written_is_done(api: ScriptedApi, lonely: Shell, command: str) -> None:
+@pytest.mark.parametrize("command", WRITE_COMMANDS, indirect=True)
+def test_write_command_succeeds_when_output_fails(api: ScriptedApi, offline: Shell, command: str) -> None:
     with Path("/dev/full").open("wb") as full:
-        done = lonely.run(*command.split(), stdout=full)
+        done = offline.run(*command.split(), stdout=full)
     assert done.returncode == 0
     assert DISK_FULL in only_line(done.stderr)
 
 
-@pytest.mark.parametrize("line", AT_HOME)
-def test_a_deed_at_home_whose_description_cannot_be_written_is_done(
-    lonely: Shell, database_dsn: str, tmp_path: Path, line: str
+@pytest.mark.parametrize("line", LOCAL_WRITE_COMMANDS)
+def test_local_write_command_succeeds_when_output_fails(
+    offline: Shell, database_dsn: str, tmp_path: Path, line: str
 ) -> None:
     """These commands change a database or a key file without a running Relay."""
     keys = tmp_path / "secret-keys"
     keys.touch(0o600)
     keys.write_text(f"{EXAMPLE_KEY}\n")
-    home = {"RELAY_DATA_DIR": str(tmp_path)}
-    there = {"DATABASE_URL": database_dsn, "RELAY_SECRET_KEYS": EXAMPLE_KEY}
+    embedded = {"RELAY_DATA_DIR": str(tmp_path)}
+    external = {"DATABASE_URL": database_dsn, "RELAY_SECRET_KEYS": EXAMPLE_KEY}
     with Path("/dev/full").open("wb") as full:
-        done = lonely.run(
-            *line.split(), stdout=full, environment={**ASCII, **(home if line.startswith("secret-key") else there)}
+        done = offline.run(
+            *line.split(),
+            stdout=full,
+            environment={**ASCII, **(embedded if line.startswith("secret-key") else external)},
         )
     assert done.returncode == 0, done.stderr
     assert DISK_FULL in done.stderr.decode().splitlines()[-1]
 
 
-@pytest.mark.parametrize("command", SHOWING)
-def test_what_only_shows_fails_where_it_cannot_show(api: ScriptedApi, lonely: Shell, command: str) -> None:
+@pytest.mark.parametrize("command", READ_COMMANDS)
+def test_read_command_fails_when_output_fails(api: ScriptedApi, offline: Shell, command: str) -> None:
     with Path("/dev/full").open("wb") as full:
-        done = lonely.run(*command.split(), stdout=full)
+        done = offline.run(*command.split(), stdout=full)
     assert done.returncode == 1
     assert DISK_FULL in only_line(done.stderr)
 
 
-def test_a_deed_that_is_refused_is_not_done_whatever_the_output(api: ScriptedApi, lonely: Shell) -> None:
-    api.answer = lambda _: (409, {"code": "not_redrivable", "detail": ODD})
+def test_rejected_command_fails_when_output_also_fails(api: ScriptedApi, offline: Shell) -> None:
+    api.respond = lambda _: (409, {"code": "not_redrivable", "detail": UNUSUAL_TEXT})
     with Path("/dev/full").open("wb") as full:
-        done = lonely.run("redrive", DELIVERY_ID, stdout=full)
+        done = offline.run("redrive", DELIVERY_ID, stdout=full)
     assert done.returncode == 1
     assert only_line(done.stderr).endswith("(not_redrivable)")
     assert done.stderr.isascii()
 
 
-def test_odd_text_comes_back_from_json_as_it_was(api: ScriptedApi, lonely: Shell) -> None:
-    assert json.loads(lonely.run("dlq", "list").stdout)[0]["last_error"] == ODD
+def test_unusual_text_round_trips_through_json(api: ScriptedApi, offline: Shell) -> None:
+    assert json.loads(offline.run("dlq", "list").stdout)[0]["last_error"] == UNUSUAL_TEXT

@@ -8,13 +8,13 @@ from pathlib import Path
 
 import pytest
 
-from relay.app.wiring.key_warnings import key_notes
+from relay.app.wiring.key_warnings import key_warnings
 from relay.domain.auth.secret import Secret
 from relay.store.db.database import Database
-from relay.store.encryption.keys import agree_on_keys
+from relay.store.encryption.keys import register_keys
 from relay.store.encryption.vault import Vault, new_key
-from tests.cli.conftest import Shell, on_a_terminal, only_line
-from tests.store.world import TENANT, WIDE, World, new_id
+from tests.cli.conftest import Shell, only_line, run_on_terminal
+from tests.store.world import TENANT, UNLIMITED, Harness, new_id
 from tests.support.messages import numbers
 
 OLD, NEW, LOST = new_key(), new_key(), new_key()
@@ -24,81 +24,80 @@ def shell_with(dsn: str, *keys: Secret) -> Shell:
     return Shell(DATABASE_URL=dsn, RELAY_SECRET_KEYS=",".join(key.expose() for key in keys))
 
 
-async def endpoints(database: Database, *keys: Secret, name: str) -> None:
+async def add_endpoint(database: Database, *keys: Secret, name: str) -> None:
     """Create an endpoint as a process with these keys would."""
     vault = Vault(keys)
-    await agree_on_keys(database, vault)
-    await World.over(database, vault=vault).add_endpoint(replace(WIDE, name=name))
+    await register_keys(database, vault)
+    await Harness.for_database(database, vault=vault).add_endpoint(replace(UNLIMITED, name=name))
 
 
 def fingerprint(key: Secret) -> str:
     return Vault([key]).newest.hex()[:8]
 
 
-async def test_a_person_is_told_which_keys_are_not_needed_any_more(database_dsn: str, database: Database) -> None:
-    await endpoints(database, OLD, name="ledger")
-    shown = on_a_terminal(shell_with(database_dsn, NEW, OLD), "keys", "reencrypt")
+async def test_terminal_lists_retired_keys(database_dsn: str, database: Database) -> None:
+    await add_endpoint(database, OLD, name="ledger")
+    shown = run_on_terminal(shell_with(database_dsn, NEW, OLD), "keys", "reencrypt")
     summary, retired = shown.splitlines()
     assert numbers(summary)[0] == 1
     assert (fingerprint(OLD) in retired, fingerprint(NEW) in shown) == (True, False)
 
 
-async def test_a_key_that_is_yet_to_come_is_never_called_one_that_can_be_removed(
-    database_dsn: str, database: Database
-) -> None:
-    await endpoints(database, OLD, name="ledger")
+async def test_never_used_key_is_not_listed_as_retired(database_dsn: str, database: Database) -> None:
+    await add_endpoint(database, OLD, name="ledger")
     shell = shell_with(database_dsn, OLD, NEW)
     done = shell.run("keys", "reencrypt")
     assert done.returncode == 0
     assert fingerprint(NEW) in only_line(done.stderr)
     assert [each["state"] for each in json.loads(done.stdout)["keys"]] == ["in_force", "never_used"]
     # The key appears in the warning, and not again in a line about retired keys.
-    assert on_a_terminal(shell, "keys", "reencrypt").count(fingerprint(NEW)) == 1
+    assert run_on_terminal(shell, "keys", "reencrypt").count(fingerprint(NEW)) == 1
 
 
-async def test_of_three_keys_the_one_that_was_sealed_with_is_named_alone(database_dsn: str, database: Database) -> None:
-    await endpoints(database, OLD, name="ledger")
+async def test_only_previously_used_key_is_listed_as_retired(database_dsn: str, database: Database) -> None:
+    await add_endpoint(database, OLD, name="ledger")
     shell = shell_with(database_dsn, NEW, LOST, OLD)
-    _, retired, warning = on_a_terminal(shell, "keys", "reencrypt").splitlines()
+    _, retired, warning = run_on_terminal(shell, "keys", "reencrypt").splitlines()
     assert (fingerprint(OLD) in retired, fingerprint(LOST) in retired) == (True, False)
     assert (fingerprint(OLD) in warning, fingerprint(LOST) in warning) == (False, True)
 
 
-async def test_with_one_key_there_is_nothing_to_do(database_dsn: str, database: Database) -> None:
-    await endpoints(database, OLD, name="ledger")
-    shown = on_a_terminal(shell_with(database_dsn, OLD), "keys", "reencrypt")
+async def test_single_key_needs_no_reencryption(database_dsn: str, database: Database) -> None:
+    await add_endpoint(database, OLD, name="ledger")
+    shown = run_on_terminal(shell_with(database_dsn, OLD), "keys", "reencrypt")
     (line,) = shown.splitlines()
     assert "RELAY_SECRET_KEYS" in line
     assert fingerprint(OLD) not in line
 
 
-async def test_a_retired_key_in_front_retires_no_other(database_dsn: str, database: Database) -> None:
-    await agree_on_keys(database, Vault([OLD]))
+async def test_retired_key_listed_first_is_rejected(database_dsn: str, database: Database) -> None:
+    await register_keys(database, Vault([OLD]))
     assert shell_with(database_dsn, NEW, OLD).run("keys", "reencrypt").returncode == 0
     done = shell_with(database_dsn, OLD, NEW).run("keys", "reencrypt")
     assert done.returncode == 1
     assert only_line(done.stderr)
-    keys = shell_with(database_dsn, NEW, OLD).document("keys", "reencrypt")["keys"]
+    keys = shell_with(database_dsn, NEW, OLD).run_json("keys", "reencrypt")["keys"]
     assert [each["state"] for each in keys] == ["in_force", "retired"]
 
 
-async def test_a_person_who_waits_sees_how_far_it_has_come(database_dsn: str, database: Database) -> None:
-    await agree_on_keys(database, Vault([OLD]))
-    sealed = Vault([OLD]).seal(Secret("whsec_one"))
+async def test_terminal_shows_progress(database_dsn: str, database: Database) -> None:
+    await register_keys(database, Vault([OLD]))
+    ciphertext = Vault([OLD]).encrypt(Secret("whsec_one"))
     async with database.connection() as connection:
         await connection.execute(
-            "insert into secrets (id, ciphertext) select gen_random_uuid(), $1 from generate_series(1, 3000)", sealed
+            "insert into secrets (id, ciphertext) select gen_random_uuid(), $1 from generate_series(1, 3000)",
+            ciphertext,
         )
-    shown = on_a_terminal(shell_with(database_dsn, NEW, OLD), "keys", "reencrypt")
+    shown = run_on_terminal(shell_with(database_dsn, NEW, OLD), "keys", "reencrypt")
     assert "3000/3000" in shown
     assert 3_000 in numbers(shown.splitlines()[-2])
     piped = shell_with(database_dsn, NEW, OLD).run("keys", "reencrypt")
     assert (piped.returncode, piped.stderr) == (0, b"")
 
 
-async def test_a_program_gets_numbers(database_dsn: str, database: Database) -> None:
-    await endpoints(database, OLD, name="ledger")
-    found = shell_with(database_dsn, NEW, OLD).document("keys", "reencrypt")
+async def test_json_output_has_counts_and_key_states(database_dsn: str, database: Database) -> None:
+    await add_endpoint(database, OLD, name="ledger")
+    found = shell_with(database_dsn, NEW, OLD).run_json("keys", "reencrypt")
     assert found == {
         "reencrypted": 1,
         "unreadable": [],
@@ -112,11 +111,9 @@ async def test_a_program_gets_numbers(database_dsn: str, database: Database) -> 
     }
 
 
-async def test_a_secret_that_no_key_opens_is_a_failure_that_names_whose_it_is(
-    database_dsn: str, database: Database
-) -> None:
-    await endpoints(database, OLD, name="ledger")
-    await endpoints(database, LOST, OLD, name="forlorn")
+async def test_undecryptable_secret_fails_and_names_its_owner(database_dsn: str, database: Database) -> None:
+    await add_endpoint(database, OLD, name="ledger")
+    await add_endpoint(database, LOST, OLD, name="forlorn")
     done = shell_with(database_dsn, NEW, OLD).run("keys", "reencrypt")
     assert done.returncode == 1
     assert all(part in only_line(done.stderr) for part in ("forlorn", "acct_default", "--give-up"))
@@ -128,37 +125,37 @@ async def test_a_secret_that_no_key_opens_is_a_failure_that_names_whose_it_is(
     given_up = shell_with(database_dsn, NEW, OLD).run("keys", "reencrypt", "--give-up")
     assert given_up.returncode == 0
     assert "relay endpoints rotate-secret" in only_line(given_up.stderr)
-    numbers = json.loads(given_up.stdout)
-    assert (numbers["lost_keys"], numbers["given_up_keys"]) == (1, 1)
+    counts = json.loads(given_up.stdout)
+    assert (counts["lost_keys"], counts["given_up_keys"]) == (1, 1)
 
 
-async def test_after_a_lost_key_is_given_up_and_the_secret_is_new_all_is_well(
-    database_dsn: str, database: Database
-) -> None:
+async def test_succeeds_after_giving_up_lost_key_and_rotating_secret(database_dsn: str, database: Database) -> None:
     """This holds even during the overlap in which the lost secret would still sign."""
-    await endpoints(database, OLD, name="ledger")
-    await agree_on_keys(database, Vault([LOST, OLD]))
-    forlorn = await World.over(database, vault=Vault([LOST, OLD])).add_endpoint(replace(WIDE, name="forlorn"))
+    await add_endpoint(database, OLD, name="ledger")
+    await register_keys(database, Vault([LOST, OLD]))
+    endpoint_id = await Harness.for_database(database, vault=Vault([LOST, OLD])).add_endpoint(
+        replace(UNLIMITED, name="forlorn")
+    )
     shell = shell_with(database_dsn, NEW, OLD)
     assert shell.run("keys", "reencrypt", "--give-up").returncode == 0
-    await World.over(database, vault=Vault([NEW])).endpoints.rotate_secret(
-        TENANT, forlorn, secret_id=new_id(), secret=Secret("whsec_new"), overlap_seconds=3600
+    await Harness.for_database(database, vault=Vault([NEW])).endpoints.rotate_secret(
+        TENANT, endpoint_id, secret_id=new_id(), secret=Secret("whsec_new"), overlap_seconds=3600
     )
     done = shell.run("keys", "reencrypt")
     assert (done.returncode, done.stderr) == (0, b"")
     assert json.loads(done.stdout)["unreadable"] == []
-    assert await key_notes(database, Vault([NEW]), ask=True) == []
+    assert await key_warnings(database, Vault([NEW]), identify_keys=True) == []
 
 
-async def test_other_keys_are_refused_in_a_line(database_dsn: str, database: Database) -> None:
-    await endpoints(database, OLD, name="ledger")
+async def test_unrelated_keys_give_one_line_error(database_dsn: str, database: Database) -> None:
+    await add_endpoint(database, OLD, name="ledger")
     done = shell_with(database_dsn, LOST).run("keys", "reencrypt")
     assert done.returncode == 1
     assert "RELAY_SECRET_KEYS" in only_line(done.stderr)
     assert "`relay keys reencrypt --give-up`" in only_line(done.stderr)
 
 
-def test_a_key_is_added_in_front_of_a_key_file_that_is_there(tmp_path: Path) -> None:
+def test_add_prepends_key_to_existing_file(tmp_path: Path) -> None:
     shell = Shell(RELAY_DATA_DIR=str(tmp_path))
     missing = shell.run("secret-key", "--add")
     assert (missing.returncode, "`relay up`" in only_line(missing.stderr)) == (1, True)
@@ -173,7 +170,7 @@ def test_a_key_is_added_in_front_of_a_key_file_that_is_there(tmp_path: Path) -> 
 
 
 @pytest.mark.parametrize("setting", ["RELAY_SECRET_KEYS", "DATABASE_URL"])
-def test_no_key_is_added_to_a_file_that_nobody_would_read(tmp_path: Path, setting: str) -> None:
+def test_add_is_rejected_when_key_file_is_unused(tmp_path: Path, setting: str) -> None:
     value = OLD.expose() if setting == "RELAY_SECRET_KEYS" else "postgresql://relay@127.0.0.1:1/relay"
     done = Shell(RELAY_DATA_DIR=str(tmp_path), **{setting: value}).run("secret-key", "--add")
     assert done.returncode == 2

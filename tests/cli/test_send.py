@@ -16,23 +16,21 @@ import httpx
 import pytest
 
 from relay.gateway.append.appender import UNAVAILABLE
-from tests.cli.conftest import Shell, on_a_terminal, only_line
+from tests.cli.conftest import Shell, only_line, run_on_terminal
 from tests.cli.scripted_api import scripted
-from tests.support.installation import RELAY, START_SECONDS, TRUSTING_NOBODY, Service
+from tests.support.installation import NO_CA_CONTEXT, RELAY, START_SECONDS, Service
 
 PAYLOAD = b'{"amount":12}'
 
 
 def payload_of(relay: Service, accepted: Any) -> bytes:
     return httpx.get(
-        f"{relay.url}/v1/receipts/{accepted['receipt_id']}/payload", trust_env=False, verify=TRUSTING_NOBODY
+        f"{relay.url}/v1/receipts/{accepted['receipt_id']}/payload", trust_env=False, verify=NO_CA_CONTEXT
     ).content
 
 
 @pytest.mark.parametrize(("piped", "sent"), [(PAYLOAD, PAYLOAD), (b"", b"{}")], ids=["something", "nothing"])
-def test_what_is_piped_is_the_payload_without_being_named(
-    relay: Service, shell: Shell, piped: bytes, sent: bytes
-) -> None:
+def test_piped_stdin_is_the_default_payload(relay: Service, shell: Shell, piped: bytes, sent: bytes) -> None:
     reading, writing = os.pipe()
     os.write(writing, piped)
     os.close(writing)
@@ -41,27 +39,25 @@ def test_what_is_piped_is_the_payload_without_being_named(
 
 
 @pytest.mark.parametrize(("held", "sent"), [(PAYLOAD, PAYLOAD), (b"", b"{}")], ids=["something", "nothing"])
-def test_a_file_on_stdin_is_the_payload(relay: Service, shell: Shell, tmp_path: Path, held: bytes, sent: bytes) -> None:
+def test_redirected_file_is_the_payload(relay: Service, shell: Shell, tmp_path: Path, held: bytes, sent: bytes) -> None:
     (tmp_path / "event").write_bytes(held)
     with (tmp_path / "event").open("rb") as stdin:
         done = shell.run("send", "redirected.in", stdin=stdin)
     assert payload_of(relay, json.loads(done.stdout)) == sent
 
 
-def test_nothing_is_read_from_a_device_or_for_a_file_that_is_named(
-    relay: Service, shell: Shell, tmp_path: Path
-) -> None:
+def test_stdin_is_ignored_for_device_or_named_file(relay: Service, shell: Shell, tmp_path: Path) -> None:
     with Path(os.devnull).open("rb") as null:
         done = shell.run("send", "null.in", stdin=null)
     assert payload_of(relay, json.loads(done.stdout)) == b"{}"
 
     (tmp_path / "event.json").write_bytes(PAYLOAD)
-    accepted = shell.document("send", "named.in", str(tmp_path / "event.json"), stdin=b"something else")
+    accepted = shell.run_json("send", "named.in", str(tmp_path / "event.json"), stdin=b"something else")
     assert payload_of(relay, accepted) == PAYLOAD
 
 
-def test_a_person_at_a_terminal_sends_an_empty_object_without_being_waited_for(shell: Shell) -> None:
-    assert re.search(r"rcp_[0-9a-f]{32}", on_a_terminal(shell, "send", "typed.in"))
+def test_terminal_stdin_is_not_waited_for(shell: Shell) -> None:
+    assert re.search(r"rcp_[0-9a-f]{32}", run_on_terminal(shell, "send", "typed.in"))
 
 
 @contextmanager
@@ -73,7 +69,7 @@ def idle_pipe() -> Iterator[tuple[int, int]]:
         os.close(reading)
 
 
-def test_an_open_pipe_on_which_nothing_comes_is_told_and_then_read(relay: Service, shell: Shell) -> None:
+def test_idle_pipe_prints_notice_and_is_then_read(relay: Service, shell: Shell) -> None:
     with idle_pipe() as (reading, writing):
         process = subprocess.Popen(
             [str(RELAY), "send", "late.in"],
@@ -85,43 +81,43 @@ def test_an_open_pipe_on_which_nothing_comes_is_told_and_then_read(relay: Servic
         assert process.stderr is not None
         kill = threading.Timer(START_SECONDS, process.kill)
         kill.start()
-        told = process.stderr.readline()
+        notice = process.stderr.readline()
         os.write(writing, PAYLOAD)
         os.close(writing)
         out, _ = process.communicate()
         kill.cancel()
-    assert "stdin" in only_line(told)
+    assert "stdin" in only_line(notice)
     assert payload_of(relay, json.loads(out)) == PAYLOAD
 
 
-def test_a_stdin_that_cannot_be_read_is_a_wrong_usage(lonely: Shell, tmp_path: Path) -> None:
+def test_unreadable_stdin_is_a_usage_error(offline: Shell, tmp_path: Path) -> None:
     with (tmp_path / "file").open("wb") as write_only:
-        done = lonely.run("send", "unreadable.in", stdin=write_only)
+        done = offline.run("send", "unreadable.in", stdin=write_only)
     assert done.returncode == 2
     assert re.search(r"stdin.*Bad file descriptor", only_line(done.stderr))
 
 
 @pytest.mark.parametrize("payload", [b'{"s":"x\\ud83d"}', b'{"\\ud800":1}', b'{"s":"\\udc00\\ud800"}'])
-def test_half_a_surrogate_pair_is_sent_and_its_receipt_shown(relay: Service, shell: Shell, payload: bytes) -> None:
-    accepted = shell.document("send", "half.pair", stdin=payload)
+def test_lone_surrogate_is_sent_and_receipt_is_shown(relay: Service, shell: Shell, payload: bytes) -> None:
+    accepted = shell.run_json("send", "half.pair", stdin=payload)
     assert payload_of(relay, accepted) == payload
-    assert "half.pair" in on_a_terminal(shell, "receipt", accepted["receipt_id"])
+    assert "half.pair" in run_on_terminal(shell, "receipt", accepted["receipt_id"])
 
 
-def test_half_a_surrogate_pair_in_a_batch_is_sent_and_as_a_name_refused(relay: Service, shell: Shell) -> None:
+def test_lone_surrogate_is_allowed_in_batch_payload_but_not_event_id(relay: Service, shell: Shell) -> None:
     """An event ID may contain only visible ASCII characters."""
     payload = b'{"s":"x\\ud83d"}'
-    sent = shell.document("send", "--batch", "-", stdin=b'{"type":"half.pair","payload":%b}' % payload)
+    sent = shell.run_json("send", "--batch", "-", stdin=b'{"type":"half.pair","payload":%b}' % payload)
     assert payload_of(relay, sent["data"][0]) == payload
     done = shell.run("send", "--batch", "-", stdin=b'{"type":"half.pair","event_id":"\\ud800","payload":1}')
     assert (done.returncode, "(malformed)" in only_line(done.stderr)) == (1, True)
 
 
-def test_who_is_to_send_again_is_told_of_the_key_that_was_given(lonely: Shell) -> None:
+def test_retry_advice_depends_on_key_option(offline: Shell) -> None:
     problem = {"code": "database_unavailable", "detail": UNAVAILABLE.detail}
     with scripted(lambda _: (503, problem)) as api:
-        lonely.environment["RELAY_URL"] = api.url
-        errors = {only_line(lonely.run("send", "a", *given).stderr) for given in ((), ("--key", "a"))}
+        offline.environment["RELAY_URL"] = api.url
+        errors = {only_line(offline.run("send", "a", *given).stderr) for given in ((), ("--key", "a"))}
     assert len(errors) == 2
     for error in errors:
         assert ("--key" in error, "database_unavailable" in error, "Idempotency-Key" in error) == (True, True, False)

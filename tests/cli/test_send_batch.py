@@ -11,12 +11,12 @@ import httpx
 import pytest
 
 from relay.cli.input import batch
-from tests.cli.conftest import Shell, on_a_terminal, only_line
-from tests.cli.scripted_api import Answer, Call, scripted
-from tests.support.installation import TRUSTING_NOBODY, Service
+from tests.cli.conftest import Shell, only_line, run_on_terminal
+from tests.cli.scripted_api import Call, ScriptedResponse, scripted
+from tests.support.installation import NO_CA_CONTEXT, Service
 from tests.support.messages import numbers
 
-ODD_PAYLOADS = [b'{"n": 1.0, "n": 1e400}', b'"\\ud800"', b"[ 1,2 ]", b"null"]
+UNUSUAL_PAYLOADS = [b'{"n": 1.0, "n": 1e400}', b'"\\ud800"', b"[ 1,2 ]", b"null"]
 
 
 def event(payload: bytes) -> bytes:
@@ -25,22 +25,22 @@ def event(payload: bytes) -> bytes:
 
 def payloads(relay: Service, results: Any) -> list[bytes]:
     paths = [f"{relay.url}/v1/receipts/{each['receipt_id']}/payload" for each in results]
-    return [httpx.get(path, trust_env=False, verify=TRUSTING_NOBODY).content for path in paths]
+    return [httpx.get(path, trust_env=False, verify=NO_CA_CONTEXT).content for path in paths]
 
 
-def test_each_line_of_a_file_is_an_event_byte_for_byte(relay: Service, shell: Shell, tmp_path: Path) -> None:
-    (tmp_path / "events.ndjson").write_bytes(b"\r\n".join(map(event, ODD_PAYLOADS)) + b"\n\n")
-    sent = shell.document("send", "--batch", str(tmp_path / "events.ndjson"))
-    assert payloads(relay, sent["data"]) == ODD_PAYLOADS
+def test_each_line_is_sent_byte_for_byte(relay: Service, shell: Shell, tmp_path: Path) -> None:
+    (tmp_path / "events.ndjson").write_bytes(b"\r\n".join(map(event, UNUSUAL_PAYLOADS)) + b"\n\n")
+    sent = shell.run_json("send", "--batch", str(tmp_path / "events.ndjson"))
+    assert payloads(relay, sent["data"]) == UNUSUAL_PAYLOADS
 
 
-def test_a_json_array_is_taken_from_stdin(relay: Service, shell: Shell) -> None:
-    text = b" [" + b" ,\n".join(event(each) for each in (ODD_PAYLOADS[0], ODD_PAYLOADS[2])) + b"]\n"
-    sent = shell.document("send", "--batch", "-", stdin=text)
-    assert payloads(relay, sent["data"]) == [ODD_PAYLOADS[0], ODD_PAYLOADS[2]]
+def test_json_array_is_read_from_stdin(relay: Service, shell: Shell) -> None:
+    text = b" [" + b" ,\n".join(event(each) for each in (UNUSUAL_PAYLOADS[0], UNUSUAL_PAYLOADS[2])) + b"]\n"
+    sent = shell.run_json("send", "--batch", "-", stdin=text)
+    assert payloads(relay, sent["data"]) == [UNUSUAL_PAYLOADS[0], UNUSUAL_PAYLOADS[2]]
 
 
-def test_one_refused_event_makes_it_1_and_spoils_no_other(shell: Shell) -> None:
+def test_rejected_event_exits_1_and_others_are_accepted(shell: Shell) -> None:
     done = shell.run("send", "--batch", "-", stdin=event(b"1") + b'\n{"payload": 2}\n' + event(b"3"))
     assert done.returncode == 1
     assert (numbers(only_line(done.stderr))[0], "type_missing" in only_line(done.stderr)) == (2, True)
@@ -59,49 +59,49 @@ def test_one_refused_event_makes_it_1_and_spoils_no_other(shell: Shell) -> None:
     ],
     ids=["type", "key", "no file", "bad line", "bad array", "nothing"],
 )
-def test_what_cannot_be_sent_is_a_wrong_usage(lonely: Shell, words: tuple[str, ...], stdin: bytes, says: str) -> None:
-    done = lonely.run("send", *words, stdin=stdin)
+def test_invalid_input_is_a_usage_error(offline: Shell, words: tuple[str, ...], stdin: bytes, says: str) -> None:
+    done = offline.run("send", *words, stdin=stdin)
     assert done.returncode == 2
     assert re.search(says, only_line(done.stderr))
 
 
-def accepting(call: Call) -> Answer:
+def accept_all(call: Call) -> ScriptedResponse:
     return 202, {"data": [{"receipt_id": f"rcp_{each['payload']}"} for each in call.body]}
 
 
-def many(count: int) -> bytes:
+def event_lines(count: int) -> bytes:
     return b"\n".join(event(str(number).encode()) for number in range(count))
 
 
-def test_many_events_are_several_requests_in_order(lonely: Shell) -> None:
-    with scripted(accepting) as api:
-        lonely.environment["RELAY_URL"] = api.url
-        sent = lonely.document("send", "--batch", "-", stdin=many(2_300))
+def test_large_batch_is_split_into_ordered_requests(offline: Shell) -> None:
+    with scripted(accept_all) as api:
+        offline.environment["RELAY_URL"] = api.url
+        sent = offline.run_json("send", "--batch", "-", stdin=event_lines(2_300))
     assert [len(call.body) for call in api.calls] == [1_000, 1_000, 300]
     assert [each["receipt_id"] for each in sent["data"]] == [f"rcp_{number}" for number in range(2_300)]
 
 
-def test_large_events_are_fewer_in_a_request() -> None:
+def test_requests_are_split_by_size() -> None:
     requests = batch._requests([b"x" * 60, b"x" * 30, b"x" * 200, b"x"], max_bytes=100)
     assert [[len(each) for each in request] for request in requests] == [[60, 30], [200], [1]]
 
 
-def test_a_failure_halfway_tells_how_far_it_came(lonely: Shell) -> None:
-    def answer(call: Call) -> Answer:
-        return accepting(call) if len(call.body) == 1_000 else (503, {"code": "overloaded", "title": "later"})
+def test_error_midway_reports_progress(offline: Shell) -> None:
+    def respond(call: Call) -> ScriptedResponse:
+        return accept_all(call) if len(call.body) == 1_000 else (503, {"code": "overloaded", "title": "later"})
 
-    with scripted(answer) as api:
-        lonely.environment["RELAY_URL"] = api.url
-        done = lonely.run("send", "--batch", "-", stdin=many(1_001))
+    with scripted(respond) as api:
+        offline.environment["RELAY_URL"] = api.url
+        done = offline.run("send", "--batch", "-", stdin=event_lines(1_001))
     assert done.returncode == 1
     assert sorted(numbers(only_line(done.stderr))) == [1_000, 1_000, 1_001]
     assert "overloaded" in only_line(done.stderr)
 
 
-def test_a_person_sees_how_many_were_accepted(lonely: Shell, tmp_path: Path) -> None:
-    (tmp_path / "events.ndjson").write_bytes(many(2_300))
-    with scripted(accepting) as api:
-        lonely.environment["RELAY_URL"] = api.url
-        shown = on_a_terminal(lonely, "send", "--batch", str(tmp_path / "events.ndjson"))
+def test_terminal_shows_accepted_count(offline: Shell, tmp_path: Path) -> None:
+    (tmp_path / "events.ndjson").write_bytes(event_lines(2_300))
+    with scripted(accept_all) as api:
+        offline.environment["RELAY_URL"] = api.url
+        shown = run_on_terminal(offline, "send", "--batch", str(tmp_path / "events.ndjson"))
     assert "1000/2300" in shown
     assert numbers(shown.splitlines()[-1])[-2:] == [2_300, 0]

@@ -14,7 +14,7 @@ from tests.cli.conftest import Shell, only_line
 from tests.support.installation import RELAY, START_SECONDS
 
 ASCII = {"LC_ALL": "C", "PYTHONUTF8": "0", "PYTHONCOERCECLOCALE": "0", "PYTHONIOENCODING": "ascii"}
-ODD = "caf\u00e9 \u202f\U0001f600 \u202egnp.exe \x1b[31mred\x07 \ud800"
+UNUSUAL_TEXT = "caf\u00e9 \u202f\U0001f600 \u202egnp.exe \x1b[31mred\x07 \ud800"
 
 
 @pytest.mark.parametrize(
@@ -31,19 +31,19 @@ ODD = "caf\u00e9 \u202f\U0001f600 \u202egnp.exe \x1b[31mred\x07 \ud800"
         ("back\\slash", "back\\slash"),
     ],
 )
-def test_what_could_steer_a_terminal_is_escaped_and_the_rest_is_left(text: str, shown: str) -> None:
+def test_only_control_characters_are_escaped(text: str, shown: str) -> None:
     assert printable(text) == shown
 
 
-def test_a_key_for_a_shell_is_bare_even_when_piped(lonely: Shell) -> None:
-    key = lonely.run("secret-key").stdout.decode().strip()
+def test_secret_key_is_printed_bare_when_piped(offline: Shell) -> None:
+    key = offline.run("secret-key").stdout.decode().strip()
     assert len(key) == 44
-    assert json.loads(lonely.run("secret-key", "--json").stdout)["key"] != key
+    assert json.loads(offline.run("secret-key", "--json").stdout)["key"] != key
 
 
-def test_piped_output_is_json_in_ascii_in_every_locale(lonely: Shell) -> None:
+def test_piped_output_is_json_in_ascii_in_every_locale(offline: Shell) -> None:
     data = {"RELAY_DATA_DIR": "/srv/caf\u00e9"}
-    done = lonely.spawn("config", environment={**ASCII, **data})
+    done = offline.spawn("config", environment={**ASCII, **data})
     assert done.returncode == 0, done.stderr
     assert done.stdout.isascii()
     (value,) = [row["value"] for row in json.loads(done.stdout) if row["name"] == "RELAY_DATA_DIR"]
@@ -51,9 +51,9 @@ def test_piped_output_is_json_in_ascii_in_every_locale(lonely: Shell) -> None:
     assert value.encode("utf-8", "surrogateescape").decode() == "/srv/caf\u00e9"
 
 
-def test_secrets_are_stars_and_origins_are_told(lonely: Shell) -> None:
+def test_config_redacts_secrets_and_shows_origins(offline: Shell) -> None:
     settings = {"DATABASE_URL": "postgresql://relay:hunter2@db/relay", "RELAY_ALLOW_PRIVATE_ENDPOINTS": "true"}
-    done = lonely.run("config", environment=settings)
+    done = offline.run("config", environment=settings)
     shown = {row["name"]: row for row in json.loads(done.stdout)}
     assert shown["DATABASE_URL"]["value"] == "postgresql://relay:***@db/relay"
     assert shown["RELAY_REQUIRE_HTTPS"]["origin"] == "follows RELAY_ALLOW_PRIVATE_ENDPOINTS"
@@ -61,22 +61,22 @@ def test_secrets_are_stars_and_origins_are_told(lonely: Shell) -> None:
 
 
 @pytest.mark.parametrize("command", ["config", "--help"])
-def test_a_reader_who_has_seen_enough_is_no_fault(lonely: Shell, command: str) -> None:
+def test_broken_pipe_is_not_an_error(offline: Shell, command: str) -> None:
     reading, writing = os.pipe()
     os.close(reading)
     with os.fdopen(writing, "wb") as pipe:
-        done = lonely.spawn(*command.split(), stdout=pipe)
+        done = offline.spawn(*command.split(), stdout=pipe)
     assert (done.returncode, done.stderr) == (0, b"")
 
 
-def test_a_command_that_only_shows_fails_where_it_cannot_show(lonely: Shell) -> None:
+def test_read_command_fails_when_output_fails(offline: Shell) -> None:
     with Path("/dev/full").open("wb") as full:
-        done = lonely.spawn("config", stdout=full)
+        done = offline.spawn("config", stdout=full)
     assert done.returncode == 1
     assert "No space left on device" in only_line(done.stderr)
 
 
-def test_a_deed_is_done_although_its_description_cannot_be_written(shell: Shell) -> None:
+def test_send_succeeds_when_output_fails(shell: Shell) -> None:
     with Path("/dev/full").open("wb") as full:
         done = shell.run("send", "disk.full", stdout=full, environment=ASCII)
     assert done.returncode == 0
@@ -84,14 +84,14 @@ def test_a_deed_is_done_although_its_description_cannot_be_written(shell: Shell)
 
 
 @pytest.mark.parametrize("closed", ["<&-", "<&- >&- 2>&-"])
-def test_closed_streams_are_no_fault(shell: Shell, closed: str) -> None:
-    words = ["sh", "-c", f'exec "$0" send streams.closed {closed}', str(RELAY)]
-    done = subprocess.run(words, env=shell.environment, timeout=START_SECONDS, capture_output=True, check=False)
+def test_closed_streams_are_not_an_error(shell: Shell, closed: str) -> None:
+    args = ["sh", "-c", f'exec "$0" send streams.closed {closed}', str(RELAY)]
+    done = subprocess.run(args, env=shell.environment, timeout=START_SECONDS, capture_output=True, check=False)
     assert (done.returncode, done.stderr) == (0, b"")
 
 
-def test_odd_text_in_a_receipt_is_valid_json_in_an_ascii_locale(shell: Shell) -> None:
-    payload = json.dumps({"type": "odd.text", "text": ODD}).encode()
+def test_unusual_text_yields_valid_json_in_ascii_locale(shell: Shell) -> None:
+    payload = json.dumps({"type": "odd.text", "text": UNUSUAL_TEXT}).encode()
     accepted = json.loads(shell.run("send", "odd.text", "-", stdin=payload, environment=ASCII).stdout)
     done = shell.run("receipt", accepted["receipt_id"], environment=ASCII)
     assert done.returncode == 0, done.stderr

@@ -14,11 +14,11 @@ import httpx
 import pytest
 
 from relay.tools.embedded import running_dsn
-from tests.cli.conftest import Shell, on_a_terminal, only_line
-from tests.support.installation import START_SECONDS, TRUSTING_NOBODY, Service, eventually
+from tests.cli.conftest import Shell, only_line, run_on_terminal
+from tests.support.installation import NO_CA_CONTEXT, START_SECONDS, Service, eventually
 
 ORPHAN = "0197c0de-0000-7000-8000-000000000000"
-CONTRACT = {"ok", "events", "partitions", "gapless", "hash_mismatches", "unaccounted"}
+REQUIRED_FIELDS = {"ok", "events", "partitions", "gapless", "hash_mismatches", "unaccounted"}
 
 
 @pytest.fixture
@@ -51,10 +51,10 @@ def orphan(data: str) -> Iterator[None]:
         asyncio.run(run("delete from receipts where id = $1", ORPHAN))
 
 
-def test_a_relay_that_runs_is_right_and_says_how_much_of_everything_there_is(shell: Shell, data: str) -> None:
-    shell.document("send", "verified.now", stdin=b"{}")
-    found = shell.document("verify", "--data", data)
-    assert set(found) >= CONTRACT
+def test_consistent_database_passes_with_counts(shell: Shell, data: str) -> None:
+    shell.run_json("send", "verified.now", stdin=b"{}")
+    found = shell.run_json("verify", "--data", data)
+    assert set(found) >= REQUIRED_FIELDS
     assert (found["ok"], found["gapless"], found["hash_mismatches"], found["unaccounted"]) == (True, True, 0, 0)
     assert found["faults"] == []
     (partition,) = found["partitions"]
@@ -63,23 +63,23 @@ def test_a_relay_that_runs_is_right_and_says_how_much_of_everything_there_is(she
     assert found["matched"] == found["delivered"] + found["waiting"] + found["dead"]
 
 
-def test_the_folder_may_be_named_by_the_environment(shell: Shell, data: str) -> None:
+def test_data_directory_can_come_from_environment(shell: Shell, data: str) -> None:
     shell.environment["RELAY_DATA_DIR"] = data
-    assert shell.document("verify")["ok"] is True
+    assert shell.run_json("verify")["ok"] is True
 
 
-def test_a_person_reads_what_was_proved(shell: Shell, data: str) -> None:
-    shell.document("send", "verified.now", stdin=b"{}")
-    shown = on_a_terminal(shell, "verify", "--data", data)
+def test_terminal_shows_summary(shell: Shell, data: str) -> None:
+    shell.run_json("send", "verified.now", stdin=b"{}")
+    shown = run_on_terminal(shell, "verify", "--data", data)
     assert "relay: " not in shown
     assert re.search(r"p06:1-[0-9]+", shown)
     assert re.search(r"unaccounted +0", shown)
 
 
-def test_a_fault_is_1_and_named(shell: Shell, data: str) -> None:
+def test_inconsistency_exits_1_and_is_named(shell: Shell, data: str) -> None:
     with orphan(data):
         done = shell.run("verify", "--data", data)
-        shown = on_a_terminal(shell, "verify", "--data", data)
+        shown = run_on_terminal(shell, "verify", "--data", data)
     found = json.loads(done.stdout)
     assert (done.returncode, found["ok"], found["unaccounted"]) == (1, False, 1)
     receipt = "rcp_" + ORPHAN.replace("-", "")
@@ -89,35 +89,35 @@ def test_a_fault_is_1_and_named(shell: Shell, data: str) -> None:
     assert receipt in shown
 
 
-def test_what_was_found_last_is_a_gauge(shell: Shell, relay: Service, data: str) -> None:
+def test_last_result_is_exported_as_gauge(shell: Shell, relay: Service, data: str) -> None:
     def gauge() -> float:
-        text = httpx.get(relay.started["metrics"][1], trust_env=False, verify=TRUSTING_NOBODY).text
+        text = httpx.get(relay.started["metrics"][1], trust_env=False, verify=NO_CA_CONTEXT).text
         return float(re.search(r"^relay_unaccounted_deliveries(?:\{[^}]*\})? (\S+)$", text, re.MULTILINE)[1])  # type: ignore[index] # the gauge is always exported
 
-    async def shows(number: float) -> None:
-        async def ask() -> bool:
+    async def wait_for_gauge(number: float) -> None:
+        async def check() -> bool:
             return gauge() == number
 
-        await eventually(ask, START_SECONDS, f"the gauge is {number}")
+        await eventually(check, START_SECONDS, f"the gauge is {number}")
 
     with orphan(data):
         assert shell.run("verify", "--data", data).returncode == 1
-        asyncio.run(shows(1.0))
-    assert shell.document("verify", "--data", data)["ok"] is True
-    asyncio.run(shows(0.0))
+        asyncio.run(wait_for_gauge(1.0))
+    assert shell.run_json("verify", "--data", data)["ok"] is True
+    asyncio.run(wait_for_gauge(0.0))
 
 
-def test_no_database_is_told_in_a_line(lonely: Shell, tmp_path: Path) -> None:
-    done = lonely.run("verify", "--data", str(tmp_path))
+def test_missing_database_gives_one_line_error(offline: Shell, tmp_path: Path) -> None:
+    done = offline.run("verify", "--data", str(tmp_path))
     assert (done.returncode, done.stdout) == (1, b"")
     assert str(tmp_path) in only_line(done.stderr)
 
 
-def test_a_database_that_is_away_is_told_in_a_line(lonely: Shell) -> None:
-    lonely.environment |= {
+def test_unreachable_database_gives_one_line_error(offline: Shell) -> None:
+    offline.environment |= {
         "DATABASE_URL": "postgresql://relay:x@127.0.0.1:1/relay",
         "RELAY_SECRET_KEYS": "kfZbZCwrqZg0cxyVZxVGmOn9KdVsz8jzbz8BPzrWmv8=",
     }
-    done = lonely.run("verify")
+    done = offline.run("verify")
     assert (done.returncode, done.stdout) == (1, b"")
     assert "DATABASE_URL" in only_line(done.stderr)

@@ -3,20 +3,20 @@
 import pytest
 
 from tests.api.database import async_fixture, pytest_itemcollected, shared_database
-from tests.api.world import World
-from tests.console.world import ConsoleWorld
+from tests.api.world import Harness
+from tests.console.world import ConsoleHarness
 
 __all__ = ["pytest_itemcollected", "shared_database"]
 
 
 @async_fixture
-async def world(shared_database):
+async def harness(shared_database):
     """The console on a database in its freshly migrated state."""
-    async with shared_database.restored() as resources, World.using(resources) as relay:
-        yield ConsoleWorld.beside(relay)
+    async with shared_database.restored() as resources, Harness.using(resources) as relay:
+        yield ConsoleHarness.wrapping(relay)
 
 
 @pytest.fixture
-def browser(world):
+def browser(harness):
     """A client without a cookie."""
-    return world.browser()
+    return harness.browser()

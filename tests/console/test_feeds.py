@@ -9,39 +9,39 @@ from typing import Any
 import pytest
 from starlette.responses import StreamingResponse
 
-from relay.console.feeds import AWAY, Event, FeedLimits, Feeds
+from relay.console.feeds import DATABASE_DOWN, FeedLimits, Feeds, ServerSentEvent
 from relay.store.db.errors import StoreUnavailable
-from relay.web.problems import ErrorCode, Refused, refuse
+from relay.web.problems import ErrorCode, ProblemError, reject
 from tests.api.world import DEADLINE
-from tests.support.world import real_ambient
+from tests.support.world import real_runtime
 
 
-class Watched:
+class ScriptedPoll:
     """A poll function that waits for the next enqueued result, and returns or raises it."""
 
     def __init__(self) -> None:
-        self.looks = 0
+        self.polls = 0
         self._next: asyncio.Queue[Any] = asyncio.Queue()
 
-    def shows(self, *seen: object) -> None:
-        for each in seen:
+    def enqueue(self, *snapshot: object) -> None:
+        for each in snapshot:
             self._next.put_nowait(each)
 
-    async def is_empty(self) -> None:
+    async def wait_until_consumed(self) -> None:
         """Wait until every enqueued result has been polled."""
         async with asyncio.timeout(DEADLINE):
             await self._next.join()
 
     async def __call__(self) -> Any:
-        self.looks += 1
-        seen = await self._next.get()
+        self.polls += 1
+        snapshot = await self._next.get()
         self._next.task_done()
-        if isinstance(seen, Exception):
-            raise seen
-        return seen
+        if isinstance(snapshot, Exception):
+            raise snapshot
+        return snapshot
 
 
-class Switch:
+class DrainFlag:
     is_on = False
 
     def __call__(self) -> bool:
@@ -49,33 +49,38 @@ class Switch:
 
 
 @pytest.fixture
-def draining() -> Switch:
-    return Switch()
+def draining() -> DrainFlag:
+    return DrainFlag()
 
 
 def feeds_with(is_draining: Callable[[], bool] = lambda: False, **limits: float) -> Feeds:
-    return Feeds(real_ambient(), is_draining, FeedLimits(pause_seconds=0.02, **limits))
+    return Feeds(real_runtime(), is_draining, FeedLimits(pause_seconds=0.02, **limits))
 
 
 @pytest.fixture
-def feeds(draining: Switch) -> Feeds:
+def feeds(draining: DrainFlag) -> Feeds:
     return feeds_with(draining)
 
 
-async def holds() -> bool:
+async def always_valid() -> bool:
     return True
 
 
 def stream(
     feeds: Feeds,
-    look: Callable[[], Awaitable[Any]],
+    poll: Callable[[], Awaitable[Any]],
     *,
     tenant: str = "acct_one",
     key: str = "key",
-    still_holds: Callable[[], Awaitable[bool]] = holds,
+    is_session_valid: Callable[[], Awaitable[bool]] = always_valid,
 ) -> StreamingResponse:
     return feeds.stream(
-        tenant, key, look, every=0.001, write=lambda seen: [Event("seen", str(seen), "7")], still_holds=still_holds
+        tenant,
+        key,
+        poll,
+        interval=0.001,
+        write=lambda snapshot: [ServerSentEvent("seen", str(snapshot), "7")],
+        is_session_valid=is_session_valid,
     )
 
 
@@ -85,7 +90,7 @@ async def body(response: StreamingResponse) -> AsyncIterator[str]:
         yield each
 
 
-async def heard(lines: AsyncIterator[str]) -> str:
+async def next_event(lines: AsyncIterator[str]) -> str:
     """Return the stream's next event, skipping the preamble and keepalives."""
     async with asyncio.timeout(DEADLINE):
         async for each in lines:
@@ -94,165 +99,163 @@ async def heard(lines: AsyncIterator[str]) -> str:
     raise AssertionError("the stream ended")
 
 
-async def ends(lines: AsyncIterator[str]) -> None:
+async def wait_for_end(lines: AsyncIterator[str]) -> None:
     async with asyncio.timeout(DEADLINE):
         async for _ in lines:
             pass
 
 
-async def test_each_line_of_what_is_told_is_a_line_of_data() -> None:
-    assert Event("story", "<p>\r\n</p>", "3").written() == "event: story\nid: 3\ndata: <p>\ndata: </p>\n\n"
+async def test_multiline_data_is_encoded_as_data_lines() -> None:
+    assert ServerSentEvent("story", "<p>\r\n</p>", "3").encode() == "event: story\nid: 3\ndata: <p>\ndata: </p>\n\n"
 
 
-async def test_what_many_watch_is_looked_at_once(feeds: Feeds) -> None:
-    watched = Watched()
-    listeners = [body(stream(feeds, watched)) for _ in range(3)]
-    waiting = [asyncio.create_task(heard(each)) for each in listeners]
+async def test_subscribers_share_one_poll(feeds: Feeds) -> None:
+    source = ScriptedPoll()
+    listeners = [body(stream(feeds, source)) for _ in range(3)]
+    waiting = [asyncio.create_task(next_event(each)) for each in listeners]
     await asyncio.sleep(0)
-    watched.shows("a")
+    source.enqueue("a")
     assert await asyncio.gather(*waiting) == ["event: seen\nid: 7\ndata: a\n\n"] * 3
-    assert watched.looks <= 2
+    assert source.polls <= 2
     for each in listeners:
         await each.aclose()  # type: ignore[attr-defined] # an async generator
 
 
-async def test_who_comes_later_hears_the_last_look(feeds: Feeds) -> None:
-    watched = Watched()
-    watched.shows("a")
-    first = body(stream(feeds, watched))
-    await heard(first)
-    assert "data: a" in await heard(body(stream(feeds, watched)))
+async def test_late_subscriber_receives_latest_snapshot(feeds: Feeds) -> None:
+    source = ScriptedPoll()
+    source.enqueue("a")
+    first = body(stream(feeds, source))
+    await next_event(first)
+    assert "data: a" in await next_event(body(stream(feeds, source)))
 
 
-async def test_what_is_the_same_as_before_is_not_told(feeds: Feeds) -> None:
-    watched = Watched()
-    watched.shows("a", "a", None, "b")
-    lines = body(stream(feeds, watched))
-    assert ["data: a" in await heard(lines), "data: b" in await heard(lines)] == [True, True]
+async def test_unchanged_snapshot_is_not_sent(feeds: Feeds) -> None:
+    source = ScriptedPoll()
+    source.enqueue("a", "a", None, "b")
+    lines = body(stream(feeds, source))
+    assert ["data: a" in await next_event(lines), "data: b" in await next_event(lines)] == [True, True]
 
 
-async def test_what_nobody_watches_is_not_looked_at(feeds: Feeds) -> None:
-    watched = Watched()
-    watched.shows("a")
-    response = stream(feeds, watched)
+async def test_polling_stops_without_subscribers(feeds: Feeds) -> None:
+    source = ScriptedPoll()
+    source.enqueue("a")
+    response = stream(feeds, source)
     lines = response.body_iterator
-    assert watched.looks == 0
+    assert source.polls == 0
     async for each in lines:
         if "event" in str(each):
             break
     await lines.aclose()  # type: ignore[attr-defined] # an async generator
-    looks = watched.looks
-    watched.shows("b", "c")
+    polls = source.polls
+    source.enqueue("b", "c")
     for _ in range(20):
         await asyncio.sleep(0)
-    assert watched.looks == looks
+    assert source.polls == polls
 
 
 async def test_a_stream_ends_with_its_session() -> None:
     feeds = feeds_with(session_check_seconds=0.0)
 
-    async def is_over() -> bool:
+    async def never_valid() -> bool:
         return False
 
-    lines = body(stream(feeds, Watched(), still_holds=is_over))
-    assert await heard(lines) == "event: over\ndata: \n\n"
-    await ends(lines)
+    lines = body(stream(feeds, ScriptedPoll(), is_session_valid=never_valid))
+    assert await next_event(lines) == "event: over\ndata: \n\n"
+    await wait_for_end(lines)
 
 
-async def test_a_stream_whose_session_holds_says_that_it_lives() -> None:
+async def test_stream_with_valid_session_sends_keepalives() -> None:
     feeds = feeds_with(session_check_seconds=0.0)
     async with asyncio.timeout(DEADLINE):
-        async for each in body(stream(feeds, Watched())):
+        async for each in body(stream(feeds, ScriptedPoll())):
             if each == ":\n\n":
                 break
 
 
-async def test_a_stream_ends_when_the_process_is_to_stop(feeds: Feeds, draining: Switch) -> None:
-    lines = body(stream(feeds, Watched()))
-    ending = asyncio.create_task(ends(lines))
+async def test_stream_ends_when_process_drains(feeds: Feeds, draining: DrainFlag) -> None:
+    lines = body(stream(feeds, ScriptedPoll()))
+    ending = asyncio.create_task(wait_for_end(lines))
     await asyncio.sleep(0)
     draining.is_on = True
     await ending
 
 
-async def test_a_database_that_is_away_ends_no_stream(feeds: Feeds) -> None:
-    watched = Watched()
-    watched.shows(StoreUnavailable("away"), StoreUnavailable("away"), "a")
-    lines = body(stream(feeds, watched))
-    assert await heard(lines) == AWAY.written()
-    assert await heard(lines) == "event: state\ndata: live\n\n"
-    assert "data: a" in await heard(lines)
+async def test_stream_survives_database_outage(feeds: Feeds) -> None:
+    source = ScriptedPoll()
+    source.enqueue(StoreUnavailable("away"), StoreUnavailable("away"), "a")
+    lines = body(stream(feeds, source))
+    assert await next_event(lines) == DATABASE_DOWN.encode()
+    assert await next_event(lines) == "event: state\ndata: live\n\n"
+    assert "data: a" in await next_event(lines)
 
 
-async def test_an_api_whose_database_is_away_ends_no_stream_either(feeds: Feeds) -> None:
-    watched = Watched()
-    watched.shows(refuse(ErrorCode.DATABASE_UNAVAILABLE, "away"), "a")
-    lines = body(stream(feeds, watched))
-    assert await heard(lines) == AWAY.written()
-    assert [await heard(lines), "data: a" in await heard(lines)] == ["event: state\ndata: live\n\n", True]
+async def test_stream_survives_database_unavailable_rejection(feeds: Feeds) -> None:
+    source = ScriptedPoll()
+    source.enqueue(reject(ErrorCode.DATABASE_UNAVAILABLE, "away"), "a")
+    lines = body(stream(feeds, source))
+    assert await next_event(lines) == DATABASE_DOWN.encode()
+    assert [await next_event(lines), "data: a" in await next_event(lines)] == ["event: state\ndata: live\n\n", True]
 
 
-async def test_a_look_that_meets_a_bug_ends_its_streams_and_is_logged(
-    feeds: Feeds, caplog: pytest.LogCaptureFixture
-) -> None:
-    watched = Watched()
-    watched.shows(RuntimeError("bug"))
-    await ends(body(stream(feeds, watched)))
+async def test_unexpected_poll_error_ends_streams_and_is_logged(feeds: Feeds, caplog: pytest.LogCaptureFixture) -> None:
+    source = ScriptedPoll()
+    source.enqueue(RuntimeError("bug"))
+    await wait_for_end(body(stream(feeds, source)))
     assert "console_feed_met_bug" in caplog.text
 
 
-async def test_after_a_bug_the_next_stream_looks_anew(feeds: Feeds) -> None:
-    watched = Watched()
-    watched.shows(RuntimeError("bug"))
-    await ends(body(stream(feeds, watched)))
-    watched.shows("a")
-    assert "data: a" in await heard(body(stream(feeds, watched)))
+async def test_next_stream_polls_again_after_unexpected_error(feeds: Feeds) -> None:
+    source = ScriptedPoll()
+    source.enqueue(RuntimeError("bug"))
+    await wait_for_end(body(stream(feeds, source)))
+    source.enqueue("a")
+    assert "data: a" in await next_event(body(stream(feeds, source)))
 
 
-async def test_whoever_cannot_keep_up_is_let_go() -> None:
+async def test_slow_subscriber_is_disconnected() -> None:
     feeds = feeds_with(max_backlog=2)
-    watched = Watched()
-    lines = body(stream(feeds, watched))
-    watched.shows(*range(50))
-    await heard(lines)
-    await watched.is_empty()
-    await ends(lines)
+    source = ScriptedPoll()
+    lines = body(stream(feeds, source))
+    source.enqueue(*range(50))
+    await next_event(lines)
+    await source.wait_until_consumed()
+    await wait_for_end(lines)
 
 
-async def test_more_streams_than_a_process_serves_are_refused() -> None:
+async def test_streams_over_process_limit_are_rejected() -> None:
     feeds = feeds_with(max_streams=1)
-    watched = Watched()
-    watched.shows("a")
-    await heard(body(stream(feeds, watched)))
-    with pytest.raises(Refused) as refused:
-        stream(feeds, watched)
-    assert refused.value.problem.code == "overloaded"
+    source = ScriptedPoll()
+    source.enqueue("a")
+    await next_event(body(stream(feeds, source)))
+    with pytest.raises(ProblemError) as rejected:
+        stream(feeds, source)
+    assert rejected.value.problem.code == "overloaded"
 
 
-async def test_one_tenant_cannot_take_the_streams_of_all() -> None:
+async def test_stream_limit_applies_per_tenant() -> None:
     feeds = feeds_with(max_streams_per_tenant=1)
-    one, other = Watched(), Watched()
-    one.shows("a")
-    other.shows("b")
+    one, other = ScriptedPoll(), ScriptedPoll()
+    one.enqueue("a")
+    other.enqueue("b")
     lines = body(stream(feeds, one))
-    await heard(lines)
-    with pytest.raises(Refused) as refused:
+    await next_event(lines)
+    with pytest.raises(ProblemError) as rejected:
         stream(feeds, one, key="another")
-    assert refused.value.problem.code == "overloaded"
-    assert "data: b" in await heard(body(stream(feeds, other, tenant="acct_other")))
+    assert rejected.value.problem.code == "overloaded"
+    assert "data: b" in await next_event(body(stream(feeds, other, tenant="acct_other")))
 
 
-async def test_who_joins_while_the_database_is_away_is_told_so(feeds: Feeds) -> None:
-    watched = Watched()
-    watched.shows(StoreUnavailable("away"))
-    first = body(stream(feeds, watched))
-    await heard(first)
-    assert await heard(body(stream(feeds, watched))) == AWAY.written()
+async def test_subscriber_joining_during_outage_is_notified(feeds: Feeds) -> None:
+    source = ScriptedPoll()
+    source.enqueue(StoreUnavailable("away"))
+    first = body(stream(feeds, source))
+    await next_event(first)
+    assert await next_event(body(stream(feeds, source))) == DATABASE_DOWN.encode()
 
 
-async def test_a_stream_of_what_is_gone_is_over(feeds: Feeds) -> None:
-    watched = Watched()
-    watched.shows(refuse(ErrorCode.NOT_FOUND, "gone"))
-    lines = body(stream(feeds, watched))
-    assert await heard(lines) == "event: over\ndata: \n\n"
-    await ends(lines)
+async def test_stream_ends_when_resource_is_gone(feeds: Feeds) -> None:
+    source = ScriptedPoll()
+    source.enqueue(reject(ErrorCode.NOT_FOUND, "gone"))
+    lines = body(stream(feeds, source))
+    assert await next_event(lines) == "event: over\ndata: \n\n"
+    await wait_for_end(lines)

@@ -5,19 +5,19 @@ from __future__ import annotations
 import pytest
 from starlette.datastructures import QueryParams
 
-from relay.console.lists import MOST_BACK, Asked, moment, wrong_fields
+from relay.console.lists import MAX_CURSORS, ListRequest, filter_errors, to_rfc3339
 from relay.services.receipts.service import ReceiptQuery
-from relay.web.problems import ErrorCode, Refused, refuse
+from relay.web.problems import ErrorCode, ProblemError, reject
 
 FIELDS = ("type", "since")
 
 
-def asked(query: str) -> Asked:
-    return Asked.read("/console/events", QueryParams(query), FIELDS, moments=["since"])
+def parse_query(query: str) -> ListRequest:
+    return ListRequest.read("/console/events", QueryParams(query), FIELDS, time_fields=["since"])
 
 
 @pytest.mark.parametrize(
-    ("typed", "meant"),
+    ("typed", "expected"),
     [
         ("2026-11-30", "2026-11-30T00:00:00Z"),
         ("2026-11-30 09:05", "2026-11-30T09:05:00Z"),
@@ -28,50 +28,50 @@ def asked(query: str) -> Asked:
         ("٢٠٢٦-11-30", "٢٠٢٦-11-30"),
     ],
 )
-def test_a_time_without_an_offset_is_utc_and_what_is_none_is_left_to_the_api(typed: str, meant: str) -> None:
-    assert moment(typed) == meant
+def test_time_defaults_to_utc_and_invalid_time_passes_through(typed: str, expected: str) -> None:
+    assert to_rfc3339(typed) == expected
 
 
-def test_a_page_is_named_by_its_url() -> None:
-    page = asked("type=a.b&since=2026-11-30&from=one&from=two")
+def test_filters_and_cursors_round_trip_through_url() -> None:
+    page = parse_query("type=a.b&since=2026-11-30&from=one&from=two")
     assert page.params(ReceiptQuery) == ReceiptQuery(type="a.b", since="2026-11-30T00:00:00Z", cursor="two")
     assert page.url(page.cursors) == "/console/events?type=a.b&since=2026-11-30&from=one&from=two"
 
 
-def test_the_ways_lead_to_the_neighbours() -> None:
-    page = asked("type=a.b&from=one&from=two")
-    ways = page.links("three")
-    assert ways.newest == "/console/events?type=a.b"
-    assert ways.newer == "/console/events?type=a.b&from=one"
-    assert ways.older == "/console/events?type=a.b&from=one&from=two&from=three"
+def test_links_point_to_adjacent_pages() -> None:
+    page = parse_query("type=a.b&from=one&from=two")
+    links = page.links("three")
+    assert links.newest == "/console/events?type=a.b"
+    assert links.newer == "/console/events?type=a.b&from=one"
+    assert links.older == "/console/events?type=a.b&from=one&from=two&from=three"
 
 
-def test_the_newest_page_has_no_newer_and_the_last_no_older_one() -> None:
-    ways = asked("").links(None)
-    assert (ways.newest, ways.newer, ways.older) == (None, None, None)
+def test_single_page_has_no_pagination_links() -> None:
+    links = parse_query("").links(None)
+    assert (links.newest, links.newer, links.older) == (None, None, None)
 
 
-def test_an_url_stays_one_however_far_somebody_goes() -> None:
-    page = asked("")
-    for number in range(3 * MOST_BACK):
+def test_cursor_history_in_url_is_bounded() -> None:
+    page = parse_query("")
+    for number in range(3 * MAX_CURSORS):
         older = page.links(f"cursor-{number}").older
         assert older is not None
-        page = asked(older.partition("?")[2])
-    assert len(page.cursors) == MOST_BACK
-    assert page.params(ReceiptQuery).cursor == f"cursor-{3 * MOST_BACK - 1}"
+        page = parse_query(older.partition("?")[2])
+    assert len(page.cursors) == MAX_CURSORS
+    assert page.params(ReceiptQuery).cursor == f"cursor-{3 * MAX_CURSORS - 1}"
 
 
-def test_what_the_api_says_stands_beside_its_field() -> None:
-    refused = refuse(ErrorCode.BAD_FILTER, "type: no; not so: ever; since: when?")
-    assert wrong_fields(refused, FIELDS) == {"type": "no; not so: ever", "since": "when?"}
+def test_filter_errors_are_mapped_to_fields() -> None:
+    rejection = reject(ErrorCode.BAD_FILTER, "type: no; not so: ever; since: when?")
+    assert filter_errors(rejection, FIELDS) == {"type": "no; not so: ever", "since": "when?"}
 
 
-def test_what_is_about_no_field_is_said_anyway() -> None:
-    refused = refuse(ErrorCode.BAD_FILTER, "unknown here: 'x'")
-    assert wrong_fields(refused, FIELDS) == {"": "unknown here: 'x'"}
+def test_error_without_field_is_kept() -> None:
+    rejection = reject(ErrorCode.BAD_FILTER, "unknown here: 'x'")
+    assert filter_errors(rejection, FIELDS) == {"": "unknown here: 'x'"}
 
 
-def test_another_trouble_is_no_fault_of_a_filter() -> None:
-    refused = refuse(ErrorCode.NOT_FOUND, "away")
-    with pytest.raises(Refused):
-        wrong_fields(refused, FIELDS)
+def test_other_rejections_are_reraised() -> None:
+    rejection = reject(ErrorCode.NOT_FOUND, "away")
+    with pytest.raises(ProblemError):
+        filter_errors(rejection, FIELDS)

@@ -8,20 +8,20 @@ from collections.abc import Iterator
 import pytest
 from starlette.routing import Route
 
-from relay.console.app import ROOMS
+from relay.console.app import PAGE_MODULES
 from relay.console.pages.sign_in import routes
-from tests.console.world import Browser, ConsoleWorld
+from tests.console.world import Browser, ConsoleHarness
 
 _PARAMETER = re.compile(r"\{[^}]*\}")
 
 
 def paths() -> Iterator[tuple[str, str]]:
     """Yield the method and path of every route that requires sign-in, with placeholder path parameters."""
-    for room in ROOMS:
-        if room is not routes:
+    for package in PAGE_MODULES:
+        if package is not routes:
             yield from {
                 (method, _PARAMETER.sub("some", route.path))
-                for route in room.routes
+                for route in package.routes
                 if isinstance(route, Route)
                 for method in route.methods or ()
                 if method != "HEAD"
@@ -32,8 +32,8 @@ PATHS = sorted(paths())
 
 
 @pytest.mark.parametrize(("method", "path"), PATHS)
-async def test_no_route_passes_over_what_it_does_not_know(
-    world: ConsoleWorld, browser: Browser, method: str, path: str
+async def test_every_route_rejects_unknown_parameters(
+    harness: ConsoleHarness, browser: Browser, method: str, path: str
 ) -> None:
     await browser.get("/console/settings/keys")  # This page has a form, which provides a CSRF token.
     url = f"{path}?consmer=ledger"
@@ -62,18 +62,18 @@ async def test_no_route_passes_over_what_it_does_not_know(
         ("/console/events?<b>=1", "<b>"),
     ],
 )
-async def test_a_filter_that_is_misspelt_or_doubled_is_named(browser: Browser, url: str, named: str) -> None:
+async def test_error_names_misspelled_or_repeated_filter(browser: Browser, url: str, named: str) -> None:
     page = await browser.get(url)
     assert page.status == 400
     assert set(named.split()) <= set(re.findall(r"[\w<>]+", page.alert))
 
 
 @pytest.mark.parametrize("path", sorted({path for method, path in PATHS if method == "GET" and "some" not in path}))
-async def test_what_was_done_can_be_said_on_every_page(browser: Browser, path: str) -> None:
+async def test_every_page_accepts_notice_parameter(browser: Browser, path: str) -> None:
     page = await browser.get(f"{path}?said=moved")
     plain = await browser.get(path)
     assert (page.status, page.texts('role="alert"')) == (plain.status, plain.texts('role="alert"'))
 
 
-async def test_a_page_that_is_not_there_is_not_there_whatever_it_is_asked_for(browser: Browser) -> None:
+async def test_unknown_path_returns_404_despite_unknown_parameter(browser: Browser) -> None:
     assert (await browser.get("/console/nothing?consmer=x")).status == 404

@@ -5,27 +5,27 @@ from __future__ import annotations
 import pytest
 
 from tests.api.database import async_fixture
-from tests.console.world import HOST, Browser, ConsoleWorld
-from tests.support.administration import Made
+from tests.console.world import HOST, Browser, ConsoleHarness
+from tests.support.administration import IssuedCredential
 
 HOME = "/console/"
 SIGN_IN = "/console/sign-in"
 
 
 @async_fixture
-async def admin(world: ConsoleWorld) -> Made:
+async def admin(harness: ConsoleHarness) -> IssuedCredential:
     """The first key, which ends anonymous access."""
-    return await world.relay.credentials.key("admin", name="ada")
+    return await harness.relay.credentials.key("admin", name="ada")
 
 
-async def signed_in(world: ConsoleWorld, key: Made) -> Browser:
-    browser = world.browser()
+async def signed_in(harness: ConsoleHarness, key: IssuedCredential) -> Browser:
+    browser = harness.browser()
     page = await browser.sign_in(key.secret)
     assert (page.status, page.location) == (303, f"{HOME}?said=signed_in")
     return browser
 
 
-async def test_without_any_key_this_machine_sees_the_console_without_signing_in(browser: Browser) -> None:
+async def test_local_access_needs_no_sign_in_without_keys(browser: Browser) -> None:
     page = await browser.get(HOME)
     assert page.status == 200
     assert page.texts('class="open"')
@@ -34,52 +34,52 @@ async def test_without_any_key_this_machine_sees_the_console_without_signing_in(
 
 
 @pytest.mark.parametrize("host", ["localhost:8080", "[::1]:8080", "127.0.0.1", "relay.localhost"])
-async def test_without_any_key_this_machine_is_known_by_its_own_names(browser: Browser, host: str) -> None:
+async def test_anonymous_access_accepts_loopback_hostnames(browser: Browser, host: str) -> None:
     browser.host = host
     assert (await browser.get(HOME)).status == 200
 
 
 @pytest.mark.parametrize("host", ["evil.example", "127.0.0.1.evil.example", "localhost.evil.example", ""])
-async def test_without_any_key_no_name_that_somebody_led_here_is_answered(browser: Browser, host: str) -> None:
+async def test_anonymous_access_rejects_dns_rebinding(browser: Browser, host: str) -> None:
     browser.host = host
     page = await browser.get(HOME)
     assert page.status == 401
     assert page.alert
 
 
-async def test_where_keys_exist_a_page_leads_to_signing_in_and_back(admin: Made, browser: Browser) -> None:
+async def test_page_redirects_to_sign_in_with_return_url(admin: IssuedCredential, browser: Browser) -> None:
     page = await browser.get("/console/?type=invoice.paid")
     assert (page.status, page.location) == (303, f"{SIGN_IN}?next=%2Fconsole%2F%3Ftype%3Dinvoice.paid")
     assert 'value="/console/?type=invoice.paid"' in (await browser.get(page.location)).markup
 
 
-async def test_a_part_of_a_page_leads_the_whole_page_to_signing_in(admin: Made, browser: Browser) -> None:
+async def test_htmx_request_redirects_whole_page_to_sign_in(admin: IssuedCredential, browser: Browser) -> None:
     browser.headers = [("HX-Request", "true")]
     page = await browser.get(HOME)
     assert (page.status, page.reply.headers["hx-redirect"]) == (200, f"{SIGN_IN}?next=%2Fconsole%2F")
 
 
-async def test_the_way_back_from_signing_in_names_no_tenant(admin: Made, browser: Browser) -> None:
+async def test_return_url_omits_tenant(admin: IssuedCredential, browser: Browser) -> None:
     """A new session starts in its key's tenant, regardless of the tenant that the old session had selected."""
     browser.headers = [("HX-Request", "true")]
     page = await browser.get("/console/tail?type=a.b&tenant=acct_acme")
     assert page.reply.headers["hx-redirect"] == f"{SIGN_IN}?next=%2Fconsole%2Ftail%3Ftype%3Da.b"
 
 
-async def test_a_stream_without_a_session_says_that_it_is_over(admin: Made, browser: Browser) -> None:
+async def test_stream_without_session_sends_end_event(admin: IssuedCredential, browser: Browser) -> None:
     browser.headers = [("Accept", "text/event-stream")]
     page = await browser.get(HOME)
     assert (page.status, page.markup) == (200, "event: over\ndata: \n\n")
 
 
-async def test_a_key_with_scope_read_signs_in(world: ConsoleWorld, admin: Made) -> None:
-    reader = await world.relay.credentials.key("read", name="rita")
-    page = await (await signed_in(world, reader)).get(HOME)
+async def test_a_key_with_scope_read_signs_in(harness: ConsoleHarness, admin: IssuedCredential) -> None:
+    reader = await harness.relay.credentials.key("read", name="rita")
+    page = await (await signed_in(harness, reader)).get(HOME)
     assert "key:rita" in page.text
 
 
-async def test_a_key_that_may_only_send_does_not_sign_in(world: ConsoleWorld, admin: Made, browser: Browser) -> None:
-    sender = await world.relay.credentials.key("ingest")
+async def test_ingest_key_cannot_sign_in(harness: ConsoleHarness, admin: IssuedCredential, browser: Browser) -> None:
+    sender = await harness.relay.credentials.key("ingest")
     page = await browser.sign_in(sender.secret)
     assert page.status == 403
     assert "read" in page.alert
@@ -87,9 +87,7 @@ async def test_a_key_that_may_only_send_does_not_sign_in(world: ConsoleWorld, ad
 
 
 @pytest.mark.parametrize("wrong", ["", "rlk_none", "wrong with spaces", "ключ", "a\r\nX: y", "x" * 9000])
-async def test_what_is_no_key_does_not_sign_in_and_is_not_shown_again(
-    admin: Made, browser: Browser, wrong: str
-) -> None:
+async def test_invalid_key_is_rejected_and_not_echoed(admin: IssuedCredential, browser: Browser, wrong: str) -> None:
     page = await browser.sign_in(wrong)
     assert page.status == 401
     assert "Authorization" not in page.text
@@ -104,40 +102,42 @@ async def test_what_is_no_key_does_not_sign_in_and_is_not_shown_again(
         *("//[", "http://[/console/", SIGN_IN, "/console/%2e%2e/evil", "http:/console/"),
     ],
 )
-async def test_signing_in_leads_to_pages_of_the_console_alone(admin: Made, browser: Browser, elsewhere: str) -> None:
+async def test_sign_in_redirects_only_to_console_pages(
+    admin: IssuedCredential, browser: Browser, elsewhere: str
+) -> None:
     await browser.get(SIGN_IN)
     page = await browser.post(SIGN_IN, {"key": admin.secret, "next": elsewhere})
     assert page.location == f"{HOME}?said=signed_in"
 
 
-async def test_what_is_said_after_signing_in_stands_before_no_fragment(admin: Made, browser: Browser) -> None:
+async def test_sign_in_redirect_drops_fragment(admin: IssuedCredential, browser: Browser) -> None:
     await browser.get(SIGN_IN)
     page = await browser.post(SIGN_IN, {"key": admin.secret, "next": "/console/events?q=a#b"})
     assert page.location == "/console/events?q=a&said=signed_in"
 
 
-async def test_signing_in_gives_a_token_that_nobody_had_before(admin: Made, browser: Browser) -> None:
+async def test_sign_in_issues_new_session_token(admin: IssuedCredential, browser: Browser) -> None:
     await browser.get(SIGN_IN)
     before = browser.cookie
     await browser.post(SIGN_IN, {"key": admin.secret})
     assert browser.cookie not in {before, None}
 
 
-async def test_the_cookie_is_for_no_script_no_other_site_and_no_other_path(admin: Made, browser: Browser) -> None:
+async def test_cookie_is_httponly_samesite_and_scoped_to_console(admin: IssuedCredential, browser: Browser) -> None:
     page = await browser.get(SIGN_IN)
-    told = page.reply.headers["set-cookie"].lower()
-    assert {"httponly", "samesite=lax", "path=/console"} <= set(told.split("; "))
-    assert "secure" not in told
+    set_cookie = page.reply.headers["set-cookie"].lower()
+    assert {"httponly", "samesite=lax", "path=/console"} <= set(set_cookie.split("; "))
+    assert "secure" not in set_cookie
 
 
-async def test_a_cookie_that_came_over_tls_goes_over_tls_alone(admin: Made, browser: Browser) -> None:
+async def test_cookie_is_secure_over_tls(admin: IssuedCredential, browser: Browser) -> None:
     browser.headers = [("X-Forwarded-Proto", "https")]
     assert "secure" in (await browser.get(SIGN_IN)).reply.headers["set-cookie"].lower()
 
 
-async def test_signing_out_ends_the_session_for_whoever_copied_its_cookie(world: ConsoleWorld, admin: Made) -> None:
-    browser = await signed_in(world, admin)
-    copy = world.browser()
+async def test_sign_out_invalidates_copied_cookie(harness: ConsoleHarness, admin: IssuedCredential) -> None:
+    browser = await signed_in(harness, admin)
+    copy = harness.browser()
     copy.cookie = browser.cookie
     assert (await copy.get(HOME)).status == 200
     page = await browser.post("/console/sign-out")
@@ -146,47 +146,47 @@ async def test_signing_out_ends_the_session_for_whoever_copied_its_cookie(world:
     assert (await copy.get(HOME)).status == 303
 
 
-async def test_a_revoked_key_ends_its_sessions(world: ConsoleWorld, admin: Made) -> None:
-    other = await world.relay.credentials.key("admin")
-    browser = await signed_in(world, other)
-    await world.relay.credentials.revoke(other)
+async def test_a_revoked_key_ends_its_sessions(harness: ConsoleHarness, admin: IssuedCredential) -> None:
+    other = await harness.relay.credentials.key("admin")
+    browser = await signed_in(harness, other)
+    await harness.relay.credentials.revoke(other)
     assert (await browser.get(HOME)).status == 303
 
 
-async def test_a_session_ends_when_its_time_is_over(world: ConsoleWorld, admin: Made) -> None:
-    browser = await signed_in(world, admin)
-    await world.relay.sql("update console_sessions set expires_at = now()")
+async def test_session_expires(harness: ConsoleHarness, admin: IssuedCredential) -> None:
+    browser = await signed_in(harness, admin)
+    await harness.relay.sql("update console_sessions set expires_at = now()")
     assert (await browser.get(HOME)).status == 303
 
 
-async def test_sessions_whose_time_is_over_are_forgotten(world: ConsoleWorld, admin: Made) -> None:
-    await signed_in(world, admin)
-    await world.relay.sql("update console_sessions set expires_at = now()")
-    await signed_in(world, admin)
-    (row,) = await world.relay.sql("select count(*) from console_sessions")
+async def test_expired_sessions_are_deleted(harness: ConsoleHarness, admin: IssuedCredential) -> None:
+    await signed_in(harness, admin)
+    await harness.relay.sql("update console_sessions set expires_at = now()")
+    await signed_in(harness, admin)
+    (row,) = await harness.relay.sql("select count(*) from console_sessions")
     assert row["count"] == 1
 
 
-async def test_no_token_and_no_key_is_stored_as_it_is(world: ConsoleWorld, admin: Made) -> None:
-    browser = await signed_in(world, admin)
-    (row,) = await world.relay.sql("select * from console_sessions")
-    told = repr(tuple(row))
+async def test_token_and_key_are_not_stored_in_plaintext(harness: ConsoleHarness, admin: IssuedCredential) -> None:
+    browser = await signed_in(harness, admin)
+    (row,) = await harness.relay.sql("select * from console_sessions")
+    stored = repr(tuple(row))
     assert browser.cookie is not None
-    assert browser.cookie not in told
-    assert admin.secret not in told
+    assert browser.cookie not in stored
+    assert admin.secret not in stored
 
 
 @pytest.mark.parametrize("csrf", ["", "0" * 64, "é"])
-async def test_a_form_without_this_browsers_token_does_nothing(world: ConsoleWorld, admin: Made, csrf: str) -> None:
-    browser = await signed_in(world, admin)
+async def test_invalid_csrf_token_is_rejected(harness: ConsoleHarness, admin: IssuedCredential, csrf: str) -> None:
+    browser = await signed_in(harness, admin)
     page = await browser.post("/console/sign-out", csrf=csrf)
     assert page.status == 403
     assert page.alert
     assert (await browser.get(HOME)).status == 200
 
 
-async def test_a_form_with_another_sessions_token_does_nothing(world: ConsoleWorld, admin: Made) -> None:
-    mine, other = await signed_in(world, admin), await signed_in(world, admin)
+async def test_other_sessions_csrf_token_is_rejected(harness: ConsoleHarness, admin: IssuedCredential) -> None:
+    mine, other = await signed_in(harness, admin), await signed_in(harness, admin)
     assert (await mine.post("/console/sign-out", csrf=other.csrf)).status == 403
 
 
@@ -197,8 +197,10 @@ async def test_a_form_with_another_sessions_token_does_nothing(world: ConsoleWor
         *(("Origin", "https://evil.example"), ("Origin", "null")),
     ],
 )
-async def test_a_form_from_another_site_does_nothing(world: ConsoleWorld, admin: Made, header: tuple[str, str]) -> None:
-    browser = await signed_in(world, admin)
+async def test_cross_site_form_is_rejected(
+    harness: ConsoleHarness, admin: IssuedCredential, header: tuple[str, str]
+) -> None:
+    browser = await signed_in(harness, admin)
     browser.headers = [header]
     assert (await browser.post("/console/sign-out")).status == 403
 
@@ -213,18 +215,20 @@ async def test_a_form_from_another_site_does_nothing(world: ConsoleWorld, admin:
         [("Origin", f"http://{HOST}")],
     ],
 )
-async def test_a_form_from_this_site_is_taken(world: ConsoleWorld, admin: Made, headers: list[tuple[str, str]]) -> None:
-    browser = await signed_in(world, admin)
+async def test_same_origin_form_is_accepted(
+    harness: ConsoleHarness, admin: IssuedCredential, headers: list[tuple[str, str]]
+) -> None:
+    browser = await signed_in(harness, admin)
     browser.headers = headers
     assert (await browser.post("/console/sign-out")).status == 303
 
 
-async def test_without_any_key_forms_need_their_token_all_the_same(browser: Browser) -> None:
+async def test_anonymous_forms_require_csrf_token(browser: Browser) -> None:
     await browser.get(HOME)
     assert (await browser.post("/console/sign-out", csrf="")).status == 403
 
 
-async def test_what_is_no_form_is_refused(world: ConsoleWorld, admin: Made) -> None:
-    browser = await signed_in(world, admin)
+async def test_non_form_content_type_is_rejected(harness: ConsoleHarness, admin: IssuedCredential) -> None:
+    browser = await signed_in(harness, admin)
     browser.headers = [("Content-Type", "application/json")]
     assert (await browser.post("/console/sign-out")).status == 415

@@ -10,10 +10,10 @@ from uuid import UUID
 import pytest
 
 from relay.store.encryption.vault import Vault, new_key
-from relay.store.endpoints.config import Endpoints
+from relay.store.endpoints.config import EndpointStore
 from relay.store.journal.append import Journal
-from relay.store.journal.tail import Followed, Tail
-from tests.api.world import DEADLINE, JSON, World
+from relay.store.journal.tail import JournalTail, TailPage
+from tests.api.world import DEADLINE, JSON, Harness
 from tests.store.world import TENANT, event
 from tests.support.asgi import call
 from tests.support.cluster import Cluster
@@ -23,51 +23,49 @@ FROM_DAY = datetime.now(UTC).date() - timedelta(days=1)
 
 
 @pytest.fixture
-async def world(cluster: Cluster, cluster_database: str) -> AsyncIterator[World]:
-    async with World.over(cluster.dsn(cluster_database), quorum=2, quorum_seconds=0.25) as made:
-        yield made
+async def harness(cluster: Cluster, cluster_database: str) -> AsyncIterator[Harness]:
+    async with Harness.start(cluster.dsn(cluster_database), quorum=2, quorum_seconds=0.25) as started:
+        yield started
         cluster.thaw()
 
 
-async def follow(world: World, after: int = 0) -> Followed | None:
-    return await Tail(world.database, world.barrier).follow(TENANT, after, from_day=FROM_DAY)
+async def follow(harness: Harness, after: int = 0) -> TailPage | None:
+    return await JournalTail(harness.database, harness.barrier).follow(TENANT, after, from_day=FROM_DAY)
 
 
-async def confirmed(world: World, after: int = 0) -> Followed:
+async def confirmed(harness: Harness, after: int = 0) -> TailPage:
     """Poll until the quorum confirms a read. On a busy machine, the standbys may miss the first deadline."""
-    found = await eventually(partial(follow, world, after), DEADLINE, "the quorum confirms a read")
+    found = await eventually(partial(follow, harness, after), DEADLINE, "the quorum confirms a read")
     assert found is not None
     return found
 
 
-async def append(world: World) -> UUID:
+async def append(harness: Harness) -> UUID:
     """Commit an event on the primary without waiting for the standbys."""
     added = event()
-    versions = (await Endpoints(world.database, Vault([new_key()])).snapshot()).versions
-    await Journal(world.database, key_retention_seconds=60.0).append(versions, [added])
+    versions = (await EndpointStore(harness.database, Vault([new_key()])).snapshot()).versions
+    await Journal(harness.database, key_retention_seconds=60.0).append(versions, [added])
     return added.envelope.receipt_id
 
 
-async def test_an_event_is_told_once_it_is_on_the_quorum_and_not_jumped_over_until_then(
-    world: World, cluster: Cluster
-) -> None:
-    first = await append(world)
-    before = await confirmed(world)
+async def test_event_is_streamed_only_after_quorum_and_is_not_skipped(harness: Harness, cluster: Cluster) -> None:
+    first = await append(harness)
+    before = await confirmed(harness)
     assert [each.receipt_id for each in before.arrivals] == [first]
     cluster.freeze()
-    unconfirmed = await append(world)
-    assert await follow(world, before.place.number) is None
+    unconfirmed = await append(harness)
+    assert await follow(harness, before.position.number) is None
     cluster.thaw()
-    found = await confirmed(world, before.place.number)
+    found = await confirmed(harness, before.position.number)
     assert [each.receipt_id for each in found.arrivals] == [unconfirmed]
 
 
-async def test_an_event_that_was_refused_for_want_of_the_quorum_is_not_told(world: World, cluster: Cluster) -> None:
-    async with World.over(world.dsn, quorum=2) as patient:
-        await patient.create(name="ledger")
+async def test_event_rejected_for_missing_quorum_is_not_streamed(harness: Harness, cluster: Cluster) -> None:
+    async with Harness.start(harness.dsn, quorum=2) as long_timeout:
+        await long_timeout.create(name="ledger")
     cluster.freeze()
-    reply = await call(world.app, "POST", "/v1/events", headers=[JSON], body=b'{"type":"invoice.paid"}')
+    reply = await call(harness.app, "POST", "/v1/events", headers=[JSON], body=b'{"type":"invoice.paid"}')
     assert reply.status == 503
     cluster.thaw()
-    found = await confirmed(world)
-    assert (found.arrivals, found.came, found.place.number) == ((), 0, 1)
+    found = await confirmed(harness)
+    assert (found.arrivals, found.total, found.position.number) == ((), 0, 1)

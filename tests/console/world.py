@@ -20,16 +20,16 @@ from starlette.types import ASGIApp
 from relay.console import ConsoleDeps, create_console
 from relay.console.deps import BulkLimits
 from relay.console.sessions import COOKIE
-from relay.domain.runtime import Ambient
+from relay.domain.runtime import Runtime
 from relay.services.receipts.models import ReceiptShown
 from relay.store.auth.sessions import Sessions
 from relay.store.auth.signed_requests import SignedRequests
-from relay.store.journal.tail import Tail
-from relay.store.replication.quorum import see
-from relay.web.middleware import beneath
-from tests.api.world import World
+from relay.store.journal.tail import JournalTail
+from relay.store.replication.quorum import fetch_replication_status
+from relay.web.middleware import mount
+from tests.api.world import Harness
 from tests.support.asgi import Reply, call
-from tests.support.world import real_ambient
+from tests.support.world import real_runtime
 
 HOST = "127.0.0.1:8080"
 FORM = ("Content-Type", "application/x-www-form-urlencoded")
@@ -42,10 +42,10 @@ _TAG = re.compile(r"<[^>]*>")
 SPEEDUP = 50
 
 
-def fast_ambient() -> Ambient:
+def fast_runtime() -> Runtime:
     """Return clocks that shorten the polling intervals of live pages."""
     return replace(
-        real_ambient(),
+        real_runtime(),
         monotonic=lambda: time.monotonic() * SPEEDUP,
         sleep=lambda seconds: asyncio.sleep(seconds / SPEEDUP),
     )
@@ -135,12 +135,12 @@ class Browser:
 
     async def get(self, path: str) -> Page:
         """Request a page without following redirects."""
-        return self._saw(await call(self.app, "GET", path, headers=self._shown()))
+        return self._remember(await call(self.app, "GET", path, headers=self._request_headers()))
 
     async def post(self, path: str, fields: Mapping[str, str] | None = None, *, csrf: str | None = None) -> Page:
         """Submit a form, by default with the browser's current CSRF token."""
         body = urlencode({"csrf": self.csrf if csrf is None else csrf, **(fields or {})}).encode()
-        return self._saw(await call(self.app, "POST", path, headers=[*self._shown(), FORM], body=body))
+        return self._remember(await call(self.app, "POST", path, headers=[*self._request_headers(), FORM], body=body))
 
     async def sign_in(self, key: str) -> Page:
         """Open the sign-in form and submit it with the key."""
@@ -149,11 +149,11 @@ class Browser:
         await self.get("/console/")
         return page
 
-    def _shown(self) -> list[tuple[str, str]]:
+    def _request_headers(self) -> list[tuple[str, str]]:
         cookie = [] if self.cookie is None else [("Cookie", f"{COOKIE}={self.cookie}")]
         return [("Host", self.host), *cookie, *self.headers]
 
-    def _saw(self, reply: Reply) -> Page:
+    def _remember(self, reply: Reply) -> Page:
         set_cookie = _SET_COOKIE.match(reply.headers.get("set-cookie", ""))
         if set_cookie:
             self.cookie = set_cookie[1].strip('"') or None
@@ -165,39 +165,44 @@ class Browser:
 
 
 @dataclass(frozen=True, slots=True)
-class ConsoleWorld:
+class ConsoleHarness:
     """A console under test. `relay` is its backend, and `app` serves both, as a gateway does."""
 
-    relay: World
+    relay: Harness
     app: ASGIApp
 
     @classmethod
     @asynccontextmanager
-    async def over(cls, dsn: str) -> AsyncIterator[ConsoleWorld]:
+    async def start(cls, dsn: str) -> AsyncIterator[ConsoleHarness]:
         """Start a console and its backend on the database."""
-        async with World.over(dsn) as relay:
-            yield cls.beside(relay)
+        async with Harness.start(dsn) as relay:
+            yield cls.wrapping(relay)
 
     @classmethod
-    def beside(
-        cls, relay: World, ambient: Ambient | None = None, *, bulk: BulkLimits | None = None, tail: Tail | None = None
-    ) -> ConsoleWorld:
+    def wrapping(
+        cls,
+        relay: Harness,
+        runtime: Runtime | None = None,
+        *,
+        bulk: BulkLimits | None = None,
+        tail: JournalTail | None = None,
+    ) -> ConsoleHarness:
         """Create a console in front of an existing backend."""
         console = create_console(
             ConsoleDeps(
                 services=relay.api.state.deps,
                 sessions=Sessions(relay.database),
                 requests=SignedRequests(relay.database),
-                sight=partial(see, relay.database),
+                sight=partial(fetch_replication_status, relay.database),
                 quorum=1,
-                tail=tail or Tail(relay.database, relay.barrier),
-                ambient=ambient or fast_ambient(),
+                tail=tail or JournalTail(relay.database, relay.barrier),
+                ambient=runtime or fast_runtime(),
                 is_draining=relay.draining,
                 version="1.2.3",
                 bulk=bulk or BulkLimits(),
             )
         )
-        return cls(relay, beneath("/console", console, relay.app))
+        return cls(relay, mount("/console", console, relay.app))
 
     def browser(self) -> Browser:
         """Return a browser without cookies."""

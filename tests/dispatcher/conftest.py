@@ -7,19 +7,19 @@ from collections.abc import Iterator
 import pytest
 
 from relay.store.db.database import Database
-from tests.support.dispatching import SECRET, House
+from tests.support.dispatching import SECRET, DispatchHarness
 from tests.support.receiver import Receiver
 
 
 @pytest.fixture
-def house(database_dsn: str, database: Database) -> House:
-    return House(database_dsn, database, housekeeping=False)
+def harness(database_dsn: str, database: Database) -> DispatchHarness:
+    return DispatchHarness(database_dsn, database, housekeeping=False)
 
 
 @pytest.fixture
-def housekeeping(house: House) -> None:
+def housekeeping(harness: DispatchHarness) -> None:
     """Also run the maintenance loops. They are off by default because their first rounds cost more than most tests."""
-    house.housekeeping = True
+    harness.housekeeping = True
 
 
 @pytest.fixture

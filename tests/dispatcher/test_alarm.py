@@ -7,55 +7,55 @@ import time
 
 import pytest
 
-from relay.dispatcher.pipeline.wakeup import Alarm
+from relay.dispatcher.pipeline.wakeup import Wakeup
 
 
-async def test_a_ring_before_the_wait_ends_it_at_once() -> None:
-    alarm = Alarm(time.monotonic)
-    alarm.ring()
+async def test_notify_before_wait_ends_it_immediately() -> None:
+    wakeup = Wakeup(time.monotonic)
+    wakeup.notify()
     async with asyncio.timeout(20):
-        await alarm.wait(60)
+        await wakeup.wait(60)
 
 
-async def test_a_reset_forgets_the_rings_so_far() -> None:
-    alarm = Alarm(time.monotonic)
-    alarm.ring()
-    alarm.reset()
+async def test_reset_discards_earlier_notifications() -> None:
+    wakeup = Wakeup(time.monotonic)
+    wakeup.notify()
+    wakeup.reset()
     with pytest.raises(TimeoutError):
         async with asyncio.timeout(0.05):
-            await alarm.wait(60)
+            await wakeup.wait(60)
 
 
-async def test_the_earliest_expected_time_counts() -> None:
-    alarm = Alarm(time.monotonic)
-    alarm.expect(60)
-    alarm.expect(0.01)
-    alarm.expect(30)
+async def test_earliest_scheduled_time_wins() -> None:
+    wakeup = Wakeup(time.monotonic)
+    wakeup.notify_after(60)
+    wakeup.notify_after(0.01)
+    wakeup.notify_after(30)
     async with asyncio.timeout(20):
-        await alarm.wait(60)
+        await wakeup.wait(60)
 
 
-async def test_an_expected_time_that_has_passed_ends_one_wait_only() -> None:
+async def test_past_scheduled_time_ends_only_one_wait() -> None:
     now = [0.0]
-    alarm = Alarm(lambda: now[0])
-    alarm.expect(1.0)
+    wakeup = Wakeup(lambda: now[0])
+    wakeup.notify_after(1.0)
     now[0] = 2.0
     async with asyncio.timeout(20):
-        await alarm.wait(60)
+        await wakeup.wait(60)
     with pytest.raises(TimeoutError):
         async with asyncio.timeout(0.05):
-            await alarm.wait(60)
+            await wakeup.wait(60)
 
 
-async def test_a_wait_ends_at_its_limit() -> None:
+async def test_wait_ends_at_timeout() -> None:
     async with asyncio.timeout(20):
-        await Alarm(time.monotonic).wait(0.01)
+        await Wakeup(time.monotonic).wait(0.01)
 
 
-async def test_an_expected_time_ends_a_wait_that_is_under_way() -> None:
-    alarm = Alarm(time.monotonic)
-    waiting = asyncio.create_task(alarm.wait(60))
+async def test_scheduled_time_ends_wait_in_progress() -> None:
+    wakeup = Wakeup(time.monotonic)
+    waiting = asyncio.create_task(wakeup.wait(60))
     await asyncio.wait([waiting], timeout=0.02)
-    alarm.expect(0.01)
+    wakeup.notify_after(0.01)
     async with asyncio.timeout(20):
         await waiting

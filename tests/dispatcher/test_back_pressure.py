@@ -7,22 +7,24 @@ from dataclasses import replace
 
 import pytest
 
-from relay.dispatcher import ClaimTuning
+from relay.dispatcher import ClaimConfig
 from relay.domain.delivery.attempt import AttemptRecord
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.telemetry.events import DeliveriesClaimed, LaneHeld, LoopCrashed, ReceiptsClosed
-from relay.store.db.errors import StoreRefused, StoreUnavailable
-from relay.store.queue.deliveries import Queue, Recorded
-from tests.support.dispatching import DEADLINE, RETRY, TUNING, House
-from tests.support.gate import Gate
+from relay.store.db.errors import StoreUnavailable, WriteRejected
+from relay.store.queue.deliveries import Queue, RecordResult
+from tests.support.dispatching import DEADLINE, RETRY, TUNING, DispatchHarness
+from tests.support.gate import ManualReceiver
 from tests.support.receiver import Receiver
 
-SENDS, AHEAD = 4, 4
-SMALL = replace(TUNING, claim=ClaimTuning(batch=AHEAD, lease_seconds=60.0, poll_seconds=0.05), concurrency=SENDS)
+CONCURRENCY, PREFETCH = 4, 4
+SMALL = replace(
+    TUNING, claim=ClaimConfig(batch=PREFETCH, lease_seconds=60.0, poll_seconds=0.05), concurrency=CONCURRENCY
+)
 EVENTS = 24
 
 
-class Recording:
+class FailingRecord:
     """A patch for `Queue.record` that raises `error` while it is set. `failed` counts the failures."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -30,7 +32,7 @@ class Recording:
         self.failed = 0
         record = Queue.record
 
-        async def recording(queue: Queue, attempts: Sequence[AttemptRecord]) -> Recorded:
+        async def recording(queue: Queue, attempts: Sequence[AttemptRecord]) -> RecordResult:
             if self.fault is not None:
                 self.failed += 1
                 raise self.fault
@@ -40,72 +42,74 @@ class Recording:
 
 
 @pytest.fixture
-def recording(monkeypatch: pytest.MonkeyPatch) -> Recording:
-    return Recording(monkeypatch)
+def recording(monkeypatch: pytest.MonkeyPatch) -> FailingRecord:
+    return FailingRecord(monkeypatch)
 
 
-def claimed(house: House) -> int:
-    return sum(each.count for each in house.heard(DeliveriesClaimed))
+def claimed(harness: DispatchHarness) -> int:
+    return sum(each.count for each in harness.emitted(DeliveriesClaimed))
 
 
-def closed(house: House) -> int:
-    return sum(each.count for each in house.heard(ReceiptsClosed))
+def closed(harness: DispatchHarness) -> int:
+    return sum(each.count for each in harness.emitted(ReceiptsClosed))
 
 
-async def test_no_more_is_claimed_than_there_is_room_for_while_outcomes_cannot_be_written(
-    house: House, receiver: Receiver, recording: Recording
+async def test_claims_are_bounded_while_outcomes_cannot_be_written(
+    harness: DispatchHarness, receiver: Receiver, recording: FailingRecord
 ) -> None:
-    endpoint = await house.endpoint(receiver.url("/ok"))
+    endpoint = await harness.endpoint(receiver.url("/ok"))
     recording.fault = StoreUnavailable("away")
-    async with house.dispatching(SMALL):
-        receipts = await house.events(EVENTS, endpoint)
+    async with harness.dispatching(SMALL):
+        receipts = await harness.events(EVENTS, endpoint)
         # The recorder doubles its delay each round, which leaves time for any excess claims to happen.
-        await house.until(lambda: recording.failed >= 4 and len(receiver.received()) >= SENDS)
-        assert len(receiver.received()) <= claimed(house) <= SENDS + AHEAD
+        await harness.until(lambda: recording.failed >= 4 and len(receiver.received()) >= CONCURRENCY)
+        assert len(receiver.received()) <= claimed(harness) <= CONCURRENCY + PREFETCH
         recording.fault = None
-        await house.until(lambda: closed(house) == EVENTS)
-    assert {(await house.receipt(each)).outcome for each in receipts} == {ReceiptOutcome.DELIVERED}
+        await harness.until(lambda: closed(harness) == EVENTS)
+    assert {(await harness.receipt(each)).outcome for each in receipts} == {ReceiptOutcome.DELIVERED}
     assert len(receiver.received()) == EVENTS
 
 
-async def test_a_lane_that_an_answer_closed_stays_shut_while_that_cannot_be_written(
-    house: House, receiver: Receiver, recording: Recording
+async def test_throttled_endpoint_stays_paused_until_hold_is_written(
+    harness: DispatchHarness, receiver: Receiver, recording: FailingRecord
 ) -> None:
-    throttled = await house.endpoint(receiver.url("/429?retry_after=600"), max_in_flight=1)
+    throttled = await harness.endpoint(receiver.url("/429?retry_after=600"), max_in_flight=1)
     recording.fault = StoreUnavailable("away")
-    async with house.dispatching():
-        await house.events(5, throttled)
-        await house.until(lambda: recording.failed > 0)
-        await house.event(await house.endpoint(receiver.url("/ok")))
+    async with harness.dispatching():
+        await harness.events(5, throttled)
+        await harness.until(lambda: recording.failed > 0)
+        await harness.event(await harness.endpoint(receiver.url("/ok")))
         # The claimer keeps serving other endpoints and skips the throttled one.
-        await house.until(lambda: recording.failed >= 4 and len(receiver.received("/ok")) == 1)
+        await harness.until(lambda: recording.failed >= 4 and len(receiver.received("/ok")) == 1)
         assert len(receiver.received("/429")) == 1
         recording.fault = None
-        await house.until(lambda: closed(house) == 1 and bool(house.heard(LaneHeld)))
+        await harness.until(lambda: closed(harness) == 1 and bool(harness.emitted(LaneHeld)))
     assert len(receiver.received("/429")) == 1
 
 
-async def test_a_lane_whose_closing_was_written_opens_when_its_hold_is_over(house: House) -> None:
-    async with Gate() as gate:
-        endpoint = await house.endpoint(gate.url, max_in_flight=1)
-        async with house.dispatching():
-            await house.events(2, endpoint)
-            (await gate.visit(DEADLINE)).answer(429)
+async def test_endpoint_resumes_when_recorded_hold_expires(harness: DispatchHarness) -> None:
+    async with ManualReceiver() as gate:
+        endpoint = await harness.endpoint(gate.url, max_in_flight=1)
+        async with harness.dispatching():
+            await harness.events(2, endpoint)
+            (await gate.next_request(DEADLINE)).respond(429)
             for _ in range(2):
-                (await gate.visit(DEADLINE)).answer(200)
-            await house.until(lambda: closed(house) == 2)
-    assert [each.seconds for each in house.heard(LaneHeld)] == [RETRY.base_seconds]
+                (await gate.next_request(DEADLINE)).respond(200)
+            await harness.until(lambda: closed(harness) == 2)
+    assert [each.seconds for each in harness.emitted(LaneHeld)] == [RETRY.base_seconds]
 
 
-async def test_a_lane_whose_closing_the_database_refuses_does_not_stay_shut(house: House, recording: Recording) -> None:
-    async with Gate() as gate:
-        endpoint = await house.endpoint(gate.url, max_in_flight=1)
-        recording.fault = StoreRefused("no such status")
-        async with house.dispatching():
-            await house.events(2, endpoint)
-            (await gate.visit(DEADLINE)).answer(429)
-            await house.until(lambda: bool(house.heard(LoopCrashed)))
+async def test_endpoint_resumes_when_database_rejects_its_hold(
+    harness: DispatchHarness, recording: FailingRecord
+) -> None:
+    async with ManualReceiver() as gate:
+        endpoint = await harness.endpoint(gate.url, max_in_flight=1)
+        recording.fault = WriteRejected("no such status")
+        async with harness.dispatching():
+            await harness.events(2, endpoint)
+            (await gate.next_request(DEADLINE)).respond(429)
+            await harness.until(lambda: bool(harness.emitted(LoopCrashed)))
             recording.fault = None
-            (await gate.visit(DEADLINE)).answer(200)
-            await house.until(lambda: closed(house) == 1)
-    assert [str(each.error) for each in house.heard(LoopCrashed)] == ["no such status"]
+            (await gate.next_request(DEADLINE)).respond(200)
+            await harness.until(lambda: closed(harness) == 1)
+    assert [str(each.error) for each in harness.emitted(LoopCrashed)] == ["no such status"]

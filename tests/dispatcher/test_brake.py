@@ -13,18 +13,20 @@ from pathlib import Path
 
 import pytest
 
-from relay.broker import RedisStreams, read_address
+from relay.broker import RedisStreams, parse_broker_url
 from relay.dispatcher.broker.consumer import ConsumerTuning
 from relay.domain.telemetry.events import AttemptsRecorded, BrokerModeChanged
-from tests.support.dispatching import TUNING, House
+from tests.support.dispatching import TUNING, DispatchHarness
 from tests.support.installation import LOOPBACK
 from tests.support.receiver import Receiver
 from tests.support.stream_server import StreamServer, valkey
 from tests.support.variants import slow_after
-from tests.support.world import hurried_ambient
+from tests.support.world import fast_runtime
 
-REST, WINDOW = 0.1, 1.5
-QUICK = replace(TUNING, sweep_seconds=1.0, broker_rest_seconds=REST, consumer=ConsumerTuning(reclaim_every_seconds=0.5))
+COOLDOWN, WINDOW = 0.1, 1.5
+QUICK = replace(
+    TUNING, sweep_seconds=1.0, broker_rest_seconds=COOLDOWN, consumer=ConsumerTuning(reclaim_every_seconds=0.5)
+)
 
 COMMANDS = ("xreadgroup", "xautoclaim", "xack", "xdel", "xadd", "xrange", "eval")
 USER = "relay"
@@ -38,7 +40,7 @@ def server(tmp_path: Path) -> Iterator[StreamServer]:
 
 
 @asynccontextmanager
-async def refusing(command: str, server: StreamServer) -> AsyncIterator[None]:
+async def denying(command: str, server: StreamServer) -> AsyncIterator[None]:
     server.client.execute_command("ACL", "SETUSER", USER, f"-{command}")
     yield
     server.client.execute_command("ACL", "SETUSER", USER, f"+{command}")
@@ -54,58 +56,60 @@ async def full(policy: str, server: StreamServer) -> AsyncIterator[None]:
 
 @asynccontextmanager
 async def flushed(server: StreamServer) -> AsyncIterator[None]:
-    over = asyncio.Event()
+    stop = asyncio.Event()
 
     async def flush() -> None:
-        while not over.is_set():
+        while not stop.is_set():
             server.client.flushall()
             with suppress(TimeoutError):
                 async with asyncio.timeout(0.1):
-                    await over.wait()
+                    await stop.wait()
 
     flushing = asyncio.create_task(flush())
     yield
-    over.set()
+    stop.set()
     await flushing
 
 
 TRIGGERS: dict[str, Callable[[StreamServer], AbstractAsyncContextManager[None]]] = {
     "flushed": flushed,
-    **{f"without {command}": partial(refusing, command) for command in COMMANDS},
+    **{f"without {command}": partial(denying, command) for command in COMMANDS},
     "full": partial(full, "noeviction"),
     "evicting": partial(full, "allkeys-lru"),
 }
 
 
-def modes(house: House) -> list[bool]:
-    return [told.active for told in house.heard(BrokerModeChanged)]
+def modes(harness: DispatchHarness) -> list[bool]:
+    return [event.active for event in harness.emitted(BrokerModeChanged)]
 
 
-def attempted(house: House) -> int:
-    return sum(len(told.attempts) for told in house.heard(AttemptsRecorded))
+def attempted(harness: DispatchHarness) -> int:
+    return sum(len(event.attempts) for event in harness.emitted(AttemptsRecorded))
 
 
 @pytest.mark.parametrize("trigger", slow_after(1, TRIGGERS))
-async def test_a_broker_that_comes_and_goes_is_left_alone_for_longer_each_time(
-    house: House, receiver: Receiver, server: StreamServer, trigger: str
+async def test_flapping_broker_gets_increasing_cooldowns(
+    harness: DispatchHarness, receiver: Receiver, server: StreamServer, trigger: str
 ) -> None:
-    endpoint = await house.endpoint(receiver.url("/ok"))
-    broker = RedisStreams(read_address(f"redis://{USER}:pw@{LOOPBACK}:{server.port}"), consumer="one", emit=house.ear)
-    async with house.dispatching(QUICK, broker=broker, ambient=hurried_ambient(REST)):
-        await house.until(lambda: modes(house) == [True])
+    endpoint = await harness.endpoint(receiver.url("/ok"))
+    broker = RedisStreams(
+        parse_broker_url(f"redis://{USER}:pw@{LOOPBACK}:{server.port}"), consumer="one", emit=harness.recorder
+    )
+    async with harness.dispatching(QUICK, broker=broker, ambient=fast_runtime(COOLDOWN)):
+        await harness.until(lambda: modes(harness) == [True])
         sent = 0
         async with TRIGGERS[trigger](server):
-            began = time.monotonic()
-            while time.monotonic() - began < WINDOW:
-                await house.events(5, endpoint)
+            started = time.monotonic()
+            while time.monotonic() - started < WINDOW:
+                await harness.events(5, endpoint)
                 sent += 5
-                await house.until(lambda: attempted(house) >= sent)  # noqa: B023 - The lambda is not used after this iteration.
+                await harness.until(lambda: attempted(harness) >= sent)  # noqa: B023 - The lambda is not used after this iteration.
             if trigger.startswith("without"):
-                await house.until(lambda: False in modes(house))
+                await harness.until(lambda: False in modes(harness))
         # Each cooldown is twice as long as the previous one.
-        assert modes(house).count(False) <= 2 + log2(1 + (time.monotonic() - began) / REST), modes(house)
-        await house.until(lambda: modes(house)[-1])
-        await house.events(5, endpoint)
-        await house.until(lambda: attempted(house) >= sent + 5)
+        assert modes(harness).count(False) <= 2 + log2(1 + (time.monotonic() - started) / COOLDOWN), modes(harness)
+        await harness.until(lambda: modes(harness)[-1])
+        await harness.events(5, endpoint)
+        await harness.until(lambda: attempted(harness) >= sent + 5)
     if trigger.startswith("without"):
-        assert modes(house) == [True, False, True]  # The probe needs the same commands as normal use.
+        assert modes(harness) == [True, False, True]  # The probe needs the same commands as normal use.

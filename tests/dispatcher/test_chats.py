@@ -24,10 +24,10 @@ from relay.domain.telemetry.events import (
     RetriesScheduled,
 )
 from relay.transports.base import Platforms
-from tests.dispatcher.test_redriving import press, tried
+from tests.dispatcher.test_redriving import request_redrive, until_attempts
 from tests.support.deliveries import new_id
-from tests.support.dispatching import OPEN, TENANT, House
-from tests.support.forbidden import Trap
+from tests.support.dispatching import PERMISSIVE_POLICY, TENANT, DispatchHarness
+from tests.support.forbidden import ConnectionTrap
 from tests.support.receiver import Receiver
 from tests.support.variants import slow_after
 
@@ -46,38 +46,38 @@ def platforms(receiver: Receiver) -> Platforms:
     return Platforms(telegram=receiver.url(""), discord=receiver.url("/api"))
 
 
-def tell(receiver: Receiver, path: str) -> None:
+def configure_chat(receiver: Receiver, path: str) -> None:
     """Configure a fake chat's errors or rate limit."""
     assert httpx.post(receiver.url(path), trust_env=False).status_code == 204
 
 
-def told(receiver: Receiver, path: str) -> list[Any]:
+def chat_messages(receiver: Receiver, path: str) -> list[Any]:
     """Return the messages that a fake chat has accepted."""
     data: list[Any] = httpx.get(receiver.url(path), trust_env=False).json()["data"]
     return data
 
 
-def closed(house: House) -> int:
-    return sum(each.count for each in house.heard(ReceiptsClosed))
+def closed(harness: DispatchHarness) -> int:
+    return sum(each.count for each in harness.emitted(ReceiptsClosed))
 
 
-def attempts(house: House) -> int:
-    return sum(len(each.attempts) for each in house.heard(AttemptsRecorded))
+def attempts(harness: DispatchHarness) -> int:
+    return sum(len(each.attempts) for each in harness.emitted(AttemptsRecorded))
 
 
 @BOTH
-async def test_an_event_becomes_a_message_and_its_receipt_closes(
-    house: House, receiver: Receiver, url: str, secret: str
+async def test_event_becomes_message_and_closes_receipt(
+    harness: DispatchHarness, receiver: Receiver, url: str, secret: str
 ) -> None:
-    endpoint = await house.chat(url, secret=secret)
-    async with house.dispatching(platforms=platforms(receiver)):
-        receipt = await house.event(endpoint, payload=b'{"amount":1.0}')
-        await house.until(lambda: closed(house) == 1)
-    assert (await house.receipt(receipt)).outcome is ReceiptOutcome.DELIVERED
-    (message,) = told(receiver, CONTROL[url])
+    endpoint = await harness.chat(url, secret=secret)
+    async with harness.dispatching(platforms=platforms(receiver)):
+        receipt = await harness.event(endpoint, payload=b'{"amount":1.0}')
+        await harness.until(lambda: closed(harness) == 1)
+    assert (await harness.receipt(receipt)).outcome is ReceiptOutcome.DELIVERED
+    (message,) = chat_messages(receiver, CONTROL[url])
     assert message["text"].startswith("order.paid\n")
     assert '"amount": 1.0' in message["text"]
-    (attempt,) = await house.receipts.attempts(await house.delivery(receipt))
+    (attempt,) = await harness.receipts.attempts(await harness.delivery(receipt))
     assert attempt.status_code == 200
     assert attempt.display_url in (
         receiver.url("/bot***/sendMessage"),
@@ -86,17 +86,17 @@ async def test_an_event_becomes_a_message_and_its_receipt_closes(
 
 
 @ONE_THEN_BOTH
-async def test_whatever_the_payload_is_the_service_takes_the_message(
-    house: House, receiver: Receiver, url: str, secret: str
+async def test_platform_accepts_message_for_any_payload(
+    harness: DispatchHarness, receiver: Receiver, url: str, secret: str
 ) -> None:
     """The fake counts UTF-16 code units and rejects messages that are too long."""
     payloads = [b"", b"\xff\xfe", b" ", "\U0001f680".encode() * 9000, b'"' + b"x" * 9000 + b'"']
-    endpoint = await house.chat(url, secret=secret)
-    async with house.dispatching(platforms=platforms(receiver)):
+    endpoint = await harness.chat(url, secret=secret)
+    async with harness.dispatching(platforms=platforms(receiver)):
         for payload in payloads:
-            await house.event(endpoint, payload=payload)
-        await house.until(lambda: closed(house) == len(payloads))
-    assert attempts(house) == len(payloads)
+            await harness.event(endpoint, payload=payload)
+        await harness.until(lambda: closed(harness) == len(payloads))
+    assert attempts(harness) == len(payloads)
 
 
 GONE = [
@@ -111,29 +111,29 @@ GONE = [
 ]
 
 
-@pytest.mark.parametrize(("chat", "error", "words"), slow_after(1, GONE))
-async def test_a_chat_that_is_gone_is_disabled_and_what_else_it_is_owed_is_held(
-    house: House, receiver: Receiver, chat: tuple[str, str], error: str, words: str
+@pytest.mark.parametrize(("chat", "error", "error_prefix"), slow_after(1, GONE))
+async def test_gone_chat_is_disabled_and_backlog_is_held(
+    harness: DispatchHarness, receiver: Receiver, chat: tuple[str, str], error: str, error_prefix: str
 ) -> None:
     """Sending must stop: too many requests with a bad token get this host banned for every endpoint."""
     url, secret = chat
-    endpoint = await house.chat(url, secret=secret, max_in_flight=1)
-    tell(receiver, f"{CONTROL[url]}?error={error}")
-    async with house.dispatching(platforms=platforms(receiver)):
-        receipts = await house.events(3, endpoint)
-        await house.until(lambda: bool(house.heard(EndpointDisabled)))
-        await house.event(await house.endpoint(receiver.url("/ok")))
-        await house.until(lambda: closed(house) == 1)
-    deliveries = [await house.delivery(receipt) for receipt in receipts]
+    endpoint = await harness.chat(url, secret=secret, max_in_flight=1)
+    configure_chat(receiver, f"{CONTROL[url]}?error={error}")
+    async with harness.dispatching(platforms=platforms(receiver)):
+        receipts = await harness.events(3, endpoint)
+        await harness.until(lambda: bool(harness.emitted(EndpointDisabled)))
+        await harness.event(await harness.endpoint(receiver.url("/ok")))
+        await harness.until(lambda: closed(harness) == 1)
+    deliveries = [await harness.delivery(receipt) for receipt in receipts]
     statuses = sorted(delivery.status for delivery in deliveries)
     assert statuses == [DeliveryStatus.DEAD, DeliveryStatus.PENDING, DeliveryStatus.PENDING]
     (dead,) = [delivery for delivery in deliveries if delivery.status is DeliveryStatus.DEAD]
     assert (dead.dead_reason, dead.attempts) == (DeadReason.PERMANENT_FAILURE, 1)
-    assert (dead.last_error or "").startswith(words)
-    known = await house.endpoints.get(TENANT, endpoint)
-    assert known is not None
-    assert known.state is EndpointState.DISABLED
-    assert dead.last_error in known.state_reason
+    assert (dead.last_error or "").startswith(error_prefix)
+    stored = await harness.endpoints.get(TENANT, endpoint)
+    assert stored is not None
+    assert stored.state is EndpointState.DISABLED
+    assert dead.last_error in stored.state_reason
 
 
 PERMANENT = [
@@ -143,115 +143,117 @@ PERMANENT = [
 ]
 
 
-@pytest.mark.parametrize(("chat", "error", "words"), slow_after(1, PERMANENT))
-async def test_a_message_that_is_refused_is_not_tried_again(
-    house: House, receiver: Receiver, chat: tuple[str, str], error: str, words: str
+@pytest.mark.parametrize(("chat", "error", "error_prefix"), slow_after(1, PERMANENT))
+async def test_rejected_message_is_not_retried(
+    harness: DispatchHarness, receiver: Receiver, chat: tuple[str, str], error: str, error_prefix: str
 ) -> None:
     """A permanent 400 gets one attempt and does not block the next message."""
     url, secret = chat
-    endpoint = await house.chat(url, secret=secret)
-    tell(receiver, f"{CONTROL[url]}?error={error}&times=1")
-    async with house.dispatching(platforms=platforms(receiver)):
-        receipt = await house.event(endpoint)
-        await house.until(lambda: bool(house.heard(DeadLettered)))
-        await house.event(endpoint)
-        await house.until(lambda: closed(house) == 1)
-    delivery = await house.delivery(receipt)
+    endpoint = await harness.chat(url, secret=secret)
+    configure_chat(receiver, f"{CONTROL[url]}?error={error}&times=1")
+    async with harness.dispatching(platforms=platforms(receiver)):
+        receipt = await harness.event(endpoint)
+        await harness.until(lambda: bool(harness.emitted(DeadLettered)))
+        await harness.event(endpoint)
+        await harness.until(lambda: closed(harness) == 1)
+    delivery = await harness.delivery(receipt)
     assert (delivery.dead_reason, delivery.attempts) == (DeadReason.PERMANENT_FAILURE, 1)
-    assert (delivery.last_error or "").startswith(words)
+    assert (delivery.last_error or "").startswith(error_prefix)
 
 
 @pytest.mark.parametrize(("chat", "error"), slow_after(1, [(TELEGRAM, "bad_gateway"), (DISCORD, "server_error")]))
-async def test_trouble_of_the_service_is_waited_out(
-    house: House, receiver: Receiver, chat: tuple[str, str], error: str
+async def test_platform_errors_are_retried(
+    harness: DispatchHarness, receiver: Receiver, chat: tuple[str, str], error: str
 ) -> None:
     url, secret = chat
-    endpoint = await house.chat(url, secret=secret)
-    tell(receiver, f"{CONTROL[url]}?error={error}&times=2")
-    async with house.dispatching(platforms=platforms(receiver)):
-        receipt = await house.event(endpoint)
-        await house.until(lambda: closed(house) == 1)
-    assert (await house.delivery(receipt)).attempts == 3
+    endpoint = await harness.chat(url, secret=secret)
+    configure_chat(receiver, f"{CONTROL[url]}?error={error}&times=2")
+    async with harness.dispatching(platforms=platforms(receiver)):
+        receipt = await harness.event(endpoint)
+        await harness.until(lambda: closed(harness) == 1)
+    assert (await harness.delivery(receipt)).attempts == 3
 
 
-async def test_a_group_that_moved_is_told_with_its_new_id_and_followed(house: House, receiver: Receiver) -> None:
-    endpoint = await house.chat(GROUP, secret=BOT)
-    tell(receiver, f"{CONTROL[GROUP]}?error=migrated&migrate_to=-1009876543210")
-    async with house.dispatching(platforms=platforms(receiver)):
-        receipt = await house.event(endpoint)
-        await house.until(lambda: bool(house.heard(EndpointDisabled)))
-        error = (await house.delivery(receipt)).last_error or ""
+async def test_migrated_group_reports_new_id_and_can_be_redriven(harness: DispatchHarness, receiver: Receiver) -> None:
+    endpoint = await harness.chat(GROUP, secret=BOT)
+    configure_chat(receiver, f"{CONTROL[GROUP]}?error=migrated&migrate_to=-1009876543210")
+    async with harness.dispatching(platforms=platforms(receiver)):
+        receipt = await harness.event(endpoint)
+        await harness.until(lambda: bool(harness.emitted(EndpointDisabled)))
+        error = (await harness.delivery(receipt)).last_error or ""
         assert "telegram://-1009876543210" in error
         moved = "update endpoints set url = 'telegram://-1009876543210', revision = revision + 1 where id = $1"
-        await house.execute(moved, endpoint)
-        await house.endpoints.set_state(TENANT, endpoint, EndpointState.ACTIVE)
-        await press(house, (await house.delivery(receipt)).id)
-        await house.until(lambda: closed(house) == 1)
-    assert len(told(receiver, "/telegram/-1009876543210")) == 1
+        await harness.execute(moved, endpoint)
+        await harness.endpoints.set_state(TENANT, endpoint, EndpointState.ACTIVE)
+        await request_redrive(harness, (await harness.delivery(receipt)).id)
+        await harness.until(lambda: closed(harness) == 1)
+    assert len(chat_messages(receiver, "/telegram/-1009876543210")) == 1
 
 
 @pytest.mark.parametrize(("chat", "error"), [(TELEGRAM, "too_many"), (DISCORD, "rate_limited")])
 @pytest.mark.parametrize("header", slow_after(1, [0, 1]))
-async def test_a_wait_that_only_the_body_names_holds_the_lane(
-    house: House, receiver: Receiver, chat: tuple[str, str], error: str, header: int
+async def test_retry_after_in_body_holds_endpoint(
+    harness: DispatchHarness, receiver: Receiver, chat: tuple[str, str], error: str, header: int
 ) -> None:
     """A 429 does not count as an endpoint failure."""
     url, secret = chat
-    endpoint = await house.chat(url, secret=secret, max_in_flight=1)
-    tell(receiver, f"{CONTROL[url]}?error={error}&retry_after=34.2&header={header}")
-    async with house.dispatching(platforms=platforms(receiver)):
-        receipts = await house.events(3, endpoint)
-        await house.until(lambda: bool(house.heard(LaneHeld)))
-        await house.event(await house.endpoint(receiver.url("/ok")))
-        await house.until(lambda: closed(house) == 1)
-    assert (house.heard(LaneHeld)[0].seconds, house.heard(RetriesScheduled)[0].count) == (35, 1)
-    views = [await house.delivery(receipt) for receipt in receipts]
+    endpoint = await harness.chat(url, secret=secret, max_in_flight=1)
+    configure_chat(receiver, f"{CONTROL[url]}?error={error}&retry_after=34.2&header={header}")
+    async with harness.dispatching(platforms=platforms(receiver)):
+        receipts = await harness.events(3, endpoint)
+        await harness.until(lambda: bool(harness.emitted(LaneHeld)))
+        await harness.event(await harness.endpoint(receiver.url("/ok")))
+        await harness.until(lambda: closed(harness) == 1)
+    assert (harness.emitted(LaneHeld)[0].seconds, harness.emitted(RetriesScheduled)[0].count) == (35, 1)
+    views = [await harness.delivery(receipt) for receipt in receipts]
     assert sorted(view.attempts for view in views) == [0, 0, 1]
     assert {view.held_reason for view in views} == {"retry_after"}
 
 
-NEIGHBOURS = [
+SHARED_TOKEN_CASES = [
     (TELEGRAM, "too_many", ("telegram://-1002", BOT), ("telegram://-1003", f"{BOT}x")),
     (DISCORD, "rate_limited", ("discord://4711", HOOK), ("discord://4712", f"{HOOK}x")),
 ]
 
 
-@pytest.mark.parametrize(("chat", "error", "neighbour", "stranger"), slow_after(1, NEIGHBOURS))
-async def test_a_429_holds_every_lane_with_that_token_and_no_other(
-    house: House,
+@pytest.mark.parametrize(("chat", "error", "same_token", "other_token"), slow_after(1, SHARED_TOKEN_CASES))
+async def test_429_holds_only_endpoints_with_same_token(
+    harness: DispatchHarness,
     receiver: Receiver,
     chat: tuple[str, str],
     error: str,
-    neighbour: tuple[str, str],
-    stranger: tuple[str, str],
+    same_token: tuple[str, str],
+    other_token: tuple[str, str],
 ) -> None:
     """Other deliveries with the same token are held too, and resume when the hold expires."""
     held, same, other = [
-        await house.chat(url, secret=secret, max_in_flight=1) for url, secret in (chat, neighbour, stranger)
+        await harness.chat(url, secret=secret, max_in_flight=1) for url, secret in (chat, same_token, other_token)
     ]
-    tell(receiver, f"{CONTROL[chat[0]]}?error={error}&retry_after=600&times=1")
-    async with house.dispatching(platforms=platforms(receiver)):
-        first = await house.event(held)
-        await house.until(lambda: bool(house.heard(LaneHeld)))
-        second = await house.event(same, other)
-        await house.until(lambda: attempts(house) == 2)
-        waiting = {each.endpoint_id: each for each in (await house.receipt(second)).deliveries}
+    configure_chat(receiver, f"{CONTROL[chat[0]]}?error={error}&retry_after=600&times=1")
+    async with harness.dispatching(platforms=platforms(receiver)):
+        first = await harness.event(held)
+        await harness.until(lambda: bool(harness.emitted(LaneHeld)))
+        second = await harness.event(same, other)
+        await harness.until(lambda: attempts(harness) == 2)
+        waiting = {each.endpoint_id: each for each in (await harness.receipt(second)).deliveries}
         assert (waiting[same].attempts, waiting[same].held_reason) == (0, "retry_after")
         assert (waiting[other].status, waiting[other].attempts) == (DeliveryStatus.DELIVERED, 1)
-        assert (await house.delivery(first)).held_reason == "retry_after"
-        await house.pass_time(600)
-        await house.until(lambda: closed(house) == 2)
+        assert (await harness.delivery(first)).held_reason == "retry_after"
+        await harness.advance_time(600)
+        await harness.until(lambda: closed(harness) == 2)
 
 
-async def test_a_new_token_is_another_credential(house: House, receiver: Receiver) -> None:
-    held, moved = [await house.chat(url, secret=BOT, max_in_flight=1) for url in (GROUP, "telegram://-1002")]
-    await house.endpoints.rotate_secret(TENANT, moved, secret_id=new_id(), secret=Secret(f"{BOT}x"), overlap_seconds=0)
-    tell(receiver, f"{CONTROL[GROUP]}?error=too_many&retry_after=600")
-    async with house.dispatching(platforms=platforms(receiver)):
-        await house.event(held)
-        await house.until(lambda: bool(house.heard(LaneHeld)))
-        await house.event(moved)
-        await house.until(lambda: closed(house) == 1)
+async def test_rotated_token_is_not_held_with_old_one(harness: DispatchHarness, receiver: Receiver) -> None:
+    held, moved = [await harness.chat(url, secret=BOT, max_in_flight=1) for url in (GROUP, "telegram://-1002")]
+    await harness.endpoints.rotate_secret(
+        TENANT, moved, secret_id=new_id(), secret=Secret(f"{BOT}x"), overlap_seconds=0
+    )
+    configure_chat(receiver, f"{CONTROL[GROUP]}?error=too_many&retry_after=600")
+    async with harness.dispatching(platforms=platforms(receiver)):
+        await harness.event(held)
+        await harness.until(lambda: bool(harness.emitted(LaneHeld)))
+        await harness.event(moved)
+        await harness.until(lambda: closed(harness) == 1)
 
 
 BURSTS = [
@@ -263,112 +265,117 @@ BURSTS = [
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("chat", "limit", "dispatchers"), BURSTS)
-async def test_a_burst_past_the_limit_arrives_whole_without_beating_on_it(
-    house: House, receiver: Receiver, chat: tuple[str, str], limit: str, dispatchers: int
+async def test_burst_over_rate_limit_is_delivered_with_few_retries(
+    harness: DispatchHarness, receiver: Receiver, chat: tuple[str, str], limit: str, dispatchers: int
 ) -> None:
     """Thirty messages go out concurrently to a platform that accepts only a few per interval."""
     url, secret = chat
-    tell(receiver, limit)
-    endpoint = await house.chat(url, secret=secret, max_in_flight=32, rate_per_second=1000.0, burst=1000)
+    configure_chat(receiver, limit)
+    endpoint = await harness.chat(url, secret=secret, max_in_flight=32, rate_per_second=1000.0, burst=1000)
     async with AsyncExitStack() as running:
         for _ in range(dispatchers):
-            await running.enter_async_context(house.dispatching(platforms=platforms(receiver)))
-        await house.events(30, endpoint)
-        await house.until(lambda: closed(house) == 30, within=45)
-    assert len(told(receiver, CONTROL[url])) == 30
-    assert house.heard(DeadLettered) == []
-    assert attempts(house) < 30 * 12 / 2
+            await running.enter_async_context(harness.dispatching(platforms=platforms(receiver)))
+        await harness.events(30, endpoint)
+        await harness.until(lambda: closed(harness) == 30, timeout=45)
+    assert len(chat_messages(receiver, CONTROL[url])) == 30
+    assert harness.emitted(DeadLettered) == []
+    assert attempts(harness) < 30 * 12 / 2
 
 
 @ONE_THEN_BOTH
-async def test_a_message_that_is_sent_again_by_hand_is_a_real_request(
-    house: House, receiver: Receiver, url: str, secret: str
-) -> None:
+async def test_redrive_sends_message_again(harness: DispatchHarness, receiver: Receiver, url: str, secret: str) -> None:
     """Re-drive a dead delivery, a delivered one, and one whose endpoint is paused."""
-    endpoint = await house.chat(url, secret=secret)
-    tell(receiver, f"{CONTROL[url]}?error={'cannot_parse' if url == GROUP else 'invalid_form'}&times=1")
-    async with house.dispatching(platforms=platforms(receiver)):
-        receipt = await house.event(endpoint)
-        await tried(house, 1)
-        delivery = (await house.delivery(receipt)).id
+    endpoint = await harness.chat(url, secret=secret)
+    configure_chat(receiver, f"{CONTROL[url]}?error={'cannot_parse' if url == GROUP else 'invalid_form'}&times=1")
+    async with harness.dispatching(platforms=platforms(receiver)):
+        receipt = await harness.event(endpoint)
+        await until_attempts(harness, 1)
+        delivery = (await harness.delivery(receipt)).id
         for times in (2, 3):
-            await press(house, delivery)
-            await tried(house, times)
-        assert len(told(receiver, CONTROL[url])) == 2
-        await house.endpoints.set_state(TENANT, endpoint, EndpointState.PAUSED)
-        await press(house, delivery)
-        held = await house.delivery(receipt)
+            await request_redrive(harness, delivery)
+            await until_attempts(harness, times)
+        assert len(chat_messages(receiver, CONTROL[url])) == 2
+        await harness.endpoints.set_state(TENANT, endpoint, EndpointState.PAUSED)
+        await request_redrive(harness, delivery)
+        held = await harness.delivery(receipt)
         assert (held.status, held.endpoint_state) == (DeliveryStatus.PENDING, EndpointState.PAUSED)
-        await house.endpoints.set_state(TENANT, endpoint, EndpointState.ACTIVE)
-        await tried(house, 4)
-    assert len(told(receiver, CONTROL[url])) == 3
+        await harness.endpoints.set_state(TENANT, endpoint, EndpointState.ACTIVE)
+        await until_attempts(harness, 4)
+    assert len(chat_messages(receiver, CONTROL[url])) == 3
 
 
-async def test_every_request_to_discord_forbids_mentions_on_the_wire(house: House, receiver: Receiver) -> None:
+async def test_every_discord_request_disables_mentions(harness: DispatchHarness, receiver: Receiver) -> None:
     """This covers the first send, a retry, a re-drive and a truncated message."""
     pings = b'{"title":"@everyone","body":"@here <@&123456789012345678> <@123456789012345678> [](@everyone)"}'
-    endpoint = await house.chat("discord://4711", secret=HOOK)
-    tell(receiver, "/discord/4711?error=server_error&times=1")
-    async with house.dispatching(platforms=platforms(receiver)):
-        receipt = await house.event(endpoint, payload=pings)
-        await house.until(lambda: closed(house) == 1)
-        await press(house, (await house.delivery(receipt)).id)
-        await tried(house, 3)
-        await house.event(endpoint, payload=pings[:-1] + b"," + b" " * 9000 + b'"more":"' + b"@here " * 999 + b'"}')
-        await tried(house, 4)
+    endpoint = await harness.chat("discord://4711", secret=HOOK)
+    configure_chat(receiver, "/discord/4711?error=server_error&times=1")
+    async with harness.dispatching(platforms=platforms(receiver)):
+        receipt = await harness.event(endpoint, payload=pings)
+        await harness.until(lambda: closed(harness) == 1)
+        await request_redrive(harness, (await harness.delivery(receipt)).id)
+        await until_attempts(harness, 3)
+        await harness.event(endpoint, payload=pings[:-1] + b"," + b" " * 9000 + b'"more":"' + b"@here " * 999 + b'"}')
+        await until_attempts(harness, 4)
     sent = [arrival.body or b"" for arrival in receiver.received("/api/webhooks/4711/***")]
     assert len(sent) == 4
     assert all(b'"allowed_mentions":{"parse":[]}' in body for body in sent)
     assert all(b"@everyone" in body for body in sent)
-    assert [message["pings"] for message in told(receiver, "/discord/4711")] == [[], [], []]
+    assert [message["pings"] for message in chat_messages(receiver, "/discord/4711")] == [[], [], []]
 
 
 @ONE_THEN_BOTH
 @pytest.mark.parametrize("host", slow_after(1, ["localhost", "127.0.0.1", "[::1]", "[::ffff:127.0.0.1]"]))
-async def test_a_platforms_private_address_is_never_dialled(house: House, url: str, secret: str, host: str) -> None:
-    with Trap() as trap:
+async def test_private_platform_address_is_never_dialed(
+    harness: DispatchHarness, url: str, secret: str, host: str
+) -> None:
+    with ConnectionTrap() as trap:
         base = trap.url(host).removesuffix("/hook")
-        endpoint = await house.chat(url, secret=secret)
-        async with house.dispatching(policy=STRICT, platforms=Platforms(telegram=base, discord=base)):
-            receipt = await house.event(endpoint)
-            await house.until(lambda: bool(house.heard(DeadLettered)))
+        endpoint = await harness.chat(url, secret=secret)
+        async with harness.dispatching(policy=STRICT, platforms=Platforms(telegram=base, discord=base)):
+            receipt = await harness.event(endpoint)
+            await harness.until(lambda: bool(harness.emitted(DeadLettered)))
         assert trap.connections == 0
-    assert (await house.delivery(receipt)).dead_reason is DeadReason.REFUSED
+    assert (await harness.delivery(receipt)).dead_reason is DeadReason.REFUSED
 
 
 @BOTH
 @pytest.mark.parametrize("mode", slow_after(1, ["blocked", "away", "sent", "refused"]))
-async def test_a_token_is_in_nothing_that_is_stored_or_told(
-    house: House, receiver: Receiver, caplog: pytest.LogCaptureFixture, url: str, secret: str, mode: str
+async def test_token_is_never_stored_or_logged(
+    harness: DispatchHarness, receiver: Receiver, caplog: pytest.LogCaptureFixture, url: str, secret: str, mode: str
 ) -> None:
     caplog.set_level(logging.DEBUG)
-    endpoint = await house.chat(url, secret=secret, retry={"max_attempts": 1})
-    where, policy = platforms(receiver), OPEN
+    endpoint = await harness.chat(url, secret=secret, retry={"max_attempts": 1})
+    where, policy = platforms(receiver), PERMISSIVE_POLICY
     if mode == "away":
         where = Platforms(telegram="http://127.0.0.1:1", discord="http://127.0.0.1:1")
     elif mode == "refused":
         policy = STRICT
     elif mode == "blocked":
-        tell(receiver, f"{CONTROL[url]}?error={'unauthorized' if url == GROUP else 'invalid_token'}")
-    hidden = secret.rpartition(":")[2]
-    async with house.dispatching(platforms=where, policy=policy):
-        await house.event(endpoint, payload=b'{"says":"the services answer with what they took"}')
-        await house.until(lambda: bool(closed(house) or house.heard(DeadLettered)))
-    kept = [str(row) for table in await _tables(house) for row in await _rows(house, table)]
-    assert len(kept) > 10
-    told_of = [*kept, *map(repr, house.ear.heard), *[record.getMessage() for record in caplog.records], caplog.text]
-    assert not [each for each in told_of if hidden in each]
+        configure_chat(receiver, f"{CONTROL[url]}?error={'unauthorized' if url == GROUP else 'invalid_token'}")
+    token = secret.rpartition(":")[2]
+    async with harness.dispatching(platforms=where, policy=policy):
+        await harness.event(endpoint, payload=b'{"says":"the services answer with what they took"}')
+        await harness.until(lambda: bool(closed(harness) or harness.emitted(DeadLettered)))
+    stored_rows = [str(row) for table in await _tables(harness) for row in await _rows(harness, table)]
+    assert len(stored_rows) > 10
+    outputs = [
+        *stored_rows,
+        *map(repr, harness.recorder.events),
+        *[record.getMessage() for record in caplog.records],
+        caplog.text,
+    ]
+    assert not [each for each in outputs if token in each]
     arrived = json.dumps([(each.path, each.query, each.header_lines.decode()) for each in receiver.received()])
-    assert hidden not in arrived
+    assert token not in arrived
 
 
-async def _tables(house: House) -> list[str]:
-    async with house.database.connection() as connection:
+async def _tables(harness: DispatchHarness) -> list[str]:
+    async with harness.database.connection() as connection:
         rows = await connection.fetch("select tablename from pg_tables where schemaname = 'public'")
     return [row["tablename"] for row in rows]
 
 
-async def _rows(house: House, table: str) -> list[Any]:
-    async with house.database.connection() as connection:
+async def _rows(harness: DispatchHarness, table: str) -> list[Any]:
+    async with harness.database.connection() as connection:
         rows: list[Any] = await connection.fetch(f'select t::text as row from "{table}" t')  # noqa: S608 - The name comes from pg_tables.
     return rows

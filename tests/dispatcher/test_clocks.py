@@ -10,7 +10,7 @@ from email.utils import format_datetime
 
 import pytest
 
-from relay.domain.runtime import Ambient
+from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import (
     AttemptsRecorded,
     ClockCompared,
@@ -19,95 +19,95 @@ from relay.domain.telemetry.events import (
     Loop,
     ReceiptsClosed,
 )
-from tests.support.dispatching import DEADLINE, House
-from tests.support.gate import Gate
+from tests.support.dispatching import DEADLINE, DispatchHarness
+from tests.support.gate import ManualReceiver
 from tests.support.receiver import Receiver
-from tests.support.scripted_server import OK, ScriptedServer, answering
+from tests.support.scripted_server import OK, ScriptedServer, responding
 from tests.support.variants import slow_after
-from tests.support.world import hurried_ambient, real_ambient
+from tests.support.world import fast_runtime, real_runtime
 
 
-def ambient_of(minutes: int, base: Ambient | None = None) -> Ambient:
+def skewed_runtime(minutes: int, base: Runtime | None = None) -> Runtime:
     """Return a runtime whose wall clock is `minutes` ahead."""
-    return replace(base or real_ambient(), now=lambda: datetime.now(UTC) + timedelta(minutes=minutes))
+    return replace(base or real_runtime(), now=lambda: datetime.now(UTC) + timedelta(minutes=minutes))
 
 
-async def test_two_dispatchers_ten_minutes_apart_send_everything_once(house: House) -> None:
+async def test_dispatchers_ten_minutes_apart_send_everything_once(harness: DispatchHarness) -> None:
     """Leases and due times use the database's clock, so neither reaper expires the other dispatcher's leases."""
-    async with Gate() as gate, AsyncExitStack() as stack:
-        endpoint = await house.endpoint(gate.url)
+    async with ManualReceiver() as gate, AsyncExitStack() as stack:
+        endpoint = await harness.endpoint(gate.url)
         for minutes in (5, -5):
-            await stack.enter_async_context(house.dispatching(ambient=ambient_of(minutes, hurried_ambient(0.1))))
-        receipts = await house.events(4, endpoint)
-        visits = await gate.visits(4, DEADLINE)
-        await house.more_rounds(Loop.REAPER, 6)
-        for visit in visits:
-            visit.answer()
-        await house.until(lambda: sum(each.count for each in house.heard(ReceiptsClosed)) == 4)
+            await stack.enter_async_context(harness.dispatching(ambient=skewed_runtime(minutes, fast_runtime(0.1))))
+        receipts = await harness.events(4, endpoint)
+        requests = await gate.next_requests(4, DEADLINE)
+        await harness.wait_for_rounds(Loop.REAPER, 6)
+        for request in requests:
+            request.respond()
+        await harness.until(lambda: sum(each.count for each in harness.emitted(ReceiptsClosed)) == 4)
     assert gate.waiting == 0
-    assert house.heard(LeasesReaped) == house.heard(LeasesLost) == []
-    assert {(await house.delivery(receipt)).attempts for receipt in receipts} == {1}
+    assert harness.emitted(LeasesReaped) == harness.emitted(LeasesLost) == []
+    assert {(await harness.delivery(receipt)).attempts for receipt in receipts} == {1}
 
 
 @pytest.mark.parametrize("minutes", slow_after(1, [5, -5]))
-async def test_a_retry_of_a_wrong_clock_is_neither_early_nor_late(house: House, minutes: int) -> None:
-    began = time.monotonic()
-    with ScriptedServer(answering(b"HTTP/1.1 500 No\r\nContent-Length: 0\r\n\r\n", OK)) as server:
-        endpoint = await house.endpoint(server.url(), retry={"base_seconds": 0.2, "max_seconds": 0.2})
-        async with house.dispatching(ambient=ambient_of(minutes)):
-            receipt = await house.event(endpoint)
-            await house.until(lambda: bool(house.heard(ReceiptsClosed)))
-    first, second = await house.receipts.attempts(await house.delivery(receipt))
-    assert 0.2 <= (second.at - first.at).total_seconds() <= time.monotonic() - began
+async def test_skew_does_not_affect_retry_delay(harness: DispatchHarness, minutes: int) -> None:
+    started = time.monotonic()
+    with ScriptedServer(responding(b"HTTP/1.1 500 No\r\nContent-Length: 0\r\n\r\n", OK)) as server:
+        endpoint = await harness.endpoint(server.url(), retry={"base_seconds": 0.2, "max_seconds": 0.2})
+        async with harness.dispatching(ambient=skewed_runtime(minutes)):
+            receipt = await harness.event(endpoint)
+            await harness.until(lambda: bool(harness.emitted(ReceiptsClosed)))
+    first, second = await harness.receipts.attempts(await harness.delivery(receipt))
+    assert 0.2 <= (second.at - first.at).total_seconds() <= time.monotonic() - started
 
 
 @pytest.mark.parametrize("minutes", slow_after(1, [5, -5]))
-async def test_a_wrong_clock_does_not_show_in_how_long_a_delivery_took(
-    house: House, receiver: Receiver, minutes: int
+async def test_skew_does_not_affect_delivery_latency(
+    harness: DispatchHarness, receiver: Receiver, minutes: int
 ) -> None:
-    began = time.monotonic()
-    endpoint = await house.endpoint(receiver.url("/slow?ms=100"))
-    async with house.dispatching(ambient=ambient_of(minutes)):
-        await house.event(endpoint)
-        await house.until(lambda: bool(house.heard(ReceiptsClosed)))
-    (recorded,) = house.heard(AttemptsRecorded)
+    started = time.monotonic()
+    endpoint = await harness.endpoint(receiver.url("/slow?ms=100"))
+    async with harness.dispatching(ambient=skewed_runtime(minutes)):
+        await harness.event(endpoint)
+        await harness.until(lambda: bool(harness.emitted(ReceiptsClosed)))
+    (recorded,) = harness.emitted(AttemptsRecorded)
     (attempt,) = recorded.attempts
-    assert 0.1 <= attempt.delivery_seconds <= time.monotonic() - began
+    assert 0.1 <= attempt.delivery_seconds <= time.monotonic() - started
 
 
 @pytest.mark.parametrize("minutes", slow_after(1, [5, -5]))
-async def test_a_wrong_clock_reads_a_date_in_retry_after_by_the_databases(house: House, minutes: int) -> None:
+async def test_retry_after_date_uses_database_clock(harness: DispatchHarness, minutes: int) -> None:
     """By the local clock, the two-minute delay would be zero or seven minutes."""
-    began = time.monotonic()
+    started = time.monotonic()
     at = format_datetime(datetime.now(UTC) + timedelta(seconds=120), usegmt=True)
-    answer = f"HTTP/1.1 503 No\r\nRetry-After: {at}\r\nContent-Length: 0\r\n\r\n".encode()
-    with ScriptedServer(answering(answer)) as server:
-        endpoint = await house.endpoint(server.url(), retry={"base_seconds": 60.0, "max_seconds": 60.0})
-        async with house.dispatching(ambient=ambient_of(minutes)):
-            receipt = await house.event(endpoint)
-            await house.until(lambda: bool(house.heard(AttemptsRecorded)))
-    delivery = await house.delivery(receipt)
-    (attempt,) = await house.receipts.attempts(delivery)
-    elapsed = time.monotonic() - began
+    response = f"HTTP/1.1 503 No\r\nRetry-After: {at}\r\nContent-Length: 0\r\n\r\n".encode()
+    with ScriptedServer(responding(response)) as server:
+        endpoint = await harness.endpoint(server.url(), retry={"base_seconds": 60.0, "max_seconds": 60.0})
+        async with harness.dispatching(ambient=skewed_runtime(minutes)):
+            receipt = await harness.event(endpoint)
+            await harness.until(lambda: bool(harness.emitted(AttemptsRecorded)))
+    delivery = await harness.delivery(receipt)
+    (attempt,) = await harness.receipts.attempts(delivery)
+    elapsed = time.monotonic() - started
     assert 119.0 - elapsed <= (delivery.due_at - attempt.at).total_seconds() <= 120.0 * 1.2 + elapsed
 
 
 @pytest.mark.parametrize("minutes", slow_after(2, [5, 0, -5]))
-async def test_by_how_much_a_clock_is_wrong_is_told(house: House, minutes: int) -> None:
+async def test_skew_is_reported(harness: DispatchHarness, minutes: int) -> None:
     """The round trip to the database does not count as skew."""
-    began = time.monotonic()
-    async with house.dispatching(ambient=ambient_of(minutes)):
-        await house.until(lambda: bool(house.heard(ClockCompared)))
-    told = house.heard(ClockCompared)[0].ahead_seconds
-    assert abs(told - minutes * 60) < time.monotonic() - began
-    assert told == 0 if minutes == 0 else told * minutes > 0
+    started = time.monotonic()
+    async with harness.dispatching(ambient=skewed_runtime(minutes)):
+        await harness.until(lambda: bool(harness.emitted(ClockCompared)))
+    skew = harness.emitted(ClockCompared)[0].ahead_seconds
+    assert abs(skew - minutes * 60) < time.monotonic() - started
+    assert skew == 0 if minutes == 0 else skew * minutes > 0
 
 
 @pytest.mark.parametrize("minutes", slow_after(1, [60, -60]))
-async def test_a_wrong_clock_signs_with_the_databases_time(house: House, receiver: Receiver, minutes: int) -> None:
+async def test_signature_uses_database_clock(harness: DispatchHarness, receiver: Receiver, minutes: int) -> None:
     """Receivers tolerate 300 seconds, so a signature with the local time would never verify."""
-    endpoint = await house.endpoint(receiver.url("/verify"))
-    async with house.dispatching(ambient=ambient_of(minutes)):
-        await house.event(endpoint)
-        await house.until(lambda: bool(house.heard(AttemptsRecorded)))
+    endpoint = await harness.endpoint(receiver.url("/verify"))
+    async with harness.dispatching(ambient=skewed_runtime(minutes)):
+        await harness.event(endpoint)
+        await harness.until(lambda: bool(harness.emitted(AttemptsRecorded)))
     assert [arrival.status for arrival in receiver.received()] == [200]

@@ -7,63 +7,63 @@ import pytest
 
 from relay.dispatcher.maintenance import stats_rollup
 from relay.domain.telemetry.events import Loop, LoopSucceeded
-from tests.support.dispatching import House
+from tests.support.dispatching import DispatchHarness
 from tests.support.installation import eventually
-from tests.support.world import Ear
+from tests.support.world import EventRecorder
 
 pytestmark = pytest.mark.usefixtures("housekeeping")
 
-AN_OLD_NAME = (
+INSERT_EXPIRED_REQUEST = (
     "insert into signed_requests (tenant, source, digest, fingerprint, expires_at)"
     " values ('acct_default', 'billing', '', '', now())"
 )
 
 
-async def left(house: House, table: str) -> int:
-    async with house.database.connection() as connection:
-        number: int = await connection.fetchval(f"select count(*) from {table}")  # noqa: S608 - The table name is a test constant.
-    return number
+async def count_rows(harness: DispatchHarness, table: str) -> int:
+    async with harness.database.connection() as connection:
+        count: int = await connection.fetchval(f"select count(*) from {table}")  # noqa: S608 - The table name is a test constant.
+    return count
 
 
-async def rows_become(house: House, table: str, number: int) -> None:
-    async def are_so_many() -> bool:
-        return await left(house, table) == number
+async def until_row_count(harness: DispatchHarness, table: str, count: int) -> None:
+    async def has_count() -> bool:
+        return await count_rows(harness, table) == count
 
-    await eventually(are_so_many, 30, f"{table} has {number} rows")
+    await eventually(has_count, 30, f"{table} has {count} rows")
 
 
-async def test_a_dispatcher_makes_the_days_and_lets_go_of_what_is_old(house: House) -> None:
+async def test_dispatcher_rolls_up_days_and_deletes_old_rows(harness: DispatchHarness) -> None:
     """The old rows span many tenants and exceed one batch."""
-    await house.execute(
+    await harness.execute(
         "insert into dead_letter_minutes"
         " values ('acct_default', date_trunc('day', now()) - interval '1 minute', 'a', 'exhausted', 3)"
     )
-    await house.execute(
+    await harness.execute(
         "insert into open_receipt_days"
         " select 't' || n, (now() at time zone 'UTC')::date - 31, '{1}' from generate_series(1, $1) n",
         2 * stats_rollup.BATCH + 5,
     )
-    async with house.dispatching():
-        await rows_become(house, "dead_letter_days", 1)
-        await rows_become(house, "open_receipt_days where tenant <> ''", 0)
+    async with harness.dispatching():
+        await until_row_count(harness, "dead_letter_days", 1)
+        await until_row_count(harness, "open_receipt_days where tenant <> ''", 0)
 
 
-async def test_while_no_day_can_be_made_what_is_over_goes(house: House) -> None:
-    await house.execute(AN_OLD_NAME)
-    holder = await asyncpg.connect(house.dsn)
+async def test_blocked_rollup_does_not_block_pruner(harness: DispatchHarness) -> None:
+    await harness.execute(INSERT_EXPIRED_REQUEST)
+    holder = await asyncpg.connect(harness.dsn)
     try:
         async with holder.transaction():
             await holder.execute("lock table dead_letter_days in access exclusive mode")
-            async with house.dispatching():
-                await house.until(lambda: handled(house.ear, Loop.PRUNER) == 1)
-                assert handled(house.ear, Loop.CONDENSER) is None
+            async with harness.dispatching():
+                await harness.until(lambda: handled(harness.recorder, Loop.PRUNER) == 1)
+                assert handled(harness.recorder, Loop.CONDENSER) is None
                 await holder.execute("rollback; begin")
-                await house.until(lambda: handled(house.ear, Loop.CONDENSER) is not None)
+                await harness.until(lambda: handled(harness.recorder, Loop.CONDENSER) is not None)
     finally:
         await holder.close()
 
 
-def handled(ear: Ear, loop: Loop) -> int | None:
+def handled(recorder: EventRecorder, loop: Loop) -> int | None:
     """Return the number of items that a loop has handled, or None before its first round ends."""
-    rounds = [each.handled for each in ear.of(LoopSucceeded) if each.loop is loop]
+    rounds = [each.handled for each in recorder.of_type(LoopSucceeded) if each.loop is loop]
     return sum(rounds) if rounds else None

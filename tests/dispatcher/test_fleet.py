@@ -33,12 +33,12 @@ from relay.store.journal.append import Journal
 from relay.store.queue import announcements
 from relay.store.queue.deliveries import Claim, Queue
 from tests.store.world import event
-from tests.support.dispatching import DEADLINE, TUNING, House
-from tests.support.gate import Gate
+from tests.support.dispatching import DEADLINE, TUNING, DispatchHarness
+from tests.support.gate import ManualReceiver
 from tests.support.installation import eventually
 from tests.support.memory_broker import MemoryBroker, MemoryStream
 from tests.support.receiver import Receiver
-from tests.support.world import hurried_ambient
+from tests.support.world import fast_runtime
 
 QUICK = replace(TUNING, sweep_seconds=0.5, broker_rest_seconds=0.05)
 
@@ -48,250 +48,252 @@ def stream() -> MemoryStream:
     return MemoryStream()
 
 
-def consumer(house: House, stream: MemoryStream, name: str = "one") -> MemoryBroker:
-    return MemoryBroker(stream, consumer=name, emit=house.ear)
+def consumer(harness: DispatchHarness, stream: MemoryStream, name: str = "one") -> MemoryBroker:
+    return MemoryBroker(stream, consumer=name, emit=harness.recorder)
 
 
-def tuned(base=TUNING, **changes):
+def config_with(base=TUNING, **changes):
     """Return the configuration with a short drain and the given consumer limits."""
     return replace(base, drain_seconds=0.1, consumer=ConsumerTuning(**changes))
 
 
-def attempted(house: House) -> Counter[UUID]:
+def attempted(harness: DispatchHarness) -> Counter[UUID]:
     """Return the number of recorded attempts per delivery."""
-    return Counter(fact.delivery_id for told in house.heard(AttemptsRecorded) for fact in told.attempts)
+    return Counter(attempt.delivery_id for event in harness.emitted(AttemptsRecorded) for attempt in event.attempts)
 
 
-async def until_attempted(house: House, number: int) -> None:
-    await house.until(lambda: len(attempted(house)) >= number)
+async def until_attempted(harness: DispatchHarness, number: int) -> None:
+    await harness.until(lambda: len(attempted(harness)) >= number)
 
 
-def modes(house: House) -> list[bool]:
-    return [told.active for told in house.heard(BrokerModeChanged)]
+def modes(harness: DispatchHarness) -> list[bool]:
+    return [event.active for event in harness.emitted(BrokerModeChanged)]
 
 
-async def until_standing(broker: Broker, *, unread: int, pending: int) -> None:
+async def until_backlog(broker: Broker, *, unread: int, pending: int) -> None:
     """Wait until the broker has exactly these numbers of unread and pending messages."""
 
-    async def is_standing() -> bool:
-        standing = await broker.standing()
-        return (standing.unread, standing.pending) == (unread, pending)
+    async def has_backlog() -> bool:
+        backlog = await broker.backlog()
+        return (backlog.unread, backlog.pending) == (unread, pending)
 
-    await eventually(is_standing, DEADLINE, f"{unread} are unread, {pending} pending")
+    await eventually(has_backlog, DEADLINE, f"{unread} are unread, {pending} pending")
 
 
-async def quiet(broker: Broker) -> None:
+async def until_drained(broker: Broker) -> None:
     """Wait until every announcement is acknowledged."""
-    await until_standing(broker, unread=0, pending=0)
+    await until_backlog(broker, unread=0, pending=0)
 
 
-async def until_asked(stream: MemoryStream, call: str, times: int) -> None:
+async def until_called(stream: MemoryStream, call: str, times: int) -> None:
     """Wait until the broker method `call` has been called at least `times` times."""
 
-    async def is_asked() -> bool:
+    async def was_called() -> bool:
         return stream.calls.get(call, 0) >= times
 
-    await eventually(is_asked, DEADLINE, f"{call} is called {times} times")
+    await eventually(was_called, DEADLINE, f"{call} is called {times} times")
 
 
-async def holding_two_of_four(house: House, gate: Gate, endpoint: UUID, stream: MemoryStream) -> None:
+async def holding_two_of_four(
+    harness: DispatchHarness, gate: ManualReceiver, endpoint: UUID, stream: MemoryStream
+) -> None:
     """Wait until two deliveries are in flight and the consumer holds one message with two more."""
-    await stream.until_consumed()
-    await house.events(4, endpoint)
-    await gate.visits(2, DEADLINE)
-    await until_standing(consumer(house, stream, "looks"), unread=0, pending=1)
+    await stream.wait_for_consumers()
+    await harness.events(4, endpoint)
+    await gate.next_requests(2, DEADLINE)
+    await until_backlog(consumer(harness, stream, "looks"), unread=0, pending=1)
     # By the third read, the consumer has claimed as much of the message as it can.
-    await until_asked(stream, "receive", 3)
+    await until_called(stream, "receive", 3)
 
 
-async def rows(house: House, sql: str) -> list[Any]:
-    async with house.database.connection() as connection:
+async def rows(harness: DispatchHarness, sql: str) -> list[Any]:
+    async with harness.database.connection() as connection:
         return list(await connection.fetch(sql))
 
 
-async def test_what_is_accepted_is_announced_claimed_by_its_id_and_delivered_once(
-    house: House, receiver: Receiver, stream: MemoryStream
+async def test_event_is_announced_claimed_and_delivered_once(
+    harness: DispatchHarness, receiver: Receiver, stream: MemoryStream
 ) -> None:
-    endpoint = await house.endpoint(receiver.url("/ok"))
-    async with house.dispatching(broker=consumer(house, stream)):
-        await stream.until_consumed()
-        await house.events(120, endpoint)
-        await house.until(lambda: len(attempted(house)) == 120)
-    assert (set(attempted(house).values()), stream.calls["announce"] > 0) == ({1}, True)
-    assert not house.heard(LoopCrashed)
+    endpoint = await harness.endpoint(receiver.url("/ok"))
+    async with harness.dispatching(broker=consumer(harness, stream)):
+        await stream.wait_for_consumers()
+        await harness.events(120, endpoint)
+        await harness.until(lambda: len(attempted(harness)) == 120)
+    assert (set(attempted(harness).values()), stream.calls["announce"] > 0) == ({1}, True)
+    assert not harness.emitted(LoopCrashed)
 
 
 @pytest.mark.slow
-async def test_every_message_is_acknowledged(house: House, receiver: Receiver, stream: MemoryStream) -> None:
-    endpoint = await house.endpoint(receiver.url("/ok"))
-    broker = consumer(house, stream)
-    async with house.dispatching(broker=broker):
-        await stream.until_consumed()
-        await house.events(100, endpoint)
-        await house.until(lambda: len(attempted(house)) == 100)
-    standing = await broker.standing()
-    assert (standing.unread, standing.pending) == (0, 0)
-
-
-async def test_two_dispatchers_share_what_is_announced_and_send_nothing_twice(
-    house: House, receiver: Receiver, stream: MemoryStream
+async def test_every_message_is_acknowledged(
+    harness: DispatchHarness, receiver: Receiver, stream: MemoryStream
 ) -> None:
-    endpoint = await house.endpoint(receiver.url("/ok"))
+    endpoint = await harness.endpoint(receiver.url("/ok"))
+    broker = consumer(harness, stream)
+    async with harness.dispatching(broker=broker):
+        await stream.wait_for_consumers()
+        await harness.events(100, endpoint)
+        await harness.until(lambda: len(attempted(harness)) == 100)
+    backlog = await broker.standing()
+    assert (backlog.unread, backlog.pending) == (0, 0)
+
+
+async def test_two_dispatchers_share_work_without_duplicates(
+    harness: DispatchHarness, receiver: Receiver, stream: MemoryStream
+) -> None:
+    endpoint = await harness.endpoint(receiver.url("/ok"))
     async with (
-        house.dispatching(broker=consumer(house, stream, "one")),
-        house.dispatching(broker=consumer(house, stream, "two")),
+        harness.dispatching(broker=consumer(harness, stream, "one")),
+        harness.dispatching(broker=consumer(harness, stream, "two")),
     ):
-        await stream.until_consumed(2)
-        await house.events(200, endpoint)
-        await house.until(lambda: len(attempted(house)) == 200)
-    assert set(attempted(house).values()) == {1}
+        await stream.wait_for_consumers(2)
+        await harness.events(200, endpoint)
+        await harness.until(lambda: len(attempted(harness)) == 200)
+    assert set(attempted(harness).values()) == {1}
 
 
-async def test_a_dispatcher_that_comes_later_has_its_window_full_while_more_is_due_than_both_take(
-    house: House, stream: MemoryStream
-) -> None:
+async def test_late_dispatcher_fills_its_window_from_backlog(harness: DispatchHarness, stream: MemoryStream) -> None:
     """The first dispatcher holds the earlier announcements, and its window is full."""
-    tuning = replace(TUNING, drain_seconds=0.1, sweep_seconds=3_600.0, heartbeat_seconds=0.2)
-    async with Gate() as gate:
-        endpoint = await house.endpoint(gate.url, max_in_flight=4)
-        async with house.dispatching(tuning, broker=consumer(house, stream, "one")):
-            await stream.until_consumed()
-            await house.events(40, endpoint)
-            await gate.visits(4, DEADLINE)
-            await until_standing(consumer(house, stream, "looks"), unread=0, pending=2)
-            async with house.dispatching(tuning, broker=consumer(house, stream, "two")):
-                await gate.visits(4, DEADLINE)
+    config = replace(TUNING, drain_seconds=0.1, sweep_seconds=3_600.0, heartbeat_seconds=0.2)
+    async with ManualReceiver() as gate:
+        endpoint = await harness.endpoint(gate.url, max_in_flight=4)
+        async with harness.dispatching(config, broker=consumer(harness, stream, "one")):
+            await stream.wait_for_consumers()
+            await harness.events(40, endpoint)
+            await gate.next_requests(4, DEADLINE)
+            await until_backlog(consumer(harness, stream, "looks"), unread=0, pending=2)
+            async with harness.dispatching(config, broker=consumer(harness, stream, "two")):
+                await gate.next_requests(4, DEADLINE)
 
 
 @pytest.mark.slow
-async def test_the_windows_of_a_whole_fleet_are_full_again_after_each_answer(
-    house: House, stream: MemoryStream
-) -> None:
+async def test_all_windows_refill_after_each_response(harness: DispatchHarness, stream: MemoryStream) -> None:
     """Three dispatchers serve a backlog that is deeper than their combined windows."""
-    tuning = replace(TUNING, drain_seconds=0.1, sweep_seconds=3_600.0, heartbeat_seconds=0.2)
-    async with Gate() as gate, AsyncExitStack() as stack:
-        endpoint = await house.endpoint(gate.url, max_in_flight=4)
+    config = replace(TUNING, drain_seconds=0.1, sweep_seconds=3_600.0, heartbeat_seconds=0.2)
+    async with ManualReceiver() as gate, AsyncExitStack() as stack:
+        endpoint = await harness.endpoint(gate.url, max_in_flight=4)
         for number in range(3):
-            await stack.enter_async_context(house.dispatching(tuning, broker=consumer(house, stream, str(number))))
-        await stream.until_consumed(3)
-        await house.events(80, endpoint)
+            await stack.enter_async_context(harness.dispatching(config, broker=consumer(harness, stream, str(number))))
+        await stream.wait_for_consumers(3)
+        await harness.events(80, endpoint)
         for _ in range(5):
-            for visit in await gate.visits(12, DEADLINE):
-                visit.answer()
+            for request in await gate.next_requests(12, DEADLINE):
+                request.respond()
 
 
-async def test_what_the_broker_loses_is_announced_again(house: House, receiver: Receiver, stream: MemoryStream) -> None:
+async def test_lost_messages_are_announced_again(
+    harness: DispatchHarness, receiver: Receiver, stream: MemoryStream
+) -> None:
     """The stream is flushed while all its messages wait for an endpoint at its concurrency limit."""
-    endpoint = await house.endpoint(receiver.url("/slow?ms=30"))
-    async with house.dispatching(QUICK, broker=consumer(house, stream), ambient=hurried_ambient(0.2)):
-        await stream.until_consumed()
-        await house.events(100, endpoint)
-        await house.until(lambda: len(attempted(house)) >= 10)
+    endpoint = await harness.endpoint(receiver.url("/slow?ms=30"))
+    async with harness.dispatching(QUICK, broker=consumer(harness, stream), ambient=fast_runtime(0.2)):
+        await stream.wait_for_consumers()
+        await harness.events(100, endpoint)
+        await harness.until(lambda: len(attempted(harness)) >= 10)
         stream.flush()
-        await house.until(lambda: len(attempted(house)) == 100)
-    assert set(attempted(house).values()) == {1}
+        await harness.until(lambda: len(attempted(harness)) == 100)
+    assert set(attempted(harness).values()) == {1}
 
 
-async def test_without_the_broker_deliveries_are_polled_for_and_with_it_announced_again(
-    house: House, receiver: Receiver, stream: MemoryStream
+async def test_dispatcher_polls_during_broker_outage_and_recovers(
+    harness: DispatchHarness, receiver: Receiver, stream: MemoryStream
 ) -> None:
-    endpoint = await house.endpoint(receiver.url("/ok"))
-    async with house.dispatching(QUICK, broker=consumer(house, stream), ambient=hurried_ambient(0.2)):
-        await stream.until_consumed()
-        stream.is_away = True
-        await house.events(50, endpoint)
-        await house.until(lambda: len(attempted(house)) == 50)
-        assert modes(house) == [True, False]
-        stream.is_away = False
-        await house.until(lambda: modes(house) == [True, False, True])
-        await house.events(50, endpoint)
-        await house.until(lambda: len(attempted(house)) == 100)
-    assert set(attempted(house).values()) == {1}
+    endpoint = await harness.endpoint(receiver.url("/ok"))
+    async with harness.dispatching(QUICK, broker=consumer(harness, stream), ambient=fast_runtime(0.2)):
+        await stream.wait_for_consumers()
+        stream.is_down = True
+        await harness.events(50, endpoint)
+        await harness.until(lambda: len(attempted(harness)) == 50)
+        assert modes(harness) == [True, False]
+        stream.is_down = False
+        await harness.until(lambda: modes(harness) == [True, False, True])
+        await harness.events(50, endpoint)
+        await harness.until(lambda: len(attempted(harness)) == 100)
+    assert set(attempted(harness).values()) == {1}
 
 
-async def test_a_claim_that_is_lost_is_acknowledged_and_dropped(house: House, stream: MemoryStream) -> None:
-    broker, other = consumer(house, stream), consumer(house, stream, "other")
-    async with house.dispatching(broker=broker):
-        await stream.until_consumed()
+async def test_unclaimable_ids_are_acknowledged_and_dropped(harness: DispatchHarness, stream: MemoryStream) -> None:
+    broker, other = consumer(harness, stream), consumer(harness, stream, "other")
+    async with harness.dispatching(broker=broker):
+        await stream.wait_for_consumers()
         await other.announce([[uuid4() for _ in range(50)]] * 4)
-        await quiet(other)
-    assert not house.heard(LoopCrashed)
+        await until_drained(other)
+    assert not harness.emitted(LoopCrashed)
 
 
-async def test_ids_that_are_fed_twice_are_not_sent_twice(
-    house: House, receiver: Receiver, stream: MemoryStream
-) -> None:
-    endpoint = await house.endpoint(receiver.url("/slow?ms=20"))
-    other = consumer(house, stream, "other")
-    async with house.dispatching(broker=consumer(house, stream)), house.dispatching(broker=other):
-        await stream.until_consumed(2)
-        await house.events(100, endpoint)
-        owed = [row[0] for row in await rows(house, "select id from deliveries")]
-        await other.announce([owed[:50], owed[50:], owed[:50], owed[50:]])
-        await house.until(lambda: len(attempted(house)) == 100)
-        await quiet(other)
-    assert (set(attempted(house).values()), len(receiver.received())) == ({1}, 100)
+async def test_duplicate_ids_are_sent_once(harness: DispatchHarness, receiver: Receiver, stream: MemoryStream) -> None:
+    endpoint = await harness.endpoint(receiver.url("/slow?ms=20"))
+    other = consumer(harness, stream, "other")
+    async with harness.dispatching(broker=consumer(harness, stream)), harness.dispatching(broker=other):
+        await stream.wait_for_consumers(2)
+        await harness.events(100, endpoint)
+        pending = [row[0] for row in await rows(harness, "select id from deliveries")]
+        await other.announce([pending[:50], pending[50:], pending[:50], pending[50:]])
+        await harness.until(lambda: len(attempted(harness)) == 100)
+        await until_drained(other)
+    assert (set(attempted(harness).values()), len(receiver.received())) == ({1}, 100)
 
 
 @pytest.mark.slow
-async def test_what_was_announced_before_it_was_there_is_delivered_within_a_poll(
-    house: House, receiver: Receiver, stream: MemoryStream
+async def test_delivery_announced_before_commit_is_sent_within_a_poll(
+    harness: DispatchHarness, receiver: Receiver, stream: MemoryStream
 ) -> None:
     """The announcement precedes the commit, matches no row and is dropped. No wakeup or traffic follows."""
-    endpoint = await house.endpoint(receiver.url("/ok"))
-    other = consumer(house, stream, "other")
-    addition = event(to=(endpoint,))
-    async with house.dispatching(broker=consumer(house, stream)):
-        await stream.until_consumed()
-        await other.announce([[addition.fan_out[0][0]]])
-        await quiet(other)
-        snapshot = await house.endpoints.snapshot()
-        await Journal(house.database, key_retention_seconds=60).append(snapshot.versions, [addition])
-        await house.until(lambda: len(attempted(house)) == 1)
+    endpoint = await harness.endpoint(receiver.url("/ok"))
+    other = consumer(harness, stream, "other")
+    new_event = event(to=(endpoint,))
+    async with harness.dispatching(broker=consumer(harness, stream)):
+        await stream.wait_for_consumers()
+        await other.announce([[new_event.fan_out[0][0]]])
+        await until_drained(other)
+        snapshot = await harness.endpoints.snapshot()
+        await Journal(harness.database, key_retention_seconds=60).append(snapshot.versions, [new_event])
+        await harness.until(lambda: len(attempted(harness)) == 1)
 
 
 @pytest.mark.slow
-async def test_a_retry_waits_in_the_database_and_is_sent_once_when_it_is_due(
-    house: House, receiver: Receiver, stream: MemoryStream
+async def test_retry_waits_in_database_and_is_sent_once(
+    harness: DispatchHarness, receiver: Receiver, stream: MemoryStream
 ) -> None:
     """Three dispatchers are running, and the broker stays empty until the retry is due."""
-    endpoint = await house.endpoint(receiver.url("/ok"))
+    endpoint = await harness.endpoint(receiver.url("/ok"))
     async with AsyncExitStack() as stack:
         for number in range(3):
-            await stack.enter_async_context(house.dispatching(broker=consumer(house, stream, str(number))))
-        await stream.until_consumed(3)
-        await house.execute("update endpoints set status = 'paused', revision = revision + 1")
-        await house.event(endpoint)
-        await house.execute("update deliveries set due_at = now() + interval '12 hours'")
-        await house.execute("update endpoints set status = 'active', revision = revision + 1")
-        standing = await consumer(house, stream).standing()
-        assert (standing.unread, standing.pending) == (0, 0)
-        await house.pass_time(12 * 3600)
-        await house.until(lambda: len(attempted(house)) == 1)
-        await quiet(consumer(house, stream))
+            await stack.enter_async_context(harness.dispatching(broker=consumer(harness, stream, str(number))))
+        await stream.wait_for_consumers(3)
+        await harness.execute("update endpoints set status = 'paused', revision = revision + 1")
+        await harness.event(endpoint)
+        await harness.execute("update deliveries set due_at = now() + interval '12 hours'")
+        await harness.execute("update endpoints set status = 'active', revision = revision + 1")
+        backlog = await consumer(harness, stream).standing()
+        assert (backlog.unread, backlog.pending) == (0, 0)
+        await harness.advance_time(12 * 3600)
+        await harness.until(lambda: len(attempted(harness)) == 1)
+        await until_drained(consumer(harness, stream))
     assert len(receiver.received()) == 1
 
 
-async def test_a_stop_announces_anew_what_it_has_read_and_not_claimed(house: House, stream: MemoryStream) -> None:
-    async with Gate() as gate:
-        endpoint = await house.endpoint(gate.url, max_in_flight=2)
-        async with house.dispatching(replace(TUNING, drain_seconds=0.1), broker=consumer(house, stream)):
-            await holding_two_of_four(house, gate, endpoint, stream)
-        standing = await consumer(house, stream, "other").standing()
-        assert standing.pending == 0
+async def test_shutdown_reannounces_unclaimed_deliveries(harness: DispatchHarness, stream: MemoryStream) -> None:
+    async with ManualReceiver() as gate:
+        endpoint = await harness.endpoint(gate.url, max_in_flight=2)
+        async with harness.dispatching(replace(TUNING, drain_seconds=0.1), broker=consumer(harness, stream)):
+            await holding_two_of_four(harness, gate, endpoint, stream)
+        backlog = await consumer(harness, stream, "other").standing()
+        assert backlog.pending == 0
         assert len({delivery for message in stream.announced for delivery in message}) == 2
 
 
-async def test_a_stop_drains_beside_a_broker_that_hangs(house: House, stream: MemoryStream) -> None:
-    stream.bound_seconds = 3_600.0
+async def test_shutdown_drains_while_broker_hangs(harness: DispatchHarness, stream: MemoryStream) -> None:
+    stream.timeout_seconds = 3_600.0
 
     async def nothing_is_leased() -> bool:
-        return not await rows(house, "select id from deliveries where status = 'in_flight'")
+        return not await rows(harness, "select id from deliveries where status = 'in_flight'")
 
-    async with Gate() as gate:
-        endpoint = await house.endpoint(gate.url, max_in_flight=2)
-        async with house.dispatching(tuned(let_go_seconds=3_600.0), broker=consumer(house, stream)) as running:
-            await holding_two_of_four(house, gate, endpoint, stream)
+    async with ManualReceiver() as gate:
+        endpoint = await harness.endpoint(gate.url, max_in_flight=2)
+        async with harness.dispatching(
+            config_with(let_go_seconds=3_600.0), broker=consumer(harness, stream)
+        ) as running:
+            await holding_two_of_four(harness, gate, endpoint, stream)
             stream.freeze()
             running.stop.set()
             await eventually(nothing_is_leased, DEADLINE, "all leases are released")
@@ -299,224 +301,226 @@ async def test_a_stop_drains_beside_a_broker_that_hangs(house: House, stream: Me
             stream.thaw()
 
 
-async def test_a_stop_waits_for_a_broker_that_hangs_no_longer_than_its_bound(
-    house: House, stream: MemoryStream
-) -> None:
-    stream.bound_seconds = 3_600.0
-    async with Gate() as gate:
-        endpoint = await house.endpoint(gate.url, max_in_flight=2)
-        async with house.dispatching(tuned(let_go_seconds=0.1), broker=consumer(house, stream)) as running:
-            await holding_two_of_four(house, gate, endpoint, stream)
+async def test_shutdown_wait_for_hanging_broker_is_bounded(harness: DispatchHarness, stream: MemoryStream) -> None:
+    stream.timeout_seconds = 3_600.0
+    async with ManualReceiver() as gate:
+        endpoint = await harness.endpoint(gate.url, max_in_flight=2)
+        async with harness.dispatching(config_with(let_go_seconds=0.1), broker=consumer(harness, stream)) as running:
+            await holding_two_of_four(harness, gate, endpoint, stream)
             stream.freeze()
             running.stop.set()
             await running.task
-    assert [told.abandoned for told in house.heard(ProcessStopped)] == [0]
+    assert [event.abandoned for event in harness.emitted(ProcessStopped)] == [0]
 
 
-class Stuck(MemoryBroker):
+class CloseFailsBroker(MemoryBroker):
     """A broker whose `close` raises."""
 
     async def close(self) -> None:
         raise ValueError("not closed")
 
 
-async def test_a_bug_in_taking_leave_of_the_broker_leaves_no_lease_behind(house: House, stream: MemoryStream) -> None:
-    async with Gate() as gate:
-        endpoint = await house.endpoint(gate.url, max_in_flight=2)
+async def test_bug_in_broker_close_leaves_no_lease(harness: DispatchHarness, stream: MemoryStream) -> None:
+    async with ManualReceiver() as gate:
+        endpoint = await harness.endpoint(gate.url, max_in_flight=2)
         with pytest.raises(ValueError, match="not closed"):
-            async with house.dispatching(
-                replace(TUNING, drain_seconds=0.1), broker=Stuck(stream, consumer="one", emit=house.ear)
+            async with harness.dispatching(
+                replace(TUNING, drain_seconds=0.1),
+                broker=CloseFailsBroker(stream, consumer="one", emit=harness.recorder),
             ):
-                await holding_two_of_four(house, gate, endpoint, stream)
-    assert [told.abandoned for told in house.heard(ProcessStopped)] == [0]
-    assert await rows(house, "select id from deliveries where status = 'in_flight'") == []
+                await holding_two_of_four(harness, gate, endpoint, stream)
+    assert [event.abandoned for event in harness.emitted(ProcessStopped)] == [0]
+    assert await rows(harness, "select id from deliveries where status = 'in_flight'") == []
 
 
-async def test_what_is_announced_again_while_it_is_held_leaves_nothing_at_the_broker(
-    house: House, stream: MemoryStream
-) -> None:
+async def test_duplicate_of_held_message_is_acknowledged(harness: DispatchHarness, stream: MemoryStream) -> None:
     """Otherwise each repeat, such as a sweep's, would stay pending until the endpoint has capacity."""
-    async with Gate() as gate:
-        endpoint = await house.endpoint(gate.url, max_in_flight=2)
-        async with house.dispatching(replace(TUNING, drain_seconds=0.1), broker=consumer(house, stream)):
-            await holding_two_of_four(house, gate, endpoint, stream)
-            held = [row["id"] for row in await rows(house, "select id from deliveries where status = 'pending'")]
-            other = consumer(house, stream, "other")
+    async with ManualReceiver() as gate:
+        endpoint = await harness.endpoint(gate.url, max_in_flight=2)
+        async with harness.dispatching(replace(TUNING, drain_seconds=0.1), broker=consumer(harness, stream)):
+            await holding_two_of_four(harness, gate, endpoint, stream)
+            held = [row["id"] for row in await rows(harness, "select id from deliveries where status = 'pending'")]
+            other = consumer(harness, stream, "other")
             for _ in range(5):
                 await other.announce([held])
-            await until_standing(other, unread=0, pending=1)
+            await until_backlog(other, unread=0, pending=1)
 
 
-async def test_a_lane_that_hangs_costs_few_claims_and_keeps_no_other_lane(
-    house: House, receiver: Receiver, stream: MemoryStream, monkeypatch: pytest.MonkeyPatch
+async def test_hanging_endpoint_causes_few_claims_and_blocks_no_other(
+    harness: DispatchHarness, receiver: Receiver, stream: MemoryStream, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     claims: list[float] = []
     claim_due = Queue.claim_due
 
-    async def noting(queue: Queue, **wanted: Any) -> Claim:
+    async def spy(queue: Queue, **kwargs: Any) -> Claim:
         claims.append(time.monotonic())
-        return await claim_due(queue, **wanted)
+        return await claim_due(queue, **kwargs)
 
-    monkeypatch.setattr(Queue, "claim_due", noting)
-    async with Gate() as gate:
-        hanging, healthy = await house.endpoint(gate.url, max_in_flight=2), await house.endpoint(receiver.url("/ok"))
-        async with house.dispatching(replace(TUNING, drain_seconds=0.1), broker=consumer(house, stream)):
-            await stream.until_consumed()
-            await house.events(50, hanging)
-            await gate.visits(2, DEADLINE)
+    monkeypatch.setattr(Queue, "claim_due", spy)
+    async with ManualReceiver() as gate:
+        hanging, healthy = (
+            await harness.endpoint(gate.url, max_in_flight=2),
+            await harness.endpoint(receiver.url("/ok")),
+        )
+        async with harness.dispatching(replace(TUNING, drain_seconds=0.1), broker=consumer(harness, stream)):
+            await stream.wait_for_consumers()
+            await harness.events(50, hanging)
+            await gate.next_requests(2, DEADLINE)
             claims.clear()
-            began = time.monotonic()
-            await house.until(lambda: len(claims) >= 8)
+            started = time.monotonic()
+            await harness.until(lambda: len(claims) >= 8)
             # This is a lower bound, so a busy machine cannot fail it.
-            assert time.monotonic() - began > 1.0, "expected about four claims per second at most"
-            await house.events(20, healthy)
-            await receiver.arrive(20, DEADLINE)
+            assert time.monotonic() - started > 1.0, "expected about four claims per second at most"
+            await harness.events(20, healthy)
+            await receiver.wait_for_async(20, DEADLINE)
 
 
 @pytest.mark.slow
-async def test_what_is_read_for_a_full_lane_does_not_slow_down_what_is_left_over(
-    house: House, stream: MemoryStream, monkeypatch: pytest.MonkeyPatch
+async def test_failed_claims_do_not_delay_leftover_deliveries(
+    harness: DispatchHarness, stream: MemoryStream, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Repeated claims of an in-flight delivery find nothing. Its completion must still trigger the next claim."""
     claims: list[Sequence[UUID]] = []
     claim_due = Queue.claim_due
 
-    async def noting(queue: Queue, **wanted: Any) -> Claim:
-        claim = await claim_due(queue, **wanted)
-        claims.extend([wanted["announced"]] if wanted.get("announced") else [])
+    async def spy(queue: Queue, **kwargs: Any) -> Claim:
+        claim = await claim_due(queue, **kwargs)
+        claims.extend([kwargs["announced"]] if kwargs.get("announced") else [])
         return claim
 
-    monkeypatch.setattr(Queue, "claim_due", noting)
-    async with Gate() as gate:
-        endpoint = await house.endpoint(gate.url, max_in_flight=1)
-        async with house.dispatching(tuned(again_seconds=3_600.0), broker=consumer(house, stream)):
-            await stream.until_consumed()
-            await house.events(2, endpoint)
-            (first,) = await gate.visits(1, DEADLINE)
+    monkeypatch.setattr(Queue, "claim_due", spy)
+    async with ManualReceiver() as gate:
+        endpoint = await harness.endpoint(gate.url, max_in_flight=1)
+        async with harness.dispatching(config_with(again_seconds=3_600.0), broker=consumer(harness, stream)):
+            await stream.wait_for_consumers()
+            await harness.events(2, endpoint)
+            (first,) = await gate.next_requests(1, DEADLINE)
             for _ in range(16):
                 claims.clear()
-                await consumer(house, stream, "other").announce([[UUID(first.delivery_id)]])
-                await house.until(lambda: claims != [])
-            first.answer()
-            await gate.visits(1, DEADLINE)
+                await consumer(harness, stream, "other").announce([[UUID(first.delivery_id)]])
+                await harness.until(lambda: claims != [])
+            first.respond()
+            await gate.next_requests(1, DEADLINE)
 
 
 @pytest.mark.slow
-async def test_where_permits_are_scarce_nothing_is_let_go_for_what_is_read_after_it(
-    house: House, receiver: Receiver, stream: MemoryStream
+async def test_scarce_slots_do_not_evict_held_messages(
+    harness: DispatchHarness, receiver: Receiver, stream: MemoryStream
 ) -> None:
     """An evicted message would stay pending at the broker until it is reclaimed."""
-    lanes = [await house.endpoint(receiver.url("/slow?ms=50")) for _ in range(40)]
-    tuning = replace(
+    endpoints = [await harness.endpoint(receiver.url("/slow?ms=50")) for _ in range(40)]
+    config = replace(
         TUNING, concurrency=32, claim=replace(TUNING.claim, batch=32), consumer=ConsumerTuning(most_held=300)
     )
-    other, most = consumer(house, stream, "other"), 0
-    async with house.dispatching(tuning, broker=consumer(house, stream)):
-        await stream.until_consumed()
-        await house.events(30, *lanes)
+    other, peak = consumer(harness, stream, "other"), 0
+    async with harness.dispatching(config, broker=consumer(harness, stream)):
+        await stream.wait_for_consumers()
+        await harness.events(30, *endpoints)
         for number in range(20, 801, 20):
-            await until_attempted(house, number)
-            most = max(most, (await other.standing()).pending)
-    assert 0 < most <= 12, "at most half of the 24 messages may be pending"
+            await until_attempted(harness, number)
+            peak = max(peak, (await other.standing()).pending)
+    assert 0 < peak <= 12, "at most half of the 24 messages may be pending"
 
 
-async def test_an_idle_consumer_asks_the_broker_once_per_wait(
-    house: House, stream: MemoryStream, monkeypatch: pytest.MonkeyPatch
+async def test_idle_consumer_calls_broker_once_per_wait(
+    harness: DispatchHarness, stream: MemoryStream, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     waits: list[float] = []
     receive = MemoryBroker.receive
 
-    async def noting(broker: MemoryBroker, *, count: int, wait_seconds: float) -> Sequence[Message]:
+    async def spy(broker: MemoryBroker, *, count: int, wait_seconds: float) -> Sequence[Message]:
         waits.append(wait_seconds)
         return await receive(broker, count=count, wait_seconds=wait_seconds)
 
-    monkeypatch.setattr(MemoryBroker, "receive", noting)
-    async with house.dispatching(tuned(wait_seconds=0.05), broker=consumer(house, stream)):
-        await stream.until_consumed()
+    monkeypatch.setattr(MemoryBroker, "receive", spy)
+    async with harness.dispatching(config_with(wait_seconds=0.05), broker=consumer(harness, stream)):
+        await stream.wait_for_consumers()
         waits.clear()
-        await house.until(lambda: len(waits) >= 10)
+        await harness.until(lambda: len(waits) >= 10)
     assert set(waits) == {0.05}
     assert "announce" not in stream.calls
 
 
-async def test_where_nobody_announces_a_dispatcher_looks_by_itself(
-    house: House, receiver: Receiver, stream: MemoryStream
+async def test_dispatcher_polls_when_nothing_is_announced(
+    harness: DispatchHarness, receiver: Receiver, stream: MemoryStream
 ) -> None:
     """The leader holds the lock but does not announce here, as if it used a different broker."""
-    endpoint = await house.endpoint(receiver.url("/ok"))
-    async with house.database.kept_connection() as leads:
-        assert await leads.fetchval("select pg_try_advisory_lock($1)", announcements.PUBLISHING_LOCK)
-        async with house.dispatching(replace(TUNING, sweep_seconds=0.5), broker=consumer(house, stream)):
-            await stream.until_consumed()
-            await house.events(150, endpoint)
-            await house.until(lambda: len(attempted(house)) == 150)
-        await leads.execute("select pg_advisory_unlock_all()")
+    endpoint = await harness.endpoint(receiver.url("/ok"))
+    async with harness.database.dedicated_connection() as leader:
+        assert await leader.fetchval("select pg_try_advisory_lock($1)", announcements.PUBLISHING_LOCK)
+        async with harness.dispatching(replace(TUNING, sweep_seconds=0.5), broker=consumer(harness, stream)):
+            await stream.wait_for_consumers()
+            await harness.events(150, endpoint)
+            await harness.until(lambda: len(attempted(harness)) == 150)
+        await leader.execute("select pg_advisory_unlock_all()")
     assert "announce" not in stream.calls
 
 
-async def test_a_broker_that_hangs_is_done_without(house: House, receiver: Receiver, stream: MemoryStream) -> None:
-    endpoint = await house.endpoint(receiver.url("/ok"))
-    async with house.dispatching(QUICK, broker=consumer(house, stream), ambient=hurried_ambient(0.2)):
-        await stream.until_consumed()
+async def test_dispatcher_polls_while_broker_hangs(
+    harness: DispatchHarness, receiver: Receiver, stream: MemoryStream
+) -> None:
+    endpoint = await harness.endpoint(receiver.url("/ok"))
+    async with harness.dispatching(QUICK, broker=consumer(harness, stream), ambient=fast_runtime(0.2)):
+        await stream.wait_for_consumers()
         stream.freeze()
-        await house.events(50, endpoint)
-        await house.until(lambda: len(attempted(house)) == 50)
-        assert modes(house) == [True, False]
+        await harness.events(50, endpoint)
+        await harness.until(lambda: len(attempted(harness)) == 50)
+        assert modes(harness) == [True, False]
         stream.thaw()
-        await house.until(lambda: modes(house) == [True, False, True])
-    assert set(attempted(house).values()) == {1}
+        await harness.until(lambda: modes(harness) == [True, False, True])
+    assert set(attempted(harness).values()) == {1}
 
 
 @pytest.mark.slow
-async def test_a_broker_that_is_away_from_the_start_is_told_of_once(
-    house: House, receiver: Receiver, stream: MemoryStream
+async def test_broker_down_at_startup_is_reported_once(
+    harness: DispatchHarness, receiver: Receiver, stream: MemoryStream
 ) -> None:
-    stream.is_away = True
-    endpoint = await house.endpoint(receiver.url("/ok"))
-    async with house.dispatching(QUICK, broker=consumer(house, stream), ambient=hurried_ambient(0.2)):
-        await house.events(50, endpoint)
-        await house.until(lambda: len(attempted(house)) == 50)
-        await until_asked(stream, "receive", 3)
-    assert modes(house) == [False]
+    stream.is_down = True
+    endpoint = await harness.endpoint(receiver.url("/ok"))
+    async with harness.dispatching(QUICK, broker=consumer(harness, stream), ambient=fast_runtime(0.2)):
+        await harness.events(50, endpoint)
+        await harness.until(lambda: len(attempted(harness)) == 50)
+        await until_called(stream, "receive", 3)
+    assert modes(harness) == [False]
 
 
-async def test_what_is_not_on_the_quorum_is_not_sent_because_it_was_announced(
-    house: House, receiver: Receiver, stream: MemoryStream
+async def test_announced_delivery_still_needs_quorum(
+    harness: DispatchHarness, receiver: Receiver, stream: MemoryStream
 ) -> None:
-    endpoint = await house.endpoint(receiver.url("/ok"))
-    tuning = replace(TUNING, quorum=2, quorum_seconds=0.05)
-    async with house.dispatching(tuning, broker=consumer(house, stream)):
-        await stream.until_consumed()
-        await house.event(endpoint)
-        await house.until(lambda: bool(house.heard(DeliveriesHandedBack)))
-        await house.until(lambda: len(house.heard(DeliveriesHandedBack)) >= 2)
-    reasons = {each.reason for each in house.heard(DeliveriesHandedBack)}
+    endpoint = await harness.endpoint(receiver.url("/ok"))
+    config = replace(TUNING, quorum=2, quorum_seconds=0.05)
+    async with harness.dispatching(config, broker=consumer(harness, stream)):
+        await stream.wait_for_consumers()
+        await harness.event(endpoint)
+        await harness.until(lambda: bool(harness.emitted(DeliveriesHandedBack)))
+        await harness.until(lambda: len(harness.emitted(DeliveriesHandedBack)) >= 2)
+    reasons = {each.reason for each in harness.emitted(DeliveriesHandedBack)}
     assert (reasons, receiver.received()) == ({HandBackReason.QUORUM}, [])
 
 
-async def test_a_broker_that_takes_no_writes_is_told_of_once_and_used_again_when_it_does(
-    house: House, receiver: Receiver, stream: MemoryStream
+async def test_read_only_broker_is_reported_once_and_reused_later(
+    harness: DispatchHarness, receiver: Receiver, stream: MemoryStream
 ) -> None:
     """A primary that was demoted, or cannot save, still serves reads."""
-    endpoint = await house.endpoint(receiver.url("/ok"))
-    async with house.dispatching(QUICK, broker=consumer(house, stream), ambient=hurried_ambient(0.2)):
-        await stream.until_consumed()
+    endpoint = await harness.endpoint(receiver.url("/ok"))
+    async with harness.dispatching(QUICK, broker=consumer(harness, stream), ambient=fast_runtime(0.2)):
+        await stream.wait_for_consumers()
         stream.demote()
-        asked = stream.calls["receive"]
+        before = stream.calls["receive"]
         for number in range(1, 4):
-            await house.events(5, endpoint)
-            await house.until(lambda: len(attempted(house)) == 5 * number)  # noqa: B023 - The lambda is not used after this iteration.
-        await until_asked(stream, "receive", asked + 5)
-        assert modes(house) == [True, False]
+            await harness.events(5, endpoint)
+            await harness.until(lambda: len(attempted(harness)) == 5 * number)  # noqa: B023 - The lambda is not used after this iteration.
+        await until_called(stream, "receive", before + 5)
+        assert modes(harness) == [True, False]
         stream.promote()
-        await house.until(lambda: modes(house) == [True, False, True])
-        await house.events(50, endpoint)
-        await house.until(lambda: len(attempted(house)) == 65)
-        await quiet(consumer(house, stream))
-    assert (modes(house), set(attempted(house).values())) == ([True, False, True], {1})
+        await harness.until(lambda: modes(harness) == [True, False, True])
+        await harness.events(50, endpoint)
+        await harness.until(lambda: len(attempted(harness)) == 65)
+        await until_drained(consumer(harness, stream))
+    assert (modes(harness), set(attempted(harness).values())) == ([True, False, True], {1})
 
 
-class Deaf(MemoryBroker):
+class NonBlockingBroker(MemoryBroker):
     """A broker that passes every probe but rejects blocking reads."""
 
     async def receive(self, *, count: int, wait_seconds: float) -> Sequence[Message]:
@@ -525,23 +529,23 @@ class Deaf(MemoryBroker):
         return await super().receive(count=count, wait_seconds=wait_seconds)
 
 
-async def test_a_broker_that_answers_and_does_not_serve_is_tried_more_and_more_seldom(
-    house: House, receiver: Receiver, stream: MemoryStream
+async def test_broker_that_only_passes_probes_is_retried_with_backoff(
+    harness: DispatchHarness, receiver: Receiver, stream: MemoryStream
 ) -> None:
-    endpoint = await house.endpoint(receiver.url("/ok"))
-    began = time.monotonic()
-    async with house.dispatching(
+    endpoint = await harness.endpoint(receiver.url("/ok"))
+    started = time.monotonic()
+    async with harness.dispatching(
         replace(TUNING, broker_rest_seconds=0.05),
-        broker=Deaf(stream, consumer="deaf", emit=house.ear),
-        ambient=hurried_ambient(0.1),
+        broker=NonBlockingBroker(stream, consumer="deaf", emit=harness.recorder),
+        ambient=fast_runtime(0.1),
     ):
-        await house.events(20, endpoint)
-        await house.until(lambda: len(attempted(house)) == 20)
-        await house.until(lambda: modes(house).count(False) == 5)
-    assert time.monotonic() - began > 0.05 * (1 + 2 + 4 + 8)
+        await harness.events(20, endpoint)
+        await harness.until(lambda: len(attempted(harness)) == 20)
+        await harness.until(lambda: modes(harness).count(False) == 5)
+    assert time.monotonic() - started > 0.05 * (1 + 2 + 4 + 8)
 
 
-class Odd(MemoryBroker):
+class BuggyBroker(MemoryBroker):
     """A broker that raises an unexpected exception on its first probe or its first read."""
 
     odd_trial = odd_read = False
@@ -554,80 +558,83 @@ class Odd(MemoryBroker):
 
 
 @pytest.mark.parametrize("odd", ["odd_trial", "odd_read"])
-async def test_a_bug_in_a_transport_ends_its_loop_which_is_told_and_begun_anew(
-    house: House, receiver: Receiver, stream: MemoryStream, odd: str
+async def test_broker_client_bug_crashes_and_restarts_loop(
+    harness: DispatchHarness, receiver: Receiver, stream: MemoryStream, odd: str
 ) -> None:
-    endpoint, broker = await house.endpoint(receiver.url("/ok")), Odd(stream, consumer="odd", emit=house.ear)
+    endpoint, broker = (
+        await harness.endpoint(receiver.url("/ok")),
+        BuggyBroker(stream, consumer="odd", emit=harness.recorder),
+    )
     setattr(broker, odd, True)
-    async with house.dispatching(broker=broker):
-        await house.until(lambda: bool(house.heard(LoopCrashed)))
-        await until_asked(stream, "receive", 2)
-        await house.events(20, endpoint)
-        await house.until(lambda: len(attempted(house)) == 20)
-    assert [(type(told.error), told.loop) for told in house.heard(LoopCrashed)] == [(ValueError, Loop.CLAIMER)]
-    assert modes(house)[-1:] == [True]
+    async with harness.dispatching(broker=broker):
+        await harness.until(lambda: bool(harness.emitted(LoopCrashed)))
+        await until_called(stream, "receive", 2)
+        await harness.events(20, endpoint)
+        await harness.until(lambda: len(attempted(harness)) == 20)
+    assert [(type(event.error), event.loop) for event in harness.emitted(LoopCrashed)] == [(ValueError, Loop.CLAIMER)]
+    assert modes(harness)[-1:] == [True]
 
 
-async def test_words_for_another_installation_are_told_of_once_a_minute(
-    house: House, receiver: Receiver, stream: MemoryStream
+async def test_foreign_ids_are_reported_once_a_minute(
+    harness: DispatchHarness, receiver: Receiver, stream: MemoryStream
 ) -> None:
     """When two installations share a stream, each consumes and delays the other's announcements."""
-    endpoint, other = await house.endpoint(receiver.url("/ok")), consumer(house, stream, "other")
-    async with house.dispatching(broker=consumer(house, stream)):
-        await stream.until_consumed()
-        await house.events(50, endpoint)
-        await house.until(lambda: len(attempted(house)) == 50)
-        await other.announce([list(attempted(house))])  # These IDs are delivered but known.
-        await quiet(other)
-        assert not house.heard(BrokerStrangersFound)
+    endpoint, other = await harness.endpoint(receiver.url("/ok")), consumer(harness, stream, "other")
+    async with harness.dispatching(broker=consumer(harness, stream)):
+        await stream.wait_for_consumers()
+        await harness.events(50, endpoint)
+        await harness.until(lambda: len(attempted(harness)) == 50)
+        await other.announce([list(attempted(harness))])  # These IDs are delivered but known.
+        await until_drained(other)
+        assert not harness.emitted(BrokerStrangersFound)
         async with asyncio.timeout(DEADLINE):
-            while not house.heard(BrokerStrangersFound):
+            while not harness.emitted(BrokerStrangersFound):
                 await other.announce([[uuid4() for _ in range(7)]])
-                await quiet(other)
+                await until_drained(other)
         for _ in range(3):
             await other.announce([[uuid4() for _ in range(7)]])
-            await quiet(other)
-    assert [told.count for told in house.heard(BrokerStrangersFound)] == [7]
+            await until_drained(other)
+    assert [event.count for event in harness.emitted(BrokerStrangersFound)] == [7]
 
 
-async def test_what_is_taken_over_from_others_stays_within_the_bound_of_what_is_held(
-    house: House, stream: MemoryStream, monkeypatch: pytest.MonkeyPatch
+async def test_reclaimed_messages_respect_held_limit(
+    harness: DispatchHarness, stream: MemoryStream, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """A dead consumer left 300 messages for an endpoint at its concurrency limit. Only some are kept."""
-    tuning = tuned(reclaim_every_seconds=0.05, reclaim_idle_seconds=0.0, most_held=120)
-    most: list[int] = []
-    take = consuming.Held.take
+    config = config_with(reclaim_every_seconds=0.05, reclaim_idle_seconds=0.0, most_held=120)
+    peak: list[int] = []
+    take = consuming.HeldMessages.add
 
-    def noting(held: consuming.Held, messages: Iterable[Message]) -> list[str]:
-        needless = take(held, messages)
-        most.append(len(held))
-        return needless
+    def spy(held: consuming.HeldMessages, messages: Iterable[Message]) -> list[str]:
+        redundant = take(held, messages)
+        peak.append(len(held))
+        return redundant
 
-    monkeypatch.setattr(consuming.Held, "take", noting)
-    async with Gate() as gate:
-        endpoint = await house.endpoint(gate.url, max_in_flight=1)
-        dead = consumer(house, stream, "dead")
-        await house.events(300, endpoint)
-        owed = [row[0] for row in await rows(house, "select id from deliveries")]
-        await dead.announce([[delivery] for delivery in owed])
+    monkeypatch.setattr(consuming.HeldMessages, "add", spy)
+    async with ManualReceiver() as gate:
+        endpoint = await harness.endpoint(gate.url, max_in_flight=1)
+        dead = consumer(harness, stream, "dead")
+        await harness.events(300, endpoint)
+        pending = [row[0] for row in await rows(harness, "select id from deliveries")]
+        await dead.announce([[delivery] for delivery in pending])
         await dead.receive(count=300, wait_seconds=0)
-        async with house.dispatching(tuning, broker=consumer(house, stream)):
-            await gate.visits(1, DEADLINE)
-            await until_asked(stream, "reclaim", 20)
-    assert 100 < max(most) <= 120 + consuming.RECLAIM_MESSAGES
+        async with harness.dispatching(config, broker=consumer(harness, stream)):
+            await gate.next_requests(1, DEADLINE)
+            await until_called(stream, "reclaim", 20)
+    assert 100 < max(peak) <= 120 + consuming.RECLAIM_MESSAGES
 
 
-async def test_lanes_by_the_hundred_are_announced_in_rotation(
-    house: House, receiver: Receiver, stream: MemoryStream
+async def test_hundreds_of_endpoints_are_announced_in_rotation(
+    harness: DispatchHarness, receiver: Receiver, stream: MemoryStream
 ) -> None:
     """A scan covers 64 unblocked endpoints, and so does a claim."""
-    endpoints = [await house.endpoint(receiver.url(f"/ok/{number}")) for number in range(150)]
+    endpoints = [await harness.endpoint(receiver.url(f"/ok/{number}")) for number in range(150)]
     async with (
-        house.dispatching(broker=consumer(house, stream, "one")),
-        house.dispatching(broker=consumer(house, stream, "two")),
+        harness.dispatching(broker=consumer(harness, stream, "one")),
+        harness.dispatching(broker=consumer(harness, stream, "two")),
     ):
-        await stream.until_consumed(2)
-        await house.events(1, *endpoints)
-        await house.until(lambda: len(attempted(house)) == 150)
-        await quiet(consumer(house, stream))
-    assert set(attempted(house).values()) == {1}
+        await stream.wait_for_consumers(2)
+        await harness.events(1, *endpoints)
+        await harness.until(lambda: len(attempted(harness)) == 150)
+        await until_drained(consumer(harness, stream))
+    assert set(attempted(harness).values()) == {1}

@@ -10,90 +10,90 @@ from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, rule
 
-from relay.dispatcher.pipeline.endpoint_cache import Address
-from relay.dispatcher.pipeline.in_flight import Flight, Flights
+from relay.dispatcher.pipeline.endpoint_cache import CachedEndpoint
+from relay.dispatcher.pipeline.in_flight import InFlightDeliveries, InFlightDelivery
 from relay.transports.http import request as http
 from tests.support.deliveries import claimed, destination, new_id
 
-LIMIT, AHEAD = 3, 2
+LIMIT, PREFETCH = 3, 2
 ENDPOINTS = [new_id() for _ in range(3)]
 
 
-def flight(**changes: Any) -> Flight:
+def make_delivery(**changes: Any) -> InFlightDelivery:
     target = destination()
     ready = http.prepare(target, user_agent="Relay/test", timeout_seconds=10.0)
-    address = Address(target.endpoint_id, target.tenant, 1, target.name, target.ack, target.retry, ready)
-    return Flight(claimed(**changes), address, asked_at=0.0, claimed_at=0.0, lease_seconds=60.0)
+    cached = CachedEndpoint(target.endpoint_id, target.tenant, 1, target.name, target.ack, target.retry, ready)
+    return InFlightDelivery(claimed(**changes), cached, requested_at=0.0, claimed_at=0.0, lease_seconds=60.0)
 
 
-def busy(flights: Flights) -> dict[UUID, int]:
-    allowance = flights.lanes.allowance(0.0)
-    return {lane: number for lane, number in zip(allowance.lanes, allowance.busy, strict=True) if number}
+def busy(in_flight: InFlightDeliveries) -> dict[UUID, int]:
+    allowance = in_flight.queues.allowance(0.0)
+    return {endpoint: count for endpoint, count in zip(allowance.endpoints, allowance.busy, strict=True) if count}
 
 
-def test_landing_twice_returns_a_permit_once() -> None:
-    flights = Flights(limit=LIMIT, ahead=AHEAD)
-    first, second = flight(endpoint_id=ENDPOINTS[0]), flight(endpoint_id=ENDPOINTS[0])
-    flights.board([first, second], 0.0)
-    for each in flights.ready():
-        flights.launch(each, 1.0)
-    flights.land(first)
-    flights.land(first)
-    assert (flights.launched, busy(flights)) == (1, {ENDPOINTS[0]: 1})
+def test_finishing_twice_frees_slot_once() -> None:
+    in_flight = InFlightDeliveries(limit=LIMIT, prefetch=PREFETCH)
+    first, second = make_delivery(endpoint_id=ENDPOINTS[0]), make_delivery(endpoint_id=ENDPOINTS[0])
+    in_flight.admit([first, second], 0.0)
+    for each in in_flight.pop_ready():
+        in_flight.start(each, 1.0)
+    in_flight.finish(first)
+    in_flight.finish(first)
+    assert (in_flight.sending, busy(in_flight)) == (1, {ENDPOINTS[0]: 1})
 
 
-def test_grounding_returns_what_was_not_launched_and_its_permits() -> None:
-    flights = Flights(limit=1, ahead=AHEAD)
-    boarded = [flight(endpoint_id=ENDPOINTS[0]) for _ in range(3)]
-    flights.board(boarded, 0.0)
-    (launched,) = flights.ready()
-    flights.launch(launched, 1.0)
-    assert flights.ground() == boarded[1:]
-    assert (flights.held, busy(flights)) == (1, {ENDPOINTS[0]: 1})
+def test_cancel_waiting_returns_unsent_deliveries_and_frees_slots() -> None:
+    in_flight = InFlightDeliveries(limit=1, prefetch=PREFETCH)
+    admitted = [make_delivery(endpoint_id=ENDPOINTS[0]) for _ in range(3)]
+    in_flight.admit(admitted, 0.0)
+    (started,) = in_flight.pop_ready()
+    in_flight.start(started, 1.0)
+    assert in_flight.cancel_waiting() == admitted[1:]
+    assert (in_flight.held, busy(in_flight)) == (1, {ENDPOINTS[0]: 1})
 
 
-class Permits(RuleBasedStateMachine):
+class SlotMachine(RuleBasedStateMachine):
     """A state machine that checks the counts against the held deliveries after any sequence of operations."""
 
     def __init__(self) -> None:
         super().__init__()
-        self.flights = Flights(limit=LIMIT, ahead=AHEAD)
-        self.waiting: list[Flight] = []
-        self.launched: list[Flight] = []
+        self.in_flight = InFlightDeliveries(limit=LIMIT, prefetch=PREFETCH)
+        self.waiting: list[InFlightDelivery] = []
+        self.started: list[InFlightDelivery] = []
 
-    @precondition(lambda self: self.flights.room > 0)
+    @precondition(lambda self: self.in_flight.capacity > 0)
     @rule(endpoint=st.sampled_from(ENDPOINTS))
-    def board(self, endpoint: Any) -> None:
-        each = flight(endpoint_id=endpoint)
-        self.flights.board([each], 0.0)
+    def admit(self, endpoint: Any) -> None:
+        each = make_delivery(endpoint_id=endpoint)
+        self.in_flight.admit([each], 0.0)
         self.waiting.append(each)
 
     @rule()
-    def launch(self) -> None:
-        ready = self.flights.ready()
+    def start(self) -> None:
+        ready = self.in_flight.pop_ready()
         assert ready == self.waiting[: len(ready)]
         del self.waiting[: len(ready)]
         for each in ready:
-            self.flights.launch(each, 1.0)
-        self.launched += ready
+            self.in_flight.start(each, 1.0)
+        self.started += ready
 
-    @precondition(lambda self: self.launched)
+    @precondition(lambda self: self.started)
     @rule()
-    def land(self) -> None:
-        self.flights.land(self.launched.pop())
+    def finish(self) -> None:
+        self.in_flight.finish(self.started.pop())
 
     @rule()
-    def ground(self) -> None:
-        assert self.flights.ground() == self.waiting
+    def cancel_waiting(self) -> None:
+        assert self.in_flight.cancel_waiting() == self.waiting
         self.waiting = []
 
     @invariant()
-    def counts_are_true(self) -> None:
-        held = self.waiting + self.launched
-        assert self.flights.launched == len(self.launched) <= LIMIT
-        assert self.flights.held == len(held)
-        assert busy(self.flights) == dict(Counter(each.claimed.endpoint_id for each in held))
+    def counts_match(self) -> None:
+        held = self.waiting + self.started
+        assert self.in_flight.sending == len(self.started) <= LIMIT
+        assert self.in_flight.held == len(held)
+        assert busy(self.in_flight) == dict(Counter(each.claimed.endpoint_id for each in held))
 
 
-TestPermits = Permits.TestCase
-TestPermits.settings = settings(max_examples=50, stateful_step_count=30, deadline=None)
+TestSlots = SlotMachine.TestCase
+TestSlots.settings = settings(max_examples=50, stateful_step_count=30, deadline=None)

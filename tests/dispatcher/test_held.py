@@ -5,9 +5,9 @@ from __future__ import annotations
 from uuid import UUID
 
 from relay.broker import Message
-from relay.dispatcher.broker.consumer import Held
+from relay.dispatcher.broker.consumer import HeldMessages
 
-LANE = UUID(int=99)
+ENDPOINT = UUID(int=99)
 
 
 def message(name: str, *numbers: int) -> Message:
@@ -18,66 +18,66 @@ def ids(*numbers: int) -> list[UUID]:
     return [UUID(int=number) for number in numbers]
 
 
-def test_a_message_is_done_once_nothing_of_it_is_left() -> None:
-    held = Held()
-    held.take([message("a", 1, 2), message("b", 3)])
-    assert held.settle(ids(1, 2, 3), dict.fromkeys(ids(2), LANE)) == ["b"]
+def test_message_is_done_when_all_ids_are_settled() -> None:
+    held = HeldMessages()
+    held.add([message("a", 1, 2), message("b", 3)])
+    assert held.settle(ids(1, 2, 3), dict.fromkeys(ids(2), ENDPOINT)) == ["b"]
     assert held.settle(ids(2), {}) == ["a"]
     assert len(held) == 0
 
 
-def test_what_was_not_asked_for_keeps_its_message() -> None:
-    held = Held()
-    held.take([message("a", 1, 2)])
+def test_unrequested_id_keeps_its_message() -> None:
+    held = HeldMessages()
+    held.add([message("a", 1, 2)])
     assert held.settle(ids(1), {}) == []
     assert held.fresh() == ids(2)
 
 
-def test_what_is_left_over_is_known_with_its_lane_and_is_not_fresh() -> None:
-    held = Held()
-    held.take([message("a", 1, 2)])
-    held.settle(ids(1, 2), dict.fromkeys(ids(2), LANE))
-    assert (held.fresh(), held.left_over()) == ([], [(UUID(int=2), LANE)])
+def test_leftover_id_has_endpoint_and_is_not_fresh() -> None:
+    held = HeldMessages()
+    held.add([message("a", 1, 2)])
+    held.settle(ids(1, 2), dict.fromkeys(ids(2), ENDPOINT))
+    assert (held.fresh(), held.left_over()) == ([], [(UUID(int=2), ENDPOINT)])
 
 
-def test_a_message_that_comes_again_is_the_same_message() -> None:
-    held = Held()
-    held.take([message("a", 1)])
-    held.settle(ids(1), dict.fromkeys(ids(1), LANE))
-    held.take([message("a", 1)])
+def test_redelivered_message_is_not_duplicated() -> None:
+    held = HeldMessages()
+    held.add([message("a", 1)])
+    held.settle(ids(1), dict.fromkeys(ids(1), ENDPOINT))
+    held.add([message("a", 1)])
     assert (held.fresh(), held.settle(ids(1), {})) == ([], ["a"])
 
 
 def test_one_delivery_in_two_messages_finishes_both() -> None:
-    held = Held()
-    held.take([message("a", 1, 2), message("b", 1, 3)])
+    held = HeldMessages()
+    held.add([message("a", 1, 2), message("b", 1, 3)])
     assert held.settle(ids(1, 2, 3), {}) == ["a", "b"]
 
 
-def test_a_message_that_names_only_what_is_held_is_needless() -> None:
-    held = Held()
-    assert held.take([message("a", 1, 2)]) == []
-    assert held.take([message("a", 1, 2), message("b", 2), message("c", 2, 3)]) == ["b"]
+def test_message_with_only_held_ids_is_redundant() -> None:
+    held = HeldMessages()
+    assert held.add([message("a", 1, 2)]) == []
+    assert held.add([message("a", 1, 2), message("b", 2), message("c", 2, 3)]) == ["b"]
     assert held.settle(ids(1, 2, 3), {}) == ["a", "c"]
 
 
-def test_a_message_is_needed_again_once_what_it_names_is_claimed() -> None:
-    held = Held()
-    held.take([message("a", 1, 2)])
+def test_message_is_not_redundant_after_its_ids_are_claimed() -> None:
+    held = HeldMessages()
+    held.add([message("a", 1, 2)])
     held.settle(ids(1), {})
-    assert held.take([message("b", 1)]) == []
+    assert held.add([message("b", 1)]) == []
 
 
-def test_past_its_bound_the_oldest_messages_are_let_go() -> None:
-    held = Held()
-    held.take([message("a", 1, 2), message("b", 2, 3), message("c", 4)])
-    held.let_go(3)
+def test_trim_drops_oldest_messages() -> None:
+    held = HeldMessages()
+    held.add([message("a", 1, 2), message("b", 2, 3), message("c", 4)])
+    held.trim(3)
     assert held.fresh() == ids(2, 3, 4)
     assert held.settle(ids(1, 2, 3, 4), {}) == ["b", "c"]
 
 
-def test_everything_can_be_given_up() -> None:
-    held = Held()
-    held.take([message("a", 1), message("b", 2)])
-    assert held.give_up() == (["a", "b"], ids(1, 2))
+def test_pop_all_returns_everything() -> None:
+    held = HeldMessages()
+    held.add([message("a", 1), message("b", 2)])
+    assert held.pop_all() == (["a", "b"], ids(1, 2))
     assert (len(held), held.settle([], {})) == (0, [])

@@ -12,14 +12,14 @@ import pytest
 
 from relay.domain.telemetry.events import Loop, LoopCrashed, LoopHeldUp, LoopSucceeded, ReceiptsClosed
 from relay.store.db.database import Database
-from tests.support.dispatching import TUNING, House
+from tests.support.dispatching import TUNING, DispatchHarness
 from tests.support.installation import eventually
-from tests.support.link import Link
+from tests.support.link import FaultyProxy
 from tests.support.receiver import Receiver
 from tests.support.variants import slow_after
-from tests.support.world import hurried_ambient
+from tests.support.world import fast_runtime
 
-WITHIN_SECONDS = 1.0
+TIMEOUT_SECONDS = 1.0
 EVENTS = 5
 DEADLINE = 90.0
 """This exceeds the lease duration: on a busy machine, a healthy claim can also time out, and its lease must expire."""
@@ -41,77 +41,77 @@ STATEMENTS = {
 """A fragment of each loop's SQL."""
 
 
-async def until_recovered(house, holds):
+async def until_recovered(harness, condition):
     """Wait for a condition, and meanwhile end abandoned transactions as the server would after ten seconds."""
 
     async def is_recovered():
-        await house.execute(
+        await harness.execute(
             "select pg_terminate_backend(pid) from pg_stat_activity where datname = current_database()"
             " and state like 'idle in transaction%' and state_change < now() - $1::float8 * interval '1 second'",
-            WITHIN_SECONDS,
+            TIMEOUT_SECONDS,
         )
-        return holds()
+        return condition()
 
     await eventually(is_recovered, DEADLINE, "the loops recover")
 
 
 @pytest.fixture
-async def link(database_dsn: str) -> AsyncIterator[Link]:
-    async with Link(database_dsn) as made:
-        yield made
+async def link(database_dsn: str) -> AsyncIterator[FaultyProxy]:
+    async with FaultyProxy(database_dsn) as started_link:
+        yield started_link
 
 
-def rounds(house: House, loop: Loop) -> int:
+def rounds(harness: DispatchHarness, loop: Loop) -> int:
     """Return the number of successful rounds of a loop."""
-    return sum(each.loop is loop for each in house.heard(LoopSucceeded))
+    return sum(each.loop is loop for each in harness.emitted(LoopSucceeded))
 
 
-def is_held_up(house: House, loop: Loop) -> bool:
-    return any(each.loop is loop for each in house.heard(LoopHeldUp))
+def is_blocked(harness: DispatchHarness, loop: Loop) -> bool:
+    return any(each.loop is loop for each in harness.emitted(LoopHeldUp))
 
 
-def closed(house: House) -> int:
-    return sum(each.count for each in house.heard(ReceiptsClosed))
+def closed(harness: DispatchHarness) -> int:
+    return sum(each.count for each in harness.emitted(ReceiptsClosed))
 
 
 @pytest.mark.parametrize("loop", slow_after(2, STATEMENTS))
-async def test_a_link_that_dies_in_the_middle_of_a_statement_holds_up_its_loop_alone_and_loses_nothing(
-    link: Link, database: Database, receiver: Receiver, loop: Loop
+async def test_connection_lost_mid_statement_blocks_only_its_loop(
+    link: FaultyProxy, database: Database, receiver: Receiver, loop: Loop
 ) -> None:
     """The server executes the statement, but its response never arrives."""
-    house = House(link.dsn, database)
-    endpoint = await house.endpoint(receiver.url("/ok"))
-    async with house.dispatching(QUICK, within=WITHIN_SECONDS, ambient=hurried_ambient(PERIOD)):
-        await house.until(lambda: rounds(house, loop) > 0)
-        link.strand_next(STATEMENTS[loop])
-        await house.events(EVENTS, endpoint)
-        await house.until(lambda: link.strandings == 1 and is_held_up(house, loop), DEADLINE)
-        before = rounds(house, loop)
+    harness = DispatchHarness(link.dsn, database)
+    endpoint = await harness.endpoint(receiver.url("/ok"))
+    async with harness.dispatching(QUICK, database_timeout=TIMEOUT_SECONDS, ambient=fast_runtime(PERIOD)):
+        await harness.until(lambda: rounds(harness, loop) > 0)
+        link.blackhole_next(STATEMENTS[loop])
+        await harness.events(EVENTS, endpoint)
+        await harness.until(lambda: link.blackholed_statements == 1 and is_blocked(harness, loop), DEADLINE)
+        before = rounds(harness, loop)
         if loop is Loop.CLAIMER:  # No dispatcher knows of this lease, so it must expire.
-            await house.execute("update deliveries set lease_until = now() - interval '1 second' where attempts = 1")
-        await until_recovered(house, lambda: closed(house) == EVENTS and rounds(house, loop) > before)
-    assert link.strandings == 1
+            await harness.execute("update deliveries set lease_until = now() - interval '1 second' where attempts = 1")
+        await until_recovered(harness, lambda: closed(harness) == EVENTS and rounds(harness, loop) > before)
+    assert link.blackholed_statements == 1
     assert len(receiver.received()) == EVENTS
-    assert house.heard(LoopCrashed) == []
+    assert harness.emitted(LoopCrashed) == []
 
 
-async def test_every_loop_goes_on_by_itself_when_all_links_have_died_and_new_ones_are_there_again(
-    link: Link, database: Database, receiver: Receiver
+async def test_all_loops_recover_after_all_connections_die(
+    link: FaultyProxy, database: Database, receiver: Receiver
 ) -> None:
-    house = House(link.dsn, database)
+    harness = DispatchHarness(link.dsn, database)
     loops = {*STATEMENTS, Loop.WAKEUPS}
-    endpoint = await house.endpoint(receiver.url("/ok"))
-    async with house.dispatching(QUICK, within=WITHIN_SECONDS, ambient=hurried_ambient(PERIOD)):
-        await house.until(lambda: all(rounds(house, loop) for loop in loops))
-        await house.events(EVENTS, endpoint)
-        link.strand(new_ones_too=True)
-        await house.until(lambda: all(is_held_up(house, loop) for loop in loops - {Loop.RECORDER}), DEADLINE)
+    endpoint = await harness.endpoint(receiver.url("/ok"))
+    async with harness.dispatching(QUICK, database_timeout=TIMEOUT_SECONDS, ambient=fast_runtime(PERIOD)):
+        await harness.until(lambda: all(rounds(harness, loop) for loop in loops))
+        await harness.events(EVENTS, endpoint)
+        link.blackhole(include_new=True)
+        await harness.until(lambda: all(is_blocked(harness, loop) for loop in loops - {Loop.RECORDER}), DEADLINE)
         link.come_up()
-        await house.execute(
+        await harness.execute(
             "update deliveries set lease_until = now() - interval '1 second' where status = 'in_flight'"
         )
-        before = {loop: rounds(house, loop) for loop in loops}
-        await house.events(EVENTS, endpoint)
-        await until_recovered(house, lambda: all(rounds(house, loop) > before[loop] for loop in loops))
-        await until_recovered(house, lambda: closed(house) == 2 * EVENTS)
-    assert house.heard(LoopCrashed) == []
+        before = {loop: rounds(harness, loop) for loop in loops}
+        await harness.events(EVENTS, endpoint)
+        await until_recovered(harness, lambda: all(rounds(harness, loop) > before[loop] for loop in loops))
+        await until_recovered(harness, lambda: closed(harness) == 2 * EVENTS)
+    assert harness.emitted(LoopCrashed) == []

@@ -11,8 +11,8 @@ from relay.dispatcher.maintenance import partitions, queue_metrics, reaper
 from relay.dispatcher.pipeline import recorder
 from relay.domain.telemetry.events import Loop, LoopSucceeded
 from relay.store.queue import wakeups
-from tests.support.dispatching import TUNING, House
-from tests.support.world import hurried_ambient
+from tests.support.dispatching import TUNING, DispatchHarness
+from tests.support.world import fast_runtime
 
 LOOPS = {
     Loop.CLAIMER, Loop.WAKEUPS, Loop.RECORDER, Loop.REAPER, Loop.HEARTBEAT, Loop.MAINTAINER, Loop.REPORTER,
@@ -32,11 +32,13 @@ def test_no_loop_is_silent_for_more_than_a_minute(module: object, period: str) -
 
 
 @pytest.mark.usefixtures("housekeeping")
-async def test_every_loop_of_a_dispatcher_without_work_renews_its_success(house: House) -> None:
-    tuning = replace(TUNING, heartbeat_seconds=0.1, quiet_seconds=0.1)
-    async with house.dispatching(tuning, ambient=hurried_ambient(0.1)):
-        await house.until(lambda: set(LOOPS) <= {loop for loop, count in renewed(house).items() if count >= 3})
+async def test_idle_loops_keep_reporting_success(harness: DispatchHarness) -> None:
+    config = replace(TUNING, heartbeat_seconds=0.1, quiet_seconds=0.1)
+    async with harness.dispatching(config, ambient=fast_runtime(0.1)):
+        await harness.until(
+            lambda: set(LOOPS) <= {loop for loop, count in success_counts(harness).items() if count >= 3}
+        )
 
 
-def renewed(house: House) -> Counter[Loop]:
-    return Counter(each.loop for each in house.heard(LoopSucceeded))
+def success_counts(harness: DispatchHarness) -> Counter[Loop]:
+    return Counter(each.loop for each in harness.emitted(LoopSucceeded))

@@ -10,74 +10,76 @@ import pytest
 
 from relay.domain.telemetry.events import AttemptsRecorded
 from relay.store.queue.deliveries import Claim, Queue
-from tests.support.dispatching import TUNING, House
+from tests.support.dispatching import TUNING, DispatchHarness
 from tests.support.receiver import Receiver
-from tests.support.world import real_ambient
+from tests.support.world import real_runtime
 
 
-def tuned(**changes):
+def config_with(**changes):
     return replace(TUNING, claim=replace(TUNING.claim, poll_seconds=0.05, **changes))
 
 
 @pytest.fixture
-def asked(monkeypatch: pytest.MonkeyPatch) -> list[bool]:
+def narrow_flags(monkeypatch: pytest.MonkeyPatch) -> list[bool]:
     """Record whether each claim was narrow."""
     narrow: list[bool] = []
     claim_due = Queue.claim_due
 
-    async def noting(queue: Queue, **wanted: Any) -> Claim:
-        narrow.append(wanted["narrow"])
-        return await claim_due(queue, **wanted)
+    async def spy(queue: Queue, **kwargs: Any) -> Claim:
+        narrow.append(kwargs["narrow"])
+        return await claim_due(queue, **kwargs)
 
-    monkeypatch.setattr(Queue, "claim_due", noting)
+    monkeypatch.setattr(Queue, "claim_due", spy)
     return narrow
 
 
-async def test_after_a_slow_claim_come_narrow_ones_and_then_a_wide_one_again(
-    house: House, receiver: Receiver, asked: list[bool]
+async def test_slow_claim_switches_to_narrow_scans_temporarily(
+    harness: DispatchHarness, receiver: Receiver, narrow_flags: list[bool]
 ) -> None:
     """Every claim counts as slow here."""
-    endpoint = await house.endpoint(receiver.url("/ok"))
-    await house.events(20, endpoint)
-    passed = 0.0
-    ambient = replace(real_ambient(), monotonic=lambda: time.monotonic() + passed)
-    async with house.dispatching(tuned(slow_seconds=-1.0, narrow_seconds=30.0), ambient=ambient, timeout_seconds=20.0):
-        await house.until(lambda: True in asked)
-        passed += 30.0
-        await house.until(lambda: True in asked and False in asked[asked.index(True) :])
-        await house.events(20, endpoint)
-        await house.until(lambda: sum(len(each.attempts) for each in house.heard(AttemptsRecorded)) == 40)
-    assert asked[:2] == [False, True]
+    endpoint = await harness.endpoint(receiver.url("/ok"))
+    await harness.events(20, endpoint)
+    offset = 0.0
+    runtime = replace(real_runtime(), monotonic=lambda: time.monotonic() + offset)
+    async with harness.dispatching(
+        config_with(slow_seconds=-1.0, narrow_seconds=30.0), ambient=runtime, timeout_seconds=20.0
+    ):
+        await harness.until(lambda: True in narrow_flags)
+        offset += 30.0
+        await harness.until(lambda: True in narrow_flags and False in narrow_flags[narrow_flags.index(True) :])
+        await harness.events(20, endpoint)
+        await harness.until(lambda: sum(len(each.attempts) for each in harness.emitted(AttemptsRecorded)) == 40)
+    assert narrow_flags[:2] == [False, True]
 
 
-async def test_claims_that_are_quick_are_wide(house: House, receiver: Receiver, asked: list[bool]) -> None:
-    await house.event(await house.endpoint(receiver.url("/ok")))
-    async with house.dispatching(tuned(slow_seconds=60.0)):
-        await house.until(lambda: bool(house.heard(AttemptsRecorded)))
-    assert True not in asked
+async def test_fast_claims_stay_wide(harness: DispatchHarness, receiver: Receiver, narrow_flags: list[bool]) -> None:
+    await harness.event(await harness.endpoint(receiver.url("/ok")))
+    async with harness.dispatching(config_with(slow_seconds=60.0)):
+        await harness.until(lambda: bool(harness.emitted(AttemptsRecorded)))
+    assert True not in narrow_flags
 
 
 @pytest.mark.parametrize(("slow", "expected"), [(1, [False, True, False, False]), (2, [False, True, False, True])])
-async def test_one_claim_that_was_held_up_makes_claims_narrow_for_moments_and_two_for_long(
-    house: House, monkeypatch: pytest.MonkeyPatch, slow: int, expected: list[bool]
+async def test_narrow_period_is_short_after_one_slow_claim_and_long_after_two(
+    harness: DispatchHarness, monkeypatch: pytest.MonkeyPatch, slow: int, expected: list[bool]
 ) -> None:
     """On the claimer's clock, the first `slow` wide claims take an hour each, and narrow claims take a minute."""
-    passed, narrow = 0.0, list[bool]()
+    offset, narrow = 0.0, list[bool]()
     claim_due = Queue.claim_due
 
-    async def taking_long(queue: Queue, **wanted: Any) -> Claim:
-        nonlocal passed
-        narrow.append(wanted["narrow"])
-        if wanted["narrow"]:
-            passed += 60.0
+    async def slow_claim(queue: Queue, **kwargs: Any) -> Claim:
+        nonlocal offset
+        narrow.append(kwargs["narrow"])
+        if kwargs["narrow"]:
+            offset += 60.0
         elif narrow.count(False) <= slow:
-            passed += 3_600.0
-        return await claim_due(queue, **wanted)
+            offset += 3_600.0
+        return await claim_due(queue, **kwargs)
 
-    monkeypatch.setattr(Queue, "claim_due", taking_long)
-    async with house.dispatching(
-        tuned(slow_seconds=600.0, narrow_seconds=59.0),
-        ambient=replace(real_ambient(), monotonic=lambda: time.monotonic() + passed),
+    monkeypatch.setattr(Queue, "claim_due", slow_claim)
+    async with harness.dispatching(
+        config_with(slow_seconds=600.0, narrow_seconds=59.0),
+        ambient=replace(real_runtime(), monotonic=lambda: time.monotonic() + offset),
     ):
-        await house.until(lambda: len(narrow) >= 6)
+        await harness.until(lambda: len(narrow) >= 6)
     assert narrow[:6] == [*expected, expected[-1], expected[-1]]

@@ -16,24 +16,24 @@ from uuid import UUID
 import pytest
 
 from relay.dispatcher.broker import publisher
-from relay.dispatcher.broker.mode import Mode
-from relay.dispatcher.broker.publisher import Publisher, Publishing
-from relay.dispatcher.pipeline.wakeup import Alarm
-from relay.domain.runtime import Ambient
+from relay.dispatcher.broker.mode import BrokerMode
+from relay.dispatcher.broker.publisher import BrokerPublisher, PublisherConfig
+from relay.dispatcher.pipeline.wakeup import Wakeup
+from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import AttemptsRecorded, BrokerModeChanged, LaneFoundClosed, Loop, LoopSucceeded
 from relay.store.db.database import Database
-from relay.store.queue.announcements import SILENT_SECONDS, Announcing, Leadership, Look
-from tests.support.dispatching import TUNING, House
+from relay.store.queue.announcements import LEADER_IDLE_TIMEOUT_SECONDS, PublisherElection, PublisherSession, ReadyScan
+from tests.support.dispatching import TUNING, DispatchHarness
 from tests.support.memory_broker import MemoryBroker, MemoryStream
 from tests.support.receiver import Receiver
 from tests.support.variants import slow_after
-from tests.support.world import hurried_ambient, real_ambient
+from tests.support.world import fast_runtime, real_runtime
 
 SWEEP_SECONDS = 0.3
-NOWHERE = "http://127.0.0.1:9/never"
+UNREACHABLE_URL = "http://127.0.0.1:9/never"
 
 
-async def tell_nobody(_: UUID) -> None:
+async def ignore_blocked(_: UUID) -> None:
     """Discard the report of a blocked endpoint."""
 
 
@@ -44,31 +44,35 @@ def stream() -> MemoryStream:
 
 @asynccontextmanager
 async def publishing(
-    house: House,
+    harness: DispatchHarness,
     stream: MemoryStream,
     *,
-    stands_down: bool = True,
-    most: int = 1000,
+    skip_unread: bool = True,
+    max_announced: int = 1000,
     sweep: float = SWEEP_SECONDS,
-    mode: Mode | None = None,
-    world: Ambient | None = None,
-    alarm: Alarm | None = None,
+    mode: BrokerMode | None = None,
+    runtime: Runtime | None = None,
+    wakeup: Wakeup | None = None,
 ) -> AsyncIterator[None]:
     """Run a publisher without a consumer for the duration of the block."""
-    world = world or hurried_ambient(0.03)
-    alarm = alarm or Alarm(world.monotonic)
-    announces = await Database.connect(house.dsn, name="announces", size=1)
-    running = Publisher(
-        store=Announcing(announces),
-        broker=MemoryBroker(stream, consumer="publishes", emit=house.ear),
-        mark_closed=tell_nobody,
-        mode=mode or Mode(alarm=alarm, clock=time.monotonic, emit=house.ear),
-        alarm=alarm,
-        tuning=Publishing(
-            poll_seconds=0.03, sweep_seconds=sweep, stands_down=stands_down, most=most, standing_seconds=0.05
+    runtime = runtime or fast_runtime(0.03)
+    wakeup = wakeup or Wakeup(runtime.monotonic)
+    database = await Database.connect(harness.dsn, name="announces", size=1)
+    running = BrokerPublisher(
+        store=PublisherElection(database),
+        broker=MemoryBroker(stream, consumer="publishes", emit=harness.recorder),
+        mark_blocked=ignore_blocked,
+        mode=mode or BrokerMode(wakeup=wakeup, clock=time.monotonic, emit=harness.recorder),
+        wakeup=wakeup,
+        config=PublisherConfig(
+            poll_seconds=0.03,
+            sweep_seconds=sweep,
+            skip_unread=skip_unread,
+            max_announced=max_announced,
+            standing_seconds=0.05,
         ),
-        ambient=world,
-        emit=house.ear,
+        runtime=runtime,
+        emit=harness.recorder,
     )
     task = asyncio.create_task(running.run())
     try:
@@ -76,7 +80,7 @@ async def publishing(
     finally:
         task.cancel()
         await asyncio.wait([task])
-        await announces.close()
+        await database.close()
 
 
 def unread(stream: MemoryStream) -> Counter[UUID]:
@@ -84,280 +88,279 @@ def unread(stream: MemoryStream) -> Counter[UUID]:
     return Counter(delivery for message in stream.announced for delivery in message)
 
 
-def rounds(house: House, loop: Loop = Loop.PUBLISHER) -> int:
-    return sum(each.loop is loop for each in house.heard(LoopSucceeded))
+def rounds(harness: DispatchHarness, loop: Loop = Loop.PUBLISHER) -> int:
+    return sum(each.loop is loop for each in harness.emitted(LoopSucceeded))
 
 
-async def more_rounds(house: House, number: int, loop: Loop = Loop.PUBLISHER) -> None:
+async def more_rounds(harness: DispatchHarness, number: int, loop: Loop = Loop.PUBLISHER) -> None:
     """Wait for `number` more rounds of the loop."""
-    before = rounds(house, loop)
-    await house.until(lambda: rounds(house, loop) >= before + number)
+    before = rounds(harness, loop)
+    await harness.until(lambda: rounds(harness, loop) >= before + number)
 
 
-async def test_what_is_due_is_announced_once(house: House, stream: MemoryStream) -> None:
-    await house.events(120, await house.endpoint(NOWHERE, max_in_flight=200))
-    async with publishing(house, stream):
-        await house.until(lambda: len(unread(stream)) == 120)
-        await more_rounds(house, 5)
+async def test_due_delivery_is_announced_once(harness: DispatchHarness, stream: MemoryStream) -> None:
+    await harness.events(120, await harness.endpoint(UNREACHABLE_URL, max_in_flight=200))
+    async with publishing(harness, stream):
+        await harness.until(lambda: len(unread(stream)) == 120)
+        await more_rounds(harness, 5)
     assert set(unread(stream).values()) == {1}
     assert max(map(len, stream.announced)) <= 50
 
 
-async def test_what_is_delayed_is_not_in_the_broker(house: House, stream: MemoryStream) -> None:
+async def test_delayed_delivery_is_not_announced(harness: DispatchHarness, stream: MemoryStream) -> None:
     """A retry that is due in two hours stays in the database until then."""
-    await house.events(5, await house.endpoint(NOWHERE))
-    await house.execute("update deliveries set due_at = now() + interval '2 hours'")
-    async with publishing(house, stream):
-        await more_rounds(house, 5)
+    await harness.events(5, await harness.endpoint(UNREACHABLE_URL))
+    await harness.execute("update deliveries set due_at = now() + interval '2 hours'")
+    async with publishing(harness, stream):
+        await more_rounds(harness, 5)
         assert stream.announced == []
-        await house.pass_time(7_300)
-        await house.until(lambda: len(unread(stream)) == 5)
+        await harness.advance_time(7_300)
+        await harness.until(lambda: len(unread(stream)) == 5)
 
 
-async def test_a_closed_lane_is_not_announced_and_is_when_it_opens(house: House, stream: MemoryStream) -> None:
-    await house.events(5, await house.endpoint(NOWHERE))
-    await house.execute("update endpoints set status = 'paused'")
-    async with publishing(house, stream):
-        await more_rounds(house, 5)
-        assert stream.announced == []
-        await house.execute("update endpoints set status = 'active', revision = revision + 1")
-        await house.until(lambda: len(unread(stream)) == 5)
-
-
-async def test_a_lane_with_a_rate_and_a_deep_backlog_does_not_flood_the_stream(
-    house: House, stream: MemoryStream
+async def test_blocked_endpoint_is_announced_only_when_unblocked(
+    harness: DispatchHarness, stream: MemoryStream
 ) -> None:
-    slow = await house.endpoint(NOWHERE, rate_per_second=0.01, burst=7)
-    await house.events(500, slow)
-    async with publishing(house, stream):
-        await house.until(lambda: len(unread(stream)) == 7)
-        await more_rounds(house, 6)
+    await harness.events(5, await harness.endpoint(UNREACHABLE_URL))
+    await harness.execute("update endpoints set status = 'paused'")
+    async with publishing(harness, stream):
+        await more_rounds(harness, 5)
+        assert stream.announced == []
+        await harness.execute("update endpoints set status = 'active', revision = revision + 1")
+        await harness.until(lambda: len(unread(stream)) == 5)
+
+
+async def test_rate_limited_backlog_does_not_flood_stream(harness: DispatchHarness, stream: MemoryStream) -> None:
+    slow = await harness.endpoint(UNREACHABLE_URL, rate_per_second=0.01, burst=7)
+    await harness.events(500, slow)
+    async with publishing(harness, stream):
+        await harness.until(lambda: len(unread(stream)) == 7)
+        await more_rounds(harness, 6)
     assert len(unread(stream)) == 7
 
 
-async def test_what_is_announced_and_not_claimed_is_bounded(house: House, stream: MemoryStream) -> None:
+async def test_unclaimed_announcements_are_bounded(harness: DispatchHarness, stream: MemoryStream) -> None:
     for _ in range(3):
-        await house.events(200, await house.endpoint(NOWHERE, max_in_flight=200))
-    async with publishing(house, stream, most=100):
-        await more_rounds(house, 8)
+        await harness.events(200, await harness.endpoint(UNREACHABLE_URL, max_in_flight=200))
+    async with publishing(harness, stream, max_announced=100):
+        await more_rounds(harness, 8)
     announced = sum(unread(stream).values())
     assert 25 <= announced <= 100, "the three endpoints' shares must stay within the bound"
 
 
-async def test_the_sweep_stands_down_while_something_is_unread(house: House, stream: MemoryStream) -> None:
-    await house.events(60, await house.endpoint(NOWHERE))
-    async with publishing(house, stream):
-        await house.until(lambda: len(unread(stream)) == 60)
-        await more_rounds(house, 6, Loop.SWEEP)
+async def test_sweep_skips_unread_announcements(harness: DispatchHarness, stream: MemoryStream) -> None:
+    await harness.events(60, await harness.endpoint(UNREACHABLE_URL))
+    async with publishing(harness, stream):
+        await harness.until(lambda: len(unread(stream)) == 60)
+        await more_rounds(harness, 6, Loop.SWEEP)
     assert sum(unread(stream).values()) == 60
 
 
-async def test_without_that_rule_the_sweep_feeds_itself(house: House, stream: MemoryStream) -> None:
+async def test_sweep_repeats_itself_without_skip_unread(harness: DispatchHarness, stream: MemoryStream) -> None:
     """This shows the feedback loop that `skip_unread` prevents: unread deliveries are announced repeatedly."""
-    await house.events(60, await house.endpoint(NOWHERE))
-    async with publishing(house, stream, stands_down=False):
-        await house.until(lambda: sum(unread(stream).values()) >= 240)
+    await harness.events(60, await harness.endpoint(UNREACHABLE_URL))
+    async with publishing(harness, stream, skip_unread=False):
+        await harness.until(lambda: sum(unread(stream).values()) >= 240)
 
 
-async def test_what_was_read_and_not_claimed_is_announced_again_after_the_sweeps_time(
-    house: House, stream: MemoryStream
-) -> None:
-    await house.events(10, await house.endpoint(NOWHERE))
-    reader = MemoryBroker(stream, consumer="reads", emit=house.ear)
-    async with publishing(house, stream):
-        await house.until(lambda: len(unread(stream)) == 10)
+async def test_read_but_unclaimed_delivery_is_announced_again(harness: DispatchHarness, stream: MemoryStream) -> None:
+    await harness.events(10, await harness.endpoint(UNREACHABLE_URL))
+    reader = MemoryBroker(stream, consumer="reads", emit=harness.recorder)
+    async with publishing(harness, stream):
+        await harness.until(lambda: len(unread(stream)) == 10)
         assert len(await reader.receive(count=10, wait_seconds=0)) == 1
-        await house.until(lambda: len(unread(stream)) == 10)
+        await harness.until(lambda: len(unread(stream)) == 10)
 
 
-async def test_what_was_read_and_dropped_is_announced_again_while_something_younger_is_unread(
-    house: House, stream: MemoryStream
+async def test_dropped_delivery_is_swept_while_newer_one_is_unread(
+    harness: DispatchHarness, stream: MemoryStream
 ) -> None:
     """A saturated fleet always has unread messages."""
-    reader = MemoryBroker(stream, consumer="reads", emit=house.ear)
-    async with publishing(house, stream):
-        await house.events(1, await house.endpoint(NOWHERE))
-        await house.until(lambda: len(stream.announced) == 1)
-        await house.events(1, await house.endpoint(NOWHERE))
-        await house.until(lambda: len(stream.announced) == 2)
+    reader = MemoryBroker(stream, consumer="reads", emit=harness.recorder)
+    async with publishing(harness, stream):
+        await harness.events(1, await harness.endpoint(UNREACHABLE_URL))
+        await harness.until(lambda: len(stream.announced) == 1)
+        await harness.events(1, await harness.endpoint(UNREACHABLE_URL))
+        await harness.until(lambda: len(stream.announced) == 2)
         (dropped,) = await reader.receive(count=1, wait_seconds=0)
         since = time.monotonic()
-        await house.until(lambda: time.monotonic() > since + 2 * SWEEP_SECONDS)
-        await house.events(1, await house.endpoint(NOWHERE))
-        await house.until(lambda: len(stream.announced) == 2)
-        (younger,) = stream.announced[1]
+        await harness.until(lambda: time.monotonic() > since + 2 * SWEEP_SECONDS)
+        await harness.events(1, await harness.endpoint(UNREACHABLE_URL))
+        await harness.until(lambda: len(stream.announced) == 2)
+        (newer,) = stream.announced[1]
         await reader.receive(count=1, wait_seconds=0)
-        await house.until(lambda: dropped.deliveries[0] in unread(stream))
-    assert unread(stream)[younger] == 1
+        await harness.until(lambda: dropped.deliveries[0] in unread(stream))
+    assert unread(stream)[newer] == 1
 
 
-async def test_a_server_whose_clock_was_put_back_is_told_nothing_again(house: House, stream: MemoryStream) -> None:
-    await house.events(10, await house.endpoint(NOWHERE))
-    async with publishing(house, stream):
-        await house.until(lambda: len(unread(stream)) == 10)
-        stream.put_back(3_600.0)
-        await more_rounds(house, 6, Loop.SWEEP)
+async def test_broker_clock_rollback_causes_no_repeats(harness: DispatchHarness, stream: MemoryStream) -> None:
+    await harness.events(10, await harness.endpoint(UNREACHABLE_URL))
+    async with publishing(harness, stream):
+        await harness.until(lambda: len(unread(stream)) == 10)
+        stream.rewind_clock(3_600.0)
+        await more_rounds(harness, 6, Loop.SWEEP)
     assert sum(unread(stream).values()) == 10
 
 
-async def test_what_an_empty_broker_has_lost_is_announced_again_without_waiting_for_the_sweep(
-    house: House, stream: MemoryStream
-) -> None:
-    await house.events(10, await house.endpoint(NOWHERE))
-    async with publishing(house, stream, sweep=3_600.0):
-        await house.until(lambda: len(unread(stream)) == 10)
+async def test_flushed_broker_is_refilled_before_sweep(harness: DispatchHarness, stream: MemoryStream) -> None:
+    await harness.events(10, await harness.endpoint(UNREACHABLE_URL))
+    async with publishing(harness, stream, sweep=3_600.0):
+        await harness.until(lambda: len(unread(stream)) == 10)
         stream.flush()
-        await house.until(lambda: len(unread(stream)) == 10)
+        await harness.until(lambda: len(unread(stream)) == 10)
 
 
-async def test_a_new_leader_announces_nothing_before_all_is_read(house: House, stream: MemoryStream) -> None:
-    await house.events(10, await house.endpoint(NOWHERE))
-    async with publishing(house, stream):
-        await house.until(lambda: len(unread(stream)) == 10)
-    reader = MemoryBroker(stream, consumer="reads", emit=house.ear)
-    async with publishing(house, stream):
-        await more_rounds(house, 3, Loop.SWEEP)
+async def test_new_leader_waits_until_stream_is_read(harness: DispatchHarness, stream: MemoryStream) -> None:
+    await harness.events(10, await harness.endpoint(UNREACHABLE_URL))
+    async with publishing(harness, stream):
+        await harness.until(lambda: len(unread(stream)) == 10)
+    reader = MemoryBroker(stream, consumer="reads", emit=harness.recorder)
+    async with publishing(harness, stream):
+        await more_rounds(harness, 3, Loop.SWEEP)
         assert sum(unread(stream).values()) == 10
         await reader.receive(count=10, wait_seconds=0)
-        await house.until(lambda: len(unread(stream)) == 10)
+        await harness.until(lambda: len(unread(stream)) == 10)
 
 
-async def test_a_publisher_whose_broker_is_away_leaves_the_lock_to_another_one(
-    house: House, stream: MemoryStream
-) -> None:
-    away = MemoryStream()
-    away.is_away = True
-    await house.events(10, await house.endpoint(NOWHERE))
-    async with publishing(house, away):
-        await house.until(lambda: bool(house.heard(BrokerModeChanged)))
-        async with publishing(house, stream):
-            await house.until(lambda: len(unread(stream)) == 10)
+async def test_publisher_without_broker_gives_up_lock(harness: DispatchHarness, stream: MemoryStream) -> None:
+    unavailable = MemoryStream()
+    unavailable.is_down = True
+    await harness.events(10, await harness.endpoint(UNREACHABLE_URL))
+    async with publishing(harness, unavailable):
+        await harness.until(lambda: bool(harness.emitted(BrokerModeChanged)))
+        async with publishing(harness, stream):
+            await harness.until(lambda: len(unread(stream)) == 10)
 
 
 @pytest.fixture
-def reads(house: House) -> Mode:
+def active_mode(harness: DispatchHarness) -> BrokerMode:
     """Return the mode of a process whose consumer is already using the broker."""
-    mode = Mode(alarm=Alarm(time.monotonic), clock=time.monotonic, emit=house.ear, shortest_rest=0.05)
-    mode.served(Loop.CLAIMER)
+    mode = BrokerMode(wakeup=Wakeup(time.monotonic), clock=time.monotonic, emit=harness.recorder, shortest_rest=0.05)
+    mode.mark_available(Loop.CLAIMER)
     return mode
 
 
-def modes(house: House) -> list[bool]:
-    return [told.active for told in house.heard(BrokerModeChanged)]
+def modes(harness: DispatchHarness) -> list[bool]:
+    return [event.active for event in harness.emitted(BrokerModeChanged)]
 
 
-async def test_a_broker_that_takes_no_announcement_is_told_of_once(
-    house: House, stream: MemoryStream, reads: Mode
+async def test_rejected_announcements_are_reported_once(
+    harness: DispatchHarness, stream: MemoryStream, active_mode: BrokerMode
 ) -> None:
     """The broker keeps serving reads, and deliveries are due throughout."""
-    await house.events(10, await house.endpoint(NOWHERE))
+    await harness.events(10, await harness.endpoint(UNREACHABLE_URL))
     stream.demote()
-    async with publishing(house, stream, mode=reads):
-        await house.until(lambda: stream.calls.get("announce", 0) >= 10)
-        assert modes(house) == [True, False]
+    async with publishing(harness, stream, mode=active_mode):
+        await harness.until(lambda: stream.calls.get("announce", 0) >= 10)
+        assert modes(harness) == [True, False]
         stream.promote()
-        await house.until(lambda: modes(house) == [True, False, True])
-        reader = MemoryBroker(stream, consumer="reads", emit=house.ear)
+        await harness.until(lambda: modes(harness) == [True, False, True])
+        reader = MemoryBroker(stream, consumer="reads", emit=harness.recorder)
         assert len(await reader.receive(count=10, wait_seconds=0)) == 1, "expected the probe message"
-        await house.until(lambda: len(unread(stream)) == 10)
+        await harness.until(lambda: len(unread(stream)) == 10)
 
 
-async def test_a_broker_that_comes_back_with_something_unread_serves_at_once(
-    house: House, stream: MemoryStream, reads: Mode
+async def test_recovered_broker_with_unread_messages_is_used_immediately(
+    harness: DispatchHarness, stream: MemoryStream, active_mode: BrokerMode
 ) -> None:
     """Waiting for the stream to be read would never end if this process is the only consumer."""
-    await house.events(10, await house.endpoint(NOWHERE))
-    async with publishing(house, stream, mode=reads):
-        await house.until(lambda: len(unread(stream)) == 10)
-        stream.go_away()
-        await house.until(lambda: modes(house) == [True, False])
-        stream.come_back()
-        await house.until(lambda: modes(house) == [True, False, True])
+    await harness.events(10, await harness.endpoint(UNREACHABLE_URL))
+    async with publishing(harness, stream, mode=active_mode):
+        await harness.until(lambda: len(unread(stream)) == 10)
+        stream.go_down()
+        await harness.until(lambda: modes(harness) == [True, False])
+        stream.come_up()
+        await harness.until(lambda: modes(harness) == [True, False, True])
     assert len(unread(stream)) == 10
 
 
-class Rests(Alarm):
+class RecordingWakeup(Wakeup):
     """A wakeup that records each requested timeout and returns almost immediately."""
 
     def __init__(self) -> None:
         super().__init__(time.monotonic)
-        self.asked: list[float] = []
+        self.timeouts: list[float] = []
 
-    async def wait(self, limit: float) -> None:
-        self.asked.append(limit)
-        await super().wait(min(limit, 0.01))
+    async def wait(self, timeout: float) -> None:
+        self.timeouts.append(timeout)
+        await super().wait(min(timeout, 0.01))
 
 
 @pytest.mark.parametrize("seconds", slow_after(1, [60.0, 0.1, 1.4]))
-async def test_a_leader_whose_looks_are_slow_rests_no_longer_than_it_may_be_silent(
-    house: House, stream: MemoryStream, monkeypatch: pytest.MonkeyPatch, seconds: float
+async def test_pause_after_slow_scan_stays_within_keepalive(
+    harness: DispatchHarness, stream: MemoryStream, monkeypatch: pytest.MonkeyPatch, seconds: float
 ) -> None:
-    passed, look = 0.0, Leadership.look
+    offset, scan = 0.0, PublisherSession.scan
 
-    async def slow(lead: Leadership, *, after: UUID, most_of_a_lane: int) -> Look:
-        nonlocal passed
-        passed += seconds
-        return await look(lead, after=after, most_of_a_lane=most_of_a_lane)
+    async def slow(session: PublisherSession, *, after: UUID, most_of_a_lane: int) -> ReadyScan:
+        nonlocal offset
+        offset += seconds
+        return await scan(session, after=after, most_of_a_lane=most_of_a_lane)
 
-    monkeypatch.setattr(Leadership, "look", slow)
-    world, rests = replace(real_ambient(), monotonic=lambda: time.monotonic() + passed), Rests()
-    await house.events(3, await house.endpoint(NOWHERE))
-    async with publishing(house, stream, world=world, alarm=rests, sweep=3_600.0):
-        await house.until(lambda: len(rests.asked) >= 5)
-    assert publisher.LONGEST_PAUSE_SECONDS < max(rests.asked) <= publisher.SPEAKS_SECONDS < SILENT_SECONDS / 2
+    monkeypatch.setattr(PublisherSession, "scan", slow)
+    runtime, wakeup = replace(real_runtime(), monotonic=lambda: time.monotonic() + offset), RecordingWakeup()
+    await harness.events(3, await harness.endpoint(UNREACHABLE_URL))
+    async with publishing(harness, stream, runtime=runtime, wakeup=wakeup, sweep=3_600.0):
+        await harness.until(lambda: len(wakeup.timeouts) >= 5)
+    assert (
+        publisher.MAX_PAUSE_SECONDS
+        < max(wakeup.timeouts)
+        <= publisher.KEEPALIVE_SECONDS
+        < LEADER_IDLE_TIMEOUT_SECONDS / 2
+    )
 
 
-async def test_an_idle_publisher_asks_the_broker_nothing(house: House, stream: MemoryStream) -> None:
-    async with publishing(house, stream):
-        await more_rounds(house, 6)
-    assert stream.calls == {"standing": 1}
+async def test_idle_publisher_does_not_poll_broker(harness: DispatchHarness, stream: MemoryStream) -> None:
+    async with publishing(harness, stream):
+        await more_rounds(harness, 6)
+    assert stream.calls == {"backlog": 1}
 
 
-class Counting(MemoryBroker):
+class CountingBroker(MemoryBroker):
     """A broker that counts announcements per delivery."""
 
-    told: Counter[UUID]
+    announced: Counter[UUID]
 
     async def announce(self, batches: Sequence[Sequence[UUID]]) -> None:
-        self.told.update(delivery for batch in batches for delivery in batch)
+        self.announced.update(delivery for batch in batches for delivery in batch)
         await super().announce(batches)
 
 
-async def test_of_two_dispatchers_one_announces_and_the_other_one_after_it(
-    house: House, receiver: Receiver, stream: MemoryStream
+async def test_second_dispatcher_takes_over_publishing(
+    harness: DispatchHarness, receiver: Receiver, stream: MemoryStream
 ) -> None:
-    brokers = [Counting(stream, consumer=str(number), emit=house.ear) for number in range(2)]
+    brokers = [CountingBroker(stream, consumer=str(number), emit=harness.recorder) for number in range(2)]
     for broker in brokers:
-        broker.told = Counter()
-    endpoint = await house.endpoint(receiver.url("/ok"))
+        broker.announced = Counter()
+    endpoint = await harness.endpoint(receiver.url("/ok"))
     first, second = brokers
-    tuning = replace(TUNING, sweep_seconds=3_600.0)  # Disable the fallback poll.
+    config = replace(TUNING, sweep_seconds=3_600.0)  # Disable the fallback poll.
 
     async def deliver_five():
         """Send one event at a time, because rebalancing a surplus would add announcements."""
         for _ in range(5):
-            before = len(house.heard(AttemptsRecorded))
-            await house.event(endpoint)
-            await house.until(lambda before=before: len(house.heard(AttemptsRecorded)) > before)
+            before = len(harness.emitted(AttemptsRecorded))
+            await harness.event(endpoint)
+            await harness.until(lambda before=before: len(harness.emitted(AttemptsRecorded)) > before)
 
-    async with house.dispatching(tuning, broker=first) as leader:
-        await stream.until_consumed()
+    async with harness.dispatching(config, broker=first) as leader:
+        await stream.wait_for_consumers()
         await deliver_five()
-        async with house.dispatching(tuning, broker=second):
-            await stream.until_consumed(2)
+        async with harness.dispatching(config, broker=second):
+            await stream.wait_for_consumers(2)
             await deliver_five()
-            assert (first.told.total(), second.told.total()) == (10, 0)
+            assert (first.announced.total(), second.announced.total()) == (10, 0)
             leader.stop.set()
             await leader.task
             await deliver_five()
-            assert second.told.total() == 5
+            assert second.announced.total() == 5
 
 
-async def test_a_lane_that_is_closed_is_told_of_as_without_a_broker(
-    house: House, receiver: Receiver, stream: MemoryStream
+async def test_blocked_endpoint_is_reported_in_broker_mode(
+    harness: DispatchHarness, receiver: Receiver, stream: MemoryStream
 ) -> None:
-    await house.event(await house.endpoint(receiver.url("/ok")))
-    await house.execute("update endpoints set status = 'paused'")
-    broker = MemoryBroker(stream, consumer="one", emit=house.ear)
-    async with house.dispatching(replace(TUNING, sweep_seconds=60.0), broker=broker):
-        await house.until(lambda: bool(house.heard(LaneFoundClosed)))
+    await harness.event(await harness.endpoint(receiver.url("/ok")))
+    await harness.execute("update endpoints set status = 'paused'")
+    broker = MemoryBroker(stream, consumer="one", emit=harness.recorder)
+    async with harness.dispatching(replace(TUNING, sweep_seconds=60.0), broker=broker):
+        await harness.until(lambda: bool(harness.emitted(LaneFoundClosed)))

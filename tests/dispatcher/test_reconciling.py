@@ -16,61 +16,61 @@ from relay.domain.telemetry.events import (
     LoopSucceeded,
     ReceiptsRedriven,
 )
-from relay.store.maintenance.health import Promises
-from relay.store.queue.acks import Acks, AckWanted
-from tests.support.dispatching import DEADLINE, TENANT, TUNING, House
-from tests.support.gate import Gate
+from relay.store.maintenance.health import DeliveryDeadlines
+from relay.store.queue.acks import AckRequest, AckStore
+from tests.support.dispatching import DEADLINE, TENANT, TUNING, DispatchHarness
+from tests.support.gate import ManualReceiver
 from tests.support.receiver import Receiver
-from tests.support.world import hurried_ambient
+from tests.support.world import fast_runtime
 
-PATIENT = replace(TUNING, promises=Promises(ack_seconds=3600.0))
-HASTY = replace(TUNING, promises=Promises(ack_seconds=0.001))
+LONG_ACK_TIMEOUT = replace(TUNING, deadlines=DeliveryDeadlines(ack_seconds=3600.0))
+SHORT_ACK_TIMEOUT = replace(TUNING, deadlines=DeliveryDeadlines(ack_seconds=0.001))
 
 
-async def test_a_2xx_of_an_endpoint_that_acks_itself_is_no_ack(house: House, receiver: Receiver) -> None:
-    receipt = await house.event(await house.endpoint(receiver.url(), ack=AckMode.EXPLICIT))
-    async with house.dispatching(PATIENT):
-        await house.until(lambda: bool(house.heard(AttemptsRecorded)))
-    delivery = await house.delivery(receipt)
+async def test_2xx_is_not_an_ack_in_explicit_mode(harness: DispatchHarness, receiver: Receiver) -> None:
+    receipt = await harness.event(await harness.endpoint(receiver.url(), ack=AckMode.EXPLICIT))
+    async with harness.dispatching(LONG_ACK_TIMEOUT):
+        await harness.until(lambda: bool(harness.emitted(AttemptsRecorded)))
+    delivery = await harness.delivery(receipt)
     assert (delivery.status, delivery.awaits_ack) == (DeliveryStatus.IN_FLIGHT, True)
-    assert (await house.receipt(receipt)).outcome is None
-    taken = await Acks(house.database).acknowledge([AckWanted(TENANT, receipt, delivery.id)])
-    assert taken[0] is not None
-    assert taken[0].outcome is ReceiptOutcome.DELIVERED
+    assert (await harness.receipt(receipt)).outcome is None
+    results = await AckStore(harness.database).acknowledge([AckRequest(TENANT, receipt, delivery.id)])
+    assert results[0] is not None
+    assert results[0].outcome is ReceiptOutcome.DELIVERED
 
 
-async def test_what_nobody_acks_is_sent_again_to_it_alone_and_dead_after_twelve_generations(
-    house: House, receiver: Receiver
+async def test_unacked_delivery_is_resent_then_dead_after_twelve_generations(
+    harness: DispatchHarness, receiver: Receiver
 ) -> None:
-    silent = await house.endpoint(receiver.url(), ack=AckMode.EXPLICIT)
-    receipt = await house.event(silent, await house.endpoint(receiver.url()))
-    async with house.dispatching(HASTY, ambient=hurried_ambient(0.1)):
-        await house.until(lambda: bool(house.heard(DeadLettered)))
-    (told,) = house.heard(DeadLettered)
-    assert sum(each.count for each in house.heard(ReceiptsRedriven)) == ack_timeouts.MOST_GENERATIONS - 1
-    owed = {each.endpoint_id: each for each in (await house.receipt(receipt)).deliveries}
-    dead, acked = owed.pop(silent), owed.popitem()[1]
+    silent = await harness.endpoint(receiver.url(), ack=AckMode.EXPLICIT)
+    receipt = await harness.event(silent, await harness.endpoint(receiver.url()))
+    async with harness.dispatching(SHORT_ACK_TIMEOUT, ambient=fast_runtime(0.1)):
+        await harness.until(lambda: bool(harness.emitted(DeadLettered)))
+    (event,) = harness.emitted(DeadLettered)
+    assert sum(each.count for each in harness.emitted(ReceiptsRedriven)) == ack_timeouts.MAX_GENERATIONS - 1
+    deliveries = {each.endpoint_id: each for each in (await harness.receipt(receipt)).deliveries}
+    dead, acked = deliveries.pop(silent), deliveries.popitem()[1]
     assert (dead.status, dead.attempts, dead.generation) == (DeliveryStatus.DEAD, 12, 11)
-    assert (told.reason, told.delivery_ids) == (DeadReason.EXHAUSTED, (dead.id,))
+    assert (event.reason, event.delivery_ids) == (DeadReason.EXHAUSTED, (dead.id,))
     assert (acked.status, acked.attempts) == (DeliveryStatus.DELIVERED, 1)
     arrived = receiver.received()
     assert (len(arrived), len({arrival.delivery_id for arrival in arrived})) == (13, 2)
 
 
-async def test_the_reconciler_tells_that_it_is_there(house: House) -> None:
-    async with house.dispatching(PATIENT):
-        await house.until(lambda: any(each.loop is Loop.RECONCILER for each in house.heard(LoopSucceeded)))
+async def test_reconciler_reports_success(harness: DispatchHarness) -> None:
+    async with harness.dispatching(LONG_ACK_TIMEOUT):
+        await harness.until(lambda: any(each.loop is Loop.RECONCILER for each in harness.emitted(LoopSucceeded)))
 
 
-async def test_an_endpoint_that_acks_before_it_answers_loses_nobody_a_lease(house: House) -> None:
-    async with Gate() as gate, house.dispatching(PATIENT):
-        receipt = await house.event(await house.endpoint(gate.url, ack=AckMode.EXPLICIT))
-        visit = await gate.visit(DEADLINE)
-        delivery = await house.delivery(receipt)
-        await Acks(house.database).acknowledge([AckWanted(TENANT, receipt, delivery.id)])
-        visit.answer()
-        await house.until(lambda: bool(house.heard(AttemptsRecorded)))
-    assert house.heard(LeasesLost) == []
-    assert (await house.receipt(receipt)).outcome is ReceiptOutcome.DELIVERED
-    (attempt,) = await house.receipts.attempts(await house.delivery(receipt))
+async def test_ack_before_response_is_not_a_lost_lease(harness: DispatchHarness) -> None:
+    async with ManualReceiver() as gate, harness.dispatching(LONG_ACK_TIMEOUT):
+        receipt = await harness.event(await harness.endpoint(gate.url, ack=AckMode.EXPLICIT))
+        request = await gate.next_request(DEADLINE)
+        delivery = await harness.delivery(receipt)
+        await AckStore(harness.database).acknowledge([AckRequest(TENANT, receipt, delivery.id)])
+        request.respond()
+        await harness.until(lambda: bool(harness.emitted(AttemptsRecorded)))
+    assert harness.emitted(LeasesLost) == []
+    assert (await harness.receipt(receipt)).outcome is ReceiptOutcome.DELIVERED
+    (attempt,) = await harness.receipts.attempts(await harness.delivery(receipt))
     assert attempt.status_code == 200

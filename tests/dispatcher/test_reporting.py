@@ -8,21 +8,21 @@ from dataclasses import replace
 import pytest
 
 from relay.domain.telemetry.maintenance import QueueMeasured, ReportingEnded
-from tests.support.dispatching import House
-from tests.support.world import real_ambient
+from tests.support.dispatching import DispatchHarness
+from tests.support.world import real_runtime
 
 pytestmark = pytest.mark.usefixtures("housekeeping")
 
-END_THE_HOLDER = """
+TERMINATE_LOCK_HOLDER = """
     select pg_terminate_backend(pid) from pg_locks
     where locktype = 'advisory' and database = (select oid from pg_database where datname = current_database())
 """
 
 
-async def test_a_reporter_whose_session_has_ended_stops_showing_rows_at_once(house: House) -> None:
+async def test_reporter_clears_metrics_as_soon_as_its_session_ends(harness: DispatchHarness) -> None:
     """Waiting for the next sample would let two processes report the same rows."""
-    never_wakes = replace(real_ambient(), sleep=lambda _seconds: asyncio.Event().wait())
-    async with house.dispatching(ambient=never_wakes):
-        await house.until(lambda: bool(house.heard(QueueMeasured)))
-        await house.execute(END_THE_HOLDER)
-        await house.until(lambda: bool(house.heard(ReportingEnded)))
+    never_wakes = replace(real_runtime(), sleep=lambda _seconds: asyncio.Event().wait())
+    async with harness.dispatching(ambient=never_wakes):
+        await harness.until(lambda: bool(harness.emitted(QueueMeasured)))
+        await harness.execute(TERMINATE_LOCK_HOLDER)
+        await harness.until(lambda: bool(harness.emitted(ReportingEnded)))

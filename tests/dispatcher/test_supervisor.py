@@ -8,24 +8,24 @@ from dataclasses import replace
 import pytest
 
 from relay.dispatcher.supervisor import (
-    FIRST_RESTART_SECONDS,
-    LONGEST_RESTART_SECONDS,
-    STEADY_SECONDS,
+    MAX_RESTART_SECONDS,
+    MIN_RESTART_SECONDS,
+    STABLE_SECONDS,
     LoopEnded,
     supervise,
 )
 from relay.domain.telemetry.events import Loop, LoopCrashed, LoopHeldUp, LoopStopped
-from relay.store.db.errors import StoreBusy, StoreRefused, StoreUnavailable
-from tests.support.world import Ear, real_ambient
+from relay.store.db.errors import StoreBusy, StoreUnavailable, WriteRejected
+from tests.support.world import EventRecorder, real_runtime
 
 
-class Broken(Exception):
+class LoopBug(Exception):
     """The exception that crashes the test loops."""
 
 
-async def crash_waits(*, runs: int, lasting: float) -> list[float]:
+async def restart_delays(*, runs: int, run_seconds: float) -> list[float]:
     """Return the restart delays of a loop that crashes `runs` times, each after `run_seconds`."""
-    ear, now, done = Ear(), [0.0], asyncio.Event()
+    recorder, now, done = EventRecorder(), [0.0], asyncio.Event()
     count = 0
 
     async def sleep(seconds: float) -> None:
@@ -33,85 +33,85 @@ async def crash_waits(*, runs: int, lasting: float) -> list[float]:
 
     async def body() -> None:
         nonlocal count
-        now[0] += lasting
+        now[0] += run_seconds
         count += 1
         if count > runs:
             done.set()
             await asyncio.Event().wait()
-        raise Broken
+        raise LoopBug
 
-    ambient = replace(real_ambient(), monotonic=lambda: now[0], sleep=sleep)
-    task = asyncio.create_task(supervise({Loop.REAPER: body}, ambient=ambient, emit=ear))
+    runtime = replace(real_runtime(), monotonic=lambda: now[0], sleep=sleep)
+    task = asyncio.create_task(supervise({Loop.REAPER: body}, runtime=runtime, emit=recorder))
     async with asyncio.timeout(20):
         await done.wait()
     task.cancel()
     with pytest.raises(asyncio.CancelledError):
         await task
-    assert ear.of(LoopStopped) == [LoopStopped(Loop.REAPER)]
-    return [crash.restart_seconds for crash in ear.of(LoopCrashed)]
+    assert recorder.of_type(LoopStopped) == [LoopStopped(Loop.REAPER)]
+    return [crash.restart_seconds for crash in recorder.of_type(LoopCrashed)]
 
 
-async def test_restarts_wait_longer_each_time_up_to_a_bound() -> None:
-    waits = await crash_waits(runs=9, lasting=0.0)
-    assert waits[:3] == [FIRST_RESTART_SECONDS, 2 * FIRST_RESTART_SECONDS, 4 * FIRST_RESTART_SECONDS]
-    assert waits[-1] == LONGEST_RESTART_SECONDS
+async def test_restart_delay_doubles_up_to_maximum() -> None:
+    waits = await restart_delays(runs=9, run_seconds=0.0)
+    assert waits[:3] == [MIN_RESTART_SECONDS, 2 * MIN_RESTART_SECONDS, 4 * MIN_RESTART_SECONDS]
+    assert waits[-1] == MAX_RESTART_SECONDS
 
 
-async def test_a_loop_that_ran_well_starts_over_at_the_shortest_wait() -> None:
-    assert await crash_waits(runs=4, lasting=STEADY_SECONDS) == [FIRST_RESTART_SECONDS] * 4
+async def test_stable_loop_restarts_after_minimum_delay() -> None:
+    assert await restart_delays(runs=4, run_seconds=STABLE_SECONDS) == [MIN_RESTART_SECONDS] * 4
 
 
 @pytest.mark.parametrize(
-    ("fault", "told"),
+    ("fault", "expected"),
     [
-        (StoreUnavailable("away"), LoopHeldUp(Loop.REAPER, "away", FIRST_RESTART_SECONDS)),
-        (StoreBusy("locked"), LoopHeldUp(Loop.REAPER, "locked", FIRST_RESTART_SECONDS)),
-        (refused := StoreRefused("no such value"), LoopCrashed(Loop.REAPER, refused, FIRST_RESTART_SECONDS)),
-        (bug := Broken(), LoopCrashed(Loop.REAPER, bug, FIRST_RESTART_SECONDS)),
+        (StoreUnavailable("away"), LoopHeldUp(Loop.REAPER, "away", MIN_RESTART_SECONDS)),
+        (StoreBusy("locked"), LoopHeldUp(Loop.REAPER, "locked", MIN_RESTART_SECONDS)),
+        (rejected := WriteRejected("no such value"), LoopCrashed(Loop.REAPER, rejected, MIN_RESTART_SECONDS)),
+        (bug := LoopBug(), LoopCrashed(Loop.REAPER, bug, MIN_RESTART_SECONDS)),
     ],
     ids=lambda each: type(each).__name__,
 )
-async def test_a_fault_of_the_world_holds_a_loop_up_and_a_bug_crashes_it(
-    fault: Exception, told: LoopHeldUp | LoopCrashed
+async def test_infrastructure_error_blocks_loop_and_bug_crashes_it(
+    fault: Exception, expected: LoopHeldUp | LoopCrashed
 ) -> None:
-    ear = Ear()
+    recorder = EventRecorder()
 
     async def body() -> None:
         raise fault
 
-    task = asyncio.create_task(supervise({Loop.REAPER: body}, ambient=real_ambient(), emit=ear))
-    await ear.until(lambda: bool(ear.of(type(told))))
+    task = asyncio.create_task(supervise({Loop.REAPER: body}, runtime=real_runtime(), emit=recorder))
+    await recorder.until(lambda: bool(recorder.of_type(type(expected))))
     task.cancel()
     await asyncio.wait([task])
-    assert next(each for each in ear.heard if isinstance(each, LoopHeldUp | LoopCrashed)) == told
+    assert next(each for each in recorder.events if isinstance(each, LoopHeldUp | LoopCrashed)) == expected
 
 
 async def test_one_crashing_loop_leaves_the_others_running() -> None:
-    ear, steady = Ear(), asyncio.Event()
+    recorder, steady = EventRecorder(), asyncio.Event()
 
     async def broken() -> None:
-        raise Broken
+        raise LoopBug
 
-    async def calm() -> None:
-        await ear.until(lambda: len(ear.of(LoopCrashed)) >= 2)
+    async def healthy() -> None:
+        await recorder.until(lambda: len(recorder.of_type(LoopCrashed)) >= 2)
         steady.set()
         await asyncio.Event().wait()
 
-    loops = {Loop.REAPER: broken, Loop.HEARTBEAT: calm}
-    task = asyncio.create_task(supervise(loops, ambient=real_ambient(), emit=ear))
+    loops = {Loop.REAPER: broken, Loop.HEARTBEAT: healthy}
+    task = asyncio.create_task(supervise(loops, runtime=real_runtime(), emit=recorder))
     async with asyncio.timeout(20):
         await steady.wait()
-    assert {crash.loop for crash in ear.of(LoopCrashed)} == {Loop.REAPER}
+    assert {crash.loop for crash in recorder.of_type(LoopCrashed)} == {Loop.REAPER}
     task.cancel()
     await asyncio.wait([task])
 
 
-async def test_a_loop_that_swallows_a_cancellation_is_cancelled_again() -> None:
-    swallowed, began = 0, asyncio.Event()
+async def test_loop_that_swallows_cancellation_is_canceled_again() -> None:
+    swallowed, started = 0, asyncio.Event()
 
     async def stubborn() -> None:
         nonlocal swallowed
-        began.set()
+        started.set()
         while swallowed < 2:
             try:
                 await asyncio.Event().wait()
@@ -119,16 +119,16 @@ async def test_a_loop_that_swallows_a_cancellation_is_cancelled_again() -> None:
                 swallowed += 1
         await asyncio.Event().wait()
 
-    task = asyncio.create_task(supervise({Loop.REAPER: stubborn}, ambient=real_ambient(), emit=Ear()))
-    await began.wait()
+    task = asyncio.create_task(supervise({Loop.REAPER: stubborn}, runtime=real_runtime(), emit=EventRecorder()))
+    await started.wait()
     task.cancel()
     async with asyncio.timeout(30):
         await asyncio.wait([task])
     assert swallowed == 2
 
 
-async def test_a_loop_that_returns_is_told_of_and_started_again() -> None:
-    ear, again = Ear(), asyncio.Event()
+async def test_loop_that_returns_is_reported_and_restarted() -> None:
+    recorder, again = EventRecorder(), asyncio.Event()
     runs = 0
 
     async def body() -> None:
@@ -138,9 +138,9 @@ async def test_a_loop_that_returns_is_told_of_and_started_again() -> None:
             again.set()
             await asyncio.Event().wait()
 
-    task = asyncio.create_task(supervise({Loop.REAPER: body}, ambient=real_ambient(), emit=ear))
+    task = asyncio.create_task(supervise({Loop.REAPER: body}, runtime=real_runtime(), emit=recorder))
     async with asyncio.timeout(20):
         await again.wait()
-    assert [type(crash.error) for crash in ear.of(LoopCrashed)] == [LoopEnded]
+    assert [type(crash.error) for crash in recorder.of_type(LoopCrashed)] == [LoopEnded]
     task.cancel()
     await asyncio.wait([task])

@@ -23,24 +23,24 @@ def block(name: str, text: str) -> str:
 
 
 @pytest.mark.parametrize("draw", [delivery_diagram, breaker_diagram])
-def test_the_diagram_is_the_table(draw: Callable[[], str]) -> None:
+def test_diagram_matches_state_table(draw: Callable[[], str]) -> None:
     assert block(draw.__name__, PAGE.read_text(encoding="utf-8")).strip() == draw().strip()
 
 
-def rooms() -> set[str]:
+def packages() -> set[str]:
     package = Path(relay.__file__).parent
     return {entry.stem for entry in package.iterdir() if entry.is_dir() and any(entry.glob("*.py"))}
 
 
-def test_every_room_is_described() -> None:
+def test_every_package_is_described() -> None:
     text = PAGE.read_text(encoding="utf-8")
-    assert {room for room in rooms() if f"| `{room}` |" not in text} == set()
+    assert {name for name in packages() if f"| `{name}` |" not in text} == set()
 
 
-def test_a_room_that_there_is_may_not_be_absent_from_its_layer() -> None:
+def test_every_package_is_a_required_layer() -> None:
     contracts = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["tool"]["importlinter"][
         "contracts"
     ]
     (layers,) = (each["layers"] for each in contracts if each["type"] == "layers" and each["containers"] == ["relay"])
-    places = {place.strip() for layer in layers for place in layer.split("|")}
-    assert {place for place in places if not place.startswith("(")} == rooms()
+    entries = {item.strip() for layer in layers for item in layer.split("|")}
+    assert {item for item in entries if not item.startswith("(")} == packages()

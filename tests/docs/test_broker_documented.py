@@ -10,13 +10,13 @@ from tests.docs.tree import ROOT
 PAGE = (ROOT / "docs" / "operations" / "scaling.md").read_text(encoding="utf-8")
 
 
-def test_every_option_of_the_url_is_documented() -> None:
+def test_every_url_option_is_documented() -> None:
     rows = re.findall(r"^\| (`\w+`(?:, `\w+`)*) \|", PAGE, re.MULTILINE)
     documented = {name for row in rows for name in re.findall(r"\w+", row)}
     assert set(address._OPTIONS) <= documented
 
 
-def test_the_rights_of_the_page_are_those_that_a_refusal_names() -> None:
+def test_documented_acl_matches_permission_error() -> None:
     (line,) = re.findall(r"ACL SETUSER relay on >password ([^`]*)`", PAGE)
-    named = re.findall(r"[~+]\S+?(?=[\s,]|$)", errors._SAID["NOPERM"].format(stream=address.STREAM))
+    named = re.findall(r"[~+]\S+?(?=[\s,]|$)", errors._MESSAGES["NOPERM"].format(stream=address.DEFAULT_STREAM))
     assert set(line.split()) == set(named)

@@ -1,18 +1,18 @@
 """Tests for the generated parts of `docs/reference/api.md` and `docs/guides/retries.md`."""
 
-from scripts.generate_docs import ANSWERS, CALLS, COMMAND
+from scripts.generate_docs import CALLS, COMMAND, RESPONSES
 from tests.api.description import operations
 
 
-def test_the_lines_of_the_calls_are_what_the_description_gives() -> None:
-    assert CALLS.written() == CALLS.make(), f"docs/reference/api.md is out of date: run `{COMMAND}`"
+def test_curl_examples_are_up_to_date() -> None:
+    assert CALLS.read() == CALLS.make(), f"docs/reference/api.md is out of date: run `{COMMAND}`"
 
 
-def test_every_call_has_a_line() -> None:
-    lines = CALLS.written().splitlines()
-    told = [f"# {each['summary']}: {each['method']} {each['path']}" for each in operations().values()]
-    assert sorted(told) == sorted(line for line in lines if line.startswith("# "))
+def test_every_operation_has_an_example() -> None:
+    lines = CALLS.read().splitlines()
+    expected = [f"# {each['summary']}: {each['method']} {each['path']}" for each in operations().values()]
+    assert sorted(expected) == sorted(line for line in lines if line.startswith("# "))
 
 
-def test_the_table_of_answers_is_what_the_rulings_give() -> None:
-    assert ANSWERS.written() == ANSWERS.make(), f"docs/guides/retries.md is out of date: run `{COMMAND}`"
+def test_response_table_is_up_to_date() -> None:
+    assert RESPONSES.read() == RESPONSES.make(), f"docs/guides/retries.md is out of date: run `{COMMAND}`"

@@ -12,28 +12,26 @@ import pytest
 from relay.cli.main import COMMANDS, relay
 from relay.cli.output.streams import Streams
 from scripts import generate_docs
-from scripts.docs.cli_reference import commands, example_of
+from scripts.docs.cli_reference import commands, example_lines
 
 ALL = [(ctx.command_path, ctx, command) for ctx, command in commands()]
 
 each_command = pytest.mark.parametrize(("path", "ctx", "command"), ALL, ids=[path for path, _, _ in ALL])
 
 
-def test_the_reference_of_commands_is_what_the_commands_say() -> None:
+def test_command_reference_is_up_to_date() -> None:
     part = generate_docs.COMMANDS
-    assert part.written() == part.make(), f"docs/reference/cli.md is out of date: run `{generate_docs.COMMAND}`"
+    assert part.read() == part.make(), f"docs/reference/cli.md is out of date: run `{generate_docs.COMMAND}`"
 
 
 def test_every_command_is_documented_once() -> None:
-    headings = re.findall(r"^### (relay .+)$", generate_docs.COMMANDS.written(), re.MULTILINE)
+    headings = re.findall(r"^### (relay .+)$", generate_docs.COMMANDS.read(), re.MULTILINE)
     assert headings == [path for path, _, _ in ALL]
 
 
 @each_command
-def test_a_commands_example_is_shown_and_is_a_right_usage(
-    path: str, ctx: click.Context, command: click.Command
-) -> None:
-    lines = example_of(command)
+def test_command_example_is_valid_usage(path: str, ctx: click.Context, command: click.Command) -> None:
+    lines = example_lines(command)
     assert any(path in line for line in lines), "the example shows the command itself"
     for line in lines:
         for usage in re.findall(rf"{path}\b[^|)>\"]*", line):
@@ -42,12 +40,12 @@ def test_a_commands_example_is_shown_and_is_a_right_usage(
 
 
 @each_command
-def test_every_option_is_explained_in_a_sentence(path: str, ctx: click.Context, command: click.Command) -> None:
+def test_every_option_has_help_sentence(path: str, ctx: click.Context, command: click.Command) -> None:
     options = [each for each in command.get_params(ctx) if isinstance(each, click.Option)]
     assert [each.opts[0] for each in options if not re.search(r"\w.{4,}[.\]]$", each.help or "")] == []
 
 
-def test_every_command_of_the_list_is_there_under_its_name() -> None:
+def test_every_listed_command_loads_under_its_name() -> None:
     ctx = click.Context(relay)
     for name, entry in COMMANDS.items():
         command = relay.get_command(ctx, name)
@@ -56,7 +54,7 @@ def test_every_command_of_the_list_is_there_under_its_name() -> None:
         assert entry.summary.endswith(".")
 
 
-def test_the_page_names_every_command_that_calls_the_api() -> None:
+def test_page_lists_every_api_client_command() -> None:
     callers = {name for name, entry in COMMANDS.items() if hasattr(_module(entry.module), "connect")}
     page = " ".join(generate_docs.COMMANDS.page.read_text().split())
     (clients,) = re.findall(r"- \*\*Clients\.\*\* (.+?) call ", page)

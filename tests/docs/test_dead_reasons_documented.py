@@ -8,7 +8,7 @@ from tests.docs.tree import ROOT
 PAGE = (ROOT / "docs" / "guides" / "retries.md").read_text(encoding="utf-8")
 
 
-def test_every_reason_of_a_dead_letter_is_explained_once_with_what_to_do() -> None:
+def test_every_dead_letter_reason_is_documented_with_remedy() -> None:
     table = PAGE.partition("| Reason | Cause | What to do |")[2].partition("\n\n")[0]
     rows = re.findall(r"^\| `(\w+)` \| (.+?) \| (.+?) \|$", table, re.MULTILINE)
     assert [reason for reason, _, _ in rows] == [str(reason) for reason in DeadReason]

@@ -6,12 +6,12 @@ from relay.web.problems import ERRORS
 from scripts.generate_docs import COMMAND, ERROR_CODES
 
 
-def test_the_reference_of_errors_is_what_the_table_gives() -> None:
-    assert ERROR_CODES.written() == ERROR_CODES.make(), f"docs/reference/errors.md is out of date: run `{COMMAND}`"
+def test_error_reference_is_up_to_date() -> None:
+    assert ERROR_CODES.read() == ERROR_CODES.make(), f"docs/reference/errors.md is out of date: run `{COMMAND}`"
 
 
 def test_every_code_is_documented_once_with_its_status() -> None:
-    documented = re.findall(r"^\| `(\w+)` \| (\d+) \|", ERROR_CODES.written(), re.MULTILINE)
+    documented = re.findall(r"^\| `(\w+)` \| (\d+) \|", ERROR_CODES.read(), re.MULTILINE)
     assert documented == [(str(code), str(kind.status)) for code, kind in ERRORS.items()]
 
 

@@ -1,18 +1,24 @@
 """Tests that `docs/operations/maintenance.md` documents every kind of finding and every field of the report."""
 
 from relay.cli.commands.admin.verify import document
-from relay.domain.events.verification import FaultKind, FaultsFound, PartitionAccount, Tally, Verification
-from scripts.generate_docs import COMMAND, FAULTS
+from relay.domain.events.verification import (
+    PartitionSummary,
+    VerificationCounts,
+    VerificationReport,
+    ViolationKind,
+    ViolationSummary,
+)
+from scripts.generate_docs import COMMAND, VIOLATIONS
 
 
-def test_the_table_of_faults_is_what_the_kinds_give() -> None:
-    assert FAULTS.written() == FAULTS.make(), f"docs/operations/maintenance.md is out of date: run `{COMMAND}`"
+def test_findings_table_is_up_to_date() -> None:
+    assert VIOLATIONS.read() == VIOLATIONS.make(), f"docs/operations/maintenance.md is out of date: run `{COMMAND}`"
 
 
-def test_every_field_of_the_answer_is_explained() -> None:
-    faults = (FaultsFound(FaultKind.HASH_MISMATCH, 1, ("rcp_1",)),)
-    answer = document(Verification(Tally(), (PartitionAccount(6, 1, 1),), faults, 0))
-    page = FAULTS.page.read_text()
+def test_every_report_field_is_documented() -> None:
+    findings = (ViolationSummary(ViolationKind.HASH_MISMATCH, 1, ("rcp_1",)),)
+    report = document(VerificationReport(VerificationCounts(), (PartitionSummary(6, 1, 1),), findings, 0))
+    page = VIOLATIONS.page.read_text()
     explained = {"partition", "fault"}  # The surrounding prose explains these.
-    fields = {*answer, *answer["partitions"][0], *answer["faults"][0]} - explained
+    fields = {*report, *report["partitions"][0], *report["faults"][0]} - explained
     assert {field for field in fields if f"`{field}`" not in page} == set()

@@ -4,23 +4,23 @@ from relay.tools.loadtest.reports import sweep as sweep_report
 from relay.tools.loadtest.scenarios import sweep
 from scripts.generate_docs import COMMAND, SWEEP, SWEEP_PAGE, SWEEP_RESULT
 
-HOW = f"run `{COMMAND}` and commit the result; `make load-test` repeats the measurement"
+HINT = f"run `{COMMAND}` and commit the result; `make load-test` repeats the measurement"
 
 
-def test_the_tables_are_made_from_the_result_beside_them() -> None:
-    assert SWEEP.written() == SWEEP.make(), HOW
+def test_tables_match_recorded_result() -> None:
+    assert SWEEP.read() == SWEEP.make(), HINT
 
 
-def test_the_plots_are_made_from_the_result_beside_them() -> None:
-    drawn = sweep_report.plots(sweep.read(SWEEP_RESULT.read_bytes()))
-    assert {path.name: path.read_text() for path in SWEEP_RESULT.parent.glob("*.svg")} == drawn, HOW
+def test_plots_match_recorded_result() -> None:
+    drawn = sweep_report.plots(sweep.decode(SWEEP_RESULT.read_bytes()))
+    assert {path.name: path.read_text() for path in SWEEP_RESULT.parent.glob("*.svg")} == drawn, HINT
 
 
-def test_what_is_shown_was_measured_whole_and_lost_nothing() -> None:
-    measured = sweep.read(SWEEP_RESULT.read_bytes())
-    assert measured.is_whole
+def test_recorded_run_is_complete_and_lost_nothing() -> None:
+    measured = sweep.decode(SWEEP_RESULT.read_bytes())
+    assert measured.is_complete
     assert [each.step for each in measured.measured if each.steady is not None and each.steady.lost] == []
 
 
-def test_the_command_finds_its_part_of_the_page() -> None:
-    sweep_report.look_at_page(SWEEP_PAGE)
+def test_page_has_section_for_generated_report() -> None:
+    sweep_report.check_page(SWEEP_PAGE)

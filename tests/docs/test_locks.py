@@ -14,7 +14,7 @@ from packaging.utils import canonicalize_name
 from tests.docs.tree import ROOT
 
 PROJECT = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]
-MADE_BY = re.compile(r"^([\w.-]+)==(\S+)", re.MULTILINE)
+PINNED = re.compile(r"^([\w.-]+)==(\S+)", re.MULTILINE)
 
 OLDEST = re.sub(r"^>=", "", PROJECT["requires-python"]) + ".0"
 NEWEST = max(
@@ -27,12 +27,12 @@ PYTHONS = [OLDEST, "3.11.2", f"{NEWEST}.99"]
 
 def _locked(name: str) -> dict[str, str]:
     """Return the pinned version of each package in a lock file."""
-    return {canonicalize_name(each): version for each, version in MADE_BY.findall((ROOT / name).read_text())}
+    return {canonicalize_name(each): version for each, version in PINNED.findall((ROOT / name).read_text())}
 
 
-def _wanted(requirements: list[str], python: str, extras: set[str]) -> list[Requirement]:
+def _applicable(requirements: list[str], python: str, extras: set[str]) -> list[Requirement]:
     """Return the requirements that apply to this Python version on Linux."""
-    where = {
+    environment = {
         "python_version": ".".join(python.split(".")[:2]),
         "python_full_version": python,
         "sys_platform": "linux",
@@ -43,41 +43,49 @@ def _wanted(requirements: list[str], python: str, extras: set[str]) -> list[Requ
     }
     read = [Requirement(text) for text in requirements]
     return [
-        each for each in read if each.marker is None or any(each.marker.evaluate(where | {"extra": e}) for e in extras)
+        each
+        for each in read
+        if each.marker is None or any(each.marker.evaluate(environment | {"extra": e}) for e in extras)
     ]
 
 
 def _missing(locked: dict[str, str], python: str, extras: set[str]) -> list[str]:
     """Return a message for each requirement that the lock file omits or pins to an incompatible version."""
     own = [*PROJECT["dependencies"], *(each for extra in extras for each in PROJECT["optional-dependencies"][extra])]
-    open_, seen, missing = [("relay", each) for each in _wanted(own, python, {""})], set(), []
-    while open_:
-        by, asked = open_.pop()
-        name, wanted = canonicalize_name(asked.name), frozenset(asked.extras) | {""}
-        if not asked.specifier.contains(locked.get(name, "0"), prereleases=True) or name not in locked:
-            missing.append(f"{by} on Python {python} requires {asked}, but the lock has {name} {locked.get(name)}")
-        elif (name, wanted) not in seen:
-            seen.add((name, wanted))
+    pending, seen, missing = [("relay", each) for each in _applicable(own, python, {""})], set(), []
+    while pending:
+        parent, requirement = pending.pop()
+        name, requested_extras = canonicalize_name(requirement.name), frozenset(requirement.extras) | {""}
+        if not requirement.specifier.contains(locked.get(name, "0"), prereleases=True) or name not in locked:
+            missing.append(
+                f"{parent} on Python {python} requires {requirement}, but the lock has {name} {locked.get(name)}"
+            )
+        elif (name, requested_extras) not in seen:
+            seen.add((name, requested_extras))
             needs = distribution(name).requires or []
-            open_ += [(name, each) for each in _wanted(needs, python, set(wanted))]
+            pending += [(name, each) for each in _applicable(needs, python, set(requested_extras))]
     return missing
 
 
 @pytest.mark.parametrize("python", PYTHONS)
 @pytest.mark.parametrize(("name", "extras"), [("requirements.lock", set()), ("requirements-dev.lock", {"dev"})])
-def test_a_lock_has_whatever_its_distributions_ask_for_on_each_supported_python(
-    name: str, extras: set[str], python: str
-) -> None:
+def test_lock_is_complete_on_each_supported_python(name: str, extras: set[str], python: str) -> None:
     assert _missing(_locked(name), python, extras) == []
 
 
 @pytest.mark.parametrize("python", PYTHONS)
-def test_what_is_locked_runs_on_each_supported_python(python: str) -> None:
-    told = {name: distribution(name).metadata["Requires-Python"] or "" for name in _locked("requirements-dev.lock")}
-    assert {name: asked for name, asked in told.items() if not SpecifierSet(asked).contains(python)} == {}
+def test_locked_packages_support_each_python(python: str) -> None:
+    requires_python = {
+        name: distribution(name).metadata["Requires-Python"] or "" for name in _locked("requirements-dev.lock")
+    }
+    assert {
+        name: requirement
+        for name, requirement in requires_python.items()
+        if not SpecifierSet(requirement).contains(python)
+    } == {}
 
 
-def test_a_distribution_that_the_lock_lacks_on_debians_python_alone_would_be_seen() -> None:
+def test_version_specific_missing_dependency_is_detected() -> None:
     """redis requires async-timeout only before Python 3.11.3."""
     locked = _locked("requirements.lock")
     del locked["async-timeout"]

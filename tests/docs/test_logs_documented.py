@@ -7,19 +7,19 @@ from functools import cache
 
 import pytest
 
-from relay.domain.delivery.attempt import AckFact
+from relay.domain.delivery.attempt import AckTelemetry
 from relay.domain.delivery.lifecycle import DeadReason
-from relay.domain.delivery.outcome import Bury, HandBack, HandBackReason, OutcomeReason, Received, Retry
+from relay.domain.delivery.outcome import HandBack, HandBackReason, MoveToDeadLetters, OutcomeReason, Received, Retry
 from relay.domain.telemetry import events as t
 from relay.observability.logs import formatting
-from relay.observability.logs.definitions import FIELDS, PLAIN, events, fields_of
+from relay.observability.logs.definitions import DIRECT_EVENTS, FIELDS, event_fields, events
 from relay.observability.logs.listener import ATTEMPT_EVENTS, log_listener
 from relay.settings import LogLevel
 from scripts.generate_docs import COMMAND, LOGS
 from tests.docs.tree import SOURCE, modules
 from tests.support.facts import DELIVERY, RECEIPT, attempt
 
-SAYS = {"debug", "info", "warning", "error", "exception", "critical"}
+LOG_METHODS = {"debug", "info", "warning", "error", "exception", "critical"}
 DEFINITIONS = SOURCE / "observability" / "logs" / "definitions.py"
 
 
@@ -30,14 +30,14 @@ def syntax_trees():
     return {module: ast.parse(text) for module, text in texts.items() if re.search(r'[lL]ogger|"fields"', text)}
 
 
-def told_in_place() -> Iterator[tuple[str, ast.Call]]:
+def logger_calls() -> Iterator[tuple[str, ast.Call]]:
     """Yield each logger call in the package, with its location."""
     for module, tree in syntax_trees().items():
         for node in ast.walk(tree):
             if (
                 isinstance(node, ast.Call)
                 and isinstance(node.func, ast.Attribute)
-                and node.func.attr in SAYS
+                and node.func.attr in LOG_METHODS
                 and ast.unparse(node.func.value)
                 in ("logger", 'logging.getLogger("relay")', "logging.getLogger('relay')")
             ):
@@ -62,54 +62,54 @@ def _keys(node: ast.expr) -> list[str]:
     return [str(k.value) for k in node.keys if isinstance(k, ast.Constant)] if isinstance(node, ast.Dict) else []
 
 
-def test_the_reference_of_logs_is_what_the_glossary_gives() -> None:
-    assert LOGS.written() == LOGS.make(), f"docs/reference/logs.md is out of date: run `{COMMAND}`"
+def test_log_reference_is_up_to_date() -> None:
+    assert LOGS.read() == LOGS.make(), f"docs/reference/logs.md is out of date: run `{COMMAND}`"
 
 
-def test_what_is_told_in_its_place_has_a_name_of_the_glossary() -> None:
-    named = {where: call.args[0] for where, call in told_in_place()}
+def test_logger_calls_use_defined_event_names() -> None:
+    named = {where: call.args[0] for where, call in logger_calls()}
     assert len(named) > 20
     unknown = {
         where: ast.unparse(name)
         for where, name in named.items()
-        if not (isinstance(name, ast.Constant) and name.value in PLAIN)
+        if not (isinstance(name, ast.Constant) and name.value in DIRECT_EVENTS)
     }
     assert unknown == {}
 
 
-def test_what_the_glossary_says_is_told_in_its_place_is_told_somewhere() -> None:
+def test_every_defined_event_is_logged_somewhere() -> None:
     source = "".join(module.read_text() for module in modules() if module != DEFINITIONS)
-    assert [name for name in PLAIN if f'"{name}"' not in source] == []
+    assert [name for name in DIRECT_EVENTS if f'"{name}"' not in source] == []
 
 
-def test_every_field_of_the_code_is_documented() -> None:
+def test_every_logged_field_is_documented() -> None:
     assert set(field_names()) - set(FIELDS) == set()
 
 
-@pytest.mark.parametrize("kind", t.KINDS, ids=lambda kind: kind.__name__)
-def test_every_field_of_a_happening_is_documented(kind: type[t.Happening]) -> None:
-    in_parts = {t.AttemptsRecorded, t.DeliveriesAcked}
-    assert kind in in_parts or fields_of(kind) <= set(FIELDS)
+@pytest.mark.parametrize("kind", t.EVENT_TYPES, ids=lambda kind: kind.__name__)
+def test_every_telemetry_event_field_is_documented(kind: type[t.TelemetryEvent]) -> None:
+    logged_per_item = {t.AttemptsRecorded, t.DeliveriesAcked}
+    assert kind in logged_per_item or event_fields(kind) <= set(FIELDS)
 
 
-def test_the_lines_of_attempts_have_documented_names_and_fields(caplog: pytest.LogCaptureFixture) -> None:
+def test_attempt_logs_use_documented_names_and_fields(caplog: pytest.LogCaptureFixture) -> None:
     verdicts = [
         None,
         Received(),
         Retry(1.0, OutcomeReason.TIMED_OUT),
-        Bury(DeadReason.EXHAUSTED, OutcomeReason.TIMED_OUT),
+        MoveToDeadLetters(DeadReason.EXHAUSTED, OutcomeReason.TIMED_OUT),
         HandBack(HandBackReason.LOCAL),
     ]
-    told: list[formatting.Told] = []
+    entries: list[formatting.LogEntry] = []
     with caplog.at_level(LogLevel.DEBUG.upper(), logger="relay"):
-        listener = log_listener(tell=told.extend)
+        listener = log_listener(write_entries=entries.extend)
         listener(t.attempts_recorded([attempt(verdict=verdict) for verdict in verdicts], 0.0))
-        listener(t.DeliveriesAcked((AckFact(DELIVERY, RECEIPT, "acct_default", "billing", 1.0),)))
-    assert {line.name for line in told} == set(ATTEMPT_EVENTS)
-    assert {name for line in told for name in line.fields} <= set(FIELDS)
+        listener(t.DeliveriesAcked((AckTelemetry(DELIVERY, RECEIPT, "acct_default", "billing", 1.0),)))
+    assert {line.name for line in entries} == set(ATTEMPT_EVENTS)
+    assert {name for line in entries for name in line.fields} <= set(FIELDS)
 
 
-def test_a_word_that_the_page_speaks_of_exists() -> None:
+def test_page_mentions_only_existing_names() -> None:
     page = LOGS.page.read_text()
-    spoken_of = set(re.findall(r"`([a-z]+(?:_[a-z]+)+)`", page))
-    assert spoken_of - set(events()) - set(FIELDS) - {"relay_log_lines_dropped_total"} == set()
+    mentioned = set(re.findall(r"`([a-z]+(?:_[a-z]+)+)`", page))
+    assert mentioned - set(events()) - set(FIELDS) - {"relay_log_lines_dropped_total"} == set()

@@ -8,12 +8,14 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from relay.settings import rows
+from relay.settings import setting_definitions
 from scripts.docs.cli_reference import commands
 from tests.docs.tree import ROOT, project_files
 
-SETTINGS = {row.name for row in rows()} | {f"{row.name}_FILE" for row in rows() if row.kind.secret}
-OTHERS = {"RELAY_PORT", "RELAY_SERVICE_HOST", "RELAY_SERVICE_PORT"}
+SETTINGS = {row.name for row in setting_definitions()} | {
+    f"{row.name}_FILE" for row in setting_definitions() if row.kind.secret
+}
+KUBERNETES_VARIABLES = {"RELAY_PORT", "RELAY_SERVICE_HOST", "RELAY_SERVICE_PORT"}
 """Variables that Kubernetes sets."""
 
 COMMANDS = {path.split()[1] for path, *_ in ((ctx.command_path, command) for ctx, command in commands())}
@@ -29,17 +31,17 @@ def _texts() -> Iterator[tuple[str, str]]:
             yield name, path.read_text(encoding="utf-8")
 
 
-def test_every_setting_that_is_spoken_of_exists() -> None:
+def test_every_mentioned_setting_exists() -> None:
     unknown = {
         (page, name)
         for page, text in _texts()
         for name in re.findall(r"(?<![\w_])RELAY_[A-Z]+(?:_[A-Z]+)*(?![\w*…])", text)
-        if name not in SETTINGS | OTHERS
+        if name not in SETTINGS | KUBERNETES_VARIABLES
     }
     assert unknown == set()
 
 
-def test_every_command_that_is_spoken_of_exists() -> None:
+def test_every_mentioned_command_exists() -> None:
     unknown = {
         (page, f"relay {word} {after}".strip())
         for page, text in _texts()

@@ -43,7 +43,7 @@ def _mentions(pattern: re.Pattern[str]) -> list[str]:
     ]
 
 
-def test_no_file_mentions_a_path_of_the_machine_it_was_written_on() -> None:
+def test_no_file_mentions_a_developer_path() -> None:
     assert _mentions(MACHINE_PATH) == []
 
 
@@ -52,7 +52,7 @@ def test_no_file_names_a_package_registry() -> None:
 
 
 @pytest.mark.parametrize("name", ["requirements.lock", "requirements-dev.lock"])
-def test_the_locks_pin_every_package_by_hash_and_hold_no_address(name: str) -> None:
+def test_locks_pin_hashes_and_contain_no_urls(name: str) -> None:
     text = (ROOT / name).read_text()
     requirements = re.split(r"\n(?=[a-z])", "\n".join(re.findall(r"^[^#\n].*$", text, re.MULTILINE)))
 
@@ -60,7 +60,7 @@ def test_the_locks_pin_every_package_by_hash_and_hold_no_address(name: str) -> N
     assert re.findall(r"\w+://\S*|^--?\w.*$", text, re.MULTILINE) == []
 
 
-def test_the_development_lock_installs_the_same_versions_as_the_runtime_lock() -> None:
+def test_dev_lock_matches_runtime_lock() -> None:
     runtime, development = (
         set(re.findall(r"^[\w.-]+==\S+", (ROOT / name).read_text(), re.MULTILINE))
         for name in ("requirements.lock", "requirements-dev.lock")
@@ -69,7 +69,7 @@ def test_the_development_lock_installs_the_same_versions_as_the_runtime_lock() -
     assert runtime - development == set()
 
 
-def test_make_help_lists_every_target_that_is_meant_for_people() -> None:
+def test_make_help_lists_every_phony_target() -> None:
     makefile = (ROOT / "Makefile").read_text()
     phony = re.findall(r"^\.PHONY: (.+)$", makefile, re.MULTILINE)
     described = re.findall(r"^([a-z-]+):.*## \S", makefile, re.MULTILINE)
@@ -78,16 +78,16 @@ def test_make_help_lists_every_target_that_is_meant_for_people() -> None:
 
 
 @pytest.mark.parametrize("document", DOCUMENTS, ids=lambda path: str(path.relative_to(ROOT)))
-def test_the_links_of_a_document_lead_somewhere(document: Path) -> None:
+def test_document_links_resolve(document: Path) -> None:
     assert _broken_links(document) == []
 
 
-def test_every_picture_is_shown_in_a_document() -> None:
-    shown = {(path.parent / target).resolve() for path in DOCUMENTS for target in LINK.findall(path.read_text())}
-    assert {path.resolve() for path in (ROOT / "docs" / "images").iterdir()} <= shown
+def test_every_image_is_used() -> None:
+    view = {(path.parent / target).resolve() for path in DOCUMENTS for target in LINK.findall(path.read_text())}
+    assert {path.resolve() for path in (ROOT / "docs" / "images").iterdir()} <= view
 
 
-def test_every_file_that_the_package_reads_is_installed_with_it() -> None:
+def test_package_data_covers_every_data_file() -> None:
     setuptools = tomllib.loads((ROOT / "pyproject.toml").read_text())["tool"]["setuptools"]
     patterns = setuptools["package-data"]["*"]
     data = [path for path in project_files() if path.is_relative_to(SOURCE) and path.suffix != ".py"]

@@ -28,7 +28,7 @@ import svix.webhooks
 
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import SignatureProfile
-from relay.domain.endpoints.signing import prepare
+from relay.domain.endpoints.signing import create_signer
 from scripts import generate_docs
 from tests.support import tools
 from tests.support.pages import all_blocks, block
@@ -37,7 +37,7 @@ HARNESSES = Path(__file__).parents[1] / "support" / "receiving" / "snippets"
 RUN_SECONDS = 270.0
 """Long enough for Go to compile its standard library on first use."""
 
-OURS, NEWER, OTHERS = (f"whsec_{base64.b64encode(bytes([n]) * 32).decode()}" for n in range(3))
+SECRET, NEW_SECRET, WRONG_SECRET = (f"whsec_{base64.b64encode(bytes([n]) * 32).decode()}" for n in range(3))
 BODY = b'{"type": "order.paid", "caf\xe9": "\x00"}'
 
 
@@ -52,20 +52,20 @@ class Request:
 
 def signed(*secrets: str, status: int, age: int = 0, body: bytes = BODY, delivery: UUID | None = None) -> Request:
     """Build a delivery that Relay signed `age` seconds ago."""
-    signer = prepare(SignatureProfile.RELAY, tuple(map(Secret, secrets)))
+    signer = create_signer(SignatureProfile.RELAY, tuple(map(Secret, secrets)))
     delivery = delivery or uuid4()
     headers = dict(signer.headers(int(time.time()) - age, delivery, "order.paid", body))
-    return Request({name.lower(): text for name, text in headers.items()} | _named(delivery), body, status)
+    return Request({name.lower(): text for name, text in headers.items()} | _delivery_header(delivery), body, status)
 
 
-def _named(delivery: UUID) -> dict[str, str]:
+def _delivery_header(delivery: UUID) -> dict[str, str]:
     return {"relay-delivery-id": str(delivery)}
 
 
 def requests() -> list[Request]:
     """Return valid requests, followed by requests that must be rejected."""
     delivery = uuid4()
-    good = signed(OURS, status=204, delivery=delivery)
+    good = signed(SECRET, status=204, delivery=delivery)
     signature = good.headers["relay-signature"]
     forged = [
         Request(good.headers, BODY + b" ", 401),
@@ -74,29 +74,29 @@ def requests() -> list[Request]:
         Request(good.headers | {"relay-signature": signature[:-1]}, BODY, 401),
         Request(good.headers | {"relay-signature": "v1=" + "é" * 64}, BODY, 401),
         Request(good.headers | {"relay-signature": ""}, BODY, 401),
-        Request(_named(delivery), BODY, 401),
-        Request({**_named(delivery), "relay-signature": signature, "relay-timestamp": "now"}, BODY, 401),
+        Request(_delivery_header(delivery), BODY, 401),
+        Request({**_delivery_header(delivery), "relay-signature": signature, "relay-timestamp": "now"}, BODY, 401),
     ]
     return [
         good,
         good,  # A duplicate.
-        signed(OURS, status=204, delivery=delivery, age=2),  # A retry with a new signature.
-        signed(NEWER, OURS, status=204),  # A rotation, where the receiver has the older secret.
-        signed(OURS, NEWER, status=204),  # A rotation, where the receiver has the newer secret.
-        signed(OURS, status=204, body=b""),
-        signed(OURS, status=204, age=290),
-        signed(OURS, status=401, age=310),
-        signed(OURS, status=401, age=-310),
-        signed(OTHERS, status=401),
+        signed(SECRET, status=204, delivery=delivery, age=2),  # A retry with a new signature.
+        signed(NEW_SECRET, SECRET, status=204),  # A rotation, where the receiver has the older secret.
+        signed(SECRET, NEW_SECRET, status=204),  # A rotation, where the receiver has the newer secret.
+        signed(SECRET, status=204, body=b""),
+        signed(SECRET, status=204, age=290),
+        signed(SECRET, status=401, age=310),
+        signed(SECRET, status=401, age=-310),
+        signed(WRONG_SECRET, status=401),
         *forged,
     ]
 
 
-def works_of(asked: list[Request]) -> list[int]:
+def expected_work_counts(sent: list[Request]) -> list[int]:
     """Return the expected count of processed deliveries after each request."""
     seen: set[str] = set()
     counts = []
-    for each in asked:
+    for each in sent:
         if each.status == 204:
             seen.add(each.headers["relay-delivery-id"])
         counts.append(len(seen))
@@ -111,13 +111,13 @@ def node(source: Path) -> list[str]:
     return [tools.node(), str(source)]
 
 
-GO_FOLDER = "/usr/local/go/bin"
+GO_DIRECTORY = "/usr/local/go/bin"
 """Go's default install location, which may not be on the PATH."""
 
 
 def go(source: Path) -> list[str]:
     """Build the Go receiver and return its command. Skip if Go is missing, because it is too large to download."""
-    found = shutil.which("go") or shutil.which("go", path=GO_FOLDER)
+    found = shutil.which("go") or shutil.which("go", path=GO_DIRECTORY)
     if found is None:
         pytest.skip("Go is not installed on this machine")
     shutil.copy(HARNESSES / "harness.go", source.parent)
@@ -156,20 +156,20 @@ RECEIVERS = {
 
 
 @pytest.mark.parametrize("language", RECEIVERS)
-def test_a_receiver_takes_what_relay_signs_and_nothing_else(language: str, tmp_path: Path) -> None:
+def test_receiver_accepts_only_valid_signatures(language: str, tmp_path: Path) -> None:
     page, beginning, command = RECEIVERS[language]
-    text = block(page, beginning).text.replace("whsec_…", OURS)
-    assert OURS in text
+    text = block(page, beginning).text.replace("whsec_…", SECRET)
+    assert SECRET in text
     if language != "go":
         text += "\n" + (HARNESSES / f"harness.{language}").read_text()
     source = tmp_path / f"receiver.{language}"
     source.write_text(text)
-    words = command(source)
+    argv = command(source)
 
-    asked = requests()
-    lines = [{"headers": each.headers, "body": base64.b64encode(each.body).decode()} for each in asked]
+    sent = requests()
+    lines = [{"headers": each.headers, "body": base64.b64encode(each.body).decode()} for each in sent]
     done = subprocess.run(
-        words,
+        argv,
         input="".join(json.dumps(line) + "\n" for line in lines),
         capture_output=True,
         text=True,
@@ -177,27 +177,27 @@ def test_a_receiver_takes_what_relay_signs_and_nothing_else(language: str, tmp_p
         check=False,
     )
     assert done.returncode == 0, done.stderr
-    answers = [tuple(map(int, line.split())) for line in done.stdout.splitlines()]
-    assert answers == [(each.status, works) for each, works in zip(asked, works_of(asked), strict=True)]
+    responses = [tuple(map(int, line.split())) for line in done.stdout.splitlines()]
+    assert responses == [(each.status, works) for each, works in zip(sent, expected_work_counts(sent), strict=True)]
 
 
-def test_the_console_shows_the_receivers_of_the_pages() -> None:
+def test_console_snippets_match_docs() -> None:
     found = {path: path.read_text(encoding="utf-8") for path in generate_docs.RECEIVERS.iterdir()}
     assert found == generate_docs.receivers(), f"run {generate_docs.COMMAND}"
 
 
-def test_every_receiver_that_is_shown_is_tried() -> None:
-    shown = {(each.page, each.language) for each in all_blocks() if "whsec_…" in each.text}
+def test_every_documented_receiver_is_tested() -> None:
+    documented = {(each.page, each.language) for each in all_blocks() if "whsec_…" in each.text}
     names = {"py": "python", "rb": "ruby"}
     receivers = {(page, names.get(language, language)) for language, (page, _, _) in RECEIVERS.items()}
-    assert shown == {*receivers, ("docs/guides/receiving.md", "sh")}
+    assert documented == {*receivers, ("docs/guides/receiving.md", "sh")}
 
 
 @pytest.fixture
 def receiver() -> Iterator[str]:
     """Serve the README's receiver with `SECRET`, and yield its URL."""
     names: dict[str, Any] = {"work": len}
-    exec(block("docs/guides/receiving.md", "def receive(headers").text.replace("whsec_…", OURS), names)  # noqa: S102 - our own docs
+    exec(block("docs/guides/receiving.md", "def receive(headers").text.replace("whsec_…", SECRET), names)  # noqa: S102 - our own docs
 
     class Handler(BaseHTTPRequestHandler):
         def do_POST(self) -> None:
@@ -217,8 +217,8 @@ def receiver() -> Iterator[str]:
 
 
 @pytest.mark.requires_tool("curl", "openssl")
-@pytest.mark.parametrize(("secret", "status"), [(OURS, 204), (OTHERS, 401)])
-def test_a_delivery_that_is_made_by_hand_is_one(receiver: str, secret: str, status: int) -> None:
+@pytest.mark.parametrize(("secret", "status"), [(SECRET, 204), (WRONG_SECRET, 401)])
+def test_manual_curl_delivery_is_verified(receiver: str, secret: str, status: int) -> None:
     written = block("docs/guides/receiving.md", "SECRET=").text
     text = written.replace("whsec_…", secret).replace("http://127.0.0.1:9000/hook", receiver)
     assert receiver in text
@@ -227,26 +227,30 @@ def test_a_delivery_that_is_made_by_hand_is_one(receiver: str, secret: str, stat
     assert done.stdout.split()[1] == str(status)
 
 
-def test_the_libraries_verify_by_the_lines_that_are_shown() -> None:
+def test_library_snippets_verify_signatures() -> None:
     body, delivery = b'{"type": "order.paid"}', uuid4()
     lines = block("docs/guides/receiving.md", "standardwebhooks.Webhook").text.splitlines()
     profiles = [SignatureProfile.STANDARD, SignatureProfile.STANDARD, SignatureProfile.STRIPE]
     known = {"standardwebhooks": standardwebhooks, "svix": svix, "stripe": stripe}
     for line, profile in zip(lines, profiles, strict=True):
-        for secret in (OURS, OTHERS):
-            headers = dict(prepare(profile, (Secret(OURS),)).headers(int(time.time()), delivery, "order.paid", body))
+        for secret in (SECRET, WRONG_SECRET):
+            headers = dict(
+                create_signer(profile, (Secret(SECRET),)).headers(int(time.time()), delivery, "order.paid", body)
+            )
             names = {**known, "secret": secret, "body": body, "headers": headers}
             try:
                 exec(line, names)  # noqa: S102 - code from our own docs
                 verified = True
             except Exception:  # noqa: BLE001 - each library raises its own exception type
                 verified = False
-            assert verified == (secret == OURS), line
+            assert verified == (secret == SECRET), line
 
 
-def test_a_sender_signs_as_relay_does() -> None:
+def test_sender_snippet_signs_like_relay() -> None:
     names: dict[str, object] = {}
     exec(block("docs/guides/authentication.md", "def signed").text, names)  # noqa: S102 - code from our own docs
-    made = names["signed"]("billing", OURS, BODY)  # type: ignore[operator] # names defined by exec are untyped
-    ours = prepare(SignatureProfile.RELAY, (Secret(OURS),)).headers(int(made["Relay-Timestamp"]), uuid4(), "", BODY)
-    assert made == {"Relay-Source": "billing", **dict(ours)}
+    sender_headers = names["signed"]("billing", SECRET, BODY)  # type: ignore[operator] # names defined by exec are untyped
+    ours = create_signer(SignatureProfile.RELAY, (Secret(SECRET),)).headers(
+        int(sender_headers["Relay-Timestamp"]), uuid4(), "", BODY
+    )
+    assert sender_headers == {"Relay-Source": "billing", **dict(ours)}

@@ -3,5 +3,5 @@
 from scripts.generate_docs import COMMAND, SCHEDULES
 
 
-def test_the_table_of_retries_is_what_the_rules_give() -> None:
-    assert SCHEDULES.written() == SCHEDULES.make(), f"docs/guides/retries.md is out of date: run `{COMMAND}`"
+def test_retry_table_is_up_to_date() -> None:
+    assert SCHEDULES.read() == SCHEDULES.make(), f"docs/guides/retries.md is out of date: run `{COMMAND}`"

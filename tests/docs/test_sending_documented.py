@@ -4,28 +4,28 @@ import re
 
 from relay.domain.delivery.headers import MAX_BYTES, MAX_HEADERS
 from relay.domain.delivery.request import ErrorClass
-from relay.domain.egress.rejection import RefusalReason
+from relay.domain.egress.rejection import EgressRejectionReason
 from relay.domain.egress.url import MAX_URL_CHARACTERS
 from relay.net import ResolverLimits, SendLimits
-from relay.settings import rows
-from scripts.generate_docs import COMMAND, DOCS, REFUSALS
+from relay.settings import setting_definitions
+from scripts.generate_docs import COMMAND, DOCS, REJECTIONS
 
 LIMITS = (DOCS / "reference" / "limits.md").read_text(encoding="utf-8")
 RETRIES = (DOCS / "guides" / "retries.md").read_text(encoding="utf-8")
-BOUNDS = [
+LIMIT_ROWS = [
     [cell.strip() for cell in line.strip("|").split("|")]
     for line in LIMITS.partition("## Bounds")[2].partition("\n## ")[0].splitlines()
     if line.startswith("|")
 ]
 
 
-def test_the_table_of_refusals_is_what_the_policy_gives() -> None:
-    assert REFUSALS.written() == REFUSALS.make(), f"docs/operations/security.md is out of date: run `{COMMAND}`"
+def test_rejection_table_is_up_to_date() -> None:
+    assert REJECTIONS.read() == REJECTIONS.make(), f"docs/operations/security.md is out of date: run `{COMMAND}`"
 
 
-def test_every_reason_of_refusal_has_a_row_that_says_what_is_refused() -> None:
-    found = dict(re.findall(r"^\| `(\w+)` \| (.+?) \|", REFUSALS.written(), re.MULTILINE))
-    assert list(found) == [str(reason) for reason in RefusalReason]
+def test_every_rejection_reason_has_a_row() -> None:
+    found = dict(re.findall(r"^\| `(\w+)` \| (.+?) \|", REJECTIONS.read(), re.MULTILINE))
+    assert list(found) == [str(reason) for reason in EgressRejectionReason]
     assert all(found.values())
 
 
@@ -36,28 +36,28 @@ def test_every_error_class_is_explained_once() -> None:
     assert sorted(names) == sorted(ErrorClass)
 
 
-def test_every_timeout_is_the_sign_of_a_bound() -> None:
-    signs = " ".join(row[-1] for row in BOUNDS)
-    assert [each for each in ErrorClass if each.endswith("timeout") and f"`{each}`" not in signs] == []
+def test_every_timeout_error_belongs_to_a_limit() -> None:
+    error_column = " ".join(row[-1] for row in LIMIT_ROWS)
+    assert [each for each in ErrorClass if each.endswith("timeout") and f"`{each}`" not in error_column] == []
 
 
-def test_each_bound_has_the_default_of_its_setting() -> None:
-    defaults = {row.name: row.default for row in rows()}
-    told = {name: row[2].strip("` ") for row in BOUNDS for name in re.findall(r"`(RELAY_\w+)`", row[1])}
-    assert told == {name: defaults[name] for name in told}
-    assert len(told) >= 7
+def test_limits_show_setting_defaults() -> None:
+    defaults = {row.name: row.default for row in setting_definitions()}
+    documented = {name: row[2].strip("` ") for row in LIMIT_ROWS for name in re.findall(r"`(RELAY_\w+)`", row[1])}
+    assert documented == {name: defaults[name] for name in documented}
+    assert len(documented) >= 7
 
 
-def test_each_bound_without_a_setting_has_its_number() -> None:
+def test_fixed_limits_match_code() -> None:
     limits, names = SendLimits(), ResolverLimits()
     numbers = [
-        f"at most {names.answer_seconds:g} s",
+        f"at most {names.timeout_seconds:g} s",
         f"{limits.snippet_bytes:,} bytes",
         f"{MAX_URL_CHARACTERS:,} characters",
         f"{MAX_HEADERS}, and {MAX_BYTES:,} bytes",
         f"{limits.idle_seconds} s idle, {limits.lifetime_seconds} s in all",
-        f"{names.lookups:,}",
-        f"{names.shortest_ttl:g} s to {names.longest_ttl:g} s; a failure {names.failure_seconds:g} s",
+        f"{names.max_lookups:,}",
+        f"{names.min_ttl:g} s to {names.max_ttl:g} s; a failure {names.failure_seconds:g} s",
     ]
-    told = " ".join(row[1] for row in BOUNDS)
-    assert [number for number in numbers if number not in told] == []
+    documented = " ".join(row[1] for row in LIMIT_ROWS)
+    assert [number for number in numbers if number not in documented] == []

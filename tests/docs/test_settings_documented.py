@@ -2,21 +2,21 @@
 
 import re
 
-from relay.settings import rows
+from relay.settings import setting_definitions
 from scripts.generate_docs import COMMAND, SETTINGS
 from tests.docs.tree import SOURCE
 
 
-def test_the_reference_of_settings_is_what_the_table_gives() -> None:
-    assert SETTINGS.written() == SETTINGS.make(), f"docs/reference/settings.md is out of date: run `{COMMAND}`"
+def test_settings_reference_is_up_to_date() -> None:
+    assert SETTINGS.read() == SETTINGS.make(), f"docs/reference/settings.md is out of date: run `{COMMAND}`"
 
 
 def test_every_setting_is_documented_once() -> None:
-    assert re.findall(r"^\| `(\w+)` \|", SETTINGS.written(), re.MULTILINE) == [row.name for row in rows()]
+    assert re.findall(r"^\| `(\w+)` \|", SETTINGS.read(), re.MULTILINE) == [row.name for row in setting_definitions()]
 
 
 def test_every_setting_is_explained_in_a_sentence() -> None:
-    assert [row.name for row in rows() if not re.fullmatch(r"[A-Z].{10,}\.", row.about)] == []
+    assert [row.name for row in setting_definitions() if not re.fullmatch(r"[A-Z].{10,}\.", row.about)] == []
 
 
 def test_every_setting_is_read() -> None:
@@ -25,5 +25,5 @@ def test_every_setting_is_read() -> None:
     read = set(re.findall(r"\bsettings\.(\w+)", " ".join(texts)))
     for together, prefix in (("retry", "retry_"), ("breaker_policy", "breaker")):
         if together in read:
-            read |= {row.field for row in rows() if row.field.startswith(prefix)}
-    assert {row.field for row in rows()} - read == set()
+            read |= {row.field for row in setting_definitions() if row.field.startswith(prefix)}
+    assert {row.field for row in setting_definitions()} - read == set()

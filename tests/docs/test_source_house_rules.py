@@ -6,7 +6,7 @@ from pathlib import Path
 
 from tests.docs.tree import ROOT, SOURCE, modules, project_files
 
-NAMES_THAT_SAY_NOTHING = {"utils", "util", "helpers", "helper", "common", "base", "manager", "misc"}
+GENERIC_NAMES = {"utils", "util", "helpers", "helper", "common", "base", "manager", "misc"}
 # Match a directive and the rest of its line. The reason must be there or in a comment on the previous line.
 DIRECTIVE = re.compile(
     r"#\s*(?:noqa(?::\s*[A-Z]+\d+(?:\s*,\s*[A-Z]+\d+)*)?"
@@ -28,7 +28,7 @@ def _unexplained(path: Path) -> Iterator[int]:
 
 def test_no_module_has_a_generic_name():
     names = {part for module in modules() for part in module.relative_to(SOURCE).with_suffix("").parts}
-    assert names & NAMES_THAT_SAY_NOTHING == set()
+    assert names & GENERIC_NAMES == set()
 
 
 def test_every_silenced_check_has_a_reason_beside_it() -> None:

@@ -7,15 +7,15 @@ from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
 SOURCE = ROOT / "src" / "relay"
-NOT_OURS = (".git", *(ROOT / ".gitignore").read_text().split())  # Its patterns are deliberately plain names.
+IGNORED = (".git", *(ROOT / ".gitignore").read_text().split())  # Its patterns are deliberately plain names.
 
 
 def _ignored(name: str) -> bool:
-    return any(fnmatch(name, pattern) for pattern in NOT_OURS)
+    return any(fnmatch(name, pattern) for pattern in IGNORED)
 
 
-def _walk(folder: Path) -> Iterator[Path]:
-    for path in sorted(folder.iterdir()):
+def _walk(directory: Path) -> Iterator[Path]:
+    for path in sorted(directory.iterdir()):
         if _ignored(path.name) or path.is_symlink():
             continue
         if path.is_dir():

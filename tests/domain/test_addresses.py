@@ -10,11 +10,11 @@ from relay.domain.egress.addresses import (
     SPECIAL_IPV6,
     SpecialRange,
     classify,
-    read_address,
+    parse_ip_address,
     translated_by_nat64,
 )
-from relay.domain.egress.rejection import RefusalReason
-from tests.support.forbidden import REFUSED_IPV4, REFUSED_IPV6, samples
+from relay.domain.egress.rejection import EgressRejectionReason
+from tests.support.forbidden import FORBIDDEN_IPV4, FORBIDDEN_IPV6, samples
 
 METADATA = """
     169.254.169.254 169.254.170.2 169.254.170.23 100.100.100.200 192.0.0.192 168.63.129.16
@@ -32,33 +32,33 @@ PUBLIC = """
 """
 
 
-def _judged(text: str) -> SpecialRange | None:
-    address = read_address(text)
+def _classify(text: str) -> SpecialRange | None:
+    address = parse_ip_address(text)
     assert address is not None
     return classify(address)
 
 
-def test_first_middle_and_last_address_of_every_refused_range_are_special() -> None:
-    passed = [ip for network in (*REFUSED_IPV4, *REFUSED_IPV6) for ip in samples(network) if _judged(ip) is None]
+def test_blocked_ranges_are_special_from_first_to_last_address() -> None:
+    passed = [ip for network in (*FORBIDDEN_IPV4, *FORBIDDEN_IPV6) for ip in samples(network) if _classify(ip) is None]
     assert passed == []
 
 
-def test_the_mapped_form_of_every_refused_ipv4_address_is_judged_like_the_address() -> None:
-    ips = [ip for network in REFUSED_IPV4 for ip in samples(network)]
-    assert [ip for ip in ips if _judged(f"::ffff:{ip}") != _judged(ip)] == []
+def test_ipv4_mapped_address_is_classified_like_ipv4() -> None:
+    ips = [ip for network in FORBIDDEN_IPV4 for ip in samples(network)]
+    assert [ip for ip in ips if _classify(f"::ffff:{ip}") != _classify(ip)] == []
 
 
-def test_addresses_around_the_refused_ranges_stay_public() -> None:
-    assert [ip for ip in PUBLIC.split() if _judged(ip) is not None] == []
+def test_addresses_next_to_blocked_ranges_are_public() -> None:
+    assert [ip for ip in PUBLIC.split() if _classify(ip) is not None] == []
 
 
-def test_every_row_of_the_tables_answers_for_its_range() -> None:
+def test_every_table_row_classifies_its_range() -> None:
     rows = SPECIAL_IPV4 + SPECIAL_IPV6
     passed = [ip for row in rows for ip in samples(str(row.network)) if classify(ip_address(ip)) is None]
     assert passed == []
 
 
-def test_a_row_is_not_hidden_by_an_earlier_one_with_the_same_range_or_a_wider_one() -> None:
+def test_no_row_is_shadowed_by_earlier_row() -> None:
     hidden = [
         (row.network, wider.network)
         for table in (SPECIAL_IPV4, SPECIAL_IPV6)
@@ -69,40 +69,41 @@ def test_a_row_is_not_hidden_by_an_earlier_one_with_the_same_range_or_a_wider_on
     assert hidden == []
 
 
-def test_metadata_services_are_told_apart_from_the_ranges_around_them() -> None:
-    reasons = {ip: special.reason for ip in METADATA.split() if (special := _judged(ip))}
-    assert reasons == dict.fromkeys(METADATA.split(), RefusalReason.METADATA)
+def test_metadata_services_have_their_own_reason() -> None:
+    reasons = {ip: special.reason for ip in METADATA.split() if (special := _classify(ip))}
+    assert reasons == dict.fromkeys(METADATA.split(), EgressRejectionReason.METADATA)
 
 
 @settings(max_examples=40)
 @given(st.integers(0, 2**32 - 1))
-def test_an_ipv4_address_reads_the_same_as_text_as_bytes_and_mapped(number: int) -> None:
+def test_ipv4_parses_same_from_text_bytes_and_mapped_form(number: int) -> None:
     address = IPv4Address(number)
     mapped = IPv6Address(0xFFFF_0000_0000 | number)
-    read = [
-        read_address(form) for form in (str(address), address.packed, str(mapped), mapped.packed, f"::ffff:{address}")
+    parsed = [
+        parse_ip_address(form)
+        for form in (str(address), address.packed, str(mapped), mapped.packed, f"::ffff:{address}")
     ]
-    assert read == [address] * 5
+    assert parsed == [address] * 5
 
 
 @settings(max_examples=40)
 @given(st.integers(0, 2**128 - 1).filter(lambda number: number >> 125 != 1 and number >> 32 != 0xFFFF))
-def test_no_ipv6_address_outside_of_2000_3_is_public(number: int) -> None:
+def test_ipv6_outside_global_unicast_is_not_public(number: int) -> None:
     assert classify(IPv6Address(number)) is not None
 
 
-def test_what_is_not_exactly_an_address_is_not_read() -> None:
+def test_ambiguous_address_notation_is_not_parsed() -> None:
     spellings = """
         127.1 0177.0.0.1 127.0.0.01 2130706433 0x7f000001 0 127.0.0.1. 1.2.3.4.5 256.1.1.1 1.2.3.4/32 ::1%lo [::1]
         fe80::1%25eth0 ::ffff:127.0.0.1%1 ::1::2 12345::1 localhost \uff11\uff12\uff17.0.0.1 1.2.3.\u0664
     """
     texts = [*spellings.split(), "", " 127.0.0.1", "127.0.0.1\n", "1.2.3.4\0", "\ud800"]
     packed = [b"", b"\x7f\x00\x00", b"\x00" * 5, b"\x00" * 17, b"127.0.0.1"]
-    assert [text for text in texts if read_address(text) is not None] == []
-    assert [form for form in packed if read_address(form) is not None] == []
+    assert [text for text in texts if parse_ip_address(text) is not None] == []
+    assert [form for form in packed if parse_ip_address(form) is not None] == []
 
 
-def test_the_nat64_prefix_gives_up_the_address_it_carries() -> None:
+def test_nat64_prefix_yields_embedded_ipv4_address() -> None:
     assert translated_by_nat64(IPv6Address("64:ff9b::a9fe:a9fe")) == IPv4Address("169.254.169.254")
     assert translated_by_nat64(IPv6Address("64:ff9b:1::a9fe:a9fe")) is None
     assert translated_by_nat64(IPv4Address("8.8.8.8")) is None

@@ -2,27 +2,29 @@
 
 import re
 
-from relay.domain.delivery.outcome import OutcomeReason, rule
-from relay.domain.delivery.request import ErrorClass, SendFacts
+from relay.domain.delivery.outcome import OutcomeReason, classify_result
+from relay.domain.delivery.request import ErrorClass, SendResult
 from scripts.docs.responses_table import STATUSES, reference
 
 ROWS = {row.split(" | ")[2].strip("`"): row.split(" | ")[0] for row in reference().splitlines()[2:]}
 
 
-def statuses_of(came: str) -> set[int]:
-    found = re.findall(r"(?<!`)\b(\d{3})(?:\u2013(\d{3}))?", came)
+def parse_statuses(cell: str) -> set[int]:
+    found = re.findall(r"(?<!`)\b(\d{3})(?:\u2013(\d{3}))?", cell)
     return {status for first, last in found for status in range(int(first), int(last or first) + 1)}
 
 
-def test_every_reason_has_a_row() -> None:
+def test_every_reason_has_row() -> None:
     assert list(ROWS) == [str(reason) for reason in OutcomeReason]
 
 
-def test_every_status_stands_in_the_row_of_its_ruling() -> None:
-    told = {status: reason for reason, came in ROWS.items() for status in statuses_of(came)}
-    assert told == {status: str(rule(SendFacts(status)).reason) for status in STATUSES}
+def test_every_status_is_in_row_of_its_classification() -> None:
+    documented = {status: reason for reason, cell in ROWS.items() for status in parse_statuses(cell)}
+    assert documented == {status: str(classify_result(SendResult(status)).reason) for status in STATUSES}
 
 
-def test_every_error_stands_in_the_row_of_its_ruling() -> None:
-    told = {error: reason for reason, came in ROWS.items() for error in re.findall(r"`(\w+)`", came)}
-    assert told == {str(error): str(rule(SendFacts(error_class=error)).reason) for error in ErrorClass}
+def test_every_error_is_in_row_of_its_classification() -> None:
+    documented = {error: reason for reason, cell in ROWS.items() for error in re.findall(r"`(\w+)`", cell)}
+    assert documented == {
+        str(error): str(classify_result(SendResult(error_class=error)).reason) for error in ErrorClass
+    }

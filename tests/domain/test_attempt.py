@@ -6,12 +6,12 @@ from datetime import UTC, datetime
 
 import pytest
 
-from relay.domain.delivery.attempt import WORDS_LIMIT, snippet_text, words_of
-from relay.domain.runtime import Ambient
+from relay.domain.delivery.attempt import MAX_SUMMARY_LENGTH, response_summary, snippet_text
+from relay.domain.runtime import Runtime
 
 
 @pytest.mark.parametrize(
-    ("body", "kept"),
+    ("body", "expected"),
     [
         (b"ok", "ok"),
         (b"ok\x00", "ok"),
@@ -21,36 +21,36 @@ from relay.domain.runtime import Ambient
         ("grün".encode("latin-1"), "gr\ufffdn"),
     ],
 )
-def test_a_snippet_is_text_that_any_database_can_hold(body: bytes, kept: str) -> None:
-    assert snippet_text(body) == kept
+def test_snippet_is_valid_text_without_nul(body: bytes, expected: str) -> None:
+    assert snippet_text(body) == expected
 
 
 @pytest.mark.parametrize(
-    ("body", "words"),
+    ("body", "summary"),
     [
         (b"signed with none of the 2 known secrets\n", "signed with none of the 2 known secrets"),
         (b'{\n  "detail": "no"\n}', '{ "detail": "no" }'),
         (b"", ""),
         (b"<html>Forbidden</html>", ""),
         (b"\x1b[31mred", ""),
-        (b"x" * WORDS_LIMIT, "x" * WORDS_LIMIT),
-        (b"x" * (WORDS_LIMIT + 1), "x" * (WORDS_LIMIT - 1) + "…"),
+        (b"x" * MAX_SUMMARY_LENGTH, "x" * MAX_SUMMARY_LENGTH),
+        (b"x" * (MAX_SUMMARY_LENGTH + 1), "x" * (MAX_SUMMARY_LENGTH - 1) + "…"),
     ],
 )
-def test_the_words_of_a_refusal_are_one_short_line(body: bytes, words: str) -> None:
-    assert words_of(body) == words
+def test_response_summary_is_one_short_line(body: bytes, summary: str) -> None:
+    assert response_summary(body) == summary
 
 
-async def test_what_the_world_supplies_is_handed_in() -> None:
+async def test_runtime_uses_injected_functions() -> None:
     async def sleep(seconds: float) -> None:
         slept.append(seconds)
 
     slept: list[float] = []
-    instant = datetime(2026, 1, 2, tzinfo=UTC)
-    ambient = Ambient(lambda: instant, lambda: 1.5, bytes, lambda: 0.25, sleep)
-    await ambient.sleep(3.0)
-    assert (ambient.now(), ambient.monotonic(), ambient.entropy(2), ambient.draw(), slept) == (
-        instant,
+    timestamp = datetime(2026, 1, 2, tzinfo=UTC)
+    runtime = Runtime(lambda: timestamp, lambda: 1.5, bytes, lambda: 0.25, sleep)
+    await runtime.sleep(3.0)
+    assert (runtime.now(), runtime.monotonic(), runtime.entropy(2), runtime.draw(), slept) == (
+        timestamp,
         1.5,
         b"\x00\x00",
         0.25,

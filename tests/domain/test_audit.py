@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import fields, replace
 
-from relay.domain.auth.audit import FieldChange, config_changes, config_details, proof_changes
-from relay.domain.auth.credentials import Proof, SourceProof
+from relay.domain.auth.audit import FieldChange, config_changes, config_details, source_auth_changes
+from relay.domain.auth.credentials import Proof, SourceAuth
 from relay.domain.endpoints.config import AckMode, EndpointConfig, SignatureProfile, Transport
 
 OLD = EndpointConfig(name="ledger", url="https://example.com/old-token", headers={"X-Api-Key": "old-token"})
@@ -25,26 +25,28 @@ NEW = EndpointConfig(
 )
 
 
-def test_every_field_that_differs_is_named() -> None:
+def test_every_changed_field_is_listed() -> None:
     assert [each.field for each in config_changes(OLD, NEW)] == [each.name for each in fields(EndpointConfig)]
 
 
-def test_what_stays_as_it_was_is_not_named() -> None:
+def test_unchanged_fields_are_omitted() -> None:
     assert config_changes(OLD, replace(OLD, burst=7)) == (FieldChange("burst", False, OLD.burst, 7),)
     assert config_changes(OLD, replace(OLD)) == ()
 
 
-def test_values_that_may_hold_a_secret_are_not_told() -> None:
+def test_sensitive_values_are_hidden() -> None:
     assert [each.field for each in config_changes(OLD, NEW) if each.hidden] == ["url", "headers"]
     assert "token" not in repr(config_changes(OLD, NEW))
     assert "token" not in repr(config_details(NEW))
 
 
-def test_of_what_a_source_is_proved_by_the_fields_that_differ_are_told() -> None:
-    old = SourceProof((Proof.MTLS,), "a")
-    assert proof_changes(old, old) == ()
-    assert proof_changes(old, SourceProof((Proof.MTLS,), "b")) == (FieldChange("certificate_subject", False, "a", "b"),)
-    both = proof_changes(old, SourceProof((Proof.HMAC,), None))
+def test_changed_source_auth_fields_are_listed() -> None:
+    old = SourceAuth((Proof.MTLS,), "a")
+    assert source_auth_changes(old, old) == ()
+    assert source_auth_changes(old, SourceAuth((Proof.MTLS,), "b")) == (
+        FieldChange("certificate_subject", False, "a", "b"),
+    )
+    both = source_auth_changes(old, SourceAuth((Proof.HMAC,), None))
     assert both == (
         FieldChange("auth", False, (Proof.MTLS,), (Proof.HMAC,)),
         FieldChange("certificate_subject", False, "a", None),

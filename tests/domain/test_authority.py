@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from relay.domain.url_authority import Authority, authority_of
+from relay.domain.url_authority import UrlAuthority, parse_authority
 
 SPECIAL = st.text(alphabet=":/?#@,[]a1%\n", max_size=24)
 
@@ -22,30 +22,30 @@ SPECIAL = st.text(alphabet=":/?#@,[]a1%\n", max_size=24)
         ("s://u:p?q@h/db", ("s", None, ["u:p"], "?q@h/db")),
     ],
 )
-def test_a_url_is_taken_apart_where_its_parts_end(url: str, parts: tuple[str, str | None, list[str], str]) -> None:
-    found = authority_of(url)
+def test_url_is_split_into_parts(url: str, parts: tuple[str, str | None, list[str], str]) -> None:
+    found = parse_authority(url)
     assert found is not None
-    assert (found.scheme, found.credential, found.each, found.behind) == parts
+    assert (found.scheme, found.credential, found.host_list, found.remainder) == parts
 
 
 @given(scheme=st.text(alphabet="ab+:/?#", max_size=4), rest=SPECIAL)
-def test_the_parts_together_are_the_url(scheme: str, rest: str) -> None:
+def test_parts_reassemble_into_url(scheme: str, rest: str) -> None:
     url = f"{scheme}://{rest}"
-    found = authority_of(url)
+    found = parse_authority(url)
     assert (found is None) == (not scheme or not set(scheme).isdisjoint(":/?#"))
-    assert found is None or found.at(found.places) == url
+    assert found is None or found.with_hosts(found.hosts) == url
 
 
-def test_another_host_takes_the_place_of_all() -> None:
-    found = authority_of("s://u:p@a:1,b:2/db?x")
+def test_with_hosts_replaces_all_hosts() -> None:
+    found = parse_authority("s://u:p@a:1,b:2/db?x")
     assert found is not None
-    assert found.at("c") == "s://u:p@c/db?x"
+    assert found.with_hosts("c") == "s://u:p@c/db?x"
 
 
 @pytest.mark.parametrize("text", ["", "host", "//host", "://host", "a:b"])
-def test_what_has_no_scheme_has_no_authority(text: str) -> None:
-    assert authority_of(text) is None
+def test_text_without_scheme_has_no_authority(text: str) -> None:
+    assert parse_authority(text) is None
 
 
-def test_no_printable_form_holds_a_credential() -> None:
-    assert "hidden" not in repr(Authority("s", "u:hidden", "h", "?password=hidden"))
+def test_repr_hides_credentials() -> None:
+    assert "hidden" not in repr(UrlAuthority("s", "u:hidden", "h", "?password=hidden"))

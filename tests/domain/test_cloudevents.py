@@ -11,7 +11,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from relay.domain.events.cloudevents import (
-    LONGEST_ID,
+    MAX_ID_LENGTH,
     CloudEvent,
     InvalidCloudEvent,
     check_cloudevent,
@@ -20,9 +20,9 @@ from relay.domain.events.cloudevents import (
 )
 from relay.domain.events.idempotency import check_key
 
-LEAST = {"specversion": "1.0", "id": "A234-1234-1234", "source": "/mycontext", "type": "com.example.someevent"}
+REQUIRED = {"specversion": "1.0", "id": "A234-1234-1234", "source": "/mycontext", "type": "com.example.someevent"}
 
-TAKEN: dict[str, dict[str, str]] = {
+VALID: dict[str, dict[str, str]] = {
     "required attributes only": {},
     "everything": {
         "subject": "larger-context",
@@ -33,7 +33,7 @@ TAKEN: dict[str, dict[str, str]] = {
         "comexampleothervalue": "5",
     },
     "an id with spaces and other scripts": {"id": "Ré f 1 😀"},
-    "an id of maximum length": {"id": "x" * LONGEST_ID},
+    "an id of maximum length": {"id": "x" * MAX_ID_LENGTH},
     "a source with every URI component": {"source": "https://user@example.com:80/a;b/(c)?d=%C3%A9&e=f,g#h/[::1]"},
     "a source that is a URN": {"source": "urn:uuid:6e8bc430-9c3a-11d9-9669-0800200c9a66"},
     "a source that is a fragment": {"source": "#here"},
@@ -45,13 +45,13 @@ TAKEN: dict[str, dict[str, str]] = {
     "a name that begins with a digit": {"1st": "x"},
 }
 
-REFUSED: dict[str, dict[str, str]] = {
+INVALID: dict[str, dict[str, str]] = {
     "another version": {"specversion": "0.3"},
     "no version": {"specversion": ""},
     "an empty id": {"id": ""},
     "an empty source": {"source": ""},
     "an empty type": {"type": ""},
-    "an id that is too long": {"id": "x" * (LONGEST_ID + 1)},
+    "an id that is too long": {"id": "x" * (MAX_ID_LENGTH + 1)},
     "a NUL in the id": {"id": "a\x00b"},
     "a line break": {"subject": "a\nb"},
     "a control character of latin-1": {"extension": "\x85"},
@@ -85,51 +85,51 @@ REFUSED: dict[str, dict[str, str]] = {
 }
 
 
-@pytest.mark.parametrize("attributes", TAKEN.values(), ids=TAKEN)
-def test_what_the_specification_allows_is_an_event(attributes: dict[str, str]) -> None:
-    given_ones = {**LEAST, **attributes}
-    event = check_cloudevent(given_ones)
-    assert (event.id, event.source, event.type) == (given_ones["id"], given_ones["source"], given_ones["type"])
+@pytest.mark.parametrize("attributes", VALID.values(), ids=VALID)
+def test_valid_attributes_are_accepted(attributes: dict[str, str]) -> None:
+    merged = {**REQUIRED, **attributes}
+    event = check_cloudevent(merged)
+    assert (event.id, event.source, event.type) == (merged["id"], merged["source"], merged["type"])
 
 
-@pytest.mark.parametrize("attributes", REFUSED.values(), ids=REFUSED)
-def test_what_the_specification_or_relay_forbids_is_refused_by_name(attributes: dict[str, str]) -> None:
+@pytest.mark.parametrize("attributes", INVALID.values(), ids=INVALID)
+def test_invalid_attribute_is_rejected_by_name(attributes: dict[str, str]) -> None:
     (name,) = attributes
-    with pytest.raises(InvalidCloudEvent) as refused:
-        check_cloudevent({**LEAST, **attributes})
-    assert name[:64] in str(refused.value)
-    assert str(refused.value).isprintable()
+    with pytest.raises(InvalidCloudEvent) as rejected:
+        check_cloudevent({**REQUIRED, **attributes})
+    assert name[:64] in str(rejected.value)
+    assert str(rejected.value).isprintable()
 
 
-@pytest.mark.parametrize("name", LEAST)
-def test_what_is_required_is_asked_for_by_name(name: str) -> None:
-    attributes = {known: value for known, value in LEAST.items() if known != name}
+@pytest.mark.parametrize("name", REQUIRED)
+def test_missing_required_attribute_is_named(name: str) -> None:
+    attributes = {known: value for known, value in REQUIRED.items() if known != name}
     with pytest.raises(InvalidCloudEvent, match=rf"\b{name}\b"):
         check_cloudevent(attributes)
 
 
-def test_the_key_is_documented_and_fits_the_rules_of_keys() -> None:
+def test_key_has_documented_format_and_is_valid() -> None:
     event = CloudEvent("x y 1", "https://example.com/a", "a")
     assert event.key == "cloudevent-" + sha256(b"https://example.com/a x y 1").hexdigest()
     assert check_key(event.key) == event.key
 
 
-def test_the_type_is_no_part_of_the_key() -> None:
+def test_key_does_not_depend_on_type() -> None:
     assert CloudEvent("1", "/a", "a").key == CloudEvent("1", "/a", "b").key
 
 
 sources = st.text("abc/#?:%20", min_size=1).filter(is_uri_reference)
-ids = st.text(min_size=1, max_size=LONGEST_ID).filter(lambda text: not re.search("[\ud800-\udfff]", text))
+ids = st.text(min_size=1, max_size=MAX_ID_LENGTH).filter(lambda text: not re.search("[\ud800-\udfff]", text))
 
 
 @given(st.tuples(sources, ids), st.tuples(sources, ids))
-def test_keys_are_equal_only_for_equal_sources_and_ids(first: tuple[str, str], second: tuple[str, str]) -> None:
+def test_keys_are_equal_only_for_equal_source_and_id(first: tuple[str, str], second: tuple[str, str]) -> None:
     keys = [CloudEvent(name, source, "a").key for source, name in (first, second)]
     assert (keys[0] == keys[1]) == (first == second)
 
 
 @pytest.mark.parametrize(
-    ("value", "meaning"),
+    ("value", "decoded"),
     [
         ("plain", "plain"),
         ("Euro%20%E2%82%AC%20%F0%9F%98%80", "Euro € 😀"),
@@ -143,16 +143,16 @@ def test_keys_are_equal_only_for_equal_sources_and_ids(first: tuple[str, str], s
         ("", ""),
     ],
 )
-def test_a_header_is_decoded_once(value: str, meaning: str) -> None:
-    assert decode_header(value) == meaning
+def test_header_is_decoded_once(value: str, decoded: str) -> None:
+    assert decode_header(value) == decoded
 
 
 @pytest.mark.parametrize("value", ["%ff", "%C3", "%ED%A0%80", "a%80"])
-def test_a_header_that_is_not_utf8_is_refused(value: str) -> None:
+def test_non_utf8_header_is_rejected(value: str) -> None:
     with pytest.raises(InvalidCloudEvent, match="UTF-8"):
         decode_header(value)
 
 
 @given(ids)
-def test_whatever_was_encoded_as_the_specification_says_is_read_back(text: str) -> None:
+def test_percent_encoded_header_round_trips(text: str) -> None:
     assert decode_header(quote(text, safe="")) == text

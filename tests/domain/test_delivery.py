@@ -4,12 +4,18 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from relay.domain.delivery.lifecycle import MOVES, DeliveryMove, DeliveryStatus, IllegalMove, move
+from relay.domain.delivery.lifecycle import (
+    TRANSITIONS,
+    DeliveryStatus,
+    DeliveryTransition,
+    IllegalTransition,
+    next_status,
+)
 
 PENDING, IN_FLIGHT = DeliveryStatus.PENDING, DeliveryStatus.IN_FLIGHT
 DELIVERED, DEAD, VOID = DeliveryStatus.DELIVERED, DeliveryStatus.DEAD, DeliveryStatus.VOID
 
-LIFE = """
+LIFECYCLE = """
     pending   + claim     = in_flight
     pending   + ack       = delivered
     pending   + bury      = dead
@@ -30,50 +36,56 @@ LIFE = """
 """
 
 
-def test_the_table_has_these_moves_and_no_others() -> None:
-    told = [line.split() for line in LIFE.strip().splitlines()]
+def test_table_has_exactly_these_transitions() -> None:
+    rows = [line.split() for line in LIFECYCLE.strip().splitlines()]
 
-    assert {(status, by): to for status, _, by, _, to in told} == {
-        (status.value, by.value): to.value for (status, by), to in MOVES.items()
+    assert {(status, transition): to for status, _, transition, _, to in rows} == {
+        (status.value, transition.value): to.value for (status, transition), to in TRANSITIONS.items()
     }
 
 
-def test_every_move_is_made_from_somewhere() -> None:
-    assert {by for _, by in MOVES} == set(DeliveryMove)
+def test_every_transition_is_used() -> None:
+    assert {transition for _, transition in TRANSITIONS} == set(DeliveryTransition)
 
 
-def test_every_status_is_reached_from_the_first() -> None:
+def test_every_status_is_reachable_from_pending() -> None:
     reached = {PENDING}
     for _ in DeliveryStatus:
-        reached |= {to for (status, _), to in MOVES.items() if status in reached}
+        reached |= {to for (status, _), to in TRANSITIONS.items() if status in reached}
 
     assert reached == set(DeliveryStatus)
 
 
-def test_what_is_delivered_stays_delivered_until_a_person_wants_it_sent_again() -> None:
-    assert [by for status, by in MOVES if status is DELIVERED] == [DeliveryMove.REDRIVE]
+def test_only_redrive_leaves_delivered() -> None:
+    assert [transition for status, transition in TRANSITIONS if status is DELIVERED] == [DeliveryTransition.REDRIVE]
 
 
-def test_a_dead_or_void_delivery_comes_back_only_when_it_is_sent_for() -> None:
-    back = {by for (status, by), to in MOVES.items() if status in {DEAD, VOID} and to in {PENDING, IN_FLIGHT}}
+def test_only_redrive_or_revive_requeues_dead_or_void() -> None:
+    back = {
+        transition
+        for (status, transition), to in TRANSITIONS.items()
+        if status in {DEAD, VOID} and to in {PENDING, IN_FLIGHT}
+    }
 
-    assert back == {DeliveryMove.REDRIVE, DeliveryMove.REVIVE}
+    assert back == {DeliveryTransition.REDRIVE, DeliveryTransition.REVIVE}
 
 
-def test_whatever_is_shown_can_be_sent_again() -> None:
-    assert {status for status, by in MOVES if by is DeliveryMove.REDRIVE} == set(DeliveryStatus) - {VOID}
+def test_every_status_except_void_can_be_redriven() -> None:
+    assert {status for status, transition in TRANSITIONS if transition is DeliveryTransition.REDRIVE} == set(
+        DeliveryStatus
+    ) - {VOID}
 
 
 @settings(max_examples=25)
-@given(st.lists(st.sampled_from(DeliveryMove), max_size=30))
-def test_no_run_of_moves_sends_what_was_not_claimed_or_leaves_a_delivery_stuck(moves: list[DeliveryMove]) -> None:
+@given(st.lists(st.sampled_from(DeliveryTransition), max_size=30))
+def test_no_sequence_sends_unclaimed_or_gets_stuck(transitions: list[DeliveryTransition]) -> None:
     """For any sequence, each send follows a claim and the delivered status stays reachable."""
     status, claimed = PENDING, False
-    for by in moves:
-        if (status, by) not in MOVES:
+    for transition in transitions:
+        if (status, transition) not in TRANSITIONS:
             continue
-        claimed = by in {DeliveryMove.CLAIM, DeliveryMove.RECEIVE}
-        status = move(status, by)
+        claimed = transition in {DeliveryTransition.CLAIM, DeliveryTransition.RECEIVE}
+        status = next_status(status, transition)
         assert (status is IN_FLIGHT) == claimed
     assert DELIVERED in reachable(status)
 
@@ -82,23 +94,23 @@ def reachable(status: DeliveryStatus) -> set[DeliveryStatus]:
     """Return every status that some sequence of transitions leads to."""
     seen = {status}
     while True:
-        more = {to for (start, _), to in MOVES.items() if start in seen} - seen
+        more = {to for (start, _), to in TRANSITIONS.items() if start in seen} - seen
         if not more:
             return seen
         seen |= more
 
 
-def test_a_delivery_is_sent_only_after_a_claim() -> None:
-    assert {by for (status, by), to in MOVES.items() if to is IN_FLIGHT and status is not IN_FLIGHT} == {
-        DeliveryMove.CLAIM
-    }
+def test_only_claim_enters_in_flight() -> None:
+    assert {
+        transition for (status, transition), to in TRANSITIONS.items() if to is IN_FLIGHT and status is not IN_FLIGHT
+    } == {DeliveryTransition.CLAIM}
 
 
-def test_every_pair_is_either_in_the_table_or_refused_in_words() -> None:
+def test_illegal_transition_error_names_status_and_transition() -> None:
     for status in DeliveryStatus:
-        for by in DeliveryMove:
-            if (status, by) in MOVES:
-                assert move(status, by) is MOVES[status, by]
+        for transition in DeliveryTransition:
+            if (status, transition) in TRANSITIONS:
+                assert next_status(status, transition) is TRANSITIONS[status, transition]
             else:
-                with pytest.raises(IllegalMove, match=f"(?=.*{status})(?=.*{by})"):
-                    move(status, by)
+                with pytest.raises(IllegalTransition, match=f"(?=.*{status})(?=.*{transition})"):
+                    next_status(status, transition)

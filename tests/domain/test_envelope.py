@@ -10,18 +10,18 @@ from hypothesis import strategies as st
 from relay.domain.events.envelope import PARTITIONS, Envelope, JournalPosition
 
 
-def test_a_position_is_written_with_two_digits_of_partition() -> None:
+def test_position_has_two_digit_partition() -> None:
     assert str(JournalPosition(7, 18_442_913)) == "p07:18442913"
 
 
 @settings(max_examples=20)
 @given(st.integers(0, PARTITIONS - 1), st.integers(1, 2**63 - 1))
-def test_a_position_reads_back_as_it_was_written(partition: int, number: int) -> None:
+def test_position_round_trips(partition: int, number: int) -> None:
     position = JournalPosition(partition, number)
     assert JournalPosition.parse(str(position)) == position
 
 
-def test_what_is_no_position_is_refused() -> None:
+def test_invalid_position_is_rejected() -> None:
     for text in [
         "",
         "p7:1",
@@ -40,7 +40,7 @@ def test_what_is_no_position_is_refused() -> None:
             JournalPosition.parse(text)
 
 
-def test_an_envelope_cannot_be_changed() -> None:
+def test_envelope_is_immutable() -> None:
     now = datetime(2026, 1, 1, tzinfo=UTC)
     envelope = Envelope(
         UUID(int=1), "evt", "t", None, "acct_default", "anonymous", now, "application/json", b"{}", bytes(32)

@@ -41,7 +41,7 @@ def test_digits_are_seconds(text: str, seconds: float) -> None:
 
 
 @pytest.mark.parametrize("digits", [11, 400, 5000])
-def test_a_number_beyond_any_wait_is_read_as_a_very_long_one(digits: int) -> None:
+def test_huge_number_is_capped(digits: int) -> None:
     assert parse("9" * digits, NOW) == 10.0**10
 
 
@@ -68,7 +68,7 @@ def test_a_number_beyond_any_wait_is_read_as_a_very_long_one(digits: int) -> Non
         "inf",
     ],
 )
-def test_what_is_neither_digits_nor_a_date_says_nothing(text: str) -> None:
+def test_invalid_value_is_ignored(text: str) -> None:
     assert parse(text, NOW) is None
 
 
@@ -87,29 +87,29 @@ def test_what_is_neither_digits_nor_a_date_says_nothing(text: str) -> None:
         "Tue, 30 Nov 2026 08:51:37 GMT",
     ],
 )
-def test_every_form_of_a_date_names_the_same_instant(text: str) -> None:
+def test_all_date_formats_give_same_delay(text: str) -> None:
     assert parse(text, NOW) == 120
 
 
-def test_the_caller_may_tell_the_time_in_any_zone() -> None:
+def test_now_may_be_in_any_time_zone() -> None:
     local = NOW.astimezone(timezone(timedelta(hours=-11)))
 
     assert parse("Mon, 30 Nov 2026 08:51:37 GMT", local) == 120
     assert parse("Monday, 30-Nov-26 08:51:37 GMT", local) == 120
 
 
-def test_asctime_pads_the_day_with_a_space() -> None:
+def test_asctime_day_is_space_padded() -> None:
     assert parse("Tue Dec  1 08:49:37 2026", NOW) == 86_400
 
 
 @pytest.mark.parametrize(
     "text", ["Sun, 06 Nov 1994 08:49:37 GMT", "Sunday, 06-Nov-94 08:49:37 GMT", "Sun Nov  6 08:49:37 1994"]
 )
-def test_a_date_in_the_past_asks_for_no_wait(text: str) -> None:
+def test_past_date_gives_zero_delay(text: str) -> None:
     assert parse(text, NOW) == 0
 
 
-def test_a_leap_second_is_the_end_of_its_minute() -> None:
+def test_leap_second_is_end_of_minute() -> None:
     assert parse("Mon, 30 Nov 2026 08:49:60 GMT", NOW) == 22
 
 
@@ -131,7 +131,7 @@ def test_a_leap_second_is_the_end_of_its_minute() -> None:
         "Mon, 30 Nov 2026 08:51:37 GMT, 120",
     ],
 )
-def test_a_date_that_is_not_one_of_the_forms_says_nothing(text: str) -> None:
+def test_malformed_date_is_ignored(text: str) -> None:
     assert parse(text, NOW) is None
 
 
@@ -146,13 +146,13 @@ def test_a_date_that_is_not_one_of_the_forms_says_nothing(text: str) -> None:
         ("Monday, 30-Nov-99 08:49:37 GMT", 1999),
     ],
 )
-def test_two_digits_of_a_year_more_than_fifty_years_ahead_mean_the_past(text: str, year: int) -> None:
+def test_two_digit_year_over_fifty_years_ahead_is_in_past(text: str, year: int) -> None:
     wait = parse(text, NOW)
 
     assert wait == max(0.0, (NOW.replace(year=year) - NOW).total_seconds())
 
 
-def test_two_digits_of_a_year_cross_a_century() -> None:
+def test_two_digit_year_can_cross_century() -> None:
     new_years_eve = datetime(2099, 12, 31, 23, 59, 0, tzinfo=UTC)
 
     assert parse("Friday, 01-Jan-00 00:00:00 GMT", new_years_eve) == 60
@@ -160,15 +160,15 @@ def test_two_digits_of_a_year_cross_a_century() -> None:
 
 @settings(max_examples=40)
 @given(st.integers(0, 250_000_000_000))
-def test_every_date_of_the_preferred_form_is_read(unix_seconds: int) -> None:
-    instant = datetime.fromtimestamp(unix_seconds, UTC)
+def test_any_imf_fixdate_is_parsed(unix_seconds: int) -> None:
+    timestamp = datetime.fromtimestamp(unix_seconds, UTC)
 
-    assert parse(format_datetime(instant, usegmt=True), NOW) == max(0.0, (instant - NOW).total_seconds())
+    assert parse(format_datetime(timestamp, usegmt=True), NOW) == max(0.0, (timestamp - NOW).total_seconds())
 
 
 @settings(max_examples=60)
 @given(st.binary(max_size=40).map(lambda raw: raw.decode("latin-1")) | fragments)
-def test_no_text_raises_or_asks_for_a_negative_wait(text: str) -> None:
+def test_parse_never_raises_or_returns_negative(text: str) -> None:
     wait = parse(text, NOW)
 
     assert wait is None or (isfinite(wait) and wait >= 0)

@@ -5,11 +5,11 @@ import re
 import pytest
 
 from relay.domain.delivery.backoff import DEFAULT, PATIENT
-from scripts.docs.retry_table import duration, reference, waits
+from scripts.docs.retry_table import duration, reference, retry_delays
 
 
 @pytest.mark.parametrize(
-    ("seconds", "words"),
+    ("seconds", "text"),
     [
         (0, "0 s"),
         (2, "2 s"),
@@ -20,16 +20,16 @@ from scripts.docs.retry_table import duration, reference, waits
         (90_061, "1 d 1 h"),
     ],
 )
-def test_a_duration_is_told_in_its_two_largest_units(seconds: float, words: str) -> None:
-    assert duration(seconds) == words
+def test_duration_uses_two_largest_units(seconds: float, text: str) -> None:
+    assert duration(seconds) == text
 
 
-def test_waits_are_those_of_the_rule_until_its_last_attempt() -> None:
-    assert waits(DEFAULT) == [2, 4, 8, 16, 32, 64, 128, 256, 300, 300, 300]
-    assert waits(PATIENT) == list(PATIENT.schedule)
+def test_waits_follow_policy_until_last_attempt() -> None:
+    assert retry_delays(DEFAULT) == [2, 4, 8, 16, 32, 64, 128, 256, 300, 300, 300]
+    assert retry_delays(PATIENT) == list(PATIENT.schedule)
 
 
-def test_every_rule_has_a_row() -> None:
+def test_every_policy_has_row() -> None:
     default, chats, patient = reference().splitlines()[2:]
     cells = [[cell.strip() for cell in row.split("|")[2:-1]] for row in (default, chats, patient)]
     assert [(row[0], *row[2:]) for row in cells] == [

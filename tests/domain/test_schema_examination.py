@@ -12,14 +12,22 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from relay.domain.events.schema_limits import DIALECT, MOST_DEPTH, MOST_STEPS, MOST_WEIGHT, InvalidSchema, Work, examine
+from relay.domain.events.schema_limits import (
+    DIALECT,
+    MAX_JSON_DEPTH,
+    MAX_SCHEMA_DEPTH,
+    MAX_WEIGHT,
+    InvalidSchema,
+    SchemaCost,
+    analyze_schema,
+)
 
 TREE = {"type": "object", "properties": {"children": {"type": "array", "items": {"$ref": "#"}}}}
 
 
-def refusal(schema: object) -> InvalidSchema:
+def rejection(schema: object) -> InvalidSchema:
     with pytest.raises(InvalidSchema) as caught:
-        examine(schema)
+        analyze_schema(schema)
     return caught.value
 
 
@@ -34,60 +42,60 @@ def doubling(levels: int, keyword: str = "allOf") -> dict[str, Any]:
 
 
 @pytest.mark.parametrize("schema", [True, False])
-def test_true_and_false_are_schemas(schema: bool) -> None:
-    assert examine(schema) == Work(1, is_bounded=True)
+def test_boolean_schemas_are_accepted(schema: bool) -> None:
+    assert analyze_schema(schema) == SchemaCost(1, is_bounded=True)
 
 
 @pytest.mark.parametrize("schema", [None, 1, "x", []])
-def test_what_is_no_object_is_refused(schema: object) -> None:
-    assert refusal(schema).pointer == ""
+def test_non_object_schema_is_rejected(schema: object) -> None:
+    assert rejection(schema).pointer == ""
 
 
-def test_the_weight_is_that_of_the_keywords_and_of_the_values_in_them() -> None:
-    assert examine({}).weight == 1
-    assert examine({"type": "object"}).weight == 2
-    assert examine({"enum": [1, {"a": 2}]}).weight == 1 + 4
-    assert examine({"properties": {"a": {"type": "string"}, "b": True}}).weight == 1 + 2 + 1
+def test_weight_counts_keywords_and_values() -> None:
+    assert analyze_schema({}).weight == 1
+    assert analyze_schema({"type": "object"}).weight == 2
+    assert analyze_schema({"enum": [1, {"a": 2}]}).weight == 1 + 4
+    assert analyze_schema({"properties": {"a": {"type": "string"}, "b": True}}).weight == 1 + 2 + 1
 
 
-def test_what_is_only_defined_weighs_nothing_until_it_is_referred_to() -> None:
-    assert examine({"$defs": {"a": {"type": "string"}}}).weight == 1
-    assert examine({"$defs": {"a": {"type": "string"}}, "items": {"$ref": "#/$defs/a"}}).weight == 1 + 2 + 2
+def test_unreferenced_definition_has_no_weight() -> None:
+    assert analyze_schema({"$defs": {"a": {"type": "string"}}}).weight == 1
+    assert analyze_schema({"$defs": {"a": {"type": "string"}}, "items": {"$ref": "#/$defs/a"}}).weight == 1 + 2 + 2
 
 
-def test_a_pattern_weighs_what_its_repetitions_make_of_it() -> None:
-    assert examine({"pattern": "^a$"}).weight == 1 + 4
-    assert examine({"pattern": "(a{10}){20,}"}).weight == 1 + 13 * 200
-    assert examine({"pattern": "a{1,30}"}).weight == 1 + 8 * 30
-    assert examine({"patternProperties": {"^a{9}": True}}).weight == 1 + 6 * 9 + 1
+def test_pattern_weight_grows_with_repetitions() -> None:
+    assert analyze_schema({"pattern": "^a$"}).weight == 1 + 4
+    assert analyze_schema({"pattern": "(a{10}){20,}"}).weight == 1 + 13 * 200
+    assert analyze_schema({"pattern": "a{1,30}"}).weight == 1 + 8 * 30
+    assert analyze_schema({"patternProperties": {"^a{9}": True}}).weight == 1 + 6 * 9 + 1
 
 
 @pytest.mark.parametrize("schema", [{"$schema": DIALECT}, {"$schema": DIALECT + "#"}])
-def test_the_one_dialect_may_be_named(schema: object) -> None:
-    examine(schema)
+def test_supported_dialect_may_be_named(schema: object) -> None:
+    analyze_schema(schema)
 
 
 @pytest.mark.parametrize("named", ["http://evil.example.test/meta", "http://json-schema.org/draft-07/schema#", 1])
-def test_no_other_dialect_is_taken(named: object) -> None:
-    assert refusal({"$schema": named}).pointer == "/$schema"
+def test_other_dialects_are_rejected(named: object) -> None:
+    assert rejection({"$schema": named}).pointer == "/$schema"
 
 
 @pytest.mark.parametrize(
-    ("around", "place"),
+    ("wrap", "pointer"),
     [
         (lambda inner: {"$defs": {"a": inner}}, "/$defs/a"),
         (lambda inner: {"properties": {"p/q": {"items": inner}}}, "/properties/p~1q/items"),
         (lambda inner: {"allOf": [True, inner]}, "/allOf/1"),
     ],
 )
-def test_no_part_of_a_schema_is_of_another_dialect(
-    around: Callable[[dict[str, object]], dict[str, object]], place: str
+def test_subschema_with_other_dialect_is_rejected(
+    wrap: Callable[[dict[str, object]], dict[str, object]], pointer: str
 ) -> None:
     """A subschema may name the supported dialect, and data that looks like a schema is not checked."""
     named = {"$schema": "http://json-schema.org/draft-07/schema#"}
-    assert refusal(around({**named})).pointer == f"{place}/$schema"
-    examine(around({"$schema": DIALECT}))
-    examine(around({"const": named, "enum": [named], "properties": {"$schema": {"type": "string"}}}))
+    assert rejection(wrap({**named})).pointer == f"{pointer}/$schema"
+    analyze_schema(wrap({"$schema": DIALECT}))
+    analyze_schema(wrap({"const": named, "enum": [named], "properties": {"$schema": {"type": "string"}}}))
 
 
 @pytest.mark.parametrize(
@@ -101,20 +109,20 @@ def test_no_part_of_a_schema_is_of_another_dialect(
     ],
 )
 @pytest.mark.parametrize("keyword", ["$ref", "$dynamicRef"])
-def test_what_refers_outside_is_refused_where_it_stands(keyword: str, reference: str) -> None:
-    fault = refusal({"properties": {"a": {keyword: reference}}})
-    assert fault.pointer == f"/properties/a/{keyword}"
-    assert fault.detail != refusal({"$ref": "#/missing"}).detail
+def test_external_reference_is_rejected_with_pointer(keyword: str, reference: str) -> None:
+    error = rejection({"properties": {"a": {keyword: reference}}})
+    assert error.pointer == f"/properties/a/{keyword}"
+    assert error.detail != rejection({"$ref": "#/missing"}).detail
 
 
 @pytest.mark.parametrize("reference", ["#/$defs/x", "#x", "#/properties/a/enum/0", "#/items/1", "#/allOf/7", "#/x/y"])
-def test_what_refers_to_no_schema_is_refused(reference: str) -> None:
+def test_reference_to_non_schema_is_rejected(reference: str) -> None:
     schema = {"properties": {"a": {"enum": [{}]}}, "allOf": [True], "items": {"not": {"$ref": reference}}}
-    assert refusal(schema).pointer == "/items/not/$ref"
+    assert rejection(schema).pointer == "/items/not/$ref"
 
 
-def test_a_reference_is_text() -> None:
-    assert refusal({"$ref": 1}).pointer == "/$ref"
+def test_reference_must_be_string() -> None:
+    assert rejection({"$ref": 1}).pointer == "/$ref"
 
 
 @pytest.mark.parametrize(
@@ -127,23 +135,23 @@ def test_a_reference_is_text() -> None:
         "#/allOf/0",
     ],
 )
-def test_what_refers_to_a_schema_within_is_taken(reference: str) -> None:
+def test_internal_reference_is_accepted(reference: str) -> None:
     schema = {
         "$id": "https://example.com/s",
         "$defs": {"a/b~ c": {"$anchor": "here"}},
         "allOf": [{"type": "object"}, True],
         "items": {"$ref": reference},
     }
-    assert examine(schema).is_bounded
+    assert analyze_schema(schema).is_bounded
 
 
-def test_a_reference_may_name_true_and_false() -> None:
-    assert examine({"$defs": {"all": True}, "items": {"$ref": "#/$defs/all"}}).is_bounded
+def test_reference_may_target_boolean_schema() -> None:
+    assert analyze_schema({"$defs": {"all": True}, "items": {"$ref": "#/$defs/all"}}).is_bounded
 
 
-def test_an_id_within_is_refused() -> None:
-    assert refusal({"$defs": {"a": {"$id": "https://example.com/a"}}}).pointer == "/$defs/a/$id"
-    assert examine({"properties": {"$id": {"type": "string"}}}).is_bounded
+def test_nested_id_is_rejected() -> None:
+    assert rejection({"$defs": {"a": {"$id": "https://example.com/a"}}}).pointer == "/$defs/a/$id"
+    assert analyze_schema({"properties": {"$id": {"type": "string"}}}).is_bounded
 
 
 @pytest.mark.parametrize(
@@ -159,8 +167,8 @@ def test_an_id_within_is_refused() -> None:
         {"dependentSchemas": {"a": {"$ref": "#"}}},
     ],
 )
-def test_a_circle_that_does_not_go_into_the_data_is_refused(schema: object) -> None:
-    assert refusal(schema).detail == refusal({"not": {"$ref": "#"}}).detail
+def test_cycle_that_consumes_no_data_is_rejected(schema: object) -> None:
+    assert rejection(schema).detail == rejection({"not": {"$ref": "#"}}).detail
 
 
 @pytest.mark.parametrize(
@@ -171,45 +179,45 @@ def test_a_circle_that_does_not_go_into_the_data_is_refused(schema: object) -> N
         {"$defs": {"a": {"items": {"$ref": "#/$defs/a"}}}, "not": {"$ref": "#/$defs/a"}, "if": {"$ref": "#/$defs/a"}},
     ],
 )
-def test_a_recursive_schema_is_taken_and_its_work_is_not_bounded(schema: object) -> None:
-    assert not examine(schema).is_bounded
+def test_recursive_schema_is_accepted_as_unbounded(schema: object) -> None:
+    assert not analyze_schema(schema).is_bounded
 
 
 @pytest.mark.parametrize("keyword", ["unevaluatedProperties", "unevaluatedItems"])
-def test_what_is_left_unevaluated_is_no_bounded_work(keyword: str) -> None:
-    assert not examine({"allOf": [{keyword: False}]}).is_bounded
+def test_unevaluated_keywords_are_unbounded(keyword: str) -> None:
+    assert not analyze_schema({"allOf": [{keyword: False}]}).is_bounded
 
 
 @pytest.mark.parametrize("keyword", ["allOf", "properties"])
-def test_references_that_double_are_weighed_without_being_written_out(keyword: str) -> None:
-    assert examine(doubling(10, keyword)).weight > 2**10
+def test_exponential_references_are_weighed_without_expansion(keyword: str) -> None:
+    assert analyze_schema(doubling(10, keyword)).weight > 2**10
     schema = doubling(60, keyword)
     assert len(json.dumps(schema)) < 6000
-    fault = refusal(schema)
-    assert str(MOST_WEIGHT) in fault.detail.replace(",", "")
-    assert re.fullmatch(r"/\$defs/[0-9]+(/\w+/\w+)?", fault.pointer)
+    error = rejection(schema)
+    assert str(MAX_WEIGHT) in error.detail.replace(",", "")
+    assert re.fullmatch(r"/\$defs/[0-9]+(/\w+/\w+)?", error.pointer)
 
 
-def test_a_chain_of_references_is_bounded_from_whichever_end_it_is_seen() -> None:
+def test_reference_chain_is_limited_in_any_order() -> None:
     def chain(length: int) -> dict[str, Any]:
         return {f"{n:04}": {"items": {"$ref": f"#/$defs/{n + 1:04}"}} for n in range(length)} | {f"{length:04}": {}}
 
-    assert examine({"$ref": "#/$defs/0000", "$defs": chain(MOST_STEPS // 2 - 2)}).is_bounded
+    assert analyze_schema({"$ref": "#/$defs/0000", "$defs": chain(MAX_SCHEMA_DEPTH // 2 - 2)}).is_bounded
     for defs in (chain(1000), dict(reversed(chain(1000).items()))):
-        assert str(MOST_STEPS) in refusal({"$defs": defs}).detail
-        assert str(MOST_STEPS) in refusal({"$defs": defs, "$ref": "#/$defs/0000"}).detail
+        assert str(MAX_SCHEMA_DEPTH) in rejection({"$defs": defs}).detail
+        assert str(MAX_SCHEMA_DEPTH) in rejection({"$defs": defs, "$ref": "#/$defs/0000"}).detail
 
 
-def test_deep_json_is_refused_wherever_it_is() -> None:
+def test_deeply_nested_json_is_rejected() -> None:
     deep: object = 1
     for _ in range(100):
         deep = [deep]
-    assert str(MOST_DEPTH) in refusal({"const": deep}).detail
+    assert str(MAX_JSON_DEPTH) in rejection({"const": deep}).detail
 
 
 @pytest.mark.parametrize("schema", [{"properties": []}, {"allOf": {}}, {"items": 1}, {"$defs": 1}, {"pattern": 1}])
-def test_what_has_not_its_keywords_form_is_left_to_the_compiler(schema: object) -> None:
-    assert examine(schema).is_bounded
+def test_malformed_keywords_are_left_to_compiler(schema: object) -> None:
+    assert analyze_schema(schema).is_bounded
 
 
 KEYWORDS = st.sampled_from(["allOf", "items", "properties", "not", "$ref", "$defs", "pattern", "enum", "$id", "x"])
@@ -221,6 +229,6 @@ JSON = st.recursive(
 
 
 @given(JSON)
-def test_whatever_json_it_is_examined_or_refused(schema: object) -> None:
+def test_any_json_is_analyzed_or_rejected(schema: object) -> None:
     with suppress(InvalidSchema):
-        assert examine(schema).weight >= 1
+        assert analyze_schema(schema).weight >= 1

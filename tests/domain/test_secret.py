@@ -19,11 +19,11 @@ class Holder:
     secret: Secret
 
 
-def test_exposing_gives_the_text() -> None:
+def test_expose_returns_text() -> None:
     assert Secret(TEXT).expose() == TEXT
 
 
-def test_no_printable_form_shows_the_text() -> None:
+def test_string_forms_hide_text() -> None:
     secret = Secret(TEXT)
     holder = Holder(secret)
     forms = [str(secret), repr(secret), f"{secret}", f"{secret:>40}", f"{secret!r}", "%s %r" % (secret, secret)]  # noqa: UP031 - logging uses this formatting style
@@ -31,7 +31,7 @@ def test_no_printable_form_shows_the_text() -> None:
     assert [form for form in forms if "print" in form or "whsec" in form] == []
 
 
-def test_a_secret_is_not_serialised() -> None:
+def test_secret_cannot_be_serialized() -> None:
     secret = Secret(TEXT)
     with pytest.raises(TypeError):
         pickle.dumps(secret)
@@ -41,7 +41,7 @@ def test_a_secret_is_not_serialised() -> None:
         json.dumps({"secret": secret})
 
 
-def test_secrets_are_equal_by_their_text_and_to_nothing_else() -> None:
+def test_secrets_compare_by_text() -> None:
     same, other = Secret(TEXT), Secret(TEXT + "!")
     assert same == Secret(TEXT)
     assert hash(same) == hash(Secret(TEXT))

@@ -10,55 +10,57 @@ from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.telemetry import signals
 from relay.domain.telemetry.signals import NormalRange, SignalVerdict
 
-SECONDS = st.floats(signals.SHORTEST_SECONDS, signals.LONGEST_SECONDS)
+SECONDS = st.floats(signals.MIN_SECONDS, signals.MAX_SECONDS)
 
 
-def counted(times: list[float]) -> list[int]:
+def histogram(times: list[float]) -> list[int]:
     counts = [0] * signals.BUCKETS
     for each in times:
-        counts[signals.bucket_of(each)] += 1
+        counts[signals.bucket_index(each)] += 1
     return counts
 
 
 @given(st.lists(SECONDS, min_size=1, max_size=300), st.sampled_from([0.05, 0.5, 0.95, 0.99, 1.0]))
-def test_a_percentile_is_off_by_less_than_a_bucket(times: list[float], share: float) -> None:
-    exact = signals.share_of(times, share)
-    found = signals.percentile(counted(times), share)
+def test_percentile_error_is_under_one_bucket(times: list[float], fraction: float) -> None:
+    exact = signals.quantile(times, fraction)
+    found = signals.percentile(histogram(times), fraction)
     assert found is not None
-    assert exact / signals.WIDTH * 0.999 <= found <= exact * signals.WIDTH * 1.001
+    assert exact / signals.BUCKET_RATIO * 0.999 <= found <= exact * signals.BUCKET_RATIO * 1.001
 
 
-def test_a_percentile_of_even_times_is_off_by_less_than_half_of_that() -> None:
-    times = [0.001 + place * 0.000059 for place in range(1000)]
-    found = signals.percentile(counted(times), 0.99)
-    assert found == pytest.approx(signals.share_of(times, 0.99), rel=0.05)
+def test_percentile_of_uniform_times_is_within_five_percent() -> None:
+    times = [0.001 + index * 0.000059 for index in range(1000)]
+    found = signals.percentile(histogram(times), 0.99)
+    assert found == pytest.approx(signals.quantile(times, 0.99), rel=0.05)
 
 
-def test_what_took_longer_than_anything_counts_as_the_longest() -> None:
-    assert signals.percentile(counted([3600.0]), 0.99) == signals.LONGEST_SECONDS
+def test_time_above_last_bucket_is_clamped() -> None:
+    assert signals.percentile(histogram([3600.0]), 0.99) == signals.MAX_SECONDS
 
 
-@pytest.mark.parametrize("share", [0.25, 0.5, 0.75])
-def test_within_a_bucket_a_percentile_lies_as_far_up_as_its_place_is(share: float) -> None:
-    place = signals.bucket_of(0.010)
+@pytest.mark.parametrize("fraction", [0.25, 0.5, 0.75])
+def test_percentile_is_interpolated_within_bucket(fraction: float) -> None:
+    index = signals.bucket_index(0.010)
     counts = [0] * signals.BUCKETS
-    counts[place] = 1000
-    begins = signals.BOUNDS[place - 1]
-    found = signals.percentile(counts, share)
-    assert found == pytest.approx(begins * signals.WIDTH**share)
+    counts[index] = 1000
+    lower_bound = signals.BOUNDS[index - 1]
+    found = signals.percentile(counts, fraction)
+    assert found == pytest.approx(lower_bound * signals.BUCKET_RATIO**fraction)
 
 
-def test_nothing_has_no_percentile() -> None:
-    assert signals.percentile(counted([]), 0.99) is None
+def test_empty_histogram_has_no_percentile() -> None:
+    assert signals.percentile(histogram([]), 0.99) is None
 
 
 @given(st.lists(st.lists(SECONDS, max_size=20), max_size=5))
-def test_histograms_that_are_added_up_are_the_histogram_of_all(parts: list[list[float]]) -> None:
-    assert signals.add_up(counted(part) for part in parts) == counted([each for part in parts for each in part])
+def test_merged_histograms_equal_histogram_of_all_samples(parts: list[list[float]]) -> None:
+    assert signals.merge_histograms(histogram(part) for part in parts) == histogram(
+        [each for part in parts for each in part]
+    )
 
 
 @pytest.mark.parametrize(
-    ("marks", "value", "verdict"),
+    ("thresholds", "value", "verdict"),
     [
         (signals.COMMIT_SECONDS, 0.0299, SignalVerdict.NORMAL),
         (signals.COMMIT_SECONDS, 0.030, SignalVerdict.WARN),
@@ -70,14 +72,14 @@ def test_histograms_that_are_added_up_are_the_histogram_of_all(parts: list[list[
     ],
     ids=str,
 )
-def test_a_signal_warns_and_pages_from_its_marks_on(
-    marks: signals.Marks, value: float | None, verdict: SignalVerdict
+def test_verdict_changes_at_thresholds(
+    thresholds: signals.Thresholds, value: float | None, verdict: SignalVerdict
 ) -> None:
-    assert marks.verdict(value) is verdict
+    assert thresholds.verdict(value) is verdict
 
 
 @pytest.mark.parametrize(
-    ("letters", "reasons", "verdict"),
+    ("count", "reasons", "verdict"),
     [
         (0, [], SignalVerdict.NORMAL),
         (4, [DeadReason.EXHAUSTED], SignalVerdict.NORMAL),
@@ -89,34 +91,34 @@ def test_a_signal_warns_and_pages_from_its_marks_on(
     ],
     ids=str,
 )
-def test_any_unrouted_event_pages_and_any_refused_address_warns(
-    letters: int, reasons: list[DeadReason], verdict: SignalVerdict
+def test_unrouted_event_is_critical_and_egress_rejection_warns(
+    count: int, reasons: list[DeadReason], verdict: SignalVerdict
 ) -> None:
-    assert signals.verdict_of_dead_letters(letters, reasons) is verdict
+    assert signals.dead_letter_verdict(count, reasons) is verdict
 
 
-def test_the_worst_of_nothing_is_normal() -> None:
+def test_worst_of_no_verdicts_is_normal() -> None:
     assert signals.worst([]) is SignalVerdict.NORMAL
 
 
-def test_a_page_is_worse_than_a_warning_and_that_than_not_knowing() -> None:
+def test_verdicts_are_ordered_by_severity() -> None:
     assert signals.worst([SignalVerdict.WARN, SignalVerdict.PAGE, SignalVerdict.UNKNOWN]) is SignalVerdict.PAGE
     assert signals.worst([SignalVerdict.UNKNOWN, SignalVerdict.WARN]) is SignalVerdict.WARN
 
 
-def test_two_days_say_nothing_of_what_is_normal() -> None:
+def test_two_days_give_no_normal_range() -> None:
     assert signals.normal_range([(1.0, 2.0)] * 2) is None
 
 
-def test_some_bad_days_do_not_move_what_is_normal() -> None:
+def test_minority_of_bad_days_does_not_shift_normal_range() -> None:
     days = [(0.007, 0.012)] * 18 + [(0.5, 9.0)] * 12
     assert signals.normal_range(days) == NormalRange(0.007, 0.012, 30)
 
 
 @given(st.lists(st.floats(0, 1e6), min_size=1), st.floats(0, 1))
-def test_a_quantile_is_the_least_value_that_enough_of_them_do_not_exceed(values: list[float], share: float) -> None:
-    found = signals.share_of(values, share)
+def test_quantile_is_smallest_value_covering_fraction(values: list[float], fraction: float) -> None:
+    found = signals.quantile(values, fraction)
     assert found in values
-    assert sum(each <= found for each in values) >= share * len(values)
+    assert sum(each <= found for each in values) >= fraction * len(values)
     below = [each for each in values if each < found]
-    assert len(below) < max(share * len(values), 1)
+    assert len(below) < max(fraction * len(values), 1)

@@ -14,106 +14,111 @@ from relay.domain.auth.secret import Secret
 from relay.domain.auth.signed_requests import (
     WINDOW_SECONDS,
     InvalidSignature,
-    Signed,
+    RequestSignature,
+    derived_idempotency_key,
     fingerprint,
-    name_of,
-    read_signature,
+    parse_signature,
 )
 from relay.domain.endpoints.config import SignatureProfile
-from relay.domain.endpoints.signing import Signer, prepare
+from relay.domain.endpoints.signing import Signer, create_signer
 
 SECRET = "whsec_" + "k" * 44
 NOW = 1_800_000_000.0
 AT = str(int(NOW))
 
 
-def code(body: bytes, *, secret: str = SECRET, at: str = AT) -> str:
+def mac(body: bytes, *, secret: str = SECRET, at: str = AT) -> str:
     """Compute the signature using only the standard library."""
     return hmac.new(secret.encode(), at.encode() + b"." + body, hashlib.sha256).hexdigest()
 
 
 def signer(secret: str = SECRET) -> Signer:
-    return prepare(SignatureProfile.RELAY, (Secret(secret),))
+    return create_signer(SignatureProfile.RELAY, (Secret(secret),))
 
 
-def read(signature: str, *, at: str = AT, now: float = NOW) -> Signed:
-    return read_signature("billing", at, signature, now)
+def parse(signature: str, *, at: str = AT, now: float = NOW) -> RequestSignature:
+    return parse_signature("billing", at, signature, now)
 
 
 @given(st.binary())
-def test_a_body_that_was_signed_holds_and_no_other_does(body: bytes) -> None:
-    signed = read(f"v1={code(body)}")
-    assert signed.holds(signer(), body)
-    assert not signed.holds(signer(), body + b"\n")
-    assert not signed.holds(signer(SECRET + "x"), body)
+def test_signature_is_valid_only_for_its_body_and_secret(body: bytes) -> None:
+    signed = parse(f"v1={mac(body)}")
+    assert signed.is_valid(signer(), body)
+    assert not signed.is_valid(signer(), body + b"\n")
+    assert not signed.is_valid(signer(SECRET + "x"), body)
 
 
-def test_what_relay_signs_holds() -> None:
+def test_relays_own_signature_is_valid() -> None:
     sent = dict(signer().headers(int(NOW), UUID(int=7), "a", b"{}"))
-    assert read_signature("billing", sent["Relay-Timestamp"], sent["Relay-Signature"], NOW).holds(signer(), b"{}")
+    assert parse_signature("billing", sent["Relay-Timestamp"], sent["Relay-Signature"], NOW).is_valid(signer(), b"{}")
 
 
 @given(st.binary(min_size=1), st.integers(min_value=0), st.integers(0, 7))
-def test_one_flipped_bit_is_another_body(body: bytes, place: int, bit: int) -> None:
-    place %= len(body)
-    flipped = body[:place] + bytes([body[place] ^ 1 << bit]) + body[place + 1 :]
-    assert not read(f"v1={code(body)}").holds(signer(), flipped)
+def test_flipped_bit_invalidates_signature(body: bytes, index: int, bit: int) -> None:
+    index %= len(body)
+    flipped = body[:index] + bytes([body[index] ^ 1 << bit]) + body[index + 1 :]
+    assert not parse(f"v1={mac(body)}").is_valid(signer(), flipped)
 
 
 @pytest.mark.parametrize("signature", ["v1={c},v1={o}", "v1={o},v1={c}", "v1={o}, v1={c}", "v2=x,v1={c}", "v1={C}"])
-def test_one_of_several_signatures_is_enough(signature: str) -> None:
-    right, other = code(b"{}"), code(b"[]")
-    assert read(signature.format(c=right, o=other, C=right.upper())).holds(signer(), b"{}")
+def test_one_valid_signature_among_several_is_enough(signature: str) -> None:
+    valid, other = mac(b"{}"), mac(b"[]")
+    assert parse(signature.format(c=valid, o=other, C=valid.upper())).is_valid(signer(), b"{}")
 
 
-@pytest.mark.parametrize("off", [-WINDOW_SECONDS, 0, WINDOW_SECONDS])
-def test_a_timestamp_inside_the_window_is_fresh(off: int) -> None:
-    assert read(f"v1={code(b'')}", now=NOW + off).source == "billing"
+@pytest.mark.parametrize("offset", [-WINDOW_SECONDS, 0, WINDOW_SECONDS])
+def test_timestamp_within_window_is_accepted(offset: int) -> None:
+    assert parse(f"v1={mac(b'')}", now=NOW + offset).source == "billing"
 
 
-@pytest.mark.parametrize("off", [-WINDOW_SECONDS - 1, WINDOW_SECONDS + 1, -1e9, 1e9])
-def test_a_timestamp_outside_of_the_window_is_refused(off: float) -> None:
+@pytest.mark.parametrize("offset", [-WINDOW_SECONDS - 1, WINDOW_SECONDS + 1, -1e9, 1e9])
+def test_timestamp_outside_window_is_rejected(offset: float) -> None:
     with pytest.raises(InvalidSignature, match=f"(?=.*Relay-Timestamp)(?=.*{WINDOW_SECONDS})"):
-        read(f"v1={code(b'')}", now=NOW + off)
+        parse(f"v1={mac(b'')}", now=NOW + offset)
 
 
 @pytest.mark.parametrize("at", ["", "0", "-5", "1.8e9", "0" + AT, f" {AT}", f"{AT} ", f"{AT}, {AT}", "1" * 13, "١٢٣"])
-def test_a_timestamp_has_one_spelling(at: str) -> None:
+def test_noncanonical_timestamp_is_rejected(at: str) -> None:
     with pytest.raises(InvalidSignature, match="Relay-Timestamp"):
-        read("v1=" + "0" * 64, at=at)
+        parse("v1=" + "0" * 64, at=at)
 
 
-NO_SIGNATURES = ["", "v1=", "v1=" + "0" * 63, "v1=" + "0" * 65, "0" * 64, "v2=" + "0" * 64, "v1=é"]
+INVALID_SIGNATURES = ["", "v1=", "v1=" + "0" * 63, "v1=" + "0" * 65, "0" * 64, "v2=" + "0" * 64, "v1=é"]
 
 
-@pytest.mark.parametrize("signature", NO_SIGNATURES)
-def test_what_is_no_signature_is_refused(signature: str) -> None:
+@pytest.mark.parametrize("signature", INVALID_SIGNATURES)
+def test_malformed_signature_is_rejected(signature: str) -> None:
     with pytest.raises(InvalidSignature, match="Relay-Signature"):
-        read(signature)
+        parse(signature)
 
 
-def test_only_so_many_signatures_are_looked_at() -> None:
+def test_number_of_signatures_is_limited() -> None:
     many = ",".join(["v1=" + "0" * 64] * 1000)
-    assert len(read(many).codes) == 8
+    assert len(parse(many).macs) == 8
 
 
 @given(st.binary(), st.binary())
-def test_requests_that_are_signed_alike_have_one_digest(one: bytes, other: bytes) -> None:
-    signed, again = read(f"v1={code(one)}"), read(f"v1={code(one)},v1={code(other)}")
+def test_digest_depends_only_on_timestamp_and_body(one: bytes, other: bytes) -> None:
+    signed, again = parse(f"v1={mac(one)}"), parse(f"v1={mac(one)},v1={mac(other)}")
     assert signed.digest(one) == again.digest(one)
     assert (signed.digest(one) == signed.digest(other)) == (one == other)
-    assert signed.digest(one) != read("v1=" + "0" * 64, at=str(int(AT) + 1)).digest(one)
+    assert signed.digest(one) != parse("v1=" + "0" * 64, at=str(int(AT) + 1)).digest(one)
 
 
 PARTS = st.text(st.characters(codec="ascii", exclude_characters="\0"))
 
 
 @given(st.tuples(PARTS, PARTS, PARTS), st.tuples(PARTS, PARTS, PARTS))
-def test_another_path_name_or_type_is_another_request(one: tuple[str, str, str], other: tuple[str, str, str]) -> None:
+def test_fingerprint_depends_on_path_key_and_type(one: tuple[str, str, str], other: tuple[str, str, str]) -> None:
     assert (fingerprint(*one) == fingerprint(*other)) == (one == other)
 
 
-def test_the_name_of_a_signed_request_is_none_that_a_sender_can_write() -> None:
-    names = [name_of(b"\x01"), name_of(b"\x01", 0), name_of(b"\x01", 1), name_of(b"\x02")]
+def test_derived_key_cannot_collide_with_senders_key() -> None:
+    names = [
+        derived_idempotency_key(b"\x01"),
+        derived_idempotency_key(b"\x01", 0),
+        derived_idempotency_key(b"\x01", 1),
+        derived_idempotency_key(b"\x02"),
+    ]
     assert len(set(names)) == 4
     assert all(" " in name for name in names)

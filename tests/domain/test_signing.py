@@ -14,7 +14,7 @@ from hypothesis import strategies as st
 
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import SignatureProfile
-from relay.domain.endpoints.signing import InvalidSecret, Signer, check_secret, new_secret, prepare
+from relay.domain.endpoints.signing import InvalidSecret, Signer, check_secret, create_signer, new_secret
 
 DELIVERY = UUID("0197c0de-0000-7000-8000-000000000001")
 AT = 1_614_265_330
@@ -36,15 +36,15 @@ def _headers(signer: Signer, body: bytes = BODY) -> dict[str, str]:
 
 
 def _sign(profile: SignatureProfile, *secrets: Secret, body: bytes = BODY) -> dict[str, str]:
-    return _headers(prepare(profile, secrets), body)
+    return _headers(create_signer(profile, secrets), body)
 
 
 def _hex(secret: Secret, signed: bytes) -> str:
     return hmac.digest(secret.expose().encode(), signed, "sha256").hex()
 
 
-def test_standard_gives_the_known_answer_of_the_reference_libraries() -> None:
-    signer = prepare(SignatureProfile.STANDARD, (Secret("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"),))
+def test_standard_matches_reference_test_vector() -> None:
+    signer = create_signer(SignatureProfile.STANDARD, (Secret("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"),))
     assert dict(signer.headers(AT, MessageId(int=0), "any", BODY)) == {
         "webhook-id": "msg_p5jXN8AQM9LWM0D4loKWxJek",
         "webhook-timestamp": "1614265330",
@@ -52,7 +52,7 @@ def test_standard_gives_the_known_answer_of_the_reference_libraries() -> None:
     }
 
 
-def test_github_gives_the_known_answer_of_its_documentation() -> None:
+def test_github_matches_documented_test_vector() -> None:
     assert _sign(SignatureProfile.GITHUB, Secret("It's a Secret to Everybody"), body=b"Hello, World!") == {
         "X-Hub-Signature-256": "sha256=757107ea0eb2509fc211221cce984b8a37570b6d7586c22c46f4379c8b043e17",
         "X-GitHub-Event": "invoice.paid",
@@ -60,43 +60,43 @@ def test_github_gives_the_known_answer_of_its_documentation() -> None:
     }
 
 
-def test_relay_signs_the_time_and_the_body_with_the_whole_secret_text() -> None:
+def test_relay_signs_timestamp_and_body_with_full_secret() -> None:
     signature = _hex(NEW, b"1614265330." + BODY)
     assert _sign(SignatureProfile.RELAY, NEW) == {"Relay-Timestamp": "1614265330", "Relay-Signature": f"v1={signature}"}
 
 
-def test_relay_signs_with_both_secrets_while_an_overlap_runs() -> None:
+def test_relay_signs_with_both_secrets_during_rotation() -> None:
     new, old = (_hex(secret, b"1614265330." + BODY) for secret in (NEW, OLD))
     assert _sign(SignatureProfile.RELAY, NEW, OLD)["Relay-Signature"] == f"v1={new},v1={old}"
 
 
-def test_stripe_carries_time_and_both_signatures_in_one_header_without_spaces() -> None:
+def test_stripe_header_has_timestamp_and_both_signatures() -> None:
     new, old = (_hex(secret, b"1614265330." + BODY) for secret in (NEW, OLD))
     assert _sign(SignatureProfile.STRIPE, NEW, OLD) == {"Stripe-Signature": f"t=1614265330,v1={new},v1={old}"}
 
 
-def test_standard_puts_exactly_one_space_between_two_signatures() -> None:
+def test_standard_separates_signatures_with_one_space() -> None:
     both = _sign(SignatureProfile.STANDARD, NEW, OLD)["webhook-signature"]
     alone = [_sign(SignatureProfile.STANDARD, secret)["webhook-signature"] for secret in (NEW, OLD)]
     assert both == " ".join(alone)
 
 
-def test_github_has_room_for_the_newest_secret_only() -> None:
+def test_github_uses_only_newest_secret() -> None:
     assert _sign(SignatureProfile.GITHUB, NEW, OLD) == _sign(SignatureProfile.GITHUB, NEW)
 
 
-def test_the_profile_none_adds_nothing_and_needs_no_secret() -> None:
-    assert prepare(SignatureProfile.NONE, ()).headers(AT, DELIVERY, "invoice.paid", BODY) == ()
+def test_none_profile_adds_no_headers() -> None:
+    assert create_signer(SignatureProfile.NONE, ()).headers(AT, DELIVERY, "invoice.paid", BODY) == ()
 
 
-def test_a_profile_that_signs_is_not_prepared_without_a_secret() -> None:
+def test_signing_profile_requires_secret() -> None:
     for profile in SIGNING:
         with pytest.raises(ValueError, match=str(profile)):
-            prepare(profile, ())
+            create_signer(profile, ())
 
 
-def test_one_flipped_bit_of_the_body_changes_the_signature() -> None:
-    signers = [prepare(profile, (NEW,)) for profile in SIGNING]
+def test_flipped_bit_changes_signature() -> None:
+    signers = [create_signer(profile, (NEW,)) for profile in SIGNING]
     assert [signer.profile for signer in signers if _headers(signer, b"\x00") == _headers(signer, b"\x01")] == []
 
 
@@ -104,24 +104,24 @@ def test_one_flipped_bit_of_the_body_changes_the_signature() -> None:
 @given(st.text("ab~ ", min_size=1, max_size=200), st.binary(max_size=300))
 @example("k" * 64, b"a key of exactly one block of the hash")
 @example("k" * 65, b"a longer one, which HMAC hashes first")
-def test_the_prepared_key_gives_what_hmac_gives(text: str, body: bytes) -> None:
+def test_precomputed_key_matches_hmac(text: str, body: bytes) -> None:
     signature = hmac.digest(text.encode(), body, "sha256").hex()
     assert _sign(SignatureProfile.GITHUB, Secret(text), body=body)["X-Hub-Signature-256"] == f"sha256={signature}"
 
 
-def test_no_printable_form_of_a_signer_shows_its_secret() -> None:
-    shown = [f"{signer!r} {signer}" for signer in (prepare(profile, (NEW, OLD)) for profile in SIGNING)]
-    assert [text for text in shown if NEW.expose() in text or "Key" in text] == []
+def test_signer_repr_hides_secret() -> None:
+    printed = [f"{signer!r} {signer}" for signer in (create_signer(profile, (NEW, OLD)) for profile in SIGNING)]
+    assert [text for text in printed if NEW.expose() in text or "Key" in text] == []
 
 
-def test_a_new_secret_suits_every_profile_and_decodes_to_its_entropy() -> None:
+def test_new_secret_is_valid_for_every_profile() -> None:
     entropy = bytes(range(100, 132))
     secret = new_secret(entropy)
     assert [check_secret(profile, secret.expose()) for profile in SignatureProfile] == [secret] * 5
     assert base64.b64decode(secret.expose().removeprefix("whsec_")) == entropy
 
 
-def test_a_new_secret_takes_all_its_entropy_or_none() -> None:
+def test_new_secret_requires_32_bytes() -> None:
     with pytest.raises(ValueError, match="32"):
         new_secret(bytes(31))
 
@@ -130,12 +130,12 @@ def _whsec(key: bytes) -> str:
     return "whsec_" + base64.b64encode(key).decode()
 
 
-def test_standard_takes_24_to_64_bytes_in_base64() -> None:
+def test_standard_accepts_24_to_64_bytes_of_base64() -> None:
     texts = [_whsec(b"\xfb" * size) for size in (24, 25, 32, 64)]
     assert [check_secret(SignatureProfile.STANDARD, text).expose() for text in texts] == texts
 
 
-NO_STANDARD_SECRET = {
+INVALID_STANDARD_SECRETS = {
     base64.b64encode(bytes(24)).decode(): "whsec_",
     "WHSEC_" + base64.b64encode(bytes(24)).decode(): "whsec_",
     "v1," + _whsec(bytes(24)): "v1,",
@@ -149,7 +149,7 @@ NO_STANDARD_SECRET = {
     _whsec(bytes(65)): "24.*64",
 }
 
-NO_SECRET = [
+INVALID_SECRETS = [
     *(
         "",
         "x",
@@ -164,25 +164,25 @@ NO_SECRET = [
 ]
 
 
-def test_a_secret_that_the_standard_library_would_read_otherwise_is_refused_with_what_to_do() -> None:
-    for text, advice in NO_STANDARD_SECRET.items():
-        with pytest.raises(InvalidSecret, match=advice) as refused:
+def test_invalid_standard_secret_is_rejected_with_remedy() -> None:
+    for text, advice in INVALID_STANDARD_SECRETS.items():
+        with pytest.raises(InvalidSecret, match=advice) as rejected:
             check_secret(SignatureProfile.STANDARD, text)
-        assert text not in str(refused.value)
+        assert text not in str(rejected.value)
 
 
-def test_standard_secrets_are_checked_when_they_are_prepared_too() -> None:
+def test_creating_standard_signer_validates_secret() -> None:
     with pytest.raises(InvalidSecret):
-        prepare(SignatureProfile.STANDARD, (Secret("not of that form at all"),))
+        create_signer(SignatureProfile.STANDARD, (Secret("not of that form at all"),))
 
 
-def test_a_secret_that_is_short_endless_or_not_plain_text_is_refused_by_every_profile() -> None:
-    for profile, text in itertools.product(SignatureProfile, NO_SECRET):
+def test_every_profile_rejects_short_long_or_unprintable_secret() -> None:
+    for profile, text in itertools.product(SignatureProfile, INVALID_SECRETS):
         with pytest.raises(InvalidSecret, match=r"16.*256"):
             check_secret(profile, text)
 
 
-def test_a_secret_used_as_text_may_be_any_line_of_ascii() -> None:
+def test_text_profiles_accept_printable_ascii() -> None:
     texts = [
         "It's a Secret to Everybody",
         "whsec_test_secret",

@@ -9,9 +9,15 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from relay.domain.quorum import NO_STANDBYS, ServerSays, Standbys, read_standbys, shortcoming
+from relay.domain.quorum import (
+    NO_STANDBYS,
+    ReplicationSettings,
+    SynchronousStandbys,
+    parse_standby_names,
+    quorum_problem,
+)
 
-STRONG = ServerSays(standby_names="ANY 1 (r2, r3)", levels=("on",), fsync="on", sees_standbys=True)
+DURABLE = ReplicationSettings(standby_names="ANY 1 (r2, r3)", levels=("on",), fsync="on", sees_standbys=True)
 
 
 @pytest.mark.parametrize(
@@ -19,48 +25,48 @@ STRONG = ServerSays(standby_names="ANY 1 (r2, r3)", levels=("on",), fsync="on", 
     [
         ("", NO_STANDBYS),
         ("  ", NO_STANDBYS),
-        ("ANY 1 (r2, r3)", Standbys(1, ("r2", "r3"))),
-        ("any 2(a,b,c)", Standbys(2, ("a", "b", "c"))),
-        ("FIRST 1 (a)", Standbys(1, ("a",))),
-        ("2 (a, b)", Standbys(2, ("a", "b"))),
-        ("a, b", Standbys(1, ("a", "b"))),
-        ("Alpha", Standbys(1, ("alpha",))),
-        ("first", Standbys(1, ("first",))),
-        ("any, first", Standbys(1, ("any", "first"))),
-        ('ANY 1 ("a b", "say ""hi""")', Standbys(1, ("a b", 'say "hi"'))),
-        ("*", Standbys(1, ("*",))),
-        ("ANY 1 (a, A)", Standbys(1, ("a",))),
+        ("ANY 1 (r2, r3)", SynchronousStandbys(1, ("r2", "r3"))),
+        ("any 2(a,b,c)", SynchronousStandbys(2, ("a", "b", "c"))),
+        ("FIRST 1 (a)", SynchronousStandbys(1, ("a",))),
+        ("2 (a, b)", SynchronousStandbys(2, ("a", "b"))),
+        ("a, b", SynchronousStandbys(1, ("a", "b"))),
+        ("Alpha", SynchronousStandbys(1, ("alpha",))),
+        ("first", SynchronousStandbys(1, ("first",))),
+        ("any, first", SynchronousStandbys(1, ("any", "first"))),
+        ('ANY 1 ("a b", "say ""hi""")', SynchronousStandbys(1, ("a b", 'say "hi"'))),
+        ("*", SynchronousStandbys(1, ("*",))),
+        ("ANY 1 (a, A)", SynchronousStandbys(1, ("a",))),
     ],
 )
-def test_a_setting_is_read_as_the_server_reads_it(setting: str, standbys: Standbys) -> None:
-    assert read_standbys(setting) == standbys
+def test_standby_names_are_parsed_like_postgresql(setting: str, standbys: SynchronousStandbys) -> None:
+    assert parse_standby_names(setting) == standbys
 
 
 @pytest.mark.parametrize("setting", ["ANY 1 (a", 'ANY 1 ("a)', "a b", "ANY 1 ((a))"])
-def test_what_no_server_accepts_is_an_error(setting: str) -> None:
+def test_invalid_standby_names_raise(setting: str) -> None:
     with pytest.raises(ValueError, match=re.escape(setting[-3:-1])):
-        read_standbys(setting)
+        parse_standby_names(setting)
 
 
 @given(
     st.integers(1, 9),
     st.lists(st.from_regex(r"[a-z][a-z0-9_-]{0,8}", fullmatch=True), min_size=1, max_size=9, unique=True),
 )
-def test_names_survive_quoting_and_order(count: int, names: list[str]) -> None:
+def test_quoted_names_keep_their_order(count: int, names: list[str]) -> None:
     listed = ", ".join(f'"{name}"' for name in names)
-    assert read_standbys(f"ANY {count} ({listed})") == Standbys(count, tuple(names))
+    assert parse_standby_names(f"ANY {count} ({listed})") == SynchronousStandbys(count, tuple(names))
 
 
-def test_a_server_that_waits_for_one_of_two_keeps_a_quorum_of_two() -> None:
-    assert shortcoming(STRONG, 2) is None
+def test_one_synchronous_standby_satisfies_quorum_of_two() -> None:
+    assert quorum_problem(DURABLE, 2) is None
 
 
-def test_a_quorum_of_one_asks_nothing_of_standbys() -> None:
-    assert shortcoming(ServerSays("", ("off",), "off", sees_standbys=False), 1) is None
+def test_quorum_of_one_needs_no_standbys() -> None:
+    assert quorum_problem(ReplicationSettings("", ("off",), "off", sees_standbys=False), 1) is None
 
 
 @pytest.mark.parametrize(
-    ("change", "words"),
+    ("change", "expected"),
     [
         ({"standby_names": ""}, "ANY 1"),
         ({"standby_names": "ANY 1 (*)"}, "*"),
@@ -72,18 +78,18 @@ def test_a_quorum_of_one_asks_nothing_of_standbys() -> None:
         ({"sees_standbys": False}, "GRANT pg_monitor"),
     ],
 )
-def test_a_weaker_server_is_told_what_to_change(change: dict[str, object], words: str) -> None:
-    found = shortcoming(dataclasses.replace(STRONG, **change), 2)  # type: ignore[arg-type] # The fields have different types.
-    assert found is not None
-    assert words in found
+def test_weak_setting_is_reported_with_remedy(change: dict[str, object], expected: str) -> None:
+    problem = quorum_problem(dataclasses.replace(DURABLE, **change), 2)  # type: ignore[arg-type] # The fields have different types.
+    assert problem is not None
+    assert expected in problem
 
 
-def test_a_quorum_of_three_needs_two_standbys_at_each_commit() -> None:
-    found = shortcoming(STRONG, 3)
-    assert found is not None
-    assert "ANY 2" in found
-    assert shortcoming(dataclasses.replace(STRONG, standby_names="ANY 2 (r2, r3)"), 3) is None
+def test_quorum_of_three_needs_two_synchronous_standbys() -> None:
+    problem = quorum_problem(DURABLE, 3)
+    assert problem is not None
+    assert "ANY 2" in problem
+    assert quorum_problem(dataclasses.replace(DURABLE, standby_names="ANY 2 (r2, r3)"), 3) is None
 
 
-def test_a_commit_that_standbys_have_applied_is_on_their_disks_too() -> None:
-    assert shortcoming(dataclasses.replace(STRONG, levels=("remote_apply", "on")), 2) is None
+def test_remote_apply_counts_as_durable() -> None:
+    assert quorum_problem(dataclasses.replace(DURABLE, levels=("remote_apply", "on")), 2) is None

@@ -5,42 +5,44 @@ from urllib.parse import urlsplit
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
-from relay.domain.egress.rejection import Refusal
-from relay.domain.egress.url import MAX_URL_CHARACTERS, Target, read_target
-from tests.support.odd_urls import REFUSED, TAKEN
+from relay.domain.egress.rejection import EgressRejection
+from relay.domain.egress.url import MAX_URL_CHARACTERS, ParsedUrl, parse_url
+from tests.support.odd_urls import NORMALIZED, REJECTED
 
 
-def test_a_spelling_that_two_parsers_could_read_differently_is_refused_with_its_reason() -> None:
-    read = {url: read_target(url) for url in REFUSED}
+def test_ambiguous_url_is_rejected_with_reason() -> None:
+    results = {url: parse_url(url) for url in REJECTED}
     assert {
-        url: reading.reason if isinstance(reading, Refusal) else reading for url, reading in read.items()
-    } == REFUSED
-    assert len(REFUSED) > 60
+        url: result.reason if isinstance(result, EgressRejection) else result for url, result in results.items()
+    } == REJECTED
+    assert len(REJECTED) > 60
 
 
-def test_every_refusal_says_what_to_do() -> None:
-    refusals = [reading for url in REFUSED if isinstance(reading := read_target(url), Refusal)]
-    assert [refusal for refusal in refusals if len(refusal.detail.split()) < 5] == []
+def test_every_rejection_has_explanation() -> None:
+    rejections = [result for url in REJECTED if isinstance(result := parse_url(url), EgressRejection)]
+    assert [rejection for rejection in rejections if len(rejection.detail.split()) < 5] == []
 
 
-def test_an_accepted_url_is_brought_to_its_one_normal_form() -> None:
-    read = {url: read_target(url) for url in TAKEN}
-    assert {url: reading.url if isinstance(reading, Target) else reading for url, reading in read.items()} == TAKEN
+def test_accepted_url_is_normalized() -> None:
+    results = {url: parse_url(url) for url in NORMALIZED}
+    assert {
+        url: result.url if isinstance(result, ParsedUrl) else result for url, result in results.items()
+    } == NORMALIZED
 
 
-def test_a_target_names_what_to_dial_and_what_to_ask_for() -> None:
-    target = read_target("HTTPS://[2606:4700::ABCD]:8443/hook?x=1")
-    assert isinstance(target, Target)
+def test_parsed_url_has_scheme_host_port_and_path() -> None:
+    target = parse_url("HTTPS://[2606:4700::ABCD]:8443/hook?x=1")
+    assert isinstance(target, ParsedUrl)
     assert (target.scheme, target.host, target.port, target.path) == ("https", "2606:4700::abcd", 8443, "/hook?x=1")
     assert str(target.address) == target.host
 
 
-def test_the_longest_name_and_url_are_taken() -> None:
+def test_maximum_length_hostname_and_url_are_accepted() -> None:
     host = ".".join(["a" * 63] * 3 + ["b" * 61])
     url = f"https://{host}/"
     longest = url + "p" * (MAX_URL_CHARACTERS - len(url))
-    target = read_target(longest)
-    assert isinstance(target, Target)
+    target = parse_url(longest)
+    assert isinstance(target, ParsedUrl)
     assert (len(target.host), target.url) == (253, longest)
 
 
@@ -97,12 +99,17 @@ URL_LIKE = st.one_of(
 @settings(max_examples=150)
 @example("https://example.com/")
 @given(URL_LIKE)
-def test_reading_never_raises_and_other_parsers_see_the_same_host_port_and_path(text: str) -> None:
-    target = read_target(text)
-    if isinstance(target, Target):
-        assert read_target(target.url) == target
+def test_parse_never_raises_and_agrees_with_urlsplit(text: str) -> None:
+    target = parse_url(text)
+    if isinstance(target, ParsedUrl):
+        assert parse_url(target.url) == target
         assert target.url.isascii()
-        seen = urlsplit(target.url)
-        assert (seen.scheme, seen.hostname, seen.username, seen.fragment) == (target.scheme, target.host, None, "")
-        assert seen.port == target.port or (seen.port is None and target.port in {80, 443})
-        assert seen.path + ("?" + seen.query if "?" in target.path else "") == target.path
+        parsed = urlsplit(target.url)
+        assert (parsed.scheme, parsed.hostname, parsed.username, parsed.fragment) == (
+            target.scheme,
+            target.host,
+            None,
+            "",
+        )
+        assert parsed.port == target.port or (parsed.port is None and target.port in {80, 443})
+        assert parsed.path + ("?" + parsed.query if "?" in target.path else "") == target.path

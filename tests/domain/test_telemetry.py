@@ -5,43 +5,43 @@ import dataclasses
 import pytest
 
 from relay.domain.delivery.lifecycle import DeadReason
-from relay.domain.delivery.outcome import Bury, OutcomeClass, OutcomeReason
+from relay.domain.delivery.outcome import MoveToDeadLetters, OutcomeClass, OutcomeReason
 from relay.domain.delivery.request import ErrorClass
 from relay.domain.telemetry import events, maintenance
 from relay.domain.telemetry.broadcast import Broadcast
 from relay.domain.telemetry.events import (
-    KINDS,
-    Happening,
+    EVENT_TYPES,
     LeasesReaped,
     Loop,
     LoopStarted,
+    TelemetryEvent,
     attempts_recorded,
-    name_of,
+    log_event_name,
 )
 from tests.support.facts import attempt
 
 ACKED = attempt("ledger")
 DEAD = ACKED._replace(
     outcome_class=OutcomeClass.RETRYABLE,
-    verdict=Bury(DeadReason.EXHAUSTED, OutcomeReason.BROKEN_OFF),
+    verdict=MoveToDeadLetters(DeadReason.EXHAUSTED, OutcomeReason.BROKEN_OFF),
     status_code=None,
     error_class=ErrorClass.RESET,
     delivery_seconds=None,
 )
 
 
-def test_every_record_of_the_modules_that_can_happen_is_in_the_union() -> None:
+def test_every_event_class_is_in_union() -> None:
     records = {
-        thing
+        value
         for module in (events, maintenance)
-        for thing in vars(module).values()
-        if isinstance(thing, type) and dataclasses.is_dataclass(thing) and thing.__module__ == module.__name__
+        for value in vars(module).values()
+        if isinstance(value, type) and dataclasses.is_dataclass(value) and value.__module__ == module.__name__
     }
 
-    assert set(KINDS) == records
+    assert set(EVENT_TYPES) == records
 
 
-def test_what_happened_cannot_be_changed() -> None:
+def test_events_are_immutable() -> None:
     reaped = LeasesReaped(3)
 
     with pytest.raises(dataclasses.FrozenInstanceError):
@@ -50,12 +50,12 @@ def test_what_happened_cannot_be_changed() -> None:
         ACKED.attempt = 2  # type: ignore[misc] # This assignment must fail.
 
 
-def test_a_happening_has_the_name_of_its_kind_in_lines() -> None:
-    assert name_of(LeasesReaped(1)) == "leases_reaped"
-    assert name_of(LoopStarted(Loop.REAPER)) == "loop_started"
+def test_log_event_name_is_derived_from_class() -> None:
+    assert log_event_name(LeasesReaped(1)) == "leases_reaped"
+    assert log_event_name(LoopStarted(Loop.REAPER)) == "loop_started"
 
 
-def test_a_batch_of_attempts_counts_each_class_the_absent_ones_too() -> None:
+def test_attempt_batch_counts_every_class_including_zeros() -> None:
     recorded = attempts_recorded(iter([ACKED, DEAD, ACKED]), 0.004)
 
     assert recorded.attempts == (ACKED, DEAD, ACKED)
@@ -63,10 +63,12 @@ def test_a_batch_of_attempts_counts_each_class_the_absent_ones_too() -> None:
     assert recorded.seconds == 0.004
 
 
-def test_a_broadcast_tells_each_listener_in_order() -> None:
-    told: list[tuple[str, Happening]] = []
-    tell = Broadcast((lambda h: told.append(("metrics", h)), lambda h: told.append(("log", h))))
+def test_broadcast_calls_listeners_in_order() -> None:
+    received: list[tuple[str, TelemetryEvent]] = []
+    broadcast = Broadcast(
+        (lambda event: received.append(("metrics", event)), lambda event: received.append(("log", event)))
+    )
 
-    tell(LoopStarted(Loop.REAPER))
+    broadcast(LoopStarted(Loop.REAPER))
 
-    assert told == [("metrics", LoopStarted(Loop.REAPER)), ("log", LoopStarted(Loop.REAPER))]
+    assert received == [("metrics", LoopStarted(Loop.REAPER)), ("log", LoopStarted(Loop.REAPER))]

@@ -6,18 +6,18 @@ from collections.abc import AsyncIterator
 
 import pytest
 
-from tests.gateway.world import World
+from tests.gateway.world import Harness
 
 
 @pytest.fixture
-async def world(database_dsn: str) -> AsyncIterator[World]:
+async def harness(database_dsn: str) -> AsyncIterator[Harness]:
     """Run a gateway on a fresh database."""
-    async with World.over(database_dsn) as made:
-        yield made
+    async with Harness.start(database_dsn) as created:
+        yield created
 
 
 @pytest.fixture
-async def shared_world(shared_dsn: str) -> AsyncIterator[World]:
+async def shared_harness(shared_dsn: str) -> AsyncIterator[Harness]:
     """Run a gateway on the module's database, for tests that store nothing."""
-    async with World.over(shared_dsn) as made:
-        yield made
+    async with Harness.start(shared_dsn) as created:
+        yield created

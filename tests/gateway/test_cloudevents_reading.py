@@ -7,43 +7,49 @@ import json
 import pytest
 
 from relay.domain.events.cloudevents import CloudEvent
-from relay.gateway.parsing.cloudevents import MOST_HEADER_BYTES, Mode, Read, read_cloudevent, read_mode
+from relay.gateway.parsing.cloudevents import (
+    MAX_HEADER_BYTES,
+    ContentMode,
+    ParsedCloudEvent,
+    read_cloudevent,
+    read_mode,
+)
 from relay.gateway.parsing.headers import read_headers
-from relay.web.problems import ErrorCode, Refused
+from relay.web.problems import ErrorCode, ProblemError
 
-LEAST = {"ce-specversion": "1.0", "ce-id": "A-1", "ce-source": "/billing", "ce-type": "invoice.paid"}
+REQUIRED_HEADERS = {"ce-specversion": "1.0", "ce-id": "A-1", "ce-source": "/billing", "ce-type": "invoice.paid"}
 MEMBERS: dict[str, object] = {"specversion": "1.0", "id": "A-1", "source": "/billing", "type": "invoice.paid"}
 EVENT = CloudEvent("A-1", "/billing", "invoice.paid")
 
 
-def lines(headers: dict[str, str]) -> list[tuple[bytes, bytes]]:
+def raw_headers(headers: dict[str, str]) -> list[tuple[bytes, bytes]]:
     return [(name.encode(), value.encode("latin-1")) for name, value in headers.items()]
 
 
-def binary(changed: dict[str, str | None]) -> Read:
+def parse_binary(changed: dict[str, str | None]) -> ParsedCloudEvent:
     """Parse a binary-mode event with these headers changed. None omits a header."""
-    headers = {name: value for name, value in {**LEAST, **changed}.items() if value is not None}
-    return read_cloudevent(Mode.BINARY, read_headers(lines(headers)), b"")
+    headers = {name: value for name, value in {**REQUIRED_HEADERS, **changed}.items() if value is not None}
+    return read_cloudevent(ContentMode.BINARY, read_headers(raw_headers(headers)), b"")
 
 
-def structured(body: bytes) -> CloudEvent:
-    read = read_cloudevent(Mode.STRUCTURED, read_headers([]), body)
+def parse_structured(body: bytes) -> CloudEvent:
+    read = read_cloudevent(ContentMode.STRUCTURED, read_headers([]), body)
     assert read.forwarded == ()
     return read.event
 
 
-def written(**members: object) -> bytes:
+def encode(**members: object) -> bytes:
     return json.dumps({**MEMBERS, **members}).encode()
 
 
-def mode_of(content_type: str, headers: dict[str, str]) -> Mode | None:
-    return read_mode(read_headers(lines({"content-type": content_type, **headers})))
+def mode_of(content_type: str, headers: dict[str, str]) -> ContentMode | None:
+    return read_mode(read_headers(raw_headers({"content-type": content_type, **headers})))
 
 
-def test_the_mode_is_told_by_the_content_type_and_else_by_the_headers() -> None:
-    assert mode_of("Application/CloudEvents+JSON ; charset=UTF-8", LEAST) is Mode.STRUCTURED
-    assert mode_of("application/json", LEAST) is Mode.BINARY
-    assert mode_of("application/json", {"ce-id": "A-1"}) is Mode.BINARY
+def test_mode_comes_from_content_type_then_headers() -> None:
+    assert mode_of("Application/CloudEvents+JSON ; charset=UTF-8", REQUIRED_HEADERS) is ContentMode.STRUCTURED
+    assert mode_of("application/json", REQUIRED_HEADERS) is ContentMode.BINARY
+    assert mode_of("application/json", {"ce-id": "A-1"}) is ContentMode.BINARY
     assert mode_of("application/json", {}) is None
 
 
@@ -56,27 +62,27 @@ def test_the_mode_is_told_by_the_content_type_and_else_by_the_headers() -> None:
         "application/cloudevents",
     ],
 )
-def test_formats_that_are_not_read_are_refused_with_what_to_do(content_type: str) -> None:
-    with pytest.raises(Refused) as refused:
-        mode_of(content_type, LEAST)
-    assert refused.value.problem.code is ErrorCode.CONTENT_TYPE
-    assert "/v1/events/batch" in refused.value.problem.detail
+def test_unsupported_format_error_points_to_batch_route(content_type: str) -> None:
+    with pytest.raises(ProblemError) as raised:
+        mode_of(content_type, REQUIRED_HEADERS)
+    assert raised.value.problem.code is ErrorCode.CONTENT_TYPE
+    assert "/v1/events/batch" in raised.value.problem.detail
     assert mode_of(content_type, {"relay-event-type": "a"}) is None
 
 
-def test_a_header_that_is_given_twice_is_refused() -> None:
-    with pytest.raises(Refused, match="ce-id"):
-        read_cloudevent(Mode.BINARY, read_headers([*lines(LEAST), (b"ce-id", b"A-1")]), b"")
+def test_duplicate_header_is_rejected() -> None:
+    with pytest.raises(ProblemError, match="ce-id"):
+        read_cloudevent(ContentMode.BINARY, read_headers([*raw_headers(REQUIRED_HEADERS), (b"ce-id", b"A-1")]), b"")
 
 
-def test_headers_travel_on_as_they_came() -> None:
-    assert binary({"ce-subject": "Euro%20%e2%82%AC", "ce-ext": '"a b"'}) == Read(
-        EVENT, (*LEAST.items(), ("ce-subject", "Euro%20%e2%82%AC"), ("ce-ext", '"a b"'))
+def test_headers_are_forwarded_unchanged() -> None:
+    assert parse_binary({"ce-subject": "Euro%20%e2%82%AC", "ce-ext": '"a b"'}) == ParsedCloudEvent(
+        EVENT, (*REQUIRED_HEADERS.items(), ("ce-subject", "Euro%20%e2%82%AC"), ("ce-ext", '"a b"'))
     )
 
 
 @pytest.mark.parametrize(
-    ("changed", "named"),
+    ("changed", "expected"),
     [
         ({"ce-specversion": None}, "specversion"),
         ({"ce-specversion": "0.3"}, "specversion"),
@@ -98,20 +104,20 @@ def test_headers_travel_on_as_they_came() -> None:
         ({"ce-my_extension": "x"}, "my_extension"),
         ({"ce-data": "x"}, "data"),
         ({"ce-": "x"}, "''"),
-        ({"ce-long": "x" * MOST_HEADER_BYTES}, str(MOST_HEADER_BYTES)),
+        ({"ce-long": "x" * MAX_HEADER_BYTES}, str(MAX_HEADER_BYTES)),
     ],
 )
-def test_what_is_wrong_with_a_binary_event_is_named(changed: dict[str, str | None], named: str) -> None:
-    with pytest.raises(Refused) as refused:
-        binary(changed)
-    assert refused.value.problem.code is ErrorCode.MALFORMED
-    assert named in refused.value.problem.detail
-    assert refused.value.problem.detail.isprintable()
+def test_binary_mode_error_names_attribute(changed: dict[str, str | None], expected: str) -> None:
+    with pytest.raises(ProblemError) as raised:
+        parse_binary(changed)
+    assert raised.value.problem.code is ErrorCode.MALFORMED
+    assert expected in raised.value.problem.detail
+    assert raised.value.problem.detail.isprintable()
 
 
-def test_a_code_in_a_uri_that_came_unencoded_is_its_own() -> None:
-    assert binary({"ce-source": "/a%20b"}).event.source == "/a%20b"
-    assert binary({"ce-source": "/a%2520b"}).event.source == "/a%20b"
+def test_percent_escape_in_source_survives_decoding() -> None:
+    assert parse_binary({"ce-source": "/a%20b"}).event.source == "/a%20b"
+    assert parse_binary({"ce-source": "/a%2520b"}).event.source == "/a%20b"
 
 
 @pytest.mark.parametrize(
@@ -142,11 +148,11 @@ def test_a_code_in_a_uri_that_came_unencoded_is_its_own() -> None:
         {"data_base64": {}},
     ],
 )
-def test_what_is_no_structured_event_is_malformed(members: dict[str, object]) -> None:
-    with pytest.raises(Refused) as refused:
-        structured(written(**members))
-    assert refused.value.problem.code is ErrorCode.MALFORMED
-    assert refused.value.problem.detail.isprintable()
+def test_invalid_structured_attribute_is_malformed(members: dict[str, object]) -> None:
+    with pytest.raises(ProblemError) as raised:
+        parse_structured(encode(**members))
+    assert raised.value.problem.code is ErrorCode.MALFORMED
+    assert raised.value.problem.detail.isprintable()
 
 
 @pytest.mark.parametrize(
@@ -161,34 +167,34 @@ def test_what_is_no_structured_event_is_malformed(members: dict[str, object]) ->
         {"data": "\ud800"},
     ],
 )
-def test_what_the_format_allows_is_taken(members: dict[str, object]) -> None:
-    assert structured(written(**members)) == EVENT
+def test_valid_structured_attribute_is_accepted(members: dict[str, object]) -> None:
+    assert parse_structured(encode(**members)) == EVENT
 
 
 @pytest.mark.parametrize(
     "body", [b"", b"[]", b"7", b"{", b"\xff", b"[" * 10_000, b'{"id":' + b"[" * 10_000, b'{"e":1e999}', b"{}x"]
 )
-def test_a_structured_body_that_is_no_event_is_malformed(body: bytes) -> None:
-    with pytest.raises(Refused) as refused:
-        structured(body)
-    assert refused.value.problem.code is ErrorCode.MALFORMED
+def test_invalid_structured_body_is_malformed(body: bytes) -> None:
+    with pytest.raises(ProblemError) as raised:
+        parse_structured(body)
+    assert raised.value.problem.code is ErrorCode.MALFORMED
 
 
-def test_an_attribute_too_large_for_a_number_is_refused() -> None:
-    with pytest.raises(Refused, match=r"\be\b"):
-        structured(written(e=7).replace(b"7", b"1e99999"))
+def test_out_of_range_number_attribute_is_rejected() -> None:
+    with pytest.raises(ProblemError, match=r"\be\b"):
+        parse_structured(encode(e=7).replace(b"7", b"1e99999"))
 
 
-def test_a_half_of_a_surrogate_pair_in_data_changes_no_attribute() -> None:
-    assert structured(written(data="\ud800", id="😀")).id == "😀"
-    with pytest.raises(Refused, match=r"\bid\b"):
-        structured(written(id="\ud800"))
+def test_lone_surrogate_is_allowed_only_in_data() -> None:
+    assert parse_structured(encode(data="\ud800", id="😀")).id == "😀"
+    with pytest.raises(ProblemError, match=r"\bid\b"):
+        parse_structured(encode(id="\ud800"))
 
 
 @pytest.mark.parametrize("first", [b"5", b"null", b'"bad type"', b"[]", b'"\\ud800"'])
-def test_of_a_repeated_attribute_the_last_one_counts(first: bytes) -> None:
-    body = written()
+def test_last_duplicate_attribute_wins(first: bytes) -> None:
+    body = encode()
     for name in MEMBERS:
-        assert structured(b'{"%b": %b, %b' % (name.encode(), first, body[1:])) == EVENT
-        with pytest.raises(Refused):
-            structured(b'%b, "%b": [] }' % (body[:-1], name.encode()))
+        assert parse_structured(b'{"%b": %b, %b' % (name.encode(), first, body[1:])) == EVENT
+        with pytest.raises(ProblemError):
+            parse_structured(b'%b, "%b": [] }' % (body[:-1], name.encode()))

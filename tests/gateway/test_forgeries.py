@@ -11,107 +11,107 @@ from pathlib import Path
 
 import pytest
 
-from relay.domain.auth.signed_requests import Signed
+from relay.domain.auth.signed_requests import RequestSignature
 from relay.domain.endpoints.signing import Signer
-from tests.gateway.world import World, event
-from tests.support.administration import Made, bearer, signed
+from tests.gateway.world import Harness, event
+from tests.support.administration import IssuedCredential, bearer, signature_headers
 from tests.support.asgi import served
-from tests.support.certificates import ClientAuthority
-from tests.support.wire import Wire
+from tests.support.certificates import ClientCA
+from tests.support.wire import RawConnection
 
 OTHER = "acct_other"
-AT_ONCE = 20
+CONCURRENCY = 20
 
 Headers = list[tuple[str, str]]
 
 
-async def furnish(world: World) -> dict[str, Made]:
+async def create_credentials(harness: Harness) -> dict[str, IssuedCredential]:
     """Create credentials for two tenants, including revoked and expired ones."""
-    made = {
-        "admin": await world.credentials.key("admin"),
-        "ingest": await world.credentials.key("ingest"),
-        "read": await world.credentials.key("read"),
-        "revoked": await world.credentials.key("ingest"),
-        "hmac": await world.credentials.source("hmac", name="signer"),
-        "both": await world.credentials.source("bearer", "hmac", name="both"),
-        "removed": await world.credentials.source("bearer", name="removed"),
-        "mesh": await world.credentials.source("mtls", name="mesh", subject="mesh.example.com"),
-        "bearer and mesh": await world.credentials.source("bearer", "mtls", name="two", subject="two.example.com"),
-        "signer and mesh": await world.credentials.source("hmac", "mtls", name="three", subject="three.example.com"),
+    credentials = {
+        "admin": await harness.credentials.key("admin"),
+        "ingest": await harness.credentials.key("ingest"),
+        "read": await harness.credentials.key("read"),
+        "revoked": await harness.credentials.key("ingest"),
+        "hmac": await harness.credentials.source("hmac", name="signer"),
+        "both": await harness.credentials.source("bearer", "hmac", name="both"),
+        "removed": await harness.credentials.source("bearer", name="removed"),
+        "mesh": await harness.credentials.source("mtls", name="mesh", subject="mesh.example.com"),
+        "bearer and mesh": await harness.credentials.source("bearer", "mtls", name="two", subject="two.example.com"),
+        "signer and mesh": await harness.credentials.source("hmac", "mtls", name="three", subject="three.example.com"),
     }
-    await world.credentials.tenant(OTHER)
-    made["theirs"] = await world.credentials.source("hmac", name="theirs", tenant=OTHER)
-    made["their key"] = await world.credentials.key("ingest", tenant=OTHER)
-    made["over"] = made["hmac"]
-    made["hmac"] = await world.credentials.rotate(made["hmac"], overlap_seconds=0.0)
-    await world.credentials.revoke(made["revoked"])
-    await world.credentials.remove(made["removed"])
-    return made
+    await harness.credentials.tenant(OTHER)
+    credentials["theirs"] = await harness.credentials.source("hmac", name="theirs", tenant=OTHER)
+    credentials["their key"] = await harness.credentials.key("ingest", tenant=OTHER)
+    credentials["over"] = credentials["hmac"]
+    credentials["hmac"] = await harness.credentials.rotate(credentials["hmac"], overlap_seconds=0.0)
+    await harness.credentials.revoke(credentials["revoked"])
+    await harness.credentials.remove(credentials["removed"])
+    return credentials
 
 
-def certificates(folder: Path) -> dict[str, tuple[str, str]]:
+def certificates(directory: Path) -> dict[str, tuple[str, str]]:
     """Return a proxy header with each source's valid certificate. Any client can forge such a header."""
-    authority = ClientAuthority(folder)
-    ders = {name: authority.issue(f"{name}.example.com").der for name in ("mesh", "two", "three")}
+    ca = ClientCA(directory)
+    ders = {name: ca.issue(f"{name}.example.com").der for name in ("mesh", "two", "three")}
     return {name: ("Client-Cert", f":{b64encode(der).decode()}:") for name, der in ders.items()}
 
 
 def forgeries(
-    chance: random.Random,
-    made: dict[str, Made],
+    rng: random.Random,
+    credentials: dict[str, IssuedCredential],
     captured: tuple[bytes, Headers],
-    shown: dict[str, tuple[str, str]],
+    cert_headers: dict[str, tuple[str, str]],
 ) -> list[tuple[bytes, Headers]]:
     """Return one request of each kind that the gateway must reject."""
-    body = event(n=chance.random())
+    body = event(n=rng.random())
     now = time.time()
-    right = signed("signer", made["hmac"].secret, body)
-    guess = "rlk_" + "".join(chance.choices("abcXYZ019-_", k=43))
-    known = made["ingest"].secret
-    place = chance.randrange(len(known))
-    altered = known[:place] + ("A" if known[place] != "A" else "B") + known[place + 1 :]
+    valid = signature_headers("signer", credentials["hmac"].secret, body)
+    guess = "rlk_" + "".join(rng.choices("abcXYZ019-_", k=43))
+    known = credentials["ingest"].secret
+    index = rng.randrange(len(known))
+    altered = known[:index] + ("A" if known[index] != "A" else "B") + known[index + 1 :]
     return [
         (body, []),
         (body, [bearer(guess)]),
-        (body, [bearer(known[: chance.randrange(len(known))])]),
+        (body, [bearer(known[: rng.randrange(len(known))])]),
         (body, [bearer(altered)]),
-        (body, [bearer(made["revoked"].secret)]),
-        (body, [bearer(made["removed"].secret)]),
-        (body, [bearer(made["read"].secret)]),
-        (body, [bearer(made["hmac"].secret)]),
+        (body, [bearer(credentials["revoked"].secret)]),
+        (body, [bearer(credentials["removed"].secret)]),
+        (body, [bearer(credentials["read"].secret)]),
+        (body, [bearer(credentials["hmac"].secret)]),
         (body, [bearer(known), ("Relay-Tenant", OTHER)]),
-        (body, [bearer(made["their key"].secret), ("Relay-Tenant", "acct_default")]),
-        (body, [bearer(made["their key"].secret), *right]),
-        (body, [bearer(made["both"].secret)]),
-        (body, signed("both", made["both"].secret, body)),
-        (body, signed("signer", made["over"].secret, body)),
-        (body, signed("signer", made["theirs"].secret, body)),
-        (body, signed("theirs", made["hmac"].secret, body)),
-        (body, signed("nobody", made["hmac"].secret, body)),
-        (body, signed("signer", made["hmac"].secret, body, at=now - chance.randrange(310, 10**6))),
-        (body, signed("signer", made["hmac"].secret, body, at=now + chance.randrange(310, 10**6))),
-        (body[: chance.randrange(len(body))], right),
-        (body + b" ", right),
-        (body, [right[0], right[1], ("Relay-Signature", right[2][1][: chance.randrange(5, 60)])]),
-        (body, [right[0], ("Relay-Timestamp", str(int(now) + 1)), right[2]]),
-        (body, [*right, ("Relay-Tenant", OTHER)]),
+        (body, [bearer(credentials["their key"].secret), ("Relay-Tenant", "acct_default")]),
+        (body, [bearer(credentials["their key"].secret), *valid]),
+        (body, [bearer(credentials["both"].secret)]),
+        (body, signature_headers("both", credentials["both"].secret, body)),
+        (body, signature_headers("signer", credentials["over"].secret, body)),
+        (body, signature_headers("signer", credentials["theirs"].secret, body)),
+        (body, signature_headers("theirs", credentials["hmac"].secret, body)),
+        (body, signature_headers("nobody", credentials["hmac"].secret, body)),
+        (body, signature_headers("signer", credentials["hmac"].secret, body, at=now - rng.randrange(310, 10**6))),
+        (body, signature_headers("signer", credentials["hmac"].secret, body, at=now + rng.randrange(310, 10**6))),
+        (body[: rng.randrange(len(body))], valid),
+        (body + b" ", valid),
+        (body, [valid[0], valid[1], ("Relay-Signature", valid[2][1][: rng.randrange(5, 60)])]),
+        (body, [valid[0], ("Relay-Timestamp", str(int(now) + 1)), valid[2]]),
+        (body, [*valid, ("Relay-Tenant", OTHER)]),
         # These certificates come from neither a TLS handshake nor a trusted proxy.
-        (body, [shown["mesh"]]),
-        (body, [("X-Forwarded-Client-Cert", f"Cert={shown['mesh'][1]}")]),
+        (body, [cert_headers["mesh"]]),
+        (body, [("X-Forwarded-Client-Cert", f"Cert={cert_headers['mesh'][1]}")]),
         (body, [("X-SSL-Client-S-DN", "CN=mesh.example.com"), ("X-SSL-Client-Verify", "SUCCESS")]),
-        (body, [shown["two"], bearer(made["bearer and mesh"].secret)]),
-        (body, [shown["mesh"], bearer(made["bearer and mesh"].secret)]),
-        (body, [bearer(made["bearer and mesh"].secret)]),
-        (body, [shown["three"], *signed("three", made["signer and mesh"].secret, body)]),
-        (body, signed("three", made["signer and mesh"].secret, body)),
-        (body, [shown["mesh"], bearer(guess)]),
+        (body, [cert_headers["two"], bearer(credentials["bearer and mesh"].secret)]),
+        (body, [cert_headers["mesh"], bearer(credentials["bearer and mesh"].secret)]),
+        (body, [bearer(credentials["bearer and mesh"].secret)]),
+        (body, [cert_headers["three"], *signature_headers("three", credentials["signer and mesh"].secret, body)]),
+        (body, signature_headers("three", credentials["signer and mesh"].secret, body)),
+        (body, [cert_headers["mesh"], bearer(guess)]),
         # These replay an accepted request with another idempotency key or type.
-        (captured[0], [*captured[1], ("Idempotency-Key", f"k{chance.random()}")]),
-        (captured[0], [*captured[1], ("Relay-Event-Type", f"t{chance.randrange(1000)}")]),
+        (captured[0], [*captured[1], ("Idempotency-Key", f"k{rng.random()}")]),
+        (captured[0], [*captured[1], ("Relay-Event-Type", f"t{rng.randrange(1000)}")]),
     ]
 
 
-def lines(body: bytes, headers: Headers) -> bytes:
+def raw_request(body: bytes, headers: Headers) -> bytes:
     """Serialize the request as HTTP/1.1."""
     head = "".join(f"{name}: {value}\r\n" for name, value in headers)
     return (
@@ -121,51 +121,49 @@ def lines(body: bytes, headers: Headers) -> bytes:
 
 
 @pytest.mark.parametrize("rounds", [5, pytest.param(300, marks=pytest.mark.slow)])
-async def test_forged_requests_are_all_refused_and_nothing_is_stored(world: World, tmp_path: Path, rounds: int) -> None:
-    made, shown = await furnish(world), certificates(tmp_path)
+async def test_forged_requests_are_rejected_and_store_nothing(harness: Harness, tmp_path: Path, rounds: int) -> None:
+    credentials, cert_headers = await create_credentials(harness), certificates(tmp_path)
     body = event(captured=True)
-    captured = (body, signed("signer", made["hmac"].secret, body))
-    assert (await world.post(body, *captured[1])).status == 202
-    chance = random.Random(7)
-    requests = [each for _ in range(rounds) for each in forgeries(chance, made, captured, shown)]
-    left = iter(requests)
+    captured = (body, signature_headers("signer", credentials["hmac"].secret, body))
+    assert (await harness.post(body, *captured[1])).status == 202
+    rng = random.Random(7)
+    requests = [each for _ in range(rounds) for each in forgeries(rng, credentials, captured, cert_headers)]
+    remaining = iter(requests)
     statuses: dict[int, int] = {}
 
-    async def send_all(host: str, port: int, left: Iterator[tuple[bytes, Headers]]) -> None:
-        for body, headers in left:
-            async with await Wire.connect(f"http://{host}:{port}") as wire:
-                status = (await wire.ask(lines(body, headers))).status
+    async def send_all(host: str, port: int, remaining: Iterator[tuple[bytes, Headers]]) -> None:
+        for body, headers in remaining:
+            async with await RawConnection.connect(f"http://{host}:{port}") as wire:
+                status = (await wire.exchange(raw_request(body, headers))).status
             statuses[status] = statuses.get(status, 0) + 1
 
-    async with served(world.gateway.routes["/v1/events"]) as (host, port):
-        await asyncio.gather(*(send_all(host, port, left) for _ in range(AT_ONCE)))
+    async with served(harness.gateway.routes["/v1/events"]) as (host, port):
+        await asyncio.gather(*(send_all(host, port, remaining) for _ in range(CONCURRENCY)))
     assert statuses.keys() == {401, 403}
     assert sum(statuses.values()) == len(requests)
     tables = ("journal", "receipts", "idempotency_keys", "signed_requests")
-    assert [await world.count(table) for table in tables] == [1] * 4
+    assert [await harness.count(table) for table in tables] == [1] * 4
 
 
-async def test_a_refusal_takes_the_same_work_whichever_keys_there_are(
-    world: World, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_rejection_cost_does_not_reveal_credentials(harness: Harness, monkeypatch: pytest.MonkeyPatch) -> None:
     """A nearly correct key costs as much as a random one, and a known source as much as an unknown one."""
     compared: list[str] = []
-    holds = Signed.holds
+    is_valid = RequestSignature.is_valid
 
-    def counted(signed: Signed, signer: Signer, body: bytes) -> bool:
+    def counted(signed: RequestSignature, signer: Signer, body: bytes) -> bool:
         compared.append(kind)
-        return holds(signed, signer, body)
+        return is_valid(signed, signer, body)
 
-    monkeypatch.setattr(Signed, "holds", counted)
-    made = await furnish(world)
-    known, body = made["ingest"].secret, event()
+    monkeypatch.setattr(RequestSignature, "is_valid", counted)
+    credentials = await create_credentials(harness)
+    known, body = credentials["ingest"].secret, event()
     kinds: dict[str, Headers] = {
         "almost": [bearer(known[:-1] + ("A" if known[-1] != "A" else "B"))],
         "nothing like it": [bearer("rlk_" + "z" * 43)],
-        "a source": signed("signer", "w" * 40, body),
-        "no source": signed("sinner", "w" * 40, body),
+        "a source": signature_headers("signer", "w" * 40, body),
+        "no source": signature_headers("sinner", "w" * 40, body),
     }
     for kind, headers in kinds.items():
-        assert (await world.post(body, *headers)).status == 401, kind
+        assert (await harness.post(body, *headers)).status == 401, kind
     work = {kind: compared.count(kind) for kind in kinds}
     assert work == {"almost": 0, "nothing like it": 0, "a source": 2, "no source": 2}

@@ -7,13 +7,13 @@ from functools import partial
 
 import pytest
 
-from tests.gateway.world import World, event
+from tests.gateway.world import Harness, event
 from tests.store.timeouts import until_available
 from tests.support.installation import eventually
-from tests.support.link import Link
+from tests.support.link import FaultyProxy
 
-WITHIN_SECONDS = 0.5
-PATIENCE_SECONDS = 30.0
+STATEMENT_TIMEOUT_SECONDS = 0.5
+DEADLINE = 30.0
 """Far longer than the statement timeout. Without that timeout, the gateway would hang forever."""
 
 STATEMENTS = {
@@ -24,40 +24,40 @@ STATEMENTS = {
 }
 
 
-async def post_until_accepted(world: World, key: str) -> list[tuple[int, str]]:
+async def post_until_accepted(harness: Harness, key: str) -> list[tuple[int, str]]:
     """Repeat a request until it returns 202, and return the errors before that.
 
     A slow machine can exceed the pool's short timeout on a healthy link too.
     """
     errors = []
-    async with asyncio.timeout(PATIENCE_SECONDS):
-        while (reply := await world.post(event(), ("Idempotency-Key", key))).status != 202:
+    async with asyncio.timeout(DEADLINE):
+        while (reply := await harness.post(event(), ("Idempotency-Key", key))).status != 202:
             errors.append((reply.status, reply.code))
     return errors
 
 
-@pytest.mark.parametrize("about", STATEMENTS.values(), ids=STATEMENTS)
-async def test_a_link_that_dies_in_the_middle_of_a_statement_is_a_503_and_the_retry_is_one_event(
-    database_dsn: str, about: bytes
+@pytest.mark.parametrize("marker", STATEMENTS.values(), ids=STATEMENTS)
+async def test_connection_lost_mid_statement_returns_503_and_retry_stores_once(
+    database_dsn: str, marker: bytes
 ) -> None:
     """The server executes the statement, but its response never arrives."""
-    async with Link(database_dsn) as link, World.over(link.dsn, within=WITHIN_SECONDS) as world:
-        link.strand_next(about)
-        assert set(await post_until_accepted(world, "once")) == {(503, "database_unavailable")}
-        assert link.strandings == 1
-        assert await until_available(partial(world.count, "journal")) == 1
+    async with FaultyProxy(database_dsn) as link, Harness.start(link.dsn, timeout=STATEMENT_TIMEOUT_SECONDS) as harness:
+        link.blackhole_next(marker)
+        assert set(await post_until_accepted(harness, "once")) == {(503, "database_unavailable")}
+        assert link.blackholed_statements == 1
+        assert await until_available(partial(harness.count, "journal")) == 1
 
 
-async def test_a_link_that_dies_in_the_middle_of_a_wake_up_is_nothing_to_the_sender(database_dsn: str) -> None:
-    async with Link(database_dsn) as link, World.over(link.dsn) as world:
-        await world.subscribe("*")
-        link.strand_next(b"pg_notify")
+async def test_connection_lost_during_wakeup_does_not_affect_sender(database_dsn: str) -> None:
+    async with FaultyProxy(database_dsn) as link, Harness.start(link.dsn) as harness:
+        await harness.subscribe("*")
+        link.blackhole_next(b"pg_notify")
 
         async def stranded() -> bool:
-            return link.strandings == 1
+            return link.blackholed_statements == 1
 
-        async with asyncio.timeout(PATIENCE_SECONDS):
-            assert [(await world.post(event())).status for _ in range(3)] == [202] * 3
-            await eventually(stranded, PATIENCE_SECONDS, "the connection died during a wake-up")
-            assert (await world.post(event())).status == 202
+        async with asyncio.timeout(DEADLINE):
+            assert [(await harness.post(event())).status for _ in range(3)] == [202] * 3
+            await eventually(stranded, DEADLINE, "the connection died during a wake-up")
+            assert (await harness.post(event())).status == 202
         link.cut()  # Otherwise the drain waits for the wake-up.

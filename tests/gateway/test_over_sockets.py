@@ -10,8 +10,8 @@ import pytest
 
 from relay.gateway.routes import batch
 from relay.gateway.routes.single import PATH
-from relay.web.middleware import by_path
-from tests.gateway.world import MAX_BATCH_BYTES, MAX_PAYLOAD_BYTES, World, element, event
+from relay.web.middleware import route_by_path
+from tests.gateway.world import MAX_BATCH_BYTES, MAX_PAYLOAD_BYTES, Harness, element, event
 from tests.support.asgi import served
 
 BATCH_HEAD = f"POST {batch.PATH} HTTP/1.1\r\nHost: relay\r\nContent-Type: application/json\r\n"
@@ -30,7 +30,7 @@ class Client:
             self.writer.write(piece)
         await self.writer.drain()
 
-    async def answer(self) -> tuple[int, dict[str, str], bytes]:
+    async def read_response(self) -> tuple[int, dict[str, str], bytes]:
         """Read the next response and return its status, lowercased headers and body."""
         head = (await self.reader.readuntil(b"\r\n\r\n")).decode("latin-1")
         status, *lines = head.rstrip().split("\r\n")
@@ -46,8 +46,11 @@ class Client:
 
 
 @asynccontextmanager
-async def client(world: World) -> AsyncIterator[Client]:
-    async with served(by_path(world.gateway.routes, world.gateway.routes[PATH])) as (host, port), asyncio.timeout(30):
+async def client(harness: Harness) -> AsyncIterator[Client]:
+    async with (
+        served(route_by_path(harness.gateway.routes, harness.gateway.routes[PATH])) as (host, port),
+        asyncio.timeout(30),
+    ):
         reader, writer = await asyncio.open_connection(host, port)
         try:
             yield Client(reader, writer)
@@ -59,114 +62,112 @@ def chunk(data: bytes) -> bytes:
     return b"%x\r\n%b\r\n" % (len(data), data)
 
 
-def whole(body: bytes, *lines: str) -> bytes:
+def raw_request(body: bytes, *lines: str) -> bytes:
     return "".join([HEAD, *(f"{line}\r\n" for line in lines), f"Content-Length: {len(body)}\r\n\r\n"]).encode() + body
 
 
-async def test_a_connection_serves_one_event_after_the_other(world: World) -> None:
-    async with client(world) as each:
+async def test_keep_alive_connection_serves_several_events(harness: Harness) -> None:
+    async with client(harness) as connection:
         for n in range(3):
-            await each.send(whole(event(n=n)))
-            assert (await each.answer())[0] == 202
-    assert await world.count("journal") == 3
+            await connection.send(raw_request(event(n=n)))
+            assert (await connection.read_response())[0] == 202
+    assert await harness.count("journal") == 3
 
 
-async def test_requests_that_come_together_are_answered_in_their_order(world: World) -> None:
-    async with client(world) as each:
-        await each.send(whole(event("a")) + whole(b"{}") + whole(event("b")))
-        assert [(await each.answer())[0] for _ in range(3)] == [202, 400, 202]
+async def test_pipelined_requests_get_responses_in_order(harness: Harness) -> None:
+    async with client(harness) as connection:
+        await connection.send(raw_request(event("a")) + raw_request(b"{}") + raw_request(event("b")))
+        assert [(await connection.read_response())[0] for _ in range(3)] == [202, 400, 202]
 
 
-async def test_a_chunked_event_is_taken(world: World) -> None:
+async def test_chunked_event_is_accepted(harness: Harness) -> None:
     body = event(x="x" * 1000)
-    async with client(world) as each:
-        await each.send(HEAD.encode(), b"Transfer-Encoding: chunked\r\n\r\n", chunk(body[:500]), chunk(body[500:]))
-        await each.send(b"0\r\n\r\n")
-        assert (await each.answer())[0] == 202
+    async with client(harness) as connection:
+        await connection.send(
+            HEAD.encode(), b"Transfer-Encoding: chunked\r\n\r\n", chunk(body[:500]), chunk(body[500:])
+        )
+        await connection.send(b"0\r\n\r\n")
+        assert (await connection.read_response())[0] == 202
 
 
 @pytest.mark.parametrize(
     ("head", "limit"), [(HEAD, MAX_PAYLOAD_BYTES), pytest.param(BATCH_HEAD, MAX_BATCH_BYTES, marks=pytest.mark.slow)]
 )
-async def test_a_never_ending_body_is_refused_soon_after_the_limit_and_the_connection_closed(
-    shared_world: World, head: str, limit: int
-) -> None:
-    async with client(shared_world) as each:
-        await each.send(head.encode(), b"Transfer-Encoding: chunked\r\n\r\n")
+async def test_endless_body_is_rejected_and_connection_closed(shared_harness: Harness, head: str, limit: int) -> None:
+    async with client(shared_harness) as connection:
+        await connection.send(head.encode(), b"Transfer-Encoding: chunked\r\n\r\n")
         sent = 0
-        answering = asyncio.create_task(each.answer())
-        while not answering.done():
-            await each.send(chunk(b"x" * 16_384))
+        response = asyncio.create_task(connection.read_response())
+        while not response.done():
+            await connection.send(chunk(b"x" * 16_384))
             sent += 16_384
-            await asyncio.wait([answering], timeout=0.001)
-        status, headers, _ = await answering
+            await asyncio.wait([response], timeout=0.001)
+        status, headers, _ = await response
         assert (status, headers["connection"]) == (413, "close")
         assert sent < limit + 8 * 1024 * 1024
-        assert await each.is_closed()
-    assert await shared_world.stored_nothing()
+        assert await connection.is_closed()
+    assert await shared_harness.stored_nothing()
 
 
 @pytest.mark.parametrize(("head", "limit"), [(HEAD, MAX_PAYLOAD_BYTES), (BATCH_HEAD, MAX_BATCH_BYTES)])
-async def test_a_body_that_is_announced_too_large_is_refused_before_it_is_sent(
-    shared_world: World, head: str, limit: int
-) -> None:
-    async with client(shared_world) as each:
+async def test_oversized_content_length_is_rejected_before_body(shared_harness: Harness, head: str, limit: int) -> None:
+    async with client(shared_harness) as connection:
         announced = f"Content-Length: {limit + 1}\r\nExpect: 100-continue\r\n\r\n"
-        await each.send(head.encode(), announced.encode())
-        status, headers, _ = await each.answer()
+        await connection.send(head.encode(), announced.encode())
+        status, headers, _ = await connection.read_response()
         assert (status, headers["connection"]) == (413, "close")
-    assert await shared_world.stored_nothing()
+    assert await shared_harness.stored_nothing()
 
 
-async def test_a_batch_comes_in_chunks_that_part_a_payload(world: World) -> None:
+async def test_batch_chunks_may_split_a_payload(harness: Harness) -> None:
     body = b"[%b,%b]" % (element(payload=b'{"text":"' + "€".encode() * 500 + b'"}'), element(event_id="last"))
-    async with client(world) as each:
-        await each.send(BATCH_HEAD.encode(), b"Transfer-Encoding: chunked\r\n\r\n", chunk(body[:100]))
-        await each.send(*[chunk(body[at : at + 7]) for at in range(100, len(body), 7)], b"0\r\n\r\n")
-        assert (await each.answer())[0] == 202
-    rows = await world.sql("select length(payload) as size from journal order by number")
+    async with client(harness) as connection:
+        await connection.send(BATCH_HEAD.encode(), b"Transfer-Encoding: chunked\r\n\r\n", chunk(body[:100]))
+        await connection.send(*[chunk(body[at : at + 7]) for at in range(100, len(body), 7)], b"0\r\n\r\n")
+        assert (await connection.read_response())[0] == 202
+    rows = await harness.sql("select length(payload) as size from journal order by number")
     assert [row["size"] for row in rows] == [1511, 2]
 
 
-async def test_an_endless_form_is_refused_for_its_content_type(world: World) -> None:
+async def test_endless_form_is_rejected_by_content_type(harness: Harness) -> None:
     head = HEAD.replace("application/json", "multipart/form-data; boundary=zz")
-    async with client(world) as each:
-        await each.send(head.encode(), b"Transfer-Encoding: chunked\r\n\r\n", chunk(b"no boundary\r\n" * 500))
-        status, headers, _ = await each.answer()
+    async with client(harness) as connection:
+        await connection.send(head.encode(), b"Transfer-Encoding: chunked\r\n\r\n", chunk(b"no boundary\r\n" * 500))
+        status, headers, _ = await connection.read_response()
         assert (status, headers["connection"]) == (415, "close")
 
 
-async def test_a_client_that_leaves_within_its_body_leaves_nothing_behind(world: World) -> None:
-    async with client(world) as each:
-        await each.send(HEAD.encode(), b"Content-Length: 1000\r\n\r\n", b'{"type":"a"')
-        each.writer.close()
-        await each.writer.wait_closed()
-    assert await world.stored_nothing()
+async def test_disconnect_during_body_stores_nothing(harness: Harness) -> None:
+    async with client(harness) as connection:
+        await connection.send(HEAD.encode(), b"Content-Length: 1000\r\n\r\n", b'{"type":"a"')
+        connection.writer.close()
+        await connection.writer.wait_closed()
+    assert await harness.stored_nothing()
 
 
 @pytest.mark.parametrize(
     "line", ["Content-Length: 5\r\nTransfer-Encoding: chunked", "Content-Length: -1", "Content-Length: 5, 5"]
 )
-async def test_a_length_that_contradicts_itself_is_no_request(shared_world: World, line: str) -> None:
-    async with client(shared_world) as each:
-        await each.send(HEAD.encode(), f"{line}\r\n\r\n".encode(), chunk(event()), b"0\r\n\r\n")
-        assert (await each.answer())[0] == 400
-        assert await each.is_closed()
-    assert await shared_world.stored_nothing()
+async def test_conflicting_length_headers_are_rejected(shared_harness: Harness, line: str) -> None:
+    async with client(shared_harness) as connection:
+        await connection.send(HEAD.encode(), f"{line}\r\n\r\n".encode(), chunk(event()), b"0\r\n\r\n")
+        assert (await connection.read_response())[0] == 400
+        assert await connection.is_closed()
+    assert await shared_harness.stored_nothing()
 
 
-async def test_a_chunk_that_breaks_the_rules_is_answered_though_the_event_is_not_whole(world: World) -> None:
-    async with client(world) as each:
-        await each.send(HEAD.encode(), b"Transfer-Encoding: chunked\r\n\r\n", chunk(b'{"type"'), b"zz\r\n")
-        assert (await each.answer())[0] == 400
-        assert await each.is_closed()
-    assert await world.stored_nothing()
+async def test_invalid_chunk_returns_400(harness: Harness) -> None:
+    async with client(harness) as connection:
+        await connection.send(HEAD.encode(), b"Transfer-Encoding: chunked\r\n\r\n", chunk(b'{"type"'), b"zz\r\n")
+        assert (await connection.read_response())[0] == 400
+        assert await connection.is_closed()
+    assert await harness.stored_nothing()
 
 
-async def test_an_event_is_appended_though_its_sender_has_hung_up(world: World) -> None:
-    async with client(world) as each, world.appends_held():
-        await each.send(whole(event()))
-        await world.until_an_append_waits()
-        each.writer.transport.abort()
-    await world.gateway.appender.drain(10.0)
-    assert await world.count("journal") == 1
+async def test_event_is_appended_after_client_disconnects(harness: Harness) -> None:
+    async with client(harness) as connection, harness.appends_blocked():
+        await connection.send(raw_request(event()))
+        await harness.until_append_blocks()
+        connection.writer.transport.abort()
+    await harness.gateway.appender.drain(10.0)
+    assert await harness.count("journal") == 1

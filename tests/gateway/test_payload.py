@@ -9,11 +9,11 @@ import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from relay.gateway.parsing.payload import read_type
-from relay.web.json_bodies import without_halves
-from relay.web.problems import ErrorCode, Refused
+from relay.gateway.parsing.payload import read_event_type
+from relay.web.json_bodies import replace_lone_surrogates
+from relay.web.problems import ErrorCode, ProblemError
 
-TAKEN = {
+ACCEPTED = {
     "a number beyond float range": b'{"type":"a","x":1e400}',
     "an exponent of twenty digits": b'{"type":"a","x":1e99999999999999999999}',
     "an integer of 5,000 digits": b'{"type":"a","x":' + b"9" * 5000 + b"}",
@@ -82,29 +82,29 @@ WITHOUT_A_TYPE = {
 }
 
 
-def code_of(refused: pytest.ExceptionInfo[Refused]) -> ErrorCode:
-    return refused.value.problem.code
+def code_of(raised: pytest.ExceptionInfo[ProblemError]) -> ErrorCode:
+    return raised.value.problem.code
 
 
-@pytest.mark.parametrize("payload", TAKEN.values(), ids=TAKEN)
-def test_json_that_readers_stumble_over_is_taken(payload: bytes) -> None:
-    assert read_type({}, payload) == "a"
+@pytest.mark.parametrize("payload", ACCEPTED.values(), ids=ACCEPTED)
+def test_unusual_but_valid_json_is_accepted(payload: bytes) -> None:
+    assert read_event_type({}, payload) == "a"
 
 
 @pytest.mark.parametrize("payload", MALFORMED.values(), ids=MALFORMED)
-def test_what_is_no_event_is_malformed(payload: bytes) -> None:
-    with pytest.raises(Refused) as refused:
-        read_type({}, payload)
-    assert code_of(refused) is ErrorCode.MALFORMED
-    assert refused.value.problem.detail.isprintable()
+def test_invalid_payload_is_malformed(payload: bytes) -> None:
+    with pytest.raises(ProblemError) as raised:
+        read_event_type({}, payload)
+    assert code_of(raised) is ErrorCode.MALFORMED
+    assert raised.value.problem.detail.isprintable()
 
 
 @pytest.mark.parametrize("payload", WITHOUT_A_TYPE.values(), ids=WITHOUT_A_TYPE)
-def test_an_event_without_a_type_says_how_to_give_it_one(payload: bytes) -> None:
-    with pytest.raises(Refused) as refused:
-        read_type({}, payload)
-    assert code_of(refused) is ErrorCode.TYPE_MISSING
-    assert "Relay-Event-Type" in refused.value.problem.detail
+def test_missing_type_error_mentions_header(payload: bytes) -> None:
+    with pytest.raises(ProblemError) as raised:
+        read_event_type({}, payload)
+    assert code_of(raised) is ErrorCode.TYPE_MISSING
+    assert "Relay-Event-Type" in raised.value.problem.detail
 
 
 types = st.lists(
@@ -122,33 +122,33 @@ types = st.lists(
 @example([(b"type", b'"a"'), (b"type", b"5")])
 @example([(b"type", b'"bad type"'), (b"type", b'"b"')])
 @given(types)
-def test_of_a_repeated_type_the_last_one_counts_as_for_most_readers(members: list[tuple[bytes, bytes]]) -> None:
+def test_last_duplicate_type_wins(members: list[tuple[bytes, bytes]]) -> None:
     """The result matches Python's `json` module."""
     payload = b"{%b}" % b",".join(b'"%b": %b' % each for each in members)
-    last = json.loads(payload, parse_int=str_of_no_type).get("type")
+    last = json.loads(payload, parse_int=ignore_integer).get("type")
     if last in ("a", "b"):
-        assert read_type({}, payload) == last
+        assert read_event_type({}, payload) == last
         return
-    with pytest.raises(Refused) as refused:
-        read_type({}, payload)
+    with pytest.raises(ProblemError) as raised:
+        read_event_type({}, payload)
     is_text = isinstance(last, str) and last != ""
-    assert code_of(refused) is (ErrorCode.MALFORMED if is_text else ErrorCode.TYPE_MISSING)
+    assert code_of(raised) is (ErrorCode.MALFORMED if is_text else ErrorCode.TYPE_MISSING)
 
 
-def str_of_no_type(_: str) -> int:
+def ignore_integer(_: str) -> int:
     """Skip integer conversion, which Python rejects for thousands of digits. An integer is never a valid type."""
     return 0
 
 
-def test_what_follows_a_type_that_is_no_text_is_still_judged() -> None:
-    with pytest.raises(Refused) as refused:
-        read_type({}, b'{"type":5,"x":NaN}')
-    assert code_of(refused) is ErrorCode.MALFORMED
+def test_json_after_non_string_type_is_still_validated() -> None:
+    with pytest.raises(ProblemError) as raised:
+        read_event_type({}, b'{"type":5,"x":NaN}')
+    assert code_of(raised) is ErrorCode.MALFORMED
 
 
 @pytest.mark.parametrize("payload", [b"", b"\x00\xff", b"{", b'{"type":"b"}'])
-def test_the_headers_type_counts_whatever_the_payload_is(payload: bytes) -> None:
-    assert read_type({b"relay-event-type": b"a"}, payload) == "a"
+def test_type_header_overrides_payload(payload: bytes) -> None:
+    assert read_event_type({b"relay-event-type": b"a"}, payload) == "a"
 
 
 @pytest.mark.parametrize(
@@ -160,15 +160,15 @@ def test_the_headers_type_counts_whatever_the_payload_is(payload: bytes) -> None
         (b"\xe9", ErrorCode.MALFORMED),
     ],
 )
-def test_a_bad_type_in_the_header_is_refused(value: bytes, code: ErrorCode) -> None:
-    with pytest.raises(Refused) as refused:
-        read_type({b"relay-event-type": value}, b"{}")
-    assert code_of(refused) is code
+def test_invalid_type_header_is_rejected(value: bytes, code: ErrorCode) -> None:
+    with pytest.raises(ProblemError) as raised:
+        read_event_type({b"relay-event-type": value}, b"{}")
+    assert code_of(raised) is code
 
 
-def test_a_megabyte_of_backslashes_is_read_in_no_time() -> None:
+def test_megabyte_of_backslashes_is_parsed() -> None:
     payload = b'{"type":"a","x":"' + b"\\\\" * 500_000 + b'\\ud800"}'
-    assert read_type({}, payload) == "a"
+    assert read_event_type({}, payload) == "a"
 
 
 any_text = st.text(st.characters(exclude_categories=()))
@@ -180,26 +180,26 @@ json_values = st.recursive(
 
 
 @given(st.dictionaries(any_text, json_values, max_size=5))
-def test_every_object_with_a_type_is_an_event(members: dict[str, object]) -> None:
-    assert read_type({}, json.dumps({**members, "type": "a.b"}).encode()) == "a.b"
+def test_any_object_with_type_is_accepted(members: dict[str, object]) -> None:
+    assert read_event_type({}, json.dumps({**members, "type": "a.b"}).encode()) == "a.b"
 
 
 @given(st.dictionaries(st.text(), st.text(), max_size=5))
-def test_characters_need_no_escape(members: dict[str, str]) -> None:
-    assert read_type({}, json.dumps({**members, "type": "a.b"}, ensure_ascii=False).encode()) == "a.b"
+def test_unescaped_characters_are_accepted(members: dict[str, str]) -> None:
+    assert read_event_type({}, json.dumps({**members, "type": "a.b"}, ensure_ascii=False).encode()) == "a.b"
 
 
 @given(st.binary(max_size=200) | st.binary(max_size=60).map(lambda tail: b'{"type":"a","x":"' + tail))
-def test_whatever_the_bytes_are_they_have_a_type_or_are_refused(payload: bytes) -> None:
-    with contextlib.suppress(Refused):
-        read_type({}, payload)
+def test_any_bytes_yield_type_or_rejection(payload: bytes) -> None:
+    with contextlib.suppress(ProblemError):
+        read_event_type({}, payload)
 
 
 @given(st.binary(max_size=200) | st.binary(max_size=60).map(lambda tail: b'{"type":"a","x":"' + tail + b'"}'))
-def test_what_is_accepted_other_readers_accept_too(payload: bytes) -> None:
+def test_accepted_payload_is_valid_for_json_module(payload: bytes) -> None:
     try:
-        read_type({}, payload)
-    except Refused:
+        read_event_type({}, payload)
+    except ProblemError:
         return
     assert isinstance(json.loads(payload.decode()), dict)
 
@@ -208,8 +208,8 @@ pieces = st.sampled_from(["\\ud800", "\\uDBff", "\\udc00", "\\uDFFF", "\\\\", "a
 
 
 @given(st.lists(pieces, max_size=8).map("".join))
-def test_only_halves_that_stand_alone_are_replaced_and_every_byte_keeps_its_place(text: str) -> None:
-    shown = without_halves(f'"{text}"'.encode())
-    assert len(shown) == len(f'"{text}"'.encode())
-    meant = json.loads(f'"{text}"')
-    assert json.loads(shown) == "".join("\uffff" if "\ud800" <= each <= "\udfff" else each for each in meant)
+def test_only_lone_surrogates_are_replaced_and_length_is_kept(text: str) -> None:
+    replaced = replace_lone_surrogates(f'"{text}"'.encode())
+    assert len(replaced) == len(f'"{text}"'.encode())
+    original = json.loads(f'"{text}"')
+    assert json.loads(replaced) == "".join("\uffff" if "\ud800" <= each <= "\udfff" else each for each in original)

@@ -8,9 +8,9 @@ from typing import cast
 
 import pytest
 
-from relay.gateway.append.wakeups import SPACING_SECONDS, Wakeups
+from relay.gateway.append.wakeups import MIN_INTERVAL_SECONDS, DispatcherNotifier
 from relay.store.queue.wakeups import WakeupSender
-from tests.support.world import real_ambient
+from tests.support.world import real_runtime
 
 
 @dataclass
@@ -35,36 +35,36 @@ def clock() -> Clock:
 
 
 @pytest.fixture
-def wakeups(clock: Clock) -> Wakeups:
-    return Wakeups(cast("WakeupSender", clock), replace(real_ambient(), monotonic=lambda: clock.now, sleep=clock.sleep))
+def wakeups(clock: Clock) -> DispatcherNotifier:
+    return DispatcherNotifier(
+        cast("WakeupSender", clock), replace(real_runtime(), monotonic=lambda: clock.now, sleep=clock.sleep)
+    )
 
 
-async def test_a_wakeup_in_a_quiet_system_is_sent_at_once(wakeups: Wakeups, clock: Clock) -> None:
-    wakeups.announce()
+async def test_idle_wakeup_is_sent_immediately(wakeups: DispatcherNotifier, clock: Clock) -> None:
+    wakeups.notify()
     await wakeups.finish(10.0)
-    clock.now += SPACING_SECONDS
-    wakeups.announce()
+    clock.now += MIN_INTERVAL_SECONDS
+    wakeups.notify()
     await wakeups.finish(10.0)
-    assert clock.sent_at == [100.0, 100.0 + SPACING_SECONDS]
+    assert clock.sent_at == [100.0, 100.0 + MIN_INTERVAL_SECONDS]
 
 
-async def test_what_becomes_due_right_behind_a_wakeup_shares_the_next_one(wakeups: Wakeups, clock: Clock) -> None:
-    wakeups.announce()
+async def test_wakeups_within_interval_are_coalesced(wakeups: DispatcherNotifier, clock: Clock) -> None:
+    wakeups.notify()
     await wakeups.finish(10.0)
     for _ in range(5):
-        clock.now += SPACING_SECONDS / 10
-        wakeups.announce()
+        clock.now += MIN_INTERVAL_SECONDS / 10
+        wakeups.notify()
     await wakeups.finish(10.0)
-    assert clock.sent_at == [100.0, pytest.approx(100.0 + SPACING_SECONDS)]
+    assert clock.sent_at == [100.0, pytest.approx(100.0 + MIN_INTERVAL_SECONDS)]
 
 
-async def test_what_becomes_due_while_a_wakeup_waits_for_its_moment_needs_none_of_its_own(
-    wakeups: Wakeups, clock: Clock
-) -> None:
-    wakeups.announce()
+async def test_pending_wakeup_absorbs_new_ones(wakeups: DispatcherNotifier, clock: Clock) -> None:
+    wakeups.notify()
     await wakeups.finish(10.0)
-    wakeups.announce()
+    wakeups.notify()
     await asyncio.sleep(0)
-    wakeups.announce()
+    wakeups.notify()
     await wakeups.finish(10.0)
     assert len(clock.sent_at) == 2

@@ -20,24 +20,24 @@ import asyncpg
 from relay.domain import ids
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import EndpointConfig
-from relay.domain.events.schema import read_name
-from relay.domain.runtime import Ambient
-from relay.gateway import Gateway, IngestLimits, Rulebook, create_gateway
+from relay.domain.events.schema import parse_schema_name
+from relay.domain.runtime import Runtime
+from relay.gateway import Gateway, IngestLimits, IngestRules, create_gateway
 from relay.gateway.append.appender import AppendTuning
-from relay.sandbox.pool import Judge, JudgeLimits
-from relay.store.db.database import Commits, Database
+from relay.sandbox.pool import JudgeLimits, ValidatorPool
+from relay.store.db.database import CommitMode, Database
 from relay.store.encryption.vault import Vault, new_key
-from relay.store.endpoints.config import Endpoints
-from relay.store.history.receipts import Receipts
+from relay.store.endpoints.config import EndpointStore
+from relay.store.history.receipts import ReceiptReader
 from relay.store.journal.append import Journal
-from relay.store.journal.schemas import Schemas
+from relay.store.journal.schemas import SchemaStore
 from relay.store.queue.wakeups import WakeupSender
-from relay.store.replication.barrier import NAME as BARRIER
+from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
 from tests.store.timeouts import DEADLINE, AdjustableBarrier, until_available
-from tests.support.administration import Administration, senders_of
+from tests.support.administration import CredentialFactory, make_senders
 from tests.support.asgi import Reply, call
 from tests.support.installation import eventually
-from tests.support.world import Ear, real_ambient
+from tests.support.world import EventRecorder, real_runtime
 
 TENANT = "acct_default"
 PATH = "/v1/events"
@@ -45,7 +45,7 @@ BATCH_PATH = "/v1/events/batch"
 JSON = ("Content-Type", "application/json")
 MAX_PAYLOAD_BYTES = 65_536
 MAX_BATCH_BYTES = 262_144
-JUDGE_LIMITS = JudgeLimits(waiting_seconds=DEADLINE, answering_seconds=DEADLINE)
+VALIDATOR_LIMITS = JudgeLimits(waiting_seconds=DEADLINE, answering_seconds=DEADLINE)
 
 Headers = Iterable[tuple[str, str]]
 
@@ -57,8 +57,8 @@ def event(event_type: str = "invoice.paid", **members: object) -> bytes:
 
 def element(event_type: str = "invoice.paid", event_id: str | None = None, payload: bytes = b"{}") -> bytes:
     """Build one element of a batch, with the payload inserted verbatim."""
-    named = b"" if event_id is None else b',"event_id":%b' % json.dumps(event_id).encode()
-    return b'{"type":%b%b,"payload":%b}' % (json.dumps(event_type).encode(), named, payload)
+    id_member = b"" if event_id is None else b',"event_id":%b' % json.dumps(event_id).encode()
+    return b'{"type":%b%b,"payload":%b}' % (json.dumps(event_type).encode(), id_member, payload)
 
 
 def new_id() -> UUID:
@@ -67,62 +67,66 @@ def new_id() -> UUID:
 
 
 @dataclass(frozen=True, slots=True)
-class World:
+class Harness:
     """One gateway, with helpers to call it and to inspect its database."""
 
     dsn: str
     database: Database
     gateway: Gateway
-    endpoints: Endpoints
-    schemas: Schemas
-    receipts: Receipts
-    ear: Ear
+    endpoints: EndpointStore
+    schemas: SchemaStore
+    receipts: ReceiptReader
+    recorder: EventRecorder
     barrier: AdjustableBarrier
-    judge: Judge
-    credentials: Administration
+    validator_pool: ValidatorPool
+    credentials: CredentialFactory
     vault: Vault
 
     @classmethod
     @asynccontextmanager
-    async def over(
+    async def start(
         cls,
         dsn: str,
         *,
-        most_waiting: int = 10_000,
-        ambient: Ambient | None = None,
-        within: float | None = None,
+        max_waiting: int = 10_000,
+        runtime: Runtime | None = None,
+        timeout: float | None = None,
         quorum: int = 1,
         vault: Vault | None = None,
         is_private: bool = True,
         key_retention_seconds: float = 86_400.0,
-        judge: Judge | None = None,
+        validator_pool: ValidatorPool | None = None,
         **tuning: float,
-    ) -> AsyncIterator[World]:
+    ) -> AsyncIterator[Harness]:
         """Run a gateway on the database and drain it at the end.
 
         `tuning` sets fields of `AppendTuning`. A validator pool that is passed in stays open.
         """
         tuning = {"redone_seconds": DEADLINE, "void_seconds": DEADLINE, **tuning}
-        database = await until_available(partial(Database.connect, dsn, name="relay-tests", size=4, within=within))
-        vault, ear, world = vault or Vault([new_key()]), Ear(), ambient or real_ambient()
-        endpoints, schemas, own_judge = Endpoints(database, vault), Schemas(database), Judge(JUDGE_LIMITS)
-        judge = judge or own_judge
-        senders = senders_of(database, vault, world, is_private=is_private)
-        waiting = database  # With a quorum of one, the barrier needs no connection.
+        database = await until_available(partial(Database.connect, dsn, name="relay-tests", size=4, timeout=timeout))
+        vault, recorder, effective_runtime = vault or Vault([new_key()]), EventRecorder(), runtime or real_runtime()
+        endpoints, schemas, own_pool = (
+            EndpointStore(database, vault),
+            SchemaStore(database),
+            ValidatorPool(VALIDATOR_LIMITS),
+        )
+        validator_pool = validator_pool or own_pool
+        senders = make_senders(database, vault, effective_runtime, is_private=is_private)
+        barrier_database = database  # With a quorum of one, the barrier needs no connection.
         if quorum > 1:
-            waiting = await Database.connect(dsn, name=BARRIER, size=1, commits=Commits.AS_SERVER_SAYS)
-        barrier = AdjustableBarrier(waiting, quorum=quorum, ambient=world, emit=ear)
+            barrier_database = await Database.connect(dsn, name=BARRIER, size=1, commits=CommitMode.SERVER_DEFAULT)
+        barrier = AdjustableBarrier(barrier_database, quorum=quorum, runtime=effective_runtime, emit=recorder)
         if quorum > 1:
             await barrier.check()
         gateway = create_gateway(
             journal=Journal(database, key_retention_seconds=key_retention_seconds),
-            rulebook=Rulebook(endpoints, schemas, schemas, judge),
+            rules=IngestRules(endpoints, schemas, schemas, validator_pool),
             senders=senders,
             wakeups=WakeupSender(database),
-            ambient=world,
-            emit=ear,
+            runtime=effective_runtime,
+            emit=recorder,
             barrier=barrier,
-            limits=IngestLimits(MAX_PAYLOAD_BYTES, MAX_BATCH_BYTES, most_waiting, tuning=AppendTuning(**tuning)),
+            limits=IngestLimits(MAX_PAYLOAD_BYTES, MAX_BATCH_BYTES, max_waiting, tuning=AppendTuning(**tuning)),
         )
         try:
             async with barrier.running():
@@ -132,18 +136,18 @@ class World:
                     gateway,
                     endpoints,
                     schemas,
-                    Receipts(database),
-                    ear,
+                    ReceiptReader(database),
+                    recorder,
                     barrier,
-                    judge,
-                    Administration(database, vault),
+                    validator_pool,
+                    CredentialFactory(database, vault),
                     vault,
                 )
                 await gateway.drain(5.0)
         finally:
             await gateway.drain(5.0)
-            await own_judge.close()
-            await waiting.close()
+            await own_pool.close()
+            await barrier_database.close()
             await database.close()
 
     async def request(
@@ -164,8 +168,8 @@ class World:
 
     async def post_batch(self, body: bytes | Sequence[bytes], *headers: tuple[str, str]) -> Reply:
         """Post a batch, given as a complete body or as a sequence of elements."""
-        whole = body if isinstance(body, bytes) else b"[%b]" % b",".join(body)
-        return await self.request(headers=(JSON, *headers), body=whole, path=BATCH_PATH)
+        encoded = body if isinstance(body, bytes) else b"[%b]" % b",".join(body)
+        return await self.request(headers=(JSON, *headers), body=encoded, path=BATCH_PATH)
 
     async def subscribe(self, *patterns: str, name: str | None = None) -> UUID:
         """Create an endpoint for these type patterns, or for all types if none is given."""
@@ -180,7 +184,7 @@ class World:
     async def put_schema(self, name: str, schema: object) -> None:
         """Store a schema without validating it. Bytes are stored verbatim, and anything else as JSON."""
         text = schema if isinstance(schema, bytes) else json.dumps(schema).encode()
-        await self.schemas.put(TENANT, read_name(name), text)
+        await self.schemas.put(TENANT, parse_schema_name(name), text)
 
     async def sql(self, query: str, *arguments: object) -> list[asyncpg.Record]:
         async with self.database.connection() as connection:
@@ -197,7 +201,7 @@ class World:
         return not any(counts)
 
     @asynccontextmanager
-    async def appends_held(self) -> AsyncIterator[None]:
+    async def appends_blocked(self) -> AsyncIterator[None]:
         """Block all appends for the duration of the context, by locking the partition heads."""
         holder = await asyncpg.connect(self.dsn)
         try:
@@ -207,7 +211,7 @@ class World:
         finally:
             await holder.close()
 
-    async def until_an_append_waits(self) -> None:
+    async def until_append_blocks(self) -> None:
         """Wait until an append is blocked by `appends_blocked`."""
         async with asyncio.timeout(DEADLINE):
             while not await self.sql(
@@ -215,10 +219,10 @@ class World:
             ):
                 pass
 
-    async def until_waiting(self, events: int, posts: Sequence[asyncio.Task[Reply]] = ()) -> None:
+    async def until_queued(self, events: int, posts: Sequence[asyncio.Task[Reply]] = ()) -> None:
         """Wait until the queued events and the finished `posts` add up to `events`."""
 
-        async def they_wait() -> bool:
-            return len(self.gateway.appender._line) + sum(post.done() for post in posts) == events
+        async def are_queued() -> bool:
+            return len(self.gateway.appender._queue) + sum(post.done() for post in posts) == events
 
-        await eventually(they_wait, DEADLINE, f"{events} events are queued")
+        await eventually(are_queued, DEADLINE, f"{events} events are queued")

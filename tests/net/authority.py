@@ -38,35 +38,35 @@ class Identity:
         return context
 
 
-class Authority:
+class CertificateAuthority:
     """A certificate authority. `bundle` writes the CA file for clients."""
 
-    def __init__(self, issuer: "Authority | None" = None) -> None:
-        self.identity = self._sign("Authority of the tests", issuer, authority=True)
+    def __init__(self, issuer: "CertificateAuthority | None" = None) -> None:
+        self.identity = self._sign("Authority of the tests", issuer, is_ca=True)
 
-    def bundle(self, folder: Path) -> Path:
-        path = folder / "authorities.pem"
+    def bundle(self, directory: Path) -> Path:
+        path = directory / "authorities.pem"
         path.write_bytes(self.identity.certificate.public_bytes(serialization.Encoding.PEM))
         return path
 
     def issue(self, *names: str, expired: bool = False) -> Identity:
         return self._sign(names[0], self, names=names, expired=expired)
 
-    def sign_itself(self, name: str) -> Identity:
+    def self_signed(self, name: str) -> Identity:
         """Return a self-signed certificate for the hostname."""
         return self._sign(name, None, names=(name,))
 
     def _sign(
         self,
-        title: str,
-        issuer: "Authority | None",
+        common_name: str,
+        issuer: "CertificateAuthority | None",
         *,
         names: tuple[str, ...] = (),
-        authority: bool = False,
+        is_ca: bool = False,
         expired: bool = False,
     ) -> Identity:
         key = ec.generate_private_key(ec.SECP256R1())
-        subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, f"{title} {id(key)}")])
+        subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, f"{common_name} {id(key)}")])
         now = dt.datetime.now(dt.UTC)
         builder = (
             x509.CertificateBuilder()
@@ -76,7 +76,7 @@ class Authority:
             .serial_number(x509.random_serial_number())
             .not_valid_before(now - 10 * _DAY)
             .not_valid_after(now - _DAY if expired else now + _DAY)
-            .add_extension(x509.BasicConstraints(ca=authority, path_length=None), critical=True)
+            .add_extension(x509.BasicConstraints(ca=is_ca, path_length=None), critical=True)
         )
         if names:
             builder = builder.add_extension(

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 import uvloop
 
-from relay.domain.delivery.request import OutboundRequest, SendFacts
+from relay.domain.delivery.request import OutboundRequest, SendResult
 from relay.domain.egress.policy import EgressPolicy
 from relay.net import HttpSender, ResolverLimits, SendLimits
 from tests.support.scripted_dns import scripted_resolver
@@ -21,17 +21,17 @@ from tests.support.scripted_dns import scripted_resolver
 DEADLINE_SECONDS = 60.0
 DESCRIPTORS = Path("/proc/self/fd")
 
-OPEN = EgressPolicy(allow_private=True, require_https=False, allowed_ports=None)
+PERMISSIVE_POLICY = EgressPolicy(allow_private=True, require_https=False, allowed_ports=None)
 """A development policy that allows loopback, any port and plain HTTP."""
 
 ONE_ADDRESS = EgressPolicy(require_https=False, allowed_ports=None, allow_cidrs=(ip_network("127.0.0.1/32"),))
 """A policy that allows only 127.0.0.1, so that 127.0.0.2 can stand in for a forbidden address."""
 
-PATIENT = SendLimits(
+LONG_TIMEOUTS = SendLimits(
     connect_seconds=30.0,
     silence_seconds=30.0,
     stall_seconds=math.inf,
-    resolver=ResolverLimits(answer_seconds=30.0, second_family_seconds=30.0, failure_seconds=60.0),
+    resolver=ResolverLimits(timeout_seconds=30.0, second_family_seconds=30.0, failure_seconds=60.0),
 )
 """Timeouts that a busy machine does not reach. Each test shortens only the one that it checks."""
 
@@ -59,13 +59,13 @@ def request(
 
 
 @dataclass(slots=True)
-class Sending:
+class SenderHarness:
     """A running sender. `batches` holds the size of each result batch, and `errors` the reported exceptions."""
 
     sender: HttpSender[int]
-    results: dict[int, "asyncio.Future[SendFacts]"] = field(default_factory=dict)
+    results: dict[int, "asyncio.Future[SendResult]"] = field(default_factory=dict)
     batches: list[int] = field(default_factory=list)
-    faults: list[tuple[str, BaseException]] = field(default_factory=list)
+    errors: list[tuple[str, BaseException]] = field(default_factory=list)
     submitted: int = 0
     skipped: float = 0.0
 
@@ -82,7 +82,7 @@ class Sending:
                 await self.skip(step)
         return future.result()
 
-    def begin(self, *requests: OutboundRequest) -> "list[asyncio.Future[SendFacts]]":
+    def submit(self, *requests: OutboundRequest) -> "list[asyncio.Future[SendResult]]":
         numbers = range(self.submitted, self.submitted + len(requests))
         self.submitted += len(requests)
         for number in numbers:
@@ -90,54 +90,58 @@ class Sending:
         self.sender.submit(list(zip(numbers, requests, strict=True)))
         return [self.results[number] for number in numbers]
 
-    async def send_all(self, *requests: OutboundRequest) -> list[SendFacts]:
+    async def send_all(self, *requests: OutboundRequest) -> list[SendResult]:
         async with asyncio.timeout(DEADLINE_SECONDS):
-            return await asyncio.gather(*self.begin(*requests))
+            return await asyncio.gather(*self.submit(*requests))
 
-    async def in_turn(self, *requests: OutboundRequest, at_once: int) -> AsyncIterator[SendFacts]:
+    async def send_in_batches(self, *requests: OutboundRequest, batch_size: int) -> AsyncIterator[SendResult]:
         """Send the requests in batches of `batch_size` and yield their results."""
-        for start in range(0, len(requests), at_once):
-            for facts in await self.send_all(*requests[start : start + at_once]):
-                yield facts
+        for start in range(0, len(requests), batch_size):
+            for result in await self.send_all(*requests[start : start + batch_size]):
+                yield result
 
-    async def send(self, one: OutboundRequest) -> SendFacts:
+    async def send(self, one: OutboundRequest) -> SendResult:
         return (await self.send_all(one))[0]
 
-    async def post(self, url: str, body: bytes = b"{}", *headers: tuple[str, str], seconds: float = 30.0) -> SendFacts:
+    async def post(self, url: str, body: bytes = b"{}", *headers: tuple[str, str], seconds: float = 30.0) -> SendResult:
         return await self.send(request(url, body, *headers, seconds=seconds))
 
-    def deliver(self, batch: list[tuple[int, SendFacts]]) -> None:
+    def on_results(self, batch: list[tuple[int, SendResult]]) -> None:
         self.batches.append(len(batch))
-        for number, facts in batch:
-            self.results.pop(number).set_result(facts)
+        for number, result in batch:
+            self.results.pop(number).set_result(result)
 
 
 @contextlib.asynccontextmanager
 async def sending(
-    *, policy: EgressPolicy = OPEN, limits: SendLimits = PATIENT, dns: str | None = None, close_within: float = 1.0
-) -> AsyncIterator[Sending]:
+    *,
+    policy: EgressPolicy = PERMISSIVE_POLICY,
+    limits: SendLimits = LONG_TIMEOUTS,
+    dns: str | None = None,
+    close_timeout: float = 1.0,
+) -> AsyncIterator[SenderHarness]:
     """Run a sender for the duration of the block, then assert that it reported no errors."""
     if dns is not None:
         limits = replace(limits, resolver=replace(limits.resolver, servers=(dns,)))
-    here: Sending
+    harness: SenderHarness
     with scripted_resolver(limits) as scripted:
         sender: HttpSender[int] = HttpSender(
             policy=policy,
             limits=scripted,
-            clock=lambda: time.monotonic() + here.skipped,
-            deliver=lambda batch: here.deliver(batch),  # noqa: PLW0108 - The harness is assigned later.
-            on_fault=lambda sentence, fault: here.faults.append((sentence, fault)),
+            clock=lambda: time.monotonic() + harness.skipped,
+            on_results=lambda batch: harness.on_results(batch),  # noqa: PLW0108 - The harness is assigned later.
+            on_error=lambda message, fault: harness.errors.append((message, fault)),
         )
-        here = Sending(sender)
+        harness = SenderHarness(sender)
         await sender.start()
         try:
-            yield here
+            yield harness
         finally:
-            await sender.close(close_within)
-    assert here.faults == []
+            await sender.close(close_timeout)
+    assert harness.errors == []
 
 
 @pytest.fixture
-def quick() -> SendLimits:
+def short_read_timeout() -> SendLimits:
     """Return limits under which a silent endpoint times out quickly."""
-    return replace(PATIENT, silence_seconds=0.2, sweep_seconds=SWEEP_SECONDS)
+    return replace(LONG_TIMEOUTS, silence_seconds=0.2, sweep_seconds=SWEEP_SECONDS)

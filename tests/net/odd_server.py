@@ -12,7 +12,7 @@ import sys
 from asyncio import StreamReader, StreamWriter
 
 UNREAD = b"HTTP/1.1 200 OK\r\nContent-Length: 1000000\r\n\r\n" + b"x" * 200_000
-LINGER_NOT = (1).to_bytes(4, sys.byteorder) + (0).to_bytes(4, sys.byteorder)
+NO_LINGER = (1).to_bytes(4, sys.byteorder) + (0).to_bytes(4, sys.byteorder)
 OK = b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"
 SO_LINGER, SOL_SOCKET = 13, 1
 
@@ -25,19 +25,19 @@ async def serve(reader: StreamReader, writer: StreamWriter) -> None:
     try:
         while head := await reader.readuntil(b"\r\n\r\n"):
             await reader.readexactly(int(head.lower().partition(b"content-length: ")[2].split(b"\r\n")[0]))
-            way = head.split(b" ", 2)[1]
-            if way == b"/reset":
-                writer.get_extra_info("socket").setsockopt(SOL_SOCKET, SO_LINGER, LINGER_NOT)
+            path = head.split(b" ", 2)[1]
+            if path == b"/reset":
+                writer.get_extra_info("socket").setsockopt(SOL_SOCKET, SO_LINGER, NO_LINGER)
                 writer.transport.abort()
                 return
-            writer.write(UNREAD if way == b"/unread" else OK)
+            writer.write(UNREAD if path == b"/unread" else OK)
     except (OSError, asyncio.IncompleteReadError):
         writer.transport.abort()  # The client disconnected.
     finally:
         _open.discard(writer)
 
 
-async def say_nothing(reader: StreamReader, writer: StreamWriter) -> None:
+async def serve_silently(reader: StreamReader, writer: StreamWriter) -> None:
     _open.add(writer)
     try:
         while await reader.read(65536):
@@ -55,7 +55,7 @@ async def main(certificate: str, key: str) -> None:
     servers = {
         "plain": await asyncio.start_server(serve, "127.0.0.1", 0, backlog=1024),
         "tls": await asyncio.start_server(serve, "127.0.0.1", 0, backlog=1024, ssl=context),
-        "mute": await asyncio.start_server(say_nothing, "127.0.0.1", 0, backlog=1024),
+        "mute": await asyncio.start_server(serve_silently, "127.0.0.1", 0, backlog=1024),
     }
     print(json.dumps({name: each.sockets[0].getsockname()[1] for name, each in servers.items()}), flush=True)  # noqa: T201 - The parent reads the ports from stdout.
     await asyncio.to_thread(sys.stdin.read)

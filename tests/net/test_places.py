@@ -11,75 +11,75 @@ from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, rule
 
-from relay.net.connection_limiter import Origin, Places
+from relay.net.connection_limiter import ConnectionLimiter, Origin
 
 TOTAL, PER_ORIGIN = 4, 2
 ORIGINS = range(3)
 
 
-class Lines(RuleBasedStateMachine):
+class LimiterMachine(RuleBasedStateMachine):
     """A state machine that compares the limiter with a list: the first waiter whose origin has capacity goes next."""
 
     def __init__(self) -> None:
         super().__init__()
-        self.places: Places[tuple[int, int]] = Places(total=TOTAL, per_origin=PER_ORIGIN)
+        self.limiter: ConnectionLimiter[tuple[int, int]] = ConnectionLimiter(total=TOTAL, per_origin=PER_ORIGIN)
         self.origins: list[Origin[tuple[int, int]]] = [Origin() for _ in ORIGINS]
-        self.line: list[tuple[int, int]] = []
-        self.on_wire: list[int] = []
+        self.waiters: list[tuple[int, int]] = []
+        self.active: list[int] = []
         self.count = 0
 
-    def room(self, number: int) -> bool:
-        return len(self.on_wire) < TOTAL and self.on_wire.count(number) < PER_ORIGIN
+    def has_capacity(self, number: int) -> bool:
+        return len(self.active) < TOTAL and self.active.count(number) < PER_ORIGIN
 
     @rule(number=st.sampled_from(ORIGINS))
     def arrive(self, number: int) -> None:
-        assert self.places.has_room(self.origins[number]) is self.room(number)
-        if self.room(number):
-            self.places.take(self.origins[number])
-            self.on_wire.append(number)
+        assert self.limiter.has_capacity(self.origins[number]) is self.has_capacity(number)
+        if self.has_capacity(number):
+            self.limiter.acquire(self.origins[number])
+            self.active.append(number)
         else:
             self.count += 1
-            self.line.append((number, self.count))
-            self.places.wait(self.origins[number], self.line[-1])
+            self.waiters.append((number, self.count))
+            self.limiter.enqueue(self.origins[number], self.waiters[-1])
 
-    @precondition(lambda self: self.on_wire)
+    @precondition(lambda self: self.active)
     @rule(data=st.data(), takes=st.booleans())
-    def leave(self, data: Any, takes: bool) -> None:
-        number = data.draw(st.sampled_from(sorted(set(self.on_wire))))
-        self.on_wire.remove(number)
-        self.places.give_back(self.origins[number])
-        while (item := self.places.next()) is not None:
-            assert item == next(each for each in self.line if self.room(each[0]))
-            self.line.remove(item)
-            if takes:  # Otherwise the request failed before it started.
-                self.places.take(self.origins[item[0]])
-                self.on_wire.append(item[0])
-        assert not any(self.room(number) for number, _ in self.line)
+    def leave(self, data: Any, acquires: bool) -> None:
+        number = data.draw(st.sampled_from(sorted(set(self.active))))
+        self.active.remove(number)
+        self.limiter.release(self.origins[number])
+        while (item := self.limiter.next()) is not None:
+            assert item == next(each for each in self.waiters if self.has_capacity(each[0]))
+            self.waiters.remove(item)
+            if acquires:  # Otherwise the request failed before it started.
+                self.limiter.acquire(self.origins[item[0]])
+                self.active.append(item[0])
+        assert not any(self.has_capacity(number) for number, _ in self.waiters)
 
     @rule(kept=st.integers(1, 5))
-    def grow_late(self, kept: int) -> None:
-        late = [each for each in self.line if each[1] % kept]
-        assert sorted(self.places.take_out(lambda each: bool(each[1] % kept))) == sorted(late)
-        self.line = [each for each in self.line if each not in late]
+    def expire(self, kept: int) -> None:
+        expired = [each for each in self.waiters if each[1] % kept]
+        assert sorted(self.limiter.remove_expired(lambda each: bool(each[1] % kept))) == sorted(expired)
+        self.waiters = [each for each in self.waiters if each not in expired]
 
     @invariant()
-    def counts_are_those_of_the_model(self) -> None:
-        assert self.places.on_wire == len(self.on_wire)
-        assert self.places.anyone_waits is bool(self.line)
+    def counts_match_model(self) -> None:
+        assert self.limiter.active == len(self.active)
+        assert self.limiter.has_waiters is bool(self.waiters)
 
 
-TestLines = Lines.TestCase
-TestLines.settings = settings(max_examples=60, stateful_step_count=40, deadline=None)
+TestLimiter = LimiterMachine.TestCase
+TestLimiter.settings = settings(max_examples=60, stateful_step_count=40, deadline=None)
 
 
-def calls_of_handing_a_place_on(waiting: int) -> int:
-    places: Places[int] = Places(total=2, per_origin=1)
+def count_handoff_calls(waiting: int) -> int:
+    limiter: ConnectionLimiter[int] = ConnectionLimiter(total=2, per_origin=1)
     full, other = Origin[int](), Origin[int]()
-    places.take(full)
-    places.take(other)
+    limiter.acquire(full)
+    limiter.acquire(other)
     for number in range(waiting):
-        places.wait(full, number)
-        places.wait(other, number)
+        limiter.enqueue(full, number)
+        limiter.enqueue(other, number)
     calls = 0
 
     def count(_frame: object, event: str, _arg: object) -> None:
@@ -89,8 +89,8 @@ def calls_of_handing_a_place_on(waiting: int) -> int:
     gc.disable()  # Collecting other tests' garbage would add to the count.
     sys.setprofile(count)
     try:
-        places.give_back(other)
-        item = places.next()
+        limiter.release(other)
+        item = limiter.next()
     finally:
         sys.setprofile(None)
         gc.enable()
@@ -99,5 +99,5 @@ def calls_of_handing_a_place_on(waiting: int) -> int:
 
 
 @pytest.mark.parametrize("waiting", [100, 5000])
-def test_handing_a_place_on_costs_the_same_however_many_wait(waiting: int) -> None:
-    assert calls_of_handing_a_place_on(waiting) == calls_of_handing_a_place_on(2)
+def test_slot_handoff_cost_is_independent_of_queue_length(waiting: int) -> None:
+    assert count_handoff_calls(waiting) == count_handoff_calls(2)

@@ -9,10 +9,10 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from relay.domain.delivery.request import ErrorClass
-from relay.domain.egress.rejection import RefusalReason
+from relay.domain.egress.rejection import EgressRejectionReason
 from relay.net import errors
-from relay.net.request import Unsendable, header_lines
-from relay.net.response import MAX_CHARACTERS, MAX_HEADERS, has_two_lengths, is_complete, read_headers
+from relay.net.request import UnsendableRequest, header_lines
+from relay.net.response import MAX_HEADER_BYTES, MAX_HEADERS, has_conflicting_framing, is_complete, parse_headers
 
 OTHER_PROTOCOLS = ("FTP", "TFTP", "LDAP", "TELNET", "RTSP", "SSH", "MULTI", "QUOTE", "CHUNK", "REMOTE", "FILE_COULDNT")
 
@@ -26,30 +26,30 @@ HTTP_CODES_IN_PYCURL = sorted(
 
 
 @given(st.lists(st.binary(max_size=80), max_size=30))
-def test_no_bytes_make_reading_a_head_fail(lines: list[bytes]) -> None:
-    headers = read_headers(lines)
+def test_header_parsing_accepts_any_bytes(lines: list[bytes]) -> None:
+    headers = parse_headers(lines)
     assert len(headers) <= MAX_HEADERS
     assert all(name == name.lower() for name, _ in headers)
     is_complete(lines)
-    has_two_lengths(lines)
+    has_conflicting_framing(lines)
 
 
-def test_a_giant_head_is_kept_within_bounds() -> None:
+def test_huge_headers_are_truncated() -> None:
     lines = [b"HTTP/1.1 500 No\r\n", *[b"X-%d: %s\r\n" % (n, b"a" * 500) for n in range(1000)], b"\r\n"]
-    headers = read_headers(lines)
+    headers = parse_headers(lines)
     assert 0 < len(headers) <= MAX_HEADERS
-    assert sum(len(name) + len(value) for name, value in headers) <= MAX_CHARACTERS
+    assert sum(len(name) + len(value) for name, value in headers) <= MAX_HEADER_BYTES
 
 
 def test_trailers_are_not_headers() -> None:
     lines = [b"HTTP/1.1 500 No\r\n", b"A: 1\r\n", b"\r\n", b"Retry-After: 5\r\n"]
-    assert read_headers(lines) == (("a", "1"),)
+    assert parse_headers(lines) == (("a", "1"),)
     assert is_complete(lines)
 
 
-def test_only_the_last_of_several_heads_counts() -> None:
+def test_only_final_response_headers_count() -> None:
     lines = [b"HTTP/1.1 103 Early\r\n", b"A: 1\r\n", b"\r\n", b"HTTP/1.1 500 No\r\n", b"B: 2\r\n"]
-    assert read_headers(lines) == (("b", "2"),)
+    assert parse_headers(lines) == (("b", "2"),)
     assert not is_complete(lines)
 
 
@@ -61,8 +61,8 @@ def test_only_the_last_of_several_heads_counts() -> None:
         ([b"HTTP/1.1 200 OK\r\n", b"Content-Length: 1\r\n", b"X: transfer-encoding:\r\n", b"\r\n"], False),
     ],
 )
-def test_two_lengths_are_noticed_in_any_spelling(head: list[bytes], *, both: bool) -> None:
-    assert has_two_lengths(head) is both
+def test_conflicting_framing_is_detected_case_insensitively(head: list[bytes], *, both: bool) -> None:
+    assert has_conflicting_framing(head) is both
 
 
 @given(
@@ -83,16 +83,16 @@ def test_each_header_becomes_one_line(headers: list[tuple[str, str]]) -> None:
 
 
 @given(st.text(max_size=20), st.text(max_size=20))
-def test_whatever_is_given_no_line_breaks_out(name: str, value: str) -> None:
+def test_header_injection_is_impossible(name: str, value: str) -> None:
     try:
         lines = header_lines(((name, value),))
-    except Unsendable:
+    except UnsendableRequest:
         return
     assert not any(character in line for line in lines for character in "\r\n\0")
 
 
 @pytest.mark.parametrize("code", HTTP_CODES_IN_PYCURL)
-def test_every_error_of_libcurl_that_concerns_http_is_in_the_table(code: int) -> None:
+def test_every_http_error_code_of_libcurl_is_classified(code: int) -> None:
     irrelevant = {
         pycurl.E_ALREADY_COMPLETE,  # Obsolete codes that libcurl no longer returns.
         pycurl.E_BAD_CALLING_ORDER,
@@ -114,7 +114,7 @@ def test_every_error_of_libcurl_that_concerns_http_is_in_the_table(code: int) ->
     assert code in errors.CLASSES or code in irrelevant
 
 
-def test_an_unknown_error_is_the_peers() -> None:
+def test_unknown_error_code_is_protocol_error() -> None:
     assert errors.error_class(12345, 0, "") is ErrorClass.PROTOCOL
 
 
@@ -129,15 +129,17 @@ def test_an_unknown_error_is_the_peers() -> None:
         (0, ErrorClass.LOCAL),
     ],
 )
-def test_the_system_tells_why_no_connection_was_made(system_error: int, expected: ErrorClass) -> None:
+def test_connect_error_is_classified_by_errno(system_error: int, expected: ErrorClass) -> None:
     assert errors.error_class(pycurl.E_COULDNT_CONNECT, system_error, "Failed to connect") is expected
 
 
-def test_every_reason_of_refusal_has_its_class() -> None:
-    of_address = {reason for reason in RefusalReason if errors.refused_class(reason) is ErrorClass.REFUSED_ADDRESS}
-    assert RefusalReason.METADATA in of_address
-    assert RefusalReason.PORT not in of_address
-    assert {errors.refused_class(reason) for reason in RefusalReason} == {
+def test_every_rejection_reason_has_error_class() -> None:
+    address_reasons = {
+        reason for reason in EgressRejectionReason if errors.rejection_class(reason) is ErrorClass.REFUSED_ADDRESS
+    }
+    assert EgressRejectionReason.METADATA in address_reasons
+    assert EgressRejectionReason.PORT not in address_reasons
+    assert {errors.rejection_class(reason) for reason in EgressRejectionReason} == {
         ErrorClass.REFUSED_URL,
         ErrorClass.REFUSED_ADDRESS,
     }

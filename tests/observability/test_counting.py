@@ -9,15 +9,15 @@ import pytest
 from relay.domain.delivery.circuit_breaker import BreakerState
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import DeferralReason, HandBackReason, OutcomeClass
-from relay.domain.events.ingest_failure import FailureReason
+from relay.domain.events.ingest_failure import IngestFailureReason
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.telemetry import events as t
 from relay.domain.telemetry import maintenance as h
 from relay.observability.metrics import Metrics, definitions
-from relay.observability.metrics.collector import NOT_COUNTED, Counting
-from relay.observability.metrics.consumer_labels import Roster
-from relay.observability.metrics.definitions import Kind, Metric
-from relay.observability.metrics.layout import closed_series, lay_out
+from relay.observability.metrics.collector import NOT_COUNTED, MetricsListener
+from relay.observability.metrics.consumer_labels import ConsumerLabels
+from relay.observability.metrics.definitions import Metric, MetricType
+from relay.observability.metrics.layout import build_layout, label_combinations
 from tests.observability.reading import scrape
 from tests.support.facts import attempt
 
@@ -45,7 +45,7 @@ def metrics_of(process: t.Process, consumers: int = 10) -> Metrics:
     return Metrics(process, consumers=consumers, clock=lambda: NOW)
 
 
-def _name(value: object) -> str:
+def _test_id(value: object) -> str:
     if isinstance(value, type):
         return value.__name__
     return str(value) if isinstance(value, t.Process) else type(value).__name__
@@ -55,7 +55,7 @@ def _name(value: object) -> str:
     ("process", "happening", "expected"),
     [
         (GATEWAY, t.RequestRefused(t.RejectReason.SIZE), {"gateway_rejects_total{reason=size}": 1}),
-        (GATEWAY, t.RequestFailed(FailureReason.INTERNAL), {"gateway_failures_total{reason=internal}": 1}),
+        (GATEWAY, t.RequestFailed(IngestFailureReason.INTERNAL), {"gateway_failures_total{reason=internal}": 1}),
         (GATEWAY, t.RequestServed(0.004), {"gateway_request_seconds_count": 1, "gateway_request_seconds_sum": 0.004}),
         (GATEWAY, t.IdempotentReplay(), {"idempotent_replays_total": 1}),
         (GATEWAY, t.AppendCommitted(2, 4, (0.006, 0.009)),
@@ -100,33 +100,33 @@ def _name(value: object) -> str:
           "relay_partitions_ahead{table=journal}": 14, "relay_partitions_ahead{table=delivery_attempts}": 13,
           "dlq_depth{consumer=billing}": 4, "dlq_depth{consumer=ledger}": 3, "relay_breaker_open{consumer=ledger}": 1}),
     ],
-    ids=_name,
+    ids=_test_id,
 )  # fmt: skip
-def test_what_happened_moves_these_numbers_and_no_others(
-    process: t.Process, happening: t.Happening, expected: dict[str, float]
+def test_event_changes_only_its_own_metrics(
+    process: t.Process, happening: t.TelemetryEvent, expected: dict[str, float]
 ) -> None:
     metrics = metrics_of(process)
     metrics.listener(happening)
-    moved = {
+    changed = {
         name + ("{" + ",".join(f"{key}={value}" for key, value in labels) + "}" if labels else ""): value
         for (name, labels), value in scrape(metrics).values.items()
         if value and not isnan(value) and not name.endswith("_bucket")
     }
-    assert moved == expected
+    assert changed == expected
 
 
-def test_every_kind_of_happening_is_counted_or_listed_as_not_counted() -> None:
-    layout = lay_out(DISPATCHER, 1)
+def test_every_event_type_is_counted_or_explicitly_excluded() -> None:
+    layout = build_layout(DISPATCHER, 1)
     cells = memoryview(bytearray(layout.size * 8)).cast("d")
-    counted = set(Counting(layout, cells, Roster(1), lambda: NOW).table())
-    assert counted | NOT_COUNTED == set(t.KINDS)
+    counted = set(MetricsListener(layout, cells, ConsumerLabels(1), lambda: NOW).handler_table())
+    assert counted | NOT_COUNTED == set(t.EVENT_TYPES)
     assert not counted & NOT_COUNTED
 
 
 @pytest.mark.parametrize("process", t.Process)
-@pytest.mark.parametrize("kind", sorted(NOT_COUNTED, key=_name), ids=_name)
-def test_what_is_not_counted_moves_nothing(process: t.Process, kind: type[t.Happening]) -> None:
-    example: dict[type[t.Happening], t.Happening] = {
+@pytest.mark.parametrize("kind", sorted(NOT_COUNTED, key=_test_id), ids=_test_id)
+def test_excluded_event_changes_no_metric(process: t.Process, kind: type[t.TelemetryEvent]) -> None:
+    example: dict[type[t.TelemetryEvent], t.TelemetryEvent] = {
         t.EventsAccepted: t.EventsAccepted(1, 2, 1),
         t.QuorumLost: t.QuorumLost("no standby confirms"),
         t.QuorumRegained: t.QuorumRegained(1.5),
@@ -148,7 +148,7 @@ def test_what_is_not_counted_moves_nothing(process: t.Process, kind: type[t.Happ
     assert {value for value in scrape(metrics).values.values() if not isnan(value)} == {0.0}
 
 
-def test_a_process_leaves_alone_what_only_the_other_one_exports() -> None:
+def test_process_ignores_metrics_of_other_role() -> None:
     metrics = metrics_of(GATEWAY)
     metrics.listener(t.LeasesReaped(1))
     metrics.listener(t.LoopStarted(t.Loop.REAPER))
@@ -156,19 +156,19 @@ def test_a_process_leaves_alone_what_only_the_other_one_exports() -> None:
 
 
 @pytest.mark.parametrize("process", t.Process)
-def test_every_label_value_stands_at_zero_before_anything_happens(process: t.Process) -> None:
+def test_every_series_starts_at_zero(process: t.Process) -> None:
     start = scrape(metrics_of(process))
     for metric in definitions.exported_by(process):
-        for closed in closed_series(metric):
+        for closed in label_combinations(metric):
             values = (*(["other"] if metric.has_consumer else []), *closed)
             labels = dict(zip((label.name for label in metric.labels), values, strict=True))
-            name = metric.name + ("_count" if metric.kind is Kind.HISTOGRAM else "")
+            name = metric.name + ("_count" if metric.kind is MetricType.HISTOGRAM else "")
             value = start.value(name, **labels)
             assert isnan(value) if metric is definitions.QUEUE_AGE else value == 0.0
     assert start.value("dlq_inflow_total", consumer="", reason="no_route") == 0.0
 
 
-def test_a_batch_of_attempts_is_counted_by_class_and_time() -> None:
+def test_attempts_are_counted_by_outcome_and_duration() -> None:
     metrics = metrics_of(DISPATCHER)
     failed = attempt(delivery=None, send=3.0)._replace(outcome_class=OutcomeClass.RETRYABLE)
     metrics.listener(t.attempts_recorded([attempt(), attempt(), failed], 0.002))
@@ -185,7 +185,7 @@ def test_a_batch_of_attempts_is_counted_by_class_and_time() -> None:
     ("seconds", "smallest"),
     [(0.01, "0.01"), (0.010001, "0.025"), (0.0, "0.001"), (60.0, "60.0"), (60.1, "+Inf"), (inf, "+Inf")],
 )
-def test_a_time_lies_in_the_first_bucket_whose_bound_it_does_not_pass(seconds: float, smallest: str) -> None:
+def test_duration_falls_in_first_bucket_that_holds_it(seconds: float, smallest: str) -> None:
     metrics = metrics_of(DISPATCHER)
     metrics.listener(t.attempts_recorded([attempt(send=seconds)], 0.0))
     read = scrape(metrics)
@@ -195,7 +195,7 @@ def test_a_time_lies_in_the_first_bucket_whose_bound_it_does_not_pass(seconds: f
 
 
 @pytest.mark.parametrize("seconds", [-0.5, nan])
-def test_a_time_that_cannot_be_counts_as_none(seconds: float) -> None:
+def test_invalid_duration_counts_as_zero(seconds: float) -> None:
     metrics = metrics_of(DISPATCHER)
     metrics.listener(t.attempts_recorded([attempt(delivery=seconds)], 0.0))
     read = scrape(metrics)
@@ -203,23 +203,23 @@ def test_a_time_that_cannot_be_counts_as_none(seconds: float) -> None:
     assert read.value("relay_delivery_seconds_bucket", le="0.005") == 1
 
 
-def test_a_consumer_has_its_dead_letter_series_from_its_first_attempt_on() -> None:
+def test_first_attempt_creates_consumer_dead_letter_series() -> None:
     metrics = metrics_of(DISPATCHER)
     metrics.listener(t.attempts_recorded([attempt("ledger")], 0.0))
     assert scrape(metrics).value("dlq_inflow_total", consumer="ledger", reason="exhausted") == 0
 
 
-def test_a_consumer_that_is_introduced_stands_at_zero() -> None:
+def test_registered_consumer_starts_at_zero() -> None:
     metrics = metrics_of(DISPATCHER)
-    metrics.introduce(["ledger", "billing"])
+    metrics.register_consumers(["ledger", "billing"])
     read = scrape(metrics)
     assert read.value("relay_breaker_open", consumer="ledger") == 0
     assert read.value("dlq_depth", consumer="billing") == 0
 
 
-def test_consumers_past_the_limit_are_one_series() -> None:
+def test_consumers_beyond_limit_share_one_series() -> None:
     metrics = metrics_of(DISPATCHER, consumers=1)
-    metrics.introduce(["billing", "ledger"])
+    metrics.register_consumers(["billing", "ledger"])
     metrics.listener(t.attempts_recorded([attempt("ledger"), attempt("audit")], 0.0))
     for consumer in ("billing", "ledger", "audit"):
         metrics.listener(t.DeadLettered(consumer, DeadReason.EXHAUSTED))
@@ -232,13 +232,13 @@ def test_consumers_past_the_limit_are_one_series() -> None:
     assert not read.has("dlq_depth", consumer="ledger")
 
 
-def test_series_of_two_tenants_with_one_name_are_summed() -> None:
+def test_same_consumer_name_in_two_tenants_is_summed() -> None:
     metrics = metrics_of(DISPATCHER)
     metrics.listener(_report(dead_by_consumer=(("billing", 4), ("billing", 2))))
     assert scrape(metrics).value("dlq_depth", consumer="billing") == 6
 
 
-def test_a_report_replaces_the_one_before_it() -> None:
+def test_queue_report_replaces_previous_one() -> None:
     metrics = metrics_of(DISPATCHER)
     metrics.listener(REPORT)
     metrics.listener(_report(dead_by_consumer=(("billing", 1),), open_breakers=(), unaccounted=2))
@@ -248,7 +248,7 @@ def test_a_report_replaces_the_one_before_it() -> None:
     assert read.value("relay_unaccounted_deliveries") == 2
 
 
-def test_an_empty_queue_has_no_age() -> None:
+def test_empty_queue_has_no_age() -> None:
     metrics = metrics_of(DISPATCHER)
     metrics.listener(_report(oldest_pending_age=0.0))
     assert scrape(metrics).value("relay_queue_oldest_pending_age_seconds") == 0
@@ -256,7 +256,7 @@ def test_an_empty_queue_has_no_age() -> None:
     assert isnan(scrape(metrics).value("relay_queue_oldest_pending_age_seconds"))
 
 
-def test_who_no_longer_reports_shows_no_rows_as_its_own() -> None:
+def test_queue_gauges_reset_when_reporting_ends() -> None:
     metrics = metrics_of(DISPATCHER)
     metrics.listener(REPORT)
     metrics.listener(h.ReportingEnded())
@@ -266,7 +266,7 @@ def test_who_no_longer_reports_shows_no_rows_as_its_own() -> None:
     assert isnan(read.value("relay_queue_oldest_pending_age_seconds"))
 
 
-def test_a_loop_that_starts_again_without_a_success_stays_silent() -> None:
+def test_loop_restart_does_not_count_as_success() -> None:
     times = iter([100.0, 200.0])
     metrics = Metrics(DISPATCHER, clock=lambda: next(times))
     metrics.listener(t.LoopStarted(t.Loop.PRUNER))
@@ -283,9 +283,9 @@ def _report(**changed: object) -> h.QueueMeasured:
     return make(**(fields | changed))
 
 
-def test_the_example_report_fills_every_reported_gauge() -> None:
-    reported: set[Metric] = {metric for metric in definitions.TABLE if metric.merge is definitions.Merge.REPORT}
+def test_example_report_sets_every_reported_gauge() -> None:
+    reported: set[Metric] = {metric for metric in definitions.ALL_METRICS if metric.merge is definitions.Merge.REPORT}
     metrics = metrics_of(DISPATCHER)
     metrics.listener(_report(unaccounted=9))
-    moved = {name for (name, _), value in scrape(metrics).values.items() if value}
-    assert moved == {metric.name for metric in reported}
+    changed = {name for (name, _), value in scrape(metrics).values.items() if value}
+    assert changed == {metric.name for metric in reported}

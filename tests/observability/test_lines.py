@@ -6,18 +6,26 @@ from uuid import UUID
 
 import pytest
 
-from relay.domain.delivery.attempt import AckFact
+from relay.domain.delivery.attempt import AckTelemetry
 from relay.domain.delivery.circuit_breaker import BreakerState
 from relay.domain.delivery.lifecycle import DeadReason
-from relay.domain.delivery.outcome import Bury, HandBack, HandBackReason, OutcomeClass, OutcomeReason, Received, Retry
-from relay.domain.events.ingest_failure import FailureReason
+from relay.domain.delivery.outcome import (
+    HandBack,
+    HandBackReason,
+    MoveToDeadLetters,
+    OutcomeClass,
+    OutcomeReason,
+    Received,
+    Retry,
+)
+from relay.domain.events.ingest_failure import IngestFailureReason
 from relay.domain.telemetry import events as t
-from relay.observability.logs.formatting import Told
-from relay.observability.logs.listener import LEVELS, MOST_SHOWN, log_listener
+from relay.observability.logs.formatting import LogEntry
+from relay.observability.logs.listener import LEVELS, MAX_LIST_ITEMS, log_listener
 from tests.support.facts import DELIVERY, RECEIPT, attempt
 
 
-class Kept(logging.Handler):
+class RecordingHandler(logging.Handler):
     """A logging handler that stores its records."""
 
     def __init__(self) -> None:
@@ -27,7 +35,7 @@ class Kept(logging.Handler):
     def emit(self, record: logging.LogRecord) -> None:
         self.records.append(record)
 
-    def told(self) -> list[tuple[str, str]]:
+    def events(self) -> list[tuple[str, str]]:
         """Return the level and event name of each record."""
         return [(record.levelname, record.getMessage()) for record in self.records]
 
@@ -43,9 +51,9 @@ def logger() -> Iterator[logging.Logger]:
 
 
 @pytest.fixture
-def kept(logger: logging.Logger) -> Kept:
+def recorded(logger: logging.Logger) -> RecordingHandler:
     """Record the logger's output."""
-    handler = Kept()
+    handler = RecordingHandler()
     logger.addHandler(handler)
     return handler
 
@@ -55,34 +63,36 @@ RECEIVED = attempt(verdict=Received())
 RETRIED = attempt(
     verdict=Retry(2.1234, OutcomeReason.TIMED_OUT), outcome=OutcomeClass.RETRYABLE, status=None, send=0.0214
 )
-BURIED = attempt(
-    verdict=Bury(DeadReason.EXHAUSTED, OutcomeReason.SERVER_ERROR), outcome=OutcomeClass.RETRYABLE, status=503
+DEAD_LETTERED = attempt(
+    verdict=MoveToDeadLetters(DeadReason.EXHAUSTED, OutcomeReason.SERVER_ERROR),
+    outcome=OutcomeClass.RETRYABLE,
+    status=503,
 )
 HANDED_BACK = attempt(verdict=HandBack(HandBackReason.LOCAL), outcome=OutcomeClass.DEFERRED, status=None)
 
 
-def test_every_kind_of_happening_has_a_level() -> None:
-    assert set(LEVELS) == set(t.KINDS)
+def test_every_event_type_has_a_level() -> None:
+    assert set(LEVELS) == set(t.EVENT_TYPES)
 
 
-def test_successes_make_no_line_where_only_warnings_are_written(logger: logging.Logger, kept: Kept) -> None:
+def test_successes_are_not_logged_at_warning_level(logger: logging.Logger, recorded: RecordingHandler) -> None:
     logger.setLevel(logging.WARNING)
-    made: list[Told] = []
-    log_listener(logger, tell=made.extend)(t.attempts_recorded([ACKED, RECEIVED] * 100, 0.01))
+    entries: list[LogEntry] = []
+    log_listener(logger, write_entries=entries.extend)(t.attempts_recorded([ACKED, RECEIVED] * 100, 0.01))
     log_listener(logger)(t.RequestServed(0.001))
-    assert (made, kept.records) == ([], [])
+    assert (entries, recorded.records) == ([], [])
 
 
-def test_a_batch_of_attempts_is_told_at_once(logger: logging.Logger, kept: Kept) -> None:
-    told: list[list[str]] = []
-    listener = log_listener(logger, tell=lambda lines: told.append([line.name for line in lines]))
-    listener(t.attempts_recorded([ACKED, RETRIED, BURIED], 0.01))
-    assert (told, kept.records) == ([["delivery_acked", "delivery_retries", "delivery_dead"]], [])
+def test_attempt_batch_is_written_in_one_call(logger: logging.Logger, recorded: RecordingHandler) -> None:
+    batches: list[list[str]] = []
+    listener = log_listener(logger, write_entries=lambda lines: batches.append([line.name for line in lines]))
+    listener(t.attempts_recorded([ACKED, RETRIED, DEAD_LETTERED], 0.01))
+    assert (batches, recorded.records) == ([["delivery_acked", "delivery_retries", "delivery_dead"]], [])
 
 
-def test_each_attempt_has_a_line_that_says_how_it_ended(logger: logging.Logger, kept: Kept) -> None:
-    log_listener(logger)(t.attempts_recorded([ACKED, RECEIVED, RETRIED, BURIED, HANDED_BACK], 0.01))
-    assert kept.told() == [
+def test_each_attempt_logs_its_outcome(logger: logging.Logger, recorded: RecordingHandler) -> None:
+    log_listener(logger)(t.attempts_recorded([ACKED, RECEIVED, RETRIED, DEAD_LETTERED, HANDED_BACK], 0.01))
+    assert recorded.events() == [
         ("INFO", "delivery_acked"),
         ("INFO", "delivery_received"),
         ("INFO", "delivery_retries"),
@@ -91,45 +101,43 @@ def test_each_attempt_has_a_line_that_says_how_it_ended(logger: logging.Logger, 
     ]
 
 
-def test_retries_are_not_written_where_only_warnings_are(logger: logging.Logger, kept: Kept) -> None:
+def test_retries_are_not_logged_at_warning_level(logger: logging.Logger, recorded: RecordingHandler) -> None:
     logger.setLevel(logging.WARNING)
-    log_listener(logger)(t.attempts_recorded([RETRIED, BURIED], 0.01))
-    assert kept.told() == [("WARNING", "delivery_dead")]
+    log_listener(logger)(t.attempts_recorded([RETRIED, DEAD_LETTERED], 0.01))
+    assert recorded.events() == [("WARNING", "delivery_dead")]
 
 
-def test_a_dead_letter_has_no_line_where_only_errors_are_written(logger: logging.Logger, kept: Kept) -> None:
+def test_dead_letters_are_not_logged_at_error_level(logger: logging.Logger, recorded: RecordingHandler) -> None:
     logger.setLevel(logging.ERROR)
-    log_listener(logger)(t.attempts_recorded([BURIED], 0.01))
-    assert kept.told() == []
+    log_listener(logger)(t.attempts_recorded([DEAD_LETTERED], 0.01))
+    assert recorded.events() == []
 
 
-def test_an_ack_by_a_call_of_its_own_has_a_line_of_the_same_name(logger: logging.Logger, kept: Kept) -> None:
-    log_listener(logger)(t.DeliveriesAcked((AckFact(DELIVERY, RECEIPT, "acct_default", "billing", 1.5),)))
-    assert kept.told() == [("INFO", "delivery_acked")]
-    fields = vars(kept.records[0])["fields"]
+def test_explicit_ack_logs_delivery_acked(logger: logging.Logger, recorded: RecordingHandler) -> None:
+    log_listener(logger)(t.DeliveriesAcked((AckTelemetry(DELIVERY, RECEIPT, "acct_default", "billing", 1.5),)))
+    assert recorded.events() == [("INFO", "delivery_acked")]
+    fields = vars(recorded.records[0])["fields"]
     assert (fields["delivery_id"], fields["total_ms"]) == (DELIVERY, 1500.0)
 
 
-def test_a_line_about_very_many_deliveries_names_some(logger: logging.Logger, kept: Kept) -> None:
+def test_long_delivery_id_list_is_truncated(logger: logging.Logger, recorded: RecordingHandler) -> None:
     deliveries = tuple(map(UUID, (f"{number:032x}" for number in range(1000))))
     log_listener(logger)(t.LeasesLost(1000, deliveries))
-    fields = vars(kept.records[0])["fields"]
-    assert fields == {"count": 1000, "delivery_ids": deliveries[:MOST_SHOWN]}
+    fields = vars(recorded.records[0])["fields"]
+    assert fields == {"count": 1000, "delivery_ids": deliveries[:MAX_LIST_ITEMS]}
 
 
-def test_a_bug_that_struck_one_delivery_names_it(logger: logging.Logger, kept: Kept) -> None:
+def test_delivery_exception_is_logged_with_its_id(logger: logging.Logger, recorded: RecordingHandler) -> None:
     bug = ZeroDivisionError()
     log_listener(logger)(t.DeliveryMetBug(DELIVERY, "billing", bug))
-    (record,) = kept.records
-    assert kept.told() == [("ERROR", "delivery_met_bug")]
+    (record,) = recorded.records
+    assert recorded.events() == [("ERROR", "delivery_met_bug")]
     assert (vars(record)["fields"]["delivery_id"], record.exc_info and record.exc_info[1]) == (DELIVERY, bug)
 
 
-def test_an_attempts_line_says_which_what_when_again_and_where_its_time_went(
-    logger: logging.Logger, kept: Kept
-) -> None:
+def test_attempt_line_has_ids_outcome_and_timings(logger: logging.Logger, recorded: RecordingHandler) -> None:
     log_listener(logger)(t.attempts_recorded([RETRIED], 0.01))
-    (record,) = kept.records
+    (record,) = recorded.records
     assert vars(record)["fields"] == {
         "delivery_id": DELIVERY,
         "receipt_id": "rcp_0000000000000000000000000000000e",
@@ -152,9 +160,9 @@ def test_an_attempts_line_says_which_what_when_again_and_where_its_time_went(
     }
 
 
-def test_a_dead_letters_line_says_why(logger: logging.Logger, kept: Kept) -> None:
-    log_listener(logger)(t.attempts_recorded([BURIED], 0.01))
-    fields = vars(kept.records[0])["fields"]
+def test_dead_letter_line_has_its_reason(logger: logging.Logger, recorded: RecordingHandler) -> None:
+    log_listener(logger)(t.attempts_recorded([DEAD_LETTERED], 0.01))
+    fields = vars(recorded.records[0])["fields"]
     assert (fields["dead_reason"], fields["reason"], fields["status_code"]) == ("exhausted", "server_error", 503)
 
 
@@ -175,14 +183,14 @@ def test_a_dead_letters_line_says_why(logger: logging.Logger, kept: Kept) -> Non
         (t.DeliveriesHandedBack(3, HandBackReason.DRAINING), "INFO"),
         (t.ProcessStarted(t.Process.GATEWAY, "127.0.0.1:8080"), "INFO"),
     ],
-    ids=lambda value: repr(value) if isinstance(value, t.KINDS) else "",
+    ids=lambda value: repr(value) if isinstance(value, t.EVENT_TYPES) else "",
 )
-def test_what_a_person_should_know_has_a_line_with_its_fields(
-    logger: logging.Logger, kept: Kept, happening: t.Happening, level: str
+def test_notable_event_is_logged_with_its_fields(
+    logger: logging.Logger, recorded: RecordingHandler, happening: t.TelemetryEvent, level: str
 ) -> None:
     log_listener(logger)(happening)
-    assert kept.told() == [(level, t.name_of(happening))]
-    fields = vars(kept.records[0])["fields"]
+    assert recorded.events() == [(level, t.log_event_name(happening))]
+    fields = vars(recorded.records[0])["fields"]
     assert fields == {name: getattr(happening, name) for name in happening.__dataclass_fields__}
 
 
@@ -193,28 +201,28 @@ def test_what_a_person_should_know_has_a_line_with_its_fields(
         t.DeliveriesHandedBack(3, HandBackReason.GATE),
         t.DeliveriesHandedBack(3, HandBackReason.LOCAL),
         t.RequestRefused(t.RejectReason.SIZE),
-        t.RequestFailed(FailureReason.INTERNAL),
+        t.RequestFailed(IngestFailureReason.INTERNAL),
         t.LoopSucceeded(t.Loop.REAPER),
     ],
     ids=repr,
 )
-def test_what_another_line_tells_or_anybody_can_cause_is_for_debug(
-    logger: logging.Logger, kept: Kept, happening: t.Happening
+def test_redundant_or_client_caused_events_are_not_logged_at_info(
+    logger: logging.Logger, recorded: RecordingHandler, happening: t.TelemetryEvent
 ) -> None:
     log_listener(logger)(happening)
-    assert kept.records == []
+    assert recorded.records == []
 
 
-def test_a_crash_comes_with_its_traceback(logger: logging.Logger, kept: Kept) -> None:
+def test_crash_is_logged_with_traceback(logger: logging.Logger, recorded: RecordingHandler) -> None:
     with pytest.raises(ZeroDivisionError) as caught:
         _ = 1 // 0
     log_listener(logger)(t.LoopCrashed(t.Loop.MAINTAINER, caught.value, 5.0))
-    (record,) = kept.records
-    assert kept.told() == [("ERROR", "loop_crashed")]
+    (record,) = recorded.records
+    assert recorded.events() == [("ERROR", "loop_crashed")]
     assert record.exc_info == (ZeroDivisionError, caught.value, caught.value.__traceback__)
 
 
-class Clock:
+class FakeClock:
     """A clock that the test advances manually."""
 
     def __init__(self) -> None:
@@ -224,98 +232,90 @@ class Clock:
         return self.now
 
 
-def held_up(loop: t.Loop = t.Loop.RECORDER) -> t.LoopHeldUp:
+def loop_blocked(loop: t.Loop = t.Loop.RECORDER) -> t.LoopHeldUp:
     """Return the event for a loop that is blocked by a database outage."""
     return t.LoopHeldUp(loop, "the database did not answer: ConnectionRefusedError", 5.0)
 
 
-def test_a_loop_that_is_held_up_has_one_line_with_the_reason_and_no_traceback(
-    logger: logging.Logger, kept: Kept
-) -> None:
-    log_listener(logger)(held_up())
-    (record,) = kept.records
+def test_blocked_loop_logs_reason_without_traceback(logger: logging.Logger, recorded: RecordingHandler) -> None:
+    log_listener(logger)(loop_blocked())
+    (record,) = recorded.records
     assert (record.levelname, record.getMessage(), record.exc_info) == ("WARNING", "loop_held_up", None)
     assert vars(record)["fields"]["reason"] == "the database did not answer: ConnectionRefusedError"
 
 
-def test_a_long_outage_has_a_line_a_minute_and_loop(logger: logging.Logger, kept: Kept) -> None:
-    clock = Clock()
+def test_long_outage_logs_once_per_minute_per_loop(logger: logging.Logger, recorded: RecordingHandler) -> None:
+    clock = FakeClock()
     listener = log_listener(logger, clock=clock)
     for _ in range(3600 // 5):
-        listener(held_up(t.Loop.RECORDER))
-        listener(held_up(t.Loop.REAPER))
+        listener(loop_blocked(t.Loop.RECORDER))
+        listener(loop_blocked(t.Loop.REAPER))
         clock.now += 5
-    assert len(kept.records) == 2 * 60
+    assert len(recorded.records) == 2 * 60
 
 
-def test_a_loop_that_goes_on_again_says_so_once(logger: logging.Logger, kept: Kept) -> None:
-    clock = Clock()
+def test_resumed_loop_is_logged_once(logger: logging.Logger, recorded: RecordingHandler) -> None:
+    clock = FakeClock()
     listener = log_listener(logger, clock=clock)
-    listener(held_up())
+    listener(loop_blocked())
     listener(t.LoopSucceeded(t.Loop.REAPER))
     clock.now += 12.5
-    listener(held_up())
+    listener(loop_blocked())
     for _ in range(2):
         listener(t.LoopSucceeded(t.Loop.RECORDER))
-    assert kept.told() == [("WARNING", "loop_held_up"), ("INFO", "loop_resumed")]
-    assert vars(kept.records[1])["fields"] == {"loop": t.Loop.RECORDER, "held_up_seconds": 12.5}
+    assert recorded.events() == [("WARNING", "loop_held_up"), ("INFO", "loop_resumed")]
+    assert vars(recorded.records[1])["fields"] == {"loop": t.Loop.RECORDER, "held_up_seconds": 12.5}
 
 
-def test_a_loop_of_which_a_part_is_still_held_up_does_not_go_on_yet(logger: logging.Logger, kept: Kept) -> None:
+def test_partial_success_does_not_log_resume(logger: logging.Logger, recorded: RecordingHandler) -> None:
     """The pruner deletes idempotency keys every minute, even while pruning old events is blocked."""
-    clock = Clock()
+    clock = FakeClock()
     listener = log_listener(logger, clock=clock)
     for _ in range(3):
-        listener(held_up(t.Loop.PRUNER))
+        listener(loop_blocked(t.Loop.PRUNER))
         clock.now += 70
         listener(t.LoopSucceeded(t.Loop.PRUNER, whole=False))
     listener(t.LoopSucceeded(t.Loop.PRUNER))
-    assert kept.told() == 3 * [("WARNING", "loop_held_up")] + [("INFO", "loop_resumed")]
-    assert vars(kept.records[-1])["fields"]["held_up_seconds"] == 210
+    assert recorded.events() == 3 * [("WARNING", "loop_held_up")] + [("INFO", "loop_resumed")]
+    assert vars(recorded.records[-1])["fields"]["held_up_seconds"] == 210
 
 
-def test_a_loop_that_goes_on_says_since_when_it_could_not_whatever_was_told_between(
-    logger: logging.Logger, kept: Kept
-) -> None:
-    clock = Clock()
+def test_resume_line_has_total_outage_duration(logger: logging.Logger, recorded: RecordingHandler) -> None:
+    clock = FakeClock()
     listener = log_listener(logger, clock=clock)
     for _ in range(3):
-        listener(held_up())
+        listener(loop_blocked())
         clock.now += 70
     listener(t.LoopSucceeded(t.Loop.RECORDER))
-    assert vars(kept.records[-1])["fields"]["held_up_seconds"] == 210
+    assert vars(recorded.records[-1])["fields"]["held_up_seconds"] == 210
 
 
-def test_a_database_that_comes_and_goes_writes_no_more_lines_than_one_that_stays_away(
-    logger: logging.Logger, kept: Kept
-) -> None:
-    clock = Clock()
+def test_flapping_database_logs_are_rate_limited(logger: logging.Logger, recorded: RecordingHandler) -> None:
+    clock = FakeClock()
     listener = log_listener(logger, clock=clock)
     for _ in range(600):
-        listener(held_up())
+        listener(loop_blocked())
         listener(t.LoopSucceeded(t.Loop.RECORDER))
         clock.now += 1
-    assert len(kept.records) == 2 * 10
+    assert len(recorded.records) == 2 * 10
 
 
-def test_a_collector_that_is_away_has_a_line_a_minute_that_counts_every_span(
-    logger: logging.Logger, kept: Kept
-) -> None:
-    clock = Clock()
+def test_dropped_spans_are_summed_into_one_line_per_minute(logger: logging.Logger, recorded: RecordingHandler) -> None:
+    clock = FakeClock()
     listener = log_listener(logger, clock=clock)
     for _ in range(24):
         listener(t.SpansDropped(10))
         clock.now += 5
-    assert [vars(record)["fields"]["count"] for record in kept.records] == [10, 120]
+    assert [vars(record)["fields"]["count"] for record in recorded.records] == [10, 120]
 
 
-def test_an_attempt_in_a_trace_names_it(logger: logging.Logger, kept: Kept) -> None:
+def test_traced_attempt_logs_trace_id(logger: logging.Logger, recorded: RecordingHandler) -> None:
     traced = ACKED._replace(forwarded=(("traceparent", f"00-{'ab' * 16}-{'cd' * 8}-01"),))
     log_listener(logger)(t.attempts_recorded([traced], 0.01))
-    assert vars(kept.records[0])["fields"]["trace_id"] == "ab" * 16
+    assert vars(recorded.records[0])["fields"]["trace_id"] == "ab" * 16
 
 
-def test_lines_go_to_relays_own_logger_unless_another_is_given(caplog: pytest.LogCaptureFixture) -> None:
+def test_default_logger_is_relay(caplog: pytest.LogCaptureFixture) -> None:
     with caplog.at_level(logging.INFO, logger="relay"):
         log_listener()(t.LeasesReaped(1))
     assert [record.name for record in caplog.records] == ["relay"]

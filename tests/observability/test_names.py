@@ -4,7 +4,7 @@ import pytest
 
 from relay.domain.telemetry.events import Process
 from relay.observability.metrics import definitions
-from relay.observability.metrics.definitions import Kind, Metric
+from relay.observability.metrics.definitions import Metric, MetricType
 
 GATEWAY = {
     "gateway_rejects_total{reason}",
@@ -63,34 +63,34 @@ def signature(metric: Metric) -> str:
     return metric.name + ("{" + ",".join(label.name for label in metric.labels) + "}" if metric.labels else "")
 
 
-def test_the_gateway_exports_what_its_dashboards_rely_on() -> None:
+def test_gateway_exports_expected_metrics() -> None:
     assert {signature(metric) for metric in definitions.exported_by(Process.GATEWAY)} == GATEWAY | BOTH
 
 
-def test_the_dispatcher_exports_what_its_dashboards_rely_on() -> None:
+def test_dispatcher_exports_expected_metrics() -> None:
     assert {signature(metric) for metric in definitions.exported_by(Process.DISPATCHER)} == DISPATCHER | BOTH
 
 
-def test_no_name_is_taken_twice() -> None:
-    assert len({metric.name for metric in definitions.TABLE}) == len(definitions.TABLE)
+def test_metric_names_are_unique() -> None:
+    assert len({metric.name for metric in definitions.ALL_METRICS}) == len(definitions.ALL_METRICS)
 
 
 def offenders(rule) -> list[str]:
     """Return the names of the metrics that break the rule."""
-    return [metric.name for metric in definitions.TABLE if not rule(metric)]
+    return [metric.name for metric in definitions.ALL_METRICS if not rule(metric)]
 
 
-def test_a_name_tells_the_kind() -> None:
-    assert offenders(lambda metric: metric.name.endswith("_total") == (metric.kind is Kind.COUNTER)) == []
-    assert offenders(lambda metric: (metric.kind is Kind.HISTOGRAM) == bool(metric.bounds)) == []
-    assert offenders(lambda metric: metric.kind is not Kind.HISTOGRAM or metric.name.endswith("_seconds")) == []
+def test_name_suffix_matches_metric_type() -> None:
+    assert offenders(lambda metric: metric.name.endswith("_total") == (metric.kind is MetricType.COUNTER)) == []
+    assert offenders(lambda metric: (metric.kind is MetricType.HISTOGRAM) == bool(metric.bounds)) == []
+    assert offenders(lambda metric: metric.kind is not MetricType.HISTOGRAM or metric.name.endswith("_seconds")) == []
 
 
-def test_bounds_rise() -> None:
+def test_bucket_bounds_increase() -> None:
     assert offenders(lambda metric: list(metric.bounds) == sorted(set(metric.bounds))) == []
 
 
-def test_only_the_consumer_is_an_open_label() -> None:
+def test_consumer_is_the_only_unbounded_label() -> None:
     def has_no_other_open_label(metric: Metric) -> bool:
         open_labels = [label.name for label in metric.labels if label.values is None]
         return open_labels == (["consumer"] if metric.has_consumer else [])
@@ -98,8 +98,8 @@ def test_only_the_consumer_is_an_open_label() -> None:
     assert offenders(has_no_other_open_label) == []
 
 
-def test_a_metric_is_explained_in_a_clause() -> None:
-    assert offenders(lambda metric: len(metric.about) > 15 and not metric.about.endswith(".")) == []
+def test_every_metric_has_help_text() -> None:
+    assert offenders(lambda metric: len(metric.description) > 15 and not metric.description.endswith(".")) == []
 
 
 @pytest.mark.parametrize(
@@ -117,5 +117,5 @@ def test_a_metric_is_explained_in_a_clause() -> None:
     ],
     ids=lambda value: value.name if isinstance(value, Metric) else "",
 )
-def test_a_closed_label_has_the_values_that_the_database_has(metric: Metric, values: str) -> None:
+def test_enumerated_labels_match_database_values(metric: Metric, values: str) -> None:
     assert metric.labels[-1].values == tuple(values.split())

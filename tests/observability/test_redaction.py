@@ -25,7 +25,7 @@ TOKEN = "110201543:AAHdqTcvCH1vGWJxfSeofSAs0K5PALDsaw"
         ("{'authorization': 'Basic cmVsYXk6aHVudGVyMg=='}", "{'authorization': 'Basic ***'}"),
     ],
 )  # fmt: skip
-def test_what_looks_like_a_credential_is_stars(text: str, redacted: str) -> None:
+def test_credentials_are_redacted(text: str, redacted: str) -> None:
     assert redact(text) == redacted
 
 
@@ -41,11 +41,11 @@ def test_what_looks_like_a_credential_is_stars(text: str, redacted: str) -> None
         "2026-01-01T00:00:00.000Z",
     ],
 )
-def test_what_is_none_stays_as_it_is(text: str) -> None:
+def test_ordinary_text_is_unchanged(text: str) -> None:
     assert redact(text) == text
 
 
 @given(st.text())
-def test_redacting_twice_changes_nothing_more(text: str) -> None:
+def test_redaction_is_idempotent(text: str) -> None:
     once = redact(f"redis://u:{text}@h ?token={text} whsec_{text}")
     assert redact(once) == once

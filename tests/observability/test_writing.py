@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from relay.observability.logs.writer import MOST_BYTES, PIECE_BYTES, RESERVED_BYTES, LineWriter
+from relay.observability.logs.writer import ATOMIC_WRITE_BYTES, MAX_BUFFER_BYTES, RESERVED_BYTES, LineWriter
 
-WITHIN = 20.0
+TIMEOUT_SECONDS = 20.0
 
 
 def gap(count: int) -> bytes:
@@ -21,8 +21,8 @@ class Pipe:
     """A pipe with a `LineWriter` on its write end."""
 
     def __init__(self) -> None:
-        self.out, self.into = os.pipe()
-        self.writer = LineWriter(self.into, gap)
+        self.read_fd, self.write_fd = os.pipe()
+        self.writer = LineWriter(self.write_fd, gap)
         self.ended = False
 
     def read_all(self) -> bytes:
@@ -33,98 +33,98 @@ class Pipe:
         parts: list[bytes] = []
         reading = threading.Thread(target=self._read, args=(parts,))
         reading.start()
-        self.writer.close(WITHIN)
-        os.close(self.into)
-        reading.join(WITHIN)
-        os.close(self.out)
+        self.writer.close(TIMEOUT_SECONDS)
+        os.close(self.write_fd)
+        reading.join(TIMEOUT_SECONDS)
+        os.close(self.read_fd)
         return b"".join(parts)
 
-    def leave(self) -> None:
+    def close_reader(self) -> None:
         """Close the read end but keep its descriptor number in use."""
-        nothing = os.open(os.devnull, os.O_RDONLY)
-        os.dup2(nothing, self.out)
-        os.close(nothing)
+        devnull = os.open(os.devnull, os.O_RDONLY)
+        os.dup2(devnull, self.read_fd)
+        os.close(devnull)
 
-    def read_into_nothing(self, count: int) -> None:
+    def discard(self, count: int) -> None:
         """Read and discard `count` bytes."""
         while count > 0:
-            count -= len(os.read(self.out, count))
+            count -= len(os.read(self.read_fd, count))
 
     def _read(self, parts: list[bytes]) -> None:
-        while part := os.read(self.out, 1 << 20):
+        while part := os.read(self.read_fd, 1 << 20):
             parts.append(part)
 
 
 @pytest.fixture
 def pipe() -> Iterator[Pipe]:
-    made = Pipe()
-    yield made
+    created = Pipe()
+    yield created
     # The writer thread must exit before its descriptor numbers are reused.
-    made.read_all()
+    created.read_all()
 
 
-def test_lines_come_out_in_order(pipe: Pipe) -> None:
+def test_lines_are_written_in_order(pipe: Pipe) -> None:
     for number in range(1000):
         pipe.writer.write(b"%d\n" % number)
     assert pipe.read_all().split() == [b"%d" % number for number in range(1000)]
 
 
-def test_whoever_logs_does_not_wait_for_a_pipe_that_nobody_reads(pipe: Pipe) -> None:
+def test_write_does_not_block_on_full_pipe(pipe: Pipe) -> None:
     line = b"x" * 999 + b"\n"
     for _ in range(20_000):
         pipe.writer.write(line)
     assert not pipe.writer.flush(0.0)
 
 
-def test_what_waits_for_a_pipe_is_bounded_and_what_is_dropped_is_counted_and_told(pipe: Pipe) -> None:
+def test_buffer_is_bounded_and_drops_are_reported(pipe: Pipe) -> None:
     line = b"x" * 999 + b"\n"
     for _ in range(20_000):
         pipe.writer.write(line)
     dropped = pipe.writer.dropped
-    came = pipe.read_all()
-    assert came.count(line) + dropped == 20_000
-    assert MOST_BYTES - len(line) <= came.count(line) * len(line) <= MOST_BYTES + 2 * 65_536
-    assert sum(map(int, re.findall(rb"missing (\d+)\n", came))) == dropped
+    output = pipe.read_all()
+    assert output.count(line) + dropped == 20_000
+    assert MAX_BUFFER_BYTES - len(line) <= output.count(line) * len(line) <= MAX_BUFFER_BYTES + 2 * 65_536
+    assert sum(map(int, re.findall(rb"missing (\d+)\n", output))) == dropped
 
 
-def test_the_place_of_a_gap_is_told(pipe: Pipe) -> None:
-    big = b"y" * (MOST_BYTES // 4) + b"\n"
+def test_gap_is_reported_before_later_lines(pipe: Pipe) -> None:
+    big = b"y" * (MAX_BUFFER_BYTES // 4) + b"\n"
     for _ in range(10):
         pipe.writer.write(big)
     dropped = pipe.writer.dropped
-    reading = threading.Thread(target=pipe.read_into_nothing, args=(len(big),))
+    reading = threading.Thread(target=pipe.discard, args=(len(big),))
     reading.start()
-    reading.join(WITHIN)
+    reading.join(TIMEOUT_SECONDS)
     pipe.writer.write(b"afterwards\n")
-    came = pipe.read_all()
-    assert sum(map(int, re.findall(rb"missing (\d+)\n", came))) == dropped
-    assert came.endswith(b"\nafterwards\n")
+    output = pipe.read_all()
+    assert sum(map(int, re.findall(rb"missing (\d+)\n", output))) == dropped
+    assert output.endswith(b"\nafterwards\n")
 
 
-def test_trouble_is_written_where_a_flood_of_other_lines_has_no_room(pipe: Pipe) -> None:
+def test_important_lines_use_reserved_space(pipe: Pipe) -> None:
     for _ in range(5000):
         pipe.writer.write(b"x" * 999 + b"\n")
     pipe.writer.write(b"trouble\n", important=True)
     assert b"\ntrouble\n" in pipe.read_all()
 
 
-def test_even_trouble_is_bounded(pipe: Pipe) -> None:
+def test_important_lines_are_also_bounded(pipe: Pipe) -> None:
     for _ in range(20_000):
         pipe.writer.write(b"x" * 999 + b"\n", important=True)
-    assert len(pipe.read_all()) <= MOST_BYTES + RESERVED_BYTES + 2 * 65_536
+    assert len(pipe.read_all()) <= MAX_BUFFER_BYTES + RESERVED_BYTES + 2 * 65_536
 
 
-def test_a_pipe_whose_reader_has_left_costs_lines_and_nothing_else(pipe: Pipe) -> None:
-    pipe.leave()
+def test_broken_pipe_only_drops_lines(pipe: Pipe) -> None:
+    pipe.close_reader()
     pipe.writer.write(b"one\ntwo\n", 2)
-    assert pipe.writer.flush(WITHIN)
+    assert pipe.writer.flush(TIMEOUT_SECONDS)
     pipe.writer.write(b"three\n")
-    assert pipe.writer.flush(WITHIN)
+    assert pipe.writer.flush(TIMEOUT_SECONDS)
     # The third may be the notice about the first two.
     assert pipe.writer.dropped >= 3
 
 
-def test_a_full_disk_costs_lines_and_says_so_once_there_is_room(monkeypatch: pytest.MonkeyPatch, pipe: Pipe) -> None:
+def test_full_disk_drops_lines_and_reports_them_later(monkeypatch: pytest.MonkeyPatch, pipe: Pipe) -> None:
     real, full = os.write, threading.Event()
     full.set()
 
@@ -135,21 +135,21 @@ def test_a_full_disk_costs_lines_and_says_so_once_there_is_room(monkeypatch: pyt
 
     monkeypatch.setattr("relay.observability.logs.writer.os.write", write)
     pipe.writer.write(b"lost\n")
-    assert pipe.writer.flush(WITHIN)
+    assert pipe.writer.flush(TIMEOUT_SECONDS)
     full.clear()
     pipe.writer.write(b"kept\n")
     assert pipe.read_all() == b"missing 1\nkept\n"
 
 
-def test_a_stream_that_somebody_else_made_unable_to_wait_loses_nothing(pipe: Pipe) -> None:
-    os.set_blocking(pipe.into, False)
+def test_nonblocking_stream_loses_nothing(pipe: Pipe) -> None:
+    os.set_blocking(pipe.write_fd, False)
     lines = [b"%06d" % number + b"z" * 500 + b"\n" for number in range(1000)]
     for line in lines:
         pipe.writer.write(line)
     assert pipe.read_all() == b"".join(lines)
 
 
-def test_no_write_is_longer_than_what_a_pipe_takes_in_one_piece(monkeypatch: pytest.MonkeyPatch, pipe: Pipe) -> None:
+def test_writes_fit_atomic_pipe_size(monkeypatch: pytest.MonkeyPatch, pipe: Pipe) -> None:
     real = os.write
     sizes: list[int] = []
 
@@ -161,32 +161,32 @@ def test_no_write_is_longer_than_what_a_pipe_takes_in_one_piece(monkeypatch: pyt
     monkeypatch.setattr("relay.observability.logs.writer.os.write", write)
     pipe.writer.write(b"".join(b"%04d" % number + b"w" * 400 + b"\n" for number in range(100)), 100)
     pipe.read_all()
-    assert max(sizes) <= PIECE_BYTES
+    assert max(sizes) <= ATOMIC_WRITE_BYTES
     assert len(sizes) < 20
 
 
-def test_a_line_longer_than_that_is_written_whole(pipe: Pipe) -> None:
+def test_oversized_line_is_written_whole(pipe: Pipe) -> None:
     lines = b"short\n" + b"l" * 50_000 + b"\nshort\n"
     pipe.writer.write(lines, 3)
     assert pipe.read_all() == lines
 
 
-def test_the_end_does_not_wait_for_ever(pipe: Pipe) -> None:
+def test_close_times_out(pipe: Pipe) -> None:
     pipe.writer.write(b"x" * 1_000_000 + b"\n")
     pipe.writer.close(0.2)
     assert not pipe.writer.flush(0.0)  # The line is still waiting, so `close` did not wait for it.
 
 
-def test_what_comes_after_the_end_is_counted_as_dropped(pipe: Pipe) -> None:
+def test_lines_after_close_count_as_dropped(pipe: Pipe) -> None:
     pipe.writer.write(b"one\n")
     assert pipe.read_all() == b"one\n"
     pipe.writer.write(b"two\n")
     assert pipe.writer.dropped == 1
 
 
-def test_a_file_gets_what_a_pipe_gets(tmp_path: Path) -> None:
+def test_writes_to_regular_file(tmp_path: Path) -> None:
     with (tmp_path / "log").open("wb") as file:
         writer = LineWriter(file.fileno(), gap)
         writer.write(b"one\n")
-        writer.close(WITHIN)
+        writer.close(TIMEOUT_SECONDS)
     assert (tmp_path / "log").read_bytes() == b"one\n"

@@ -11,25 +11,25 @@ from pathlib import Path
 
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.telemetry.events import DeadLettered, InFlightChanged, LeasesReaped, Process
-from relay.observability.metrics import Metrics, Slot
+from relay.observability.metrics import Metrics, MetricsSlot
 
 
-def main(folder: str, slot: str, count: str, end: str, times: str = "") -> None:
+def main(directory: str, slot: str, count: str, end: str, times: str = "") -> None:
     """Run one worker, or fork `times` workers in sequence."""
     if not times:
-        work(folder, slot, count, end)
+        work(directory, slot, count, end)
         return
     for _ in range(int(times)):
         child = os.fork()
         if child == 0:
-            work(folder, slot, count, end)
+            work(directory, slot, count, end)
             os._exit(0)
         os.waitpid(child, 0)
 
 
-def work(folder: str, slot: str, count: str, end: str) -> None:
+def work(directory: str, slot: str, count: str, end: str) -> None:
     """Count one event at a time, for both a per-worker consumer and a shared one."""
-    metrics = Metrics(Process.DISPATCHER, slot=Slot(Path(folder), int(slot)))
+    metrics = Metrics(Process.DISPATCHER, slot=MetricsSlot(Path(directory), int(slot)))
     metrics.listener(InFlightChanged(7))
     for _ in range(int(count)):
         metrics.listener(LeasesReaped(1))

@@ -11,16 +11,16 @@ import pytest
 
 from tests.support.database import Server
 from tests.support.installation import UNLIMITED, Installation, Service, add_endpoint, api, post
-from tests.support.programs import Programs
-from tests.support.prometheus import Alert, Prometheus, targets_of
+from tests.support.programs import PrometheusPrograms
+from tests.support.prometheus import Alert, Prometheus, scrape_targets
 from tests.support.receiver import Receiver
 from tests.system.conftest import (
-    PATIENT,
+    LONG_TIMEOUTS,
     database_owner_dsn,
-    ended,
+    dedicated_installation,
     fresh_database,
     installation,
-    on_that_server,
+    managed,
     programs,
     server,
     template_database,
@@ -28,16 +28,16 @@ from tests.system.conftest import (
 
 __all__ = [
     "database_owner_dsn",
+    "dedicated_installation",
     "installation",
-    "on_that_server",
     "programs",
     "server",
     "template_database",
 ]  # Re-exported fixtures.
 
-WITHIN = 60.0
+DEADLINE = 60.0
 
-STRICT = {
+STRICT_EGRESS = {
     "allow_private_endpoints": "false",
     "egress_allow_cidrs": "127.0.0.1/32",
     "require_https": "false",
@@ -46,11 +46,11 @@ STRICT = {
 }
 """The dispatcher blocks all of loopback except the receiver's address. The gateway accepts all of it."""
 
-ONE_TRY = {"retry": {"max_attempts": 1, "base_seconds": 1, "max_seconds": 1, "window_seconds": 60}}
+ONE_ATTEMPT = {"retry": {"max_attempts": 1, "base_seconds": 1, "max_seconds": 1, "window_seconds": 60}}
 
 
 @dataclass(frozen=True, slots=True)
-class Watched:
+class MonitoredRelay:
     """A Relay that has delivered, failed, dead-lettered and rejected events, and the Prometheus that scraped it.
 
     `at` is a Unix time at which Prometheus had seen all of that. `alerts` are the RelayAddressRefused alerts, and
@@ -66,30 +66,30 @@ class Watched:
 
 
 @pytest.fixture(scope="package")
-def watched(
-    programs: Programs,
+def monitored_relay(
+    programs: PrometheusPrograms,
     database_server: Server,
     template_database: str,
     tmp_path_factory: pytest.TempPathFactory,
     request: pytest.FixtureRequest,
-) -> Iterator[Watched]:
+) -> Iterator[MonitoredRelay]:
     """A monitored Relay that keeps running but gets no further traffic."""
-    folder = tmp_path_factory.mktemp("watched")
+    directory = tmp_path_factory.mktemp("watched")
     with fresh_database(database_server, template_database) as dsn, Receiver() as receiver:
-        for installation in ended(Installation(folder, dsn, PATIENT), request):
-            gateway, dispatcher = installation.gateway(), installation.dispatcher(**STRICT)
-            with Prometheus(programs, folder / "prometheus", targets_of(gateway, dispatcher)) as prometheus:
+        for installation in managed(Installation(directory, dsn, LONG_TIMEOUTS), request):
+            gateway, dispatcher = installation.gateway(), installation.dispatcher(**STRICT_EGRESS)
+            with Prometheus(programs, directory / "prometheus", scrape_targets(gateway, dispatcher)) as prometheus:
                 asyncio.run(prometheus.until_ready())
-                _have_a_day(gateway, receiver)
-                at, alerts = asyncio.run(_until_seen(prometheus))
-                yield Watched(gateway, dispatcher, prometheus, at, alerts, installation.environment)
+                _generate_traffic(gateway, receiver)
+                at, alerts = asyncio.run(_wait_for_series(prometheus))
+                yield MonitoredRelay(gateway, dispatcher, prometheus, at, alerts, installation.environment)
 
 
-def _have_a_day(gateway: Service, receiver: Receiver) -> None:
+def _generate_traffic(gateway: Service, receiver: Receiver) -> None:
     """Post events that cover every outcome."""
     add_endpoint(gateway, receiver.url("/ok"), name="well", event_types=["day.good"])
     add_endpoint(gateway, receiver.url("/status/404"), name="crm", event_types=["day.bad"])
-    add_endpoint(gateway, receiver.url("/always500"), name="failing", event_types=["day.bad"], **ONE_TRY)
+    add_endpoint(gateway, receiver.url("/always500"), name="failing", event_types=["day.bad"], **ONE_ATTEMPT)
     add_endpoint(gateway, receiver.url("/always500"), name="down", event_types=["day.bad"])
     add_endpoint(gateway, "http://127.0.0.2:9/hook", name="inside", event_types=["day.bad"])
     add_endpoint(gateway, receiver.url("/429?retry_after=600"), name="busy", event_types=["day.bad"])
@@ -100,13 +100,13 @@ def _have_a_day(gateway: Service, receiver: Receiver) -> None:
     for number in range(30):
         kind = "day.bad" if number % 10 == 0 else "day.good"
         assert post(gateway, json.dumps({"type": kind, "number": number}).encode()).status_code == 202
-    named = {"idempotency_key": "twice"}
-    assert [post(gateway, b'{"type": "day.good"}', **named).status_code for _ in range(2)] == [202, 202]
+    keyed = {"idempotency_key": "twice"}
+    assert [post(gateway, b'{"type": "day.good"}', **keyed).status_code for _ in range(2)] == [202, 202]
     assert post(gateway, b'{"type": "nobody.listens"}').status_code == 202
     assert post(gateway, b'{"type": ').status_code == 400
 
 
-SEEN = (
+EXPECTED_SERIES = (
     'sum(relay_delivery_attempts_total{outcome="success"}) >= 31',
     "sum(journal_commit_seconds_count) == 32",
     "sum(idempotent_replays_total) == 1",
@@ -125,8 +125,8 @@ SEEN = (
 )
 
 
-async def _until_seen(prometheus: Prometheus):
-    for expression in SEEN:
-        await prometheus.until(expression, WITHIN)
-    alerts = await prometheus.until_firing("RelayAddressRefused", WITHIN)
-    return await prometheus.scraped_instant(WITHIN), alerts
+async def _wait_for_series(prometheus: Prometheus):
+    for expression in EXPECTED_SERIES:
+        await prometheus.until(expression, DEADLINE)
+    alerts = await prometheus.until_firing("RelayAddressRefused", DEADLINE)
+    return await prometheus.stable_scrape_time(DEADLINE), alerts

@@ -15,13 +15,13 @@ class Target(NamedTuple):
     """One expression of a panel."""
 
     panel: str
-    letter: str
+    ref_id: str
     expression: str
 
     def __str__(self) -> str:
-        return f"{self.panel}, {self.letter}"
+        return f"{self.panel}, {self.ref_id}"
 
-    def filled_in(self, *, installation: str, rate_interval: str) -> str:
+    def interpolated(self, *, installation: str, rate_interval: str) -> str:
         """Return the expression with Grafana's variables substituted."""
         return self.expression.replace("$installation", installation).replace("$__rate_interval", rate_interval)
 

@@ -17,25 +17,25 @@ def service(name: str) -> dict[str, Any]:
     return dict(compose()["services"][name])
 
 
-def inside(service: dict[str, Any], path: Path) -> str | None:
+def container_path(service: dict[str, Any], path: Path) -> str | None:
     """Return the path at which a project file is mounted in the container. The most specific mount wins."""
-    places = {Path(mount["source"]): mount["target"] for mount in service["volumes"] if mount["type"] == "bind"}
-    for folder in (path, *path.parents):
-        if folder in places:
-            return str(Path(places[folder]) / path.relative_to(folder))
+    mounts = {Path(mount["source"]): mount["target"] for mount in service["volumes"] if mount["type"] == "bind"}
+    for directory in (path, *path.parents):
+        if directory in mounts:
+            return str(Path(mounts[directory]) / path.relative_to(directory))
     return None
 
 
-def test_prometheus_finds_its_configuration_and_the_rules_beside_it() -> None:
+def test_prometheus_config_and_rules_are_mounted() -> None:
     prometheus = service("prometheus")
-    configuration = inside(prometheus, CONFIGURATION)
+    configuration = container_path(prometheus, CONFIGURATION)
     assert f"--config.file={configuration}" in prometheus["command"]
     (pattern,) = read_yaml(CONFIGURATION)["rule_files"]
     for path in RULES:
-        assert Path(str(inside(prometheus, path))).match(str(Path(str(configuration)).parent / pattern))
+        assert Path(str(container_path(prometheus, path))).match(str(Path(str(configuration)).parent / pattern))
 
 
-def test_prometheus_reaches_both_processes_by_their_names_and_the_host() -> None:
+def test_prometheus_can_reach_both_services_and_the_host() -> None:
     services = compose()["services"]
     for target in (GATEWAY, DISPATCHER):
         name, _, port = target.partition(":")
@@ -44,32 +44,32 @@ def test_prometheus_reaches_both_processes_by_their_names_and_the_host() -> None
     assert services["prometheus"]["extra_hosts"] == ["host.docker.internal=host-gateway"]
 
 
-def test_a_relay_on_the_host_is_scraped_beside_the_services() -> None:
+def test_prometheus_scrapes_compose_and_host_installations() -> None:
     jobs = {job["job_name"]: job["static_configs"] for job in read_yaml(CONFIGURATION)["scrape_configs"]}
-    told = {
+    targets = {
         job: {group["labels"]["installation"]: group["targets"] for group in groups} for job, groups in jobs.items()
     }
-    assert told == {
+    assert targets == {
         "relay-gateway": {"compose": [GATEWAY], "host": ["host.docker.internal:8080"]},
         "relay-dispatcher": {"compose": [DISPATCHER], "host": ["host.docker.internal:9091"]},
     }
 
 
-def test_grafana_finds_its_settings_the_provisioning_and_the_dashboard_that_it_opens_on() -> None:
+def test_grafana_config_and_dashboard_are_mounted() -> None:
     grafana = service("grafana")
-    assert inside(grafana, GRAFANA / "grafana.ini") == "/etc/grafana/grafana.ini"
+    assert container_path(grafana, GRAFANA / "grafana.ini") == "/etc/grafana/grafana.ini"
     for path in (GRAFANA / "provisioning").rglob("*.yml"):
-        assert str(inside(grafana, path)).startswith("/etc/grafana/provisioning/")
+        assert str(container_path(grafana, path)).startswith("/etc/grafana/provisioning/")
     settings = ConfigParser()
     settings.read(GRAFANA / "grafana.ini")
-    assert inside(grafana, DASHBOARD) == settings["dashboards"]["default_home_dashboard_path"]
+    assert container_path(grafana, DASHBOARD) == settings["dashboards"]["default_home_dashboard_path"]
 
 
-def test_no_variable_overrides_what_grafana_is_told_by_its_file() -> None:
+def test_no_environment_variable_overrides_grafana_config() -> None:
     assert not service("grafana").get("environment")
 
 
-def test_grafana_asks_the_prometheus_of_the_stack() -> None:
+def test_grafana_can_reach_prometheus() -> None:
     (datasource,) = read_yaml(GRAFANA / "provisioning" / "datasources" / "prometheus.yml")["datasources"]
     url = urlsplit(datasource["url"])
     services = compose()["services"]

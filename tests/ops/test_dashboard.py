@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from tests.ops.dashboard import DASHBOARD, GRAFANA, Target, expressions, panels, read_dashboard
-from tests.support.prometheus import CONFIGURATION, RULES, alerts, read_yaml, rules_of
+from tests.support.prometheus import CONFIGURATION, RULES, alerts, load_rules, read_yaml
 from tests.support.promql import known_series, series_in
 
 COLUMNS = 24
@@ -29,14 +29,14 @@ def _settings() -> ConfigParser:
     return settings
 
 
-def test_whoever_comes_may_look_without_a_login_and_sees_the_dashboard_first() -> None:
+def test_anonymous_viewers_land_on_the_dashboard() -> None:
     settings = _settings()
     assert settings["auth.anonymous"]["enabled"] == "true"
     assert settings["auth.anonymous"]["org_role"] == "Viewer"
     assert settings["dashboards"]["default_home_dashboard_path"].endswith(f"/dashboards/{DASHBOARD.name}")
 
 
-def test_the_dashboard_cannot_be_changed_in_the_ui() -> None:
+def test_dashboard_is_read_only() -> None:
     (provider,) = read_yaml(GRAFANA / "provisioning" / "dashboards" / "relay.yml")["providers"]
     assert provider["allowUiUpdates"] is False
     assert read_dashboard()["editable"] is False
@@ -44,19 +44,19 @@ def test_the_dashboard_cannot_be_changed_in_the_ui() -> None:
     assert _settings()["users"]["viewers_can_edit"] == "false"
 
 
-def test_the_provider_reads_the_folder_of_the_home_dashboard() -> None:
+def test_provider_loads_the_home_dashboard() -> None:
     (provider,) = read_yaml(GRAFANA / "provisioning" / "dashboards" / "relay.yml")["providers"]
     home = _settings()["dashboards"]["default_home_dashboard_path"]
     assert home == f"{provider['options']['path']}/{DASHBOARD.name}"
 
 
-def test_everything_asks_the_datasource_that_is_provisioned() -> None:
+def test_all_queries_use_the_provisioned_datasource() -> None:
     text = DASHBOARD.read_text()
     assert set(re.findall(r'"uid": "([^"]+)"', text)) == {read_dashboard()["uid"], _datasource()["uid"]}
     assert text.count(_datasource()["uid"]) == len(expressions()) + len(panels()) + 1
 
 
-def test_no_rate_is_over_less_than_four_scrapes() -> None:
+def test_rate_windows_cover_at_least_four_scrapes() -> None:
     """Grafana derives `$__rate_interval` from the datasource's scrape interval."""
     interval = read_yaml(CONFIGURATION)["global"]["scrape_interval"]
     assert _datasource()["jsonData"]["timeInterval"] == interval
@@ -65,14 +65,14 @@ def test_no_rate_is_over_less_than_four_scrapes() -> None:
 
 
 @pytest.mark.parametrize("target", expressions(), ids=str)
-def test_a_panel_speaks_of_series_that_there_are(target: Target) -> None:
-    recorded = {rule["record"] for path in RULES for rule in rules_of(path) if "record" in rule}
-    filled_in = target.filled_in(installation="compose", rate_interval="1m")
-    assert series_in(filled_in) <= known_series() | recorded
+def test_panel_uses_only_known_series(target: Target) -> None:
+    recorded = {rule["record"] for path in RULES for rule in load_rules(path) if "record" in rule}
+    interpolated = target.interpolated(installation="compose", rate_interval="1m")
+    assert series_in(interpolated) <= known_series() | recorded
 
 
 @pytest.mark.parametrize("target", expressions(), ids=str)
-def test_a_panel_shows_one_installation(target: Target) -> None:
+def test_panel_filters_by_installation(target: Target) -> None:
     """Series from different installations must not be summed."""
     selectors = re.findall(r"\{([^{}]*)\}", target.expression)
     assert selectors
@@ -80,29 +80,29 @@ def test_a_panel_shows_one_installation(target: Target) -> None:
 
 
 @each_panel
-def test_a_panel_has_a_description_and_a_unit(panel: dict[str, Any]) -> None:
+def test_panel_has_description_and_unit(panel: dict[str, Any]) -> None:
     assert panel["description"]
     assert panel["fieldConfig"]["defaults"]["unit"]
 
 
 @each_panel
-def test_a_panel_names_only_alerts_that_there_are(panel: dict[str, Any]) -> None:
+def test_panel_mentions_only_existing_alerts(panel: dict[str, Any]) -> None:
     assert set(re.findall(r"\bRelay[A-Z]\w+", panel["description"])) <= alerts().keys()
 
 
 def test_panels_show_reaped_leases_and_compare_ingest_with_delivery_latency() -> None:
-    shown = [
+    series_by_panel = [
         {name for target in panel["targets"] for name in series_in(target["expr"].replace("$", ""))}
         for panel in panels()
     ]
-    assert any("relay_leases_reaped_total" in names for names in shown)
-    assert {"gateway_request_seconds_bucket", "relay_delivery_seconds_bucket"} in shown
+    assert any("relay_leases_reaped_total" in names for names in series_by_panel)
+    assert {"gateway_request_seconds_bucket", "relay_delivery_seconds_bucket"} in series_by_panel
 
 
-def test_panels_lie_on_the_grid_and_not_on_each_other() -> None:
-    places = [panel["gridPos"] for panel in read_dashboard()["panels"]]
-    assert all(place["x"] >= 0 and place["x"] + place["w"] <= COLUMNS for place in places)
-    for one, other in combinations(places, 2):
+def test_panels_fit_the_grid_without_overlap() -> None:
+    positions = [panel["gridPos"] for panel in read_dashboard()["panels"]]
+    assert all(position["x"] >= 0 and position["x"] + position["w"] <= COLUMNS for position in positions)
+    for one, other in combinations(positions, 2):
         assert (
             one["x"] + one["w"] <= other["x"]
             or other["x"] + other["w"] <= one["x"]
@@ -111,7 +111,7 @@ def test_panels_lie_on_the_grid_and_not_on_each_other() -> None:
         )
 
 
-def test_no_two_panels_have_one_number_or_one_title() -> None:
+def test_panel_ids_and_titles_are_unique() -> None:
     all_panels = read_dashboard()["panels"]
     assert (
         len({panel["id"] for panel in all_panels}) == len({panel["title"] for panel in all_panels}) == len(all_panels)

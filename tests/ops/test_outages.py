@@ -9,51 +9,51 @@ import pytest
 
 from relay.tools.embedded import EmbeddedServer
 from tests.support.installation import Installation
-from tests.support.producer import Producer, numbered
-from tests.support.programs import Programs
-from tests.support.prometheus import MISSED_SCRAPES, Pace, Prometheus, targets_of
+from tests.support.producer import Producer, numbered_events
+from tests.support.programs import PrometheusPrograms
+from tests.support.prometheus import MISSED_SCRAPES, Prometheus, RuleOverrides, scrape_targets
 
 pytestmark = pytest.mark.slow
 
-WITHIN = 90.0
-QUICK = Pace(30, {"RelayLoopSilent": 12}, MISSED_SCRAPES)
+DEADLINE = 90.0
+FAST_RULES = RuleOverrides(30, {"RelayLoopSilent": 12}, MISSED_SCRAPES)
 """Loops that run only once a minute exceed this threshold even when they are healthy."""
 
-OFTEN = "reporter"
+FREQUENT_LOOP = "reporter"
 """A loop that runs every five seconds."""
 
 EVENTS = 500
 
 
-async def test_a_dispatcher_that_dies_pages_until_it_is_back(
-    programs: Programs, installation: Installation, tmp_path: Path
+async def test_dead_dispatcher_pages_until_restarted(
+    programs: PrometheusPrograms, installation: Installation, tmp_path: Path
 ) -> None:
     gateway, dispatcher = installation.gateway(), installation.dispatcher()
-    with Prometheus(programs, tmp_path / "prometheus", targets_of(gateway, dispatcher), QUICK) as prometheus:
+    with Prometheus(programs, tmp_path / "prometheus", scrape_targets(gateway, dispatcher), FAST_RULES) as prometheus:
         await prometheus.until_ready()
         dispatcher.kill()
-        (page,) = await prometheus.until_firing("RelayNoDispatcher", WITHIN)
+        (page,) = await prometheus.until_firing("RelayNoDispatcher", DEADLINE)
         assert (page.labels["installation"], page.labels["severity"]) == ("compose", "page")
         assert prometheus.firing("RelayNoGateway") == []
         dispatcher.start()
-        await prometheus.until_quiet("RelayNoDispatcher", WITHIN)
+        await prometheus.until_resolved("RelayNoDispatcher", DEADLINE)
 
 
-async def test_a_database_that_is_away_pages_by_its_name_until_it_is_back(
-    programs: Programs, on_that_server: Installation, server: EmbeddedServer, tmp_path: Path
+async def test_database_outage_pages_with_its_reason_until_recovery(
+    programs: PrometheusPrograms, dedicated_installation: Installation, server: EmbeddedServer, tmp_path: Path
 ) -> None:
-    assert on_that_server.run("migrate").returncode == 0
-    gateway, dispatcher = on_that_server.gateway(), on_that_server.dispatcher()
-    with Prometheus(programs, tmp_path / "prometheus", targets_of(gateway, dispatcher), QUICK) as prometheus:
+    assert dedicated_installation.run("migrate").returncode == 0
+    gateway, dispatcher = dedicated_installation.gateway(), dedicated_installation.dispatcher()
+    with Prometheus(programs, tmp_path / "prometheus", scrape_targets(gateway, dispatcher), FAST_RULES) as prometheus:
         await prometheus.until_ready()
         await asyncio.to_thread(server.stop)
-        posting = asyncio.create_task(Producer([gateway.url]).post(numbered(EVENTS), 2 * WITHIN))
-        (page,) = await prometheus.until_firing("RelayEventsTurnedAway", WITHIN)
+        posting = asyncio.create_task(Producer([gateway.url]).post(numbered_events(EVENTS), 2 * DEADLINE))
+        (page,) = await prometheus.until_firing("RelayEventsTurnedAway", DEADLINE)
         assert page.labels["reason"] == "database_unavailable"
-        (silent,) = await prometheus.until_firing("RelayLoopSilent", WITHIN, loop=OFTEN)
+        (silent,) = await prometheus.until_firing("RelayLoopSilent", DEADLINE, loop=FREQUENT_LOOP)
         assert silent.labels["job"] == "relay-dispatcher"
         assert prometheus.firing("RelayNoDispatcher") == prometheus.firing("RelayNoGateway") == []
         await asyncio.to_thread(server.start)
         await posting
-        await prometheus.until_quiet("RelayEventsTurnedAway", WITHIN)
-        await prometheus.until_quiet("RelayLoopSilent", WITHIN, loop=OFTEN)
+        await prometheus.until_resolved("RelayEventsTurnedAway", DEADLINE)
+        await prometheus.until_resolved("RelayLoopSilent", DEADLINE, loop=FREQUENT_LOOP)

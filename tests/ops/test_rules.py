@@ -13,15 +13,15 @@ from typing import Any
 
 import pytest
 
-from tests.support.programs import Programs
-from tests.support.prometheus import CONFIGURATION, OPS, RULES, Pace, alerts, read_yaml, rules_of
+from tests.support.programs import PrometheusPrograms
+from tests.support.prometheus import CONFIGURATION, OPS, RULES, RuleOverrides, alerts, load_rules, read_yaml
 from tests.support.promql import known_series, selectors_in, series_in
 
 RULE_TESTS = tuple(path for path in sorted((OPS / "prometheus" / "tests").glob("*.yml")) if "tests" in read_yaml(path))
 SCENARIOS = [test for path in RULE_TESTS for test in read_yaml(path)["tests"]]
 ALERTS = alerts()
 
-OF_THE_CONTRACT = {
+REQUIRED_ALERTS = {
     "RelayCommitSlow": ("warn", "journal_commit_seconds", "> 0.03"),
     "RelayCommitVerySlow": ("page", "journal_commit_seconds", "> 0.05"),
     "RelayReceiptsOpenLong": ("warn", "receipts_open_age_seconds", "> 300"),
@@ -39,28 +39,26 @@ OF_THE_CONTRACT = {
 each_alert = pytest.mark.parametrize("rule", ALERTS.values(), ids=ALERTS)
 each_rule = pytest.mark.parametrize(
     "rule",
-    [rule for path in RULES for rule in rules_of(path)],
+    [rule for path in RULES for rule in load_rules(path)],
     ids=lambda rule: str(rule.get("alert") or rule.get("record")),
 )
 
 
-def run(programs: Programs, *words: str | Path) -> subprocess.CompletedProcess[str]:
+def run_promtool(programs: PrometheusPrograms, *args: str | Path) -> subprocess.CompletedProcess[str]:
     """Run promtool without checking its exit status."""
-    return subprocess.run(
-        [programs.promtool, *words], cwd=OPS, capture_output=True, text=True, timeout=600, check=False
-    )
+    return subprocess.run([programs.promtool, *args], cwd=OPS, capture_output=True, text=True, timeout=600, check=False)
 
 
-def test_prometheus_takes_the_configuration_with_its_rules(programs: Programs) -> None:
-    done = run(programs, "check", "config", CONFIGURATION)
-    assert done.returncode == 0, done.stderr
-    assert f"{len(RULES)} rule files found" in done.stdout
+def test_configuration_and_rules_are_valid(programs: PrometheusPrograms) -> None:
+    result = run_promtool(programs, "check", "config", CONFIGURATION)
+    assert result.returncode == 0, result.stderr
+    assert f"{len(RULES)} rule files found" in result.stdout
 
 
 @pytest.mark.parametrize("path", RULE_TESTS, ids=lambda path: str(path.stem))
-def test_alerts_fire_when_they_should_and_only_then(programs: Programs, path: Path) -> None:
-    done = run(programs, "test", "rules", path)
-    assert done.returncode == 0, done.stdout + done.stderr
+def test_promtool_rule_tests_pass(programs: PrometheusPrograms, path: Path) -> None:
+    result = run_promtool(programs, "test", "rules", path)
+    assert result.returncode == 0, result.stdout + result.stderr
 
 
 def _outcomes() -> dict[str, set[bool]]:
@@ -72,21 +70,21 @@ def _outcomes() -> dict[str, set[bool]]:
     return outcomes
 
 
-def test_each_alert_is_tried_firing_and_not_firing() -> None:
+def test_each_alert_has_a_firing_and_a_quiet_case() -> None:
     assert _outcomes() == {name: {True, False} for name in ALERTS}
 
 
-def _spoken_of(rule: dict[str, Any]) -> set[str]:
+def _input_series(rule: dict[str, Any]) -> set[str]:
     """Return the series that an alert depends on, including the inputs of recording rules."""
-    recorded = {each["record"]: each["expr"] for path in RULES for each in rules_of(path) if "record" in each}
+    recorded = {each["record"]: each["expr"] for path in RULES for each in load_rules(path) if "record" in each}
     names = series_in(rule["expr"])
     return names.union(*(series_in(recorded[name]) for name in names & recorded.keys()))
 
 
 @each_alert
-def test_each_alert_is_silent_where_nothing_is_told(rule: dict[str, Any]) -> None:
+def test_each_alert_has_a_quiet_case_without_data(rule: dict[str, Any]) -> None:
     """`up` counts as an input only for Relay's jobs, and only if the alert uses no other series."""
-    needed = _spoken_of(rule) - {"up"} or {'up{job="relay'}
+    needed = _input_series(rule) - {"up"} or {'up{job="relay'}
     silent = [
         test
         for test in SCENARIOS
@@ -96,19 +94,19 @@ def test_each_alert_is_silent_where_nothing_is_told(rule: dict[str, Any]) -> Non
     assert silent
 
 
-@pytest.mark.parametrize(("name", "promised"), OF_THE_CONTRACT.items())
-def test_the_alerts_that_were_promised_are_there(name: str, promised: tuple[str, str, str]) -> None:
-    severity, about, threshold = promised
+@pytest.mark.parametrize(("name", "expected"), REQUIRED_ALERTS.items())
+def test_required_alert_has_its_severity_and_threshold(name: str, expected: tuple[str, str, str]) -> None:
+    severity, subject, threshold = expected
     rule = ALERTS[name]
-    recorded = {each["record"]: each["expr"] for path in RULES for each in rules_of(path) if "record" in each}
+    recorded = {each["record"]: each["expr"] for path in RULES for each in load_rules(path) if "record" in each}
     spelled_out = " ".join([rule["expr"], *(recorded.get(series, "") for series in series_in(rule["expr"]))])
     assert rule["labels"]["severity"] == severity
-    assert about in spelled_out
+    assert subject in spelled_out
     assert rule["expr"].rstrip().endswith(threshold)
 
 
 @each_alert
-def test_whoever_is_woken_learns_what_it_is_and_where_to_read_on(rule: dict[str, Any]) -> None:
+def test_alert_has_summary_description_and_runbook(rule: dict[str, Any]) -> None:
     assert rule["labels"] in ({"severity": "page"}, {"severity": "warn"})
     annotations = rule["annotations"]
     assert set(annotations) == {"summary", "description", "runbook"}
@@ -118,24 +116,24 @@ def test_whoever_is_woken_learns_what_it_is_and_where_to_read_on(rule: dict[str,
 
 
 @each_rule
-def test_a_rule_speaks_of_series_that_there_are(rule: dict[str, Any]) -> None:
-    recorded = {each["record"] for path in RULES for each in rules_of(path) if "record" in each}
+def test_rule_uses_only_known_series(rule: dict[str, Any]) -> None:
+    recorded = {each["record"] for path in RULES for each in load_rules(path) if "record" in each}
     assert series_in(rule["expr"]) <= known_series() | recorded
 
 
 @each_rule
-def test_installations_are_kept_apart(rule: dict[str, Any]) -> None:
+def test_rule_aggregates_by_installation(rule: dict[str, Any]) -> None:
     expression = re.sub(r'"[^"]*"', "", rule["expr"])
     groupings = re.findall(r"\b(?:sum|max|min|count|avg)\b\s*(by\s*\([^)]*\))?", expression)
     assert all("installation" in grouping for grouping in groupings), groupings
 
 
-def test_no_alert_has_a_name_of_another() -> None:
-    names = [rule["alert"] for path in RULES for rule in rules_of(path) if "alert" in rule]
+def test_alert_names_are_unique() -> None:
+    names = [rule["alert"] for path in RULES for rule in load_rules(path) if "alert" in rule]
     assert len(names) == len(set(names))
 
 
-def test_a_typo_in_a_name_would_be_found() -> None:
+def test_misspelled_series_name_is_detected() -> None:
     expression = (
         'sum by (reason) (rate(gateway_rejcts_total{reason!~"a|b"}[5m] offset 1h)) / on (job) group_left () up > 3'
     )
@@ -143,11 +141,14 @@ def test_a_typo_in_a_name_would_be_found() -> None:
     assert series_in(expression) - known_series() == {"gateway_rejcts_total"}
 
 
-def test_a_pace_shrinks_durations_and_replaces_thresholds() -> None:
+def test_overrides_scale_durations_and_replace_thresholds() -> None:
     """The outage tests depend on this to simulate minutes in seconds."""
-    pace = Pace(60, {"RelayLoopSilent": 4})
+    overrides = RuleOverrides(60, {"RelayLoopSilent": 4})
     changed = {
-        rule.get("alert"): rule for path in RULES for group in pace.rules(path)["groups"] for rule in group["rules"]
+        rule.get("alert"): rule
+        for path in RULES
+        for group in overrides.rules(path)["groups"]
+        for rule in group["rules"]
     }
     assert changed["RelayCommitVerySlow"]["for"] == "5000ms"
     assert changed["RelayLoopSilent"]["expr"].endswith("> 4")
@@ -155,9 +156,9 @@ def test_a_pace_shrinks_durations_and_replaces_thresholds() -> None:
     assert not re.search(r"\[\d+[mhd]\]", "".join(rule["expr"] for rule in changed.values()))
 
 
-def test_no_rule_looks_at_less_than_four_scrapes_at_the_longest_interval_that_operations_names() -> None:
+def test_rule_windows_cover_four_scrapes_at_the_documented_interval() -> None:
     operations = (OPS.parent / "docs" / "operations.md").read_text(encoding="utf-8")
     assert re.search(r"\b15 ?s(econds)?\b", operations)
-    windows = {window for path in RULES for rule in rules_of(path) for window in re.findall(r"\[(\w+)", rule["expr"])}
+    windows = {window for path in RULES for rule in load_rules(path) for window in re.findall(r"\[(\w+)", rule["expr"])}
     assert windows
     assert {window for window in windows if window.endswith("s")} == set()  # The shortest window is a minute.

@@ -1,6 +1,6 @@
 """Tests for displaying settings."""
 
-from relay.settings import Origin, effective, read, rows
+from relay.settings import Origin, effective_settings, read, setting_definitions
 
 SECRETS = {
     "DATABASE_URL": "postgresql://relay:hunter2@db/relay",
@@ -11,36 +11,36 @@ SECRETS = {
 }
 
 
-def test_every_setting_is_shown_with_its_value_and_where_it_came_from() -> None:
-    shown = {line.name: line for line in effective(read({"RELAY_BIND": "[::1]:80"}))}
-    assert list(shown) == [row.name for row in rows()]
-    assert (shown["RELAY_BIND"].value, shown["RELAY_BIND"].origin) == ("[::1]:80", Origin.ENVIRONMENT)
-    assert (shown["RELAY_ALLOWED_PORTS"].value, shown["RELAY_ALLOWED_PORTS"].origin) == (
+def test_every_setting_has_value_and_origin() -> None:
+    displayed = {line.name: line for line in effective_settings(read({"RELAY_BIND": "[::1]:80"}))}
+    assert list(displayed) == [row.name for row in setting_definitions()]
+    assert (displayed["RELAY_BIND"].value, displayed["RELAY_BIND"].origin) == ("[::1]:80", Origin.ENVIRONMENT)
+    assert (displayed["RELAY_ALLOWED_PORTS"].value, displayed["RELAY_ALLOWED_PORTS"].origin) == (
         "443",
         Origin.FOLLOWS,
     )
 
 
-def test_an_unset_setting_is_shown_as_nothing() -> None:
-    shown = {line.name: line.value for line in effective(read({}))}
-    assert (shown["RELAY_BROKER_URL"], shown["RELAY_LOG_FORMAT"], shown["DATABASE_URL"]) == ("", "", "")
+def test_unset_setting_is_displayed_as_empty() -> None:
+    displayed = {line.name: line.value for line in effective_settings(read({}))}
+    assert (displayed["RELAY_BROKER_URL"], displayed["RELAY_LOG_FORMAT"], displayed["DATABASE_URL"]) == ("", "", "")
 
 
-def test_any_port_is_shown_as_a_star() -> None:
-    shown = {line.name: line.value for line in effective(read({"RELAY_ALLOWED_PORTS": "*"}))}
-    assert shown["RELAY_ALLOWED_PORTS"] == "*"
+def test_any_port_is_displayed_as_asterisk() -> None:
+    displayed = {line.name: line.value for line in effective_settings(read({"RELAY_ALLOWED_PORTS": "*"}))}
+    assert displayed["RELAY_ALLOWED_PORTS"] == "*"
 
 
-def test_what_is_shown_can_be_set_again() -> None:
+def test_displayed_values_round_trip() -> None:
     settings = read({"RELAY_ALLOWED_PORTS": "8443,443", "RELAY_EGRESS_ALLOW_CIDRS": "fd00::/8", "RELAY_WORKERS": "3"})
-    again = read({line.name: line.value for line in effective(settings)})
+    again = read({line.name: line.value for line in effective_settings(settings)})
     assert again == settings
 
 
-def test_secrets_are_shown_as_stars() -> None:
+def test_secrets_are_masked() -> None:
     settings = read(SECRETS)
-    shown = {line.name: line.value for line in effective(settings) if line.name in SECRETS}
-    assert shown == {
+    displayed = {line.name: line.value for line in effective_settings(settings) if line.name in SECRETS}
+    assert displayed == {
         "DATABASE_URL": "postgresql://relay:***@db/relay",
         "RELAY_SECRET_KEYS": "***,***",
         "RELAY_BROKER_URL": "redis://:***@cache",
@@ -49,6 +49,6 @@ def test_secrets_are_shown_as_stars() -> None:
     }
 
 
-def test_printing_the_settings_prints_no_secret() -> None:
+def test_repr_contains_no_secret() -> None:
     settings = read(SECRETS)
-    assert "hunter2" not in f"{settings} {settings!r} {effective(settings)}"
+    assert "hunter2" not in f"{settings} {settings!r} {effective_settings(settings)}"

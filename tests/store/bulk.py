@@ -11,9 +11,9 @@ from uuid import UUID
 
 from relay.store.db.database import Connection
 
-_LIMIT_SECONDS = 600.0
+_TIMEOUT_SECONDS = 600.0
 
-_LANES = """
+_ENDPOINTS = """
 with secret as (
     insert into secrets (id, ciphertext) values (gen_random_uuid(), '') returning id
 ), made as (
@@ -59,21 +59,21 @@ join unnest($1::uuid[]) with ordinality as l (id, place) on l.place = b.lane
 """
 
 
-async def add_lanes(connection: Connection, number: int, *, max_in_flight: int = 5_000) -> list[UUID]:
+async def add_endpoints(connection: Connection, number: int, *, max_in_flight: int = 5_000) -> list[UUID]:
     """Create endpoints and return their ids in claim order."""
-    rows: list[Any] = await connection.fetch(_LANES, number, max_in_flight)
+    rows: list[Any] = await connection.fetch(_ENDPOINTS, number, max_in_flight)
     return [row["id"] for row in rows]
 
 
-async def owe(
+async def enqueue(
     connection: Connection,
     rows: int,
-    lanes: list[UUID],
+    endpoints: list[UUID],
     *,
-    last_lanes_share: float = 0.0,
+    last_endpoint_share: float = 0.0,
     payload: bytes = b"x" * 300,
     since: timedelta = timedelta(hours=1),
-    apart: timedelta = timedelta(milliseconds=1),
+    spacing: timedelta = timedelta(milliseconds=1),
 ) -> None:
     """Append `rows` events with one delivery each, assigned to the endpoints in turn.
 
@@ -81,14 +81,16 @@ async def owe(
     `spacing` apart.
     """
     async with connection.transaction():
-        await connection.execute(_EVENTS, rows, len(lanes), last_lanes_share, since, apart, timeout=_LIMIT_SECONDS)
-        await connection.execute(_JOURNAL, payload, timeout=_LIMIT_SECONDS)
+        await connection.execute(
+            _EVENTS, rows, len(endpoints), last_endpoint_share, since, spacing, timeout=_TIMEOUT_SECONDS
+        )
+        await connection.execute(_JOURNAL, payload, timeout=_TIMEOUT_SECONDS)
         await connection.execute(_HEAD, rows)
-        await connection.execute(_RECEIPTS, timeout=_LIMIT_SECONDS)
-        await connection.execute(_DELIVERIES, lanes, timeout=_LIMIT_SECONDS)
+        await connection.execute(_RECEIPTS, timeout=_TIMEOUT_SECONDS)
+        await connection.execute(_DELIVERIES, endpoints, timeout=_TIMEOUT_SECONDS)
 
 
 async def analyze(connection: Connection) -> None:
     """Update the planner's statistics."""
     for table in ("deliveries", "journal", "receipts", "endpoints", "endpoint_state", "delivery_attempts"):
-        await connection.execute(f"vacuum (analyze) {table}", timeout=_LIMIT_SECONDS)
+        await connection.execute(f"vacuum (analyze) {table}", timeout=_TIMEOUT_SECONDS)

@@ -10,9 +10,9 @@ import pytest
 import pytest_asyncio
 
 from relay.store.db.database import Database
-from relay.store.maintenance.health import Health
+from relay.store.maintenance.health import HealthStore
 from tests.store.reuse import read_rows, restore_rows, reuses_database, schema_size
-from tests.store.world import World, only
+from tests.store.world import Harness, single_connection
 from tests.support.database import Server
 
 _numbers = count(1)
@@ -36,29 +36,31 @@ async def reused_database(module_database: tuple[Database, dict[str, str]]) -> A
 
 
 @pytest.fixture
-def world(request: pytest.FixtureRequest) -> World:
+def harness(request: pytest.FixtureRequest) -> Harness:
     """Return a harness for a migrated database. See `reuse.py` for how the database is chosen."""
-    return World.over(request.getfixturevalue("reused_database" if reuses_database(request.node) else "database"))
+    return Harness.for_database(
+        request.getfixturevalue("reused_database" if reuses_database(request.node) else "database")
+    )
 
 
 @pytest.fixture
-def health(world: World) -> Health:
-    return Health(world.database)
+def health(harness: Harness) -> HealthStore:
+    return HealthStore(harness.database)
 
 
 @pytest.fixture
-async def other(database_dsn: str) -> AsyncIterator[Health]:
+async def other_health(database_dsn: str) -> AsyncIterator[HealthStore]:
     """Yield a health store with its own pool, as another process would have."""
     database = await Database.connect(database_dsn, name="other", size=2)
-    yield Health(database)
+    yield HealthStore(database)
     await database.close()
 
 
 @pytest.fixture
-async def shared_world(shared_dsn: str) -> AsyncIterator[World]:
+async def shared_harness(shared_dsn: str) -> AsyncIterator[Harness]:
     """Yield a harness for the module's shared database, for read-only tests."""
     pool = await Database.connect(shared_dsn, name="relay-tests", size=1)
-    yield World.over(pool)
+    yield Harness.for_database(pool)
     await pool.close()
 
 
@@ -72,7 +74,7 @@ async def empty_dsn(database_server: Server) -> AsyncIterator[str]:
 
 
 @pytest.fixture
-async def empty(empty_dsn: str) -> AsyncIterator[Database]:
+async def empty_database(empty_dsn: str) -> AsyncIterator[Database]:
     """Yield a pool for a database with no tables."""
     pool = await Database.connect(empty_dsn, name="relay-tests", size=4)
     yield pool
@@ -80,7 +82,7 @@ async def empty(empty_dsn: str) -> AsyncIterator[Database]:
 
 
 @pytest.fixture
-async def still(database: Database) -> AsyncIterator[World]:
+async def frozen(database: Database) -> AsyncIterator[Harness]:
     """Yield a harness whose clock is frozen: it runs in one transaction, so `now()` does not advance."""
-    async with database.kept_connection() as connection, connection.transaction():
-        yield World.over(only(connection))
+    async with database.dedicated_connection() as connection, connection.transaction():
+        yield Harness.for_database(single_connection(connection))

@@ -12,25 +12,25 @@ from urllib.parse import parse_qs, urlsplit, urlunsplit
 import asyncpg
 import pytest
 
-from relay.store.db.address import connect, each_host
+from relay.store.db.address import connect, split_hosts
 from relay.store.db.database import Database
-from relay.store.db.errors import LoginRefused, StoreUnavailable
+from relay.store.db.errors import LoginRejected, StoreUnavailable
 from tests.support.cluster import Cluster
-from tests.support.link import Link
+from tests.support.link import FaultyProxy
 
 DEADLINE = 30.0
 
 
 @pytest.fixture
-def silent() -> Iterator[str]:
+def silent_server() -> Iterator[str]:
     """Yield the socket directory of a server that accepts connections and never responds."""
-    with tempfile.TemporaryDirectory(prefix="silent-") as folder, socket.socket(socket.AF_UNIX) as listening:
-        listening.bind(f"{folder}/.s.PGSQL.5432")
+    with tempfile.TemporaryDirectory(prefix="silent-") as directory, socket.socket(socket.AF_UNIX) as listening:
+        listening.bind(f"{directory}/.s.PGSQL.5432")
         listening.listen()
-        yield folder
+        yield directory
 
 
-def among(dsn: str, *hosts: str) -> str:
+def with_hosts(dsn: str, *hosts: str) -> str:
     """Return the DSN with this list of hosts, in which `-` stands for its original host."""
     parts = urlsplit(dsn)
     (own,) = parse_qs(parts.query)["host"]
@@ -53,57 +53,55 @@ def among(dsn: str, *hosts: str) -> str:
         ),
     ],
 )
-def test_an_address_of_several_hosts_is_one_address_for_each(address: str, hosts: list[str]) -> None:
-    assert each_host(address) == hosts
+def test_multi_host_dsn_is_split_by_host(address: str, hosts: list[str]) -> None:
+    assert split_hosts(address) == hosts
 
 
-async def test_a_host_that_hangs_is_in_the_way_of_no_other(shared_dsn: str, silent: str) -> None:
-    database = await Database.connect(among(shared_dsn, silent, "-"), name="relay-tests", size=1, within=DEADLINE)
+async def test_hanging_host_does_not_block_others(shared_dsn: str, silent_server: str) -> None:
+    database = await Database.connect(
+        with_hosts(shared_dsn, silent_server, "-"), name="relay-tests", size=1, timeout=DEADLINE
+    )
     async with database.connection() as connection:
         assert await connection.fetchval("select 1") == 1
     await database.close()
 
 
-async def test_a_host_that_is_gone_is_in_the_way_of_no_other(shared_dsn: str, tmp_path: Path) -> None:
-    connection = await connect(among(shared_dsn, str(tmp_path), "-"))
+async def test_unreachable_host_does_not_block_others(shared_dsn: str, tmp_path: Path) -> None:
+    connection = await connect(with_hosts(shared_dsn, str(tmp_path), "-"))
     assert await connection.fetchval("select 1") == 1
     await connection.close()
 
 
-async def test_hosts_that_all_hang_are_given_up_in_time(shared_dsn: str, silent: str) -> None:
+async def test_connect_times_out_if_all_hosts_hang(shared_dsn: str, silent_server: str) -> None:
     with pytest.raises(TimeoutError):
-        await connect(among(shared_dsn, silent, silent), timeout=0.1)
+        await connect(with_hosts(shared_dsn, silent_server, silent_server), timeout=0.1)
 
 
-async def test_a_connection_that_is_given_up_leaves_no_attempt_behind(shared_dsn: str, silent: str) -> None:
+async def test_canceled_connect_leaves_no_tasks(shared_dsn: str, silent_server: str) -> None:
     before = asyncio.all_tasks()
     with pytest.raises(TimeoutError):
         async with asyncio.timeout(0.1):
-            await connect(among(shared_dsn, silent, silent))
+            await connect(with_hosts(shared_dsn, silent_server, silent_server))
     assert asyncio.all_tasks() == before
 
 
-async def test_what_a_server_has_against_us_is_told_rather_than_that_another_is_gone(
-    shared_dsn: str, tmp_path: Path
-) -> None:
-    address = among(shared_dsn, str(tmp_path), "-")
+async def test_login_error_takes_precedence_over_unreachable_host(shared_dsn: str, tmp_path: Path) -> None:
+    address = with_hosts(shared_dsn, str(tmp_path), "-")
     parts = urlsplit(address)
     wrong = urlunsplit(parts._replace(netloc=f"nobody:wrong@{parts.netloc.rpartition('@')[2]}"))
-    with pytest.raises(LoginRefused):
+    with pytest.raises(LoginRejected):
         await Database.connect(wrong, name="relay-tests", size=1)
     with pytest.raises(StoreUnavailable):
-        await Database.connect(among(shared_dsn, str(tmp_path), str(tmp_path)), name="relay-tests", size=1)
+        await Database.connect(with_hosts(shared_dsn, str(tmp_path), str(tmp_path)), name="relay-tests", size=1)
 
 
-async def test_of_servers_that_follow_one_another_the_one_that_writes_is_taken(
-    cluster: Cluster, cluster_database: str
-) -> None:
+async def test_primary_is_chosen_among_hosts(cluster: Cluster, cluster_database: str) -> None:
     first, second = cluster.standbys
     address = cluster.dsn(cluster_database, only=cluster.primary)
-    folders = [parse_qs(urlsplit(cluster.dsn(only=name)).query)["host"][0] for name in (first, second)]
-    address = among(address, *folders, "-")
-    for asked in ("", "&target_session_attrs=read-write"):
-        connection = await connect(address + asked)
+    directories = [parse_qs(urlsplit(cluster.dsn(only=name)).query)["host"][0] for name in (first, second)]
+    address = with_hosts(address, *directories, "-")
+    for option in ("", "&target_session_attrs=read-write"):
+        connection = await connect(address + option)
         assert not await connection.fetchval("select pg_is_in_recovery()")
         await connection.close()
     standby = await connect(f"{address}&target_session_attrs=standby")
@@ -111,19 +109,19 @@ async def test_of_servers_that_follow_one_another_the_one_that_writes_is_taken(
     await standby.close()
 
 
-async def test_none_of_several_is_taken_if_none_writes(cluster: Cluster, cluster_database: str) -> None:
+async def test_connect_fails_if_no_host_is_writable(cluster: Cluster, cluster_database: str) -> None:
     first, second = (cluster.dsn(cluster_database, only=name) for name in cluster.standbys)
-    folder = parse_qs(urlsplit(second).query)["host"][0]
+    directory = parse_qs(urlsplit(second).query)["host"][0]
     with pytest.raises(asyncpg.TargetServerAttributeNotMatched):
-        await connect(among(first.replace("&target_session_attrs=read-write", ""), "-", folder))
+        await connect(with_hosts(first.replace("&target_session_attrs=read-write", ""), "-", directory))
 
 
-async def test_a_connection_to_a_machine_that_is_gone_fails_by_itself(shared_dsn: str) -> None:
+async def test_connection_enables_tcp_keepalive(shared_dsn: str) -> None:
     """TCP keepalive detects the failure within 25 seconds. With system defaults it would take two hours."""
-    async with Link(shared_dsn) as link:
+    async with FaultyProxy(shared_dsn) as link:
         connection = await connect(link.dsn)
-        there = connection._transport.get_extra_info("socket")  # type: ignore[attr-defined] # asyncpg has no public accessor.
-        assert there.getsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE) == 1
+        sock = connection._transport.get_extra_info("socket")  # type: ignore[attr-defined] # asyncpg has no public accessor.
+        assert sock.getsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE) == 1
         options = (socket.TCP_KEEPIDLE, socket.TCP_KEEPINTVL, socket.TCP_KEEPCNT, socket.TCP_USER_TIMEOUT)
-        assert [there.getsockopt(socket.IPPROTO_TCP, option) for option in options] == [10, 5, 3, 25_000]
+        assert [sock.getsockopt(socket.IPPROTO_TCP, option) for option in options] == [10, 5, 3, 25_000]
         await connection.close()

@@ -12,60 +12,60 @@ from relay.domain.endpoints.config import EndpointConfig
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
 from relay.store.queue import announcements
-from relay.store.queue.announcements import Announcing, Leadership, Look
-from relay.store.queue.deliveries import FIRST_LANE
-from tests.store.world import WIDE, World
+from relay.store.queue.announcements import PublisherElection, PublisherSession, ReadyScan
+from relay.store.queue.deliveries import FIRST_ENDPOINT
+from tests.store.world import UNLIMITED, Harness
 
 
 @pytest.fixture
-async def announcers(database_dsn: str) -> AsyncIterator[list[Announcing]]:
+async def elections(database_dsn: str) -> AsyncIterator[list[PublisherElection]]:
     """Yield elections for two competing processes."""
     pools = [await Database.connect(database_dsn, name=f"announces {number}", size=1) for number in range(2)]
-    yield [Announcing(pool, silent_seconds=900.0) for pool in pools]
+    yield [PublisherElection(pool, silent_seconds=900.0) for pool in pools]
     for pool in pools:
         await pool.close()
 
 
 @pytest.fixture
-async def lead(announcers: list[Announcing]) -> AsyncIterator[Leadership]:
+async def leader(elections: list[PublisherElection]) -> AsyncIterator[PublisherSession]:
     """Yield a leader whose idle timeout outlasts the test's setup."""
-    async with announcers[0].leading() as leadership:
+    async with elections[0].leading() as leadership:
         assert leadership is not None
         yield leadership
 
 
-async def look(lead: Leadership, after: UUID = FIRST_LANE) -> Look:
-    return await lead.look(after=after, most_of_a_lane=50)
+async def scan(leader: PublisherSession, after: UUID = FIRST_ENDPOINT) -> ReadyScan:
+    return await leader.scan(after=after, max_per_endpoint=50)
 
 
-async def seen(lead: Leadership) -> dict[UUID, int]:
+async def ready_counts(leader: PublisherSession) -> dict[UUID, int]:
     """Return the number of ready deliveries for each endpoint."""
-    return {lane.endpoint_id: len(lane.rows) for lane in (await look(lead)).lanes}
+    return {endpoint.endpoint_id: len(endpoint.rows) for endpoint in (await scan(leader)).queues}
 
 
-async def test_one_process_leads_and_another_one_after_it(announcers: list[Announcing]) -> None:
-    first, second = announcers
+async def test_one_process_leads_at_a_time(elections: list[PublisherElection]) -> None:
+    first, second = elections
     async with first.leading() as leads, second.leading() as waits:
         assert (leads is not None, waits) == (True, None)
     async with second.leading() as leads:
         assert leads is not None
 
 
-async def test_a_leader_that_says_nothing_loses_the_lock(announcers: list[Announcing], database: Database) -> None:
+async def test_idle_leader_loses_lock(elections: list[PublisherElection], database: Database) -> None:
     """This happens when the leader's process freezes."""
-    first, second = Announcing(database, silent_seconds=0.1), announcers[1]
+    first, second = PublisherElection(database, silent_seconds=0.1), elections[1]
 
-    async def lead_in_silence() -> None:
+    async def lead_while_idle() -> None:
         async with first.leading() as leads:
             assert leads is not None
-            await succeeded(second)
-            await look(leads)
+            await wait_for_leadership(second)
+            await scan(leads)
 
     with pytest.raises(StoreUnavailable):
-        await lead_in_silence()
+        await lead_while_idle()
 
 
-async def succeeded(second: Announcing) -> None:
+async def wait_for_leadership(second: PublisherElection) -> None:
     async with asyncio.timeout(30):
         while True:
             async with second.leading() as successor:
@@ -73,89 +73,91 @@ async def succeeded(second: Announcing) -> None:
                     return
 
 
-async def test_of_an_open_lane_what_it_may_take_now_is_ready(world: World, lead: Leadership) -> None:
-    (lane,) = await world.add_endpoints(1, max_in_flight=2)
-    await world.owe(9, lane)
-    await world.sql("update deliveries set due_at = now() - random() * interval '1 hour'")
-    rows = await world.sql("select id from deliveries order by due_at limit 4")
-    assert [row for row, _ in (await look(lead)).lanes[0].rows] == [row[0] for row in rows]
+async def test_earliest_due_deliveries_are_ready(harness: Harness, leader: PublisherSession) -> None:
+    (endpoint,) = await harness.add_endpoints(1, max_in_flight=2)
+    await harness.enqueue(9, endpoint)
+    await harness.sql("update deliveries set due_at = now() - random() * interval '1 hour'")
+    rows = await harness.sql("select id from deliveries order by due_at limit 4")
+    assert [row for row, _ in (await scan(leader)).queues[0].rows] == [row[0] for row in rows]
 
 
 @pytest.mark.parametrize(("dispatchers", "ready"), [(0, 4), (1, 4), (3, 12)])
-async def test_of_an_open_lane_what_each_dispatcher_that_is_there_may_take_is_ready(
-    world: World, lead: Leadership, dispatchers: int, ready: int
+async def test_ready_count_scales_with_live_dispatchers(
+    harness: Harness, leader: PublisherSession, dispatchers: int, ready: int
 ) -> None:
-    (lane,) = await world.add_endpoints(1, max_in_flight=2)
-    await world.owe(20, lane)
-    await world.sql(
+    (endpoint,) = await harness.add_endpoints(1, max_in_flight=2)
+    await harness.enqueue(20, endpoint)
+    await harness.sql(
         "insert into heartbeats (process, kind, reported_at)"
         " select gen_random_uuid(), 'dispatcher', now() from generate_series(1, $1) union all"
         " select gen_random_uuid(), 'dispatcher', now() - interval '1 minute' union all"
         " select gen_random_uuid(), 'gateway', now()",
         dispatchers,
     )
-    assert await seen(lead) == {lane: ready}
+    assert await ready_counts(leader) == {endpoint: ready}
 
 
-async def test_a_lane_in_doubt_has_one_ready(world: World, lead: Leadership) -> None:
-    (lane,) = await world.add_endpoints(1)
-    await world.owe(3, lane)
-    await world.sql("update endpoint_state set answered_at = null")
-    assert [(each.is_doubtful, len(each.rows)) for each in (await look(lead)).lanes] == [(True, 1)]
+async def test_suspect_endpoint_has_one_ready_delivery(harness: Harness, leader: PublisherSession) -> None:
+    (endpoint,) = await harness.add_endpoints(1)
+    await harness.enqueue(3, endpoint)
+    await harness.sql("update endpoint_state set answered_at = null")
+    assert [(each.is_suspect, len(each.rows)) for each in (await scan(leader)).queues] == [(True, 1)]
 
 
-async def test_a_lane_with_a_rate_has_no_more_ready_than_tokens(world: World, lead: Leadership) -> None:
-    lane = await world.add_endpoint(EndpointConfig(name="slow", url=WIDE.url, rate_per_second=0.001, burst=3))
-    await world.owe(9, lane)
-    assert await seen(lead) == {lane: 3}
+async def test_ready_count_is_limited_by_tokens(harness: Harness, leader: PublisherSession) -> None:
+    endpoint = await harness.add_endpoint(
+        EndpointConfig(name="slow", url=UNLIMITED.url, rate_per_second=0.001, burst=3)
+    )
+    await harness.enqueue(9, endpoint)
+    assert await ready_counts(leader) == {endpoint: 3}
 
 
-async def test_of_a_closed_lane_nothing_is_ready(world: World, lead: Leadership) -> None:
-    (lane,) = await world.add_endpoints(1)
-    await world.owe(3, lane)
-    await world.sql("update endpoints set status = 'paused'")
-    seen_now = await look(lead)
-    assert ([len(each.rows) for each in seen_now.lanes], seen_now.is_unmarked) == ([0], True)
+async def test_blocked_endpoint_has_no_ready_deliveries(harness: Harness, leader: PublisherSession) -> None:
+    (endpoint,) = await harness.add_endpoints(1)
+    await harness.enqueue(3, endpoint)
+    await harness.sql("update endpoints set status = 'paused'")
+    result = await scan(leader)
+    assert ([len(each.rows) for each in result.queues], result.is_unmarked) == ([0], True)
 
 
-async def test_what_is_delayed_is_not_ready(world: World, lead: Leadership) -> None:
-    (lane,) = await world.add_endpoints(1)
-    await world.owe(3, lane)
-    await world.sql("update deliveries set due_at = now() + interval '2 hours'")
-    assert await seen(lead) == {lane: 0}
-    assert await lead.seconds_to_next_due() == pytest.approx(7200, abs=60)
+async def test_delayed_delivery_is_not_ready(harness: Harness, leader: PublisherSession) -> None:
+    (endpoint,) = await harness.add_endpoints(1)
+    await harness.enqueue(3, endpoint)
+    await harness.sql("update deliveries set due_at = now() + interval '2 hours'")
+    assert await ready_counts(leader) == {endpoint: 0}
+    assert await leader.seconds_to_next_due() == pytest.approx(7200, abs=60)
 
 
-async def test_a_lane_that_was_closed_meanwhile_says_so(world: World, lead: Leadership) -> None:
-    (lane,) = await world.add_endpoints(1)
-    await world.owe(1, lane)
-    before = (await look(lead)).lanes[0].closings
-    await world.sql("update endpoint_state set held_until = now() - interval '1 second'")
-    assert (await look(lead)).lanes[0].closings != before
+async def test_scan_shows_endpoint_was_blocked_since_last_scan(harness: Harness, leader: PublisherSession) -> None:
+    (endpoint,) = await harness.add_endpoints(1)
+    await harness.enqueue(1, endpoint)
+    before = (await scan(leader)).queues[0].block_marker
+    await harness.sql("update endpoint_state set held_until = now() - interval '1 second'")
+    assert (await scan(leader)).queues[0].block_marker != before
 
 
-async def test_a_delivery_that_was_claimed_meanwhile_says_so(world: World, lead: Leadership) -> None:
-    (lane,) = await world.add_endpoints(1)
-    await world.owe(1, lane)
-    (before,) = (await look(lead)).lanes[0].rows
-    claimed = await world.claim_one()
-    await world.queue.hand_back([(claimed.id, claimed.lease_token)])
-    assert (await look(lead)).lanes[0].rows == ((before[0], claimed.claimed_at),)
+async def test_scan_shows_delivery_was_claimed_since_last_scan(harness: Harness, leader: PublisherSession) -> None:
+    (endpoint,) = await harness.add_endpoints(1)
+    await harness.enqueue(1, endpoint)
+    (before,) = (await scan(leader)).queues[0].rows
+    claimed = await harness.claim_one()
+    await harness.queue.release([(claimed.id, claimed.lease_token)])
+    assert (await scan(leader)).queues[0].rows == ((before[0], claimed.claimed_at),)
 
 
-async def test_lanes_by_the_hundred_are_seen_part_by_part(world: World, lead: Leadership) -> None:
-    lanes = await world.add_endpoints(announcements.MOST_OPEN_LANES + 6)
-    await world.owe(1, *lanes)
-    first = await look(lead)
-    second = await look(lead, first.resume_after)
-    assert (len(first.lanes), len(second.lanes)) == (announcements.MOST_OPEN_LANES, 6)
-    assert (first.resume_after, second.resume_after) == (first.lanes[-1].endpoint_id, FIRST_LANE)
+async def test_many_endpoints_are_scanned_in_pages(harness: Harness, leader: PublisherSession) -> None:
+    endpoints = await harness.add_endpoints(announcements.MAX_OPEN_ENDPOINTS + 6)
+    await harness.enqueue(1, *endpoints)
+    first = await scan(leader)
+    second = await scan(leader, first.resume_after)
+    assert (len(first.queues), len(second.queues)) == (announcements.MAX_OPEN_ENDPOINTS, 6)
+    assert (first.resume_after, second.resume_after) == (first.queues[-1].endpoint_id, FIRST_ENDPOINT)
 
 
-async def test_lanes_in_doubt_do_not_count_among_the_open_ones_of_a_look(world: World, lead: Leadership) -> None:
+async def test_suspect_endpoints_do_not_count_toward_scan_limit(harness: Harness, leader: PublisherSession) -> None:
     """Hanging endpoints add no more scans to a round than blocked ones do."""
-    lanes = await world.add_endpoints(announcements.MOST_OPEN_LANES + 6)
-    await world.owe(1, *lanes)
-    await world.sql("update endpoint_state set answered_at = null where endpoint_id <> $1", lanes[-1])
-    seen_now = await look(lead)
-    assert ([len(each.rows) for each in seen_now.lanes], seen_now.resume_after) == ([1] * len(lanes), FIRST_LANE)
+    endpoints = await harness.add_endpoints(announcements.MAX_OPEN_ENDPOINTS + 6)
+    await harness.enqueue(1, *endpoints)
+    await harness.sql("update endpoint_state set answered_at = null where endpoint_id <> $1", endpoints[-1])
+    result = await scan(leader)
+    assert ([len(each.rows) for each in result.queues], result.resume_after) == ([1] * len(endpoints), FIRST_ENDPOINT)

@@ -8,57 +8,59 @@ from collections.abc import AsyncIterator, Awaitable, Callable
 import asyncpg
 import pytest
 
-from relay.domain.quorum import ServerSays, Standbys
+from relay.domain.quorum import ReplicationSettings, SynchronousStandbys
 from relay.domain.telemetry.events import QuorumLost, QuorumRegained
-from relay.store.db.database import Commits, Connection, Database
-from relay.store.db.errors import QuorumNotPromised
+from relay.store.db.database import CommitMode, Connection, Database
+from relay.store.db.errors import QuorumNotConfigured
 from relay.store.replication import barrier as module
-from relay.store.replication.barrier import NAME, Barrier, cross
-from relay.store.replication.quorum import Horizon, Numbering, Sight
+from relay.store.replication.barrier import APPLICATION_NAME, Barrier, commit_barrier
+from relay.store.replication.quorum import ReplicatedSnapshot, ReplicationStatus, XidEpoch
 from tests.store.timeouts import DEADLINE, AdjustableBarrier
 from tests.support.cluster import Cluster
 from tests.support.installation import eventually
-from tests.support.world import Ear, real_ambient
+from tests.support.world import EventRecorder, real_runtime
 
 WAITING = "select pid from pg_stat_activity where application_name = $1 and wait_event = 'SyncRep'"
-END = "select pg_terminate_backend(pid) from pg_stat_activity where application_name = $1"
+TERMINATE = "select pg_terminate_backend(pid) from pg_stat_activity where application_name = $1"
 
 
 @pytest.fixture
 async def database(cluster: Cluster, cluster_database: str) -> AsyncIterator[Database]:
-    made = await Database.connect(cluster.dsn(cluster_database), name=NAME, size=1, commits=Commits.AS_SERVER_SAYS)
-    yield made
+    pool = await Database.connect(
+        cluster.dsn(cluster_database), name=APPLICATION_NAME, size=1, commits=CommitMode.SERVER_DEFAULT
+    )
+    yield pool
     cluster.thaw()
-    await made.close()
+    await pool.close()
 
 
 @pytest.fixture
-async def here(cluster: Cluster, cluster_database: str) -> AsyncIterator[Database]:
-    made = await Database.connect(cluster.dsn(cluster_database), name="relay-tests", size=1)
-    yield made
-    await made.close()
+async def local_database(cluster: Cluster, cluster_database: str) -> AsyncIterator[Database]:
+    pool = await Database.connect(cluster.dsn(cluster_database), name="relay-tests", size=1)
+    yield pool
+    await pool.close()
 
 
-async def commit(here: Database) -> None:
+async def commit(local_database: Database) -> None:
     """Commit on the primary without waiting for standbys."""
-    async with here.connection() as connection:
-        await cross(connection)
+    async with local_database.connection() as connection:
+        await commit_barrier(connection)
 
 
 @pytest.fixture
-def ear() -> Ear:
-    return Ear()
+def recorder() -> EventRecorder:
+    return EventRecorder()
 
 
 @pytest.fixture
-def barrier(database: Database, ear: Ear) -> AdjustableBarrier:
-    return AdjustableBarrier(database, quorum=2, ambient=real_ambient(), emit=ear)
+def barrier(database: Database, recorder: EventRecorder) -> AdjustableBarrier:
+    return AdjustableBarrier(database, quorum=2, runtime=real_runtime(), emit=recorder)
 
 
 @pytest.fixture
-def hasty(database: Database, ear: Ear) -> AdjustableBarrier:
+def impatient_barrier(database: Database, recorder: EventRecorder) -> AdjustableBarrier:
     """Return a barrier that quickly replaces a commit that the standbys have not confirmed."""
-    return AdjustableBarrier(database, quorum=2, ambient=real_ambient(), emit=ear, longest_seconds=0.4)
+    return AdjustableBarrier(database, quorum=2, runtime=real_runtime(), emit=recorder, longest_seconds=0.4)
 
 
 async def times_out(barrier: AdjustableBarrier, *, now: bool = False) -> bool:
@@ -66,173 +68,169 @@ async def times_out(barrier: AdjustableBarrier, *, now: bool = False) -> bool:
         return not await barrier.confirmed(now=now)
 
 
-async def test_many_who_wait_share_few_barriers(barrier: AdjustableBarrier) -> None:
+async def test_concurrent_callers_are_all_confirmed(barrier: AdjustableBarrier) -> None:
     async with barrier.running():
         assert all(await asyncio.gather(*(barrier.confirmed() for _ in range(200))))
     assert barrier.durability == (2, 3)
 
 
-async def test_whoever_comes_while_a_barrier_is_out_waits_for_the_next_one(
-    database: Database, ear: Ear, monkeypatch: pytest.MonkeyPatch
+async def test_caller_arriving_during_barrier_waits_for_next_one(
+    database: Database, recorder: EventRecorder, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The caller's commit may be later than the barrier that is in progress."""
-    asked: list[asyncio.Future[Sight]] = []
+    checks: list[asyncio.Future[ReplicationStatus]] = []
     called = asyncio.Event()
 
-    async def ask(_: Barrier, *, probing: bool) -> Sight:
+    async def check_standbys(_: Barrier, *, probing: bool) -> ReplicationStatus:
         del probing
-        asked.append(asyncio.get_running_loop().create_future())
+        checks.append(asyncio.get_running_loop().create_future())
         called.set()
-        return await asked[-1]
+        return await checks[-1]
 
-    monkeypatch.setattr(Barrier, "_ask", ask)
-    barrier = Barrier(database, quorum=2, seconds=30.0, ambient=real_ambient(), emit=ear)
+    monkeypatch.setattr(Barrier, "_check_standbys", check_standbys)
+    barrier = Barrier(database, quorum=2, seconds=30.0, runtime=real_runtime(), emit=recorder)
     async with barrier.running():
         first = asyncio.create_task(barrier.confirmed())
         await called.wait()
         called.clear()
         second = asyncio.create_task(barrier.confirmed())
-        asked[0].set_result(sight(1))
+        checks[0].set_result(replication_status(1))
         assert await first
         await called.wait()
         assert not second.done()
-        asked[1].set_result(sight(1))
+        checks[1].set_result(replication_status(1))
         assert await second
 
 
-async def test_what_standbys_come_to_have_by_themselves_needs_no_barrier(
-    database: Database, ear: Ear, here: Database, monkeypatch: pytest.MonkeyPatch
+async def test_no_barrier_is_sent_if_standbys_catch_up(
+    database: Database, recorder: EventRecorder, local_database: Database, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    async def unwanted(_: Connection) -> int:
+    async def fail_if_called(_: Connection) -> int:
         raise AssertionError("a barrier was sent")
 
     barrier = AdjustableBarrier(
-        database, quorum=2, ambient=real_ambient(), emit=ear, longest_seconds=60.0, watch_seconds=60.0
+        database, quorum=2, runtime=real_runtime(), emit=recorder, longest_seconds=60.0, watch_seconds=60.0
     )
-    monkeypatch.setattr(module, "cross", unwanted)
+    monkeypatch.setattr(module, "commit_barrier", fail_if_called)
     async with barrier.running():
         for _ in range(20):
-            await commit(here)
+            await commit(local_database)
             assert await barrier.confirmed()
 
 
-async def test_whoever_asks_about_now_is_told_of_standbys_that_do_not_answer(
-    barrier: AdjustableBarrier, cluster: Cluster, here: Database
+async def test_confirming_now_detects_unresponsive_standbys(
+    barrier: AdjustableBarrier, cluster: Cluster, local_database: Database
 ) -> None:
     async with barrier.running():
-        await commit(here)
+        await commit(local_database)
         assert await barrier.confirmed()
         cluster.freeze()
         assert await times_out(barrier, now=True)
 
 
-@pytest.mark.parametrize("waits_for", ["ANY 2 (r2, r3)", "FIRST 1 (r2, r3)"])
-async def test_nothing_is_confirmed_that_the_server_itself_would_still_wait_for(
-    barrier: AdjustableBarrier, cluster: Cluster, here: Database, waits_for: str
+@pytest.mark.parametrize("standby_names", ["ANY 2 (r2, r3)", "FIRST 1 (r2, r3)"])
+async def test_confirmation_honors_synchronous_standby_names(
+    barrier: AdjustableBarrier, cluster: Cluster, local_database: Database, standby_names: str
 ) -> None:
-    await cluster.alter_system(synchronous_standby_names=waits_for)
+    await cluster.alter_system(synchronous_standby_names=standby_names)
     try:
         async with barrier.running():
             assert await barrier.confirmed()
             cluster.freeze("r2")
-            await commit(here)
+            await commit(local_database)
             assert await times_out(barrier)
             cluster.thaw()
     finally:
         await cluster.alter_system(synchronous_standby_names=None)
 
 
-async def test_an_outage_is_told_once_and_so_is_its_end(
-    barrier: AdjustableBarrier, cluster: Cluster, here: Database, ear: Ear
+async def test_outage_and_recovery_are_reported_once(
+    barrier: AdjustableBarrier, cluster: Cluster, local_database: Database, recorder: EventRecorder
 ) -> None:
     async with barrier.running():
         cluster.freeze()
-        await commit(here)
+        await commit(local_database)
         for _ in range(3):
             assert await times_out(barrier)
         cluster.thaw()
-        await ear.until(lambda: ear.of(QuorumRegained) != [])
+        await recorder.until(lambda: recorder.of_type(QuorumRegained) != [])
         assert await barrier.confirmed()
-    assert len(ear.of(QuorumLost)) == 1
+    assert len(recorder.of_type(QuorumLost)) == 1
     assert barrier.missing is None
 
 
-async def test_a_long_outage_leaves_one_connection_waiting(
-    hasty: AdjustableBarrier, cluster: Cluster, here: Database, ear: Ear
+async def test_long_outage_leaves_one_connection_waiting(
+    impatient_barrier: AdjustableBarrier, cluster: Cluster, local_database: Database, recorder: EventRecorder
 ) -> None:
-    async with hasty.running():
+    async with impatient_barrier.running():
         cluster.freeze()
-        await commit(here)
-        assert await times_out(hasty)
-        seen = await _barriers(cluster, 3)
+        await commit(local_database)
+        assert await times_out(impatient_barrier)
+        seen = await _wait_for_barriers(cluster, 3)
         assert len(seen) >= 3
-        await eventually(_asks(cluster), DEADLINE, "exactly one barrier is waiting")
+        await eventually(_one_barrier_waiting(cluster), DEADLINE, "exactly one barrier is waiting")
         cluster.thaw()
-        await ear.until(lambda: ear.of(QuorumRegained) != [])
+        await recorder.until(lambda: recorder.of_type(QuorumRegained) != [])
 
 
-async def test_what_a_killed_process_left_waiting_is_ended(
-    hasty: AdjustableBarrier, cluster: Cluster, cluster_database: str
+async def test_barrier_abandoned_by_killed_process_is_terminated(
+    impatient_barrier: AdjustableBarrier, cluster: Cluster, cluster_database: str
 ) -> None:
     dsn = cluster.dsn(cluster_database)
-    left = await asyncpg.connect(dsn, server_settings={"application_name": NAME, "synchronous_commit": "on"})
-    pid = left.get_server_pid()
+    orphan = await asyncpg.connect(
+        dsn, server_settings={"application_name": APPLICATION_NAME, "synchronous_commit": "on"}
+    )
+    pid = orphan.get_server_pid()
     cluster.freeze()
-    hanging = asyncio.create_task(left.execute("select pg_logical_emit_message(true, 'relay', '')"))
-    async with hasty.running():
-        assert await times_out(hasty, now=True)
+    hanging = asyncio.create_task(orphan.execute("select pg_logical_emit_message(true, 'relay', '')"))
+    async with impatient_barrier.running():
+        assert await times_out(impatient_barrier, now=True)
 
         async def is_gone() -> bool:
             return pid not in await waiting(cluster)
 
         await eventually(is_gone, DEADLINE, "the abandoned barrier was terminated")
     await hanging
-    left.terminate()
+    orphan.terminate()
 
 
-async def test_nothing_is_left_waiting_when_a_process_stops(
-    barrier: AdjustableBarrier, cluster: Cluster, here: Database
+async def test_shutdown_leaves_no_barrier_waiting(
+    barrier: AdjustableBarrier, cluster: Cluster, local_database: Database
 ) -> None:
     async with barrier.running():
         cluster.freeze()
-        await commit(here)
+        await commit(local_database)
         assert await times_out(barrier)
 
-    async def nobody() -> bool:
+    async def none_waiting() -> bool:
         return not await waiting(cluster)
 
-    await eventually(nobody, DEADLINE, "no barrier waits")
+    await eventually(none_waiting, DEADLINE, "no barrier waits")
 
 
-async def test_a_server_that_promises_less_is_refused_at_the_start(
-    barrier: AdjustableBarrier, cluster: Cluster
-) -> None:
+async def test_check_rejects_weaker_replication_settings(barrier: AdjustableBarrier, cluster: Cluster) -> None:
     await barrier.check()
     await cluster.alter_system(synchronous_standby_names="ANY 1 (*)")
     try:
-        with pytest.raises(QuorumNotPromised, match=r"synchronous_standby_names.*\*"):
+        with pytest.raises(QuorumNotConfigured, match=r"synchronous_standby_names.*\*"):
             await barrier.check()
     finally:
         await cluster.alter_system(synchronous_standby_names=None)
 
 
-async def test_a_role_that_may_not_see_the_standbys_is_refused_with_what_to_grant(
-    barrier: AdjustableBarrier, cluster: Cluster
-) -> None:
+async def test_check_names_grant_needed_to_see_standbys(barrier: AdjustableBarrier, cluster: Cluster) -> None:
     await cluster.fetch(cluster.primary, "revoke pg_monitor from relay")
     try:
-        with pytest.raises(QuorumNotPromised, match="GRANT pg_monitor"):
+        with pytest.raises(QuorumNotConfigured, match="GRANT pg_monitor"):
             await barrier.check()
     finally:
         await cluster.fetch(cluster.primary, "grant pg_monitor to relay")
 
 
-async def test_a_database_that_is_away_confirms_nothing_and_is_found_again(
-    barrier: AdjustableBarrier, cluster: Cluster
-) -> None:
+async def test_barrier_reconnects_after_connection_loss(barrier: AdjustableBarrier, cluster: Cluster) -> None:
     async with barrier.running():
         assert await barrier.confirmed()
-        await cluster.fetch(cluster.primary, END, NAME)
+        await cluster.fetch(cluster.primary, TERMINATE, APPLICATION_NAME)
 
         async def is_confirmed() -> bool:
             return await barrier.confirmed()
@@ -240,74 +238,78 @@ async def test_a_database_that_is_away_confirms_nothing_and_is_found_again(
         await eventually(is_confirmed, DEADLINE, "the barrier has a new connection")
 
 
-HERE = Numbering(timeline=1, session=10)
-WHOLE = 1 << 32
-SAID = ServerSays("ANY 1 (a, b)", ("on",), "on", sees_standbys=True)
+EPOCH = XidEpoch(timeline=1, session=10)
+XID_MODULUS = 1 << 32
+SETTINGS = ReplicationSettings("ANY 1 (a, b)", ("on",), "on", sees_standbys=True)
 
 
-def sight(standbys: int, said: ServerSays = SAID, *, releasing: int = 2, awaited: int = 1) -> Sight:
-    return Sight(1000, standbys, 2, releasing, Horizon(HERE, 700), said, Standbys(awaited, ("a", "b")))
+def replication_status(
+    standbys: int, settings: ReplicationSettings = SETTINGS, *, releasing: int = 2, awaited: int = 1
+) -> ReplicationStatus:
+    return ReplicationStatus(
+        1000, standbys, 2, releasing, ReplicatedSnapshot(EPOCH, 700), settings, SynchronousStandbys(awaited, ("a", "b"))
+    )
 
 
-@pytest.mark.parametrize(("standbys", "quorum", "proves"), [(0, 2, False), (1, 2, True), (2, 2, True), (1, 3, False)])
-def test_so_many_standbys_prove_it_with_the_primary(standbys: int, quorum: int, proves: bool) -> None:
-    assert sight(standbys).proves(quorum) is proves
+@pytest.mark.parametrize(("standbys", "quorum", "confirms"), [(0, 2, False), (1, 2, True), (2, 2, True), (1, 3, False)])
+def test_quorum_counts_primary_and_standbys(standbys: int, quorum: int, confirms: bool) -> None:
+    assert replication_status(standbys).confirms(quorum) is confirms
 
 
 @pytest.mark.parametrize(
     ("standbys", "releasing", "awaited", "replaces"),
     [(1, 1, 1, True), (1, 0, 1, False), (1, 1, 2, False), (2, 2, 2, True), (0, 1, 1, False)],
 )
-def test_a_look_replaces_a_barrier_that_would_come_back_at_once(
+def test_poll_replaces_barrier_that_would_return_immediately(
     standbys: int, releasing: int, awaited: int, replaces: bool
 ) -> None:
-    assert sight(standbys, releasing=releasing, awaited=awaited).replaces_barrier(2) is replaces
+    assert replication_status(standbys, releasing=releasing, awaited=awaited).replaces_barrier(2) is replaces
 
 
-def test_what_is_not_promised_is_not_proven() -> None:
-    assert not sight(2, ServerSays("", ("on",), "on", sees_standbys=True)).proves(2)
+def test_nothing_is_confirmed_without_synchronous_standbys() -> None:
+    assert not replication_status(2, ReplicationSettings("", ("on",), "on", sees_standbys=True)).confirms(2)
 
 
 @pytest.mark.parametrize(
-    ("xid", "numbering", "before_xid", "written_by", "covers"),
+    ("xid", "epoch", "before_xid", "written_by", "covers"),
     [
-        (700, HERE, 800, 699, True),
-        (700, HERE, 800, 700, False),
-        (700, HERE, 800, 799, False),
-        (700, Numbering(2, 10), 800, 699, False),
-        (700, Numbering(1, 11), 800, 699, False),  # After a crash, the server reuses transaction ids.
-        (WHOLE + 5, HERE, WHOLE + 9, 4, True),
-        (WHOLE + 5, HERE, WHOLE + 9, WHOLE - 10, True),
-        (WHOLE + 5, HERE, WHOLE + 9, 6, False),
-        (700, HERE, 3 * WHOLE + 600, 500, False),  # Much newer than the snapshot, despite its low 32 bits.
-        (700, HERE, 700, 700, True),  # Written one wraparound ago.
+        (700, EPOCH, 800, 699, True),
+        (700, EPOCH, 800, 700, False),
+        (700, EPOCH, 800, 799, False),
+        (700, XidEpoch(2, 10), 800, 699, False),
+        (700, XidEpoch(1, 11), 800, 699, False),  # After a crash, the server reuses transaction ids.
+        (XID_MODULUS + 5, EPOCH, XID_MODULUS + 9, 4, True),
+        (XID_MODULUS + 5, EPOCH, XID_MODULUS + 9, XID_MODULUS - 10, True),
+        (XID_MODULUS + 5, EPOCH, XID_MODULUS + 9, 6, False),
+        (700, EPOCH, 3 * XID_MODULUS + 600, 500, False),  # Much newer than the snapshot, despite its low 32 bits.
+        (700, EPOCH, 700, 700, True),  # Written one wraparound ago.
     ],
 )
-def test_a_horizon_covers_what_was_written_before_it(
-    xid: int, numbering: Numbering, before_xid: int, written_by: int, covers: bool
+def test_snapshot_covers_earlier_transactions(
+    xid: int, epoch: XidEpoch, before_xid: int, written_by: int, covers: bool
 ) -> None:
-    assert Horizon(HERE, xid).covers(numbering, before_xid, written_by) is covers
+    assert ReplicatedSnapshot(EPOCH, xid).covers(epoch, before_xid, written_by) is covers
 
 
-def test_a_horizon_covers_what_had_ended_beside_what_was_running() -> None:
-    horizon = Horizon(HERE, 700, end=710, running=frozenset({700, 705}))
-    covered = [xid for xid in range(695, 715) if horizon.covers(HERE, 800, xid)]
+def test_snapshot_excludes_running_transactions() -> None:
+    snapshot = ReplicatedSnapshot(EPOCH, 700, end=710, running=frozenset({700, 705}))
+    covered = [xid for xid in range(695, 715) if snapshot.covers(EPOCH, 800, xid)]
     assert covered == [695, 696, 697, 698, 699, 701, 702, 703, 704, 706, 707, 708, 709]
 
 
 async def waiting(cluster: Cluster) -> set[int]:
     """Return the pids of the backends whose barrier is waiting for standbys."""
-    return {row["pid"] for row in await cluster.fetch(cluster.primary, WAITING, NAME)}
+    return {row["pid"] for row in await cluster.fetch(cluster.primary, WAITING, APPLICATION_NAME)}
 
 
-def _asks(cluster: Cluster) -> Callable[[], Awaitable[bool]]:
-    async def one_is_out() -> bool:
+def _one_barrier_waiting(cluster: Cluster) -> Callable[[], Awaitable[bool]]:
+    async def one_is_waiting() -> bool:
         return len(await waiting(cluster)) == 1
 
-    return one_is_out
+    return one_is_waiting
 
 
-async def _barriers(cluster: Cluster, number: int) -> set[int]:
+async def _wait_for_barriers(cluster: Cluster, number: int) -> set[int]:
     """Wait for `number` successive barriers and return their backend pids."""
     seen: set[int] = set()
 

@@ -8,24 +8,24 @@ from uuid import UUID
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.backoff import DEFAULT, PATIENT
 from relay.domain.endpoints.config import AckMode, Destination, EndpointConfig, SignatureProfile, Transport
-from relay.store.encryption.vault import Vault, VaultLocked, new_key
+from relay.store.encryption.vault import DecryptionFailed, Vault, new_key
 from relay.store.endpoints.config import Destinations
 from tests.store.reuse import reuse_database
-from tests.store.world import TENANT, World, new_id
+from tests.store.world import TENANT, Harness, new_id
 
 pytestmark = reuse_database
 
 CONFIG = EndpointConfig(name="ledger", url="http://127.0.0.1/hook")
 
 
-async def destination(world: World, endpoint: UUID) -> Destination:
+async def destination(world: Harness, endpoint: UUID) -> Destination:
     """Read one destination and assert that it could be decrypted."""
     (found,) = (await world.destinations.read([endpoint])).values()
     assert isinstance(found, Destination)
     return found
 
 
-async def rotate(world: World, endpoint: UUID, secret: str, *, overlap_seconds: float = 3600.0) -> None:
+async def rotate(world: Harness, endpoint: UUID, secret: str, *, overlap_seconds: float = 3600.0) -> None:
     await world.endpoints.rotate_secret(
         TENANT,
         endpoint,
@@ -35,7 +35,7 @@ async def rotate(world: World, endpoint: UUID, secret: str, *, overlap_seconds: 
     )
 
 
-async def test_a_destination_has_what_a_send_needs(world: World) -> None:
+async def test_destination_has_all_send_settings(harness: Harness) -> None:
     config = replace(
         CONFIG,
         timeout_seconds=4.0,
@@ -43,8 +43,8 @@ async def test_a_destination_has_what_a_send_needs(world: World) -> None:
         signature=SignatureProfile.GITHUB,
         headers={"X-B": "2", "X-A": "1"},
     )
-    endpoint = await world.add_endpoint(config, secret="whsec_one")
-    assert await destination(world, endpoint) == Destination(
+    endpoint = await harness.add_endpoint(config, secret="whsec_one")
+    assert await destination(harness, endpoint) == Destination(
         endpoint_id=endpoint,
         tenant=TENANT,
         revision=1,
@@ -61,101 +61,103 @@ async def test_a_destination_has_what_a_send_needs(world: World) -> None:
     )
 
 
-async def test_an_endpoints_own_retry_wishes_stand_over_the_installations(world: World) -> None:
-    own = await world.add_endpoint(replace(CONFIG, name="own", retry={"max_attempts": 3, "max_seconds": 9.5}))
-    patient = await world.add_endpoint(replace(CONFIG, name="patient", retry={"preset": "patient"}))
-    assert (await destination(world, own)).retry == replace(DEFAULT, max_attempts=3, max_seconds=9.5)
-    assert (await destination(world, patient)).retry == PATIENT
+async def test_endpoint_retry_settings_override_defaults(harness: Harness) -> None:
+    own = await harness.add_endpoint(replace(CONFIG, name="own", retry={"max_attempts": 3, "max_seconds": 9.5}))
+    patient = await harness.add_endpoint(replace(CONFIG, name="patient", retry={"preset": "patient"}))
+    assert (await destination(harness, own)).retry == replace(DEFAULT, max_attempts=3, max_seconds=9.5)
+    assert (await destination(harness, patient)).retry == PATIENT
 
 
-async def test_many_destinations_are_read_at_once_and_unknown_ones_left_out(world: World) -> None:
-    lanes = await world.add_endpoints(3)
-    assert set(await world.destinations.read([*lanes, new_id()])) == set(lanes)
-    assert await world.destinations.read([]) == {}
+async def test_batch_read_omits_unknown_ids(harness: Harness) -> None:
+    endpoints = await harness.add_endpoints(3)
+    assert set(await harness.destinations.read([*endpoints, new_id()])) == set(endpoints)
+    assert await harness.destinations.read([]) == {}
 
 
-async def test_a_removed_endpoint_can_still_be_read(world: World) -> None:
+async def test_removed_endpoint_can_still_be_read(harness: Harness) -> None:
     """Deliveries claimed before the removal are still in flight."""
-    endpoint = await world.add_endpoint(CONFIG)
-    await world.endpoints.remove(TENANT, endpoint)
-    assert (await destination(world, endpoint)).name == "ledger"
+    endpoint = await harness.add_endpoint(CONFIG)
+    await harness.endpoints.remove(TENANT, endpoint)
+    assert (await destination(harness, endpoint)).name == "ledger"
 
 
-async def test_a_rotated_secret_signs_beside_the_new_one(world: World) -> None:
-    endpoint = await world.add_endpoint(CONFIG, secret="whsec_one")
-    await rotate(world, endpoint, "whsec_two")
-    found = await destination(world, endpoint)
+async def test_rotation_keeps_previous_secret(harness: Harness) -> None:
+    endpoint = await harness.add_endpoint(CONFIG, secret="whsec_one")
+    await rotate(harness, endpoint, "whsec_two")
+    found = await destination(harness, endpoint)
     assert (found.secret, found.previous_secret) == (Secret("whsec_two"), Secret("whsec_one"))
 
 
-async def test_rotating_twice_keeps_two_secrets_and_never_three(world: World) -> None:
-    endpoint = await world.add_endpoint(CONFIG, secret="whsec_one")
-    await rotate(world, endpoint, "whsec_two")
-    await rotate(world, endpoint, "whsec_three")
-    found = await destination(world, endpoint)
+async def test_rotating_twice_keeps_only_two_secrets(harness: Harness) -> None:
+    endpoint = await harness.add_endpoint(CONFIG, secret="whsec_one")
+    await rotate(harness, endpoint, "whsec_two")
+    await rotate(harness, endpoint, "whsec_three")
+    found = await destination(harness, endpoint)
     assert (found.secret, found.previous_secret) == (Secret("whsec_three"), Secret("whsec_two"))
 
 
-async def test_a_previous_secret_whose_overlap_is_over_is_left_out(world: World) -> None:
-    endpoint = await world.add_endpoint(CONFIG, secret="whsec_one")
-    await rotate(world, endpoint, "whsec_two", overlap_seconds=-1.0)
-    assert (await destination(world, endpoint)).previous_secret is None
+async def test_expired_previous_secret_is_omitted(harness: Harness) -> None:
+    endpoint = await harness.add_endpoint(CONFIG, secret="whsec_one")
+    await rotate(harness, endpoint, "whsec_two", overlap_seconds=-1.0)
+    assert (await destination(harness, endpoint)).previous_secret is None
 
 
-async def test_every_change_of_an_endpoint_is_a_new_revision(world: World) -> None:
-    endpoint = await world.add_endpoint(CONFIG)
-    await world.endpoints.update(TENANT, endpoint, lambda config: replace(config, url="http://127.0.0.1/other"))
-    await rotate(world, endpoint, "whsec_two")
-    found = await destination(world, endpoint)
+async def test_each_change_increments_revision(harness: Harness) -> None:
+    endpoint = await harness.add_endpoint(CONFIG)
+    await harness.endpoints.update(TENANT, endpoint, lambda config: replace(config, url="http://127.0.0.1/other"))
+    await rotate(harness, endpoint, "whsec_two")
+    found = await destination(harness, endpoint)
     assert (found.revision, found.url) == (3, "http://127.0.0.1/other")
 
 
-async def test_a_secret_without_its_key_locks_its_own_endpoint_only(world: World) -> None:
-    readable = await world.add_endpoint(replace(CONFIG, name="readable"))
-    stranger = World.over(world.database, vault=Vault([new_key()]))
-    locked = await stranger.add_endpoint(replace(CONFIG, name="locked"))
-    found = await world.destinations.read([readable, locked])
+async def test_missing_key_affects_only_its_endpoint(harness: Harness) -> None:
+    readable = await harness.add_endpoint(replace(CONFIG, name="readable"))
+    outsider = Harness.for_database(harness.database, vault=Vault([new_key()]))
+    unreadable = await outsider.add_endpoint(replace(CONFIG, name="locked"))
+    found = await harness.destinations.read([readable, unreadable])
     assert isinstance(found[readable], Destination)
-    assert isinstance(found[locked], VaultLocked)
-    assert "RELAY_SECRET_KEYS" in str(found[locked])
+    assert isinstance(found[unreadable], DecryptionFailed)
+    assert "RELAY_SECRET_KEYS" in str(found[unreadable])
 
 
-async def test_the_key_of_an_expired_previous_secret_may_be_gone(world: World) -> None:
+async def test_expired_previous_secret_needs_no_key(harness: Harness) -> None:
     """Removing a key from the settings must not break an endpoint that no longer needs it."""
     old, new = new_key(), new_key()
-    before = World.over(world.database, vault=Vault([old]))
+    before = Harness.for_database(harness.database, vault=Vault([old]))
     endpoint = await before.add_endpoint(CONFIG, secret="whsec_one")
-    await rotate(World.over(world.database, vault=Vault([new, old])), endpoint, "whsec_two", overlap_seconds=-1.0)
-    after = World.over(world.database, vault=Vault([new]))
+    await rotate(
+        Harness.for_database(harness.database, vault=Vault([new, old])), endpoint, "whsec_two", overlap_seconds=-1.0
+    )
+    after = Harness.for_database(harness.database, vault=Vault([new]))
     assert (await destination(after, endpoint)).secret == Secret("whsec_two")
 
 
-async def test_a_secret_of_an_older_key_opens_as_long_as_the_key_is_configured(world: World) -> None:
+async def test_older_configured_key_still_decrypts(harness: Harness) -> None:
     old, new = new_key(), new_key()
-    before = World.over(world.database, vault=Vault([old]))
+    before = Harness.for_database(harness.database, vault=Vault([old]))
     endpoint = await before.add_endpoint(CONFIG, secret="whsec_one")
-    after = World.over(world.database, vault=Vault([new, old]))
+    after = Harness.for_database(harness.database, vault=Vault([new, old]))
     assert (await destination(after, endpoint)).secret == Secret("whsec_one")
 
 
 class CountingVault(Vault):
     """A vault that counts decryptions."""
 
-    opened = 0
+    decryptions = 0
 
-    def open(self, ciphertext: bytes) -> Secret:
-        self.opened += 1
-        return super().open(ciphertext)
+    def decrypt(self, ciphertext: bytes) -> Secret:
+        self.decryptions += 1
+        return super().decrypt(ciphertext)
 
 
-async def test_a_secret_is_opened_once(world: World) -> None:
+async def test_secret_is_decrypted_once(harness: Harness) -> None:
     vault = CountingVault([new_key()])
-    counted = World.over(world.database, vault=vault)
+    counted = Harness.for_database(harness.database, vault=vault)
     endpoint = await counted.add_endpoint(CONFIG, secret="whsec_one")
-    destinations = Destinations(world.database, vault, default_retry=DEFAULT)
+    destinations = Destinations(harness.database, vault, default_retry=DEFAULT)
     for _ in range(3):
         await destinations.read([endpoint])
-    assert vault.opened == 1
+    assert vault.decryptions == 1
     await rotate(counted, endpoint, "whsec_two")
     await destinations.read([endpoint])
-    assert vault.opened == 2
+    assert vault.decryptions == 2

@@ -8,20 +8,20 @@ from uuid import UUID
 
 import pytest
 
-from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.store.db import statements
-from relay.store.dead_letters.redrive import Redrives
-from relay.store.endpoints.health import MOST_IN_DETAIL, MOST_IN_LIST, EndpointsHealth
+from relay.store.dead_letters.redrive import RedriveStore
+from relay.store.endpoints.health import DETAIL_SAMPLE_SIZE, LIST_SAMPLE_SIZE, EndpointHealthReader
 from tests.store.reuse import own_database, reuse_database
 from tests.store.test_redrive import redrive_receipt
-from tests.store.world import TENANT, World, attempt
+from tests.store.world import TENANT, Harness, attempt
 
 pytestmark = reuse_database
 
-MANY = MOST_IN_DETAIL + 10
+MANY = DETAIL_SAMPLE_SIZE + 10
 
-CLOSINGS = {
+BLOCKING_SQL = {
     "breaker": "update endpoint_state set breaker = 'open', cooldown_until = now() + interval '1 hour'",
     "pause": "update endpoints set status = 'paused'",
     "rate limit": "with slow as (update endpoints set rate_per_second = 0.001)"
@@ -29,91 +29,91 @@ CLOSINGS = {
 }
 
 
-async def tried(world: World, endpoint: UUID) -> tuple[list[UUID], list[UUID]]:
+async def attempted_receipts(world: Harness, endpoint: UUID) -> tuple[list[UUID], list[UUID]]:
     """Return the receipt ids of recent attempts, newest first, from the list view and the detail view."""
-    health = EndpointsHealth(world.database)
-    (listed,) = await health.of_each(TENANT, [endpoint])
-    detail = await health.of(TENANT, endpoint)
+    health = EndpointHealthReader(world.database)
+    (listed,) = await health.get_many(TENANT, [endpoint])
+    detail = await health.get(TENANT, endpoint)
     assert detail is not None
     return [each.receipt_id for each in listed.attempts], [each.receipt_id for each in detail.attempts]
 
 
-async def settle(world: World, move: DeliveryMove, *, delay: float = 0.0) -> None:
+async def attempt_all_due(world: Harness, transition: DeliveryTransition, *, delay: float = 0.0) -> None:
     """Claim every due delivery and record the given transition."""
-    dead = DeadReason.EXHAUSTED if move is DeliveryMove.BURY else None
+    dead = DeadReason.EXHAUSTED if transition is DeliveryTransition.BURY else None
     claimed = (await world.claim(batch=MANY)).deliveries
-    await world.record(*(attempt(each, move, dead=dead, delay=delay) for each in claimed))
+    await world.record(*(attempt(each, transition, dead=dead, delay=delay) for each in claimed))
 
 
-async def redrive(world: World, receipt: UUID) -> None:
-    await redrive_receipt(Redrives(world.database, entropy=os.urandom, key_retention_seconds=60.0), receipt)
+async def redrive(world: Harness, receipt: UUID) -> None:
+    await redrive_receipt(RedriveStore(world.database, entropy=os.urandom, key_retention_seconds=60.0), receipt)
 
 
-@pytest.mark.parametrize("gate", CLOSINGS)
-async def test_a_failure_is_found_however_much_waits_untried_behind_a_gate(world: World, gate: str) -> None:
-    endpoint = await world.add_endpoint()
-    failed = await world.owe(1, endpoint)
-    await settle(world, DeliveryMove.RETRY)
-    await world.sql(CLOSINGS[gate])
-    await world.owe(MANY, endpoint)
-    assert not (await world.claim()).deliveries
-    assert await tried(world, endpoint) == (failed, failed)
+@pytest.mark.parametrize("limit", BLOCKING_SQL)
+async def test_failure_is_found_behind_large_unattempted_backlog(harness: Harness, limit: str) -> None:
+    endpoint = await harness.add_endpoint()
+    failed = await harness.enqueue(1, endpoint)
+    await attempt_all_due(harness, DeliveryTransition.RETRY)
+    await harness.sql(BLOCKING_SQL[limit])
+    await harness.enqueue(MANY, endpoint)
+    assert not (await harness.claim()).deliveries
+    assert await attempted_receipts(harness, endpoint) == (failed, failed)
 
 
-async def test_the_failure_of_what_was_redriven_and_waits_is_found(world: World) -> None:
-    endpoint = await world.add_endpoint()
-    failed = await world.owe(1, endpoint)
-    await settle(world, DeliveryMove.BURY)
-    await redrive(world, failed[0])
-    await world.owe(MANY, endpoint)
-    assert await tried(world, endpoint) == (failed, failed)
+async def test_failure_of_pending_redriven_delivery_is_found(harness: Harness) -> None:
+    endpoint = await harness.add_endpoint()
+    failed = await harness.enqueue(1, endpoint)
+    await attempt_all_due(harness, DeliveryTransition.BURY)
+    await redrive(harness, failed[0])
+    await harness.enqueue(MANY, endpoint)
+    assert await attempted_receipts(harness, endpoint) == (failed, failed)
 
 
-@pytest.mark.parametrize("move", [DeliveryMove.ACK, DeliveryMove.RETRY, DeliveryMove.BURY])
-async def test_an_old_event_that_is_sent_again_has_the_last_attempt(world: World, move: DeliveryMove) -> None:
-    endpoint = await world.add_endpoint()
-    (old,) = await world.owe(1, endpoint)
-    await settle(world, DeliveryMove.BURY)
-    await world.owe(MANY, endpoint)
-    await settle(world, move, delay=600.0)
-    await redrive(world, old)
-    await settle(world, move)
-    assert [each[0] for each in await tried(world, endpoint)] == [old, old]
+@pytest.mark.parametrize("transition", [DeliveryTransition.ACK, DeliveryTransition.RETRY, DeliveryTransition.BURY])
+async def test_redriven_old_event_has_latest_attempt(harness: Harness, transition: DeliveryTransition) -> None:
+    endpoint = await harness.add_endpoint()
+    (old,) = await harness.enqueue(1, endpoint)
+    await attempt_all_due(harness, DeliveryTransition.BURY)
+    await harness.enqueue(MANY, endpoint)
+    await attempt_all_due(harness, transition, delay=600.0)
+    await redrive(harness, old)
+    await attempt_all_due(harness, transition)
+    assert [each[0] for each in await attempted_receipts(harness, endpoint)] == [old, old]
 
 
-async def test_each_attempt_of_what_arrived_at_last_is_found_once(world: World) -> None:
-    endpoint = await world.add_endpoint()
-    receipts = await world.owe(1, endpoint)
-    await settle(world, DeliveryMove.RETRY)
-    await settle(world, DeliveryMove.ACK)
-    assert await tried(world, endpoint) == (receipts * 2, receipts * 2)
+async def test_each_attempt_of_delivered_event_is_listed_once(harness: Harness) -> None:
+    endpoint = await harness.add_endpoint()
+    receipts = await harness.enqueue(1, endpoint)
+    await attempt_all_due(harness, DeliveryTransition.RETRY)
+    await attempt_all_due(harness, DeliveryTransition.ACK)
+    assert await attempted_receipts(harness, endpoint) == (receipts * 2, receipts * 2)
 
 
-async def test_waits_at_a_gate_take_no_room_from_the_attempts_of_the_list(world: World) -> None:
-    endpoint = await world.add_endpoint()
-    await world.owe(MOST_IN_LIST, endpoint)
-    await settle(world, DeliveryMove.ACK)
-    await world.sql(
+async def test_deferrals_do_not_displace_attempts_in_list(harness: Harness) -> None:
+    endpoint = await harness.add_endpoint()
+    await harness.enqueue(LIST_SAMPLE_SIZE, endpoint)
+    await attempt_all_due(harness, DeliveryTransition.ACK)
+    await harness.sql(
         "insert into delivery_attempts (delivery_id, at, lease_token, attempt, generation, outcome_class, reason)"
         " select id, now(), id, 0, 0, 'deferred', 'rate_limit' from deliveries"
     )
-    (listed,) = await EndpointsHealth(world.database).of_each(TENANT, [endpoint])
-    assert [each.outcome_class for each in listed.attempts] == [OutcomeClass.SUCCESS] * MOST_IN_LIST
+    (listed,) = await EndpointHealthReader(harness.database).get_many(TENANT, [endpoint])
+    assert [each.outcome_class for each in listed.attempts] == [OutcomeClass.SUCCESS] * LIST_SAMPLE_SIZE
 
 
 @own_database
-async def test_attempts_are_not_looked_for_in_days_to_come(world: World) -> None:
+async def test_query_skips_future_partitions(harness: Harness) -> None:
     """Partitions exist two weeks ahead. Scanning them all would make a page of endpoints five times as expensive."""
-    endpoints = await world.add_endpoints(1)
-    async with world.database.connection() as connection:
+    endpoints = await harness.add_endpoints(1)
+    async with harness.database.connection() as connection:
         rows = await connection.fetch(
             f"explain {statements.text('recent_attempts')}", TENANT, endpoints, 20, 20, 86_400.0, True
         )
     plan = "\n".join(row[0] for row in rows)
     days = [datetime.now(UTC).date() + timedelta(days=ahead) for ahead in range(15)]
     partitions = {f"delivery_attempts_{day:%Y%m%d}" for day in days}
-    there = {row["relname"] for row in await world.sql("select relname from pg_class where relkind = 'r'")}
-    assert len(partitions & there) > 10
+    existing = {row["relname"] for row in await harness.sql("select relname from pg_class where relkind = 'r'")}
+    assert len(partitions & existing) > 10
     assert f"delivery_attempts_{days[0]:%Y%m%d}" in plan
     assert [
         name for name in sorted(partitions - {f"delivery_attempts_{day:%Y%m%d}" for day in days[:2]}) if name in plan

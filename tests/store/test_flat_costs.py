@@ -20,12 +20,12 @@ import pytest
 
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import ClaimedDelivery, DeadReason, DeliveryStatus
-from relay.store.db.database import _SESSION, Database
+from relay.store.db.database import _SESSION_SETTINGS, Database
 from relay.store.db.filters import DeadLetterFilter, ReceiptFilter
 from relay.store.dead_letters.listing import DeadLetters
 from relay.store.history.listing import NEWEST, History
 from tests.store import bulk
-from tests.store.world import TENANT, World, attempt, event, named, new_id, only
+from tests.store.world import TENANT, Harness, attempt, event, idempotency_key, new_id, single_connection
 from tests.support import past
 from tests.support.database import TEMPLATE, Server
 
@@ -34,10 +34,10 @@ pytestmark = pytest.mark.slow
 BATCH = 300
 PAGE = 50
 DAYS = 28
-ALLOWED = 1.5
+MAX_RATIO = 1.5
 """Allowed cost ratio. An index of 100,000 rows is one level deeper than an index of 1,000."""
 
-IN_MANY_LANES = 2.0
+MAX_RATIO_MANY_ENDPOINTS = 2.0
 """Allowed cost ratio for a claim that takes 5 rows from each of 64 endpoints instead of 30 from each of 10."""
 
 
@@ -47,8 +47,8 @@ class Size:
 
     name: str
     due: int
-    lanes: int
-    each_day: int
+    endpoints: int
+    per_day: int
 
 
 SMALL = Size("relay_small", 5_000, 10, 0)
@@ -58,17 +58,17 @@ SIZES = (SMALL, DEEP, WIDE)
 
 
 @dataclass(frozen=True, slots=True)
-class Watched:
+class ProfiledSession:
     """A harness whose session logs the plan and buffer usage of each statement."""
 
-    world: World
-    told: list[str]
+    harness: Harness
+    messages: list[str]
 
     @property
     def blocks(self) -> int:
         """Return the blocks touched by the logged statements, and clear the log."""
-        plans = [json.loads(message.split("plan:", 1)[1])["Plan"] for message in self.told if "plan:" in message]
-        self.told.clear()
+        plans = [json.loads(message.split("plan:", 1)[1])["Plan"] for message in self.messages if "plan:" in message]
+        self.messages.clear()
         assert plans, "No statement was logged."
         return sum(int(plan["Shared Hit Blocks"] + plan["Shared Read Blocks"]) for plan in plans)
 
@@ -77,14 +77,14 @@ async def fill(dsn: str, size: Size) -> None:
     """Fill the database to the given size. A fifth of the due deliveries become dead letters."""
     database = await Database.connect(dsn, name="filler", size=1)
     async with database.connection() as connection:
-        lanes = await bulk.add_lanes(connection, size.lanes)
+        endpoints = await bulk.add_endpoints(connection, size.endpoints)
     today = datetime.now(UTC).date()
-    for days in range(DAYS if size.each_day else 0):
+    for days in range(DAYS if size.per_day else 0):
         day = today - timedelta(days=days + 2)
-        await past.events(database, day, size.each_day, payload=b"{}")
-        await past.attempts(database, day, size.each_day)
+        await past.events(database, day, size.per_day, payload=b"{}")
+        await past.attempts(database, day, size.per_day)
     async with database.connection() as connection:
-        await bulk.owe(connection, size.due, lanes)
+        await bulk.enqueue(connection, size.due, endpoints)
         # This byte counts the events. Earlier bytes hold the time and would select different rows in each run.
         await connection.execute(
             "update deliveries set status = 'dead', dead_reason = 'exhausted', dead_at = now()"
@@ -106,99 +106,103 @@ def filled(database_server: Server) -> Iterator[Server]:
 
 
 @asynccontextmanager
-async def watching(dsn: str) -> AsyncIterator[Watched]:
+async def profiled_session(dsn: str) -> AsyncIterator[ProfiledSession]:
     """Open a session with the store's settings and `auto_explain` enabled."""
-    connection = await asyncpg.connect(dsn, server_settings=_SESSION)
-    told: list[str] = []
+    connection = await asyncpg.connect(dsn, server_settings=_SESSION_SETTINGS)
+    messages: list[str] = []
     await connection.execute("load 'auto_explain'; set client_min_messages = notice")
     for setting in ("log_min_duration = 0", "log_level = notice", "log_format = json", "log_timing = off"):
         await connection.execute(f"set auto_explain.{setting}")
     await connection.execute("set auto_explain.log_analyze = on; set auto_explain.log_buffers = on")
-    connection.add_log_listener(lambda _, message: told.append(str(message)))
-    yield Watched(World.over(only(connection)), told)
+    connection.add_log_listener(lambda _, message: messages.append(str(message)))
+    yield ProfiledSession(Harness.for_database(single_connection(connection)), messages)
     await connection.close()
 
 
 @pytest.fixture
-async def small(filled: Server) -> AsyncIterator[Watched]:
-    async with filled.copy_of(SMALL.name) as dsn, watching(dsn) as watched:
-        yield watched
+async def small(filled: Server) -> AsyncIterator[ProfiledSession]:
+    async with filled.copy_of(SMALL.name) as dsn, profiled_session(dsn) as session:
+        yield session
 
 
 @pytest.fixture
-async def deep(filled: Server) -> AsyncIterator[Watched]:
-    async with filled.copy_of(DEEP.name) as dsn, watching(dsn) as watched:
-        yield watched
+async def deep(filled: Server) -> AsyncIterator[ProfiledSession]:
+    async with filled.copy_of(DEEP.name) as dsn, profiled_session(dsn) as session:
+        yield session
 
 
 @pytest.fixture
-async def wide(filled: Server) -> AsyncIterator[Watched]:
-    async with filled.copy_of(WIDE.name) as dsn, watching(dsn) as watched:
-        yield watched
+async def wide(filled: Server) -> AsyncIterator[ProfiledSession]:
+    async with filled.copy_of(WIDE.name) as dsn, profiled_session(dsn) as session:
+        yield session
 
 
-async def claim(watched: Watched) -> list[ClaimedDelivery]:
+async def claim(session: ProfiledSession) -> list[ClaimedDelivery]:
     """Claim a batch without counting its blocks."""
-    claimed = list((await watched.world.claim(batch=BATCH)).deliveries)
-    watched.told.clear()
+    claimed = list((await session.harness.claim(batch=BATCH)).deliveries)
+    session.messages.clear()
     return claimed
 
 
-async def claim_costs(watched: Watched) -> float:
+async def claim_costs(session: ProfiledSession) -> float:
     """Return the blocks per claimed delivery."""
-    claimed = (await watched.world.claim(batch=BATCH)).deliveries
+    claimed = (await session.harness.claim(batch=BATCH)).deliveries
     assert len(claimed) > BATCH / 2
-    return watched.blocks / len(claimed)
+    return session.blocks / len(claimed)
 
 
-async def record_costs(watched: Watched) -> float:
+async def record_costs(session: ProfiledSession) -> float:
     """Return the blocks per recorded attempt."""
-    claimed = await claim(watched)
+    claimed = await claim(session)
     assert len(claimed) > BATCH / 2
-    await watched.world.record(*(attempt(each) for each in claimed))
-    return watched.blocks / len(claimed)
+    await session.harness.record(*(attempt(each) for each in claimed))
+    return session.blocks / len(claimed)
 
 
-async def append_costs(watched: Watched) -> float:
+async def append_costs(session: ProfiledSession) -> float:
     """Return the blocks per appended event."""
-    lanes = [row["id"] for row in await watched.world.sql("select id from endpoints order by id limit 10")]
-    group = [event(to=(lane,), key=named(new_id().hex)) for lane in islice(cycle(lanes), BATCH)]
-    versions = await watched.world.versions()
-    watched.told.clear()
-    await watched.world.journal.append(versions, group)
-    return watched.blocks / len(group)
+    endpoints = [row["id"] for row in await session.harness.sql("select id from endpoints order by id limit 10")]
+    group = [event(to=(endpoint,), key=idempotency_key(new_id().hex)) for endpoint in islice(cycle(endpoints), BATCH)]
+    versions = await session.harness.versions()
+    session.messages.clear()
+    await session.harness.journal.append(versions, group)
+    return session.blocks / len(group)
 
 
 each_cost = pytest.mark.parametrize("costs", [claim_costs, record_costs, append_costs])
 
 
 @each_cost
-async def test_a_row_costs_as_many_blocks_with_twenty_times_as_much_due_and_weeks_behind(
-    small: Watched, deep: Watched, costs: Callable[[Watched], Awaitable[float]]
+async def test_row_cost_is_flat_with_backlog_and_history(
+    small: ProfiledSession, deep: ProfiledSession, costs: Callable[[ProfiledSession], Awaitable[float]]
 ) -> None:
-    assert await costs(deep) <= ALLOWED * await costs(small)
+    assert await costs(deep) <= MAX_RATIO * await costs(small)
 
 
 @pytest.mark.parametrize(
-    ("costs", "allowed"), [(claim_costs, IN_MANY_LANES), (record_costs, ALLOWED), (append_costs, ALLOWED)]
+    ("costs", "max_ratio"),
+    [(claim_costs, MAX_RATIO_MANY_ENDPOINTS), (record_costs, MAX_RATIO), (append_costs, MAX_RATIO)],
 )
-async def test_a_row_costs_about_as_many_blocks_with_ten_thousand_lanes(
-    small: Watched, wide: Watched, costs: Callable[[Watched], Awaitable[float]], allowed: float
+async def test_row_cost_is_flat_with_ten_thousand_endpoints(
+    small: ProfiledSession,
+    wide: ProfiledSession,
+    costs: Callable[[ProfiledSession], Awaitable[float]],
+    max_ratio: float,
 ) -> None:
-    assert await costs(wide) <= allowed * await costs(small)
+    assert await costs(wide) <= max_ratio * await costs(small)
 
 
-async def receipts(watched: Watched, wanted: ReceiptFilter, days: float = 0.0) -> int:
+async def receipt_page_blocks(session: ProfiledSession, criteria: ReceiptFilter, days: float = 0.0) -> int:
     """Return the blocks for a page of receipts that starts `days` ago."""
     before = ids.first_at(datetime.now(UTC) - timedelta(days=days)) if days else NEWEST
-    page = await History(watched.world.database).receipts(TENANT, wanted, before=before, limit=PAGE)
+    page = await History(session.harness.database).receipts(TENANT, criteria, before=before, limit=PAGE)
     assert len(page.items) == PAGE
-    return watched.blocks
+    return session.blocks
 
 
-async def first_lane(watched: Watched) -> str:
-    name = await watched.world.value("select name from endpoints order by id limit 1")
-    watched.told.clear()
+async def first_endpoint_name(session: ProfiledSession) -> str:
+    name = await session.harness.value("select name from endpoints order by id limit 1")
+    session.messages.clear()
     return str(name)
 
 
@@ -211,74 +215,73 @@ RECEIPTS = {
 }
 
 
-@pytest.mark.parametrize("wanted", RECEIPTS.values(), ids=RECEIPTS)
-async def test_a_page_of_receipts_costs_as_many_blocks_among_many(
-    small: Watched, deep: Watched, wanted: ReceiptFilter
+@pytest.mark.parametrize("criteria", RECEIPTS.values(), ids=RECEIPTS)
+async def test_receipt_page_cost_is_flat(
+    small: ProfiledSession, deep: ProfiledSession, criteria: ReceiptFilter
 ) -> None:
-    assert await receipts(deep, wanted) <= ALLOWED * await receipts(small, wanted)
+    assert await receipt_page_blocks(deep, criteria) <= MAX_RATIO * await receipt_page_blocks(small, criteria)
 
 
-async def test_a_page_of_receipts_of_one_consumer_costs_as_many_blocks_among_many(
-    small: Watched, deep: Watched
-) -> None:
-    costs = [await receipts(each, ReceiptFilter(consumer=await first_lane(each))) for each in (deep, small)]
-    assert costs[0] <= ALLOWED * costs[1]
+async def test_receipt_page_cost_by_endpoint_is_flat(small: ProfiledSession, deep: ProfiledSession) -> None:
+    costs = [
+        await receipt_page_blocks(each, ReceiptFilter(consumer=await first_endpoint_name(each)))
+        for each in (deep, small)
+    ]
+    assert costs[0] <= MAX_RATIO * costs[1]
 
 
-@pytest.mark.parametrize("wanted", [ReceiptFilter(), ReceiptFilter(type="invoice.paid"), ReceiptFilter(open=False)])
+@pytest.mark.parametrize("criteria", [ReceiptFilter(), ReceiptFilter(type="invoice.paid"), ReceiptFilter(open=False)])
 @pytest.mark.parametrize("days", [3, 15, 28])
-async def test_a_page_from_weeks_ago_costs_as_many_blocks_as_the_first(
-    deep: Watched, wanted: ReceiptFilter, days: float
-) -> None:
-    first = await receipts(deep, replace(wanted, open=None))
-    assert await receipts(deep, wanted, days) <= ALLOWED * first
+async def test_old_page_costs_same_as_first_page(deep: ProfiledSession, criteria: ReceiptFilter, days: float) -> None:
+    first = await receipt_page_blocks(deep, replace(criteria, open=None))
+    assert await receipt_page_blocks(deep, criteria, days) <= MAX_RATIO * first
 
 
-async def dead_letters(watched: Watched, wanted: DeadLetterFilter) -> int:
+async def dead_letter_page_blocks(session: ProfiledSession, criteria: DeadLetterFilter) -> int:
     """Return the blocks for a page of dead letters."""
-    page = await DeadLetters(watched.world.database).list(TENANT, wanted, limit=PAGE)
+    page = await DeadLetters(session.harness.database).list(TENANT, criteria, limit=PAGE)
     assert len(page.items) == PAGE
-    return watched.blocks
+    return session.blocks
 
 
-@pytest.mark.parametrize("wanted", [DeadLetterFilter(), DeadLetterFilter(reason=DeadReason.EXHAUSTED)])
-async def test_a_page_of_dead_letters_costs_as_many_blocks_among_many(
-    small: Watched, deep: Watched, wanted: DeadLetterFilter
+@pytest.mark.parametrize("criteria", [DeadLetterFilter(), DeadLetterFilter(reason=DeadReason.EXHAUSTED)])
+async def test_dead_letter_page_cost_is_flat(
+    small: ProfiledSession, deep: ProfiledSession, criteria: DeadLetterFilter
 ) -> None:
-    assert await dead_letters(deep, wanted) <= ALLOWED * await dead_letters(small, wanted)
+    assert await dead_letter_page_blocks(deep, criteria) <= MAX_RATIO * await dead_letter_page_blocks(small, criteria)
 
 
 @pytest.mark.parametrize("status", [None, DeliveryStatus.PENDING])
-async def test_a_page_of_an_endpoints_deliveries_costs_as_many_blocks_among_many(
-    small: Watched, deep: Watched, status: DeliveryStatus | None
+async def test_delivery_page_cost_is_flat(
+    small: ProfiledSession, deep: ProfiledSession, status: DeliveryStatus | None
 ) -> None:
     costs = []
-    for watched in (deep, small):
-        endpoint = await watched.world.value("select id from endpoints order by id limit 1")
-        watched.told.clear()
-        page = await History(watched.world.database).deliveries(TENANT, endpoint, status=status, limit=PAGE)
+    for session in (deep, small):
+        endpoint = await session.harness.value("select id from endpoints order by id limit 1")
+        session.messages.clear()
+        page = await History(session.harness.database).deliveries(TENANT, endpoint, status=status, limit=PAGE)
         assert len(page.items) == PAGE
-        costs.append(watched.blocks)
-    assert costs[0] <= ALLOWED * costs[1]
+        costs.append(session.blocks)
+    assert costs[0] <= MAX_RATIO * costs[1]
 
 
-async def test_a_page_of_endpoints_costs_what_its_rows_do_and_not_what_there_are(wide: Watched) -> None:
+async def test_endpoint_page_cost_depends_only_on_page_size(wide: ProfiledSession) -> None:
     """The small database has less than a page of endpoints, so compare page sizes. Each row costs one state lookup."""
     costs = []
     for rows in (5, PAGE):
-        assert len(await wide.world.endpoints.list(TENANT, limit=rows)) == rows
+        assert len(await wide.harness.endpoints.list(TENANT, limit=rows)) == rows
         costs.append(wide.blocks / rows)
     assert costs[1] <= costs[0]
 
 
-async def test_a_receipt_with_its_attempts_costs_as_many_blocks_among_many_days(small: Watched, deep: Watched) -> None:
+async def test_receipt_detail_cost_is_flat(small: ProfiledSession, deep: ProfiledSession) -> None:
     costs = []
-    for watched in (deep, small):
-        claimed = (await watched.world.claim(batch=1)).deliveries[0]
-        await watched.world.record(attempt(claimed))
-        watched.told.clear()
-        view = await watched.world.receipts.get(TENANT, claimed.receipt_id)
+    for session in (deep, small):
+        claimed = (await session.harness.claim(batch=1)).deliveries[0]
+        await session.harness.record(attempt(claimed))
+        session.messages.clear()
+        view = await session.harness.receipts.get(TENANT, claimed.receipt_id)
         assert view is not None
-        assert len(await watched.world.receipts.attempts(view.deliveries[0])) == 1
-        costs.append(watched.blocks)
-    assert costs[0] <= ALLOWED * costs[1]
+        assert len(await session.harness.receipts.attempts(view.deliveries[0])) == 1
+        costs.append(session.blocks)
+    assert costs[0] <= MAX_RATIO * costs[1]

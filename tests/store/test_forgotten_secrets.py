@@ -8,15 +8,15 @@ from uuid import UUID
 import pytest
 
 from relay.domain.auth.secret import Secret
-from relay.domain.delivery.lifecycle import DeliveryMove
+from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.domain.endpoints.config import Destination
 from relay.store.db.database import Database
-from relay.store.encryption.reencryption import Reencryption, Sealed
+from relay.store.encryption.reencryption import Reencryption, SecretCounts
 from relay.store.maintenance.retention import Retention
 from tests.store.reuse import own_database, reuse_database
-from tests.store.verifying import verified
-from tests.store.world import TENANT, World, attempt, new_id, only
-from tests.support.administration import Administration
+from tests.store.verifying import run_verification
+from tests.store.world import TENANT, Harness, attempt, new_id, single_connection
+from tests.support.administration import CredentialFactory
 
 pytestmark = reuse_database
 
@@ -24,16 +24,16 @@ GRACE = 3600.0
 
 
 @pytest.fixture
-def retention(world: World) -> Retention:
-    return Retention(world.database)
+def retention(harness: Harness) -> Retention:
+    return Retention(harness.database)
 
 
-async def forget(retention: Retention, *, batch: int = 100) -> None:
-    while await retention.forget_secrets(grace_seconds=GRACE, batch=batch):
+async def prune_all(retention: Retention, *, batch: int = 100) -> None:
+    while await retention.prune_secrets(grace_seconds=GRACE, batch=batch):
         pass
 
 
-async def later(world: World, hours: int) -> None:
+async def advance_hours(world: Harness, hours: int) -> None:
     """Simulate the passage of time for secrets, endpoints and sources."""
     passed = timedelta(hours=hours)
     await world.sql("update secrets set created_at = created_at - $1::interval", passed)
@@ -47,144 +47,147 @@ async def later(world: World, hours: int) -> None:
     )  # fmt: skip
 
 
-async def rotate(world: World, endpoint: UUID, secret: str, *, overlap_seconds: float = 3600.0) -> None:
+async def rotate(world: Harness, endpoint: UUID, secret: str, *, overlap_seconds: float = 3600.0) -> None:
     await world.endpoints.rotate_secret(
         TENANT, endpoint, secret_id=new_id(), secret=Secret(secret), overlap_seconds=overlap_seconds
     )
 
 
-async def signs_with(world: World, endpoint: UUID) -> tuple[str, str | None]:
+async def signing_secrets(world: Harness, endpoint: UUID) -> tuple[str, str | None]:
     """Return the current and previous secrets."""
     (found,) = (await world.destinations.read([endpoint])).values()
     assert isinstance(found, Destination)
     return found.secret.expose(), found.previous_secret.expose() if found.previous_secret else None
 
 
-async def test_a_secret_that_was_rotated_away_goes_and_those_that_sign_stay(world: World, retention: Retention) -> None:
-    endpoint = await world.add_endpoint(secret="whsec_one")
-    await rotate(world, endpoint, "whsec_two", overlap_seconds=86_400.0)
-    await rotate(world, endpoint, "whsec_three", overlap_seconds=86_400.0)
-    await later(world, 2)
-    await forget(retention)
-    assert await world.rows_in("secrets") == 2
-    assert await signs_with(world, endpoint) == ("whsec_three", "whsec_two")
+async def test_superseded_secret_is_pruned_and_active_ones_stay(harness: Harness, retention: Retention) -> None:
+    endpoint = await harness.add_endpoint(secret="whsec_one")
+    await rotate(harness, endpoint, "whsec_two", overlap_seconds=86_400.0)
+    await rotate(harness, endpoint, "whsec_three", overlap_seconds=86_400.0)
+    await advance_hours(harness, 2)
+    await prune_all(retention)
+    assert await harness.count_rows("secrets") == 2
+    assert await signing_secrets(harness, endpoint) == ("whsec_three", "whsec_two")
 
 
 @pytest.mark.parametrize(("hours", "kept"), [(1, 2), (2, 2), (3, 1)])
-async def test_a_previous_secret_goes_an_hour_after_its_overlap(
-    world: World, retention: Retention, hours: int, kept: int
+async def test_previous_secret_is_pruned_an_hour_after_overlap(
+    harness: Harness, retention: Retention, hours: int, kept: int
 ) -> None:
-    endpoint = await world.add_endpoint(secret="whsec_one")
-    await rotate(world, endpoint, "whsec_two", overlap_seconds=3660.0)
-    await later(world, hours)
-    await forget(retention)
-    assert await world.rows_in("secrets") == kept
-    shown = await world.endpoints.get(TENANT, endpoint)
-    assert shown is not None
-    assert (shown.previous_secret_expires_at is None) is (kept == 1)
+    endpoint = await harness.add_endpoint(secret="whsec_one")
+    await rotate(harness, endpoint, "whsec_two", overlap_seconds=3660.0)
+    await advance_hours(harness, hours)
+    await prune_all(retention)
+    assert await harness.count_rows("secrets") == kept
+    stored = await harness.endpoints.get(TENANT, endpoint)
+    assert stored is not None
+    assert (stored.previous_secret_expires_at is None) is (kept == 1)
 
 
-async def test_the_secrets_of_a_removed_endpoint_go_an_hour_later(world: World, retention: Retention) -> None:
-    endpoint = await world.add_endpoint()
-    await rotate(world, endpoint, "whsec_two", overlap_seconds=86_400.0)
-    await world.endpoints.remove(TENANT, endpoint)
-    await forget(retention)
-    assert await world.rows_in("secrets") == 2
-    await later(world, 2)
-    await forget(retention)
-    assert await world.rows_in("secrets") == 0
-    assert (await verified(world)).ok
+async def test_removed_endpoints_secrets_are_pruned_after_an_hour(harness: Harness, retention: Retention) -> None:
+    endpoint = await harness.add_endpoint()
+    await rotate(harness, endpoint, "whsec_two", overlap_seconds=86_400.0)
+    await harness.endpoints.remove(TENANT, endpoint)
+    await prune_all(retention)
+    assert await harness.count_rows("secrets") == 2
+    await advance_hours(harness, 2)
+    await prune_all(retention)
+    assert await harness.count_rows("secrets") == 0
+    assert (await run_verification(harness)).ok
 
 
 @pytest.mark.parametrize("is_leased", [False, True], ids=["waiting", "in flight"])
-async def test_a_removed_endpoint_that_is_owed_something_keeps_its_secret_until_that_is_dead(
-    world: World, retention: Retention, is_leased: bool
+async def test_removed_endpoint_keeps_secret_while_it_has_backlog(
+    harness: Harness, retention: Retention, is_leased: bool
 ) -> None:
-    endpoint = await world.add_endpoint(secret="whsec_one")
-    await world.owe(1, endpoint)
-    claimed = await world.claim_one() if is_leased else None
-    await world.endpoints.remove(TENANT, endpoint)
-    await later(world, 2)
-    await forget(retention)
-    assert await signs_with(world, endpoint) == ("whsec_one", None)
+    endpoint = await harness.add_endpoint(secret="whsec_one")
+    await harness.enqueue(1, endpoint)
+    claimed = await harness.claim_one() if is_leased else None
+    await harness.endpoints.remove(TENANT, endpoint)
+    await advance_hours(harness, 2)
+    await prune_all(retention)
+    assert await signing_secrets(harness, endpoint) == ("whsec_one", None)
     if claimed is not None:
-        await world.record(attempt(claimed, DeliveryMove.RETRY, delay=0.0))
-    await world.queue.bury_removed(batch=10)
-    await forget(retention)
-    assert await world.rows_in("secrets") == 0
-    assert (await verified(world)).ok
+        await harness.record(attempt(claimed, DeliveryTransition.RETRY, delay=0.0))
+    await harness.queue.dead_letter_removed(batch=10)
+    await prune_all(retention)
+    assert await harness.count_rows("secrets") == 0
+    assert (await run_verification(harness)).ok
 
 
-async def test_what_is_claimed_for_an_endpoint_whose_secret_is_gone_finds_no_destination(
-    world: World, retention: Retention
-) -> None:
+async def test_endpoint_with_pruned_secret_has_no_destination(harness: Harness, retention: Retention) -> None:
     """The delivery is then released like any other unsendable one, and the reaper dead-letters it."""
-    endpoint = await world.add_endpoint()
-    await world.endpoints.remove(TENANT, endpoint)
-    await later(world, 2)
-    await forget(retention)
-    assert await world.destinations.read([endpoint]) == {}
+    endpoint = await harness.add_endpoint()
+    await harness.endpoints.remove(TENANT, endpoint)
+    await advance_hours(harness, 2)
+    await prune_all(retention)
+    assert await harness.destinations.read([endpoint]) == {}
 
 
 @own_database
-async def test_the_secrets_of_a_removed_source_go_and_the_one_in_force_of_another_stays(
-    database: Database, world: World
-) -> None:
-    made = Administration(database, world.vault)
-    await made.key()
-    removed, rotated = await made.source("hmac"), await made.source("hmac")
-    await made.rotate(rotated, overlap_seconds=60.0)
-    await made.remove(removed)
+async def test_removed_sources_secrets_are_pruned_and_active_one_stays(database: Database, harness: Harness) -> None:
+    admin = CredentialFactory(database, harness.vault)
+    await admin.key()
+    removed, rotated = await admin.source("hmac"), await admin.source("hmac")
+    await admin.rotate(rotated, overlap_seconds=60.0)
+    await admin.remove(removed)
     retention = Retention(database)
-    await forget(retention)
-    assert await world.rows_in("secrets") == 3
-    await later(world, 2)
-    await forget(retention)
-    assert await world.sql(
+    await prune_all(retention)
+    assert await harness.count_rows("secrets") == 3
+    await advance_hours(harness, 2)
+    await prune_all(retention)
+    assert await harness.sql(
         "select s.removed_at is null as stays, s.secret_id is not null as signs, s.previous_secret_id from sources s"
         " where s.auth <> '{}' order by stays"
     ) == [(False, False, None), (True, True, None)]
-    assert await world.rows_in("secrets") == 1
+    assert await harness.count_rows("secrets") == 1
 
 
-async def test_a_secret_that_is_being_put_in_force_is_not_forgotten(world: World, retention: Retention) -> None:
-    endpoint = await world.add_endpoint(secret="whsec_one")
-    await later(world, 2)
-    async with world.database.transaction() as connection:
-        await rotate(World.over(only(connection), vault=world.vault), endpoint, "whsec_two", overlap_seconds=0.0)
-        await forget(retention)
-    await forget(retention)
-    assert await signs_with(world, endpoint) == ("whsec_two", None)
-    assert await world.rows_in("secrets") == 2
+async def test_secret_of_uncommitted_rotation_is_not_pruned(harness: Harness, retention: Retention) -> None:
+    endpoint = await harness.add_endpoint(secret="whsec_one")
+    await advance_hours(harness, 2)
+    async with harness.database.transaction() as connection:
+        await rotate(
+            Harness.for_database(single_connection(connection), vault=harness.vault),
+            endpoint,
+            "whsec_two",
+            overlap_seconds=0.0,
+        )
+        await prune_all(retention)
+    await prune_all(retention)
+    assert await signing_secrets(harness, endpoint) == ("whsec_two", None)
+    assert await harness.count_rows("secrets") == 2
 
 
-async def test_a_rotation_waits_for_no_forgetting_and_loses_nothing_to_it(world: World) -> None:
-    endpoint = await world.add_endpoint(secret="whsec_one")
-    await rotate(world, endpoint, "whsec_two", overlap_seconds=1.0)
-    await later(world, 2)
-    async with world.database.transaction() as connection:
-        other = World.over(only(connection), vault=world.vault)
+async def test_pruning_skips_endpoint_being_rotated(harness: Harness) -> None:
+    endpoint = await harness.add_endpoint(secret="whsec_one")
+    await rotate(harness, endpoint, "whsec_two", overlap_seconds=1.0)
+    await advance_hours(harness, 2)
+    async with harness.database.transaction() as connection:
+        other = Harness.for_database(single_connection(connection), vault=harness.vault)
         await rotate(other, endpoint, "whsec_three")
         # The row is locked, so it is left for the next round.
-        assert await Retention(world.database).forget_secrets(grace_seconds=GRACE, batch=10) == 0
-    await forget(Retention(world.database))
-    assert await signs_with(world, endpoint) == ("whsec_three", "whsec_two")
+        assert await Retention(harness.database).prune_secrets(grace_seconds=GRACE, batch=10) == 0
+    await prune_all(Retention(harness.database))
+    assert await signing_secrets(harness, endpoint) == ("whsec_three", "whsec_two")
 
 
-async def test_what_is_left_is_counted_right_by_those_who_look_after_keys(world: World, retention: Retention) -> None:
-    kept, removed = await world.add_endpoint(), await world.add_endpoint()
-    await world.endpoints.remove(TENANT, removed)
-    await later(world, 2)
-    await forget(retention)
-    assert await Reencryption(world.database, world.vault).sealed() == Sealed(newest=1, older=0, unreadable=0)
-    assert await signs_with(world, kept) == ("whsec_one", None)
+async def test_secret_counts_are_correct_after_pruning(harness: Harness, retention: Retention) -> None:
+    kept, removed = await harness.add_endpoint(), await harness.add_endpoint()
+    await harness.endpoints.remove(TENANT, removed)
+    await advance_hours(harness, 2)
+    await prune_all(retention)
+    assert await Reencryption(harness.database, harness.vault).count_secrets() == SecretCounts(
+        newest=1, older=0, unreadable=0
+    )
+    assert await signing_secrets(harness, kept) == ("whsec_one", None)
 
 
-async def test_forgetting_goes_in_batches(world: World, retention: Retention) -> None:
-    for endpoint in await world.add_endpoints(5):
-        await world.endpoints.remove(TENANT, endpoint)
-    await later(world, 2)
-    assert await retention.forget_secrets(grace_seconds=GRACE, batch=2) == 4
-    assert await world.rows_in("secrets") == 3
-    await forget(retention, batch=2)
-    assert await world.rows_in("secrets") == 0
+async def test_secrets_are_pruned_in_batches(harness: Harness, retention: Retention) -> None:
+    for endpoint in await harness.add_endpoints(5):
+        await harness.endpoints.remove(TENANT, endpoint)
+    await advance_hours(harness, 2)
+    assert await retention.prune_secrets(grace_seconds=GRACE, batch=2) == 4
+    assert await harness.count_rows("secrets") == 3
+    await prune_all(retention, batch=2)
+    assert await harness.count_rows("secrets") == 0

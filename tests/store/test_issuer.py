@@ -11,18 +11,18 @@ from functools import partial
 import asyncpg
 import pytest
 
-from relay.domain.auth.credentials import Proof, Scope, digest_of
+from relay.domain.auth.credentials import Proof, Scope, hash_secret
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import EndpointConfig
-from relay.domain.events.schema import read_name
+from relay.domain.events.schema import parse_schema_name
 from relay.store.auth.credentials import (
+    AdminKeyRequired,
     CredentialsChanged,
     KeyRow,
-    LastKey,
-    NoKeyYet,
+    LastAdminKey,
     NoSuchKey,
     NoSuchSource,
-    NotProvedByBearer,
+    SourceNotBearer,
     TenantInUse,
 )
 from relay.store.auth.signed_requests import SignedRequest, SignedRequests
@@ -30,172 +30,182 @@ from relay.store.auth.snapshot import CredentialReader
 from relay.store.db.database import Connection, Database
 from relay.store.db.errors import NameTaken, NoSuchTenant
 from relay.store.encryption.vault import Vault, new_key
-from relay.store.endpoints.config import Endpoints
-from relay.store.journal.schemas import Schemas
+from relay.store.endpoints.config import EndpointStore
+from relay.store.journal.schemas import SchemaStore
 from tests.store.world import new_id
-from tests.support.administration import FAR, TENANT, Administration
+from tests.support.administration import MAX_UUID, TENANT, CredentialFactory
 from tests.support.installation import eventually
 
 OTHER = "acct_other"
 
 
 @pytest.fixture
-def made(database: Database) -> Administration:
-    return Administration(database, Vault([new_key()]))
+def admin(database: Database) -> CredentialFactory:
+    return CredentialFactory(database, Vault([new_key()]))
 
 
-async def raised(*work: Awaitable[object]) -> list[type[BaseException]]:
+async def exception_types(*work: Awaitable[object]) -> list[type[BaseException]]:
     """Run the awaitables concurrently and return the types of their exceptions."""
     outcomes = await asyncio.gather(*work, return_exceptions=True)
     return [type(outcome) for outcome in outcomes if isinstance(outcome, BaseException)]
 
 
-def first(made: Administration, *scopes: Scope, seen: int | None) -> Awaitable[KeyRow]:
-    return made.issuer.create_key(
-        TENANT, new_id(), f"key-{os.urandom(4).hex()}", scopes, secret=Secret(os.urandom(16).hex()), seen=seen
+def create_key(admin: CredentialFactory, *scopes: Scope, version: int | None) -> Awaitable[KeyRow]:
+    return admin.issuer.create_key(
+        TENANT,
+        new_id(),
+        f"key-{os.urandom(4).hex()}",
+        scopes,
+        secret=Secret(os.urandom(16).hex()),
+        credentials_version=version,
     )
 
 
 @pytest.mark.parametrize("scope", [Scope.INGEST, Scope.READ])
-async def test_the_first_key_may_make_others(made: Administration, scope: Scope) -> None:
-    with pytest.raises(NoKeyYet):
-        await first(made, scope, seen=None)
-    with pytest.raises(NoKeyYet):
-        await made.source("hmac")
-    assert await made.issuer.is_open()
-    await first(made, Scope.ADMIN, seen=None)
-    await first(made, scope, seen=None)
-    assert not await made.issuer.is_open()
+async def test_first_key_must_be_able_to_create_keys(admin: CredentialFactory, scope: Scope) -> None:
+    with pytest.raises(AdminKeyRequired):
+        await create_key(admin, scope, version=None)
+    with pytest.raises(AdminKeyRequired):
+        await admin.source("hmac")
+    assert await admin.issuer.is_open()
+    await create_key(admin, Scope.ADMIN, version=None)
+    await create_key(admin, scope, version=None)
+    assert not await admin.issuer.is_open()
 
 
-async def test_of_two_who_were_anonymous_one_makes_the_first_key(made: Administration) -> None:
-    version = await made.version()
-    assert await raised(*(first(made, Scope.ADMIN, seen=version) for _ in range(5))) == [CredentialsChanged] * 4
-    assert len(await made.issuer.keys(TENANT, before=FAR, limit=10)) == 1
+async def test_one_concurrent_anonymous_caller_creates_first_key(admin: CredentialFactory) -> None:
+    version = await admin.version()
+    assert (
+        await exception_types(*(create_key(admin, Scope.ADMIN, version=version) for _ in range(5)))
+        == [CredentialsChanged] * 4
+    )
+    assert len(await admin.issuer.keys(TENANT, before=MAX_UUID, limit=10)) == 1
 
 
-async def test_a_key_that_is_being_revoked_makes_no_successor(made: Administration) -> None:
-    await made.key("admin")
-    leaked = await made.key("admin")
-    version = await made.version()
-    await made.revoke(leaked)
+async def test_revoked_key_cannot_create_successor(admin: CredentialFactory) -> None:
+    await admin.key("admin")
+    leaked = await admin.key("admin")
+    version = await admin.version()
+    await admin.revoke(leaked)
     with pytest.raises(CredentialsChanged):
-        await first(made, Scope.ADMIN, seen=version)
+        await create_key(admin, Scope.ADMIN, version=version)
 
 
-async def test_of_two_last_keys_that_are_revoked_at_once_one_stays(made: Administration) -> None:
-    keys = [await made.key("admin"), await made.key("operator")]
-    version = await made.version()
-    kinds = await raised(*(made.issuer.revoke_key(TENANT, key.id, by_operator=True, seen=version) for key in keys))
+async def test_concurrent_revocations_keep_last_admin_key(admin: CredentialFactory) -> None:
+    keys = [await admin.key("admin"), await admin.key("operator")]
+    version = await admin.version()
+    kinds = await exception_types(
+        *(admin.issuer.revoke_key(TENANT, key.id, by_operator=True, credentials_version=version) for key in keys)
+    )
     assert kinds == [CredentialsChanged]
-    (left,) = await made.issuer.keys(TENANT, before=FAR, limit=10)
-    with pytest.raises(LastKey):
-        await made.issuer.revoke_key(TENANT, left.id, by_operator=True, seen=await made.version())
+    (remaining,) = await admin.issuer.keys(TENANT, before=MAX_UUID, limit=10)
+    with pytest.raises(LastAdminKey):
+        await admin.issuer.revoke_key(TENANT, remaining.id, by_operator=True, credentials_version=await admin.version())
 
 
-async def test_a_tenant_keeps_somebody_who_can_make_keys_for_it(made: Administration) -> None:
-    await made.key("admin")
-    await made.tenant(OTHER)
-    theirs = await made.key("admin", tenant=OTHER)
-    with pytest.raises(LastKey):
-        await made.revoke(theirs, tenant=OTHER)
-    operator = await made.key("operator")
-    await made.revoke(theirs, tenant=OTHER)
-    plain = await made.key("ingest", tenant=OTHER)
-    await made.revoke(operator)
-    await made.revoke(plain, tenant=OTHER)
+async def test_tenant_keeps_key_that_can_administer_it(admin: CredentialFactory) -> None:
+    await admin.key("admin")
+    await admin.tenant(OTHER)
+    theirs = await admin.key("admin", tenant=OTHER)
+    with pytest.raises(LastAdminKey):
+        await admin.revoke(theirs, tenant=OTHER)
+    operator = await admin.key("operator")
+    await admin.revoke(theirs, tenant=OTHER)
+    plain = await admin.key("ingest", tenant=OTHER)
+    await admin.revoke(operator)
+    await admin.revoke(plain, tenant=OTHER)
 
 
-async def test_a_refused_change_makes_no_credentials_stale(made: Administration) -> None:
-    key = await made.key("admin")
-    version = await made.version()
+async def test_rejected_change_keeps_credentials_version(admin: CredentialFactory) -> None:
+    key = await admin.key("admin")
+    version = await admin.version()
     for kind, change in (
-        (LastKey, made.revoke(key)),
-        (NoSuchKey, made.issuer.revoke_key(TENANT, new_id(), by_operator=True, seen=version)),
-        (NoSuchSource, made.issuer.remove_source(TENANT, new_id(), seen=version)),
-        (NoSuchTenant, made.issuer.remove_tenant(OTHER, seen=version)),
-        (TenantInUse, made.issuer.remove_tenant(TENANT, seen=version)),
-        (NameTaken, made.key("admin", name=key.name)),
-        (NoSuchSource, made.key("ingest", source="nobody")),
+        (LastAdminKey, admin.revoke(key)),
+        (NoSuchKey, admin.issuer.revoke_key(TENANT, new_id(), by_operator=True, credentials_version=version)),
+        (NoSuchSource, admin.issuer.remove_source(TENANT, new_id(), credentials_version=version)),
+        (NoSuchTenant, admin.issuer.remove_tenant(OTHER, credentials_version=version)),
+        (TenantInUse, admin.issuer.remove_tenant(TENANT, credentials_version=version)),
+        (NameTaken, admin.key("admin", name=key.name)),
+        (NoSuchSource, admin.key("ingest", source="nobody")),
     ):
         with pytest.raises(kind):
             await change
-    assert await made.version() == version
+    assert await admin.version() == version
 
 
-async def test_a_key_proves_only_sources_that_ask_for_a_bearer(made: Administration) -> None:
-    await made.key("admin")
-    await made.source("hmac", name="signer")
-    with pytest.raises(NotProvedByBearer):
-        await made.key("ingest", source="signer")
+async def test_key_can_be_bound_only_to_bearer_source(admin: CredentialFactory) -> None:
+    await admin.key("admin")
+    await admin.source("hmac", name="signer")
+    with pytest.raises(SourceNotBearer):
+        await admin.key("ingest", source="signer")
 
 
-async def test_a_name_is_free_again_once_its_owner_is_gone(made: Administration) -> None:
-    await made.key("admin")
-    key, source = await made.key("read", name="k"), await made.source("mtls", name="s", subject="CN=s")
-    for taken in (made.key("read", name="k"), made.source("hmac", name="s"), made.source("mtls", subject="CN=s")):
+async def test_name_can_be_reused_after_removal(admin: CredentialFactory) -> None:
+    await admin.key("admin")
+    key, source = await admin.key("read", name="k"), await admin.source("mtls", name="s", subject="CN=s")
+    for taken in (admin.key("read", name="k"), admin.source("hmac", name="s"), admin.source("mtls", subject="CN=s")):
         with pytest.raises(NameTaken):
             await taken
-    await made.revoke(key)
-    await made.remove(source)
-    await made.key("read", name="k")
-    await made.source("mtls", name="s", subject="CN=s")
+    await admin.revoke(key)
+    await admin.remove(source)
+    await admin.key("read", name="k")
+    await admin.source("mtls", name="s", subject="CN=s")
 
 
-async def test_a_removed_source_takes_its_keys_along(made: Administration) -> None:
-    await made.key("admin")
-    source = await made.source("bearer", name="billing")
-    await made.key("ingest", source="billing")
-    await made.remove(source)
-    assert [key.source for key in await made.issuer.keys(TENANT, before=FAR, limit=10)] == [None]
+async def test_removing_source_revokes_its_keys(admin: CredentialFactory) -> None:
+    await admin.key("admin")
+    source = await admin.source("bearer", name="billing")
+    await admin.key("ingest", source="billing")
+    await admin.remove(source)
+    assert [key.source for key in await admin.issuer.keys(TENANT, before=MAX_UUID, limit=10)] == [None]
 
 
-async def test_an_id_of_a_tenant_is_never_given_twice(made: Administration) -> None:
-    await made.key("operator")
-    await made.tenant(OTHER)
-    await made.issuer.remove_tenant(OTHER, seen=await made.version())
+async def test_tenant_id_is_never_reused(admin: CredentialFactory) -> None:
+    await admin.key("operator")
+    await admin.tenant(OTHER)
+    await admin.issuer.remove_tenant(OTHER, credentials_version=await admin.version())
     with pytest.raises(NameTaken):
-        await made.tenant(OTHER)
+        await admin.tenant(OTHER)
     with pytest.raises(NoSuchTenant):
-        await made.key("admin", tenant=OTHER)
+        await admin.key("admin", tenant=OTHER)
 
 
-async def make(kind: str, made: Administration, database: Database) -> None:
+async def create_resource(kind: str, admin: CredentialFactory, database: Database) -> None:
     """Create a resource of the given kind for the other tenant."""
     if kind == "key":
-        await made.key("admin", tenant=OTHER)
+        await admin.key("admin", tenant=OTHER)
     elif kind == "source":
-        await made.source("hmac", tenant=OTHER)
+        await admin.source("hmac", tenant=OTHER)
     elif kind == "schema":
-        await Schemas(database).put(OTHER, read_name("a/v1"), b"{}")
+        await SchemaStore(database).put(OTHER, parse_schema_name("a/v1"), b"{}")
     else:
         config = EndpointConfig(name="a", url="https://example.com/", event_types=("*",))
         secret = Secret("whsec_" + "a" * 44)
-        endpoints = Endpoints(database, Vault([new_key()]))
+        endpoints = EndpointStore(database, Vault([new_key()]))
         await endpoints.create(OTHER, new_id(), config, secret_id=new_id(), secret=secret)
 
 
 @pytest.mark.parametrize("removed_first", [True, False])
 @pytest.mark.parametrize("kind", ["endpoint", "schema", "key", "source"])
-async def test_nothing_is_made_for_a_tenant_that_is_being_removed(
+async def test_create_and_tenant_removal_are_serialized(
     database: Database, database_dsn: str, kind: str, removed_first: bool
 ) -> None:
     """Both operations start before either ends. The second must see the effect of the first."""
-    made = Administration(database, Vault([new_key()]))
-    await made.key("operator")
-    await made.tenant(OTHER)
-    version = await made.version()
-    making: Callable[[], Awaitable[object]] = partial(make, kind, made, database)
-    removing = partial(made.issuer.remove_tenant, OTHER, seen=version)
+    admin = CredentialFactory(database, Vault([new_key()]))
+    await admin.key("operator")
+    await admin.tenant(OTHER)
+    version = await admin.version()
+    creating: Callable[[], Awaitable[object]] = partial(create_resource, kind, admin, database)
+    removing = partial(admin.issuer.remove_tenant, OTHER, credentials_version=version)
     started: list[asyncio.Task[object]] = []
     holder, watcher = [await asyncpg.connect(database_dsn) for _ in range(2)]
     try:
         async with holder.transaction():
             await holder.execute("select from versions for update")
-            for work in (removing, making) if removed_first else (making, removing):
+            for work in (removing, creating) if removed_first else (creating, removing):
                 started.append(asyncio.ensure_future(work()))
                 await eventually(
-                    partial(that_many_wait, watcher, len(started)), 10.0, f"{len(started)} sessions are blocked"
+                    partial(sessions_blocked, watcher, len(started)), 10.0, f"{len(started)} sessions are blocked"
                 )
     finally:
         await holder.close()
@@ -203,68 +213,66 @@ async def test_nothing_is_made_for_a_tenant_that_is_being_removed(
     expected: set[type[Exception]] = {NoSuchTenant} if removed_first else {TenantInUse, CredentialsChanged}
     # Like events, schemas do not prevent the removal of a tenant. They are simply unused afterward.
     if kind == "schema" and not removed_first:
-        assert await raised(*started) == []
+        assert await exception_types(*started) == []
     else:
-        (fault,) = await raised(*started)
-        assert fault in expected
+        (error,) = await exception_types(*started)
+        assert error in expected
 
 
-async def that_many_wait(connection: asyncpg.Connection, many: int) -> bool:
+async def sessions_blocked(connection: asyncpg.Connection, count: int) -> bool:
     """Return whether exactly `count` sessions are waiting for a lock."""
     waiting = await connection.fetchval(
         "select count(*) from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'"
     )
-    return bool(waiting == many)
+    return bool(waiting == count)
 
 
-async def test_secrets_are_stored_as_they_are_needed_and_no_other_way(made: Administration, database: Database) -> None:
-    key = await made.key("admin")
-    sources = [await made.source(*auth) for auth in (["bearer"], ["hmac"], ["bearer", "hmac"])]
+async def test_secrets_are_stored_hashed_or_encrypted_as_needed(admin: CredentialFactory, database: Database) -> None:
+    key = await admin.key("admin")
+    sources = [await admin.source(*auth) for auth in (["bearer"], ["hmac"], ["bearer", "hmac"])]
     async with database.connection() as connection:
         stored = await connection.fetch("select secret_sha256, secret_id from sources where auth <> '{}' order by id")
         text = str(
             [tuple(row) for table in ("keys", "sources", "secrets") for row in await connection.fetch(f"table {table}")]
         )
-    hashes = [digest_of(source.secret) for source in sources]
+    hashes = [hash_secret(source.secret) for source in sources]
     assert [row["secret_sha256"] for row in stored] == [hashes[0], None, hashes[2]]
     assert [row["secret_id"] is not None for row in stored] == [False, True, True]
     assert not any(each.secret in text for each in [key, *sources])
 
 
-async def test_what_is_read_again_is_nothing_unless_it_changed(made: Administration, database: Database) -> None:
+async def test_read_returns_none_if_unchanged(admin: CredentialFactory, database: Database) -> None:
     reader = CredentialReader(database, Vault([new_key()]), monotonic=lambda: 0.0)
     empty = await reader.read(None)
     assert empty is not None
     assert empty.is_empty
     assert await reader.read(empty.version) is None
-    await made.key("admin")
+    await admin.key("admin")
     newer = await reader.read(empty.version)
     assert newer is not None
     assert (newer.version > empty.version, newer.is_empty) == (True, False)
 
 
-async def test_rotating_twice_keeps_two_secrets_never_three(made: Administration, database: Database) -> None:
-    await made.key("admin")
-    source = await made.source("bearer", "hmac", name="billing")
+async def test_repeated_rotation_keeps_only_two_secrets(admin: CredentialFactory, database: Database) -> None:
+    await admin.key("admin")
+    source = await admin.source("bearer", "hmac", name="billing")
     for _ in range(3):
-        source = await made.rotate(source)
+        source = await admin.rotate(source)
     reader = CredentialReader(database, Vault([new_key()]), monotonic=lambda: 5.0)
     credentials = await reader.read(None)
     assert credentials is not None
     found = credentials.source("billing")
     assert found is not None
     newest, previous = found.secrets
-    assert newest.sha256 == digest_of(source.secret)
+    assert newest.sha256 == hash_secret(source.secret)
     assert previous.until is not None
     assert 3500 < previous.until <= 3605
     assert found.auth == {Proof.BEARER, Proof.HMAC}
 
 
-async def test_a_secret_whose_time_is_over_is_not_read_though_nobody_removed_it(
-    made: Administration, database: Database
-) -> None:
-    await made.key("admin")
-    await made.rotate(await made.source("hmac", name="billing"), overlap_seconds=0.0)
+async def test_expired_secret_is_not_read(admin: CredentialFactory, database: Database) -> None:
+    await admin.key("admin")
+    await admin.rotate(await admin.source("hmac", name="billing"), overlap_seconds=0.0)
     credentials = await CredentialReader(database, Vault([new_key()]), monotonic=lambda: 0.0).read(None)
     assert credentials is not None
     found = credentials.source("billing")
@@ -272,9 +280,7 @@ async def test_a_secret_whose_time_is_over_is_not_read_though_nobody_removed_it(
     assert len(found.secrets) == 1
 
 
-async def test_an_answer_that_is_slow_to_come_gives_no_secret_more_time(
-    made: Administration, database: Database
-) -> None:
+async def test_slow_query_does_not_extend_secret_expiry(admin: CredentialFactory, database: Database) -> None:
     class Slow(Database):
         """A database whose queries take a minute on the fake clock."""
 
@@ -284,8 +290,8 @@ async def test_an_answer_that_is_slow_to_come_gives_no_secret_more_time(
                 yield connection
             clock.append(clock[-1] + 60.0)
 
-    await made.key("admin")
-    await made.rotate(await made.source("hmac", name="billing"), overlap_seconds=100.0)
+    await admin.key("admin")
+    await admin.rotate(await admin.source("hmac", name="billing"), overlap_seconds=100.0)
     clock = [0.0]
     slow = Slow.__new__(Slow)
     found = await CredentialReader(slow, Vault([new_key()]), monotonic=lambda: clock[-1]).read(None)
@@ -295,7 +301,7 @@ async def test_an_answer_that_is_slow_to_come_gives_no_secret_more_time(
     assert [each.until is None or each.until <= 100.0 for each in source.secrets] == [True, True]
 
 
-async def test_what_is_claimed_twice_is_the_first_ones_until_its_time_is_over(database: Database) -> None:
+async def test_first_claim_of_signed_request_wins_until_expiry(database: Database) -> None:
     requests = SignedRequests(database)
     request, other = SignedRequest(TENANT, "billing", b"1"), SignedRequest(OTHER, "billing", b"1")
     assert await requests.claim([(request, b"a"), (other, b"b")]) == {request: b"a", other: b"b"}
@@ -305,27 +311,27 @@ async def test_what_is_claimed_twice_is_the_first_ones_until_its_time_is_over(da
     assert await requests.claim([(request, b"b")]) == {request: b"b"}
 
 
-async def test_claims_of_the_same_requests_in_any_order_never_lock_each_other_out(database: Database) -> None:
+async def test_signed_request_claims_do_not_deadlock(database: Database) -> None:
     requests = SignedRequests(database)
-    many = [SignedRequest(TENANT, "billing", bytes([n])) for n in range(200)]
+    count = [SignedRequest(TENANT, "billing", bytes([n])) for n in range(200)]
     found = await asyncio.gather(
-        *(requests.claim([(each, bytes([turn])) for each in many[:: 1 if turn % 2 else -1]]) for turn in range(8))
+        *(requests.claim([(each, bytes([turn])) for each in count[:: 1 if turn % 2 else -1]]) for turn in range(8))
     )
     assert all(each == found[0] for each in found)
 
 
-async def test_nothing_of_one_tenant_is_another_ones(made: Administration) -> None:
-    await made.key("operator")
-    await made.tenant(OTHER)
-    key, source = await made.key("admin"), await made.source("hmac")
-    version = await made.version()
+async def test_credentials_are_isolated_by_tenant(admin: CredentialFactory) -> None:
+    await admin.key("operator")
+    await admin.tenant(OTHER)
+    key, source = await admin.key("admin"), await admin.source("hmac")
+    version = await admin.version()
     for kind, change in (
-        (NoSuchKey, made.issuer.revoke_key(OTHER, key.id, by_operator=True, seen=version)),
-        (NoSuchSource, made.issuer.remove_source(OTHER, source.id, seen=version)),
-        (NoSuchSource, made.rotate(source, tenant=OTHER)),
+        (NoSuchKey, admin.issuer.revoke_key(OTHER, key.id, by_operator=True, credentials_version=version)),
+        (NoSuchSource, admin.issuer.remove_source(OTHER, source.id, credentials_version=version)),
+        (NoSuchSource, admin.rotate(source, tenant=OTHER)),
     ):
         with pytest.raises(kind):
             await change
-    assert await made.issuer.keys(OTHER, before=FAR, limit=10) == []
-    assert await made.issuer.sources(OTHER, before=FAR, limit=10) == []
-    assert [tenant.id for tenant in await made.issuer.tenants(OTHER, after="", limit=10)] == [OTHER]
+    assert await admin.issuer.keys(OTHER, before=MAX_UUID, limit=10) == []
+    assert await admin.issuer.sources(OTHER, before=MAX_UUID, limit=10) == []
+    assert [tenant.id for tenant in await admin.issuer.tenants(OTHER, after="", limit=10)] == [OTHER]

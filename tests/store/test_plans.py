@@ -19,21 +19,21 @@ from typing import Any
 import asyncpg
 import pytest
 
-from relay.domain.delivery.lifecycle import DeliveryMove
-from relay.domain.delivery.outcome import LaneNotice
+from relay.domain.delivery.lifecycle import DeliveryTransition
+from relay.domain.delivery.outcome import EndpointFeedback
 from relay.store.db import statements
-from relay.store.db.database import _SESSION, Connection
+from relay.store.db.database import _SESSION_SETTINGS, Connection
 from relay.store.db.statements import Statement
-from relay.store.dead_letters.listing import LONG_AGO, DeadLetters
-from relay.store.queue.deliveries import FIRST_LANE, UNBOUNDED
+from relay.store.dead_letters.listing import MIN_TIME, DeadLetters
+from relay.store.queue.deliveries import FIRST_ENDPOINT, UNBOUNDED
 from tests.store import bulk
-from tests.store.world import World, attempt, event, held, named, new_id, only
+from tests.store.world import Harness, attempt, event, idempotency_key, new_id, single_connection, throttled_for
 from tests.support.database import TEMPLATE, Server
 from tests.support.run import once
 
 ROWS = 100_000
-LANES = 2_000
-BIG = ("deliveries", "journal", "receipts", "delivery_attempts", "idempotency_keys")
+ENDPOINTS = 2_000
+LARGE_TABLES = ("deliveries", "journal", "receipts", "delivery_attempts", "idempotency_keys")
 DATABASE = "relay_plans"
 
 # Plans do not show the constraint that an insert relies on, or the statements inside a function.
@@ -77,23 +77,23 @@ EXPLAINED = [
 
 
 @dataclass(slots=True)
-class Plan:
+class PlanSummary:
     """The indexes that a plan uses, the tables that it scans sequentially, and its bitmap scans of entire indexes."""
 
     indexes: set[str] = field(default_factory=set)
-    read_whole: set[str] = field(default_factory=set)
-    swept: set[str] = field(default_factory=set)
+    seq_scans: set[str] = field(default_factory=set)
+    full_bitmap_scans: set[str] = field(default_factory=set)
 
-    def add(self, node: dict[str, Any]) -> Plan:
+    def add(self, node: dict[str, Any]) -> PlanSummary:
         """Add a plan node and its descendants."""
         if "Index Name" in node:
             self.indexes.add(parent(node["Index Name"]))
         if node["Node Type"] == "Seq Scan":
-            self.read_whole.add(parent(node["Relation Name"]))
+            self.seq_scans.add(parent(node["Relation Name"]))
         if node["Node Type"] == "Bitmap Index Scan" and "Index Cond" not in node:
-            self.swept.add(parent(node["Index Name"]))
-        for below in node.get("Plans", ()):
-            self.add(below)
+            self.full_bitmap_scans.add(parent(node["Index Name"]))
+        for child in node.get("Plans", ()):
+            self.add(child)
         return self
 
 
@@ -108,12 +108,12 @@ async def prepare(connection: Connection, statement: Statement) -> None:
     await explain(connection, statement)
 
 
-async def explain(connection: Connection, statement: Statement) -> Plan:
+async def explain(connection: Connection, statement: Statement) -> PlanSummary:
     """Return the session's cached plan for a prepared statement."""
     values = ", ".join(SAMPLES.get(each, "null") for each in statement.parameters)
     call = f"{statement.name}({values})" if values else statement.name
-    answer = await connection.fetchval(f"explain (format json) execute {call}")
-    return Plan().add(json.loads(answer)[0]["Plan"])
+    plan_json = await connection.fetchval(f"explain (format json) execute {call}")
+    return PlanSummary().add(json.loads(plan_json)[0]["Plan"])
 
 
 @pytest.fixture(scope="module")
@@ -125,15 +125,15 @@ def plans_dsn(database_server: Server) -> Iterator[str]:
 
 async def session(dsn: str) -> asyncpg.Connection:
     """Open a session with the store's settings, which force generic plans."""
-    settings = _SESSION
+    settings = _SESSION_SETTINGS
     return await asyncpg.connect(dsn, server_settings=settings)
 
 
-async def fill(connection: Connection, rows: int = ROWS, endpoints: int = LANES) -> None:
+async def fill(connection: Connection, rows: int = ROWS, endpoints: int = ENDPOINTS) -> None:
     """Add deliveries, half of them for one paused endpoint, and gather no statistics."""
-    lanes = await bulk.add_lanes(connection, endpoints)
-    await bulk.owe(connection, rows, lanes, last_lanes_share=0.5)
-    await connection.execute("update endpoints set status = 'paused' where id = $1", lanes[-1])
+    endpoint_ids = await bulk.add_endpoints(connection, endpoints)
+    await bulk.enqueue(connection, rows, endpoint_ids, last_endpoint_share=0.5)
+    await connection.execute("update endpoints set status = 'paused' where id = $1", endpoint_ids[-1])
     await connection.execute(
         "update deliveries set status = 'in_flight', lease_token = id, lease_until = now()"
         " where id in (select id from deliveries limit $1)",
@@ -146,18 +146,18 @@ async def fill(connection: Connection, rows: int = ROWS, endpoints: int = LANES)
     )
 
 
-async def plans_of(connection: Connection) -> dict[str, Plan]:
+async def plans_of(connection: Connection) -> dict[str, PlanSummary]:
     return {each.name: await explain(connection, each) for each in EXPLAINED}
 
 
 @pytest.fixture(scope="module")
-def full_plans(plans_dsn: str) -> dict[str, dict[str, Plan]]:
+def full_plans(plans_dsn: str) -> dict[str, dict[str, PlanSummary]]:
     """The plans for full tables: before and after statistics exist, in an old session and in a new one.
 
     Tables are filled once for all workers.
     """
 
-    async def collect() -> dict[str, dict[str, Plan]]:
+    async def collect() -> dict[str, dict[str, PlanSummary]]:
         early = await session(plans_dsn)
         for statement in EXPLAINED:
             await prepare(early, statement)
@@ -182,7 +182,7 @@ def full_plans(plans_dsn: str) -> dict[str, dict[str, Plan]]:
 
 
 @pytest.fixture(scope="module")
-def full(full_plans: dict[str, dict[str, Plan]], plans_dsn: str) -> str:
+def full_database(full_plans: dict[str, dict[str, PlanSummary]], plans_dsn: str) -> str:
     """Fill this module's database if another worker collected the plans, and return its name."""
 
     async def fill_if_empty() -> None:
@@ -197,19 +197,19 @@ def full(full_plans: dict[str, dict[str, Plan]], plans_dsn: str) -> str:
 
 
 @pytest.fixture
-async def full_dsn(database_server: Server, full: str) -> AsyncIterator[str]:
+async def full_dsn(database_server: Server, full_database: str) -> AsyncIterator[str]:
     """Yield a private copy, so that block counts do not depend on earlier tests."""
-    async with database_server.copy_of(full) as dsn:
+    async with database_server.copy_of(full_database) as dsn:
         yield dsn
 
 
 @pytest.fixture(params=["filled_after_planning", "not_analyzed", "replanned", "analyzed"])
-def plans(request: pytest.FixtureRequest, full_plans: dict[str, dict[str, Plan]]) -> dict[str, Plan]:
+def plans(request: pytest.FixtureRequest, full_plans: dict[str, dict[str, PlanSummary]]) -> dict[str, PlanSummary]:
     """Return each statement's plan at one stage of the database's life."""
     return full_plans[request.param]
 
 
-def test_a_statement_uses_the_indexes_that_it_names(plans: dict[str, Plan]) -> None:
+def test_statements_use_their_declared_indexes(plans: dict[str, PlanSummary]) -> None:
     unused = [
         (statement.name, alternatives)
         for statement in EXPLAINED
@@ -219,20 +219,22 @@ def test_a_statement_uses_the_indexes_that_it_names(plans: dict[str, Plan]) -> N
     assert unused == []
 
 
-def test_no_statement_reads_a_big_table_from_end_to_end(plans: dict[str, Plan]) -> None:
-    assert [(name, table) for name, plan in plans.items() for table in plan.read_whole if table in BIG] == []
+def test_no_statement_scans_large_table(plans: dict[str, PlanSummary]) -> None:
+    assert [(name, table) for name, plan in plans.items() for table in plan.seq_scans if table in LARGE_TABLES] == []
 
 
-def test_no_statement_sweeps_an_index_of_a_big_table(plans: dict[str, Plan]) -> None:
+def test_no_statement_scans_entire_index_of_large_table(plans: dict[str, PlanSummary]) -> None:
     """If the planner thinks that the pending index is small and scans all of it, every claim pays for the whole
     backlog.
     """
-    swept = [(name, index) for name, plan in plans.items() if name not in COUNTS for index in plan.swept]
-    assert [(name, index) for name, index in swept if index.startswith(BIG)] == []
+    full_bitmap_scans = [
+        (name, index) for name, plan in plans.items() if name not in COUNTS for index in plan.full_bitmap_scans
+    ]
+    assert [(name, index) for name, index in full_bitmap_scans if index.startswith(LARGE_TABLES)] == []
 
 
-def test_an_event_is_found_by_its_receipt_even_in_a_day_that_was_empty_when_that_was_planned(
-    plans: dict[str, Plan],
+def test_journal_lookups_use_primary_key(
+    plans: dict[str, PlanSummary],
 ) -> None:
     names = (
         "claim_due",
@@ -250,21 +252,21 @@ def test_an_event_is_found_by_its_receipt_even_in_a_day_that_was_empty_when_that
 
 
 @asynccontextmanager
-async def watching(dsn: str) -> AsyncIterator[tuple[World, list[str]]]:
+async def profiled_session(dsn: str) -> AsyncIterator[tuple[Harness, list[str]]]:
     """Open a session that reports each plan that it executes, including those inside functions."""
     connection = await session(dsn)
-    told: list[str] = []
+    messages: list[str] = []
     await connection.execute("load 'auto_explain'; set client_min_messages = notice")
     for setting in ("log_min_duration = 0", "log_nested_statements = on", "log_level = notice", "log_format = json"):
         await connection.execute(f"set auto_explain.{setting}")
-    connection.add_log_listener(lambda _, message: told.append(str(message)))
-    yield World.over(only(connection)), told
+    connection.add_log_listener(lambda _, message: messages.append(str(message)))
+    yield Harness.for_database(single_connection(connection)), messages
     await connection.close()
 
 
 @pytest.fixture
-async def watched(full_dsn: str) -> AsyncIterator[tuple[World, list[str]]]:
-    async with watching(full_dsn) as found:
+async def profiled(full_dsn: str) -> AsyncIterator[tuple[Harness, list[str]]]:
+    async with profiled_session(full_dsn) as found:
         yield found
 
 
@@ -282,165 +284,165 @@ def any_dsn(request: pytest.FixtureRequest) -> str:
 
 
 @pytest.fixture
-async def any_size(any_dsn: str) -> AsyncIterator[tuple[World, list[str]]]:
-    async with watching(any_dsn) as found:
+async def any_size(any_dsn: str) -> AsyncIterator[tuple[Harness, list[str]]]:
+    async with profiled_session(any_dsn) as found:
         yield found
 
 
-def executed(told: list[str]) -> Plan:
+def executed(messages: list[str]) -> PlanSummary:
     """Combine all logged plans into one summary."""
-    plan = Plan()
-    for message in told:
+    plan = PlanSummary()
+    for message in messages:
         if "plan:" in message:
             plan.add(json.loads(message.split("plan:", 1)[1])["Plan"])
     return plan
 
 
-async def test_an_append_finds_everything_by_index(any_size: tuple[World, list[str]]) -> None:
-    world, told = any_size
-    group = [event(to=(new_id(), new_id()), key=named(f"k{number}")) for number in range(20)]
-    await world.append(*group)
-    told.clear()
-    await world.append(*group)
-    plan = executed(told)
+async def test_append_uses_indexes(any_size: tuple[Harness, list[str]]) -> None:
+    harness, messages = any_size
+    group = [event(to=(new_id(), new_id()), key=idempotency_key(f"k{number}")) for number in range(20)]
+    await harness.append(*group)
+    messages.clear()
+    await harness.append(*group)
+    plan = executed(messages)
     assert {"idempotency_keys_pkey", "journal_pkey"} <= plan.indexes
-    assert plan.read_whole.isdisjoint(BIG)
+    assert plan.seq_scans.isdisjoint(LARGE_TABLES)
 
 
-async def test_a_record_finds_everything_by_index(any_size: tuple[World, list[str]]) -> None:
-    world, told = any_size
-    claimed = (await world.claim(batch=50)).deliveries
+async def test_record_uses_indexes(any_size: tuple[Harness, list[str]]) -> None:
+    harness, messages = any_size
+    claimed = (await harness.claim(batch=50)).deliveries
     assert len(claimed) == 50
-    told.clear()
-    await world.record(*(attempt(each) for each in claimed))
-    plan = executed(told)
+    messages.clear()
+    await harness.record(*(attempt(each) for each in claimed))
+    plan = executed(messages)
     assert {"deliveries_pkey", "receipts_pkey"} <= plan.indexes
-    assert plan.read_whole.isdisjoint(BIG)
+    assert plan.seq_scans.isdisjoint(LARGE_TABLES)
 
 
-async def test_a_record_from_which_lanes_learn_finds_them_by_index(any_size: tuple[World, list[str]]) -> None:
+async def test_record_with_endpoint_feedback_uses_indexes(any_size: tuple[Harness, list[str]]) -> None:
     """Record failures, which update the breaker, and holds, which look up endpoints with the same credential."""
-    world, told = any_size
-    claimed = (await world.claim(batch=50)).deliveries
-    told.clear()
-    notices = [LaneNotice(answered=False), held(1.0)]
-    await world.record(
-        *(attempt(each, DeliveryMove.RETRY, lane=notices[place % 2]) for place, each in enumerate(claimed))
+    harness, messages = any_size
+    claimed = (await harness.claim(batch=50)).deliveries
+    messages.clear()
+    feedback = [EndpointFeedback(responded=False), throttled_for(1.0)]
+    await harness.record(
+        *(attempt(each, DeliveryTransition.RETRY, feedback=feedback[index % 2]) for index, each in enumerate(claimed))
     )
-    plan = executed(told)
+    plan = executed(messages)
     assert {"endpoint_state_pkey", "endpoints_pkey", "endpoints_credential"} <= plan.indexes
-    assert plan.read_whole.isdisjoint({*BIG, "endpoints", "endpoint_state"})
+    assert plan.seq_scans.isdisjoint({*LARGE_TABLES, "endpoints", "endpoint_state"})
 
 
 @pytest.mark.slow
-async def test_lateness_touches_each_lane_and_not_its_rows(watched: tuple[World, list[str]]) -> None:
-    world, _ = watched
-    async with world.database.connection() as connection:
-        answer = await connection.fetchval(
-            f"explain (analyze, buffers, format json) {statements.text('measure_lateness')}", FIRST_LANE, 20_000
+async def test_lag_query_cost_depends_on_endpoints_not_rows(profiled: tuple[Harness, list[str]]) -> None:
+    harness, _ = profiled
+    async with harness.database.connection() as connection:
+        plan_json = await connection.fetchval(
+            f"explain (analyze, buffers, format json) {statements.text('measure_lateness')}", FIRST_ENDPOINT, 20_000
         )
-    top = json.loads(answer)[0]["Plan"]
-    assert top["Shared Hit Blocks"] + top["Shared Read Blocks"] < LANES * 15
+    top = json.loads(plan_json)[0]["Plan"]
+    assert top["Shared Hit Blocks"] + top["Shared Read Blocks"] < ENDPOINTS * 15
 
 
 @pytest.mark.slow
-async def test_the_gauges_of_the_queue_read_indexes_and_no_rows(watched: tuple[World, list[str]]) -> None:
+async def test_queue_gauges_use_index_only_scans(profiled: tuple[Harness, list[str]]) -> None:
     """The rows fill thousands of blocks, but their index entries fill only hundreds."""
-    world, _ = watched
-    async with world.database.connection() as connection:
-        answer = await connection.fetchval(
+    harness, _ = profiled
+    async with harness.database.connection() as connection:
+        plan_json = await connection.fetchval(
             f"explain (analyze, buffers, format json) {statements.text('measure_queue')}", 1800.0, 3600.0, 300.0
         )
-    top = json.loads(answer)[0]["Plan"]
+    top = json.loads(plan_json)[0]["Plan"]
     assert heap_fetches(top) < ROWS / 10
-    assert top["Shared Hit Blocks"] + top["Shared Read Blocks"] < LANES * 20
+    assert top["Shared Hit Blocks"] + top["Shared Read Blocks"] < ENDPOINTS * 20
 
 
 @pytest.mark.slow
-async def test_groups_of_dead_letters_are_counted_along_their_index(watched: tuple[World, list[str]]) -> None:
+async def test_dead_letter_groups_use_their_index(profiled: tuple[Harness, list[str]]) -> None:
     """Without statistics, the planner may read and sort all dead letters at each step, which takes a minute for a
     million.
     """
-    world, told = watched
-    await world.append(event())
-    told.clear()
-    groups = (await DeadLetters(world.database).groups("acct_default", limit=50)).groups
-    plan = executed(told)
+    harness, messages = profiled
+    await harness.append(event())
+    messages.clear()
+    groups = (await DeadLetters(harness.database).groups("acct_default", limit=50)).groups
+    plan = executed(messages)
     assert sum(each.count for each in groups) >= 2_000
     of_deliveries = {index for index in plan.indexes if index.startswith("deliveries")}
     assert of_deliveries == {"deliveries_dead_group"}
     assert {index for index in plan.indexes if index.startswith("receipts")} == {"receipts_unrouted"}
-    assert "Incremental Sort" not in "".join(told)
-    assert plan.read_whole.isdisjoint(BIG)
+    assert "Incremental Sort" not in "".join(messages)
+    assert plan.seq_scans.isdisjoint(LARGE_TABLES)
 
 
 def heap_fetches(node: dict[str, Any]) -> int:
     """Count the delivery rows that the plan fetched from the heap."""
-    below = sum(heap_fetches(each) for each in node.get("Plans", ()))
+    children = sum(heap_fetches(each) for each in node.get("Plans", ()))
     if node.get("Relation Name") != "deliveries" or node["Node Type"] == "Index Only Scan":
-        return below + int(node.get("Heap Fetches", 0))
-    return below + int(node["Actual Rows"] * node["Actual Loops"])
+        return children + int(node.get("Heap Fetches", 0))
+    return children + int(node["Actual Rows"] * node["Actual Loops"])
 
 
 @pytest.mark.slow
-async def test_a_claim_touches_few_rows_however_many_a_closed_lane_holds(watched: tuple[World, list[str]]) -> None:
+async def test_claim_cost_ignores_backlog_of_blocked_endpoint(profiled: tuple[Harness, list[str]]) -> None:
     """The last endpoint is paused with 50,000 rows. The claim must pass it without reading them."""
-    world, _ = watched
-    near_the_end = await world.value("select id from endpoints order by id desc offset 50 limit 1")
-    async with world.database.connection() as connection, connection.transaction():
+    harness, _ = profiled
+    near_the_end = await harness.value("select id from endpoints order by id desc offset 50 limit 1")
+    async with harness.database.connection() as connection, connection.transaction():
         await connection.execute("select pg_stat_force_next_flush()")
-        answer = await connection.fetchval(
+        plan_json = await connection.fetchval(
             f"explain (analyze, buffers, format json) {statements.text('claim_due')}",
             near_the_end, 300, new_id(), 60.0, [], [], [], UNBOUNDED, UNBOUNDED, [], True, 10.0, 5.0, False, None,
         )  # fmt: skip
-    top = json.loads(answer)[0]["Plan"]
+    top = json.loads(plan_json)[0]["Plan"]
     assert 49 * 5 <= top["Actual Rows"] <= 300
     assert top["Shared Hit Blocks"] + top["Shared Read Blocks"] < 300 * 40
 
 
-async def blocks_of(world: World, name: str, *arguments: object) -> int:
+async def blocks_of(harness: Harness, name: str, *arguments: object) -> int:
     """Return the blocks that a statement touches on its second run."""
     explained = f"explain (analyze, buffers, format json) {statements.text(name)}"
-    await world.value(explained, *arguments)
-    answer = await world.value(explained, *arguments)
-    top = json.loads(answer)[0]["Plan"]
+    await harness.value(explained, *arguments)
+    plan_json = await harness.value(explained, *arguments)
+    top = json.loads(plan_json)[0]["Plan"]
     return int(top["Shared Hit Blocks"] + top["Shared Read Blocks"])
 
 
 @pytest.mark.slow
-async def test_recent_attempts_are_found_without_passing_what_waits(watched: tuple[World, list[str]]) -> None:
-    world, _ = watched
-    paused = await world.value("select array_agg(id) from endpoints where status = 'paused'")
-    assert await blocks_of(world, "recent_attempts", "acct_default", paused, 5, 5, 86_400.0, False) < 150
+async def test_recent_attempts_cost_ignores_backlog(profiled: tuple[Harness, list[str]]) -> None:
+    harness, _ = profiled
+    paused = await harness.value("select array_agg(id) from endpoints where status = 'paused'")
+    assert await blocks_of(harness, "recent_attempts", "acct_default", paused, 5, 5, 86_400.0, False) < 150
 
 
 @pytest.mark.slow
-async def test_a_look_at_the_end_of_the_journal_does_not_pass_the_whole_day(watched: tuple[World, list[str]]) -> None:
-    world, _ = watched
-    head = await world.value("select max(next_number) - 1 from journal_heads")
-    yesterday = await world.value("select current_date - 1")
-    assert await blocks_of(world, "follow_journal", "acct_default", head - 1, yesterday, 10_000, 500, None) < 100
+async def test_tail_does_not_scan_whole_day(profiled: tuple[Harness, list[str]]) -> None:
+    harness, _ = profiled
+    head = await harness.value("select max(next_number) - 1 from journal_heads")
+    yesterday = await harness.value("select current_date - 1")
+    assert await blocks_of(harness, "follow_journal", "acct_default", head - 1, yesterday, 10_000, 500, None) < 100
 
 
 @pytest.mark.slow
-async def test_a_pick_of_every_type_looks_no_receipt_up(watched: tuple[World, list[str]]) -> None:
-    world, _ = watched
+async def test_bulk_selection_without_type_filter_skips_receipts(profiled: tuple[Harness, list[str]]) -> None:
+    harness, _ = profiled
     every, one = [
         await blocks_of(
-            world,
+            harness,
             "pick_dead_letters",
             "acct_default",
-            LONG_AGO,
-            FIRST_LANE,
+            MIN_TIME,
+            FIRST_ENDPOINT,
             1_000,
             1_000,
-            kind,
+            type_filter,
             None,
             True,
             True,
             [],
             [],
         )
-        for kind in (None, "no.such")
+        for type_filter in (None, "no.such")
     ]
     assert one - every > 2 * 1_000

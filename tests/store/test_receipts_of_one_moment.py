@@ -8,22 +8,22 @@ from uuid import UUID
 from relay.domain.delivery.lifecycle import DeliveryStatus
 from relay.store.db.database import Database
 from relay.store.history.receipts import ReceiptView
-from relay.store.queue.deliveries import FIRST_LANE
+from relay.store.queue.deliveries import FIRST_ENDPOINT
 from relay.tools.loadtest.scenarios.floors import delivered
 from tests.support.deliveries import new_id
-from tests.support.dispatching import House
+from tests.support.dispatching import DispatchHarness
 
 
-def is_of_one_moment(view: ReceiptView) -> bool:
+def is_consistent(view: ReceiptView) -> bool:
     delivered = sum(each.status is DeliveryStatus.DELIVERED for each in view.deliveries)
     return view.acked == delivered and (view.outcome is not None) == (delivered == view.expected)
 
 
-async def test_a_receipt_and_its_deliveries_are_of_one_moment(database_dsn: str, database: Database) -> None:
-    house = House(database_dsn, database)
+async def test_receipt_is_consistent_with_its_deliveries(database_dsn: str, database: Database) -> None:
+    house = DispatchHarness(database_dsn, database)
     endpoint = await house.endpoint("http://127.0.0.1:1/")
     receipts = await house.events(200, endpoint)
-    claim = await house.queue.claim_due(after=FIRST_LANE, batch=200, token=new_id(), lease_seconds=60.0)
+    claim = await house.queue.claim_due(after=FIRST_ENDPOINT, batch=200, token=new_id(), lease_seconds=60.0)
     by_receipt = {delivery.receipt_id: delivery for delivery in claim.deliveries}
 
     async def read_until_closed(receipt: UUID) -> list[ReceiptView]:
@@ -38,4 +38,4 @@ async def test_a_receipt_and_its_deliveries_are_of_one_moment(database_dsn: str,
             reading = asyncio.create_task(read_until_closed(receipt))
             await asyncio.gather(reading, house.queue.record([delivered(by_receipt[receipt])]))
         views += reading.result()
-    assert [view for view in views if not is_of_one_moment(view)] == []
+    assert [view for view in views if not is_consistent(view)] == []

@@ -8,14 +8,14 @@ from uuid import UUID
 import pytest
 
 from relay.domain.delivery.attempt import AttemptRecord
-from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove, DeliveryStatus
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryStatus, DeliveryTransition
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
-from relay.store.queue.deliveries import Queue, Recorded
+from relay.store.queue.deliveries import Queue, RecordResult
 from tests.store.reuse import own_database, reuse_database
-from tests.store.world import World, attempt, held
-from tests.support.link import Link
+from tests.store.world import Harness, attempt, throttled_for
+from tests.support.link import FaultyProxy
 
 pytestmark = reuse_database
 
@@ -23,13 +23,13 @@ NOTHING_LOST: frozenset[tuple[UUID, UUID]] = frozenset()
 
 
 @pytest.fixture
-async def link(database_dsn: str) -> AsyncIterator[Link]:
-    async with Link(database_dsn) as link:
+async def link(database_dsn: str) -> AsyncIterator[FaultyProxy]:
+    async with FaultyProxy(database_dsn) as link:
         yield link
 
 
 @pytest.fixture
-async def queue(link: Link) -> AsyncIterator[Queue]:
+async def queue(link: FaultyProxy) -> AsyncIterator[Queue]:
     """Yield a queue that connects through the link, with its statements already prepared."""
     database = await Database.connect(link.dsn, name="t", size=1)
     queue = Queue(database, database)
@@ -38,92 +38,92 @@ async def queue(link: Link) -> AsyncIterator[Queue]:
     await database.close()
 
 
-async def twice(link: Link, queue: Queue, batch: Sequence[AttemptRecord]) -> Recorded:
+async def record_after_lost_response(link: FaultyProxy, queue: Queue, batch: Sequence[AttemptRecord]) -> RecordResult:
     """Record a batch, drop the response, and record it again."""
-    link.lose_next_answer()
+    link.drop_next_response()
     with pytest.raises(StoreUnavailable):
         await queue.record(batch)
-    assert link.losses == 1
+    assert link.dropped_responses == 1
     return await queue.record(batch)
 
 
 @own_database
-async def test_what_was_committed_before_its_answer_was_lost_lost_no_lease(
-    world: World, link: Link, queue: Queue
+async def test_repeat_of_committed_batch_reports_no_lost_leases(
+    harness: Harness, link: FaultyProxy, queue: Queue
 ) -> None:
-    receipts = await world.owe(4, await world.add_endpoint())
-    acked, retried, buried, received = (await world.claim()).deliveries
+    receipts = await harness.enqueue(4, await harness.add_endpoint())
+    acked, retried, dead_lettered, received = (await harness.claim()).deliveries
     batch = [
         attempt(acked),
-        attempt(retried, DeliveryMove.RETRY, delay=60.0),
-        attempt(buried, DeliveryMove.BURY, dead=DeadReason.EXHAUSTED),
-        attempt(received, DeliveryMove.RECEIVE),
+        attempt(retried, DeliveryTransition.RETRY, delay=60.0),
+        attempt(dead_lettered, DeliveryTransition.BURY, dead=DeadReason.EXHAUSTED),
+        attempt(received, DeliveryTransition.RECEIVE),
     ]
-    recorded = await twice(link, queue, batch)
-    assert recorded == Recorded(NOTHING_LOST, {acked.receipt_id: ReceiptOutcome.DELIVERED})
+    recorded = await record_after_lost_response(link, queue, batch)
+    assert recorded == RecordResult(NOTHING_LOST, {acked.receipt_id: ReceiptOutcome.DELIVERED})
     assert acked.receipt_id in receipts
-    assert await world.rows_in("delivery_attempts") == 4
+    assert await harness.count_rows("delivery_attempts") == 4
 
 
 @own_database
-async def test_a_lost_answer_to_a_batch_with_a_hold_is_made_good_too(world: World, link: Link, queue: Queue) -> None:
-    (receipt,) = await world.owe(1, await world.add_endpoint())
-    batch = [attempt(await world.claim_one(), lane=held(60.0))]
-    recorded = await twice(link, queue, batch)
-    assert recorded == Recorded(NOTHING_LOST, {receipt: ReceiptOutcome.DELIVERED})
+async def test_repeat_of_batch_with_hold_returns_same_result(harness: Harness, link: FaultyProxy, queue: Queue) -> None:
+    (receipt,) = await harness.enqueue(1, await harness.add_endpoint())
+    batch = [attempt(await harness.claim_one(), feedback=throttled_for(60.0))]
+    recorded = await record_after_lost_response(link, queue, batch)
+    assert recorded == RecordResult(NOTHING_LOST, {receipt: ReceiptOutcome.DELIVERED})
 
 
 @own_database
-async def test_a_late_attempt_is_late_however_often_it_is_recorded(world: World, link: Link, queue: Queue) -> None:
-    await world.owe(1, await world.add_endpoint())
-    stalled = await world.claim_lapsed()
-    await world.queue.reap(batch=10)
-    recorded = await twice(link, queue, [attempt(stalled)])
-    assert recorded == Recorded(frozenset({(stalled.id, stalled.lease_token)}), {})
+async def test_late_attempt_is_still_late_when_repeated(harness: Harness, link: FaultyProxy, queue: Queue) -> None:
+    await harness.enqueue(1, await harness.add_endpoint())
+    stalled = await harness.claim_expired()
+    await harness.queue.reap(batch=10)
+    recorded = await record_after_lost_response(link, queue, [attempt(stalled)])
+    assert recorded == RecordResult(frozenset({(stalled.id, stalled.lease_token)}), {})
 
 
 @own_database
-async def test_a_repeated_batch_tells_its_late_attempts_from_the_others(world: World, link: Link, queue: Queue) -> None:
-    (receipt,) = await world.owe(1, await world.add_endpoint())
-    stalled = await world.claim_lapsed()
-    await world.queue.reap(batch=10)
-    successor = await world.claim_one()
-    late = attempt(stalled, DeliveryMove.BURY, dead=DeadReason.PERMANENT_FAILURE)
-    recorded = await twice(link, queue, [late, attempt(successor)])
-    assert recorded == Recorded(frozenset({(stalled.id, stalled.lease_token)}), {receipt: ReceiptOutcome.DELIVERED})
+async def test_repeated_batch_distinguishes_late_attempts(harness: Harness, link: FaultyProxy, queue: Queue) -> None:
+    (receipt,) = await harness.enqueue(1, await harness.add_endpoint())
+    stalled = await harness.claim_expired()
+    await harness.queue.reap(batch=10)
+    successor = await harness.claim_one()
+    late = attempt(stalled, DeliveryTransition.BURY, dead=DeadReason.PERMANENT_FAILURE)
+    recorded = await record_after_lost_response(link, queue, [late, attempt(successor)])
+    assert recorded == RecordResult(frozenset({(stalled.id, stalled.lease_token)}), {receipt: ReceiptOutcome.DELIVERED})
 
 
-async def test_what_was_recorded_before_counts_although_its_delivery_was_claimed_again_since(world: World) -> None:
-    await world.owe(1, await world.add_endpoint())
-    first = attempt(await world.claim_one(), DeliveryMove.RETRY)
-    await world.record(first)
-    successor = await world.claim_one()
-    assert (await world.record(first)).lost == NOTHING_LOST
-    row = await world.delivery(successor.id)
+async def test_repeat_after_new_claim_is_not_lost(harness: Harness) -> None:
+    await harness.enqueue(1, await harness.add_endpoint())
+    first = attempt(await harness.claim_one(), DeliveryTransition.RETRY)
+    await harness.record(first)
+    successor = await harness.claim_one()
+    assert (await harness.record(first)).lost == NOTHING_LOST
+    row = await harness.delivery(successor.id)
     assert (row["status"], row["lease_token"]) == (DeliveryStatus.IN_FLIGHT, successor.lease_token)
 
 
-async def test_a_repeated_batch_goes_on_with_what_came_meanwhile(world: World) -> None:
-    lanes = await world.add_endpoints(2)
-    (receipt,) = await world.owe(1, *lanes)
-    before, after = (await world.claim()).deliveries
-    assert await world.record(attempt(before)) == Recorded(NOTHING_LOST, {})
-    recorded = await world.record(attempt(before), attempt(after))
-    assert recorded == Recorded(NOTHING_LOST, {receipt: ReceiptOutcome.DELIVERED})
-    assert await world.value("select acked from receipts where id = $1", receipt) == 2
+async def test_repeated_batch_may_include_new_attempts(harness: Harness) -> None:
+    endpoints = await harness.add_endpoints(2)
+    (receipt,) = await harness.enqueue(1, *endpoints)
+    before, after = (await harness.claim()).deliveries
+    assert await harness.record(attempt(before)) == RecordResult(NOTHING_LOST, {})
+    recorded = await harness.record(attempt(before), attempt(after))
+    assert recorded == RecordResult(NOTHING_LOST, {receipt: ReceiptOutcome.DELIVERED})
+    assert await harness.value("select acked from receipts where id = $1", receipt) == 2
 
 
-async def test_a_receipt_that_another_ack_closed_is_not_told_by_a_repeated_one(world: World) -> None:
-    await world.owe(1, *await world.add_endpoints(2))
-    earlier, later = (await world.claim()).deliveries
-    await world.record(attempt(earlier))
-    await world.record(attempt(later))
-    assert await world.record(attempt(earlier)) == Recorded(NOTHING_LOST, {})
+async def test_repeated_ack_does_not_report_close_by_another_ack(harness: Harness) -> None:
+    await harness.enqueue(1, *await harness.add_endpoints(2))
+    earlier, later = (await harness.claim()).deliveries
+    await harness.record(attempt(earlier))
+    await harness.record(attempt(later))
+    assert await harness.record(attempt(earlier)) == RecordResult(NOTHING_LOST, {})
 
 
-async def test_a_retry_that_is_repeated_after_its_delivery_was_acked_closes_nothing(world: World) -> None:
-    (receipt,) = await world.owe(1, await world.add_endpoint())
-    retried = attempt(await world.claim_one(), DeliveryMove.RETRY)
-    await world.record(retried)
-    assert (await world.record(attempt(await world.claim_one()))).closed == {receipt: ReceiptOutcome.DELIVERED}
-    assert await world.record(retried) == Recorded(NOTHING_LOST, {})
+async def test_repeated_retry_after_ack_closes_nothing(harness: Harness) -> None:
+    (receipt,) = await harness.enqueue(1, await harness.add_endpoint())
+    retried = attempt(await harness.claim_one(), DeliveryTransition.RETRY)
+    await harness.record(retried)
+    assert (await harness.record(attempt(await harness.claim_one()))).closed == {receipt: ReceiptOutcome.DELIVERED}
+    assert await harness.record(retried) == RecordResult(NOTHING_LOST, {})

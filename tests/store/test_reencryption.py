@@ -9,204 +9,212 @@ from uuid import UUID
 
 import pytest
 
-from relay.admin.reencryption import Reencrypted, Walk
+from relay.admin.reencryption import ReencryptionResult, Reencryptor
 from relay.domain.auth.secret import Secret
 from relay.store.db.database import Database
 from relay.store.db.errors import KeysRetired
-from relay.store.encryption.keys import Lacking, OtherKeys, agree_on_keys, check_keys, marked
-from relay.store.encryption.reencryption import FIRST, Reencryption, Sealed, User
+from relay.store.encryption.keys import EncryptionKeyMismatch, MissingKeys, check_keys, register_keys, registered_keys
+from relay.store.encryption.reencryption import FIRST, Reencryption, SecretCounts, SecretUser
 from relay.store.encryption.vault import Vault, new_key
-from tests.store.world import TENANT, WIDE, World, new_id
+from tests.store.world import TENANT, UNLIMITED, Harness, new_id
 
 OLD, NEW, LOST = new_key(), new_key(), new_key()
-OF_OLD, OF_NEW, OF_BOTH = Vault([OLD]), Vault([NEW]), Vault([NEW, OLD])
+OLD_VAULT, NEW_VAULT, COMBINED_VAULT = Vault([OLD]), Vault([NEW]), Vault([NEW, OLD])
 BATCH = 3
 
 
 @pytest.fixture
-async def old(database: Database) -> World:
+async def old_harness(database: Database) -> Harness:
     """Create ten endpoints whose secrets are encrypted with the old key."""
-    await agree_on_keys(database, OF_OLD)
-    world = World.over(database, vault=OF_OLD)
-    await world.add_endpoints(10)
-    return world
+    await register_keys(database, OLD_VAULT)
+    harness = Harness.for_database(database, vault=OLD_VAULT)
+    await harness.add_endpoints(10)
+    return harness
 
 
-async def endpoint_of(database: Database, *keys: Secret, name: str) -> UUID:
+async def add_endpoint_with_keys(database: Database, *keys: Secret, name: str) -> UUID:
     """Create an endpoint as a process with these keys would."""
-    return await World.over(database, vault=Vault(keys)).add_endpoint(replace(WIDE, name=name))
+    return await Harness.for_database(database, vault=Vault(keys)).add_endpoint(replace(UNLIMITED, name=name))
 
 
-async def walk(database: Database, vault: Vault = OF_BOTH, *, give_up: bool = False) -> Reencrypted:
+async def reencrypt(database: Database, vault: Vault = COMBINED_VAULT, *, give_up: bool = False) -> ReencryptionResult:
     """Run the re-encryption as the command does, in small batches."""
-    lost = await agree_on_keys(database, vault, may_lack=Lacking.ALL if give_up else Lacking.SOME)
-    return await Walk(Reencryption(database, vault), lost, lambda *_: None, batch=BATCH).run(give_up=give_up)
+    lost = await register_keys(database, vault, allow_missing=MissingKeys.ALL if give_up else MissingKeys.SOME)
+    return await Reencryptor(Reencryption(database, vault), lost, lambda *_: None, batch=BATCH).run(give_up=give_up)
 
 
-def numbers(found: Reencrypted) -> tuple[int, tuple[User, ...], int, int]:
-    return found.sealed_anew, found.unreadable, found.unused, found.lost
+def summary(result: ReencryptionResult) -> tuple[int, tuple[SecretUser, ...], int, int]:
+    return result.reencrypted, result.unreadable, result.unused, result.lost
 
 
-async def stored(world: World) -> dict[UUID, bytes]:
-    return {row["id"]: row["ciphertext"] for row in await world.sql("select id, ciphertext from secrets")}
+async def stored(harness: Harness) -> dict[UUID, bytes]:
+    return {row["id"]: row["ciphertext"] for row in await harness.sql("select id, ciphertext from secrets")}
 
 
-async def test_every_secret_is_the_same_under_the_newest_key(old: World, database: Database) -> None:
-    before = {each: OF_OLD.open(text) for each, text in (await stored(old)).items()}
-    assert numbers(await walk(database)) == (10, (), 0, 0)
-    assert {each: OF_NEW.open(text) for each, text in (await stored(old)).items()} == before
+async def test_secrets_are_unchanged_under_new_key(old_harness: Harness, database: Database) -> None:
+    before = {each: OLD_VAULT.decrypt(text) for each, text in (await stored(old_harness)).items()}
+    assert summary(await reencrypt(database)) == (10, (), 0, 0)
+    assert {each: NEW_VAULT.decrypt(text) for each, text in (await stored(old_harness)).items()} == before
 
 
-async def test_a_process_with_the_new_key_alone_starts_only_afterwards(old: World, database: Database) -> None:
-    await agree_on_keys(database, OF_BOTH)
-    with pytest.raises(OtherKeys):
-        await agree_on_keys(database, OF_NEW)
-    await walk(database)
-    await agree_on_keys(database, OF_NEW)
-    assert await check_keys(database, OF_NEW)
-    with pytest.raises(OtherKeys):
-        await agree_on_keys(database, OF_OLD)
+async def test_new_key_alone_works_only_after_reencryption(old_harness: Harness, database: Database) -> None:
+    await register_keys(database, COMBINED_VAULT)
+    with pytest.raises(EncryptionKeyMismatch):
+        await register_keys(database, NEW_VAULT)
+    await reencrypt(database)
+    await register_keys(database, NEW_VAULT)
+    assert await check_keys(database, NEW_VAULT)
+    with pytest.raises(EncryptionKeyMismatch):
+        await register_keys(database, OLD_VAULT)
 
 
-async def test_what_is_done_is_not_done_again(old: World, database: Database) -> None:
-    await walk(database)
-    before = await stored(old)
-    assert numbers(await walk(database)) == (0, (), 0, 0)
-    assert await stored(old) == before
+async def test_second_run_changes_nothing(old_harness: Harness, database: Database) -> None:
+    await reencrypt(database)
+    before = await stored(old_harness)
+    assert summary(await reencrypt(database)) == (0, (), 0, 0)
+    assert await stored(old_harness) == before
 
 
-async def test_a_walk_that_was_ended_anywhere_goes_on_with_the_rest(old: World, database: Database) -> None:
-    await agree_on_keys(database, OF_BOTH)
-    begun = await Reencryption(database, OF_BOTH).reseal(FIRST, BATCH)
-    assert begun.sealed_anew == BATCH
-    assert await Reencryption(database, OF_BOTH).sealed() == Sealed(newest=BATCH, older=10 - BATCH, unreadable=0)
-    assert (await walk(database)).sealed_anew == 10 - BATCH
+async def test_interrupted_run_resumes(old_harness: Harness, database: Database) -> None:
+    await register_keys(database, COMBINED_VAULT)
+    first_batch = await Reencryption(database, COMBINED_VAULT).reencrypt(FIRST, BATCH)
+    assert first_batch.reencrypted == BATCH
+    assert await Reencryption(database, COMBINED_VAULT).count_secrets() == SecretCounts(
+        newest=BATCH, older=10 - BATCH, unreadable=0
+    )
+    assert (await reencrypt(database)).reencrypted == 10 - BATCH
 
 
-async def test_several_walks_side_by_side_do_each_secret_once(old: World, database: Database) -> None:
-    found = await asyncio.gather(*(walk(database) for _ in range(4)))
-    assert sum(each.sealed_anew for each in found) == 10
-    assert await Reencryption(database, OF_BOTH).sealed() == Sealed(newest=10, older=0, unreadable=0)
+async def test_concurrent_runs_reencrypt_each_secret_once(old_harness: Harness, database: Database) -> None:
+    result = await asyncio.gather(*(reencrypt(database) for _ in range(4)))
+    assert sum(each.reencrypted for each in result) == 10
+    assert await Reencryption(database, COMBINED_VAULT).count_secrets() == SecretCounts(
+        newest=10, older=0, unreadable=0
+    )
 
 
-async def test_what_was_replaced_after_it_was_read_is_left_as_it_is(
-    old: World, database: Database, monkeypatch: pytest.MonkeyPatch
+async def test_secret_replaced_after_read_is_not_overwritten(
+    old_harness: Harness, database: Database, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    await agree_on_keys(database, OF_BOTH)
-    store = Reencryption(database, OF_BOTH)
+    await register_keys(database, COMBINED_VAULT)
+    store = Reencryption(database, COMBINED_VAULT)
     write = store._write
-    other = OF_OLD.seal(Secret("whsec_other"))
+    other = OLD_VAULT.encrypt(Secret("whsec_other"))
 
-    async def late(anew: Any) -> int:
-        await old.sql("update secrets set ciphertext = $2 where id = $1", anew[0][0], other)
-        return await write(anew)
+    async def write_after_change(replacements: Any) -> int:
+        await old_harness.sql("update secrets set ciphertext = $2 where id = $1", replacements[0][0], other)
+        return await write(replacements)
 
-    monkeypatch.setattr(store, "_write", late)
-    assert (await store.reseal(FIRST, BATCH)).sealed_anew == BATCH - 1
-    assert other in (await stored(old)).values()
-
-
-async def test_secrets_of_before_fingerprints_were_kept_go_over_too(old: World, database: Database) -> None:
-    await old.sql("update secrets set key_id = null")
-    await old.sql("update key_marks set key_id = null")
-    assert (await Reencryption(database, OF_BOTH).sealed()).older == 10
-    assert (await walk(database)).sealed_anew == 10
-    await agree_on_keys(database, OF_NEW)
+    monkeypatch.setattr(store, "_write", write_after_change)
+    assert (await store.reencrypt(FIRST, BATCH)).reencrypted == BATCH - 1
+    assert other in (await stored(old_harness)).values()
 
 
-async def test_those_of_before_that_are_under_the_newest_key_already_keep_their_text(
-    old: World, database: Database
+async def test_secrets_without_key_id_are_reencrypted(old_harness: Harness, database: Database) -> None:
+    await old_harness.sql("update secrets set key_id = null")
+    await old_harness.sql("update key_marks set key_id = null")
+    assert (await Reencryption(database, COMBINED_VAULT).count_secrets()).older == 10
+    assert (await reencrypt(database)).reencrypted == 10
+    await register_keys(database, NEW_VAULT)
+
+
+async def test_secret_without_key_id_under_newest_key_keeps_ciphertext(
+    old_harness: Harness, database: Database
 ) -> None:
-    await old.sql("update secrets set key_id = null")
-    before = await stored(old)
-    assert numbers(await walk(database, OF_OLD)) == (0, (), 0, 0)
-    assert await stored(old) == before
-    assert await Reencryption(database, OF_OLD).sealed(ask=False) == Sealed(newest=10, older=0, unreadable=0)
+    await old_harness.sql("update secrets set key_id = null")
+    before = await stored(old_harness)
+    assert summary(await reencrypt(database, OLD_VAULT)) == (0, (), 0, 0)
+    assert await stored(old_harness) == before
+    assert await Reencryption(database, OLD_VAULT).count_secrets(identify_keys=False) == SecretCounts(
+        newest=10, older=0, unreadable=0
+    )
 
 
-async def test_a_rotation_during_the_walk_stays(old: World, database: Database) -> None:
-    endpoint = (await old.sql("select id from endpoints order by id limit 1"))[0]["id"]
+async def test_rotation_during_reencryption_is_preserved(old_harness: Harness, database: Database) -> None:
+    endpoint = (await old_harness.sql("select id from endpoints order by id limit 1"))[0]["id"]
     secrets = [Secret(f"whsec_{number}") for number in range(20)]
 
     async def rotate() -> None:
         for secret in secrets:
-            await World.over(database, vault=Vault([OLD, NEW])).endpoints.rotate_secret(
+            await Harness.for_database(database, vault=Vault([OLD, NEW])).endpoints.rotate_secret(
                 TENANT, endpoint, secret_id=new_id(), secret=secret, overlap_seconds=60
             )
 
-    await asyncio.gather(rotate(), walk(database), walk(database))
-    await walk(database)
-    (destination,) = (await World.over(database, vault=OF_NEW).destinations.read([endpoint])).values()
+    await asyncio.gather(rotate(), reencrypt(database), reencrypt(database))
+    await reencrypt(database)
+    (destination,) = (await Harness.for_database(database, vault=NEW_VAULT).destinations.read([endpoint])).values()
     assert not isinstance(destination, Exception)
     assert (destination.secret, destination.previous_secret) == (secrets[-1], secrets[-2])
 
 
-async def test_who_still_has_the_old_key_in_front_seals_under_the_new_one_once_that_is_retired(
-    old: World, database: Database
-) -> None:
-    await walk(database)
-    endpoint = await endpoint_of(database, OLD, NEW, name="late")
-    destination = (await World.over(database, vault=OF_NEW).destinations.read([endpoint]))[endpoint]
+async def test_process_with_retired_key_first_encrypts_with_new_key(old_harness: Harness, database: Database) -> None:
+    await reencrypt(database)
+    endpoint = await add_endpoint_with_keys(database, OLD, NEW, name="late")
+    destination = (await Harness.for_database(database, vault=NEW_VAULT).destinations.read([endpoint]))[endpoint]
     assert not isinstance(destination, Exception)
 
 
-async def test_who_has_a_retired_key_alone_seals_nothing(old: World, database: Database) -> None:
-    await walk(database)
+async def test_process_with_only_retired_key_cannot_encrypt(old_harness: Harness, database: Database) -> None:
+    await reencrypt(database)
     with pytest.raises(KeysRetired, match="RELAY_SECRET_KEYS"):
-        await endpoint_of(database, OLD, name="late")
+        await add_endpoint_with_keys(database, OLD, name="late")
 
 
-async def test_a_key_is_not_retired_while_something_is_being_sealed_under_it(old: World, database: Database) -> None:
-    await agree_on_keys(database, OF_BOTH)
-    store = Reencryption(database, OF_BOTH)
-    while (batch := await store.reseal(FIRST, BATCH)).last is not None:
-        assert batch.sealed_anew
+async def test_key_in_use_by_open_transaction_is_not_retired(old_harness: Harness, database: Database) -> None:
+    await register_keys(database, COMBINED_VAULT)
+    store = Reencryption(database, COMBINED_VAULT)
+    while (batch := await store.reencrypt(FIRST, BATCH)).last is not None:
+        assert batch.reencrypted
     async with database.transaction() as connection:
-        await connection.fetch("select from key_marks where key_id = $1 for share", OF_OLD.newest)
+        await connection.fetch("select from key_marks where key_id = $1 for share", OLD_VAULT.newest)
         retiring = asyncio.create_task(store.retire((), ()))
-        await old.until_blocked(retiring)
+        await old_harness.until_blocked(retiring)
         await connection.execute(
             "insert into secrets (id, ciphertext, key_id) values ($1, $2, $3)",
-            new_id(), OF_OLD.seal(Secret("x")), OF_OLD.newest,
+            new_id(), OLD_VAULT.encrypt(Secret("x")), OLD_VAULT.newest,
         )  # fmt: skip
     assert await retiring is False
-    assert await marked(database, OF_BOTH) == {OF_NEW.newest: False, OF_OLD.newest: False}
+    assert await registered_keys(database, COMBINED_VAULT) == {NEW_VAULT.newest: False, OLD_VAULT.newest: False}
 
 
-async def test_a_secret_that_no_key_opens_is_named_and_the_rest_is_done(old: World, database: Database) -> None:
-    endpoint = await endpoint_of(database, LOST, name="forlorn")
-    found = await walk(database)
-    ((kind, secret_of, name),) = [(each.kind, each.id, each.name) for each in found.unreadable]
-    assert (kind, secret_of, name, found.sealed_anew) == ("endpoint", endpoint, "forlorn", 10)
-    assert await Reencryption(database, OF_BOTH).sealed() == Sealed(newest=10, older=0, unreadable=1)
-
-
-async def test_a_lost_key_stands_in_nobodys_way_once_it_is_given_up(old: World, database: Database) -> None:
-    await agree_on_keys(database, Vault([LOST, OLD]))
-    forlorn = await endpoint_of(database, LOST, OLD, name="forlorn")
-    assert (await walk(database)).lost == 1
-    with pytest.raises(OtherKeys, match="RELAY_SECRET_KEYS"):
-        await agree_on_keys(database, OF_BOTH)
-    assert [each.name for each in (await walk(database, give_up=True)).unreadable] == ["forlorn"]
-    await agree_on_keys(database, OF_NEW)
-    world = World.over(database, vault=OF_NEW)
-    await world.endpoints.rotate_secret(
-        TENANT, forlorn, secret_id=new_id(), secret=Secret("whsec_new"), overlap_seconds=60
+async def test_undecryptable_secret_is_reported_and_rest_is_reencrypted(
+    old_harness: Harness, database: Database
+) -> None:
+    endpoint = await add_endpoint_with_keys(database, LOST, name="forlorn")
+    result = await reencrypt(database)
+    ((kind, owner_id, name),) = [(each.kind, each.id, each.name) for each in result.unreadable]
+    assert (kind, owner_id, name, result.reencrypted) == ("endpoint", endpoint, "forlorn", 10)
+    assert await Reencryption(database, COMBINED_VAULT).count_secrets() == SecretCounts(
+        newest=10, older=0, unreadable=1
     )
-    destination = (await world.destinations.read([forlorn]))[forlorn]
+
+
+async def test_lost_key_stops_blocking_startup_once_given_up(old_harness: Harness, database: Database) -> None:
+    await register_keys(database, Vault([LOST, OLD]))
+    orphan = await add_endpoint_with_keys(database, LOST, OLD, name="forlorn")
+    assert (await reencrypt(database)).lost == 1
+    with pytest.raises(EncryptionKeyMismatch, match="RELAY_SECRET_KEYS"):
+        await register_keys(database, COMBINED_VAULT)
+    assert [each.name for each in (await reencrypt(database, give_up=True)).unreadable] == ["forlorn"]
+    await register_keys(database, NEW_VAULT)
+    harness = Harness.for_database(database, vault=NEW_VAULT)
+    await harness.endpoints.rotate_secret(
+        TENANT, orphan, secret_id=new_id(), secret=Secret("whsec_new"), overlap_seconds=60
+    )
+    destination = (await harness.destinations.read([orphan]))[orphan]
     assert not isinstance(destination, Exception)
     assert (destination.secret, destination.previous_secret) == (Secret("whsec_new"), None)
 
 
-async def test_a_lost_key_of_what_nobody_uses_any_more_is_given_up_unasked(old: World, database: Database) -> None:
-    await agree_on_keys(database, Vault([LOST, OLD]))
-    forlorn = await endpoint_of(database, LOST, OLD, name="forlorn")
-    await old.endpoints.remove(TENANT, forlorn)
-    found = await walk(database)
-    assert (*numbers(found), found.given_up) == (10, (), 1, 0, 1)
-    await agree_on_keys(database, OF_NEW)
+async def test_unused_lost_key_is_given_up_automatically(old_harness: Harness, database: Database) -> None:
+    await register_keys(database, Vault([LOST, OLD]))
+    orphan = await add_endpoint_with_keys(database, LOST, OLD, name="forlorn")
+    await old_harness.endpoints.remove(TENANT, orphan)
+    result = await reencrypt(database)
+    assert (*summary(result), result.given_up) == (10, (), 1, 0, 1)
+    await register_keys(database, NEW_VAULT)
 
 
-async def test_keys_of_another_installation_give_up_nothing_unasked(old: World, database: Database) -> None:
-    with pytest.raises(OtherKeys, match="RELAY_SECRET_KEYS"):
-        await walk(database, Vault([LOST]))
+async def test_other_installations_keys_are_rejected(old_harness: Harness, database: Database) -> None:
+    with pytest.raises(EncryptionKeyMismatch, match="RELAY_SECRET_KEYS"):
+        await reencrypt(database, Vault([LOST]))

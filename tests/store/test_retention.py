@@ -11,39 +11,39 @@ import asyncpg
 import pytest
 
 from relay.domain import ids
-from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.store.db.errors import StoreBusy
 from relay.store.db.filters import ReceiptFilter
-from relay.store.dead_letters.idempotency import KeptAnswer
-from relay.store.dead_letters.redrive import Redrive, Redrives
+from relay.store.dead_letters.idempotency import StoredResponse
+from relay.store.dead_letters.redrive import RedriveStore, RedriveTransaction
 from relay.store.history.listing import History
-from relay.store.maintenance.health import Health
-from relay.store.maintenance.retention import Expired, Pruned, Retention
-from relay.store.queue.acks import Acks, AckWanted
-from tests.store.verifying import discard, in_every_state, redrive, verified
-from tests.store.world import TENANT, World, attempt, event, named, only
-from tests.support.days import age, make_day
+from relay.store.maintenance.health import HealthStore
+from relay.store.maintenance.retention import ExpiredDeadLetters, PruneResult, Retention
+from relay.store.queue.acks import AckRequest, AckStore
+from tests.store.verifying import discard, populate_all_states, redrive, run_verification
+from tests.store.world import TENANT, Harness, attempt, event, idempotency_key, single_connection
+from tests.support.days import backdate, create_partition
 
-DELIVERED, DEAD, ATTEMPTS = 30.0, 90.0, 30.0
+DELIVERED_DAYS, DEAD_DAYS, ATTEMPT_DAYS = 30.0, 90.0, 30.0
 LONG_READ = "select count(*) from journal"
 
 
 @pytest.fixture
-def retention(world: World) -> Retention:
-    return Retention(world.database)
+def retention(harness: Harness) -> Retention:
+    return Retention(harness.database)
 
 
 def today() -> date:
     return datetime.now(UTC).date()
 
 
-async def run(retention: Retention) -> list[tuple[Pruned, int, int]]:
+async def run_retention(retention: Retention) -> list[tuple[PruneResult, int, int]]:
     """Run one full retention round and return (result, removed, kept) for each day."""
-    while (await retention.expire_dead_letters(DEAD, batch=100)).dead_letters:
+    while (await retention.expire_dead_letters(DEAD_DAYS, batch=100)).dead_letters:
         pass
     found = []
-    for day in await retention.days_to_prune(min(DELIVERED, DEAD)):
-        pruned = await retention.prune_day(day, DELIVERED)
+    for day in await retention.days_to_prune(min(DELIVERED_DAYS, DEAD_DAYS)):
+        pruned = await retention.prune_day(day, DELIVERED_DAYS)
         found.append((pruned.result, pruned.gone, pruned.kept))
     await sweep(retention)
     return found
@@ -58,529 +58,524 @@ async def sweep(retention: Retention, *, batch: int = 100) -> None:
         await retention.mark_swept(old)
 
 
-async def delivered(world: World, *to: UUID, days: int, number: int = 1) -> list[UUID]:
+async def delivered(world: Harness, *to: UUID, days: int, number: int = 1) -> list[UUID]:
     """Create events that were fully delivered `days` ago."""
-    receipts = await world.owe(number, *(to or [await world.add_endpoint()]))
+    receipts = await world.enqueue(number, *(to or [await world.add_endpoint()]))
     await world.record(*(attempt(each) for each in (await world.claim()).deliveries))
-    return await age(world.database, receipts, days)
+    return await backdate(world.database, receipts, days)
 
 
-async def dead(world: World, *, days: int) -> UUID:
+async def dead(world: Harness, *, days: int) -> UUID:
     """Create an event that has been a dead letter for `days`."""
-    (receipt,) = await world.owe(1, await world.add_endpoint())
-    await world.record(attempt(await world.claim_one(), DeliveryMove.BURY, dead=DeadReason.EXHAUSTED))
-    return (await age(world.database, [receipt], days))[0]
+    (receipt,) = await world.enqueue(1, await world.add_endpoint())
+    await world.record(attempt(await world.claim_one(), DeliveryTransition.BURY, dead=DeadReason.EXHAUSTED))
+    return (await backdate(world.database, [receipt], days))[0]
 
 
-async def left(world: World) -> dict[str, int]:
+async def row_counts(world: Harness) -> dict[str, int]:
     """Count the rows in each table that holds part of an event."""
     tables = ("journal", "receipts", "deliveries", "past_generations")
-    return {table: await world.rows_in(table) for table in tables}
+    return {table: await world.count_rows(table) for table in tables}
 
 
 NOTHING = {"journal": 0, "receipts": 0, "deliveries": 0, "past_generations": 0}
 
 
-async def is_right(world: World) -> bool:
-    return (await verified(world)).ok
+async def verifies(world: Harness) -> bool:
+    return (await run_verification(world)).ok
 
 
-async def test_a_delivered_event_goes_with_its_receipt_and_deliveries_after_its_window(
-    world: World, retention: Retention
-) -> None:
-    await delivered(world, days=32, number=3)
-    assert await run(retention) == [(Pruned.DROPPED, 3, 0)]
-    assert await left(world) == NOTHING
-    assert await is_right(world)
+async def test_expired_event_is_removed_with_receipt_and_deliveries(harness: Harness, retention: Retention) -> None:
+    await delivered(harness, days=32, number=3)
+    assert await run_retention(retention) == [(PruneResult.DROPPED, 3, 0)]
+    assert await row_counts(harness) == NOTHING
+    assert await verifies(harness)
 
 
-async def test_a_delivered_event_stays_inside_its_window(world: World, retention: Retention) -> None:
-    await delivered(world, days=30)
-    assert await run(retention) == []
-    assert await world.rows_in("journal") == 1
+async def test_delivered_event_is_kept_within_retention(harness: Harness, retention: Retention) -> None:
+    await delivered(harness, days=30)
+    assert await run_retention(retention) == []
+    assert await harness.count_rows("journal") == 1
 
 
-async def test_verify_names_how_many_positions_were_pruned(world: World, retention: Retention) -> None:
-    await delivered(world, days=40, number=3)
-    await world.owe(2, await world.add_endpoint())
-    await run(retention)
-    found = await verified(world)
+async def test_verify_reports_pruned_positions(harness: Harness, retention: Retention) -> None:
+    await delivered(harness, days=40, number=3)
+    await harness.enqueue(2, await harness.add_endpoint())
+    await run_retention(retention)
+    found = await run_verification(harness)
     assert found.ok
     assert [(each.first, each.last, each.pruned) for each in found.partitions] == [(4, 5, 3)]
 
 
-async def test_an_event_is_kept_for_its_window_from_its_closing_on(world: World, retention: Retention) -> None:
+async def test_retention_period_starts_when_receipt_closes(harness: Harness, retention: Retention) -> None:
     """The event is old, but its receipt closed yesterday."""
-    (receipt,) = await delivered(world, days=40)
-    await world.sql("update deliveries set acked_at = now(); ")
-    await world.sql("update receipts set closed_at = now() - interval '1 day' where id = $1", receipt)
-    assert await run(retention) == [(Pruned.KEPT, 0, 1)]
-    assert await is_right(world)
+    (receipt,) = await delivered(harness, days=40)
+    await harness.sql("update deliveries set acked_at = now(); ")
+    await harness.sql("update receipts set closed_at = now() - interval '1 day' where id = $1", receipt)
+    assert await run_retention(retention) == [(PruneResult.KEPT, 0, 1)]
+    assert await verifies(harness)
 
 
 @pytest.mark.parametrize("state", ["pending", "in_flight", "awaiting"])
-async def test_what_is_owed_never_goes(world: World, retention: Retention, state: str) -> None:
+async def test_outstanding_delivery_is_never_pruned(harness: Harness, retention: Retention, state: str) -> None:
     """This still holds after years."""
-    (receipt,) = await world.owe(1, await world.add_endpoint())
+    (receipt,) = await harness.enqueue(1, await harness.add_endpoint())
     if state != "pending":
-        claimed = await world.claim_one()
+        claimed = await harness.claim_one()
         if state == "awaiting":
-            await world.record(attempt(claimed, DeliveryMove.RECEIVE))
-    await age(world.database, [receipt], 1000)
-    assert await run(retention) == [(Pruned.KEPT, 0, 1)]
-    assert await is_right(world)
+            await harness.record(attempt(claimed, DeliveryTransition.RECEIVE))
+    await backdate(harness.database, [receipt], 1000)
+    assert await run_retention(retention) == [(PruneResult.KEPT, 0, 1)]
+    assert await verifies(harness)
 
 
-async def test_a_dead_letter_stays_for_its_own_window_and_then_closes_as_expired(
-    world: World, retention: Retention
+async def test_dead_letter_expires_after_its_own_retention(harness: Harness, retention: Retention) -> None:
+    await dead(harness, days=89)
+    assert await run_retention(retention) == [(PruneResult.KEPT, 0, 1)]
+    await dead(harness, days=91)
+    assert await retention.expire_dead_letters(DEAD_DAYS, batch=10) == ExpiredDeadLetters(1, 1)
+    assert await harness.value("select count(*) from receipts where outcome = 'expired'") == 1
+    assert await verifies(harness)
+    assert await run_retention(retention) == [(PruneResult.DROPPED, 1, 0), (PruneResult.KEPT, 0, 1)]
+    assert (await row_counts(harness))["receipts"] == 1
+    assert await verifies(harness)
+
+
+async def test_unrouted_event_expires_like_dead_letter(harness: Harness, retention: Retention) -> None:
+    (receipt,) = await harness.enqueue(1)
+    await backdate(harness.database, [receipt], 92)
+    assert await retention.expire_dead_letters(DEAD_DAYS, batch=10) == ExpiredDeadLetters(1, 1)
+    assert await verifies(harness)
+    assert await run_retention(retention) == [(PruneResult.DROPPED, 1, 0)]
+    assert await row_counts(harness) == NOTHING
+
+
+async def test_expired_dead_letter_keeps_receipt_open_for_pending_sibling(
+    harness: Harness, retention: Retention
 ) -> None:
-    await dead(world, days=89)
-    assert await run(retention) == [(Pruned.KEPT, 0, 1)]
-    await dead(world, days=91)
-    assert await retention.expire_dead_letters(DEAD, batch=10) == Expired(1, 1)
-    assert await world.value("select count(*) from receipts where outcome = 'expired'") == 1
-    assert await is_right(world)
-    assert await run(retention) == [(Pruned.DROPPED, 1, 0), (Pruned.KEPT, 0, 1)]
-    assert (await left(world))["receipts"] == 1
-    assert await is_right(world)
+    endpoints = await harness.add_endpoints(2)
+    (receipt,) = await harness.enqueue(1, *endpoints)
+    await harness.record(attempt(await harness.claim_one(), DeliveryTransition.BURY, dead=DeadReason.EXHAUSTED))
+    (old,) = await backdate(harness.database, [receipt], 100)
+    assert await retention.expire_dead_letters(DEAD_DAYS, batch=10) == ExpiredDeadLetters(1, 0)
+    assert await run_retention(retention) == [(PruneResult.KEPT, 0, 1)]
+    await harness.record(attempt(await harness.claim_one()))
+    assert await harness.value("select outcome::text from receipts where id = $1", old) == "closed_incomplete"
+    assert await verifies(harness)
 
 
-async def test_an_event_that_matched_no_rule_expires_like_a_dead_letter(world: World, retention: Retention) -> None:
-    (receipt,) = await world.owe(1)
-    await age(world.database, [receipt], 92)
-    assert await retention.expire_dead_letters(DEAD, batch=10) == Expired(1, 1)
-    assert await is_right(world)
-    assert await run(retention) == [(Pruned.DROPPED, 1, 0)]
-    assert await left(world) == NOTHING
-
-
-async def test_a_dead_letter_that_expires_leaves_its_receipt_open_while_another_delivery_is_owed(
-    world: World, retention: Retention
-) -> None:
-    lanes = await world.add_endpoints(2)
-    (receipt,) = await world.owe(1, *lanes)
-    await world.record(attempt(await world.claim_one(), DeliveryMove.BURY, dead=DeadReason.EXHAUSTED))
-    (old,) = await age(world.database, [receipt], 100)
-    assert await retention.expire_dead_letters(DEAD, batch=10) == Expired(1, 0)
-    assert await run(retention) == [(Pruned.KEPT, 0, 1)]
-    await world.record(attempt(await world.claim_one()))
-    assert await world.value("select outcome::text from receipts where id = $1", old) == "closed_incomplete"
-    assert await is_right(world)
-
-
-async def test_a_dead_letter_that_is_being_sent_again_does_not_expire(world: World) -> None:
+async def test_dead_letter_being_redriven_does_not_expire(harness: Harness) -> None:
     """Expiry finds the delivery dead, then waits for the re-drive that has locked it."""
-    receipt = await dead(world, days=91)
-    (delivery,) = (row[0] for row in await world.sql("select id from deliveries"))
+    receipt = await dead(harness, days=91)
+    (delivery,) = (row[0] for row in await harness.sql("select id from deliveries"))
 
     async def expired() -> tuple[int, ...]:
-        async with world.database.connection() as connection:  # Bypass the lock timeout.
-            return tuple(await connection.fetchrow("select * from expire_dead_letters($1, 10)", DEAD) or ())
+        async with harness.database.connection() as connection:  # Bypass the lock timeout.
+            return tuple(await connection.fetchrow("select * from expire_dead_letters($1, 10)", DEAD_DAYS) or ())
 
-    async with world.database.transaction() as connection:
-        assert await Redrive(connection, TENANT, os.urandom).delivery(delivery) is not None
+    async with harness.database.transaction() as connection:
+        assert await RedriveTransaction(connection, TENANT, os.urandom).delivery(delivery) is not None
         expiring = asyncio.create_task(expired())
-        await world.until_blocked(expiring)
+        await harness.until_blocked(expiring)
     assert await expiring == (0, 0, 0)
-    assert (await world.claim_one()).receipt_id == receipt
-    assert await is_right(world)
+    assert (await harness.claim_one()).receipt_id == receipt
+    assert await verifies(harness)
 
 
 @pytest.mark.parametrize(("acked", "outcome"), [(1, "expired"), (2, "delivered")])
-async def test_an_ack_after_the_age_leaves_a_receipt_expired_until_nothing_of_it_is_given_up(
-    world: World, retention: Retention, acked: int, outcome: str
+async def test_expired_receipt_is_delivered_only_after_all_late_acks(
+    harness: Harness, retention: Retention, acked: int, outcome: str
 ) -> None:
-    (receipt,) = await world.owe(1, *await world.add_endpoints(2))
+    (receipt,) = await harness.enqueue(1, *await harness.add_endpoints(2))
     for _ in range(2):
-        await world.record(attempt(await world.claim_one(), DeliveryMove.BURY, dead=DeadReason.EXHAUSTED))
-    (old,) = await age(world.database, [receipt], 100)
-    assert await retention.expire_dead_letters(DEAD, batch=10) == Expired(2, 1)
-    taken = [
+        await harness.record(attempt(await harness.claim_one(), DeliveryTransition.BURY, dead=DeadReason.EXHAUSTED))
+    (old,) = await backdate(harness.database, [receipt], 100)
+    assert await retention.expire_dead_letters(DEAD_DAYS, batch=10) == ExpiredDeadLetters(2, 1)
+    acks = [
         ack
         for name in ("consumer-0", "consumer-1")[:acked]
-        for ack in await Acks(world.database).acknowledge([AckWanted(TENANT, old, consumer=name)])
+        for ack in await AckStore(harness.database).acknowledge([AckRequest(TENANT, old, consumer=name)])
     ]
-    assert [ack and (ack.is_new, ack.closed) for ack in taken] == [(True, False), (True, True)][:acked]
-    assert await world.value("select outcome::text from receipts where id = $1", old) == outcome
-    assert await is_right(world)
+    assert [ack and (ack.is_new, ack.closed) for ack in acks] == [(True, False), (True, True)][:acked]
+    assert await harness.value("select outcome::text from receipts where id = $1", old) == outcome
+    assert await verifies(harness)
 
 
-async def test_what_a_sibling_of_an_expired_dead_letter_was_delivered_lately_keeps_the_event(
-    world: World, retention: Retention
-) -> None:
-    lanes = await world.add_endpoints(2)
-    (receipt,) = await world.owe(1, *lanes)
-    await world.record(attempt(await world.claim_one(), DeliveryMove.BURY, dead=DeadReason.EXHAUSTED))
-    await age(world.database, [receipt], 100)
-    await world.record(attempt(await world.claim_one()))
-    assert await retention.expire_dead_letters(DEAD, batch=10) == Expired(1, 1)
-    assert await run(retention) == [(Pruned.KEPT, 0, 1)]
+async def test_recently_delivered_sibling_keeps_event(harness: Harness, retention: Retention) -> None:
+    endpoints = await harness.add_endpoints(2)
+    (receipt,) = await harness.enqueue(1, *endpoints)
+    await harness.record(attempt(await harness.claim_one(), DeliveryTransition.BURY, dead=DeadReason.EXHAUSTED))
+    await backdate(harness.database, [receipt], 100)
+    await harness.record(attempt(await harness.claim_one()))
+    assert await retention.expire_dead_letters(DEAD_DAYS, batch=10) == ExpiredDeadLetters(1, 1)
+    assert await run_retention(retention) == [(PruneResult.KEPT, 0, 1)]
 
 
-async def test_of_a_day_only_what_must_stay_is_left(world: World, retention: Retention) -> None:
+async def test_thinning_keeps_only_required_events(harness: Harness, retention: Retention) -> None:
     """The day is not dropped while it has outstanding or re-drivable deliveries, but its expired events are removed."""
-    lane = await world.add_endpoint()
-    receipts = await world.owe(5, lane)
-    claimed = (await world.claim()).deliveries
-    of = {each.receipt_id: each for each in claimed}
-    moves = [DeliveryMove.ACK, DeliveryMove.BURY, DeliveryMove.ACK, DeliveryMove.RECEIVE, DeliveryMove.ACK]
-    await world.record(
+    endpoint = await harness.add_endpoint()
+    receipts = await harness.enqueue(5, endpoint)
+    claimed = (await harness.claim()).deliveries
+    by_receipt = {each.receipt_id: each for each in claimed}
+    transitions = [
+        DeliveryTransition.ACK,
+        DeliveryTransition.BURY,
+        DeliveryTransition.ACK,
+        DeliveryTransition.RECEIVE,
+        DeliveryTransition.ACK,
+    ]
+    await harness.record(
         *(
-            attempt(of[receipt], move, dead=DeadReason.EXHAUSTED if move is DeliveryMove.BURY else None)
-            for receipt, move in zip(receipts, moves, strict=True)
+            attempt(
+                by_receipt[receipt],
+                transition,
+                dead=DeadReason.EXHAUSTED if transition is DeliveryTransition.BURY else None,
+            )
+            for receipt, transition in zip(receipts, transitions, strict=True)
         )
     )
-    aged = await age(world.database, receipts, 40)
-    assert await run(retention) == [(Pruned.THINNED, 3, 2)]
+    aged = await backdate(harness.database, receipts, 40)
+    assert await run_retention(retention) == [(PruneResult.THINNED, 3, 2)]
     for table in ("journal", "receipts", "deliveries"):
-        assert await world.rows_in(table) == 2
-    assert await world.value("select octet_length(payload) from journal where receipt_id = $1", aged[1]) == 2
-    found = await verified(world)
+        assert await harness.count_rows(table) == 2
+    assert await harness.value("select octet_length(payload) from journal where receipt_id = $1", aged[1]) == 2
+    found = await run_verification(harness)
     assert found.ok
     assert [(each.gaps, each.pruned) for each in found.partitions] == [(0, 3)]
 
 
-async def test_a_day_that_was_thinned_is_dropped_when_the_rest_is_over(world: World, retention: Retention) -> None:
-    await delivered(world, days=92, number=2)
-    old = await dead(world, days=91)
-    await delivered(world, days=91, number=2)
-    await world.sql("update deliveries set dead_at = now() - interval '80 days' where receipt_id = $1", old)
-    assert await run(retention) == [(Pruned.DROPPED, 2, 0), (Pruned.THINNED, 2, 1)]
-    assert await is_right(world)
-    await world.sql("update deliveries set dead_at = now() - interval '90 days' where receipt_id = $1", old)
-    assert await run(retention) == [(Pruned.DROPPED, 1, 0)]
-    assert await left(world) == NOTHING
-    assert await world.rows_in("pruned_ranges") == len({*await world.sql("select day from pruned_ranges")})
-    assert await is_right(world)
+async def test_thinned_day_is_dropped_when_rest_expires(harness: Harness, retention: Retention) -> None:
+    await delivered(harness, days=92, number=2)
+    old = await dead(harness, days=91)
+    await delivered(harness, days=91, number=2)
+    await harness.sql("update deliveries set dead_at = now() - interval '80 days' where receipt_id = $1", old)
+    assert await run_retention(retention) == [(PruneResult.DROPPED, 2, 0), (PruneResult.THINNED, 2, 1)]
+    assert await verifies(harness)
+    await harness.sql("update deliveries set dead_at = now() - interval '90 days' where receipt_id = $1", old)
+    assert await run_retention(retention) == [(PruneResult.DROPPED, 1, 0)]
+    assert await row_counts(harness) == NOTHING
+    assert await harness.count_rows("pruned_ranges") == len({*await harness.sql("select day from pruned_ranges")})
+    assert await verifies(harness)
 
 
 @pytest.mark.parametrize("kept", [0, 1])
-async def test_a_day_that_was_pruned_again_while_it_was_swept_is_swept_again(
-    world: World, retention: Retention, kept: int
-) -> None:
-    await delivered(world, days=40)
-    (day,) = await retention.days_to_prune(DELIVERED)
-    await retention.prune_day(day, DELIVERED)
+async def test_day_pruned_during_sweep_is_swept_again(harness: Harness, retention: Retention, kept: int) -> None:
+    await delivered(harness, days=40)
+    (day,) = await retention.days_to_prune(DELIVERED_DAYS)
+    await retention.prune_day(day, DELIVERED_DAYS)
     (first,) = await retention.days_to_sweep()
-    await world.sql("update old_days set pruned_at = pruned_at + interval '1 second', kept = $1", kept)
+    await harness.sql("update old_days set pruned_at = pruned_at + interval '1 second', kept = $1", kept)
     await retention.mark_swept(first)
     assert [each.day for each in await retention.days_to_sweep()] == [day]
 
 
-async def test_a_void_event_stays_while_its_sender_may_repeat_it_and_goes_then(
-    world: World, retention: Retention
-) -> None:
-    addition = event(to=[await world.add_endpoint()], key=named("K"))
-    (appended,) = await world.append(addition)
-    receipt = addition.envelope.receipt_id
-    await world.journal.void(
-        [receipt], log_from=appended.log_from, timeline=appended.timeline, standbys=1, names=["r2"], promise=None
+async def test_void_event_is_kept_while_sender_may_repeat_it(harness: Harness, retention: Retention) -> None:
+    new_event = event(to=[await harness.add_endpoint()], key=idempotency_key("K"))
+    (appended,) = await harness.append(new_event)
+    receipt = new_event.envelope.receipt_id
+    await harness.journal.void(
+        [receipt],
+        lsn_before=appended.lsn_before,
+        timeline=appended.timeline,
+        standbys=1,
+        names=["r2"],
+        standby_setting=None,
     )
-    (receipt,) = await age(world.database, [receipt], 32)
-    await world.sql("update receipts set void_at = now() - interval '29 days'")
-    assert await run(retention) == [(Pruned.KEPT, 0, 1)]
-    await world.sql("update receipts set void_at = now() - interval '31 days'")
-    assert await run(retention) == [(Pruned.DROPPED, 1, 0)]
-    assert await left(world) == NOTHING
+    (receipt,) = await backdate(harness.database, [receipt], 32)
+    await harness.sql("update receipts set void_at = now() - interval '29 days'")
+    assert await run_retention(retention) == [(PruneResult.KEPT, 0, 1)]
+    await harness.sql("update receipts set void_at = now() - interval '31 days'")
+    assert await run_retention(retention) == [(PruneResult.DROPPED, 1, 0)]
+    assert await row_counts(harness) == NOTHING
 
 
-async def test_a_day_stays_while_a_name_that_is_in_force_leads_to_it(world: World, retention: Retention) -> None:
+async def test_day_is_kept_while_unexpired_key_references_it(harness: Harness, retention: Retention) -> None:
     """The day is past retention, but the idempotency key has not expired."""
-    addition = event(to=[await world.add_endpoint()], key=named("K"))
-    await world.append(addition)
-    await world.record(attempt(await world.claim_one()))
-    await age(world.database, [addition.envelope.receipt_id], 40)
-    await world.sql("update idempotency_keys set expires_at = now() + interval '1 minute'")
-    assert await run(retention) == [(Pruned.KEPT, 0, 1)]
-    (answer,) = await world.append(event(key=named("K")))
-    assert answer.position is not None
-    assert await world.rows_in("receipts") == 1
-    await world.sql("update idempotency_keys set expires_at = now() - interval '2 hours'")
-    assert await run(retention) == [(Pruned.DROPPED, 1, 0)]
+    new_event = event(to=[await harness.add_endpoint()], key=idempotency_key("K"))
+    await harness.append(new_event)
+    await harness.record(attempt(await harness.claim_one()))
+    await backdate(harness.database, [new_event.envelope.receipt_id], 40)
+    await harness.sql("update idempotency_keys set expires_at = now() + interval '1 minute'")
+    assert await run_retention(retention) == [(PruneResult.KEPT, 0, 1)]
+    (replay,) = await harness.append(event(key=idempotency_key("K")))
+    assert replay.position is not None
+    assert await harness.count_rows("receipts") == 1
+    await harness.sql("update idempotency_keys set expires_at = now() - interval '2 hours'")
+    assert await run_retention(retention) == [(PruneResult.DROPPED, 1, 0)]
 
 
-async def test_an_event_without_a_receipt_stays_for_verify_to_name(world: World, retention: Retention) -> None:
-    await delivered(world, days=40)
-    await world.sql("delete from receipts")
-    assert await run(retention) == [(Pruned.KEPT, 0, 1)]
-    assert {each.kind.value for each in (await verified(world)).faults} == {"event_without_receipt"}
+async def test_event_without_receipt_is_kept_for_verify(harness: Harness, retention: Retention) -> None:
+    await delivered(harness, days=40)
+    await harness.sql("delete from receipts")
+    assert await run_retention(retention) == [(PruneResult.KEPT, 0, 1)]
+    assert {each.kind.value for each in (await run_verification(harness)).faults} == {"event_without_receipt"}
 
 
-async def test_what_is_owed_although_its_event_went_stays_for_verify_to_name(
-    world: World, retention: Retention
-) -> None:
-    await delivered(world, days=40)
-    (day,) = await retention.days_to_prune(DELIVERED)
-    await retention.prune_day(day, DELIVERED)
-    await world.sql("update deliveries set status = 'pending', acked_at = null")
+async def test_outstanding_delivery_of_pruned_event_is_kept_for_verify(harness: Harness, retention: Retention) -> None:
+    await delivered(harness, days=40)
+    (day,) = await retention.days_to_prune(DELIVERED_DAYS)
+    await retention.prune_day(day, DELIVERED_DAYS)
+    await harness.sql("update deliveries set status = 'pending', acked_at = null")
     await sweep(retention)
-    assert await world.rows_in("deliveries") == await world.rows_in("receipts") == 1
-    assert not await is_right(world)
+    assert await harness.count_rows("deliveries") == await harness.count_rows("receipts") == 1
+    assert not await verifies(harness)
 
 
-async def test_what_deliveries_were_before_goes_with_them(world: World, retention: Retention) -> None:
-    (receipt,) = await world.owe(1, await world.add_endpoint())
-    await world.record(attempt(await world.claim_one(), DeliveryMove.BURY, dead=DeadReason.EXHAUSTED))
-    await redrive(world, receipt)
-    await world.record(attempt(await world.claim_one()))
-    await age(world.database, [receipt], 40)
-    assert (await left(world))["past_generations"] == 1
-    await run(retention)
-    assert await left(world) == NOTHING
+async def test_past_generations_are_removed_with_delivery(harness: Harness, retention: Retention) -> None:
+    (receipt,) = await harness.enqueue(1, await harness.add_endpoint())
+    await harness.record(attempt(await harness.claim_one(), DeliveryTransition.BURY, dead=DeadReason.EXHAUSTED))
+    await redrive(harness, receipt)
+    await harness.record(attempt(await harness.claim_one()))
+    await backdate(harness.database, [receipt], 40)
+    assert (await row_counts(harness))["past_generations"] == 1
+    await run_retention(retention)
+    assert await row_counts(harness) == NOTHING
 
 
-async def test_a_database_in_every_state_is_right_after_years(world: World, retention: Retention) -> None:
+async def test_database_with_every_state_verifies_after_years(harness: Harness, retention: Retention) -> None:
     """Only events with outstanding deliveries remain."""
-    await in_every_state(world)
-    await discard(world)
-    for day in {row[0] for row in await world.sql("select day from journal")}:
-        receipts = [row[0] for row in await world.sql("select receipt_id from journal where day = $1", day)]
-        await age(world.database, receipts, 1000)
-    await world.sql("update idempotency_keys set expires_at = now() - interval '2 hours'")
-    await run(retention)
-    assert await world.rows_in("journal") == 3
-    assert await world.statuses() == {"pending": 2, "in_flight": 3, "delivered": 1}
-    assert await is_right(world)
+    await populate_all_states(harness)
+    await discard(harness)
+    for day in {row[0] for row in await harness.sql("select day from journal")}:
+        receipts = [row[0] for row in await harness.sql("select receipt_id from journal where day = $1", day)]
+        await backdate(harness.database, receipts, 1000)
+    await harness.sql("update idempotency_keys set expires_at = now() - interval '2 hours'")
+    await run_retention(retention)
+    assert await harness.count_rows("journal") == 3
+    assert await harness.statuses() == {"pending": 2, "in_flight": 3, "delivered": 1}
+    assert await verifies(harness)
 
 
-async def test_a_state_in_the_middle_of_pruning_is_right_and_the_next_run_goes_on_from_it(
-    world: World, retention: Retention
-) -> None:
+async def test_interrupted_pruning_verifies_and_resumes(harness: Harness, retention: Retention) -> None:
     """Simulate a kill -9 between transactions, with batches of one row."""
-    await delivered(world, days=40, number=3)
-    (day,) = await retention.days_to_prune(DELIVERED)
-    await retention.prune_day(day, DELIVERED)
-    assert await is_right(world)
+    await delivered(harness, days=40, number=3)
+    (day,) = await retention.days_to_prune(DELIVERED_DAYS)
+    await retention.prune_day(day, DELIVERED_DAYS)
+    assert await verifies(harness)
     (old,) = await retention.days_to_sweep()
     await retention.sweep(old, after=None, batch=1)
-    assert await world.rows_in("receipts") == 2
-    assert await is_right(world)
-    assert await run(Retention(world.database)) == []
-    assert await left(world) == NOTHING
+    assert await harness.count_rows("receipts") == 2
+    assert await verifies(harness)
+    assert await run_retention(Retention(harness.database)) == []
+    assert await row_counts(harness) == NOTHING
     assert await retention.days_to_sweep() == []
-    assert await is_right(world)
+    assert await verifies(harness)
 
 
-async def test_a_session_that_dies_in_the_middle_of_a_step_leaves_everything_as_it_was(
-    world: World, retention: Retention, database_dsn: str
+async def test_session_killed_during_step_changes_nothing(
+    harness: Harness, retention: Retention, database_dsn: str
 ) -> None:
     """Simulate a kill -9 just before the step commits."""
-    await delivered(world, days=40, number=3)
-    await dead(world, days=40)
-    (day,) = await retention.days_to_prune(DELIVERED)
+    await delivered(harness, days=40, number=3)
+    await dead(harness, days=40)
+    (day,) = await retention.days_to_prune(DELIVERED_DAYS)
     connection = await asyncpg.connect(database_dsn)
     server = connection.get_server_pid()
     await connection.transaction().start()
-    assert (await Retention(only(connection)).prune_day(day, DELIVERED)).result is Pruned.THINNED
+    assert (await Retention(single_connection(connection)).prune_day(day, DELIVERED_DAYS)).result is PruneResult.THINNED
     connection.terminate()
     async with asyncio.timeout(20):
-        while await world.value("select count(*) from pg_stat_activity where pid = $1", server):
+        while await harness.value("select count(*) from pg_stat_activity where pid = $1", server):
             pass
-    assert await run(retention) == [(Pruned.THINNED, 3, 1)]
-    assert await world.rows_in("receipts") == 1
-    assert await is_right(world)
+    assert await run_retention(retention) == [(PruneResult.THINNED, 3, 1)]
+    assert await harness.count_rows("receipts") == 1
+    assert await verifies(harness)
 
 
-async def test_a_verification_beside_retention_finds_everything_right(world: World, retention: Retention) -> None:
-    lane = await world.add_endpoint()
+async def test_verification_passes_during_retention(harness: Harness, retention: Retention) -> None:
+    endpoint = await harness.add_endpoint()
     for days in range(35, 41):
-        await delivered(world, lane, days=days, number=20)
-        await dead(world, days=days)
-    pruning = asyncio.create_task(run(retention))
-    verified_beside = 0
+        await delivered(harness, endpoint, days=days, number=20)
+        await dead(harness, days=days)
+    pruning = asyncio.create_task(run_retention(retention))
+    verifications = 0
     while not pruning.done():
-        found = await verified(world, window=16)
+        found = await run_verification(harness, window=16)
         assert found.ok, found
-        verified_beside += 1
-    assert await pruning == [(Pruned.THINNED, 20, 1)] * 6
-    assert verified_beside > 1
-    assert await is_right(world)
+        verifications += 1
+    assert await pruning == [(PruneResult.THINNED, 20, 1)] * 6
+    assert verifications > 1
+    assert await verifies(harness)
 
 
-async def test_a_sweep_takes_about_as_many_rows_as_it_is_told_to(world: World, retention: Retention) -> None:
+async def test_sweep_respects_batch_size(harness: Harness, retention: Retention) -> None:
     """A receipt counts as one row per delivery."""
-    await delivered(world, *await world.add_endpoints(4), days=40, number=3)
-    (day,) = await retention.days_to_prune(DELIVERED)
-    await retention.prune_day(day, DELIVERED)
+    await delivered(harness, *await harness.add_endpoints(4), days=40, number=3)
+    (day,) = await retention.days_to_prune(DELIVERED_DAYS)
+    await retention.prune_day(day, DELIVERED_DAYS)
     (old,) = await retention.days_to_sweep()
     swept = await retention.sweep(old, after=None, batch=8)
     assert (swept.receipts, swept.deliveries) == (2, 8)
 
 
-async def test_another_session_that_prunes_the_day_is_left_to_it(world: World, retention: Retention) -> None:
-    await delivered(world, days=40)
-    (day,) = await retention.days_to_prune(DELIVERED)
-    async with world.database.transaction() as connection:
-        assert (await Retention(only(connection)).prune_day(day, DELIVERED)).result is Pruned.DROPPED
-        assert (await retention.prune_day(day, DELIVERED)).result is Pruned.ELSEWHERE
-    assert (await retention.prune_day(day, DELIVERED)).result is Pruned.ABSENT
+async def test_day_being_pruned_elsewhere_is_skipped(harness: Harness, retention: Retention) -> None:
+    await delivered(harness, days=40)
+    (day,) = await retention.days_to_prune(DELIVERED_DAYS)
+    async with harness.database.transaction() as connection:
+        assert (
+            await Retention(single_connection(connection)).prune_day(day, DELIVERED_DAYS)
+        ).result is PruneResult.DROPPED
+        assert (await retention.prune_day(day, DELIVERED_DAYS)).result is PruneResult.ELSEWHERE
+    assert (await retention.prune_day(day, DELIVERED_DAYS)).result is PruneResult.ABSENT
 
 
-async def test_a_day_that_is_being_read_is_left_alone_at_once(
-    world: World, retention: Retention, database_dsn: str
-) -> None:
+async def test_day_being_read_is_skipped_immediately(harness: Harness, retention: Retention, database_dsn: str) -> None:
     """Pruning does not wait for a lock behind a long read, so no other session queues behind it."""
-    await delivered(world, days=40)
-    (day,) = await retention.days_to_prune(DELIVERED)
+    await delivered(harness, days=40)
+    (day,) = await retention.days_to_prune(DELIVERED_DAYS)
     reader = await asyncpg.connect(database_dsn)
     try:
         async with reader.transaction():
             await reader.execute(LONG_READ)
             with pytest.raises(StoreBusy, match="in use for long"):
-                await retention.prune_day(day, DELIVERED)
+                await retention.prune_day(day, DELIVERED_DAYS)
     finally:
         await reader.close()
-    assert (await retention.prune_day(day, DELIVERED)).result is Pruned.DROPPED
+    assert (await retention.prune_day(day, DELIVERED_DAYS)).result is PruneResult.DROPPED
 
 
-async def test_a_redrive_that_is_under_way_keeps_its_event(world: World, retention: Retention) -> None:
+async def test_redrive_in_progress_keeps_its_event(harness: Harness, retention: Retention) -> None:
     """The open re-drive locks the day. After it commits, the event has an outstanding delivery."""
-    (receipt,) = await delivered(world, days=40)
-    (day,) = await retention.days_to_prune(DELIVERED)
-    (delivery,) = (row[0] for row in await world.sql("select id from deliveries"))
-    async with world.database.transaction() as connection:
-        assert await Redrive(connection, TENANT, os.urandom).delivery(delivery) is not None
+    (receipt,) = await delivered(harness, days=40)
+    (day,) = await retention.days_to_prune(DELIVERED_DAYS)
+    (delivery,) = (row[0] for row in await harness.sql("select id from deliveries"))
+    async with harness.database.transaction() as connection:
+        assert await RedriveTransaction(connection, TENANT, os.urandom).delivery(delivery) is not None
         with pytest.raises(StoreBusy):
-            await retention.prune_day(day, DELIVERED)
-    assert (await retention.prune_day(day, DELIVERED)).result is Pruned.KEPT
-    assert (await world.claim_one()).receipt_id == receipt
-    assert await is_right(world)
+            await retention.prune_day(day, DELIVERED_DAYS)
+    assert (await retention.prune_day(day, DELIVERED_DAYS)).result is PruneResult.KEPT
+    assert (await harness.claim_one()).receipt_id == receipt
+    assert await verifies(harness)
 
 
-async def test_what_was_sent_again_after_the_first_look_at_its_day_is_seen_in_the_last(
-    world: World, retention: Retention
-) -> None:
+async def test_final_check_sees_redrive_after_first_check(harness: Harness, retention: Retention) -> None:
     """Pruning is blocked between its two checks while the re-drive starts and commits."""
-    (receipt,) = await delivered(world, days=40)
-    (day,) = await retention.days_to_prune(DELIVERED)
-    (delivery,) = (row[0] for row in await world.sql("select id from deliveries"))
+    (receipt,) = await delivered(harness, days=40)
+    (day,) = await retention.days_to_prune(DELIVERED_DAYS)
+    (delivery,) = (row[0] for row in await harness.sql("select id from deliveries"))
     prune = "select * from prune_journal_day($1, $2, $3, $4)"
 
     async def pruned() -> None:
-        async with world.database.connection() as connection:  # Bypass the lock timeout.
-            await connection.execute(prune, day, ids.first_of(day), ids.last_of(day), DELIVERED)
+        async with harness.database.connection() as connection:  # Bypass the lock timeout.
+            await connection.execute(prune, day, ids.first_of(day), ids.last_of(day), DELIVERED_DAYS)
 
-    async with world.database.transaction() as holding:
+    async with harness.database.transaction() as holding:
         await holding.execute("lock table pruned_ranges in share mode")
         pruning = asyncio.create_task(pruned())
-        await world.until_blocked(pruning)
-        async with world.database.transaction() as connection:
-            assert await Redrive(connection, TENANT, os.urandom).delivery(delivery) is not None
+        await harness.until_blocked(pruning)
+        async with harness.database.transaction() as connection:
+            assert await RedriveTransaction(connection, TENANT, os.urandom).delivery(delivery) is not None
     with pytest.raises(StoreBusy, match="is owed again"):
         await pruning
-    assert (await world.claim_one()).receipt_id == receipt
-    assert await is_right(world)
+    assert (await harness.claim_one()).receipt_id == receipt
+    assert await verifies(harness)
 
 
-async def test_what_went_can_not_be_sent_again(world: World, retention: Retention) -> None:
+async def test_pruned_event_cannot_be_redriven(harness: Harness, retention: Retention) -> None:
     """The delivery and the receipt briefly outlive their event."""
-    (receipt,) = await delivered(world, days=40)
-    (day,) = await retention.days_to_prune(DELIVERED)
-    await retention.prune_day(day, DELIVERED)
-    (delivery,) = (row[0] for row in await world.sql("select id from deliveries"))
+    (receipt,) = await delivered(harness, days=40)
+    (day,) = await retention.days_to_prune(DELIVERED_DAYS)
+    await retention.prune_day(day, DELIVERED_DAYS)
+    (delivery,) = (row[0] for row in await harness.sql("select id from deliveries"))
 
-    async def work(change: Redrive) -> KeptAnswer:
+    async def work(change: RedriveTransaction) -> StoredResponse:
         assert await change.delivery(delivery) is None
         assert await change.receipt(receipt) is None
-        return KeptAnswer(404, b"")
+        return StoredResponse(404, b"")
 
-    await Redrives(world.database, entropy=os.urandom, key_retention_seconds=60).perform(TENANT, None, work)
-    assert await world.statuses() == {"delivered": 1}
-    assert await is_right(world)
-
-
-async def test_a_day_of_which_much_stays_is_looked_at_again_later(world: World, retention: Retention) -> None:
-    await delivered(world, days=40)
-    (day,) = await retention.days_to_prune(DELIVERED)
-    await world.sql("insert into old_days values ($1, 60000, now() + interval '1 hour')", day)
-    assert await retention.days_to_prune(DELIVERED) == []
+    await RedriveStore(harness.database, entropy=os.urandom, key_retention_seconds=60).perform(TENANT, None, work)
+    assert await harness.statuses() == {"delivered": 1}
+    assert await verifies(harness)
 
 
-async def test_days_of_attempts_are_dropped_the_oldest_first_and_today_never(
-    world: World, retention: Retention
-) -> None:
+async def test_day_with_many_kept_events_is_rechecked_later(harness: Harness, retention: Retention) -> None:
+    await delivered(harness, days=40)
+    (day,) = await retention.days_to_prune(DELIVERED_DAYS)
+    await harness.sql("insert into old_days values ($1, 60000, now() + interval '1 hour')", day)
+    assert await retention.days_to_prune(DELIVERED_DAYS) == []
+
+
+async def test_attempt_days_are_dropped_oldest_first_but_never_today(harness: Harness, retention: Retention) -> None:
     """Nothing has been written recently, so every day that has data is past retention."""
     for days in (40, 32, 31, 30):
-        await make_day(world.database, "delivery_attempts", today() - timedelta(days=days))
+        await create_partition(harness.database, "delivery_attempts", today() - timedelta(days=days))
     dropped = []
-    while (day := await retention.drop_day_of_attempts(ATTEMPTS)) is not None:
+    while (day := await retention.drop_day_of_attempts(ATTEMPT_DAYS)) is not None:
         dropped.append((today() - day).days)
     assert dropped == [40, 32, 31]
     while await retention.drop_day_of_attempts(0.0) is not None:
         pass
-    first = await world.value("select min(from_at) from partitions_of('delivery_attempts') where not is_default")
+    first = await harness.value("select min(from_at) from partitions_of('delivery_attempts') where not is_default")
     assert (today() - first.date()).days <= 1
-    await world.owe(1, await world.add_endpoint())
-    await world.record(attempt(await world.claim_one()))
-    assert await world.rows_in("delivery_attempts_default") == 0
+    await harness.enqueue(1, await harness.add_endpoint())
+    await harness.record(attempt(await harness.claim_one()))
+    assert await harness.count_rows("delivery_attempts_default") == 0
 
 
-async def test_days_are_found_by_what_they_hold_whatever_they_are_called(world: World, retention: Retention) -> None:
-    await world.sql(
+async def test_partitions_are_found_by_bounds_not_name(harness: Harness, retention: Retention) -> None:
+    await harness.sql(
         "create table somebodys partition of delivery_attempts for values from ('2026-01-01') to ('2026-01-08')"
     )
-    assert await retention.drop_day_of_attempts(ATTEMPTS) == date(2026, 1, 1)
-    assert await retention.drop_day_of_attempts(ATTEMPTS) is None
+    assert await retention.drop_day_of_attempts(ATTEMPT_DAYS) == date(2026, 1, 1)
+    assert await retention.drop_day_of_attempts(ATTEMPT_DAYS) is None
 
 
-async def shown(world: World) -> list[UUID]:
+async def listed_receipts(world: Harness) -> list[UUID]:
     """Return all receipt ids, in the order of the history list."""
     page = await History(world.database).receipts(TENANT, ReceiptFilter(), limit=100)
     return [each.id for each in page.items]
 
 
-async def test_events_that_no_day_took_are_taken_listed_and_moved_and_go_when_they_are_over(
-    world: World, retention: Retention
-) -> None:
+async def test_events_in_default_partition_are_listed_and_moved(harness: Harness, retention: Retention) -> None:
     """Ten events arrive while today has no partition, and then maintenance runs."""
-    await world.sql(f"drop table journal_{today():%Y%m%d}")
-    receipts = await world.owe(10, await world.add_endpoint())
-    assert await world.rows_in("journal_default") == 10
-    assert await shown(world) == sorted(receipts, reverse=True)
-    assert await Health(world.database).ensure_partitions(14) == 1
-    assert await world.rows_in("journal_default") == 0
-    assert await shown(world) == sorted(receipts, reverse=True)
-    assert await is_right(world)
+    await harness.sql(f"drop table journal_{today():%Y%m%d}")
+    receipts = await harness.enqueue(10, await harness.add_endpoint())
+    assert await harness.count_rows("journal_default") == 10
+    assert await listed_receipts(harness) == sorted(receipts, reverse=True)
+    assert await HealthStore(harness.database).ensure_partitions(14) == 1
+    assert await harness.count_rows("journal_default") == 0
+    assert await listed_receipts(harness) == sorted(receipts, reverse=True)
+    assert await verifies(harness)
 
 
-async def test_old_events_that_no_day_took_are_pruned_like_others(world: World, retention: Retention) -> None:
-    (receipt,) = await delivered(world, days=40)
+async def test_old_events_in_default_partition_are_pruned(harness: Harness, retention: Retention) -> None:
+    (receipt,) = await delivered(harness, days=40)
     day = ids.day_of(receipt)
-    await world.sql(f"alter table journal detach partition journal_{day:%Y%m%d}")
-    await world.sql(f"insert into journal table journal_{day:%Y%m%d}")
-    assert await world.rows_in("journal_default") == 1
-    assert await run(retention) == []
-    assert await Health(world.database).ensure_partitions(14) == 1
-    assert await run(retention) == [(Pruned.DROPPED, 1, 0)]
-    assert await left(world) == NOTHING
-    assert await is_right(world)
+    await harness.sql(f"alter table journal detach partition journal_{day:%Y%m%d}")
+    await harness.sql(f"insert into journal table journal_{day:%Y%m%d}")
+    assert await harness.count_rows("journal_default") == 1
+    assert await run_retention(retention) == []
+    assert await HealthStore(harness.database).ensure_partitions(14) == 1
+    assert await run_retention(retention) == [(PruneResult.DROPPED, 1, 0)]
+    assert await row_counts(harness) == NOTHING
+    assert await verifies(harness)
 
 
-async def test_a_table_of_a_days_name_does_not_keep_the_day_from_being_made(world: World) -> None:
+async def test_detached_table_does_not_block_partition_creation(harness: Harness) -> None:
     """An operator detached the partition to inspect or archive it."""
     tomorrow = today() + timedelta(days=1)
-    await world.sql(f"alter table journal detach partition journal_{tomorrow:%Y%m%d}")
-    assert await Health(world.database).ensure_partitions(14) == 1
-    assert await world.value("select days_ahead('journal')") == 14
+    await harness.sql(f"alter table journal detach partition journal_{tomorrow:%Y%m%d}")
+    assert await HealthStore(harness.database).ensure_partitions(14) == 1
+    assert await harness.value("select days_ahead('journal')") == 14
 
 
-async def test_a_dropped_day_of_attempts_leaves_no_dead_rows(world: World, retention: Retention) -> None:
-    await make_day(world.database, "delivery_attempts", today() - timedelta(days=40))
-    await world.sql(
+async def test_dropping_attempt_day_leaves_no_dead_rows(harness: Harness, retention: Retention) -> None:
+    await create_partition(harness.database, "delivery_attempts", today() - timedelta(days=40))
+    await harness.sql(
         "insert into delivery_attempts (delivery_id, at, lease_token, attempt, generation, outcome_class)"
         " select gen_random_uuid(), now() - interval '40 days', gen_random_uuid(), 1, 0, 'success'"
         " from generate_series(1, 1000)"
     )
-    await retention.drop_day_of_attempts(ATTEMPTS)
-    await world.sql("select pg_stat_force_next_flush()")
-    assert await world.rows_in("delivery_attempts") == 0
+    await retention.drop_day_of_attempts(ATTEMPT_DAYS)
+    await harness.sql("select pg_stat_force_next_flush()")
+    assert await harness.count_rows("delivery_attempts") == 0
     dead_rows = "select coalesce(sum(n_dead_tup), 0) from pg_stat_all_tables where relname like 'delivery_attempts%'"
-    assert await world.value(dead_rows) == 0
+    assert await harness.value(dead_rows) == 0
 
 
-async def test_days_ahead_are_counted_up_to_the_first_that_is_missing(world: World) -> None:
-    assert await world.value("select days_ahead('journal')") == 14
-    await world.sql(f"drop table journal_{today() + timedelta(days=5):%Y%m%d}")
-    assert await world.value("select days_ahead('journal')") == 4
-    await world.sql(f"drop table journal_{today():%Y%m%d}")
-    assert await world.value("select days_ahead('journal')") == -1
+async def test_days_ahead_stops_at_first_missing_day(harness: Harness) -> None:
+    assert await harness.value("select days_ahead('journal')") == 14
+    await harness.sql(f"drop table journal_{today() + timedelta(days=5):%Y%m%d}")
+    assert await harness.value("select days_ahead('journal')") == 4
+    await harness.sql(f"drop table journal_{today():%Y%m%d}")
+    assert await harness.value("select days_ahead('journal')") == -1

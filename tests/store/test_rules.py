@@ -11,157 +11,156 @@ import pytest
 from relay.domain.endpoints.config import EndpointConfig
 from relay.store.db.database import Connection, Database
 from relay.store.journal import routing_rules
-from relay.store.journal.routing_rules import Snapshot
+from relay.store.journal.routing_rules import RoutingSnapshot
 from tests.store.reuse import reuse_database
-from tests.store.world import TENANT, World, new_id
+from tests.store.world import TENANT, Harness, new_id
 
 pytestmark = reuse_database
 
 OTHER = "acct_other"
 
 
-def named(name: str, *patterns: str) -> EndpointConfig:
+def config_for(name: str, *patterns: str) -> EndpointConfig:
     return EndpointConfig(name=name, url="http://127.0.0.1/", event_types=patterns or ("*",))
 
 
-def routed(snapshot: Snapshot, event_type: str = "a", tenant: str = TENANT) -> list[str]:
+def routed(snapshot: RoutingSnapshot, event_type: str = "a", tenant: str = TENANT) -> list[str]:
     return sorted(rule.consumer for rule in snapshot.rules.route(tenant, event_type))
 
 
 @pytest.fixture
-def whole_readings(monkeypatch: pytest.MonkeyPatch) -> list[Database]:
+def full_loads(monkeypatch: pytest.MonkeyPatch) -> list[Database]:
     """Return a list that gains an entry each time all rules are loaded."""
     seen: list[Database] = []
-    read = routing_rules._whole  # Full loads are not visible through the public API.
+    read = routing_rules._load_all  # Full loads are not visible through the public API.
 
-    async def counted(database: Database, page_size: int) -> Snapshot:
+    async def counting_load(database: Database, page_size: int) -> RoutingSnapshot:
         seen.append(database)
         return await read(database, page_size)
 
-    monkeypatch.setattr(routing_rules, "_whole", counted)
+    monkeypatch.setattr(routing_rules, "_load_all", counting_load)
     return seen
 
 
-async def test_what_was_made_changed_and_removed_since_is_brought_up_to_date_without_reading_all(
-    world: World, whole_readings: list[Database]
-) -> None:
-    await world.add_endpoint(named("stays"))
-    changing, leaving = await world.add_endpoint(named("changing", "b")), await world.add_endpoint(named("leaving"))
-    known = await world.endpoints.snapshot()
+async def test_changes_are_applied_without_full_load(harness: Harness, full_loads: list[Database]) -> None:
+    await harness.add_endpoint(config_for("stays"))
+    changing, leaving = (
+        await harness.add_endpoint(config_for("changing", "b")),
+        await harness.add_endpoint(config_for("leaving")),
+    )
+    known = await harness.endpoints.snapshot()
 
-    await world.add_endpoint(named("new"))
-    await world.endpoints.update(TENANT, changing, lambda config: replace(config, name="changed", event_types=("*",)))
-    await world.endpoints.remove(TENANT, leaving)
-    now = await world.endpoints.snapshot(known)
+    await harness.add_endpoint(config_for("new"))
+    await harness.endpoints.update(TENANT, changing, lambda config: replace(config, name="changed", event_types=("*",)))
+    await harness.endpoints.remove(TENANT, leaving)
+    current = await harness.endpoints.snapshot(known)
 
     assert routed(known) == ["leaving", "stays"]
-    assert routed(now) == ["changed", "new", "stays"]
-    assert len(whole_readings) == 1
-    assert now.versions == await world.versions()
-    assert now.rules.version == now.versions.rules
+    assert routed(current) == ["changed", "new", "stays"]
+    assert len(full_loads) == 1
+    assert current.versions == await harness.versions()
+    assert current.rules.version == current.versions.rules
 
 
-async def test_a_tenant_that_was_made_since_has_its_partition(world: World) -> None:
-    known = await world.endpoints.snapshot()
+async def test_new_tenant_has_its_partition(harness: Harness) -> None:
+    known = await harness.endpoints.snapshot()
 
-    await world.add_tenant(OTHER, 13)
-    await world.sql("update versions set credentials = credentials + 1")
-    await world.add_endpoint(named("theirs"), tenant=OTHER)
-    now = await world.endpoints.snapshot(known)
+    await harness.add_tenant(OTHER, 13)
+    await harness.sql("update versions set credentials = credentials + 1")
+    await harness.add_endpoint(config_for("theirs"), tenant=OTHER)
+    current = await harness.endpoints.snapshot(known)
 
-    assert now.partitions == {TENANT: 6, OTHER: 13}
-    assert routed(now, tenant=OTHER) == ["theirs"]
-
-
-async def test_nothing_that_changed_leaves_everything_as_it_was(world: World, whole_readings: list[Database]) -> None:
-    await world.add_endpoint(named("stays"))
-    known = await world.endpoints.snapshot()
-
-    now = await world.endpoints.snapshot(known)
-
-    assert (now.versions, now.mark, routed(now)) == (known.versions, known.mark, ["stays"])
-    assert len(whole_readings) == 1
+    assert current.partitions == {TENANT: 6, OTHER: 13}
+    assert routed(current, tenant=OTHER) == ["theirs"]
 
 
-async def test_a_change_that_is_not_on_record_has_all_rules_read_anew(
-    world: World, whole_readings: list[Database]
-) -> None:
+async def test_snapshot_is_unchanged_without_changes(harness: Harness, full_loads: list[Database]) -> None:
+    await harness.add_endpoint(config_for("stays"))
+    known = await harness.endpoints.snapshot()
+
+    current = await harness.endpoints.snapshot(known)
+
+    assert (current.versions, current.mark, routed(current)) == (known.versions, known.mark, ["stays"])
+    assert len(full_loads) == 1
+
+
+async def test_unlogged_change_triggers_full_load(harness: Harness, full_loads: list[Database]) -> None:
     """During an upgrade, a process of the previous version changes rules this way."""
-    known = await world.endpoints.snapshot()
+    known = await harness.endpoints.snapshot()
 
-    await world.add_endpoint(named("new"))
-    await world.sql("update versions set rules = rules + 1")
-    now = await world.endpoints.snapshot(known)
+    await harness.add_endpoint(config_for("new"))
+    await harness.sql("update versions set rules = rules + 1")
+    current = await harness.endpoints.snapshot(known)
 
-    assert routed(now) == ["new"]
-    assert len(whole_readings) == 2
+    assert routed(current) == ["new"]
+    assert len(full_loads) == 2
 
 
-async def test_a_version_of_the_same_number_that_is_another_one_has_all_rules_read_anew(world: World) -> None:
+async def test_diverged_version_triggers_full_load(harness: Harness) -> None:
     """This happens when a failover loses the last change and another one is made afterward."""
-    lost = await world.add_endpoint(named("lost"))
-    known = await world.endpoints.snapshot()
+    lost = await harness.add_endpoint(config_for("lost"))
+    known = await harness.endpoints.snapshot()
 
     # Simulate the new primary: the endpoint never existed, and another change has its version number.
-    await world.sql("delete from endpoint_state where endpoint_id = $1", lost)
-    await world.sql("delete from endpoints where id = $1", lost)
-    await world.sql("delete from rule_changes where version = $1", known.versions.rules)
-    await world.sql("update versions set rules = rules - 1")
+    await harness.sql("delete from endpoint_state where endpoint_id = $1", lost)
+    await harness.sql("delete from endpoints where id = $1", lost)
+    await harness.sql("delete from rule_changes where version = $1", known.versions.rules)
+    await harness.sql("update versions set rules = rules - 1")
     for name in ("other", "next"):
-        await world.add_endpoint(named(name))
-    now = await world.endpoints.snapshot(known)
+        await harness.add_endpoint(config_for(name))
+    current = await harness.endpoints.snapshot(known)
 
-    assert now.versions.rules == known.versions.rules + 1
-    assert routed(now) == ["next", "other"]
+    assert current.versions.rules == known.versions.rules + 1
+    assert routed(current) == ["next", "other"]
 
 
-async def test_versions_that_went_back_have_all_rules_read_anew(world: World) -> None:
-    known = await world.endpoints.snapshot()
+async def test_version_rollback_triggers_full_load(harness: Harness) -> None:
+    known = await harness.endpoints.snapshot()
     ahead = replace(known, versions=replace(known.versions, rules=known.versions.rules + 5))
 
-    assert (await world.endpoints.snapshot(ahead)).versions == known.versions
+    assert (await harness.endpoints.snapshot(ahead)).versions == known.versions
 
 
 class Interrupted(Database):
     """A database that runs an action just before the nth connection is borrowed."""
 
-    def __init__(self, inner: Database, before: int, happens: Callable[[], Awaitable[object]]) -> None:
+    def __init__(self, inner: Database, before: int, action: Callable[[], Awaitable[object]]) -> None:
         self._inner = inner
-        self._left = before
-        self._happens = happens
+        self._remaining = before
+        self._action = action
 
     @asynccontextmanager
-    async def connection(self, within: float | None = None) -> AsyncIterator[Connection]:
-        self._left -= 1
-        if self._left == 0:
-            await self._happens()
-        async with self._inner.connection(within) as connection:
+    async def connection(self, timeout: float | None = None) -> AsyncIterator[Connection]:
+        self._remaining -= 1
+        if self._remaining == 0:
+            await self._action()
+        async with self._inner.connection(timeout) as connection:
             yield connection
 
 
-async def test_what_changes_while_the_pages_are_read_is_in_the_answer(world: World) -> None:
+async def test_changes_during_paged_load_are_included(harness: Harness) -> None:
     """With one rule per page, change and remove the first two rules after they are read, and add another."""
-    first, second = [await world.add_endpoint(named(name)) for name in ("first", "second")]
-    await world.add_endpoint(named("third"))
+    first, second = [await harness.add_endpoint(config_for(name)) for name in ("first", "second")]
+    await harness.add_endpoint(config_for("third"))
 
     async def change() -> None:
-        await world.endpoints.update(TENANT, first, lambda config: replace(config, name="changed"))
-        await world.endpoints.remove(TENANT, second)
-        await world.add_endpoint(named("new"))
+        await harness.endpoints.update(TENANT, first, lambda config: replace(config, name="changed"))
+        await harness.endpoints.remove(TENANT, second)
+        await harness.add_endpoint(config_for("new"))
 
-    found = await routing_rules.snapshot(Interrupted(world.database, 4, change), page_size=1)
+    found = await routing_rules.snapshot(Interrupted(harness.database, 4, change), page_size=1)
 
     assert routed(found) == ["changed", "new", "third"]
-    assert found.versions == await world.versions()
+    assert found.versions == await harness.versions()
 
 
-async def test_the_newest_ten_thousand_changes_are_kept(world: World) -> None:
-    await world.sql("update versions set rules = 10004")
-    await world.sql(
+async def test_latest_ten_thousand_changes_are_kept(harness: Harness) -> None:
+    await harness.sql("update versions set rules = 10004")
+    await harness.sql(
         "insert into rule_changes (version, endpoint_id) select n, $1 from generate_series(5, 10004) n", new_id()
     )
 
-    await world.add_endpoint(named("new"))
+    await harness.add_endpoint(config_for("new"))
 
-    (row,) = await world.sql("select count(*) as rows, min(version) as first, max(version) as last from rule_changes")
+    (row,) = await harness.sql("select count(*) as rows, min(version) as first, max(version) as last from rule_changes")
     assert tuple(row) == (10_000, 6, 10_005)

@@ -7,16 +7,16 @@ from datetime import UTC, date, datetime, timedelta
 
 import pytest
 
-from relay.domain.auth.audit import Author
+from relay.domain.auth.audit import AuditActor
 from relay.domain.telemetry import signals
 from relay.domain.telemetry.signals import NormalRange
-from relay.store.auth.credentials import Issuer
+from relay.store.auth.credentials import CredentialStore
 from relay.store.db.database import Database
-from relay.store.history.signal_rollup import STRETCH, SignalDays
-from relay.store.history.signals import Signals
-from relay.store.maintenance.health import Health
+from relay.store.history.signal_rollup import INTERVAL, SignalRollup
+from relay.store.history.signals import SignalStore
+from relay.store.maintenance.health import HealthStore
 from tests.store.reuse import own_database, reuse_database
-from tests.store.world import TENANT, World, event, new_id
+from tests.store.world import TENANT, Harness, event, new_id
 
 pytestmark = reuse_database
 
@@ -24,111 +24,110 @@ OTHER = "acct_other"
 
 
 @pytest.fixture
-def days(world: World) -> SignalDays:
-    return SignalDays(world.database)
+def rollup(harness: Harness) -> SignalRollup:
+    return SignalRollup(harness.database)
 
 
 @pytest.fixture
-def store(world: World) -> Signals:
-    return Signals(world.database)
+def store(harness: Harness) -> SignalStore:
+    return SignalStore(harness.database)
 
 
-async def today(world: World) -> date:
+async def today(world: Harness) -> date:
     day: date = await world.value("select (now() at time zone 'UTC')::date")
     return day
 
 
-async def commit(world: World, at: datetime, seconds: float, number: int = 100) -> None:
+async def add_commits(world: Harness, at: datetime, seconds: float, number: int = 100) -> None:
     """Record `number` commits in one minute, each taking `seconds`."""
     counts = [0] * signals.BUCKETS
-    counts[signals.bucket_of(seconds)] = number
+    counts[signals.bucket_index(seconds)] = number
     await world.sql("insert into commit_minutes values ($1, $2, $3)", at, number, counts)
 
 
-async def yesterday_at(world: World, hour: int, minute: int = 0, *, ago: int = 1) -> datetime:
+async def yesterday_at(world: Harness, hour: int, minute: int = 0, *, ago: int = 1) -> datetime:
     midnight = datetime.combine(await today(world) - timedelta(days=ago), datetime.min.time(), UTC)
     return midnight + timedelta(hours=hour, minutes=minute)
 
 
-async def test_a_day_holds_for_normal_between_what_nine_tenths_of_its_stretches_lay(
-    world: World, days: SignalDays
-) -> None:
-    for place in range(100):
-        at = await yesterday_at(world, 0, 5 * place)
-        await commit(world, at, 0.005 if place < 3 else 0.400 if place > 97 else 0.010)
-    await days.condense()
-    (day,) = await world.sql("select * from commit_days")
-    assert day["day"] == await today(world) - timedelta(days=1)
+async def test_normal_range_covers_ninety_percent_of_intervals(harness: Harness, rollup: SignalRollup) -> None:
+    for index in range(100):
+        at = await yesterday_at(harness, 0, 5 * index)
+        await add_commits(harness, at, 0.005 if index < 3 else 0.400 if index > 97 else 0.010)
+    await rollup.roll_up()
+    (day,) = await harness.sql("select * from commit_days")
+    assert day["day"] == await today(harness) - timedelta(days=1)
     assert day["commits"] == 10_000
     assert day["low"] == pytest.approx(0.010, rel=0.1)
     assert day["high"] == pytest.approx(0.010, rel=0.1)
 
 
-async def test_a_day_that_is_not_over_is_not_made(world: World, days: SignalDays) -> None:
-    await commit(world, datetime.combine(await today(world), datetime.min.time(), UTC), 0.010)
-    await days.condense()
-    assert await world.rows_in("commit_days") == 0
+async def test_current_day_is_not_rolled_up(harness: Harness, rollup: SignalRollup) -> None:
+    await add_commits(harness, datetime.combine(await today(harness), datetime.min.time(), UTC), 0.010)
+    await rollup.roll_up()
+    assert await harness.count_rows("commit_days") == 0
 
 
-async def test_a_day_of_which_a_minute_came_late_is_made_anew(world: World, days: SignalDays) -> None:
+async def test_late_minute_recomputes_day(harness: Harness, rollup: SignalRollup) -> None:
     """Minutes can arrive late after midnight, a restart or a clock reset. Each must count exactly once."""
-    await commit(world, await yesterday_at(world, 12), 0.010)
-    await days.condense()
-    await commit(world, await yesterday_at(world, 23, 59), 0.100)
+    await add_commits(harness, await yesterday_at(harness, 12), 0.010)
+    await rollup.roll_up()
+    await add_commits(harness, await yesterday_at(harness, 23, 59), 0.100)
     for _ in range(2):
-        await days.condense()
-    (day,) = await world.sql("select * from commit_days")
+        await rollup.roll_up()
+    (day,) = await harness.sql("select * from commit_days")
     assert day["commits"] == 200
     assert day["high"] == pytest.approx(0.100, rel=0.1)
 
 
 @own_database
-async def test_days_that_several_processes_make_at_once_are_made_once(
-    world: World, days: SignalDays, database_dsn: str
-) -> None:
+async def test_concurrent_rollups_count_once(harness: Harness, rollup: SignalRollup, database_dsn: str) -> None:
     for hour in range(24):
-        await commit(world, await yesterday_at(world, hour), 0.010)
-    await world.append(event(to=()))
-    await Signals(world.database).add_up_dead_letters()
-    await world.sql("update dead_letter_minutes set minute = minute - interval '1 day'")
+        await add_commits(harness, await yesterday_at(harness, hour), 0.010)
+    await harness.append(event(to=()))
+    await SignalStore(harness.database).aggregate_dead_letters()
+    await harness.sql("update dead_letter_minutes set minute = minute - interval '1 day'")
     other = await Database.connect(database_dsn, name="other", size=2)
-    await asyncio.gather(*(each.condense() for each in (days, SignalDays(other)) for _ in range(4)))
-    await days.condense()
-    assert await world.value("select sum(commits)::bigint from commit_days") == 2400
-    assert await world.value("select sum(letters)::bigint from dead_letter_days") == 1
+    await asyncio.gather(*(each.roll_up() for each in (rollup, SignalRollup(other)) for _ in range(4)))
+    await rollup.roll_up()
+    assert await harness.value("select sum(commits)::bigint from commit_days") == 2400
+    assert await harness.value("select sum(letters)::bigint from dead_letter_days") == 1
     await other.close()
 
 
-async def test_minutes_go_once_their_days_are_made_and_days_after_thirty(world: World, days: SignalDays) -> None:
+async def test_minutes_are_pruned_after_rollup_and_days_after_thirty(harness: Harness, rollup: SignalRollup) -> None:
     for ago in (0, 1, 2, 3):
-        await commit(world, await yesterday_at(world, 0, ago=ago), 0.010)
-    await world.sql(
+        await add_commits(harness, await yesterday_at(harness, 0, ago=ago), 0.010)
+    await harness.sql(
         "insert into commit_days select (now() at time zone 'UTC')::date - ago, 1, 1, 1 from generate_series(5, 40) ago"
     )
-    await days.condense()
-    await days.forget(batch=100)
-    assert await world.rows_in("commit_minutes") == 3
-    assert await world.value("select (now() at time zone 'UTC')::date - min(day) from commit_days") == signals.DAYS
+    await rollup.roll_up()
+    await rollup.prune(batch=100)
+    assert await harness.count_rows("commit_minutes") == 3
+    assert (
+        await harness.value("select (now() at time zone 'UTC')::date - min(day) from commit_days")
+        == signals.BASELINE_DAYS
+    )
 
 
-async def test_what_is_old_goes_in_batches(world: World, days: SignalDays) -> None:
-    await world.sql(
+async def test_old_rows_are_pruned_in_batches(harness: Harness, rollup: SignalRollup) -> None:
+    await harness.sql(
         "insert into dead_letter_days select 't' || n, now()::date - 40, 'x', 1, 1, 1 from generate_series(1, 5) n"
     )
-    assert [await days.forget(batch=2) for _ in range(4)] == [2, 2, 1, 0]
+    assert [await rollup.prune(batch=2) for _ in range(4)] == [2, 2, 1, 0]
 
 
-async def test_what_is_normal_of_commits_is_read_of_the_days_before(world: World, store: Signals) -> None:
-    await world.sql(
+async def test_commit_baseline_uses_previous_days(harness: Harness, store: SignalStore) -> None:
+    await harness.sql(
         "insert into commit_days select (now() at time zone 'UTC')::date - ago, 1, 0.007, 0.012"
         " from generate_series(0, 3) ago"
     )
     assert (await store.read(TENANT)).commit.normal == NormalRange(0.007, 0.012, 3)
-    await world.sql("delete from commit_days where day = (select min(day) from commit_days)")
+    await harness.sql("delete from commit_days where day = (select min(day) from commit_days)")
     assert (await store.read(TENANT)).commit.normal is None
 
 
-async def letters_of(world: World, ago: int, quarters: dict[int, int], consumer: str = "consumer-0") -> None:
+async def add_dead_letters(world: Harness, ago: int, quarters: dict[int, int], consumer: str = "consumer-0") -> None:
     """Record dead letters in the given 15-minute intervals of the day `ago` days back."""
     for quarter, number in quarters.items():
         at = await yesterday_at(world, 0, 15 * quarter + 7, ago=ago)
@@ -142,20 +141,20 @@ async def letters_of(world: World, ago: int, quarters: dict[int, int], consumer:
     [({3: 100}, 0), (dict.fromkeys(range(4), 9), 0), (dict.fromkeys(range(5), 9), 9), (dict.fromkeys(range(96), 2), 2)],
     ids=["one", "four", "five", "all"],
 )
-async def test_a_days_quarters_of_an_hour_without_dead_letters_count_as_well(
-    world: World, days: SignalDays, quarters: dict[int, int], high: int
+async def test_intervals_without_dead_letters_count_as_zero(
+    harness: Harness, rollup: SignalRollup, quarters: dict[int, int], high: int
 ) -> None:
-    await letters_of(world, 1, quarters)
-    await days.condense()
-    (day,) = await world.sql("select letters, low, high from dead_letter_days")
+    await add_dead_letters(harness, 1, quarters)
+    await rollup.roll_up()
+    (day,) = await harness.sql("select letters, low, high from dead_letter_days")
     assert tuple(day) == (sum(quarters.values()), high if len(quarters) == 96 else 0, high)
 
 
-async def test_days_without_dead_letters_are_normal_days_of_a_consumer(world: World, store: Signals) -> None:
-    await world.add_endpoints(1)
+async def test_days_without_dead_letters_count_toward_baseline(harness: Harness, store: SignalStore) -> None:
+    await harness.add_endpoints(1)
     for table, column in (("endpoints", "created_at"), ("tenants", "created_at"), ("schema_migrations", "applied_at")):
-        await world.sql(f"update {table} set {column} = now() - interval '8 days'")  # noqa: S608 - test constants
-    await world.sql(
+        await harness.sql(f"update {table} set {column} = now() - interval '8 days'")  # noqa: S608 - test constants
+    await harness.sql(
         "insert into dead_letter_days select $1, (now() at time zone 'UTC')::date - ago, 'consumer-0', 90, 2, 8"
         " from generate_series(1, 2) ago",
         TENANT,
@@ -164,44 +163,40 @@ async def test_days_without_dead_letters_are_normal_days_of_a_consumer(world: Wo
     assert (found.letters, found.normal) == (0, NormalRange(0.0, 0.0, 7))
 
 
-async def test_of_a_new_consumer_nobody_knows_what_is_normal(world: World, store: Signals) -> None:
-    await world.append(event(to=()))
+async def test_new_endpoint_has_no_baseline(harness: Harness, store: SignalStore) -> None:
+    await harness.append(event(to=()))
     assert [each.normal for each in (await store.read(TENANT)).inflow] == [None]
 
 
 @own_database
-async def test_the_oldest_open_receipt_of_each_stretch_is_kept_whoever_looks_and_how_often(
-    world: World, health: Health
-) -> None:
-    (lane,) = await world.add_endpoints(1)
-    await world.owe(1, lane)
+async def test_each_interval_keeps_maximum_open_receipt_age(harness: Harness, health: HealthStore) -> None:
+    (endpoint,) = await harness.add_endpoints(1)
+    await harness.enqueue(1, endpoint)
     for seconds in (50, 400, 100):
-        await world.sql("update journal set committed_at = now() - $1 * interval '1 second'", seconds)
+        await harness.sql("update journal set committed_at = now() - $1 * interval '1 second'", seconds)
         async with health.reporting() as reporting:
             assert reporting is not None
             await reporting.measure()
-            await reporting.keep_oldest_open()
+            await reporting.save_oldest_open()
     rows = {
         row["tenant"]: [each for each in row["oldest"] if each is not None]
-        for row in await world.sql("select tenant, oldest from open_receipt_days")
+        for row in await harness.sql("select tenant, oldest from open_receipt_days")
     }
     assert 400 <= max(rows[TENANT]) < 460
     # An interval may have ended during the test.
     assert len(rows[TENANT]) <= 2
     assert set(rows[""]) == {0.0}
-    assert {len(row["oldest"]) for row in await world.sql("select oldest from open_receipt_days")} == {
-        timedelta(days=1) // STRETCH
+    assert {len(row["oldest"]) for row in await harness.sql("select oldest from open_receipt_days")} == {
+        timedelta(days=1) // INTERVAL
     }
 
 
-async def test_what_is_normal_of_open_receipts_counts_the_stretches_in_which_none_was(
-    world: World, store: Signals
-) -> None:
-    await world.sql("update tenants set created_at = now() - interval '10 days'")
-    looked = "array_fill(0::real, array[144]) || array_fill(null::real, array[144])"
+async def test_open_receipt_baseline_counts_empty_intervals(harness: Harness, store: SignalStore) -> None:
+    await harness.sql("update tenants set created_at = now() - interval '10 days'")
+    sampled = "array_fill(0::real, array[144]) || array_fill(null::real, array[144])"
     found = "array_fill(70::real, array[72]) || array_fill(null::real, array[216])"
-    for tenant, oldest in (("", looked), (TENANT, found)):
-        await world.sql(
+    for tenant, oldest in (("", sampled), (TENANT, found)):
+        await harness.sql(
             f"insert into open_receipt_days select $1, (now() at time zone 'UTC')::date - ago, {oldest}"  # noqa: S608 - test constants
             " from generate_series(1, 4) ago",
             tenant,
@@ -209,27 +204,27 @@ async def test_what_is_normal_of_open_receipts_counts_the_stretches_in_which_non
     assert (await store.read(TENANT)).oldest_open.normal == NormalRange(0.0, 70.0, 4)
 
 
-async def test_of_a_tenant_that_is_removed_nothing_is_left(world: World, days: SignalDays, store: Signals) -> None:
-    await world.add_tenant(OTHER, 3)
-    await world.append(event(to=(), tenant=OTHER), event(to=()))
-    await store.add_up_dead_letters()
+async def test_removed_tenants_signals_are_deleted(harness: Harness, rollup: SignalRollup, store: SignalStore) -> None:
+    await harness.add_tenant(OTHER, 3)
+    await harness.append(event(to=(), tenant=OTHER), event(to=()))
+    await store.aggregate_dead_letters()
     await store.add_acks({OTHER: 5, TENANT: 5})
-    await world.sql("insert into dead_letter_days values ($1, now()::date, 'x', 1, 1, 1)", OTHER)
-    await world.sql("insert into open_receipt_days values ($1, now()::date, '{1}')", OTHER)
-    issuer = Issuer(world.database, world.vault).by(Author("key:ops", TENANT, new_id()))
-    await issuer.remove_tenant(OTHER, seen=await world.value("select credentials from versions"))
+    await harness.sql("insert into dead_letter_days values ($1, now()::date, 'x', 1, 1, 1)", OTHER)
+    await harness.sql("insert into open_receipt_days values ($1, now()::date, '{1}')", OTHER)
+    credentials = CredentialStore(harness.database, harness.vault).with_author(AuditActor("key:ops", TENANT, new_id()))
+    await credentials.remove_tenant(OTHER, credentials_version=await harness.value("select credentials from versions"))
     # Simulate a concurrent aggregation.
-    await world.sql("insert into dead_letter_minutes values ($1, now(), 'x', 'exhausted', 1)", OTHER)
-    await days.forget(batch=100)
+    await harness.sql("insert into dead_letter_minutes values ($1, now(), 'x', 'exhausted', 1)", OTHER)
+    await rollup.prune(batch=100)
     for table in ("dead_letter_minutes", "dead_letter_days", "open_receipt_days", "acks_counted"):
-        rows = await world.sql(f"select tenant from {table}")  # noqa: S608 - table names from above
+        rows = await harness.sql(f"select tenant from {table}")  # noqa: S608 - table names from above
         assert OTHER not in {row["tenant"] for row in rows}
-    assert await world.rows_in("dead_letter_minutes") == 1
+    assert await harness.count_rows("dead_letter_minutes") == 1
 
 
-async def test_what_is_noted_of_a_tenant_that_was_removed_is_added_to_nothing(world: World, store: Signals) -> None:
-    await world.add_tenant(OTHER, 3)
-    await world.append(event(to=(), tenant=OTHER))
-    await world.sql("update tenants set removed_at = now() where id = $1", OTHER)
-    assert await store.add_up_dead_letters() == 1
-    assert await world.rows_in("dead_letter_minutes") == 0
+async def test_removed_tenants_dead_letters_are_not_aggregated(harness: Harness, store: SignalStore) -> None:
+    await harness.add_tenant(OTHER, 3)
+    await harness.append(event(to=(), tenant=OTHER))
+    await harness.sql("update tenants set removed_at = now() where id = $1", OTHER)
+    assert await store.aggregate_dead_letters() == 1
+    assert await harness.count_rows("dead_letter_minutes") == 0

@@ -14,18 +14,18 @@ from pathlib import Path
 import pytest
 
 from tests.store.soak_worker import SHARED_KEYS, TENANTS, deliver
-from tests.store.verifying import verified
-from tests.store.world import World
+from tests.store.verifying import run_verification
+from tests.store.world import Harness
 
 SECONDS = float(os.environ.get("RELAY_TEST_SOAK_SECONDS", "6"))
 APPENDERS = 2
 DELIVERERS = 3
-LANES = 10
-LIMIT_SECONDS = 3 * SECONDS + 60
+ENDPOINTS = 10
+TIMEOUT_SECONDS = 3 * SECONDS + 60
 ROOT = Path(__file__).parents[2]
 
 
-async def play(role: str, dsn: str, seconds: float) -> int:
+async def run_worker(role: str, dsn: str, seconds: float) -> int:
     """Run one worker process to completion and return its count."""
     process = await asyncio.create_subprocess_exec(
         sys.executable,
@@ -38,7 +38,7 @@ async def play(role: str, dsn: str, seconds: float) -> int:
         stdout=asyncio.subprocess.PIPE,
     )
     try:
-        async with asyncio.timeout(LIMIT_SECONDS):
+        async with asyncio.timeout(TIMEOUT_SECONDS):
             out, _ = await process.communicate()
     finally:
         if process.returncode is None:
@@ -48,37 +48,35 @@ async def play(role: str, dsn: str, seconds: float) -> int:
     return int(out)
 
 
-async def verify_again_and_again(world: World) -> None:
+async def verify_continuously(world: Harness) -> None:
     """Verify repeatedly until canceled. Raise `AssertionError` on any violation."""
     while True:
-        found = await verified(world, window=1_000)
-        assert found.ok, found
+        report = await run_verification(world, window=1_000)
+        assert report.ok, report
 
 
 @pytest.mark.parametrize("seconds", [0.3, pytest.param(SECONDS, marks=pytest.mark.slow)], ids=["short", "long"])
-@pytest.mark.timeout(LIMIT_SECONDS + 30)
-async def test_processes_that_append_claim_and_record_at_once_lose_nothing(
-    world: World, database_dsn: str, seconds: float
-) -> None:
+@pytest.mark.timeout(TIMEOUT_SECONDS + 30)
+async def test_concurrent_processes_lose_nothing(harness: Harness, database_dsn: str, seconds: float) -> None:
     for tenant, partition in TENANTS.items():
         if partition != 6:
-            await world.add_tenant(tenant, partition)
-        for _ in range(LANES):
-            await world.add_endpoint(tenant=tenant)
-    verifying = asyncio.create_task(verify_again_and_again(world))
+            await harness.add_tenant(tenant, partition)
+        for _ in range(ENDPOINTS):
+            await harness.add_endpoint(tenant=tenant)
+    verifying = asyncio.create_task(verify_continuously(harness))
     counts = await asyncio.gather(
-        *(play("append", database_dsn, seconds) for _ in range(APPENDERS)),
-        *(play("deliver", database_dsn, seconds) for _ in range(DELIVERERS)),
+        *(run_worker("append", database_dsn, seconds) for _ in range(APPENDERS)),
+        *(run_worker("deliver", database_dsn, seconds) for _ in range(DELIVERERS)),
     )
     # An appender that started late can outlast every deliverer.
-    await deliver(world, world.database, 0.0)
+    await deliver(harness, harness.database, 0.0)
     verifying.cancel()
     with suppress(asyncio.CancelledError):
         await verifying
     appended = sum(counts[:APPENDERS])
-    assert await world.value("select deadlocks from pg_stat_database where datname = current_database()") == 0
-    found = await verified(world)
-    assert (found.faults, found.tally.events) == ((), appended)
-    assert set(await world.statuses()) == {"delivered"}
-    assert await world.rows_in("idempotency_keys") <= SHARED_KEYS * len(TENANTS)
-    assert await world.rows_in("delivery_attempts") >= await world.rows_in("deliveries")
+    assert await harness.value("select deadlocks from pg_stat_database where datname = current_database()") == 0
+    report = await run_verification(harness)
+    assert (report.faults, report.tally.events) == ((), appended)
+    assert set(await harness.statuses()) == {"delivered"}
+    assert await harness.count_rows("idempotency_keys") <= SHARED_KEYS * len(TENANTS)
+    assert await harness.count_rows("delivery_attempts") >= await harness.count_rows("deliveries")

@@ -10,16 +10,16 @@ import pytest
 from relay.store.db import statements
 from relay.store.db.statements import Statement
 from tests.docs.tree import SOURCE, modules
-from tests.store.world import World
+from tests.store.world import Harness
 
 STORE = SOURCE / "store"
-EVERY = list(statements.load().values())
+STATEMENTS = list(statements.load().values())
 FUNCTIONS = {name: name for name in ("append_events", "record_outcomes", "void_events", "ack_deliveries")} | {
     name: name for name in ("expire_dead_letters", "sweep_pruned_day")
 }
 
 # Writes to deliveries that need no lease token, with the reason. All other writes follow a claim and must be fenced.
-BEFORE_ANY_CLAIM = {
+UNFENCED_WRITES = {
     "claim_due": "is the claim",
     "append_events": "creates the deliveries",
     "void_events": "cancels unsent deliveries and their leases",
@@ -48,10 +48,10 @@ def writes_deliveries(statement: Statement) -> bool:
     return bool(re.search(r"\b(?:update|insert into|delete from) deliveries\b", body(statement)))
 
 
-async def test_a_statement_prepares_on_the_migrated_schema_with_the_parameters_it_lists(shared_world: World) -> None:
+async def test_statements_prepare_with_declared_parameters(shared_harness: Harness) -> None:
     offenders = {}
-    async with shared_world.database.connection() as connection:
-        for statement in EVERY:
+    async with shared_harness.database.connection() as connection:
+        for statement in STATEMENTS:
             try:
                 parameters = (await connection.prepare(statement.text)).get_parameters()
             except asyncpg.PostgresError as error:
@@ -62,51 +62,58 @@ async def test_a_statement_prepares_on_the_migrated_schema_with_the_parameters_i
     assert offenders == {}
 
 
-async def test_a_statement_counts_on_indexes_that_exist(shared_world: World) -> None:
-    found = {row[0] for row in await shared_world.sql("select relname from pg_class where relkind in ('i', 'I')")}
-    missing = {each.name: names for each in EVERY if (names := frozenset().union(*each.indexes) - found)}
+async def test_declared_indexes_exist(shared_harness: Harness) -> None:
+    found = {row[0] for row in await shared_harness.sql("select relname from pg_class where relkind in ('i', 'I')")}
+    missing = {each.name: names for each in STATEMENTS if (names := frozenset().union(*each.indexes) - found)}
     assert missing == {}
 
 
-def test_a_statement_is_used() -> None:
+def test_every_statement_is_used() -> None:
     source = "".join(path.read_text() for path in modules() if path.is_relative_to(STORE))
     quoted = set(re.findall(r"""["'](\w+)(?=["'])""", source))
-    assert [each.name for each in EVERY if each.name not in quoted] == []
+    assert [each.name for each in STATEMENTS if each.name not in quoted] == []
 
 
-def test_a_statement_is_fenced_if_it_changes_deliveries_that_were_claimed() -> None:
-    after_a_claim = {each.name for each in EVERY if writes_deliveries(each)} - BEFORE_ANY_CLAIM.keys()
-    assert {each.name for each in EVERY if each.fenced} == after_a_claim
+def test_writes_after_claim_are_fenced() -> None:
+    after_a_claim = {each.name for each in STATEMENTS if writes_deliveries(each)} - UNFENCED_WRITES.keys()
+    assert {each.name for each in STATEMENTS if each.fenced} == after_a_claim
 
 
-def test_a_fenced_statement_compares_the_lease_token_where_it_locks_and_where_it_writes() -> None:
+def test_fenced_statement_compares_token_on_lock_and_write() -> None:
     comparison, lock_or_write = r"\bd\.lease_token = o\.token\b", r"\bfor no key update of d\b|\bupdate deliveries\b"
     counts = {
         each.name: [len(re.findall(pattern, body(each))) for pattern in (comparison, lock_or_write)]
-        for each in EVERY
+        for each in STATEMENTS
         if each.fenced
     }
     assert counts
     assert {name: found for name, found in counts.items() if found != [2, 2]} == {}
 
 
-def test_a_statement_that_changes_many_deliveries_locks_them_in_an_order_or_skips_what_is_locked() -> None:
+def test_bulk_updates_lock_in_order_or_skip_locked() -> None:
     safe = re.compile(r"for no key update skip locked|order by d\.id for no key update")
-    assert [each.name for each in EVERY if "update deliveries" in body(each) and not safe.search(body(each))] == []
+    assert [each.name for each in STATEMENTS if "update deliveries" in body(each) and not safe.search(body(each))] == []
 
 
-def test_statements_that_serve_a_user_name_the_tenant() -> None:
-    about_nobody = {"insert_secret", "bump_rules", "destinations", "longest_timeouts"}
-    about_nobody |= {"read_credentials", "bump_credentials", "is_open", "is_shared", "bump_schemas", "moment_of_change"}
-    about_a_tenant_itself = {"insert_tenant", "list_tenants", "remove_tenant", "has_tenant", "set_strict_schemas"}
-    about_a_tenant_itself |= {"lock_tenant", "hold_tenant"}
-    in_a_function_that_is_told = {"group_dead_letters", "group_unrouted"}
-    after_what_was_found = {"delivery_attempts", "closed_receipts", "past_generations"}
-    of_all_who_share_the_journal = {"add_commits", "recent_commits", "normal_commits", "processes_now"}
-    of_all_days = {"try_signal_days", "days_to_condense", "commits_between", "keep_commit_day", "forget_signals"}
-    of_all_days |= {"lately_removed_tenants"}
-    about_nobody |= of_all_who_share_the_journal | of_all_days
-    files_for_users = (
+def test_user_facing_statements_filter_by_tenant() -> None:
+    global_statements = {"insert_secret", "bump_rules", "destinations", "longest_timeouts"}
+    global_statements |= {
+        "read_credentials",
+        "bump_credentials",
+        "is_open",
+        "is_shared",
+        "bump_schemas",
+        "moment_of_change",
+    }
+    tenant_management = {"insert_tenant", "list_tenants", "remove_tenant", "has_tenant", "set_strict_schemas"}
+    tenant_management |= {"lock_tenant", "hold_tenant"}
+    tenant_passed_to_function = {"group_dead_letters", "group_unrouted"}
+    follow_up_reads = {"delivery_attempts", "closed_receipts", "past_generations"}
+    journal_wide = {"add_commits", "recent_commits", "normal_commits", "processes_now"}
+    rollups = {"try_signal_days", "days_to_condense", "commits_between", "keep_commit_day", "forget_signals"}
+    rollups |= {"lately_removed_tenants"}
+    global_statements |= journal_wide | rollups
+    user_facing_files = (
         "auth/audit.sql",
         "auth/credentials.sql",
         "dead_letters/idempotency.sql",
@@ -119,24 +126,24 @@ def test_statements_that_serve_a_user_name_the_tenant() -> None:
         "history/signals.sql",
         "journal/schemas.sql",
     )
-    for file in files_for_users:
+    for file in user_facing_files:
         text = (STORE / file).read_text(encoding="utf-8")
-        nameless = {each.name for each in statements.parse(text) if not re.search(r"\btenant\b", each.text)}
-        assert nameless <= about_nobody | about_a_tenant_itself | in_a_function_that_is_told | after_what_was_found
+        unscoped = {each.name for each in statements.parse(text) if not re.search(r"\btenant\b", each.text)}
+        assert unscoped <= global_statements | tenant_management | tenant_passed_to_function | follow_up_reads
 
 
-def test_no_sql_is_put_together_at_run_time() -> None:
+def test_no_sql_is_built_at_run_time() -> None:
     built = re.compile(r"""f["'].*\b(?:select|insert|update|delete)\b .*\{""", re.IGNORECASE)
-    modules_of_the_store = [path for path in modules() if path.is_relative_to(STORE)]
-    assert [path for path in modules_of_the_store if built.search(path.read_text())] == []
+    store_modules = [path for path in modules() if path.is_relative_to(STORE)]
+    assert [path for path in store_modules if built.search(path.read_text())] == []
 
 
-def test_a_statement_without_its_lines_is_refused() -> None:
+def test_statement_without_header_is_rejected() -> None:
     with pytest.raises(ValueError, match="forgetful"):
         statements.parse("-- name: forgetful\nselect 1;\n")
 
 
-def test_a_file_of_statements_holds_nothing_but_statements() -> None:
+def test_sql_files_contain_only_named_statements() -> None:
     for path in statements.statement_files():
         text = path.read_text()
         named = len(re.findall(r"^-- name: ", text, re.MULTILINE))

@@ -11,13 +11,13 @@ from uuid import UUID
 import asyncpg
 import pytest
 
-from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.store.db import statements
 from relay.store.journal.append import Journal
-from relay.store.journal.tail import Followed, Tail
+from relay.store.journal.tail import JournalTail, TailPage
 from tests.store.reuse import own_database, reuse_database
-from tests.store.world import TENANT, World, attempt, event, of_type, only
-from tests.support.quorum import barrier_of_one
+from tests.store.world import TENANT, Harness, attempt, event, single_connection, with_type
+from tests.support.quorum import single_node_barrier
 
 pytestmark = reuse_database
 
@@ -25,162 +25,160 @@ FROM_DAY = datetime.now(UTC).date() - timedelta(days=1)
 
 
 @pytest.fixture
-def tail(world: World) -> Tail:
-    return Tail(world.database, barrier_of_one(world.database))
+def tail(harness: Harness) -> JournalTail:
+    return JournalTail(harness.database, single_node_barrier(harness.database))
 
 
-async def look(tail: Tail, after: int = 0, *, most: int = 500, consumer: str | None = None) -> Followed:
-    found = await tail.follow(TENANT, after, from_day=FROM_DAY, most=most, consumer=consumer)
-    assert found is not None
-    return found
+async def poll(tail: JournalTail, after: int = 0, *, limit: int = 500, consumer: str | None = None) -> TailPage:
+    page = await tail.follow(TENANT, after, from_day=FROM_DAY, limit=limit, consumer=consumer)
+    assert page is not None
+    return page
 
 
-def receipts(found: Followed) -> list[UUID]:
-    return [each.receipt_id for each in found.arrivals]
+def receipts(page: TailPage) -> list[UUID]:
+    return [each.receipt_id for each in page.arrivals]
 
 
-async def test_what_came_in_is_told_in_the_order_of_its_positions(world: World, tail: Tail) -> None:
-    added = await world.owe(3)
-    found = await look(tail)
-    assert receipts(found) == added
-    assert [each.number for each in found.arrivals] == [1, 2, 3]
-    assert str(found.place) == "p06:3"
-    assert receipts(await look(tail, 3)) == []
-    more = await world.owe(1)
-    assert receipts(await look(tail, 3)) == more
+async def test_events_are_returned_in_position_order(harness: Harness, tail: JournalTail) -> None:
+    added = await harness.enqueue(3)
+    page = await poll(tail)
+    assert receipts(page) == added
+    assert [each.number for each in page.arrivals] == [1, 2, 3]
+    assert str(page.position) == "p06:3"
+    assert receipts(await poll(tail, 3)) == []
+    more = await harness.enqueue(1)
+    assert receipts(await poll(tail, 3)) == more
 
 
 @own_database
-async def test_a_position_that_commits_late_is_not_jumped_over(world: World, tail: Tail, database_dsn: str) -> None:
+async def test_late_commit_is_not_skipped(harness: Harness, tail: JournalTail, database_dsn: str) -> None:
     """Later appends wait for it, so no reader sees a later position first."""
     late, soon = event(), event()
-    versions = await world.versions()
+    versions = await harness.versions()
     connection = await asyncpg.connect(database_dsn)
     try:
         transaction = connection.transaction()
         await transaction.start()
-        await Journal(only(connection), key_retention_seconds=60.0).append(versions, [late])
-        overtaking = asyncio.create_task(world.append(soon))
-        await world.until_blocked(overtaking)
-        before = await look(tail)
+        await Journal(single_connection(connection), key_retention_seconds=60.0).append(versions, [late])
+        overtaking = asyncio.create_task(harness.append(soon))
+        await harness.until_blocked(overtaking)
+        before = await poll(tail)
         await transaction.commit()
         await overtaking
     finally:
         await connection.close()
-    assert (receipts(before), before.place.number) == ([], 0)
-    assert receipts(await look(tail, before.place.number)) == [each.envelope.receipt_id for each in (late, soon)]
+    assert (receipts(before), before.position.number) == ([], 0)
+    assert receipts(await poll(tail, before.position.number)) == [each.envelope.receipt_id for each in (late, soon)]
 
 
-async def test_many_appends_at_once_are_each_told_once_to_who_follows(world: World, tail: Tail) -> None:
-    versions, added, told, place = await world.versions(), [event() for _ in range(200)], list[UUID](), 0
+async def test_concurrent_appends_are_each_returned_once(harness: Harness, tail: JournalTail) -> None:
+    versions, added, seen, position = await harness.versions(), [event() for _ in range(200)], list[UUID](), 0
 
     async def append(part: list[int]) -> None:
         for number in part:
-            await world.journal.append(versions, [added[number]])
+            await harness.journal.append(versions, [added[number]])
 
     appending = asyncio.gather(*(append(list(range(first, 200, 4))) for first in range(4)))
     is_over = False
     while not is_over:
         is_over = appending.done()
-        found = await look(tail, place)
-        told += receipts(found)
-        place = found.place.number
+        page = await poll(tail, position)
+        seen += receipts(page)
+        position = page.position.number
     await appending
-    assert len(told) == len(set(told)) == 200
-    assert set(told) == {each.envelope.receipt_id for each in added}
+    assert len(seen) == len(set(seen)) == 200
+    assert set(seen) == {each.envelope.receipt_id for each in added}
 
 
-async def test_an_event_that_is_void_is_not_told(world: World, tail: Tail) -> None:
-    first, void = await world.owe(2, *await world.add_endpoints(1))
-    await world.sql("update receipts set void_at = now() where id = $1", void)
-    found = await look(tail)
-    assert (receipts(found), found.came, found.place.number) == ([first], 1, 2)
-    assert void not in await tail.became(TENANT, [void])
+async def test_void_event_is_omitted(harness: Harness, tail: JournalTail) -> None:
+    first, void = await harness.enqueue(2, *await harness.add_endpoints(1))
+    await harness.sql("update receipts set void_at = now() where id = $1", void)
+    page = await poll(tail)
+    assert (receipts(page), page.total, page.position.number) == ([first], 1, 2)
+    assert void not in await tail.statuses(TENANT, [void])
 
 
-async def test_what_another_tenant_of_the_same_partition_sends_is_not_told(world: World, tail: Tail) -> None:
-    await world.add_tenant("acct_other", 6)
-    await world.append(event(tenant="acct_other"))
-    found = await look(tail)
-    assert (receipts(found), found.place.number) == ([], 1)
+async def test_other_tenant_in_same_partition_is_omitted(harness: Harness, tail: JournalTail) -> None:
+    await harness.add_tenant("acct_other", 6)
+    await harness.append(event(tenant="acct_other"))
+    page = await poll(tail)
+    assert (receipts(page), page.position.number) == ([], 1)
     other = await tail.follow("acct_other", 0, from_day=FROM_DAY)
     assert other is not None
     assert len(other.arrivals) == 1
-    assert await tail.became(TENANT, receipts(other)) == {}
+    assert await tail.statuses(TENANT, receipts(other)) == {}
     assert await tail.at(TENANT, [1], from_day=FROM_DAY) == []
 
 
-async def test_of_more_than_a_look_has_room_for_the_newest_are_told_and_all_are_counted(
-    world: World, tail: Tail
-) -> None:
-    added = await world.owe(7)
-    found = await look(tail, most=3)
-    assert (receipts(found), found.came) == (added[-3:], 7)
+async def test_limit_returns_newest_events_and_counts_all(harness: Harness, tail: JournalTail) -> None:
+    added = await harness.enqueue(7)
+    page = await poll(tail, limit=3)
+    assert (receipts(page), page.total) == (added[-3:], 7)
 
 
-async def test_no_look_goes_back_further_than_it_may(world: World) -> None:
-    tail = Tail(world.database, barrier_of_one(world.database), most_back=2)
-    added = await world.owe(5)
-    assert receipts(await look(tail)) == added[-2:]
+async def test_lookback_is_limited(harness: Harness) -> None:
+    tail = JournalTail(harness.database, single_node_barrier(harness.database), most_back=2)
+    added = await harness.enqueue(5)
+    assert receipts(await poll(tail)) == added[-2:]
 
 
-async def test_what_became_of_an_event_is_told_for_as_long_as_it_is_asked_for(world: World, tail: Tail) -> None:
-    (endpoint,) = await world.add_endpoints(1)
-    (receipt,) = await world.owe(1, endpoint)
-    became = (await tail.became(TENANT, [receipt]))[receipt]
-    assert (became.expected, became.acked, became.retrying) == (1, 0, 0)
-    claimed = await world.claim_one()
-    await world.record(attempt(claimed, DeliveryMove.BURY, dead=DeadReason.EXHAUSTED))
-    became = (await tail.became(TENANT, [receipt]))[receipt]
-    assert (became.dead, became.outcome) == (1, None)
-    assert became.trouble is not None
-    assert became.trouble.startswith("consumer-0")
+async def test_status_reflects_delivery_progress(harness: Harness, tail: JournalTail) -> None:
+    (endpoint,) = await harness.add_endpoints(1)
+    (receipt,) = await harness.enqueue(1, endpoint)
+    status = (await tail.statuses(TENANT, [receipt]))[receipt]
+    assert (status.expected, status.acked, status.retrying) == (1, 0, 0)
+    claimed = await harness.claim_one()
+    await harness.record(attempt(claimed, DeliveryTransition.BURY, dead=DeadReason.EXHAUSTED))
+    status = (await tail.statuses(TENANT, [receipt]))[receipt]
+    assert (status.dead, status.outcome) == (1, None)
+    assert status.trouble is not None
+    assert status.trouble.startswith("consumer-0")
 
 
-async def test_an_event_keeps_its_type_source_and_size(world: World, tail: Tail) -> None:
-    await world.append(of_type(event(payload=b"12345"), "order.made"))
-    arrival = (await look(tail)).arrivals[0]
-    assert (arrival.type, arrival.source, arrival.payload_bytes) == ("order.made", "anonymous", 5)
+async def test_entry_has_type_source_and_size(harness: Harness, tail: JournalTail) -> None:
+    await harness.append(with_type(event(payload=b"12345"), "order.made"))
+    entry = (await poll(tail)).arrivals[0]
+    assert (entry.type, entry.source, entry.payload_bytes) == ("order.made", "anonymous", 5)
 
 
-async def test_a_tenant_that_is_gone_has_no_tail(tail: Tail) -> None:
+async def test_unknown_tenant_has_no_tail(tail: JournalTail) -> None:
     assert await tail.follow("acct_nobody", 0, from_day=FROM_DAY) is None
 
 
-async def test_a_look_says_which_events_are_for_the_consumer_that_it_names(world: World, tail: Tail) -> None:
-    one, other = await world.add_endpoint(), await world.add_endpoint()
-    await world.append(event(to=(one,)), event(to=(other,)), event(to=(one, other)), event())
-    found = await look(tail, consumer=one.hex)
-    assert [each.is_for_consumer for each in found.arrivals] == [True, False, True, False]
+async def test_entries_show_whether_they_match_endpoint(harness: Harness, tail: JournalTail) -> None:
+    one, other = await harness.add_endpoint(), await harness.add_endpoint()
+    await harness.append(event(to=(one,)), event(to=(other,)), event(to=(one, other)), event())
+    page = await poll(tail, consumer=one.hex)
+    assert [each.is_for_consumer for each in page.arrivals] == [True, False, True, False]
 
 
-async def rows_read(world: World, table: str, statement: str, *arguments: object) -> int:
+async def rows_read(world: Harness, table: str, statement: str, *arguments: object) -> int:
     """Count the rows of a table that the statement examines."""
 
-    def below(node: dict[str, Any]) -> int:
+    def count_rows(node: dict[str, Any]) -> int:
         own = (node["Actual Rows"] + node.get("Rows Removed by Filter", 0)) * node["Actual Loops"]
-        return (own if node.get("Relation Name") == table else 0) + sum(map(below, node.get("Plans", ())))
+        return (own if node.get("Relation Name") == table else 0) + sum(map(count_rows, node.get("Plans", ())))
 
     plan = await world.value(f"explain (analyze, format json) {statements.text(statement)}", *arguments)
-    return below(json.loads(plan)[0]["Plan"])
+    return count_rows(json.loads(plan)[0]["Plan"])
 
 
 @own_database
-async def test_to_follow_the_journal_reads_no_delivery(world: World) -> None:
-    await world.owe(3, *await world.add_endpoints(5))
-    assert await rows_read(world, "deliveries", "follow_journal", TENANT, 0, FROM_DAY, 100, 100, None) == 0
+async def test_following_journal_reads_no_deliveries(harness: Harness) -> None:
+    await harness.enqueue(3, *await harness.add_endpoints(5))
+    assert await rows_read(harness, "deliveries", "follow_journal", TENANT, 0, FROM_DAY, 100, 100, None) == 0
 
 
 @own_database
-async def test_no_delivery_of_a_closed_receipt_is_read(world: World) -> None:
-    closed = await world.owe(3, *await world.add_endpoints(5))
-    await world.record(*map(attempt, (await world.claim()).deliveries))
-    assert await rows_read(world, "deliveries", "sum_up_receipts", TENANT, closed) == 0
+async def test_status_of_closed_receipt_reads_no_deliveries(harness: Harness) -> None:
+    closed = await harness.enqueue(3, *await harness.add_endpoints(5))
+    await harness.record(*map(attempt, (await harness.claim()).deliveries))
+    assert await rows_read(harness, "deliveries", "sum_up_receipts", TENANT, closed) == 0
 
 
 @own_database
-async def test_of_many_consumers_in_trouble_one_name_is_read(world: World) -> None:
-    owed = await world.owe(1, *await world.add_endpoints(5))
-    claimed = (await world.claim()).deliveries
-    await world.record(*(attempt(each, DeliveryMove.RETRY, reason="http_5xx") for each in claimed))
-    assert await rows_read(world, "endpoints", "sum_up_receipts", TENANT, owed) == 1
+async def test_status_reads_only_one_failing_endpoint(harness: Harness) -> None:
+    open_receipts = await harness.enqueue(1, *await harness.add_endpoints(5))
+    claimed = (await harness.claim()).deliveries
+    await harness.record(*(attempt(each, DeliveryTransition.RETRY, reason="http_5xx") for each in claimed))
+    assert await rows_read(harness, "endpoints", "sum_up_receipts", TENANT, open_receipts) == 1

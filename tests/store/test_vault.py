@@ -5,44 +5,44 @@ from __future__ import annotations
 import pytest
 
 from relay.domain.auth.secret import Secret
-from relay.store.encryption.vault import InvalidKey, Vault, VaultLocked, new_key
+from relay.store.encryption.vault import DecryptionFailed, InvalidKey, Vault, new_key
 
 SECRET = Secret("whsec_é plain")
 
 
-def test_what_was_sealed_opens_again() -> None:
+def test_secret_round_trips() -> None:
     vault = Vault([new_key()])
-    assert vault.open(vault.seal(SECRET)) == SECRET
+    assert vault.decrypt(vault.encrypt(SECRET)) == SECRET
 
 
-def test_sealing_twice_gives_two_texts() -> None:
+def test_encryption_is_randomized() -> None:
     vault = Vault([new_key()])
-    assert vault.seal(SECRET) != vault.seal(SECRET)
+    assert vault.encrypt(SECRET) != vault.encrypt(SECRET)
 
 
-def test_an_older_key_opens_and_the_newest_seals() -> None:
+def test_newest_key_encrypts_and_older_key_decrypts() -> None:
     old, new = new_key(), new_key()
-    assert Vault([new, old]).open(Vault([old]).seal(SECRET)) == SECRET
-    with pytest.raises(VaultLocked):
-        Vault([old]).open(Vault([new, old]).seal(SECRET))
+    assert Vault([new, old]).decrypt(Vault([old]).encrypt(SECRET)) == SECRET
+    with pytest.raises(DecryptionFailed):
+        Vault([old]).decrypt(Vault([new, old]).encrypt(SECRET))
 
 
 @pytest.mark.parametrize("ciphertext", [b"", b"\x00", b"gAAAAA", b"whsec_plain", "\N{PILE OF POO}".encode()])
-def test_what_no_key_sealed_does_not_open(ciphertext: bytes) -> None:
-    with pytest.raises(VaultLocked, match="RELAY_SECRET_KEYS"):
-        Vault([new_key()]).open(ciphertext)
+def test_invalid_ciphertext_fails_to_decrypt(ciphertext: bytes) -> None:
+    with pytest.raises(DecryptionFailed, match="RELAY_SECRET_KEYS"):
+        Vault([new_key()]).decrypt(ciphertext)
 
 
-def test_a_text_that_was_tampered_with_does_not_open() -> None:
+def test_tampered_ciphertext_fails_to_decrypt() -> None:
     vault = Vault([new_key()])
-    sealed = bytearray(vault.seal(SECRET))
-    sealed[40] = sealed[40] ^ 1
-    with pytest.raises(VaultLocked):
-        vault.open(bytes(sealed))
+    ciphertext = bytearray(vault.encrypt(SECRET))
+    ciphertext[40] = ciphertext[40] ^ 1
+    with pytest.raises(DecryptionFailed):
+        vault.decrypt(bytes(ciphertext))
 
 
 @pytest.mark.parametrize("keys", [[], ["short"], ["not base64 " * 4], ["é" * 44]])
-def test_keys_of_another_form_are_refused_without_being_shown(keys: list[str]) -> None:
-    with pytest.raises(InvalidKey, match="relay secret-key") as refused:
+def test_malformed_keys_are_rejected_without_being_shown(keys: list[str]) -> None:
+    with pytest.raises(InvalidKey, match="relay secret-key") as rejected:
         Vault([Secret(key) for key in keys])
-    assert not any(key in str(refused.value) for key in keys)
+    assert not any(key in str(rejected.value) for key in keys)

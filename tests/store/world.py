@@ -19,31 +19,31 @@ from relay.domain import ids
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.attempt import AttemptRecord
 from relay.domain.delivery.backoff import DEFAULT
-from relay.domain.delivery.lifecycle import ClaimedDelivery, DeadReason, DeliveryMove
-from relay.domain.delivery.outcome import LaneNotice, OutcomeClass
-from relay.domain.delivery.request import Phases
+from relay.domain.delivery.lifecycle import ClaimedDelivery, DeadReason, DeliveryTransition
+from relay.domain.delivery.outcome import EndpointFeedback, OutcomeClass
+from relay.domain.delivery.request import PhaseTimings
 from relay.domain.endpoints.config import EndpointConfig
 from relay.domain.events.envelope import Envelope
 from relay.store.db.database import Connection, Database
 from relay.store.encryption.vault import Vault, new_key
-from relay.store.endpoints.config import Destinations, Endpoints
-from relay.store.history.receipts import Receipts
-from relay.store.journal.append import Addition, Appended, IdempotencyKey, Journal, Versions
-from relay.store.queue.deliveries import FIRST_LANE, UNBOUNDED, Allowance, Claim, Queue, Recorded
+from relay.store.endpoints.config import Destinations, EndpointStore
+from relay.store.history.receipts import ReceiptReader
+from relay.store.journal.append import Appended, IdempotencyKey, Journal, NewEvent, Versions
+from relay.store.queue.deliveries import FIRST_ENDPOINT, UNBOUNDED, Allowance, Claim, Queue, RecordResult
 
 TENANT = "acct_default"
 SOURCE = "anonymous"
-KEY_SECONDS = 86_400.0
+KEY_RETENTION_SECONDS = 86_400.0
 
-CLASS_OF = {
-    DeliveryMove.ACK: OutcomeClass.SUCCESS,
-    DeliveryMove.RECEIVE: OutcomeClass.SUCCESS,
-    DeliveryMove.RETRY: OutcomeClass.RETRYABLE,
-    DeliveryMove.BURY: OutcomeClass.PERMANENT,
+OUTCOME_CLASSES = {
+    DeliveryTransition.ACK: OutcomeClass.SUCCESS,
+    DeliveryTransition.RECEIVE: OutcomeClass.SUCCESS,
+    DeliveryTransition.RETRY: OutcomeClass.RETRYABLE,
+    DeliveryTransition.BURY: OutcomeClass.PERMANENT,
 }
 
 
-WIDE = EndpointConfig(
+UNLIMITED = EndpointConfig(
     name="", url="http://127.0.0.1:9099/ok", rate_per_second=100_000, burst=100_000, max_in_flight=100_000
 )
 """An endpoint configuration whose limits are too high to matter."""
@@ -63,7 +63,7 @@ def event(
     partition: int = 6,
     source: str = SOURCE,
     receipt: UUID | None = None,
-) -> Addition:
+) -> NewEvent:
     """Build an event with one delivery for each endpoint in `to`."""
     receipt = receipt or new_id()
     envelope = Envelope(
@@ -78,32 +78,34 @@ def event(
         payload=payload,
         payload_sha256=hashlib.sha256(payload).digest(),
     )
-    siblings = [place.to_bytes(ids.SIBLING_BYTES, "big") for place in range(len(to))]
-    fan_out = tuple((ids.delivery_id(receipt, own), endpoint) for own, endpoint in zip(siblings, to, strict=True))
-    return Addition(envelope, partition, key, fan_out)
+    siblings = [index.to_bytes(ids.SIBLING_BYTES, "big") for index in range(len(to))]
+    fan_out = tuple((ids.delivery_id(receipt, suffix), endpoint) for suffix, endpoint in zip(siblings, to, strict=True))
+    return NewEvent(envelope, partition, key, fan_out)
 
 
-def of_type(addition: Addition, event_type: str) -> Addition:
-    return replace(addition, envelope=addition.envelope._replace(type=event_type))
+def with_type(new_event: NewEvent, event_type: str) -> NewEvent:
+    return replace(new_event, envelope=new_event.envelope._replace(type=event_type))
 
 
-def of_event(addition: Addition, event_id: str) -> Addition:
-    return replace(addition, envelope=addition.envelope._replace(event_id=event_id))
+def with_event_id(new_event: NewEvent, event_id: str) -> NewEvent:
+    return replace(new_event, envelope=new_event.envelope._replace(event_id=event_id))
 
 
-def named(name: str, *, body: bytes = b"{}", head: bytes = b'{"position":"', tail: bytes = b'"}') -> IdempotencyKey:
+def idempotency_key(
+    name: str, *, body: bytes = b"{}", head: bytes = b'{"position":"', tail: bytes = b'"}'
+) -> IdempotencyKey:
     """Build an idempotency key for a request with this body."""
     return IdempotencyKey(name, hashlib.sha256(body).digest(), head, tail)
 
 
 def attempt(
     claimed: ClaimedDelivery,
-    move: DeliveryMove = DeliveryMove.ACK,
+    transition: DeliveryTransition = DeliveryTransition.ACK,
     *,
     delay: float = 0.0,
     dead: DeadReason | None = None,
     reason: str | None = None,
-    lane: LaneNotice | None = None,
+    feedback: EndpointFeedback | None = None,
 ) -> AttemptRecord:
     """Build the record of an attempt for a claimed delivery."""
     return AttemptRecord(
@@ -114,52 +116,52 @@ def attempt(
         claimed_at=claimed.claimed_at,
         attempt=claimed.attempt,
         generation=claimed.generation,
-        outcome_class=CLASS_OF[move],
-        move=move,
+        outcome_class=OUTCOME_CLASSES[transition],
+        move=transition,
         delay_seconds=delay,
         dead_reason=dead,
         reason=reason,
-        status_code=410 if lane == GONE else 200,
+        status_code=410 if feedback == GONE else 200,
         error_class=None,
         snippet="ok",
-        phases=Phases(1.0, 2.0, 3.0, 4.0, 5.0),
+        phases=PhaseTimings(1.0, 2.0, 3.0, 4.0, 5.0),
         display_url="http://127.0.0.1:9099/ok",
-        lane=lane,
+        endpoint_feedback=feedback,
     )
 
 
-GONE = LaneNotice(answered=True, disable=True)
+GONE = EndpointFeedback(responded=True, disable=True)
 """The endpoint feedback for a 410 response."""
 
 
-def held(seconds: float) -> LaneNotice:
+def throttled_for(seconds: float) -> EndpointFeedback:
     """Return the endpoint feedback for a 429 response."""
-    return LaneNotice(answered=True, hold_seconds=seconds)
+    return EndpointFeedback(responded=True, hold_seconds=seconds)
 
 
 @dataclass(frozen=True, slots=True)
-class World:
+class Harness:
     """A database and the store objects that operate on it."""
 
     database: Database
     vault: Vault
     journal: Journal
     queue: Queue
-    endpoints: Endpoints
+    endpoints: EndpointStore
     destinations: Destinations
-    receipts: Receipts
+    receipts: ReceiptReader
 
     @classmethod
-    def over(cls, database: Database, *, vault: Vault | None = None) -> World:
+    def for_database(cls, database: Database, *, vault: Vault | None = None) -> Harness:
         vault = vault or Vault([new_key()])
         return cls(
             database,
             vault,
-            Journal(database, key_retention_seconds=KEY_SECONDS),
+            Journal(database, key_retention_seconds=KEY_RETENTION_SECONDS),
             Queue(database, database),
-            Endpoints(database, vault),
+            EndpointStore(database, vault),
             Destinations(database, vault, default_retry=DEFAULT),
-            Receipts(database),
+            ReceiptReader(database),
         )
 
     async def sql(self, statement: str, *arguments: object) -> list[Any]:
@@ -178,7 +180,7 @@ class World:
             while not task.done() and await self.value(blocked) == 0:
                 pass
 
-    async def rows_in(self, table: str) -> int:
+    async def count_rows(self, table: str) -> int:
         return int(await self.value(f"select count(*) from {table}"))  # noqa: S608 - the table name comes from a test
 
     async def add_tenant(self, tenant: str, partition: int) -> None:
@@ -190,25 +192,25 @@ class World:
     ) -> UUID:
         """Create an endpoint that has responded recently. By default it has no effective limits."""
         endpoint = new_id()
-        config = config or replace(WIDE, name=endpoint.hex)
+        config = config or replace(UNLIMITED, name=endpoint.hex)
         await self.endpoints.create(tenant, endpoint, config, secret_id=new_id(), secret=Secret(secret))
         await self.sql("update endpoint_state set answered_at = now() where endpoint_id = $1", endpoint)
         return endpoint
 
     async def add_endpoints(self, number: int, *, max_in_flight: int = 100_000) -> list[UUID]:
         """Create endpoints and return their ids in claim order."""
-        config = replace(WIDE, max_in_flight=max_in_flight)
-        made = [await self.add_endpoint(replace(config, name=f"consumer-{place}")) for place in range(number)]
-        return sorted(made)
+        config = replace(UNLIMITED, max_in_flight=max_in_flight)
+        created = [await self.add_endpoint(replace(config, name=f"consumer-{index}")) for index in range(number)]
+        return sorted(created)
 
     async def versions(self) -> Versions:
         return (await self.endpoints.snapshot()).versions
 
-    async def append(self, *events: Addition) -> list[Appended]:
+    async def append(self, *events: NewEvent) -> list[Appended]:
         """Append a group of events under the current versions."""
         return await self.journal.append(await self.versions(), events)
 
-    async def owe(self, number: int, *to: UUID) -> list[UUID]:
+    async def enqueue(self, number: int, *to: UUID) -> list[UUID]:
         """Append `number` events, each routed to the given endpoints, and return their receipt ids."""
         events = [event(to=to) for _ in range(number)]
         if events:
@@ -218,7 +220,7 @@ class World:
     async def claim(
         self,
         *,
-        after: UUID = FIRST_LANE,
+        after: UUID = FIRST_ENDPOINT,
         batch: int = 100,
         lease: float = 60.0,
         busy: Mapping[UUID, int] | None = None,
@@ -230,7 +232,7 @@ class World:
             batch=batch,
             token=new_id(),
             lease_seconds=lease,
-            allowance=allowed(busy or {}),
+            allowance=allowance_for(busy or {}),
             announced=announced,
         )
 
@@ -239,11 +241,11 @@ class World:
         (claimed,) = (await self.claim(batch=1, lease=lease)).deliveries
         return claimed
 
-    async def claim_lapsed(self) -> ClaimedDelivery:
+    async def claim_expired(self) -> ClaimedDelivery:
         """Claim exactly one delivery with a lease that has already expired."""
         return await self.claim_one(lease=-1.0)
 
-    async def record(self, *attempts: AttemptRecord) -> Recorded:
+    async def record(self, *attempts: AttemptRecord) -> RecordResult:
         return await self.queue.record(attempts)
 
     async def delivery(self, delivery: UUID) -> Any:  # An asyncpg record.
@@ -258,31 +260,31 @@ class World:
         await self.sql("update deliveries set due_at = now() - interval '1 second' where status = 'pending'")
 
 
-def allowed(busy: Mapping[UUID, int]) -> Allowance:
+def allowance_for(busy: Mapping[UUID, int]) -> Allowance:
     """Return the allowance of a process with these in-flight counts and no concurrency windows."""
-    return Allowance(lanes=list(busy), busy=list(busy.values()), windows=[UNBOUNDED] * len(busy))
+    return Allowance(endpoints=list(busy), busy=list(busy.values()), windows=[UNBOUNDED] * len(busy))
 
 
-def lanes_of(claimed: Iterable[ClaimedDelivery]) -> dict[UUID, int]:
+def count_by_endpoint(claimed: Iterable[ClaimedDelivery]) -> dict[UUID, int]:
     """Count the deliveries by endpoint."""
-    counted: dict[UUID, int] = {}
+    counts: dict[UUID, int] = {}
     for delivery in claimed:
-        counted[delivery.endpoint_id] = counted.get(delivery.endpoint_id, 0) + 1
-    return counted
+        counts[delivery.endpoint_id] = counts.get(delivery.endpoint_id, 0) + 1
+    return counts
 
 
-def only(connection: Connection) -> Database:
+def single_connection(connection: Connection) -> Database:
     """Wrap one connection as a `Database`, so that calls run inside its current transaction."""
-    return Database(_Lender(connection))  # type: ignore[arg-type] # Only `acquire` is called.
+    return Database(_SingleConnectionPool(connection))  # type: ignore[arg-type] # Only `acquire` is called.
 
 
 @dataclass(frozen=True, slots=True)
-class _Lender:
+class _SingleConnectionPool:
     """A pool that always returns the same connection."""
 
     connection: Connection
 
-    def acquire(self, **_: float) -> _Lender:
+    def acquire(self, **_: float) -> _SingleConnectionPool:
         return self
 
     async def __aenter__(self) -> Connection:

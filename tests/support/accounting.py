@@ -10,17 +10,17 @@ from tests.support.producer import Event
 from tests.support.wire import Reply
 
 
-def event_of(arrival: Arrival) -> str:
+def event_id_of(arrival: Arrival) -> str:
     """Return the request's `Relay-Event-Id`."""
     return next(value for name, value in arrival.headers if name.lower() == "relay-event-id")
 
 
-def assert_complete(arrivals: Iterable[Arrival], accepted: Mapping[str, Reply], sent: Iterable[Event]) -> None:
+def assert_all_delivered(arrivals: Iterable[Arrival], accepted: Mapping[str, Reply], sent: Iterable[Event]) -> None:
     """Assert that every accepted event arrived unchanged, always with a delivery id from its 202 response."""
     bodies = {event.key: event.body for event in sent}
     ids = defaultdict(set)
     for arrival in arrivals:
-        assert arrival.body == bodies[event_of(arrival)]
-        ids[event_of(arrival)].add(arrival.delivery_id)
-    promised = {key: {owed["id"] for owed in reply.json()["deliveries"]} for key, reply in accepted.items()}
-    assert ids == promised
+        assert arrival.body == bodies[event_id_of(arrival)]
+        ids[event_id_of(arrival)].add(arrival.delivery_id)
+    expected = {key: {delivery["id"] for delivery in reply.json()["deliveries"]} for key, reply in accepted.items()}
+    assert ids == expected

@@ -52,21 +52,21 @@ async def call(
     declared: bool = True,
 ) -> Reply:
     """Make one request. Body chunks arrive one at a time. If `declared` is false, omit `Content-Length`."""
-    pieces = [body] if isinstance(body, bytes) else list(body)
+    chunks = [body] if isinstance(body, bytes) else list(body)
     raw = [(name.lower().encode("latin-1"), value.encode("latin-1")) for name, value in headers]
     if not declared:
         raw.append((b"transfer-encoding", b"chunked"))
-    elif any(pieces):
-        raw.append((b"content-length", b"%d" % sum(map(len, pieces))))
+    elif any(chunks):
+        raw.append((b"content-length", b"%d" % sum(map(len, chunks))))
     path, _, query = path.partition("?")
     sent: list[Message] = []
-    left = list(reversed(pieces))
+    remaining = list(reversed(chunks))
 
     async def receive() -> Message:
-        if not left:
+        if not remaining:
             return {"type": "http.disconnect"}
-        piece = left.pop()
-        return {"type": "http.request", "body": piece, "more_body": bool(left)}
+        chunk = remaining.pop()
+        return {"type": "http.request", "body": chunk, "more_body": bool(remaining)}
 
     async def send(message: Message) -> None:
         sent.append(message)

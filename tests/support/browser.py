@@ -26,7 +26,7 @@ from tests.support.tools import downloaded, node, node_modules, unpacked_program
 
 NAMES = ("chromium", "chromium-browser", "google-chrome", "google-chrome-stable")
 VERSION_SECONDS = 120.0
-ANSWER_MS = 120_000.0
+TIMEOUT_MS = 120_000.0
 """Timeout for every browser operation. It is generous because other tests may load the machine."""
 
 AXE_RULES = ("wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice")
@@ -62,25 +62,25 @@ class BrowserProgram:
 
 def find_browser(directory):
     """Return the machine's own browser, or else Debian's Chromium, whose font configuration goes into `directory`."""
-    if own := next((path for name in NAMES if (path := shutil.which(name)) and _tells_version(path)), None):
-        return BrowserProgram(Path(own), node())
+    if installed := next((path for name in NAMES if (path := shutil.which(name)) and _reports_version(path)), None):
+        return BrowserProgram(Path(installed), node())
     program = unpacked_program("usr/lib/chromium/chromium")
     fonts = directory / "fonts.conf"
     fonts.write_text(_FONTS.format(root=downloaded("debian")))
     return BrowserProgram(program.path, node(), {**program.environment, "FONTCONFIG_FILE": str(fonts)})
 
 
-def _tells_version(program: str) -> bool:
+def _reports_version(program: str) -> bool:
     """Return whether the program is a real browser. On some systems it is a stub that prints install instructions."""
     try:
-        told = subprocess.run([program, "--version"], capture_output=True, timeout=VERSION_SECONDS, check=False)
+        result = subprocess.run([program, "--version"], capture_output=True, timeout=VERSION_SECONDS, check=False)
     except (OSError, subprocess.TimeoutExpired):
         return False
-    return told.returncode == 0 and re.search(rb"Chrom\w+ \d+", told.stdout) is not None
+    return result.returncode == 0 and re.search(rb"Chrom\w+ \d+", result.stdout) is not None
 
 
 @asynccontextmanager
-async def running(program: BrowserProgram, home: Path) -> AsyncIterator[Browser]:
+async def running_browser(program: BrowserProgram, home: Path) -> AsyncIterator[Browser]:
     """Run a headless browser that keeps its files in `home` and the temporary directory."""
     environment = {
         "PATH": os.environ.get("PATH", os.defpath),
@@ -95,7 +95,7 @@ async def running(program: BrowserProgram, home: Path) -> AsyncIterator[Browser]
             patch.setenv("PLAYWRIGHT_NODEJS_PATH", program.node)
             playwright = await stack.enter_async_context(async_playwright())
         browser = await playwright.chromium.launch(
-            executable_path=program.path, env=dict(environment), args=arguments, timeout=ANSWER_MS
+            executable_path=program.path, env=dict(environment), args=arguments, timeout=TIMEOUT_MS
         )
         try:
             yield browser
@@ -103,94 +103,94 @@ async def running(program: BrowserProgram, home: Path) -> AsyncIterator[Browser]
             await browser.close()
 
 
-class Watch:
+class PageMonitor:
     """Records the errors and requested URLs of all pages in one browser context."""
 
     def __init__(self, context: BrowserContext, origin: str) -> None:
         self.context = context
         self.origin = origin
-        self.asked: list[str] = []
-        self.faults: list[str] = []
+        self.requested_urls: list[str] = []
+        self.errors: list[str] = []
         self._expected: list[re.Pattern[str]] = []
-        context.set_default_timeout(ANSWER_MS)
-        context.on("console", self._hear)
-        context.on("weberror", lambda error: self._fault(f"script failed: {error.error}"))
-        context.on("request", self._see_request)
-        context.on("requestfailed", self._see_failure)
-        context.on("dialog", self._see_dialog)
+        context.set_default_timeout(TIMEOUT_MS)
+        context.on("console", self._on_console)
+        context.on("weberror", lambda error: self._record_error(f"script failed: {error.error}"))
+        context.on("request", self._on_request)
+        context.on("requestfailed", self._on_failure)
+        context.on("dialog", self._on_dialog)
 
     @contextmanager
     def expecting(self, *patterns: str) -> Iterator[None]:
         """Allow errors that match the patterns inside the block. Each pattern must match at least once."""
         before, self._expected = self._expected, [*self._expected, *map(re.compile, patterns)]
-        known = len(self.faults)
+        known = len(self.errors)
         try:
             yield
         finally:
             self._expected = before
-        came, self.faults[known:] = self.faults[known:], []
+        raised, self.errors[known:] = self.errors[known:], []
         for pattern in patterns:
-            assert any(re.search(pattern, fault) for fault in came), f"no error matched {pattern!r}; got {came}"
-        self.faults += [fault for fault in came if not any(re.search(pattern, fault) for pattern in patterns)]
+            assert any(re.search(pattern, error) for error in raised), f"no error matched {pattern!r}; got {raised}"
+        self.errors += [error for error in raised if not any(re.search(pattern, error) for pattern in patterns)]
 
     def assert_clean(self) -> None:
         """Raise `AssertionError` if any unexpected error was recorded."""
-        assert not self.faults, "\n".join(self.faults)
+        assert not self.errors, "\n".join(self.errors)
 
-    def _fault(self, words: str) -> None:
-        self.faults.append(words)
+    def _record_error(self, message: str) -> None:
+        self.errors.append(message)
 
-    def _hear(self, message: ConsoleMessage) -> None:
+    def _on_console(self, message: ConsoleMessage) -> None:
         if message.type in {"error", "warning", "assert"}:
             where = message.location
-            self._fault(f"console {message.type}: {message.text} ({where['url']}:{where['lineNumber']})")
+            self._record_error(f"console {message.type}: {message.text} ({where['url']}:{where['lineNumber']})")
 
-    def _see_request(self, request: Request) -> None:
-        self.asked.append(request.url)
+    def _on_request(self, request: Request) -> None:
+        self.requested_urls.append(request.url)
         parts = urlsplit(request.url)
         if f"{parts.scheme}://{parts.netloc}" != self.origin:
-            self._fault(f"request to another origin: {request.method} {request.url}")
+            self._record_error(f"request to another origin: {request.method} {request.url}")
 
-    def _see_failure(self, request: Request) -> None:
+    def _on_failure(self, request: Request) -> None:
         # Leaving a page aborts its event stream and its favicon request. A download aborts its navigation.
-        is_left = request.failure == "net::ERR_ABORTED" and request.resource_type in {
+        is_navigation_abort = request.failure == "net::ERR_ABORTED" and request.resource_type in {
             "eventsource",
             "document",
             "other",
         }
-        if not is_left:
-            self._fault(f"request failed: {request.method} {request.url}: {request.failure}")
+        if not is_navigation_abort:
+            self._record_error(f"request failed: {request.method} {request.url}: {request.failure}")
 
-    async def _see_dialog(self, dialog: Dialog) -> None:
-        self._fault(f"a dialog opened: {dialog.type} {dialog.message!r}")
+    async def _on_dialog(self, dialog: Dialog) -> None:
+        self._record_error(f"a dialog opened: {dialog.type} {dialog.message!r}")
         await dialog.dismiss()
 
 
 @asynccontextmanager
-async def watched(browser: Browser, origin: str, **options: Any) -> AsyncIterator[Watch]:
+async def monitored(browser: Browser, origin: str, **options: Any) -> AsyncIterator[PageMonitor]:
     """Yield a monitor for a fresh browser context. Raise `AssertionError` on exit if it recorded errors."""
     context = await browser.new_context(**{"reduced_motion": "reduce", "base_url": origin, **options})
-    watch = Watch(context, origin)
+    monitor = PageMonitor(context, origin)
     try:
-        yield watch
+        yield monitor
     finally:
         await context.close()
-    watch.assert_clean()
+    monitor.assert_clean()
 
 
 def axe_source():
     return (node_modules() / "axe-core" / "axe.min.js").read_text()
 
 
-async def axe(page: Page, source: str) -> None:
+async def assert_accessible(page: Page, source: str) -> None:
     """Raise `AssertionError` with the violations that axe-core finds on the page."""
     await page.evaluate(source)  # The debugger injects it, so the page's CSP stays unchanged.
     options = {"runOnly": {"type": "tag", "values": AXE_RULES}, "resultTypes": ["violations"]}
     found = await page.evaluate("async (options) => (await axe.run(document, options)).violations", options)
-    assert not found, f"{page.url}\n" + "\n".join(line for violation in found for line in _described(violation))
+    assert not found, f"{page.url}\n" + "\n".join(line for violation in found for line in _describe(violation))
 
 
-def _described(violation: Mapping[str, Any]) -> Sequence[str]:
+def _describe(violation: Mapping[str, Any]) -> Sequence[str]:
     lines = [f"{violation['id']} ({violation['impact']}): {violation['help']}"]
     for element in violation["nodes"]:
         summary = element["failureSummary"].replace("\n", " ")
@@ -219,7 +219,7 @@ _TOO_WIDE = """() => {
 }"""
 
 
-async def fits(page: Page) -> None:
+async def assert_fits_viewport(page: Page) -> None:
     """Raise `AssertionError`, listing the overflowing elements, if the page scrolls horizontally."""
     found = await page.evaluate(_TOO_WIDE)
     assert not found, f"{page.url} scrolls sideways:\n" + "\n".join(found)

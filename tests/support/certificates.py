@@ -12,7 +12,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
-_LIFE = dt.timedelta(days=1)
+_VALIDITY = dt.timedelta(days=1)
 _LEEWAY = dt.timedelta(minutes=5)
 
 FOR_CLIENTS = (ExtendedKeyUsageOID.CLIENT_AUTH,)
@@ -25,24 +25,24 @@ class ServerCertificate:
 
     certificate: Path
     key: Path
-    authority: Path
+    ca_file: Path
 
 
-def issue(folder: Path, *names: str) -> ServerCertificate:
+def issue(directory: Path, *names: str) -> ServerCertificate:
     """Write a new CA, and a certificate for these hostnames and addresses, to the directory."""
-    authority_key, authority = _authority()
+    ca_key, ca = _create_ca()
     key = ec.generate_private_key(ec.SECP256R1())
-    alternatives = x509.SubjectAlternativeName([_general_name(name) for name in names])
+    alt_names = x509.SubjectAlternativeName([_general_name(name) for name in names])
     certificate = (
-        _builder(x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, names[0])]), authority.subject, key)
-        .add_extension(alternatives, critical=False)
+        _builder(x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, names[0])]), ca.subject, key)
+        .add_extension(alt_names, critical=False)
         .add_extension(x509.BasicConstraints(ca=False, path_length=None), critical=True)
-        .sign(authority_key, hashes.SHA256())
+        .sign(ca_key, hashes.SHA256())
     )
-    issued = ServerCertificate(folder / "server.pem", folder / "server.key", folder / "authority.pem")
+    issued = ServerCertificate(directory / "server.pem", directory / "server.key", directory / "authority.pem")
     issued.certificate.write_bytes(certificate.public_bytes(serialization.Encoding.PEM))
     _write_key(issued.key, key)
-    issued.authority.write_bytes(authority.public_bytes(serialization.Encoding.PEM))
+    issued.ca_file.write_bytes(ca.public_bytes(serialization.Encoding.PEM))
     return issued
 
 
@@ -54,33 +54,33 @@ class ClientCertificate:
     key: Path
     der: bytes
 
-    def context(self, authority: Path) -> ssl.SSLContext:
+    def context(self, ca_file: Path) -> ssl.SSLContext:
         """Return a TLS context that presents this certificate and trusts the given CA."""
-        context = ssl.create_default_context(cafile=str(authority))
+        context = ssl.create_default_context(cafile=str(ca_file))
         context.load_cert_chain(self.certificate, self.key)
         return context
 
 
-class ClientAuthority:
+class ClientCA:
     """A CA that issues client certificates into a directory. `path` is the CA's own certificate.
 
     If `is_root` is false, it is an intermediate CA whose root certificate is not available.
     """
 
-    def __init__(self, folder: Path, name: str = "clients", *, is_root: bool = True) -> None:
-        self._folder = folder
+    def __init__(self, directory: Path, name: str = "clients", *, is_root: bool = True) -> None:
+        self._directory = directory
         self._name = name
         self._issued = 0
-        self._key, self._certificate = _authority(f"Authority {name}", None if is_root else "Root that is gone")
-        self.path = folder / f"{name}.pem"
+        self._key, self._certificate = _create_ca(f"Authority {name}", None if is_root else "Root that is gone")
+        self.path = directory / f"{name}.pem"
         self.path.write_bytes(self._certificate.public_bytes(serialization.Encoding.PEM))
 
     def issue(
         self,
-        *alternatives: str | x509.GeneralName,
+        *alt_names: str | x509.GeneralName,
         common_names: Sequence[str] = (),
         begins: dt.timedelta = -_LEEWAY,
-        ends: dt.timedelta = _LIFE,
+        ends: dt.timedelta = _VALIDITY,
         usages: Sequence[x509.ObjectIdentifier] = FOR_CLIENTS,
     ) -> ClientCertificate:
         """Issue a certificate. String names are hostnames. `begins` and `ends` are relative to now."""
@@ -95,14 +95,14 @@ class ClientAuthority:
             .not_valid_before(now + begins)
             .not_valid_after(now + ends)
         )
-        if alternatives:
-            names = [x509.DNSName(each) if isinstance(each, str) else each for each in alternatives]
+        if alt_names:
+            names = [x509.DNSName(each) if isinstance(each, str) else each for each in alt_names]
             builder = builder.add_extension(x509.SubjectAlternativeName(names), critical=not common_names)
         if usages:
             builder = builder.add_extension(x509.ExtendedKeyUsage(usages), critical=False)
         certificate = builder.sign(self._key, hashes.SHA256())
         self._issued += 1
-        path = self._folder / f"{self._name}-{self._issued}.pem"
+        path = self._directory / f"{self._name}-{self._issued}.pem"
         path.write_bytes(certificate.public_bytes(serialization.Encoding.PEM))
         _write_key(path.with_suffix(".key"), key)
         return ClientCertificate(path, path.with_suffix(".key"), certificate.public_bytes(serialization.Encoding.DER))
@@ -114,12 +114,12 @@ def _write_key(path: Path, key: ec.EllipticCurvePrivateKey) -> None:
     )
 
 
-def _authority(
-    called: str = "Authority of the tests", signed_by: str | None = None
+def _create_ca(
+    common_name: str = "Authority of the tests", signed_by: str | None = None
 ) -> tuple[ec.EllipticCurvePrivateKey, x509.Certificate]:
     key = ec.generate_private_key(ec.SECP256R1())
     root_key = key if signed_by is None else ec.generate_private_key(ec.SECP256R1())
-    name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, called)])
+    name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, common_name)])
     usage = x509.KeyUsage(
         digital_signature=True,
         content_commitment=False,
@@ -152,7 +152,7 @@ def _builder(subject: x509.Name, issuer: x509.Name, key: ec.EllipticCurvePrivate
         .public_key(key.public_key())
         .serial_number(x509.random_serial_number())
         .not_valid_before(now - _LEEWAY)
-        .not_valid_after(now + _LIFE)
+        .not_valid_after(now + _VALIDITY)
     )
 
 

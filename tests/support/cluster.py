@@ -26,17 +26,17 @@ import pytest
 from relay.store.db.database import Database
 from relay.store.db.migrate import migrate
 from relay.tools.embedded import EmbeddedServer
-from relay.tools.embedded.account import Runner, account_for, find_runner
-from relay.tools.embedded.credentials import OWNER, PORT, SUPERUSER, Credentials, read_credentials
-from relay.tools.embedded.files import place, read_or_none
-from relay.tools.embedded.layout import Layout
-from relay.tools.embedded.postgres.data_directory import publish, scratch_folder
-from relay.tools.embedded.postgres.postmaster import look_up, wait_until
+from relay.tools.embedded.account import ProgramRunner, account_for, find_runner
+from relay.tools.embedded.credentials import OWNER, PORT, SUPERUSER, DatabasePasswords, read_credentials
+from relay.tools.embedded.files import read_or_none, write_atomically
+from relay.tools.embedded.layout import ServerPaths
+from relay.tools.embedded.postgres.data_directory import create_staging_directory, publish
+from relay.tools.embedded.postgres.postmaster import read_process, wait_until
 from relay.tools.embedded.programs import find_programs
-from relay.tools.embedded.sockets import discard_sockets, prepare_sockets
-from tests.support.installation import NotInTime, children, eventually, kill
-from tests.support.postgres import throwaway_folder
-from tests.support.servers import DATABASE, Servers
+from relay.tools.embedded.sockets import prepare_socket_dir, remove_socket_dir
+from tests.support.installation import WaitTimeout, children, eventually, kill
+from tests.support.postgres import throwaway_directory
+from tests.support.servers import DATABASE, ServerGroup
 
 NAMES = ("r1", "r2", "r3")
 DEADLINE = 60.0
@@ -56,16 +56,16 @@ _TEMPLATE = "relay_template"
 _IPC_RMID = 0
 
 
-class Cluster(Servers):
+class Cluster(ServerGroup):
     """Three servers in one directory, of which `primary` accepts writes. Create it with `running_cluster`."""
 
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, directory: Path) -> None:
         self.primary = NAMES[0]
-        self._folder = folder
+        self._directory = directory
         self._programs = find_programs()
         self._servers: dict[str, EmbeddedServer] = {}
         self._frozen: dict[str, list[int]] = {}
-        self._numbers = count(1)
+        self._database_counter = count(1)
 
     @property
     def standbys(self) -> tuple[str, ...]:
@@ -111,15 +111,15 @@ class Cluster(Servers):
         conninfo = self._conninfo(name, [other for other in NAMES if other != name])
         renamed = conninfo.replace(f"application_name={name}", f"application_name={to}")
         await self.alter_system(on=name, primary_conninfo=renamed)
-        await self.streams(to)
+        await self.wait_until_streaming(to)
 
-    async def part(self, *names: str) -> None:
+    async def disconnect(self, *names: str) -> None:
         """Stop replication to these standbys, as in a network partition, until `reconnect`."""
         for name in names:
             await self.alter_system(on=name, primary_conninfo="")
-            await self._is_cut_off(name)
+            await self._wait_until_disconnected(name)
 
-    async def join(self, *names: str) -> None:
+    async def reconnect(self, *names: str) -> None:
         """Make these standbys follow the current primary again."""
         for name in names:
             await self.alter_system(on=name, primary_conninfo=None)
@@ -129,7 +129,7 @@ class Cluster(Servers):
     def freeze(self, *names: str) -> None:
         """Suspend these servers, by default the standbys. Their connections stay open but unresponsive."""
         for name in names or self.standbys:
-            self._frozen[name] = self._stop_in_its_tracks(name)
+            self._frozen[name] = self._suspend(name)
 
     def thaw(self, *names: str) -> None:
         """Resume these servers, by default all. Servers that are not frozen are ignored."""
@@ -141,7 +141,7 @@ class Cluster(Servers):
 
     def kill(self, name: str) -> None:
         """Kill all of a server's processes at once, as in a power loss. Its data directory remains."""
-        for pid in self._stop_in_its_tracks(name):
+        for pid in self._suspend(name):
             kill(pid, signal.SIGKILL)
         self._frozen.pop(name, None)
         server = self._servers.pop(name)
@@ -151,15 +151,15 @@ class Cluster(Servers):
     def destroy(self, name: str) -> None:
         """Kill a server if it is running, and discard its data directory."""
         cluster = self._layout(name).cluster
-        segment = _shared_memory(cluster)
+        segment = _shared_memory_id(cluster)
         if name in self._servers:
             self.kill(name)
-        cluster.rename(self._lost(name))  # Renaming is instant, unlike deleting.
+        cluster.rename(self._discarded_path(name))  # Renaming is instant, unlike deleting.
         ctypes.CDLL(None).shmctl(segment, _IPC_RMID, None)  # No restart in this directory will free the segment.
 
     async def start(self, name: str) -> None:
         """Restart a killed server, as a standby unless it is the primary."""
-        server = EmbeddedServer(self._folder, name, settings=self._settings(name))
+        server = EmbeddedServer(self._directory, name, settings=self._settings(name))
         await asyncio.to_thread(server.start)
         self._servers[name] = server
 
@@ -168,28 +168,28 @@ class Cluster(Servers):
         assert name != self.primary
         if self._layout(name).cluster.exists():
             self.destroy(name)
-        await asyncio.to_thread(shutil.rmtree, self._lost(name), ignore_errors=True)
-        await self._has_slot(name)
-        await asyncio.to_thread(self._copy_of_the_primary, name)
+        await asyncio.to_thread(shutil.rmtree, self._discarded_path(name), ignore_errors=True)
+        await self._ensure_slot(name)
+        await asyncio.to_thread(self._take_base_backup, name)
         await self.start(name)
-        await self.streams(name)
+        await self.wait_until_streaming(name)
 
-    async def streams(self, *names: str) -> None:
+    async def wait_until_streaming(self, *names: str) -> None:
         """Wait until these standbys, by default both, stream and have replayed the primary's current WAL.
 
-        Raises `NotInTime`.
+        Raises `WaitTimeout`.
         """
-        wanted = sorted(names or self.standbys)
+        expected = sorted(names or self.standbys)
         reached = await self.value(self.primary, "select pg_current_wal_flush_lsn()::text")
         query = (
             "select array_agg(application_name order by application_name) from pg_stat_replication"
             " where state = 'streaming' and replay_lsn >= $1::text::pg_lsn and application_name = any($2)"
         )
 
-        async def all_of_them() -> bool:
-            return bool(await self.value(self.primary, query, reached, wanted) == wanted)
+        async def all_streaming() -> bool:
+            return bool(await self.value(self.primary, query, reached, expected) == expected)
 
-        await eventually(all_of_them, DEADLINE, f"{wanted} stream from {self.primary}")
+        await eventually(all_streaming, DEADLINE, f"{expected} stream from {self.primary}")
 
     async def promote_furthest(self) -> str:
         """Promote the standby that has received the most WAL, and return its name.
@@ -201,17 +201,17 @@ class Cluster(Servers):
         assert lost not in self.alive or lost in self._frozen, (
             "the old primary is still running, which would cause a split brain"
         )
-        received = {name: await self._received(name) for name in self.standbys if name in self.alive}
+        received = {name: await self._received_lsn(name) for name in self.standbys if name in self.alive}
         chosen = max(received, key=lambda name: received[name])
         await self.fetch(chosen, "select pg_promote(true, 60)")
         self.primary = chosen
         others = [name for name in received if name != chosen]
         for other in others:
-            await self._has_slot(other)
+            await self._ensure_slot(other)
             if lost in self._frozen:  # A standby that tries the frozen server first would hang forever.
                 await self.alter_system(on=other, primary_conninfo=self._conninfo(other, [chosen]))
         if others:
-            await self.streams(*others)
+            await self.wait_until_streaming(*others)
         return chosen
 
     async def heal(self) -> None:
@@ -226,7 +226,7 @@ class Cluster(Servers):
         for name in self.standbys:
             if name not in self.alive:
                 await self.rebuild(name)
-        await self.streams()
+        await self.wait_until_streaming()
         await self.fetch(self.primary, f"alter role {OWNER} reset all")
 
     # ---- Databases ----
@@ -243,14 +243,14 @@ class Cluster(Servers):
 
     async def create_database(self) -> str:
         """Create a migrated database that lasts as long as the cluster, and return its name."""
-        name = f"relay_{next(self._numbers)}"
+        name = f"relay_{next(self._database_counter)}"
         await self.fetch(self.primary, f"create database {name} template {_TEMPLATE} owner {OWNER}")
-        await self.streams()
+        await self.wait_until_streaming()
         return name
 
     # ---- Setup and teardown ----
 
-    async def begin(self) -> None:
+    async def set_up(self) -> None:
         """Create the three servers and the template database."""
         await self.start(self.primary)
         self.kill(self.primary)
@@ -264,30 +264,30 @@ class Cluster(Servers):
         finally:
             await database.close()
 
-    def end(self) -> None:
+    def tear_down(self) -> None:
         """Kill all servers. The caller removes the directory."""
         self.thaw()
         for name in NAMES:
             if self._layout(name).cluster.exists():
-                shutil.rmtree(self._lost(name), ignore_errors=True)
+                shutil.rmtree(self._discarded_path(name), ignore_errors=True)
                 self.destroy(name)
-            discard_sockets(self._sockets(name))
+            remove_socket_dir(self._sockets(name))
 
     # ---- Internals ----
 
-    def _layout(self, name: str) -> Layout:
-        return Layout(self._folder, name)
+    def _layout(self, name: str) -> ServerPaths:
+        return ServerPaths(self._directory, name)
 
-    def _lost(self, name: str) -> Path:
+    def _discarded_path(self, name: str) -> Path:
         """Return the path to which a destroyed server's data directory is moved."""
         return self._layout(name).home / f"{name}.lost"
 
     def _sockets(self, name: str) -> Path:
         layout = self._layout(name)
-        return prepare_sockets(layout, account_for(layout.cluster))
+        return prepare_socket_dir(layout, account_for(layout.cluster))
 
     @property
-    def _credentials(self) -> Credentials:
+    def _credentials(self) -> DatabasePasswords:
         credentials = read_credentials(self._layout(NAMES[0]).credentials)
         assert credentials is not None, "the first server has not created the shared credentials"
         return credentials
@@ -304,42 +304,42 @@ class Cluster(Servers):
             "primary_conninfo": self._conninfo(name, others),
         }
 
-    def _conninfo(self, name: str, of: list[str]) -> str:
-        hosts = ",".join(str(self._sockets(other)) for other in of)
+    def _conninfo(self, name: str, upstreams: list[str]) -> str:
+        hosts = ",".join(str(self._sockets(other)) for other in upstreams)
         return (
             f"host={hosts} port={PORT} user={SUPERUSER} password={self._credentials.superuser.expose()}"
             f" application_name={name} target_session_attrs=read-write"
         )
 
-    def _runner(self, layout: Layout) -> Runner:
+    def _runner(self, layout: ServerPaths) -> ProgramRunner:
         account = account_for(layout.cluster)
-        probe = scratch_folder(layout, account)
-        place(probe / "postgresql.conf", "", owner=account.gift)
+        probe = create_staging_directory(layout, account)
+        write_atomically(probe / "postgresql.conf", "", owner=account.chown_ids)
         try:
             return find_runner(account, self._programs, probe)
         finally:
             shutil.rmtree(probe)
 
-    def _copy_of_the_primary(self, name: str) -> None:
+    def _take_base_backup(self, name: str) -> None:
         layout = self._layout(name)
         runner = self._runner(layout)
-        folder = scratch_folder(layout, runner.account)
+        directory = create_staging_directory(layout, runner.account)
         runner.run(
             "pg_basebackup",
             f"--dbname={self._conninfo(name, [self.primary])}",
-            f"--pgdata={folder}",
+            f"--pgdata={directory}",
             f"--slot={name}",
             "--wal-method=stream",
             "--checkpoint=fast",
             "--no-sync",
             "--no-manifest",
-            seconds=BASE_BACKUP_SECONDS,
+            timeout=BASE_BACKUP_SECONDS,
         )
-        place(folder / "standby.signal", "", owner=runner.account.gift)
-        place(folder / "postgresql.auto.conf", "", owner=runner.account.gift)
-        publish(folder, layout)
+        write_atomically(directory / "standby.signal", "", owner=runner.account.chown_ids)
+        write_atomically(directory / "postgresql.auto.conf", "", owner=runner.account.chown_ids)
+        publish(directory, layout)
 
-    async def _has_slot(self, name: str) -> None:
+    async def _ensure_slot(self, name: str) -> None:
         """Ensure that the primary has a slot for the standby, and that a dead standby no longer holds it."""
         exists = "select from pg_replication_slots where slot_name = $1"
         if not await self.fetch(self.primary, exists, name):
@@ -351,21 +351,21 @@ class Cluster(Servers):
         if name not in self.alive:
             await eventually(free, DEADLINE, f"the primary released the slot of {name}")
 
-    async def _received(self, name: str) -> int:
+    async def _received_lsn(self, name: str) -> int:
         """Wait until a standby has lost its primary, and return its last WAL position."""
-        await self._is_cut_off(name)
+        await self._wait_until_disconnected(name)
         reached = "select greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) - '0/0'::pg_lsn"
         return int(await self.value(name, reached))
 
-    async def _is_cut_off(self, name: str) -> None:
+    async def _wait_until_disconnected(self, name: str) -> None:
         receiver = "select from pg_stat_wal_receiver where status = 'streaming'"
 
-        async def cut_off() -> bool:
+        async def disconnected() -> bool:
             return not await self.fetch(name, receiver)
 
-        await eventually(cut_off, DEADLINE, f"{name} stopped receiving WAL")
+        await eventually(disconnected, DEADLINE, f"{name} stopped receiving WAL")
 
-    def _stop_in_its_tracks(self, name: str) -> list[int]:
+    def _suspend(self, name: str) -> list[int]:
         """Suspend a server and return its process ids. The postmaster goes first, so that it forks no more children."""
         if name in self._frozen:
             return self._frozen[name]
@@ -379,20 +379,20 @@ class Cluster(Servers):
 def _stop(pids: list[int]) -> None:
     for pid in pids:
         kill(pid, signal.SIGSTOP)
-    if not wait_until(lambda: not any(map(_goes_on, pids)), DEADLINE):
-        raise NotInTime(f"timed out after {DEADLINE:g} s waiting for processes {pids} to stop")
+    if not wait_until(lambda: not any(map(_is_running, pids)), DEADLINE):
+        raise WaitTimeout(f"timed out after {DEADLINE:g} s waiting for processes {pids} to stop")
 
 
-def _goes_on(pid: int) -> bool:
+def _is_running(pid: int) -> bool:
     """Return whether a process exists and is neither stopped nor a zombie."""
-    if look_up(pid) is None:
+    if read_process(pid) is None:
         return False
     with contextlib.suppress(OSError):
         return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] not in "TtZX"
     return False
 
 
-def _shared_memory(cluster: Path) -> int:
+def _shared_memory_id(cluster: Path) -> int:
     """Return the id of the shared memory segment that marks a data directory as in use, or -1 if unknown."""
     lines = (read_or_none(cluster / "postmaster.pid") or "").splitlines() + [""] * 7
     _, _, number = lines[6].strip().rpartition(" ")
@@ -400,21 +400,21 @@ def _shared_memory(cluster: Path) -> int:
 
 
 @contextmanager
-def three_servers() -> Iterator[Cluster]:
+def running_cluster() -> Iterator[Cluster]:
     """Run a cluster in a temporary directory, and remove it on exit."""
-    with throwaway_folder() as folder:
-        cluster = Cluster(folder)
+    with throwaway_directory() as directory:
+        cluster = Cluster(directory)
         try:
-            asyncio.run(cluster.begin())
+            asyncio.run(cluster.set_up())
             yield cluster
         finally:
-            cluster.end()
+            cluster.tear_down()
 
 
 @pytest.fixture(scope="session")
 def session_cluster() -> Iterator[Cluster]:
     """The cluster that the whole session shares. Tests use the `cluster` fixture instead."""
-    with three_servers() as cluster:
+    with running_cluster() as cluster:
         yield cluster
 
 

@@ -23,22 +23,22 @@ class Collector:
         self.resources: list[dict[str, Any]] = []
         self.bodies: list[bytes] = []
         self.requests: list[tuple[str, str]] = []
-        self._came = threading.Condition()
-        self._over = threading.Event()
+        self._changed = threading.Condition()
+        self._closed = threading.Event()
         collector = self
 
         class Handler(BaseHTTPRequestHandler):
             def do_POST(self) -> None:
                 body = self.rfile.read(int(self.headers["Content-Length"]))
-                collector.take(self.path, self.headers["Content-Type"], body)
+                collector.record(self.path, self.headers["Content-Type"], body)
                 if silent:
-                    collector.wait_for_end()
+                    collector.wait_until_closed()
                     return
-                answer = ExportTraceServiceResponse().SerializeToString()
+                response = ExportTraceServiceResponse().SerializeToString()
                 self.send_response(collector.status)
-                self.send_header("Content-Length", str(len(answer)))
+                self.send_header("Content-Length", str(len(response)))
                 self.end_headers()
-                self.wfile.write(answer)
+                self.wfile.write(response)
 
             def log_message(self, *_: object) -> None:
                 return
@@ -58,17 +58,17 @@ class Collector:
     def __exit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
-        self._over.set()
+        self._closed.set()
         self._server.shutdown()
         self._serving.join()
         self._server.server_close()
 
-    def wait_for_end(self) -> None:
-        self._over.wait()
+    def wait_until_closed(self) -> None:
+        self._closed.wait()
 
-    def take(self, path: str, content_type: str, body: bytes) -> None:
+    def record(self, path: str, content_type: str, body: bytes) -> None:
         request = ExportTraceServiceRequest.FromString(body)
-        with self._came:
+        with self._changed:
             self.requests.append((path, content_type))
             self.bodies.append(body)
             if self.status == 200:
@@ -76,21 +76,21 @@ class Collector:
                     self.resources.append(attributes(each.resource))
                     for scope in each.scope_spans:
                         self.spans += scope.spans
-            self._came.notify_all()
+            self._changed.notify_all()
 
-    def until(self, count: int, within: float = 60.0) -> list[Span]:
+    def wait_for_spans(self, count: int, timeout: float = 60.0) -> list[Span]:
         """Wait for `count` spans, and return all spans received."""
-        with self._came:
-            came = self._came.wait_for(lambda: len(self.spans) >= count, within)
-            assert came, f"received {len(self.spans)} of {count} spans: {[span.name for span in self.spans]}"
+        with self._changed:
+            arrived = self._changed.wait_for(lambda: len(self.spans) >= count, timeout)
+            assert arrived, f"received {len(self.spans)} of {count} spans: {[span.name for span in self.spans]}"
             return list(self.spans)
 
-    def until_asked(self, within: float = 60.0) -> None:
+    def wait_for_request(self, timeout: float = 60.0) -> None:
         """Wait for any request, whether or not it was accepted."""
-        with self._came:
-            assert self._came.wait_for(lambda: bool(self.requests), within), "the collector received no request"
+        with self._changed:
+            assert self._changed.wait_for(lambda: bool(self.requests), timeout), "the collector received no request"
 
 
-def attributes(of: Any) -> dict[str, Any]:
+def attributes(item: Any) -> dict[str, Any]:
     """Return the attributes of a span or resource as plain values."""
-    return {each.key: getattr(each.value, each.value.WhichOneof("value")) for each in of.attributes}
+    return {each.key: getattr(each.value, each.value.WhichOneof("value")) for each in item.attributes}

@@ -23,10 +23,10 @@ from tests.docs.tree import ROOT
 PROGRAMS = Path(sysconfig.get_path("scripts"))
 COMPOSE = (PROGRAMS / "docker-compose", "--env-file", os.devnull)  # Ignore the developer's .env file.
 HADOLINT = PROGRAMS / "hadolint"
-ASK_SECONDS = 30.0
+TIMEOUT_SECONDS = 30.0
 
 
-def ask(*command: str | Path, **environment: str) -> subprocess.CompletedProcess[str]:
+def run_tool(*command: str | Path, **environment: str) -> subprocess.CompletedProcess[str]:
     """Run a read-only command in the project root."""
     return subprocess.run(
         command,
@@ -34,21 +34,21 @@ def ask(*command: str | Path, **environment: str) -> subprocess.CompletedProcess
         env={"PATH": os.defpath, "HOME": tempfile.gettempdir(), **environment},
         capture_output=True,
         text=True,
-        timeout=ASK_SECONDS,
+        timeout=TIMEOUT_SECONDS,
         check=False,
     )
 
 
 def compose(**environment: str) -> dict[str, Any]:
     """Return the Compose configuration, resolved with these variables. Raise `AssertionError` if it is invalid."""
-    told = ask(*COMPOSE, "config", "--format", "json", **environment)
-    assert (told.returncode, told.stderr) == (0, "")
-    document: dict[str, Any] = json.loads(told.stdout)
+    result = run_tool(*COMPOSE, "config", "--format", "json", **environment)
+    assert (result.returncode, result.stderr) == (0, "")
+    document: dict[str, Any] = json.loads(result.stdout)
     return document
 
 
 @dataclass(frozen=True, slots=True)
-class Stage:
+class BuildStage:
     """A Dockerfile stage, including the settings that it inherits. `steps` are not inherited."""
 
     environment: Mapping[str, str] = field(default_factory=dict)
@@ -59,22 +59,22 @@ class Stage:
     steps: tuple[tuple[str, str], ...] = ()
 
 
-def dockerfile() -> dict[str, Stage]:
+def dockerfile() -> dict[str, BuildStage]:
     """Return the Dockerfile's stages by name."""
-    stages: dict[str, Stage] = {}
+    stages: dict[str, BuildStage] = {}
     name = ""
     text = re.sub(r"^#.*\n", "", (ROOT / "Dockerfile").read_text(), flags=re.MULTILINE).replace("\\\n", " ")
     for line in filter(None, map(str.strip, text.splitlines())):
         instruction, _, rest = line.partition(" ")
         if instruction == "FROM":
             base, _, name = rest.partition(" AS ")
-            stages[name] = replace(stages.get(base, Stage()), steps=())
+            stages[name] = replace(stages.get(base, BuildStage()), steps=())
         elif instruction != "ARG":
-            stages[name] = _with(stages[name], instruction, rest.strip())
+            stages[name] = _apply_instruction(stages[name], instruction, rest.strip())
     return stages
 
 
-def _with(stage: Stage, instruction: str, rest: str) -> Stage:
+def _apply_instruction(stage: BuildStage, instruction: str, rest: str) -> BuildStage:
     match instruction:
         case "ENV":
             pairs = dict(word.split("=", 1) for word in shlex.split(rest))

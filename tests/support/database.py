@@ -19,16 +19,22 @@ import pytest
 
 from relay.store.db.database import Database
 from relay.store.db.migrate import migrate
-from tests.support.postgres import RELAXED, throwaway_server
+from tests.support.postgres import NON_DURABLE, throwaway_server
 from tests.support.run import is_in_memory
 
 # Autovacuum runs at unpredictable times and changes query plans and buffer counts. Tests that need a vacuum or
 # statistics run them explicitly.
-_SETTINGS = {**RELAXED, "autovacuum": "off", "max_connections": "200", "min_wal_size": "32MB", "max_wal_size": "192MB"}
+_SETTINGS = {
+    **NON_DURABLE,
+    "autovacuum": "off",
+    "max_connections": "200",
+    "min_wal_size": "32MB",
+    "max_wal_size": "192MB",
+}
 TEMPLATE = "relay_template"
 """The migrated database that tests clone."""
 
-_numbers = count(1)
+_database_counter = count(1)
 _migrated_on: dict[Server, date] = {}
 
 
@@ -67,7 +73,7 @@ class Server:
     @asynccontextmanager
     async def copy_of(self, template: str) -> AsyncIterator[str]:
         """Yield the DSN of a clone, and drop the clone on exit."""
-        name = f"relay_test_{os.getpid()}_{next(_numbers)}"
+        name = f"relay_test_{os.getpid()}_{next(_database_counter)}"
         dsn = await self.clone(template, name)
         try:
             yield dsn
@@ -87,11 +93,11 @@ def database_server() -> Iterator[Server]:
 
 
 def _with_template(server: Server) -> Iterator[Server]:
-    asyncio.run(_have_todays_template(server))
+    asyncio.run(_ensure_current_template(server))
     yield server
 
 
-async def _have_todays_template(server: Server) -> None:
+async def _ensure_current_template(server: Server) -> None:
     """Rebuild the template after midnight, because migrations create the partitions around the current day."""
     today = datetime.now(UTC).date()
     if _migrated_on.get(server) != today:
@@ -112,7 +118,7 @@ async def _migrate(dsn: str) -> None:
 @pytest.fixture
 async def database_dsn(database_server: Server) -> AsyncIterator[str]:
     """The DSN of a fresh, migrated database."""
-    await _have_todays_template(database_server)
+    await _ensure_current_template(database_server)
     async with database_server.copy_of(TEMPLATE) as dsn:
         yield dsn
 

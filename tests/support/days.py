@@ -8,7 +8,7 @@ from uuid import UUID
 from relay.domain import ids
 from relay.store.db.database import Database
 
-DROP_DAYS_TO_COME = """
+DROP_FUTURE_PARTITIONS = """
 do $$ declare child regclass; begin
     for child in select inhrelid::regclass from pg_inherits
                  where inhparent in ('journal'::regclass, 'delivery_attempts'::regclass)
@@ -19,7 +19,7 @@ do $$ declare child regclass; begin
 end $$
 """
 
-_MAKE_DAY = """
+_CREATE_PARTITION = """
 do $$ begin
     if to_regclass('{parent}_{day:%Y%m%d}') is null then
         create table {parent}_{day:%Y%m%d} partition of {parent}
@@ -62,24 +62,24 @@ where $4::interval is not null and $2::date is not null and delivery_id = any (a
 """
 
 
-async def age(database: Database, receipts: list[UUID], days: int) -> list[UUID]:
+async def backdate(database: Database, receipts: list[UUID], days: int) -> list[UUID]:
     """Move events and their related rows `days` days into the past, and return their new receipt ids.
 
     All events must be from the same day.
     """
     (day,) = {ids.day_of(each) for each in receipts}
-    then = day - timedelta(days=days)
-    await make_day(database, "journal", then)
+    target_day = day - timedelta(days=days)
+    await create_partition(database, "journal", target_day)
     aged = [UUID(int=each.int - (days * 86_400_000 << 80)) for each in receipts]
     async with database.transaction() as connection:
         for receipt, old in zip(receipts, aged, strict=True):
-            moved = ([receipt], then, str(old)[:13], timedelta(days=days))
+            moved = ([receipt], target_day, str(old)[:13], timedelta(days=days))
             for statement in (_AGE, _AGE_GENERATIONS, _AGE_DELIVERIES, _AGE_RECEIPTS, _AGE_KEYS):
                 await connection.execute(statement, *moved)
     return aged
 
 
-async def make_day(database: Database, parent: str, day: date) -> None:
+async def create_partition(database: Database, parent: str, day: date) -> None:
     """Create a day's partition if it does not exist."""
     async with database.connection() as connection:
-        await connection.execute(_MAKE_DAY.format(parent=parent, day=day, next=day + timedelta(days=1)))
+        await connection.execute(_CREATE_PARTITION.format(parent=parent, day=day, next=day + timedelta(days=1)))

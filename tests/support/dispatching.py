@@ -17,53 +17,61 @@ from uuid import UUID
 import asyncpg
 
 from relay.broker import Broker
-from relay.dispatcher import ClaimTuning, Directory, Dispatcher, Fleet, Flight, Stores, Tuning
+from relay.dispatcher import (
+    BrokerDependencies,
+    ClaimConfig,
+    Dispatcher,
+    DispatcherConfig,
+    DispatcherStores,
+    EndpointCache,
+    InFlightDelivery,
+)
 from relay.domain import ids
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.backoff import DEFAULT, RetryPolicy
 from relay.domain.egress.policy import EgressPolicy
 from relay.domain.endpoints.config import Destination, EndpointConfig, SignatureProfile
 from relay.domain.events.envelope import Envelope
-from relay.domain.runtime import Ambient
-from relay.domain.telemetry.events import Happening, Listener, LoopSucceeded
+from relay.domain.runtime import Runtime
+from relay.domain.telemetry.events import Listener, LoopSucceeded, TelemetryEvent
 from relay.net import HttpSender, ResolverLimits, SendLimits
-from relay.store.db.database import Commits, Database
+from relay.store.db.database import CommitMode, Database
 from relay.store.encryption.vault import Vault, new_key
-from relay.store.endpoints.config import Destinations, Endpoints
-from relay.store.history.receipts import DeliveryView, Receipts, ReceiptView
-from relay.store.history.signal_rollup import SignalDays
-from relay.store.history.signals import Signals
-from relay.store.journal.append import Addition, Journal
-from relay.store.maintenance.health import Health
+from relay.store.endpoints.config import Destinations, EndpointStore
+from relay.store.history.receipts import DeliveryView, ReceiptReader, ReceiptView
+from relay.store.history.signal_rollup import SignalRollup
+from relay.store.history.signals import SignalStore
+from relay.store.journal.append import Journal, NewEvent
+from relay.store.maintenance.health import HealthStore
 from relay.store.maintenance.retention import Retention
-from relay.store.queue.acks import Acks
-from relay.store.queue.announcements import Announcing
-from relay.store.queue.deliveries import DEFAULT_GATES, Gates, Queue
+from relay.store.queue.acks import AckStore
+from relay.store.queue.announcements import PublisherElection
+from relay.store.queue.deliveries import DEFAULT_LIMITS, Queue, QueueLimits
 from relay.store.queue.wakeups import WakeupListener, WakeupSender
-from relay.transports.base import Platforms, Prepared
-from relay.transports.registry import prepare, transport_of
+from relay.transports.base import Platforms, PreparedDestination
+from relay.transports.registry import prepare, transport_for_url
 from tests.support.deliveries import PAYLOAD, new_id
 from tests.support.scripted_dns import scripted_resolver
-from tests.support.world import Ear, real_ambient
+from tests.support.world import EventRecorder, real_runtime
 
 TENANT = "acct_default"
 SECRET = "whsec_" + "A" * 43 + "="
-OPEN = EgressPolicy(allow_private=True, require_https=False, allowed_ports=None)
+PERMISSIVE_POLICY = EgressPolicy(allow_private=True, require_https=False, allowed_ports=None)
 DEFAULT_PLATFORMS = Platforms()
-PATIENT_SECONDS = 40.0
+LONG_TIMEOUT_SECONDS = 40.0
 """Send timeout that is longer than any test waits, even on a slow machine, and shorter than the lease. A request that a
 test holds open therefore stays in flight.
 """
-PATIENT = SendLimits(
-    connect_seconds=PATIENT_SECONDS,
-    silence_seconds=PATIENT_SECONDS,
+LONG_TIMEOUTS = SendLimits(
+    connect_seconds=LONG_TIMEOUT_SECONDS,
+    silence_seconds=LONG_TIMEOUT_SECONDS,
     stall_seconds=math.inf,
-    resolver=ResolverLimits(answer_seconds=PATIENT_SECONDS),
+    resolver=ResolverLimits(timeout_seconds=LONG_TIMEOUT_SECONDS),
 )
 DEADLINE = 30.0
 RETRY = replace(DEFAULT, base_seconds=0.05, max_seconds=0.1, jitter=0.0)
-TUNING = Tuning(
-    claim=ClaimTuning(batch=100, lease_seconds=60.0, poll_seconds=0.5),
+TUNING = DispatcherConfig(
+    claim=ClaimConfig(batch=100, lease_seconds=60.0, poll_seconds=0.5),
     concurrency=32,
     max_payload_bytes=1 << 20,
     heartbeat_seconds=5.0,
@@ -71,7 +79,7 @@ TUNING = Tuning(
 )
 
 
-class House:
+class DispatchHarness:
     """A database with helpers to create endpoints and events, run dispatchers, and inspect the results.
 
     Without `housekeeping`, its dispatchers do not maintain partitions, prune, roll up statistics or measure the queue.
@@ -82,10 +90,10 @@ class House:
         self.dsn = dsn
         self.database = database
         self.vault = Vault([new_key()])
-        self.endpoints = Endpoints(database, self.vault)
-        self.receipts = Receipts(database)
+        self.endpoints = EndpointStore(database, self.vault)
+        self.receipts = ReceiptReader(database)
         self.queue = Queue(database, database)
-        self.ear = Ear()
+        self.recorder = EventRecorder()
 
     async def endpoint(self, url: str, **config: Any) -> UUID:
         """Create an endpoint in the default tenant, and mark it as having responded before.
@@ -95,27 +103,27 @@ class House:
         secret = config.pop("secret", SECRET)
         rate = {"rate_per_second": 100_000, "burst": 100_000}
         fields = {"name": f"n-{os.urandom(4).hex()}", "url": url, **rate, **config}
-        made = await self.endpoints.create(
+        created = await self.endpoints.create(
             TENANT, new_id(), EndpointConfig(**fields), secret_id=new_id(), secret=Secret(secret)
         )
-        await self.execute("update endpoint_state set answered_at = now() where endpoint_id = $1", made.id)
-        return made.id
+        await self.execute("update endpoint_state set answered_at = now() where endpoint_id = $1", created.id)
+        return created.id
 
     async def event(self, *endpoints: UUID, payload: bytes = PAYLOAD) -> UUID:
         """Append one event for these endpoints, wake the dispatchers, and return the receipt id."""
         return (await self.events(1, *endpoints, payload=payload))[0]
 
-    async def events(self, number: int, *endpoints: UUID, payload: bytes = PAYLOAD) -> list[UUID]:
+    async def events(self, count: int, *endpoints: UUID, payload: bytes = PAYLOAD) -> list[UUID]:
         """Append several events in one transaction, wake the dispatchers, and return the receipt ids."""
-        receipts = await self.append(self.database, number, *endpoints, payload=payload)
+        receipts = await self.append(self.database, count, *endpoints, payload=payload)
         await WakeupSender(self.database).send()
         return receipts
 
-    async def append(self, over: Database, number: int, *endpoints: UUID, payload: bytes = PAYLOAD) -> list[UUID]:
+    async def append(self, database: Database, count: int, *endpoints: UUID, payload: bytes = PAYLOAD) -> list[UUID]:
         """Append events through the given pool, without waking the dispatchers."""
         snapshot = await self.endpoints.snapshot()
-        group = [_addition(endpoints, payload, snapshot.partitions[TENANT]) for _ in range(number)]
-        await Journal(over, key_retention_seconds=60).append(snapshot.versions, group)
+        group = [_addition(endpoints, payload, snapshot.partitions[TENANT]) for _ in range(count)]
+        await Journal(database, key_retention_seconds=60).append(snapshot.versions, group)
         return [addition.envelope.receipt_id for addition in group]
 
     async def receipt(self, receipt: UUID) -> ReceiptView:
@@ -130,7 +138,7 @@ class House:
 
     async def chat(self, url: str, **config: Any) -> UUID:
         """Create a chat endpoint. Pass its token as `secret`."""
-        fields = {"transport": transport_of(url), "signature": SignatureProfile.NONE, **config}
+        fields = {"transport": transport_for_url(url), "signature": SignatureProfile.NONE, **config}
         return await self.endpoint(url, **fields)
 
     async def execute(self, sql: str, *arguments: object) -> None:
@@ -138,7 +146,7 @@ class House:
         async with self.database.connection() as connection:
             await connection.execute(sql, *arguments)
 
-    async def pass_time(self, seconds: float) -> None:
+    async def advance_time(self, seconds: float) -> None:
         """Simulate elapsed time for pending deliveries and blocked endpoints, and wake the dispatchers."""
         await self.execute(
             "update deliveries set due_at = due_at - $1::float8 * interval '1 second',"
@@ -153,7 +161,7 @@ class House:
         )
         await WakeupSender(self.database).send()
 
-    async def cut_connections(self, name: str) -> None:
+    async def terminate_connections(self, name: str) -> None:
         """Terminate every connection with this `application_name`."""
         connection = await asyncpg.connect(self.dsn)
         try:
@@ -166,57 +174,57 @@ class House:
     @asynccontextmanager
     async def dispatching(
         self,
-        tuning: Tuning = TUNING,
+        tuning: DispatcherConfig = TUNING,
         *,
-        policy: EgressPolicy = OPEN,
+        policy: EgressPolicy = PERMISSIVE_POLICY,
         platforms: Platforms | Callable[[Destination], Platforms] = DEFAULT_PLATFORMS,
         emit: Listener | None = None,
-        limits: SendLimits = PATIENT,
-        timeout_seconds: float = PATIENT_SECONDS,
+        limits: SendLimits = LONG_TIMEOUTS,
+        timeout_seconds: float = LONG_TIMEOUT_SECONDS,
         retry: RetryPolicy = RETRY,
-        ambient: Ambient | None = None,
-        gates: Gates = DEFAULT_GATES,
+        ambient: Runtime | None = None,
+        gates: QueueLimits = DEFAULT_LIMITS,
         broker: Broker | None = None,
-        within: float | None = None,
-    ) -> AsyncIterator[Running]:
+        database_timeout: float | None = None,
+    ) -> AsyncIterator[RunningDispatcher]:
         """Run a dispatcher inside the block, and stop it gracefully on exit.
 
         `database_timeout` limits its database calls. `platforms` is either one value or a function of the destination.
         `timeout_seconds` limits each send, unless the endpoint overrides it. Hostnames do not resolve unless `limits`
         names a scripted resolver.
         """
-        connecting = {} if within is None else {"connect_seconds": within}
-        listening = {} if within is None else {**connecting, "answer_seconds": within}
-        measuring = {} if within is None else {"measuring_seconds": within}
-        pool = partial(Database.connect, self.dsn, within=within, **connecting)
-        claims = await pool(name="claims", size=1, commits=Commits.LAZY)
+        connecting = {} if database_timeout is None else {"connect_seconds": database_timeout}
+        listening = {} if database_timeout is None else {**connecting, "answer_seconds": database_timeout}
+        measuring = {} if database_timeout is None else {"measuring_seconds": database_timeout}
+        pool = partial(Database.connect, self.dsn, timeout=database_timeout, **connecting)
+        claims = await pool(name="claims", size=1, commits=CommitMode.LAZY)
         records = await pool(name="records", size=3)
         announces = await pool(name="announces", size=1)
-        world = ambient or real_ambient()
+        world = ambient or real_runtime()
         stop = asyncio.Event()
         destinations = Destinations(records, self.vault, default_retry=retry)
         with scripted_resolver(limits) as scripted:
             dispatcher = Dispatcher(
                 process=new_id(),
-                stores=Stores(
+                stores=DispatcherStores(
                     Queue(claims, records, gates),
-                    Acks(records),
-                    (Health if self.housekeeping else _HeartbeatsOnly)(records, **measuring),
+                    AckStore(records),
+                    (HealthStore if self.housekeeping else _HeartbeatsOnly)(records, **measuring),
                     Retention(records) if self.housekeeping else _Parked(),
-                    Signals(records),
-                    SignalDays(records) if self.housekeeping else _Parked(),
+                    SignalStore(records),
+                    SignalRollup(records) if self.housekeeping else _Parked(),
                     WakeupListener(self.dsn, name="wake-ups", quiet_seconds=tuning.quiet_seconds, **listening),
-                    None if broker is None else Fleet(broker, Announcing(announces, gates)),
+                    None if broker is None else BrokerDependencies(broker, PublisherElection(announces, gates)),
                 ),
-                directory=Directory(destinations, partial(_prepared, platforms, timeout_seconds)),
+                endpoint_cache=EndpointCache(destinations, partial(_prepare_destination, platforms, timeout_seconds)),
                 make_sender=partial(_sender, policy, scripted),
-                tuning=tuning,
-                ambient=world,
-                emit=emit or self.ear,
+                config=tuning,
+                runtime=world,
+                emit=emit or self.recorder,
             )
             task = asyncio.create_task(dispatcher.run(stop))
             try:
-                yield Running(stop, task)
+                yield RunningDispatcher(stop, task)
             finally:
                 stop.set()
                 await asyncio.wait_for(task, 30)
@@ -224,26 +232,26 @@ class House:
                 await records.close()
                 await announces.close()
 
-    async def until(self, holds: Callable[[], bool], within: float = DEADLINE) -> None:
+    async def until(self, condition: Callable[[], bool], timeout: float = DEADLINE) -> None:
         """Wait until the condition is true, checking after each telemetry event. Raises `TimeoutError`."""
-        await self.ear.until(holds, within)
+        await self.recorder.until(condition, timeout)
 
-    async def more_rounds(self, loop, count):
+    async def wait_for_rounds(self, loop, count):
         """Return once a loop has succeeded `count` more times."""
 
         def rounds():
-            return sum(each.loop is loop for each in self.heard(LoopSucceeded))
+            return sum(each.loop is loop for each in self.emitted(LoopSucceeded))
 
-        wanted = rounds() + count
-        await self.until(lambda: rounds() >= wanted)
+        target = rounds() + count
+        await self.until(lambda: rounds() >= target)
 
-    def heard(self, kind: type[Happening]) -> list[Any]:
+    def emitted(self, kind: type[TelemetryEvent]) -> list[Any]:
         """Return the telemetry events of one type that were emitted so far."""
-        return self.ear.of(kind)
+        return self.recorder.of_type(kind)
 
 
 @dataclass(frozen=True, slots=True)
-class Running:
+class RunningDispatcher:
     """A running dispatcher. To stop it, set `stop` and await `task`."""
 
     stop: asyncio.Event
@@ -261,7 +269,7 @@ class _Parked:
         return _park
 
 
-class _HeartbeatsOnly(Health):
+class _HeartbeatsOnly(HealthStore):
     """Writes heartbeats, and parks the maintainer and the reporter."""
 
     ensure_partitions = _park
@@ -271,18 +279,18 @@ class _HeartbeatsOnly(Health):
         yield await _park()
 
 
-def _prepared(
+def _prepare_destination(
     platforms: Platforms | Callable[[Destination], Platforms], timeout_seconds: float, destination: Destination
-) -> Prepared:
+) -> PreparedDestination:
     chosen = platforms if isinstance(platforms, Platforms) else platforms(destination)
     return prepare(destination, user_agent="Relay/test", timeout_seconds=timeout_seconds, platforms=chosen)
 
 
-def _sender(policy: EgressPolicy, limits: SendLimits, deliver: Any) -> HttpSender[Flight]:
-    return HttpSender(policy=policy, limits=limits, clock=time.monotonic, deliver=deliver)
+def _sender(policy: EgressPolicy, limits: SendLimits, deliver: Any) -> HttpSender[InFlightDelivery]:
+    return HttpSender(policy=policy, limits=limits, clock=time.monotonic, on_results=deliver)
 
 
-def _addition(endpoints: tuple[UUID, ...], payload: bytes, partition: int) -> Addition:
+def _addition(endpoints: tuple[UUID, ...], payload: bytes, partition: int) -> NewEvent:
     receipt = new_id()
     envelope = Envelope(
         receipt_id=receipt,
@@ -291,10 +299,10 @@ def _addition(endpoints: tuple[UUID, ...], payload: bytes, partition: int) -> Ad
         schema=None,
         tenant=TENANT,
         source="anonymous",
-        received_at=real_ambient().now(),
+        received_at=real_runtime().now(),
         content_type="application/json",
         payload=payload,
         payload_sha256=hashlib.sha256(payload).digest(),
     )
     fan_out = tuple((ids.delivery_id(receipt, os.urandom(ids.SIBLING_BYTES)), endpoint) for endpoint in endpoints)
-    return Addition(envelope, partition, None, fan_out)
+    return NewEvent(envelope, partition, None, fan_out)

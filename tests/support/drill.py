@@ -14,17 +14,17 @@ from contextlib import asynccontextmanager
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from tests.support.installation import Installation, NotInTime, Service, api, eventually
-from tests.support.producer import Event, Producer, numbered
-from tests.support.programs import Programs
-from tests.support.prometheus import MISSED_SCRAPES, Alert, Pace, Prometheus, targets_of
+from tests.support.installation import Installation, Service, WaitTimeout, api, eventually
+from tests.support.producer import Event, Producer, numbered_events
+from tests.support.programs import PrometheusPrograms
+from tests.support.prometheus import MISSED_SCRAPES, Alert, Prometheus, RuleOverrides, scrape_targets
 
 DEADLINE = 60.0
 """Timeout for each wait. It is generous because other tests may load the machine."""
 
 
 @dataclass(frozen=True, slots=True)
-class Mode:
+class FailureMode:
     """One way in which Relay can fail.
 
     `name` is the row in `docs/operations.md`. `alert` is the alert that must fire, and `reason` is its `reason` label,
@@ -41,33 +41,35 @@ class Mode:
     """Overrides the alert's threshold, in seconds."""
 
 
-MODES: Mapping[str, Mode] = {
-    "slow_endpoint": Mode(
+FAILURE_MODES: Mapping[str, FailureMode] = {
+    "slow_endpoint": FailureMode(
         "an endpoint is slow",
         "RelayReceiptsOpenLong",
         'relay_deliveries_deferred_total{reason="endpoint_concurrency"} > 0',
         threshold=2,
     ),
-    "dead_endpoint": Mode("an endpoint is down", "RelayConsumerDown", 'relay_breaker_open{consumer="crm"} > 0'),
-    "endpoint_that_limits_us": Mode(
+    "dead_endpoint": FailureMode("an endpoint is down", "RelayConsumerDown", 'relay_breaker_open{consumer="crm"} > 0'),
+    "endpoint_that_limits_us": FailureMode(
         "an endpoint is rate limiting requests",
         "RelayReceiptsOpenLong",
         'relay_deliveries_deferred_total{reason="retry_after"} > 0',
         threshold=2,
     ),
-    "database_cut_for_ten_seconds": Mode(
+    "database_cut_for_ten_seconds": FailureMode(
         "the database is unavailable",
         "RelayEventsTurnedAway",
         'gateway_failures_total{reason="database_unavailable"} > 0',
         pages=True,
         reason="database_unavailable",
     ),
-    "dead_dispatchers": Mode(
+    "dead_dispatchers": FailureMode(
         "all dispatchers are down", "RelayNoDispatcher", 'up{job="relay-dispatcher"} == 0', pages=True
     ),
-    "quorum_gone": Mode("the quorum is lost", "RelayQuorumMissing", "journal_quorum_failures_total > 0", pages=True),
-    "clock_jump": Mode("a clock jumped", "RelayClockSkewed", "abs(relay_clock_skew_seconds) > 2"),
-    "full_disk": Mode(
+    "quorum_gone": FailureMode(
+        "the quorum is lost", "RelayQuorumMissing", "journal_quorum_failures_total > 0", pages=True
+    ),
+    "clock_jump": FailureMode("a clock jumped", "RelayClockSkewed", "abs(relay_clock_skew_seconds) > 2"),
+    "full_disk": FailureMode(
         "the database's disk is full",
         "RelayEventsTurnedAway",
         "journal_cannot_write_total > 0",
@@ -78,18 +80,18 @@ MODES: Mapping[str, Mode] = {
 """The failure modes by drill name."""
 
 _NEVER = 1_000_000.0
-_ONLY_SLOW = {"RelayCommitSlow": _NEVER, "RelayCommitVerySlow": _NEVER, "RelayQueueLate": 600.0}
-_BY_THE_MINUTE = frozenset({"RelayLoopSilent"})
+_LATENCY_THRESHOLDS = {"RelayCommitSlow": _NEVER, "RelayCommitVerySlow": _NEVER, "RelayQueueLate": 600.0}
+_UNSCALED_ALERTS = frozenset({"RelayLoopSilent"})
 """Loops report success once a minute, however much a test speeds up the rules."""
 
-_QUICKER = 100
+_SPEEDUP = 100
 
 
 @dataclass(slots=True)
 class Drill:
     """A monitored Relay installation. Create it with `running_drill`."""
 
-    mode: Mode
+    mode: FailureMode
     installation: Installation
     gateway: Service
     dispatcher: Service
@@ -99,15 +101,15 @@ class Drill:
 
     async def post(self, count: int, *, kilobytes: int = 0) -> None:
         """Post `count` more events, retrying until each is accepted. `kilobytes` sets a random payload's size."""
-        begin = len(self.events)
-        more = numbered(begin + count)[begin:]
+        start = len(self.events)
+        more = numbered_events(start + count)[start:]
         if kilobytes:
-            noise = random.Random(begin).randbytes(512 * kilobytes).hex().encode()
+            noise = random.Random(start).randbytes(512 * kilobytes).hex().encode()
             more = [replace(event, body=b'"%b"' % (noise + event.key.encode())) for event in more]
         self.events += more
         await self.producer.post(more, 2 * DEADLINE)
 
-    async def is_told(self) -> Alert:
+    async def wait_for_alert(self) -> Alert:
         """Wait until the failure mode's alert fires and its expression is true. Return the alert."""
         fired = await self.prometheus.until_firing(self.mode.alert, DEADLINE)
         await self.prometheus.until(self.mode.series, DEADLINE)
@@ -119,25 +121,25 @@ class Drill:
     async def readiness(self) -> tuple[int, dict[str, str]]:
         """Return the status code and checks of `/readyz`."""
 
-        def ask() -> tuple[int, dict[str, str]]:
+        def fetch() -> tuple[int, dict[str, str]]:
             with api(self.gateway) as client:
-                answer = client.get("/readyz")
-            return answer.status_code, answer.json()["checks"]
+                response = client.get("/readyz")
+            return response.status_code, response.json()["checks"]
 
-        return await asyncio.to_thread(ask)
+        return await asyncio.to_thread(fetch)
 
-    async def is_over(self) -> None:
+    async def assert_recovered(self) -> None:
         """Wait until all events are delivered, the alert has resolved, and the gateway is ready.
 
         Then assert that no other alert paged and that `relay verify` passes.
         """
-        await self.installation.all_closed(len(self.events), 2 * DEADLINE)
+        await self.installation.wait_until_delivered(len(self.events), 2 * DEADLINE)
         assert self.producer.accepted.keys() == {event.key for event in self.events}
-        await self.prometheus.until_quiet(self.mode.alert, DEADLINE)
+        await self.prometheus.until_resolved(self.mode.alert, DEADLINE)
         try:
             await eventually(self._is_ready, DEADLINE, "the gateway is ready")
-        except NotInTime as late:
-            raise NotInTime(f"{late}: {await self.readiness()}") from None
+        except WaitTimeout as error:
+            raise WaitTimeout(f"{error}: {await self.readiness()}") from None
         paged = self.prometheus.query('max_over_time(ALERTS{alertstate="firing", severity="page"}[1h])')
         expected = {self.mode.alert} if self.mode.pages else set()
         assert {page.labels["alertname"] for page in paged} == expected, f"alerts that paged: {paged}"
@@ -148,22 +150,22 @@ class Drill:
         status, _ = await self.readiness()
         return status == 200
 
-    def all_promised(self) -> set[str]:
+    def accepted_delivery_ids(self) -> set[str]:
         """Return the delivery ids from all 202 responses."""
-        return {owed["id"] for reply in self.producer.accepted.values() for owed in reply.json()["deliveries"]}
+        return {delivery["id"] for reply in self.producer.accepted.values() for delivery in reply.json()["deliveries"]}
 
 
 @asynccontextmanager
-async def watching(
-    mode: Mode, programs: Programs, installation: Installation, **of_dispatcher: str
+async def running_drill(
+    mode: FailureMode, programs: PrometheusPrograms, installation: Installation, **dispatcher_settings: str
 ) -> AsyncIterator[Drill]:
     """Run a gateway, a dispatcher and Prometheus. Yield once Prometheus has scraped both services."""
-    gateway, dispatcher = installation.gateway(), installation.dispatcher(**of_dispatcher)
+    gateway, dispatcher = installation.gateway(), installation.dispatcher(**dispatcher_settings)
     await asyncio.to_thread(lambda: (gateway.started, dispatcher.started))
-    thresholds = _ONLY_SLOW | ({} if mode.threshold is None else {mode.alert: mode.threshold})
-    pace = Pace(_QUICKER, thresholds, MISSED_SCRAPES, _BY_THE_MINUTE)
-    folder = Path(installation.folder / "prometheus")
-    with Prometheus(programs, folder, targets_of(gateway, dispatcher), pace) as prometheus:
+    thresholds = _LATENCY_THRESHOLDS | ({} if mode.threshold is None else {mode.alert: mode.threshold})
+    pace = RuleOverrides(_SPEEDUP, thresholds, MISSED_SCRAPES, _UNSCALED_ALERTS)
+    directory = Path(installation.directory / "prometheus")
+    with Prometheus(programs, directory, scrape_targets(gateway, dispatcher), pace) as prometheus:
         await prometheus.until_ready()
         yield Drill(mode, installation, gateway, dispatcher, prometheus, Producer([gateway.url], connections=4))
         for service in _running((gateway, dispatcher)):

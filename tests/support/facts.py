@@ -2,7 +2,7 @@
 
 from uuid import UUID
 
-from relay.domain.delivery.attempt import AttemptFact
+from relay.domain.delivery.attempt import AttemptTelemetry
 from relay.domain.delivery.outcome import Acked, OutcomeClass, Verdict
 from relay.domain.delivery.request import ErrorClass
 
@@ -17,9 +17,9 @@ def attempt(
     status: int | None = 200,
     send: float = 0.02,
     delivery: float | None = 0.04,
-) -> AttemptFact:
+) -> AttemptTelemetry:
     """Return a recorded attempt, by default a successful one."""
-    return AttemptFact(
+    return AttemptTelemetry(
         DELIVERY,
         RECEIPT,
         "order-7",

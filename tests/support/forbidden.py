@@ -29,7 +29,7 @@ _IPV6 = """
     2001:2::/48 2001:10::/28 2001:20::/28 2001:30::/28 2001:db8::/32 2002::/16 2620:4f:8000::/48 3fff::/20 5f00::/16
     fc00::/7 fe80::/10 fec0::/10 ff00::/8 ::/3 4000::/3 6000::/3 8000::/1
 """
-REFUSED_IPV4, REFUSED_IPV6 = _IPV4.split(), _IPV6.split()
+FORBIDDEN_IPV4, FORBIDDEN_IPV6 = _IPV4.split(), _IPV6.split()
 
 _EMBEDDED = """
     ::ffff:127.0.0.1 ::ffff:10.0.0.5 ::ffff:169.254.169.254 ::ffff:100.64.0.1 ::10.0.0.1 ::a9fe:a9fe
@@ -93,7 +93,7 @@ def own_address() -> str | None:
     return network.OWN_ADDRESS if network.is_isolated() else None
 
 
-def refuse_sockets(monkeypatch):
+def block_sockets(monkeypatch):
     """Give every sender a socket factory that opens nothing. Return a list with one entry for each call to it."""
     calls = []
 
@@ -101,7 +101,7 @@ def refuse_sockets(monkeypatch):
         calls.append(arguments)
         raise OSError(errno.EPERM, "this test opens no sockets")
 
-    monkeypatch.setattr(transfer, "_Opened", refuse)
+    monkeypatch.setattr(transfer, "_AutoClosingSocket", refuse)
     return calls
 
 
@@ -124,7 +124,7 @@ def _listen_on_one_port(addresses):
             return listeners
 
 
-class Trap:
+class ConnectionTrap:
     """A context manager that counts connections to one port on every loopback address in `SPELLINGS`.
 
     In the tests' network namespace it also listens on `network.OWN_ADDRESS`, which is on the loopback interface there.
@@ -143,7 +143,7 @@ class Trap:
         return self
 
     def __exit__(
-        self, kind: type[BaseException] | None, fault: BaseException | None, trace: TracebackType | None
+        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
         for listener in self._listeners:
             with contextlib.suppress(OSError):
@@ -157,10 +157,10 @@ class Trap:
         """Return a URL with this host and the trap's port."""
         return f"http://{host}:{self.port}/hook"
 
-    def wait_for(self, connections: int, within: float = 30.0) -> None:
+    def wait_for(self, connections: int, timeout: float = 30.0) -> None:
         """Wait for this many connections. Raises `AssertionError`."""
         with self._changed:
-            if not self._changed.wait_for(lambda: self.connections >= connections, within):
+            if not self._changed.wait_for(lambda: self.connections >= connections, timeout):
                 raise AssertionError(f"got {self.connections} of {connections} connections")
 
     def _count(self, listener: socket.socket) -> None:

@@ -17,7 +17,7 @@ LOOPBACK = "127.0.0.1"
 
 
 @dataclass(frozen=True, slots=True)
-class Visit:
+class HeldRequest:
     """A request that is waiting for its response. Header names are lowercase."""
 
     headers: Mapping[str, str]
@@ -32,36 +32,36 @@ class Visit:
     def attempt(self) -> int:
         return int(self.headers["relay-attempt"])
 
-    def answer(self, status: int = 200, *, retry_after: int | None = None) -> None:
+    def respond(self, status: int = 200, *, retry_after: int | None = None) -> None:
         """Send a response and keep the connection open. The client may already have disconnected."""
         header = b"" if retry_after is None else b"retry-after: %d\r\n" % retry_after
         self.writer.write(b"HTTP/1.1 %d Said\r\n%bcontent-length: 0\r\n\r\n" % (status, header))
 
 
-class Gate:
+class ManualReceiver:
     """The receiver. Use it as an async context manager."""
 
     def __init__(self) -> None:
-        self._visits: asyncio.Queue[Visit] = asyncio.Queue()
+        self._requests: asyncio.Queue[HeldRequest] = asyncio.Queue()
         self._server: asyncio.Server | None = None
         self._writers: set[asyncio.StreamWriter] = set()
         self._port = 0
 
     async def __aenter__(self) -> Self:
-        await self.rise()
+        await self.start()
         return self
 
     async def __aexit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
-        await self.die()
+        await self.stop()
 
-    async def rise(self) -> None:
+    async def start(self) -> None:
         """Start listening. A restart reuses the previous port."""
         self._server = await asyncio.start_server(self._serve, LOOPBACK, self._port)
         self._port = self._server.sockets[0].getsockname()[1]
 
-    async def die(self) -> None:
+    async def stop(self) -> None:
         """Stop listening, and close all connections without responding."""
         assert self._server is not None
         self._server.close()
@@ -76,17 +76,17 @@ class Gate:
     @property
     def waiting(self) -> int:
         """The number of requests that the test has not taken yet."""
-        return self._visits.qsize()
+        return self._requests.qsize()
 
-    async def visit(self, within: float) -> Visit:
+    async def next_request(self, timeout: float) -> HeldRequest:
         """Return the next request. Raises `TimeoutError`."""
-        async with asyncio.timeout(within):
-            return await self._visits.get()
+        async with asyncio.timeout(timeout):
+            return await self._requests.get()
 
-    async def visits(self, count: int, within: float) -> list[Visit]:
+    async def next_requests(self, count: int, timeout: float) -> list[HeldRequest]:
         """Return the next `count` requests. Raises `TimeoutError`."""
-        async with asyncio.timeout(within):
-            return [await self._visits.get() for _ in range(count)]
+        async with asyncio.timeout(timeout):
+            return [await self._requests.get() for _ in range(count)]
 
     async def _serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         self._writers.add(writer)
@@ -97,7 +97,7 @@ class Gate:
                     lines = [line.partition(b":") for line in head.split(b"\r\n")[1:] if line]
                     headers = {name.decode().lower(): value.strip().decode("latin-1") for name, _, value in lines}
                     body = await reader.readexactly(int(headers["content-length"]))
-                    await self._visits.put(Visit(headers, body, writer))
+                    await self._requests.put(HeldRequest(headers, body, writer))
         finally:
             self._writers.discard(writer)
             writer.close()

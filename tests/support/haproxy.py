@@ -25,10 +25,10 @@ class HAProxy:
     path: str
     environment: Mapping[str, str]
 
-    def says(self, folder: Path, settings: str) -> subprocess.CompletedProcess[str]:
+    def check_config(self, directory: Path, settings: str) -> subprocess.CompletedProcess[str]:
         """Validate a configuration without running it."""
         return subprocess.run(
-            [self.path, "-c", "-f", _file(folder, settings)],
+            [self.path, "-c", "-f", _write_config(directory, settings)],
             env=self.environment,
             capture_output=True,
             text=True,
@@ -37,9 +37,9 @@ class HAProxy:
         )
 
     @contextmanager
-    def running(self, folder: Path, settings: str) -> Iterator[None]:
+    def running(self, directory: Path, settings: str) -> Iterator[None]:
         """Run HAProxy inside the block."""
-        process = subprocess.Popen([self.path, "-db", "-f", _file(folder, settings)], env=self.environment)
+        process = subprocess.Popen([self.path, "-db", "-f", _write_config(directory, settings)], env=self.environment)
         try:
             yield
         finally:
@@ -47,8 +47,8 @@ class HAProxy:
             process.wait(STOP_SECONDS)
 
 
-def _file(folder: Path, settings: str) -> Path:
-    path = folder / "haproxy.cfg"
+def _write_config(directory: Path, settings: str) -> Path:
+    path = directory / "haproxy.cfg"
     path.write_text(f"{settings}\n")
     return path
 

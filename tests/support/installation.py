@@ -36,8 +36,8 @@ START_SECONDS = 90.0
 
 STOP_SECONDS = 60.0
 GONE_SECONDS = 30.0
-LOOK_AGAIN_SECONDS = 0.03
-SCAN_AGAIN_SECONDS = 0.2
+POLL_SECONDS = 0.03
+SCAN_INTERVAL_SECONDS = 0.2
 LOG_TAIL_BYTES = 6_000
 
 RELAY = Path(sysconfig.get_path("scripts")) / "relay"
@@ -46,7 +46,7 @@ LOOPBACK = "127.0.0.1"
 UNRESOLVABLE_HOST = "nowhere.onion"
 """A hostname that does not exist. c-ares rejects `.onion` names without asking a name server (RFC 7686)."""
 
-FAST = {
+TEST_SETTINGS = {
     "RELAY_ALLOW_PRIVATE_ENDPOINTS": "true",
     "RELAY_CONNECT_TIMEOUT_SECS": "3",
     "RELAY_READ_TIMEOUT_SECS": "5",
@@ -60,7 +60,7 @@ FAST = {
 }
 """Overrides of Relay's defaults that allow loopback endpoints and make retries fast."""
 
-BRIEF_LEASE = {
+SHORT_LEASE = {
     "connect_timeout_secs": "1",
     "read_timeout_secs": "1",
     "total_timeout_secs": "1",
@@ -71,27 +71,27 @@ BRIEF_LEASE = {
 UNLIMITED = {"rate_per_second": 100_000, "burst": 100_000, "max_in_flight": 64}
 """Endpoint fields that effectively disable rate limiting."""
 
-Answer = TypeVar("Answer")
+T = TypeVar("Answer")
 
 
-TRUSTING_NOBODY = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+NO_CA_CONTEXT = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
 """A TLS context for plain HTTP clients. Loading the CA bundle takes longer than most requests."""
 
 
-class NotInTime(AssertionError):
+class WaitTimeout(AssertionError):
     """A condition did not become true before its timeout."""
 
 
-async def eventually(ask: Callable[[], Awaitable[Answer]], within: float, what: str) -> Answer:
+async def eventually(check: Callable[[], Awaitable[T]], timeout: float, description: str) -> T:
     """Poll until the result is truthy, and return it. Raises `WaitTimeout` with the last result."""
-    ends = time.monotonic() + within
+    deadline = time.monotonic() + timeout
     while True:
-        answer = await ask()
-        if answer:
-            return answer
-        if time.monotonic() > ends:
-            raise NotInTime(f"timed out after {within:g} s waiting until: {what} (last result: {answer!r})")
-        await asyncio.sleep(LOOK_AGAIN_SECONDS)
+        result = await check()
+        if result:
+            return result
+        if time.monotonic() > deadline:
+            raise WaitTimeout(f"timed out after {timeout:g} s waiting until: {description} (last result: {result!r})")
+        await asyncio.sleep(POLL_SECONDS)
 
 
 def free_port() -> int:
@@ -101,7 +101,7 @@ def free_port() -> int:
     after this worker's thousands of others.
     """
     while True:
-        port = next(_own_ports())
+        port = next(_worker_ports())
         with socket.socket() as probe, contextlib.suppress(OSError):
             probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
             probe.bind((LOOPBACK, port))
@@ -109,7 +109,7 @@ def free_port() -> int:
 
 
 @functools.cache
-def _own_ports() -> Iterator[int]:
+def _worker_ports() -> Iterator[int]:
     """Cycle through this worker's share of the ports outside the ephemeral range.
 
     The order is random, so that concurrent test runs rarely collide.
@@ -132,19 +132,19 @@ class Service:
     def __init__(
         self,
         name: str,
-        words: tuple[str, ...],
+        args: tuple[str, ...],
         environment: Mapping[str, str],
         log: Path,
-        through: tuple[str, ...] = (),
+        wrapper: tuple[str, ...] = (),
     ) -> None:
         self.name = name
         self.log = log
-        self._command = [*through, str(RELAY), *words]
+        self._command = [*wrapper, str(RELAY), *args]
         self._environment = dict(environment)
         self._process: subprocess.Popen[bytes] | None = None
         self._changed = threading.Condition()
         self._printed: list[dict[str, Any]] = []
-        self._silent = False
+        self._stdout_closed = False
 
     def __str__(self) -> str:
         return self.name
@@ -165,7 +165,7 @@ class Service:
         started = self.started
         return str(started.get("url") or started["api"])
 
-    def give(self, **settings: str) -> None:
+    def configure(self, **settings: str) -> None:
         """Set settings for the next start. Names are lowercase and omit the `RELAY_` prefix."""
         self._environment |= {f"RELAY_{name.upper()}": value for name, value in settings.items()}
 
@@ -183,18 +183,18 @@ class Service:
                 start_new_session=True,
             )
         with self._changed:  # The previous process's reader thread must not mark this one's stdout as closed.
-            self._process, self._printed, self._silent = process, [], False
+            self._process, self._printed, self._stdout_closed = process, [], False
         threading.Thread(target=self._read, args=(process,), name=f"stdout reader for {self}", daemon=True).start()
 
-    def wait_for(self, is_it: Callable[[dict[str, Any]], bool], within: float, what: str) -> dict[str, Any]:
+    def wait_for(self, predicate: Callable[[dict[str, Any]], bool], timeout: float, description: str) -> dict[str, Any]:
         """Wait for a matching JSON line on stdout. Raises `AssertionError`."""
         with self._changed:
-            self._changed.wait_for(lambda: self._silent or any(map(is_it, self._printed)), within)
-            found = next(filter(is_it, self._printed), None)
+            self._changed.wait_for(lambda: self._stdout_closed or any(map(predicate, self._printed)), timeout)
+            found = next(filter(predicate, self._printed), None)
             printed = list(self._printed)
         if found is None:
-            raise NotInTime(
-                f"timed out after {within:g} s waiting until {self} {what}; stdout: {printed}\n{self.log_tail()}"
+            raise WaitTimeout(
+                f"timed out after {timeout:g} s waiting until {self} {description}; stdout: {printed}\n{self.log_tail()}"
             )
         return found
 
@@ -202,8 +202,8 @@ class Service:
         """Return the process ids of the live workers, by slot."""
         found = {}
         for pid in children(self.pid):
-            words = _command_line(pid)
-            slots = [int(word.removeprefix("--slot=")) for word in words if word.startswith("--slot=")]
+            args = _command_line(pid)
+            slots = [int(word.removeprefix("--slot=")) for word in args if word.startswith("--slot=")]
             found.update(dict.fromkeys(slots, pid))
         return found
 
@@ -217,19 +217,19 @@ class Service:
         assert self._process is not None
         self._process.send_signal(number)
 
-    def wait(self, within: float = STOP_SECONDS) -> int:
+    def wait(self, timeout: float = STOP_SECONDS) -> int:
         """Wait for the command to exit, and return its exit status. Raises `AssertionError`."""
         assert self._process is not None
         try:
-            return self._process.wait(within)
+            return self._process.wait(timeout)
         except subprocess.TimeoutExpired:
-            raise NotInTime(f"timed out after {within:g} s waiting for {self} to exit\n{self.log_tail()}") from None
+            raise WaitTimeout(f"timed out after {timeout:g} s waiting for {self} to exit\n{self.log_tail()}") from None
 
-    def stop(self, within: float = STOP_SECONDS) -> int:
+    def stop(self, timeout: float = STOP_SECONDS) -> int:
         """Wait for startup, send SIGTERM, and return the exit status. Raises `AssertionError`."""
         assert self.started
         self.signal(signal.SIGTERM)
-        return self.wait(within)
+        return self.wait(timeout)
 
     def kill(self) -> None:
         """Kill the command and its workers, as in a power loss."""
@@ -258,24 +258,24 @@ class Service:
                     self._changed.notify_all()
         with self._changed:
             if process is self._process:
-                self._silent = True
+                self._stdout_closed = True
                 self._changed.notify_all()
 
 
 class Installation:
     """A Relay installation: its database, encryption keys and running services. Always call `close` at the end."""
 
-    def __init__(self, folder: Path, dsn: str | None, settings: Mapping[str, str] | None = None) -> None:
-        self.folder = folder
+    def __init__(self, directory: Path, dsn: str | None, settings: Mapping[str, str] | None = None) -> None:
+        self.directory = directory
         self.dsn = dsn
         self.services: list[Service] = []
         self.environment = {
             "PATH": os.environ.get("PATH", os.defpath),
-            "HOME": str(folder),
-            "TMPDIR": str(folder),
-            **FAST,
+            "HOME": str(directory),
+            "TMPDIR": str(directory),
+            **TEST_SETTINGS,
         }
-        self.environment["RELAY_DATA_DIR"] = str(folder / "data")
+        self.environment["RELAY_DATA_DIR"] = str(directory / "data")
         if dsn is not None:
             self.environment |= {"DATABASE_URL": dsn, "RELAY_SECRET_KEYS": new_key().expose()}
         self.environment |= settings or {}
@@ -290,29 +290,29 @@ class Installation:
         settings = {"metrics_bind": f"{LOOPBACK}:{free_port()}", **settings}
         return self._start("dispatcher", ("dispatcher",), settings)
 
-    def up(self, *words: str, **settings: str) -> Service:
+    def up(self, *args: str, **settings: str) -> Service:
         """Start `relay up` on free ports."""
         binds = {name: f"{LOOPBACK}:{free_port()}" for name in ("bind", "metrics_bind", "testkit_bind")}
-        return self._start("up", ("up", *words), {**binds, **settings})
+        return self._start("up", ("up", *args), {**binds, **settings})
 
-    def run(self, *words: str, within: float = START_SECONDS) -> subprocess.CompletedProcess[str]:
+    def run(self, *args: str, timeout: float = START_SECONDS) -> subprocess.CompletedProcess[str]:
         """Run a command to completion, without checking its exit status."""
         return subprocess.run(
-            [str(RELAY), *words],
+            [str(RELAY), *args],
             env=self.environment,
-            cwd=self.folder,
+            cwd=self.directory,
             capture_output=True,
             text=True,
-            timeout=within,
+            timeout=timeout,
             check=False,
         )
 
     def processes(self) -> list[int]:
         """Return the ids of all of this installation's live processes, including workers and orphans."""
-        mark = f"HOME={self.folder}".encode()
-        return [pid for pid in _everyone() if mark in _environment(pid)]
+        marker = f"HOME={self.directory}".encode()
+        return [pid for pid in _all_pids() if marker in _environment(pid)]
 
-    async def no_strays(self) -> None:
+    async def wait_for_no_orphans(self) -> None:
         """Wait until only the running services and their workers are alive. Raises `WaitTimeout`."""
 
         async def none() -> bool:
@@ -331,7 +331,7 @@ class Installation:
         finally:
             await connection.close()
 
-    async def all_answering(self) -> None:
+    async def mark_endpoints_responsive(self) -> None:
         """Mark every endpoint as having responded, so that dispatchers send it concurrent requests."""
         await self.fetch("update endpoint_state set answered_at = now()")
 
@@ -339,7 +339,7 @@ class Installation:
         """Return the first column of the first row."""
         return (await self.fetch(sql, *arguments))[0][0]
 
-    async def all_closed(self, receipts: int, within: float) -> None:
+    async def wait_until_delivered(self, receipts: int, timeout: float) -> None:
         """Wait until there are exactly this many receipts, all closed as delivered. Raises `WaitTimeout`."""
 
         counts = "select count(*), count(*) filter (where outcome = 'delivered') from receipts where void_at is null"
@@ -348,13 +348,13 @@ class Installation:
             return tuple((await self.fetch(counts))[0]) == (receipts, receipts)
 
         try:
-            await eventually(closed, within, f"{receipts} receipts closed as delivered")
-        except NotInTime as late:
+            await eventually(closed, timeout, f"{receipts} receipts closed as delivered")
+        except WaitTimeout as error:
             outcomes = await self.fetch("select outcome::text, count(*) from receipts group by 1")
             states = await self.fetch(
                 "select status::text, attempts, last_error, count(*) from deliveries group by 1, 2, 3"
             )
-            raise NotInTime(f"{late}\nreceipts: {outcomes}\ndeliveries: {states}") from None
+            raise WaitTimeout(f"{error}\nreceipts: {outcomes}\ndeliveries: {states}") from None
 
     def log_tails(self) -> str:
         return "\n".join(service.log_tail() for service in self.services)
@@ -366,23 +366,23 @@ class Installation:
                 for pid in service.workers().values():
                     kill(pid, signal.SIGCONT)
                 service.signal(signal.SIGTERM)
-        ends = time.monotonic() + STOP_SECONDS
+        deadline = time.monotonic() + STOP_SECONDS
         # Finding orphans takes a scan of /proc, so wait for the services themselves first.
-        while any(service.is_running() for service in self.services) and time.monotonic() < ends:
-            time.sleep(LOOK_AGAIN_SECONDS)
-        while (left := self.processes()) and time.monotonic() < ends:
-            time.sleep(SCAN_AGAIN_SECONDS)
-        for pid in left:
+        while any(service.is_running() for service in self.services) and time.monotonic() < deadline:
+            time.sleep(POLL_SECONDS)
+        while (remaining := self.processes()) and time.monotonic() < deadline:
+            time.sleep(SCAN_INTERVAL_SECONDS)
+        for pid in remaining:
             kill(pid, signal.SIGKILL)
         for service in self.services:
             service.wait(GONE_SECONDS)
-        assert not left, f"processes {left} had to be killed\n{self.log_tails()}"
+        assert not remaining, f"processes {remaining} had to be killed\n{self.log_tails()}"
 
-    def _start(self, kind: str, words: tuple[str, ...], settings: Mapping[str, str]) -> Service:
+    def _start(self, kind: str, args: tuple[str, ...], settings: Mapping[str, str]) -> Service:
         number = sum(service.name.startswith(kind) for service in self.services)
         name = f"{kind}-{number}"
         environment = self.environment | {f"RELAY_{key.upper()}": value for key, value in settings.items()}
-        service = Service(name, words, environment, self.folder / f"{name}.log")
+        service = Service(name, args, environment, self.directory / f"{name}.log")
         self.services.append(service)
         service.start()
         return service
@@ -391,16 +391,16 @@ class Installation:
 @contextmanager
 def api(service: Service) -> Iterator[httpx.Client]:
     """Yield an HTTP client for the service."""
-    with httpx.Client(base_url=service.url, timeout=30.0, trust_env=False, verify=TRUSTING_NOBODY) as client:
+    with httpx.Client(base_url=service.url, timeout=30.0, trust_env=False, verify=NO_CA_CONTEXT) as client:
         yield client
 
 
 def add_endpoint(service: Service, url: str, **fields: object) -> dict[str, Any]:
     """Create an endpoint without an effective rate limit, and return it with its secret."""
     with api(service) as client:
-        answer = client.post("/v1/endpoints", json={"url": url, **UNLIMITED, **fields})
-    assert answer.status_code == 201, answer.text
-    return dict(answer.json())
+        response = client.post("/v1/endpoints", json={"url": url, **UNLIMITED, **fields})
+    assert response.status_code == 201, response.text
+    return dict(response.json())
 
 
 def post(service: Service, body: bytes, **headers: str) -> httpx.Response:
@@ -413,9 +413,9 @@ def post(service: Service, body: bytes, **headers: str) -> httpx.Response:
 def metrics(service: Service) -> dict[str, float]:
     """Return the samples from `/metrics`, keyed by name and labels as written there."""
     with api(service) as client:
-        answer = client.get("/metrics")
-    assert answer.status_code == 200, answer.text
-    samples = (line.rpartition(" ") for line in answer.text.splitlines() if line and not line.startswith("#"))
+        response = client.get("/metrics")
+    assert response.status_code == 200, response.text
+    samples = (line.rpartition(" ") for line in response.text.splitlines() if line and not line.startswith("#"))
     return {name: float(value) for name, _, value in samples}
 
 
@@ -425,7 +425,7 @@ def kill(pid: int, number: signal.Signals) -> None:
         os.kill(pid, number)
 
 
-async def replaced(service: Service, killed: int) -> int:
+async def wait_for_new_worker(service: Service, killed: int) -> int:
     """Wait until a killed worker is replaced, and return the new process id."""
 
     async def successor() -> int | None:
@@ -443,7 +443,7 @@ def cpu_seconds(pid: int) -> float:
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
-def _everyone() -> list[int]:
+def _all_pids() -> list[int]:
     return [int(entry.name) for entry in Path("/proc").iterdir() if entry.name.isdigit()]
 
 

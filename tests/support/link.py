@@ -14,35 +14,35 @@ from types import TracebackType
 from typing import Self
 from urllib.parse import parse_qs, urlsplit, urlunsplit
 
-CHUNK = 65536
-NAMES_A_STATEMENT = b"P"
-RUNS_A_STATEMENT = b"B"
-ASKS_SIMPLY = b"Q"
-HEADER = 5
-SAYS_COMMIT = b"COMMIT;"
-READY_OUTSIDE_OF_A_TRANSACTION = b"Z\x00\x00\x00\x05I"
+CHUNK_BYTES = 65536
+PARSE = b"P"
+BIND = b"B"
+SIMPLE_QUERY = b"Q"
+HEADER_BYTES = 5
+COMMIT = b"COMMIT;"
+READY_FOR_QUERY_IDLE = b"Z\x00\x00\x00\x05I"
 
 
-class _Way:
+class _Connection:
     """One proxied connection. Once it is `blackholed`, data is dropped in both directions."""
 
-    def __init__(self, near: asyncio.StreamWriter) -> None:
-        self.near = near
-        self.losing = asyncio.Event()
-        self.stranded = False
+    def __init__(self, client: asyncio.StreamWriter) -> None:
+        self.client = client
+        self.dropping_response = asyncio.Event()
+        self.blackholed = False
         self._statements: dict[bytes, bytes] = {}
 
-    def runs(self, data: bytes) -> bytes | None:
+    def executed_statement(self, data: bytes) -> bytes | None:
         """Return the text of the statement that this data executes, or None. Its Parse must have been seen before."""
-        if data.startswith(NAMES_A_STATEMENT):
-            name, _, rest = data[HEADER:].partition(b"\0")
+        if data.startswith(PARSE):
+            name, _, rest = data[HEADER_BYTES:].partition(b"\0")
             self._statements[name] = rest.partition(b"\0")[0]
-        if data.startswith(RUNS_A_STATEMENT):
-            return self._statements.get(data[HEADER:].split(b"\0", 2)[1], b"")
-        return data if SAYS_COMMIT in data else None
+        if data.startswith(BIND):
+            return self._statements.get(data[HEADER_BYTES:].split(b"\0", 2)[1], b"")
+        return data if COMMIT in data else None
 
 
-class Link:
+class FaultyProxy:
     """A proxy for the server in a DSN. Use it as an async context manager.
 
     `statements` counts all statements, `blackholed_statements` those that `blackhole_next` hit, and `dropped_responses`
@@ -53,16 +53,16 @@ class Link:
         self._parts = urlsplit(dsn)
         self._server: asyncio.Server | None = None
         self._armed = False
-        self._about = b""
-        self._stranding: bytes | None = None
+        self._drop_pattern = b""
+        self._blackhole_pattern: bytes | None = None
         self._writers: set[asyncio.StreamWriter] = set()
-        self._ways: set[_Way] = set()
+        self._connections: set[_Connection] = set()
         self._flowing = asyncio.Event()
         self._flowing.set()
         self._is_down = False
-        self._is_a_swamp = False
-        self.losses = 0
-        self.strandings = 0
+        self._blackholes_new = False
+        self.dropped_responses = 0
+        self.blackholed_statements = 0
         self.statements = 0
 
     def freeze(self) -> None:
@@ -73,18 +73,18 @@ class Link:
         """Forward the held traffic and resume."""
         self._flowing.set()
 
-    def strand(self, *, new_ones_too: bool = False) -> None:
+    def blackhole(self, *, include_new: bool = False) -> None:
         """Silently drop all traffic on existing connections, like a router that has lost its state.
 
         Neither end sees the connection close. With `include_new`, this also applies to new connections until `come_up`.
         """
-        self._is_a_swamp = new_ones_too
-        for way in self._ways:
-            way.stranded = True
+        self._blackholes_new = include_new
+        for connection in self._connections:
+            connection.blackholed = True
 
-    def strand_next(self, about: bytes) -> None:
+    def blackhole_next(self, containing: bytes) -> None:
         """Forward the next statement that contains this text, and then blackhole its connection."""
-        self._stranding = about
+        self._blackhole_pattern = containing
 
     def go_down(self) -> None:
         """Reset all connections, including new ones."""
@@ -93,7 +93,7 @@ class Link:
 
     def come_up(self) -> None:
         """Accept connections again. Blackholed connections stay blackholed."""
-        self._is_down = self._is_a_swamp = False
+        self._is_down = self._blackholes_new = False
 
     @property
     def dsn(self) -> str:
@@ -103,29 +103,29 @@ class Link:
         host, port = self._server.sockets[0].getsockname()
         return urlunsplit(self._parts._replace(netloc=f"{user}{at}{host}:{port}", query=""))
 
-    def lose_next_answer(self, about: bytes = b"") -> None:
+    def drop_next_response(self, containing: bytes = b"") -> None:
         """Let the next statement commit, and close its connection before the client gets the response.
 
         Only a statement whose message includes `containing` is affected.
         """
-        self._armed, self._about = True, about
+        self._armed, self._drop_pattern = True, containing
 
-    def interject(self, data: bytes) -> None:
+    def inject(self, data: bytes) -> None:
         """Send data to every client, as if it came from the server."""
-        for way in self._ways:
-            way.near.write(data)
+        for connection in self._connections:
+            connection.client.write(data)
 
     def cut(self, *, reset: bool = False) -> None:
         """Close every connection, with a TCP reset if `reset` is true."""
-        for near in [way.near for way in self._ways]:
+        for client in [connection.client for connection in self._connections]:
             if reset:
-                near.get_extra_info("socket").setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
-                near.transport.abort()
+                client.get_extra_info("socket").setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+                client.transport.abort()
             else:
-                near.close()
+                client.close()
 
     async def __aenter__(self) -> Self:
-        self._server = await asyncio.start_server(self._join, "127.0.0.1", 0)
+        self._server = await asyncio.start_server(self._accept, "127.0.0.1", 0)
         return self
 
     async def __aexit__(
@@ -138,79 +138,85 @@ class Link:
             writer.close()
         await self._server.wait_closed()
 
-    async def _join(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+    async def _accept(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         if self._is_down:
             writer.transport.abort()
             return
-        way = _Way(writer)
+        connection = _Connection(writer)
         self._writers.add(writer)
-        self._ways.add(way)
+        self._connections.add(connection)
         try:
-            if self._is_a_swamp:
-                way.stranded = True
-                await _swallow(reader)
+            if self._blackholes_new:
+                connection.blackholed = True
+                await _discard(reader)
             else:
-                await self._lead(way, reader)
+                await self._proxy(connection, reader)
         finally:
             self._writers.discard(writer)
-            self._ways.discard(way)
+            self._connections.discard(connection)
             writer.close()
 
-    async def _lead(self, way: _Way, reader: asyncio.StreamReader) -> None:
-        far_reader, far_writer = await dial(urlunsplit(self._parts))
-        self._writers.add(far_writer)
+    async def _proxy(self, connection: _Connection, reader: asyncio.StreamReader) -> None:
+        upstream_reader, upstream_writer = await dial(urlunsplit(self._parts))
+        self._writers.add(upstream_writer)
         try:
-            async with asyncio.TaskGroup() as both:
-                both.create_task(self._ask(reader, far_writer, way))
-                both.create_task(self._answer(far_reader, way))
+            async with asyncio.TaskGroup() as group:
+                group.create_task(self._forward_requests(reader, upstream_writer, connection))
+                group.create_task(self._forward_responses(upstream_reader, connection))
         finally:
-            self._writers.discard(far_writer)
-            far_writer.close()
+            self._writers.discard(upstream_writer)
+            upstream_writer.close()
 
-    async def _ask(self, reader: asyncio.StreamReader, far: asyncio.StreamWriter, way: _Way) -> None:
+    async def _forward_requests(
+        self, reader: asyncio.StreamReader, upstream: asyncio.StreamWriter, connection: _Connection
+    ) -> None:
         with suppress(ConnectionError):
-            while data := await reader.read(CHUNK):
+            while data := await reader.read(CHUNK_BYTES):
                 await self._flowing.wait()
-                if way.stranded:
+                if connection.blackholed:
                     continue
-                self.statements += data.startswith((RUNS_A_STATEMENT, ASKS_SIMPLY))
-                statement = way.runs(data)
-                if self._armed and statement is not None and self._about in data:
-                    way.losing.set()
-                far.write(data)
-                if self._stranding is not None and statement is not None and self._stranding in statement:
-                    self._stranding, way.stranded = None, True
-                    self.strandings += 1
-        if not way.stranded:  # The server must not notice that a blackholed client closed.
-            far.close()
+                self.statements += data.startswith((BIND, SIMPLE_QUERY))
+                statement = connection.executed_statement(data)
+                if self._armed and statement is not None and self._drop_pattern in data:
+                    connection.dropping_response.set()
+                upstream.write(data)
+                if (
+                    self._blackhole_pattern is not None
+                    and statement is not None
+                    and self._blackhole_pattern in statement
+                ):
+                    self._blackhole_pattern, connection.blackholed = None, True
+                    self.blackholed_statements += 1
+        if not connection.blackholed:  # The server must not notice that a blackholed client closed.
+            upstream.close()
 
-    async def _answer(self, far: asyncio.StreamReader, way: _Way) -> None:
+    async def _forward_responses(self, upstream: asyncio.StreamReader, connection: _Connection) -> None:
         held = b""
         with suppress(ConnectionError):
-            while data := await far.read(CHUNK):
+            while data := await upstream.read(CHUNK_BYTES):
                 await self._flowing.wait()
-                if way.stranded:
+                if connection.blackholed:
                     continue
-                if not way.losing.is_set():
-                    way.near.write(data)
+                if not connection.dropping_response.is_set():
+                    connection.client.write(data)
                     continue
                 held += data
-                if held.endswith(READY_OUTSIDE_OF_A_TRANSACTION):
+                if held.endswith(READY_FOR_QUERY_IDLE):
                     self._armed = False
-                    self.losses += 1
+                    self.dropped_responses += 1
                     break
                 if held.endswith((b"Z\x00\x00\x00\x05T", b"Z\x00\x00\x00\x05E")):
                     # The statement is inside a transaction, so wait for the commit.
-                    way.near.write(held)
+                    connection.client.write(held)
                     held = b""
-                    way.losing.clear()
-        if not way.stranded:
-            way.near.close()
+                    connection.dropping_response.clear()
+        if not connection.blackholed:
+            connection.client.close()
 
 
-async def _swallow(reader: asyncio.StreamReader) -> None:
+async def _discard(reader: asyncio.StreamReader) -> None:
     with suppress(ConnectionError):
-        while await reader.read(CHUNK):
+        while await reader.read(CHUNK_BYTES):
             pass
 
 

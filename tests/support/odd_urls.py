@@ -3,13 +3,22 @@
 Many follow the WHATWG URL test suite, and are cases in which browsers, libraries and standards disagree about the host.
 """
 
-from relay.domain.egress.rejection import RefusalReason
+from relay.domain.egress.rejection import EgressRejectionReason
 from relay.domain.egress.url import MAX_URL_CHARACTERS
 
-MALFORMED, TOO_LONG, SCHEME = RefusalReason.MALFORMED, RefusalReason.TOO_LONG, RefusalReason.SCHEME
-USERINFO, FRAGMENT, HOST, PORT = RefusalReason.USERINFO, RefusalReason.FRAGMENT, RefusalReason.HOST, RefusalReason.PORT
+MALFORMED, TOO_LONG, SCHEME = (
+    EgressRejectionReason.MALFORMED,
+    EgressRejectionReason.TOO_LONG,
+    EgressRejectionReason.SCHEME,
+)
+USERINFO, FRAGMENT, HOST, PORT = (
+    EgressRejectionReason.USERINFO,
+    EgressRejectionReason.FRAGMENT,
+    EgressRejectionReason.HOST,
+    EgressRejectionReason.PORT,
+)
 
-REFUSED = {
+REJECTED = {
     # Incomplete URLs
     "": MALFORMED,
     "example.com/hook": MALFORMED,
@@ -182,7 +191,7 @@ REFUSED = {
     "https://" + "ü" * 30 + ".example/" + "a" * (MAX_URL_CHARACTERS - 48): TOO_LONG,
 }
 
-TAKEN = {
+NORMALIZED = {
     "http://f:80/c": "http://f/c",
     "http://f:8080/c": "http://f:8080/c",
     "http://example.com/%20foo": "http://example.com/%20foo",

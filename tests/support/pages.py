@@ -16,17 +16,17 @@ from textwrap import dedent
 from tests.docs.tree import ROOT
 
 SHELL, QUERY = "sh", "sql"
-PICTURE = "mermaid"
+DIAGRAM = "mermaid"
 RUN, NOT_RUN = "run", "not run"
 
 _FENCE = re.compile(r" *```(\w*)")
 _MARK = re.compile(rf"<!-- ({RUN}|{NOT_RUN}): (.+) -->")
-_PART = re.compile(r"<!-- (?:generated: )?(\w+)(?:: made by .*)? -->")
-_PART_ENDS = re.compile(r"<!-- (?:\w+: )?end -->")
+_SECTION_START = re.compile(r"<!-- (?:generated: )?(\w+)(?:: made by .*)? -->")
+_SECTION_END = re.compile(r"<!-- (?:\w+: )?end -->")
 
 
 @dataclass(frozen=True, slots=True)
-class Block:
+class CodeBlock:
     """A code block. `mark` and `note` come from its comment, and `section` names the generated section around it."""
 
     page: str
@@ -34,8 +34,8 @@ class Block:
     language: str
     text: str
     mark: str
-    said: str
-    part: str
+    note: str
+    section: str
 
     def __str__(self) -> str:
         return f"{self.page}:{self.line}"
@@ -46,9 +46,9 @@ def pages() -> list[Path]:
     return [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]
 
 
-def blocks(page: Path) -> Iterator[Block]:
+def blocks(page: Path) -> Iterator[CodeBlock]:
     """Yield a page's code blocks in order."""
-    before, part, language = "", "", ""
+    before, section, language = "", "", ""
     inside: list[str] | None = None
     for number, line in enumerate(page.read_text(encoding="utf-8").splitlines(), start=1):
         fence = _FENCE.match(line)
@@ -58,20 +58,24 @@ def blocks(page: Path) -> Iterator[Block]:
             inside, language = [], fence[1]
         elif inside is not None:
             mark = _MARK.fullmatch(before.strip())
-            kind, said = mark.groups() if mark else ("", "")
+            kind, note = mark.groups() if mark else ("", "")
             text = dedent("\n".join(inside))
-            yield Block(str(page.relative_to(ROOT)), number - len(inside) - 1, language, text, kind, said, part)
+            yield CodeBlock(str(page.relative_to(ROOT)), number - len(inside) - 1, language, text, kind, note, section)
             inside, before = None, ""
         elif line.strip():
             before = line
-            part = "" if _PART_ENDS.fullmatch(line) else (begun[1] if (begun := _PART.fullmatch(line)) else part)
+            section = (
+                ""
+                if _SECTION_END.fullmatch(line)
+                else (start[1] if (start := _SECTION_START.fullmatch(line)) else section)
+            )
 
 
-def all_blocks() -> list[Block]:
+def all_blocks() -> list[CodeBlock]:
     return [block for page in pages() for block in blocks(page)]
 
 
-def block(page: str, beginning: str) -> Block:
+def block(page: str, prefix: str) -> CodeBlock:
     """Return the block that has a line with this prefix. Raises `ValueError` unless exactly one block matches."""
-    (found,) = (each for each in blocks(ROOT / page) if re.search(rf"^{re.escape(beginning)}", each.text, re.MULTILINE))
+    (found,) = (each for each in blocks(ROOT / page) if re.search(rf"^{re.escape(prefix)}", each.text, re.MULTILINE))
     return found

@@ -5,9 +5,9 @@ from __future__ import annotations
 from datetime import date
 
 from relay.store.db.database import Connection, Database
-from tests.support.days import make_day
+from tests.support.days import create_partition
 
-LIMIT_SECONDS = 600.0
+TIMEOUT_SECONDS = 600.0
 
 _ATTEMPTS = """
 insert into delivery_attempts (delivery_id, at, lease_token, attempt, generation, outcome_class, status_code, snippet,
@@ -45,25 +45,25 @@ join (select id, row_number() over (order by id) - 1 as place, count(*) over () 
 """
 
 
-async def attempts(database: Database, day: date, number: int) -> None:
+async def attempts(database: Database, day: date, count: int) -> None:
     """Insert `count` attempts on that day."""
-    await make_day(database, "delivery_attempts", day)
+    await create_partition(database, "delivery_attempts", day)
     async with database.transaction() as connection:
-        await connection.execute(_ATTEMPTS, day, number, timeout=LIMIT_SECONDS)
+        await connection.execute(_ATTEMPTS, day, count, timeout=TIMEOUT_SECONDS)
 
 
-async def events(database: Database, day: date, number: int, *, payload: bytes = b"x" * 500) -> None:
+async def events(database: Database, day: date, count: int, *, payload: bytes = b"x" * 500) -> None:
     """Insert `count` delivered events on that day, spread evenly over the endpoints."""
-    await make_day(database, "journal", day)
+    await create_partition(database, "journal", day)
     async with database.transaction() as connection:
-        await connection.execute(_EVENTS, day, number, timeout=LIMIT_SECONDS)
-        await connection.execute(_JOURNAL, day, payload, timeout=LIMIT_SECONDS)
-        await connection.execute(_HEAD, number)
-        await connection.execute(_RECEIPTS, day, timeout=LIMIT_SECONDS)
-        await connection.execute(_DELIVERIES, day, timeout=LIMIT_SECONDS)
+        await connection.execute(_EVENTS, day, count, timeout=TIMEOUT_SECONDS)
+        await connection.execute(_JOURNAL, day, payload, timeout=TIMEOUT_SECONDS)
+        await connection.execute(_HEAD, count)
+        await connection.execute(_RECEIPTS, day, timeout=TIMEOUT_SECONDS)
+        await connection.execute(_DELIVERIES, day, timeout=TIMEOUT_SECONDS)
 
 
 async def analyze(connection: Connection) -> None:
     """Update the planner's statistics and the visibility map."""
     for table in ("delivery_attempts", "journal", "receipts", "deliveries"):
-        await connection.execute(f"vacuum (analyze) {table}", timeout=LIMIT_SECONDS)
+        await connection.execute(f"vacuum (analyze) {table}", timeout=TIMEOUT_SECONDS)

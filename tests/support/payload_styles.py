@@ -10,7 +10,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-LARGEST = 1_048_576
+MAX_PAYLOAD_BYTES = 1_048_576
 """The default of `RELAY_MAX_PAYLOAD_BYTES`."""
 
 BYTE_ORDER_MARK = b"\xef\xbb\xbf"
@@ -46,13 +46,13 @@ class Body:
     content_type: str = "application/json"
 
 
-def _string_of(size: int) -> bytes:
+def _json_of_size(size: int) -> bytes:
     """Return a JSON object of exactly `size` bytes."""
     frame = b'{"s": "%b"}'
     return frame % (b"x" * (size - len(frame % b"")))
 
 
-ODD_JSON: Mapping[str, Body] = {
+UNUSUAL_JSON: Mapping[str, Body] = {
     "duplicate keys": Body(b'{"a": 1, "b": {"c": 1, "c": 2}, "a": 2}'),
     "whole-number floats": Body(b'{"a": 1.0, "b": 1.10, "c": 100.00, "d": 1E2, "e": 1e+2}'),
     "numbers outside the float range": Body(b'{"a": 1e400, "b": -1E400, "c": 1e-400}'),
@@ -74,17 +74,17 @@ ODD_JSON: Mapping[str, Body] = {
 }
 """JSON values without surrounding whitespace, so their bytes are the same alone and inside a batch."""
 
-ODD_TEXT: Mapping[str, Body] = {
+UNUSUAL_TEXT: Mapping[str, Body] = {
     "surrounding whitespace": Body(b' \t\r\n{"a": 1} \n\n'),
     "plain text": Body("naïve text, no JSON\r\n".encode(), "text/plain; charset=utf-8"),
     "a form": Body(b"a=1&b=%7B%7D&a=2", "application/x-www-form-urlencoded"),
     "broken JSON": Body(b'{"a": NaN, "b": 01,}', "application/json"),
     "a NUL byte": Body(b"a\x00b", "application/octet-stream"),
-    "exactly the largest": Body(_string_of(LARGEST)),
+    "exactly the largest": Body(_json_of_size(MAX_PAYLOAD_BYTES)),
 }
 """UTF-8 text that is not exactly one JSON value, or is too large for a batch."""
 
-ODD_BYTES: Mapping[str, Body] = {
+UNUSUAL_BYTES: Mapping[str, Body] = {
     "latin-1": Body("café".encode("latin-1"), "text/plain; charset=iso-8859-1"),
     "JSON in latin-1": Body('{"a": "é"}'.encode("latin-1"), "application/json; charset=iso-8859-1"),
     "JSON in UTF-16": Body('{"a": "é"}'.encode("utf-16"), "application/json; charset=utf-16"),
@@ -95,5 +95,5 @@ ODD_BYTES: Mapping[str, Body] = {
 }
 """Bodies that are not valid UTF-8."""
 
-MARKED = Body(BYTE_ORDER_MARK + b'{"a": 1}')
+WITH_BOM = Body(BYTE_ORDER_MARK + b'{"a": 1}')
 EMPTY = Body(b"", "application/octet-stream")

@@ -16,14 +16,14 @@ from urllib.parse import parse_qs, unquote, urlsplit, urlunsplit
 
 import pytest
 
-from relay.tools.embedded.account import Runner, Way, current_account, service_account
+from relay.tools.embedded.account import ProgramRunner, RunMode, current_account, service_account
 from relay.tools.embedded.postgres.postmaster import wait_until
 from relay.tools.embedded.programs import find_programs
 from tests.support.installation import LOOPBACK, free_port, kill
 from tests.support.tools import Program, find_program
 
 SETTINGS = Path(__file__).parents[2] / "ops" / "pgbouncer" / "pgbouncer.ini"
-SECONDS = 30.0
+TIMEOUT_SECONDS = 30.0
 
 
 @pytest.fixture(scope="session")
@@ -34,18 +34,18 @@ def pgbouncer_program():
 class PgBouncer:
     """A PgBouncer with at most `connections` server connections. Use it as a context manager."""
 
-    def __init__(self, program: Program, folder: Path, dsn: str, *, connections: int = 2) -> None:
+    def __init__(self, program: Program, directory: Path, dsn: str, *, connections: int = 2) -> None:
         self._program = program
-        self._folder = folder
+        self._directory = directory
         self._dsn = urlsplit(dsn)
         self._connections = connections
         self._port = free_port()
-        self.more = ""
+        self.extra_config = ""
         """Extra configuration lines, written by the next `set_upstream`."""
         self._process: subprocess.Popen[bytes] | None = None
 
     def __enter__(self) -> Self:
-        self.lead_to(urlunsplit(self._dsn))
+        self.set_upstream(urlunsplit(self._dsn))
         self.start()
         return self
 
@@ -60,41 +60,43 @@ class PgBouncer:
         login = self._dsn.netloc.rpartition("@")[0]
         return urlunsplit(self._dsn._replace(netloc=f"{login}@{LOOPBACK}:{self._port}", query=""))
 
-    def lead_to(self, dsn: str) -> None:
+    def set_upstream(self, dsn: str) -> None:
         """Write the configuration for this upstream server. It takes effect on the next `start` or `reload`."""
-        to = urlsplit(dsn)
-        asked: Mapping[str, list[str]] = parse_qs(to.query)
-        host, port = to.hostname or asked["host"][0], to.port or asked.get("port", ["5432"])[0]
+        upstream = urlsplit(dsn)
+        query: Mapping[str, list[str]] = parse_qs(upstream.query)
+        host, port = upstream.hostname or query["host"][0], upstream.port or query.get("port", ["5432"])[0]
         name, password = (unquote(each or "") for each in (self._dsn.username, self._dsn.password))
-        self._folder.mkdir(exist_ok=True)
-        (self._folder / "userlist.txt").write_text(f'"{name}" "{password}"\n')
-        own = {
-            "relay": f"host={host} port={port} dbname={to.path[1:]}",
+        self._directory.mkdir(exist_ok=True)
+        (self._directory / "userlist.txt").write_text(f'"{name}" "{password}"\n')
+        overrides = {
+            "relay": f"host={host} port={port} dbname={upstream.path[1:]}",
             "listen_port": str(self._port),
-            "auth_file": f"{self._folder}/userlist.txt",
+            "auth_file": f"{self._directory}/userlist.txt",
             "default_pool_size": str(self._connections),
         }
         text = SETTINGS.read_text()
-        for key, value in own.items():
+        for key, value in overrides.items():
             text, changed = re.subn(rf"^{key} = .*", f"{key} = {value}", text, flags=re.MULTILINE)
             assert changed == 1, f"{SETTINGS} must set {key} exactly once"
         text = text.replace("\nrelay = ", f"\n{self._dsn.path[1:]} = ")
-        (self._folder / "pgbouncer.ini").write_text(f"{text}unix_socket_dir =\n{self.more}\n")
+        (self._directory / "pgbouncer.ini").write_text(f"{text}unix_socket_dir =\n{self.extra_config}\n")
 
     def start(self) -> None:
         """Start PgBouncer, and wait until it accepts connections."""
-        at_home = current_account() if os.geteuid() else service_account()
-        runner = Runner(at_home, find_programs(), Way.READING_ANYWHERE if os.geteuid() == 0 else Way.AS_WE_ARE)
-        with (self._folder / "log").open("ab") as log:
+        account = current_account() if os.geteuid() else service_account()
+        runner = ProgramRunner(
+            account, find_programs(), RunMode.DAC_READ_SEARCH if os.geteuid() == 0 else RunMode.SAME_USER
+        )
+        with (self._directory / "log").open("ab") as log:
             self._process = subprocess.Popen(
-                runner.command(str(self._program.path), str(self._folder / "pgbouncer.ini")),
+                runner.command(str(self._program.path), str(self._directory / "pgbouncer.ini")),
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=subprocess.STDOUT,
-                env={"PATH": os.defpath, "HOME": str(self._folder), **self._program.environment},
+                env={"PATH": os.defpath, "HOME": str(self._directory), **self._program.environment},
                 start_new_session=True,
             )
-        assert wait_until(self._listens, SECONDS), (self._folder / "log").read_text()
+        assert wait_until(self._is_listening, TIMEOUT_SECONDS), (self._directory / "log").read_text()
 
     def reload(self) -> None:
         """Reload the configuration."""
@@ -104,10 +106,10 @@ class PgBouncer:
     def kill(self) -> None:
         if self._process is not None:
             kill(self._process.pid, signal.SIGKILL)
-            self._process.wait(SECONDS)
+            self._process.wait(TIMEOUT_SECONDS)
             self._process = None
 
-    def _listens(self) -> bool:
-        with contextlib.suppress(OSError), socket.create_connection((LOOPBACK, self._port), timeout=SECONDS):
+    def _is_listening(self) -> bool:
+        with contextlib.suppress(OSError), socket.create_connection((LOOPBACK, self._port), timeout=TIMEOUT_SECONDS):
             return True
         return False

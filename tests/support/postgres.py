@@ -15,12 +15,12 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 from relay.tools.embedded import EmbeddedServer, ServerInUse
-from relay.tools.embedded.layout import Layout
-from relay.tools.embedded.lock import Lock
+from relay.tools.embedded.layout import ServerPaths
+from relay.tools.embedded.lock import FileLock
 from relay.tools.embedded.postgres.postmaster import Postmaster
 from tests.support.installation import children, kill
 
-RELAXED = {"fsync": "off", "full_page_writes": "off", "scram_iterations": "1"}
+NON_DURABLE = {"fsync": "off", "full_page_writes": "off", "scram_iterations": "1"}
 """Commits survive anything but a power loss, and logins skip the deliberately slow password hashing."""
 
 _REPLICAS = ("r1", "r2", "r3")
@@ -31,28 +31,28 @@ _STOP_SECONDS = 30.0
 
 
 @contextmanager
-def throwaway_folder() -> Iterator[Path]:
+def throwaway_directory() -> Iterator[Path]:
     """Yield a temporary directory for servers. Stop the servers before the block ends.
 
     Directories that killed test runs left behind are removed first.
     """
-    for left in sorted(Path(tempfile.gettempdir()).glob(f"{_PREFIX}*")):
-        if left.lstat().st_uid == os.geteuid():
-            remove_if_left(left)
-    folder = Path(tempfile.mkdtemp(prefix=_PREFIX))
-    lock = Lock(folder / _IN_USE)
+    for leftover in sorted(Path(tempfile.gettempdir()).glob(f"{_PREFIX}*")):
+        if leftover.lstat().st_uid == os.geteuid():
+            remove_if_abandoned(leftover)
+    directory = Path(tempfile.mkdtemp(prefix=_PREFIX))
+    lock = FileLock(directory / _IN_USE)
     try:
-        yield folder
+        yield directory
     finally:
-        remove(folder)
+        remove(directory)
         lock.release()
 
 
 @contextmanager
-def throwaway_server(settings: Mapping[str, str] = RELAXED) -> Iterator[EmbeddedServer]:
+def throwaway_server(settings: Mapping[str, str] = NON_DURABLE) -> Iterator[EmbeddedServer]:
     """Run a server in a temporary directory, and remove both on exit."""
-    with throwaway_folder() as folder:
-        server = EmbeddedServer(folder, settings=settings)
+    with throwaway_directory() as directory:
+        server = EmbeddedServer(directory, settings=settings)
         try:
             server.start()
             yield server
@@ -60,41 +60,41 @@ def throwaway_server(settings: Mapping[str, str] = RELAXED) -> Iterator[Embedded
             server.stop()
 
 
-def remove_if_left(folder: Path) -> None:
+def remove_if_abandoned(directory: Path) -> None:
     """Stop the servers in a directory and remove it, unless a live process holds one of its locks.
 
     A run may hold a directory in which no server is running. It takes that lock before it creates any server directory.
     """
-    layouts = [Layout(folder, name) for name in _REPLICAS]
-    held = [folder / _IN_USE] if (folder / _IN_USE).exists() else []
+    layouts = [ServerPaths(directory, name) for name in _REPLICAS]
+    held = [directory / _IN_USE] if (directory / _IN_USE).exists() else []
     with ExitStack() as locks:
         for path in (*held, *(layout.lock for layout in layouts)):
             try:
-                lock = Lock(path)
+                lock = FileLock(path)
             except (OSError, ServerInUse):  # It is another user's, still being created, or in use.
                 return
             locks.callback(lock.release)
         for layout in layouts:
-            if (left := Postmaster.running(layout.cluster)) is not None:
-                _go_on(left.pid)
-                left.end(signal.SIGQUIT, _STOP_SECONDS)
-        remove(folder)
+            if (leftover := Postmaster.running(layout.cluster)) is not None:
+                _resume(leftover.pid)
+                leftover.signal_and_wait(signal.SIGQUIT, _STOP_SECONDS)
+        remove(directory)
 
 
-def _go_on(server: int) -> None:
+def _resume(server: int) -> None:
     """Resume a server that a test may have frozen. Suspended processes cannot exit."""
     for pid in (server, *children(server)):
         kill(pid, signal.SIGCONT)
 
 
-def remove(folder: Path) -> None:
+def remove(directory: Path) -> None:
     """Remove a directory, unless another process is already removing it.
 
     Any run may clean up a stopped server. The one whose rename succeeds removes the directory.
     """
-    mine = folder.with_name(f"{_REMOVED_PREFIX}{os.getpid()}-{folder.name}")
+    renamed = directory.with_name(f"{_REMOVED_PREFIX}{os.getpid()}-{directory.name}")
     try:
-        folder.rename(mine)
+        directory.rename(renamed)
     except FileNotFoundError:
         return
-    shutil.rmtree(mine)
+    shutil.rmtree(renamed)

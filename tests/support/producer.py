@@ -11,9 +11,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 
-from tests.support.wire import Reply, Wire, request
+from tests.support.wire import RawConnection, Reply, request
 
-PAUSE_SECONDS = 0.05
+RETRY_DELAY_SECONDS = 0.05
 """Delay before a retry after a 503 or a connection error."""
 
 
@@ -35,7 +35,7 @@ class Event:
         return request("POST", "/v1/events", headers=headers, body=self.body)
 
 
-def numbered(count: int, *, prefix: str = "event", event_type: str = "load.posted") -> list[Event]:
+def numbered_events(count: int, *, prefix: str = "event", event_type: str = "load.posted") -> list[Event]:
     """Return `count` events with distinct bodies."""
     return [
         Event(f"{prefix}-{number}", b'{"number": %d, "text": "%b"}' % (number, b"x" * (number % 200)), event_type)
@@ -50,49 +50,49 @@ class Producer:
     urls: Sequence[str]
     connections: int = 8
     accepted: dict[str, Reply] = field(default_factory=dict)
-    refusals: Counter[int] = field(default_factory=Counter)
-    unanswered: int = 0
+    rejections: Counter[int] = field(default_factory=Counter)
+    lost_responses: int = 0
     _progress: asyncio.Condition = field(default_factory=asyncio.Condition)
 
-    async def post(self, events: Iterable[Event], within: float) -> None:
+    async def post(self, events: Iterable[Event], timeout: float) -> None:
         """Post each event until it is accepted. Raises `AssertionError` on any status but 202 or 503."""
-        waiting = iter(events)
-        async with asyncio.timeout(within), asyncio.TaskGroup() as group:
+        pending = iter(events)
+        async with asyncio.timeout(timeout), asyncio.TaskGroup() as group:
             for number in range(self.connections):
-                group.create_task(self._work(waiting, number))
+                group.create_task(self._work(pending, number))
 
-    async def has_accepted(self, count: int, within: float) -> None:
+    async def wait_for_accepted(self, count: int, timeout: float) -> None:
         """Wait until `count` events have been accepted. Raises `TimeoutError`."""
-        async with asyncio.timeout(within), self._progress:
+        async with asyncio.timeout(timeout), self._progress:
             await self._progress.wait_for(lambda: len(self.accepted) >= count)
 
-    async def _work(self, waiting: Iterator[Event], number: int) -> None:
-        event = next(waiting, None)
+    async def _work(self, pending: Iterator[Event], number: int) -> None:
+        event = next(pending, None)
         while event is not None:
             url = self.urls[number % len(self.urls)]
             number += 1
             with suppress(OSError, TimeoutError):
-                async with await Wire.connect(url) as wire:
-                    event = await self._over(wire, event, waiting)
+                async with await RawConnection.connect(url) as wire:
+                    event = await self._post_on_connection(wire, event, pending)
                     continue
-            await asyncio.sleep(PAUSE_SECONDS)
+            await asyncio.sleep(RETRY_DELAY_SECONDS)
 
-    async def _over(self, wire: Wire, event: Event, waiting: Iterator[Event]) -> Event | None:
+    async def _post_on_connection(self, wire: RawConnection, event: Event, pending: Iterator[Event]) -> Event | None:
         """Post events until one fails. Return that event, or None when all are accepted."""
         current: Event | None = event
         while current is not None:
             try:
-                reply = await wire.ask(current.bytes)
+                reply = await wire.exchange(current.bytes)
             except (OSError, TimeoutError):
-                self.unanswered += 1
+                self.lost_responses += 1
                 return current
             if reply.status == 202:
                 await self._accept(current, reply)
-                current = next(waiting, None)
+                current = next(pending, None)
                 continue
             assert reply.status == 503, f"{current.key} got status {reply.status}: {reply.body!r}"
-            self.refusals[reply.status] += 1
-            await asyncio.sleep(PAUSE_SECONDS)
+            self.rejections[reply.status] += 1
+            await asyncio.sleep(RETRY_DELAY_SECONDS)
             return current
         return None
 
@@ -102,14 +102,14 @@ class Producer:
             self._progress.notify_all()
 
 
-async def ask(url: str, event: Event, within: float) -> Reply:
-    """Post an event without retrying. Raises `Cut`, `OSError` or `TimeoutError` if no response arrives."""
-    async with await Wire.connect(url) as wire:
-        return await wire.ask(event.bytes, within)
+async def post_once(url: str, event: Event, timeout: float) -> Reply:
+    """Post an event without retrying. Raises `ConnectionClosed`, `OSError` or `TimeoutError` if no response arrives."""
+    async with await RawConnection.connect(url) as wire:
+        return await wire.exchange(event.bytes, timeout)
 
 
-async def until_accepted(url: str, event: Event, within: float) -> Reply:
+async def post_until_accepted(url: str, event: Event, timeout: float) -> Reply:
     """Retry one event until it is accepted, and return the 202 response. Raises the same errors as `Producer.post`."""
     producer = Producer([url], connections=1)
-    await producer.post([event], within)
+    await producer.post([event], timeout)
     return producer.accepted[event.key]

@@ -9,12 +9,12 @@ from tests.support.tools import find_program
 
 
 @dataclass(frozen=True, slots=True)
-class Programs:
+class PrometheusPrograms:
     """The paths of the executables."""
 
     prometheus: Path
     promtool: Path
 
 
-def find_programs():
-    return Programs(find_program("prometheus").path, find_program("promtool").path)
+def find_prometheus_programs():
+    return PrometheusPrograms(find_program("prometheus").path, find_program("promtool").path)

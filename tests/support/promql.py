@@ -8,9 +8,9 @@ from __future__ import annotations
 
 import re
 
-from relay.observability.metrics.definitions import TABLE, Kind
+from relay.observability.metrics.definitions import ALL_METRICS, MetricType
 
-OF_PROMETHEUS = frozenset({"up", "ALERTS"})
+BUILT_IN_SERIES = frozenset({"up", "ALERTS"})
 """Series that Prometheus generates itself."""
 
 _MATCHERS = r"\{[^{}]*\}"
@@ -46,9 +46,9 @@ def selectors_in(expression: str) -> set[tuple[str, str]]:
 
 def known_series() -> set[str]:
     """Return every series name that Relay or Prometheus exports."""
-    known = set(OF_PROMETHEUS)
-    for metric in TABLE:
-        if metric.kind is Kind.HISTOGRAM:
+    known = set(BUILT_IN_SERIES)
+    for metric in ALL_METRICS:
+        if metric.kind is MetricType.HISTOGRAM:
             known.update(f"{metric.name}_{part}" for part in ("bucket", "sum", "count"))
         else:
             known.add(metric.name)

@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-from relay.domain.telemetry.events import Happening
+from relay.domain.telemetry.events import TelemetryEvent
 from relay.store.db.database import Database
 from relay.store.replication.barrier import Barrier
-from tests.support.world import real_ambient
+from tests.support.world import real_runtime
 
 
-def barrier_of_one(database: Database) -> Barrier:
+def single_node_barrier(database: Database) -> Barrier:
     """Return a barrier with a quorum of one, which never waits."""
-    return Barrier(database, quorum=1, seconds=0.25, ambient=real_ambient(), emit=_unheard)
+    return Barrier(database, quorum=1, seconds=0.25, runtime=real_runtime(), emit=_ignore)
 
 
-def _unheard(_: Happening) -> None:
+def _ignore(_: TelemetryEvent) -> None:
     """Discard the event."""

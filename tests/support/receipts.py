@@ -15,11 +15,11 @@ def at(seconds: float) -> str:
     return (RECEIVED + timedelta(seconds=seconds)).isoformat(timespec="milliseconds").replace("+00:00", "Z")
 
 
-def moment(boundary: str, what: str, ms: float, consumer: str | None = None) -> dict[str, Any]:
+def timeline_entry(boundary: str, what: str, ms: float, consumer: str | None = None) -> dict[str, Any]:
     return {"boundary": boundary, "what": what, "at_ms": ms, "consumer": consumer}
 
 
-def delivery(**facts: Any) -> dict[str, Any]:
+def delivery(**overrides: Any) -> dict[str, Any]:
     """Return a delivery that is waiting for its first attempt."""
     return {
         "id": ID,
@@ -37,11 +37,11 @@ def delivery(**facts: Any) -> dict[str, Any]:
         "redriven_at": None,
         "discarded_at": None,
         "endpoint_state": "active",
-        **facts,
+        **overrides,
     }
 
 
-def attempt(number: int, seconds: float, outcome: str = "retryable", **facts: Any) -> dict[str, Any]:
+def attempt(number: int, seconds: float, outcome: str = "retryable", **overrides: Any) -> dict[str, Any]:
     """Return an attempt that was sent `seconds` after the event was received."""
     return {
         "attempt": number,
@@ -59,25 +59,25 @@ def attempt(number: int, seconds: float, outcome: str = "retryable", **facts: An
         "first_byte_ms": 7.5,
         "total_ms": 9.4,
         "display_url": None,
-        **facts,
+        **overrides,
     }
 
 
-def wait(seconds: float, until: float, gate: str) -> dict[str, Any]:
+def deferral(seconds: float, until: float, reason: str) -> dict[str, Any]:
     """Return the record of a deferral that lasted `seconds` and ended at `until`."""
-    nothing = dict.fromkeys(("status_code", "wait_ms", "connect_ms", "send_ms", "first_byte_ms", "total_ms"))
-    return attempt(1, until, "deferred", reason=gate, deferred_for_ms=int(seconds * 1000), **nothing)
+    empty_fields = dict.fromkeys(("status_code", "wait_ms", "connect_ms", "send_ms", "first_byte_ms", "total_ms"))
+    return attempt(1, until, "deferred", reason=reason, deferred_for_ms=int(seconds * 1000), **empty_fields)
 
 
-def receipt(*deliveries: dict[str, Any], moments: tuple[dict[str, Any], ...] = (), **facts: Any) -> dict[str, Any]:
+def receipt(*deliveries: dict[str, Any], entries: tuple[dict[str, Any], ...] = (), **overrides: Any) -> dict[str, Any]:
     """Return a receipt that was routed after 7 ms, with these deliveries and later timeline entries."""
-    begin = (
-        moment("B1", "checked", 0.1),
-        moment("B1", "receipt_assigned", 0.2),
-        moment("B2", "committed", 7.0),
-        moment("B2", "confirmed", 7.0),
-        moment("B1", "accepted", 7.0),
-        moment("B3", "routed", 7.0),
+    initial = (
+        timeline_entry("B1", "checked", 0.1),
+        timeline_entry("B1", "receipt_assigned", 0.2),
+        timeline_entry("B2", "committed", 7.0),
+        timeline_entry("B2", "confirmed", 7.0),
+        timeline_entry("B1", "accepted", 7.0),
+        timeline_entry("B3", "routed", 7.0),
     )
     return {
         "receipt_id": RECEIPT,
@@ -89,6 +89,6 @@ def receipt(*deliveries: dict[str, Any], moments: tuple[dict[str, Any], ...] = (
         "discarded": 0,
         "delivery_count": len(deliveries),
         "deliveries": list(deliveries),
-        "timeline": [*begin, *moments],
-        **facts,
+        "timeline": [*initial, *entries],
+        **overrides,
     }

@@ -18,7 +18,7 @@ from typing import Self
 import uvloop
 
 from relay.domain.auth.secret import Secret
-from relay.tools.testkit.app import ReceivingApp, create_app
+from relay.tools.testkit.app import ReceiverApp, create_app
 from relay.tools.testkit.arrivals import Arrival
 from relay.tools.testkit.keyring import Keyring
 from relay.tools.testkit.server import Tls, listen, serve
@@ -60,13 +60,13 @@ class Receiver:
         self._failure: BaseException | None = None
         self._loop: asyncio.AbstractEventLoop | None = None
         self._stop: asyncio.Event | None = None
-        self._app: ReceivingApp | None = None
+        self._app: ReceiverApp | None = None
         self._thread = threading.Thread(target=self._run, name="receiver", daemon=True)
 
     def __enter__(self) -> Self:
         if self._with_tls:
-            folder = self._stack.enter_context(tempfile.TemporaryDirectory(prefix="receiver-"))
-            self._certificate = issue(Path(folder), "localhost", "127.0.0.1", "::1")
+            directory = self._stack.enter_context(tempfile.TemporaryDirectory(prefix="receiver-"))
+            self._certificate = issue(Path(directory), "localhost", "127.0.0.1", "::1")
         self._thread.start()
         with self._changed:
             self._changed.wait_for(lambda: self._port is not None or self._failure is not None, START_SECONDS)
@@ -103,7 +103,7 @@ class Receiver:
     def ca_file(self) -> Path:
         """The CA certificate that clients must trust. Requires `tls`."""
         assert self._certificate is not None
-        return self._certificate.authority
+        return self._certificate.ca_file
 
     def url(self, path: str = "/ok") -> str:
         """Return the URL for a path, for example `url("/slow/ledger-writer?ms=20")`."""
@@ -119,20 +119,20 @@ class Receiver:
         """Return the bodies received so far, in order."""
         return [arrival.body for arrival in self.received(path) if arrival.body is not None]
 
-    def wait_for(self, count: int, within: float, path: str | None = None) -> list[Arrival]:
+    def wait_for(self, count: int, timeout: float, path: str | None = None) -> list[Arrival]:
         """Wait for `count` requests, and return all that were received. Raises `AssertionError` on timeout.
 
         This blocks the thread. If the test's event loop must keep running, use `wait_for_async`.
         """
         with self._changed:
-            if not self._changed.wait_for(lambda: len(self._at(path)) >= count, within):
+            if not self._changed.wait_for(lambda: len(self._at(path)) >= count, timeout):
                 where = "" if path is None else f" at {path}"
-                raise AssertionError(f"{len(self._at(path))} of {count} arrived{where} within {within} s")
+                raise AssertionError(f"{len(self._at(path))} of {count} arrived{where} within {timeout} s")
             return list(self._at(path))
 
-    async def arrive(self, count: int, within: float, path: str | None = None) -> list[Arrival]:
+    async def wait_for_async(self, count: int, timeout: float, path: str | None = None) -> list[Arrival]:
         """Call `wait_for` without blocking the event loop."""
-        return await asyncio.to_thread(self.wait_for, count, within, path)
+        return await asyncio.to_thread(self.wait_for, count, timeout, path)
 
     def trust(self, secret: str, name: str = "") -> None:
         """Add a secret for `/verify`, or only for `/verify/<name>`."""
@@ -175,18 +175,18 @@ class Receiver:
             relay_url=self._relay_url,
             api_key=self._api_key,
             keep_bodies=True,
-            on_arrival=self._note,
+            on_arrival=self._record,
         )
         certificate = self._certificate
         tls = None if certificate is None else Tls(certificate.certificate, certificate.key)
-        await serve(self._app, listen(self._host, 0), stop=self._stop, ready=self._listening, tls=tls)
+        await serve(self._app, listen(self._host, 0), stop=self._stop, ready=self._on_listening, tls=tls)
 
-    def _listening(self, address: tuple[str, int]) -> None:
+    def _on_listening(self, address: tuple[str, int]) -> None:
         with self._changed:
             self._port = address[1]
             self._changed.notify_all()
 
-    def _note(self, arrival: Arrival) -> None:
+    def _record(self, arrival: Arrival) -> None:
         with self._changed:
             self._arrived.append(arrival)
             self._arrived_at[arrival.path].append(arrival)

@@ -13,7 +13,7 @@ end $$
 UNIQUE_VIOLATION, DISK_FULL, READ_ONLY = "23505", "53100", "25006"
 
 
-async def refuse_records(database: Database, *, code: str = UNIQUE_VIOLATION, where: str = "true") -> None:
+async def reject_attempt_inserts(database: Database, *, code: str = UNIQUE_VIOLATION, where: str = "true") -> None:
     """Fail with this SQLSTATE on every inserted attempt that matches `where`. The row is available as `new`."""
     async with database.transaction() as connection:
         await connection.execute(_FUNCTION)
@@ -23,7 +23,7 @@ async def refuse_records(database: Database, *, code: str = UNIQUE_VIOLATION, wh
         )
 
 
-async def accept_records(database: Database) -> None:
+async def allow_attempt_inserts(database: Database) -> None:
     """Undo `reject_attempt_inserts`."""
     async with database.connection() as connection:
         await connection.execute("drop trigger refuse_record on delivery_attempts")

@@ -18,11 +18,11 @@ from urllib.parse import urlsplit
 
 import httpx
 
-from tests.support.installation import LOOK_AGAIN_SECONDS, LOOPBACK, RELAY, TRUSTING_NOBODY, Installation, free_port
-from tests.support.pages import Block
+from tests.support.installation import LOOPBACK, NO_CA_CONTEXT, POLL_SECONDS, RELAY, Installation, free_port
+from tests.support.pages import CodeBlock
 
 RUN_SECONDS = 600.0
-REFUSED_SECONDS = 60.0
+DEAD_LETTER_SECONDS = 60.0
 TOKEN, WEBHOOK_TOKEN = "1:any-token", "any-token"
 JSON = {"content-type": "application/json"}
 SCHEMA = '{"required": ["amount"]}'
@@ -35,11 +35,13 @@ FILES = {
     "token.txt": "Bearer any-token",
 }
 
-STAYS = re.compile(r"^((?:\w+=\S+ +)*relay (?:up|gateway|dispatcher|testkit)\b[^#\n]*?) *(?:#.*)?$", re.MULTILINE)
+LONG_RUNNING_COMMAND = re.compile(
+    r"^((?:\w+=\S+ +)*relay (?:up|gateway|dispatcher|testkit)\b[^#\n]*?) *(?:#.*)?$", re.MULTILINE
+)
 
 FOREIGN_URL = r"https?://(?!127\.0\.0\.1[:/])[^\s'\"]+"
 
-LOOKS = re.compile(r"relay (?:doctor|config)|curl -sS \S+")
+READ_ONLY_COMMAND = re.compile(r"relay (?:doctor|config)|curl -sS \S+")
 
 PROLOGUE = """
 set -euo pipefail
@@ -63,12 +65,12 @@ stays() {
 """
 
 
-class DidNotRun(AssertionError):
+class ExampleFailed(AssertionError):
     """A documentation example failed."""
 
 
 @dataclass(slots=True)
-class Stage:
+class ExampleEnvironment:
     """A running Relay, its home directory, and the real values that replace the samples in the docs."""
 
     installation: Installation
@@ -79,39 +81,43 @@ class Stage:
     environment: dict[str, str]
     ids: dict[str, str] = field(default_factory=dict)
     key: str | None = None
-    spoken: dict[str, str] = field(default_factory=dict)
+    aliases: dict[str, str] = field(default_factory=dict)
 
-    def here(self, text: str) -> str:
+    def localize(self, text: str) -> str:
         """Return the commands with the samples replaced by this environment's values."""
-        for pattern, instead in self._replacements():
-            text = instead.join(re.split(pattern, text))  # Unlike re.sub, this inserts the text literally.
+        for pattern, replacement in self._replacements():
+            text = replacement.join(re.split(pattern, text))  # Unlike re.sub, this inserts the text literally.
         if foreign := re.search(FOREIGN_URL, text):
-            raise DidNotRun(
+            raise ExampleFailed(
                 f"{foreign[0]} is not on this machine. Add a replacement for it to tests/support/rehearsal.py."
             )
-        return STAYS.sub(lambda found: f"stays {_quoted(found[1])}{self._apart(found[1])}", text)
+        return LONG_RUNNING_COMMAND.sub(
+            lambda found: f"stays {_quoted(found[1])}{self._data_dir_argument(found[1])}", text
+        )
 
-    def run(self, script: str, what: str) -> None:
+    def run(self, script: str, description: str) -> None:
         """Run a script to completion. Raises `ExampleFailed`."""
-        home = self.installation.folder
-        with (home / "said").open("a") as said:
+        home = self.installation.directory
+        with (home / "said").open("a") as output:
             try:
-                done = subprocess.run(
-                    ["bash", "-c", f"{PROLOGUE}\n{self.here(script)}"],
+                result = subprocess.run(
+                    ["bash", "-c", f"{PROLOGUE}\n{self.localize(script)}"],
                     env=self._environment(),
                     cwd=home,
                     input=WEBHOOK_TOKEN,
-                    stdout=said,
+                    stdout=output,
                     stderr=subprocess.PIPE,
                     text=True,
                     timeout=RUN_SECONDS,
                     check=False,
                 )
-            except subprocess.TimeoutExpired as late:
-                raise DidNotRun(f"{what} timed out: {self.here(script)}") from late
-        if done.returncode:
+            except subprocess.TimeoutExpired as error:
+                raise ExampleFailed(f"{description} timed out: {self.localize(script)}") from error
+        if result.returncode:
             tail = (home / "said").read_text()[-1500:]
-            raise DidNotRun(f"{what} exited with status {done.returncode}: {self.here(script)}\n{done.stderr}\n…{tail}")
+            raise ExampleFailed(
+                f"{description} exited with status {result.returncode}: {self.localize(script)}\n{result.stderr}\n…{tail}"
+            )
 
     def _environment(self) -> dict[str, str]:
         """Return the shell's environment, with the API key and the ids that a receiver would read from headers."""
@@ -129,29 +135,29 @@ class Stage:
         yield r"\brelay top\b", f"RELAY_METRICS_BIND={urlsplit(self.metrics).netloc} relay top"
         yield r"'?postgresql://[\w:…]+@[\w.,]+/relay'?", _quoted(self.database)
         yield r"rlk_…", "$(said 'rlk_[A-Za-z0-9_-]+')"
-        yield from self.spoken.items()
+        yield from self.aliases.items()
         yield r"rcp_…", self.ids.get("rcp", "rcp_…")
-        for prefix, made in self.ids.items():
-            yield rf"\b{prefix}_[0-9a-f]{{32}}\b", made
+        for prefix, real_id in self.ids.items():
+            yield rf"\b{prefix}_[0-9a-f]{{32}}\b", real_id
         if "delivery" in self.ids:
             yield r"\b[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}\b", self.ids["delivery"]
 
-    def _apart(self, command: str) -> str:
+    def _data_dir_argument(self, command: str) -> str:
         """Return a separate data directory for `relay up`, because the default one is in use."""
-        return f" {_quoted(str(self.installation.folder / 'another'))}" if re.search(r"relay up\b", command) else ""
+        return f" {_quoted(str(self.installation.directory / 'another'))}" if re.search(r"relay up\b", command) else ""
 
 
 def _quoted(text: str) -> str:
     return "'" + text.replace("'", "'\\''") + "'"
 
 
-def stage(installation: Installation, database: str) -> Stage:
+def start_environment(installation: Installation, database: str) -> ExampleEnvironment:
     """Start a Relay and create the files that the examples use. Closing the installation stops it."""
     testkit = f"{LOOPBACK}:{free_port()}"
     # The testkit receiver stands in for the chat platforms.
     chats = {"telegram_url": f"http://{testkit}", "discord_url": f"http://{testkit}/api"}
     running = installation.up("--dev", testkit_bind=testkit, **chats).started
-    home = installation.folder
+    home = installation.directory
     for name, content in FILES.items():
         (home / name).write_text(content)
     (home / ".local" / "share").mkdir(parents=True)
@@ -168,91 +174,94 @@ def stage(installation: Installation, database: str) -> Stage:
         "RELAY_URL": running["api"],
         "RELAY_ALLOW_PRIVATE_ENDPOINTS": "true",
     }
-    return Stage(installation, running["api"], running["metrics"][-1], running["receiver"], database, environment)
+    return ExampleEnvironment(
+        installation, running["api"], running["metrics"][-1], running["receiver"], database, environment
+    )
 
 
-def play(on: Stage, blocks: Sequence[Block]) -> None:
+def run_page(environment: ExampleEnvironment, blocks: Sequence[CodeBlock]) -> None:
     """Run a page's blocks in one shell, so that later blocks see earlier variables. Raises `ExampleFailed`."""
-    at = on.installation.folder / "at"
+    progress_file = environment.installation.directory / "at"
     seen: set[str] = set()
-    script = "\n".join(f"echo {block} > {at}\n{_once(block.text, seen)}" for block in blocks)
+    script = "\n".join(f"echo {block} > {progress_file}\n{_skip_repeats(block.text, seen)}" for block in blocks)
     try:
-        on.run(script, "the page")
-    except DidNotRun as fault:
-        raise DidNotRun(f"{at.read_text().strip()}: {fault}") from None
+        environment.run(script, "the page")
+    except ExampleFailed as error:
+        raise ExampleFailed(f"{progress_file.read_text().strip()}: {error}") from None
 
 
-def _once(text: str, seen: set[str]) -> str:
+def _skip_repeats(text: str, seen: set[str]) -> str:
     """Remove read-only commands that already appeared on the page."""
     lines = []
     for line in text.splitlines():
         command = line.partition(" #")[0].strip()
-        if command not in seen or not LOOKS.fullmatch(command):
+        if command not in seen or not READ_ONLY_COMMAND.fullmatch(command):
             lines.append(line)
         seen.add(command)
     return "\n".join(lines)
 
 
-class Properties:
+class ExampleResources:
     """Creates the resources that the CLI and API examples refer to, before each example."""
 
-    def __init__(self, on: Stage) -> None:
-        self._stage = on
+    def __init__(self, environment: ExampleEnvironment) -> None:
+        self._environment = environment
         self._tenants = 0
-        self._client = httpx.Client(base_url=f"{on.api}/v1", verify=TRUSTING_NOBODY, trust_env=False, timeout=30)
-        on.key = self._call("POST", "/keys", {"name": "ops", "scopes": ["operator"]})["secret"]
-        self._client.headers["authorization"] = f"Bearer {on.key}"
+        self._client = httpx.Client(base_url=f"{environment.api}/v1", verify=NO_CA_CONTEXT, trust_env=False, timeout=30)
+        environment.key = self._call("POST", "/keys", {"name": "ops", "scopes": ["operator"]})["secret"]
+        self._client.headers["authorization"] = f"Bearer {environment.key}"
 
     def close(self) -> None:
         self._client.close()
 
-    def ready(self) -> None:
+    def create_all(self) -> None:
         """Ensure that every resource exists under the name that the examples use."""
-        ids = self._stage.ids
+        ids = self._environment.ids
         self._call("PUT", "/schemas/invoice.paid/v3", content=SCHEMA)
-        ledger = {"url": f"{self._stage.receiver}/ok", "name": "ledger", "event_types": ["invoice.*"]}
-        ids["ep"] = self._have("endpoints", ledger)
+        ledger = {"url": f"{self._environment.receiver}/ok", "name": "ledger", "event_types": ["invoice.*"]}
+        ids["ep"] = self._ensure("endpoints", ledger)
         self._call("PATCH", f"/endpoints/{ids['ep']}", {"url": ledger["url"], "headers": {"X-Team": "ops"}})
-        self._have(
+        self._ensure(
             "endpoints",
             {"url": "telegram://-1001234567890", "name": "ops-chat", "event_types": ["alert.*"], "secret": TOKEN},
         )
-        ids["src"] = self._have("sources", {"name": "billing", "auth": ["bearer", "hmac"]})
+        ids["src"] = self._ensure("sources", {"name": "billing", "auth": ["bearer", "hmac"]})
         by_certificate = {"auth": ["mtls", "hmac"], "certificate_subject": "warehouse.example.com"}
-        self._have("sources", {"name": "warehouse", **by_certificate})
-        ids["key"] = self._have("keys", {"name": "shop", "scopes": ["ingest"]})
+        self._ensure("sources", {"name": "warehouse", **by_certificate})
+        ids["key"] = self._ensure("keys", {"name": "shop", "scopes": ["ingest"]})
         if "rcp" not in ids:
-            taken = self._call("POST", "/events", {"type": "invoice.paid", "amount": 12})
-            self._delivery(taken, "ledger")
+            accepted = self._call("POST", "/events", {"type": "invoice.paid", "amount": 12})
+            self._select_delivery(accepted, "ledger")
             self._call("GET", f"/receipts/{ids['rcp']}/wait?timeout=20")
 
-    def delivered(self) -> None:
+    def create_delivery(self) -> None:
         """Create a completed delivery to `crm`, the endpoint in the operations pages."""
-        self._have("endpoints", {"url": f"{self._stage.receiver}/ok", "name": "crm", "event_types": ["sample"]})
-        self._delivery(self._call("POST", "/events", {"type": "sample"}), "crm")
-        self._call("GET", f"/receipts/{self._stage.ids['rcp']}/wait?timeout=20")
+        self._ensure("endpoints", {"url": f"{self._environment.receiver}/ok", "name": "crm", "event_types": ["sample"]})
+        self._select_delivery(self._call("POST", "/events", {"type": "sample"}), "crm")
+        self._call("GET", f"/receipts/{self._environment.ids['rcp']}/wait?timeout=20")
 
-    def refused(self) -> None:
+    def create_dead_letter(self) -> None:
         """Create a dead letter by sending to an endpoint that returns 400."""
-        self._have(
-            "endpoints", {"url": f"{self._stage.receiver}/status/400", "name": "broken", "event_types": ["broken"]}
+        self._ensure(
+            "endpoints",
+            {"url": f"{self._environment.receiver}/status/400", "name": "broken", "event_types": ["broken"]},
         )
-        taken = self._call("POST", "/events", {"type": "broken"})
-        delivery = self._delivery(taken, "broken")
-        ends = time.monotonic() + REFUSED_SECONDS
+        accepted = self._call("POST", "/events", {"type": "broken"})
+        delivery = self._select_delivery(accepted, "broken")
+        deadline = time.monotonic() + DEAD_LETTER_SECONDS
         while self._call("GET", f"/deliveries/{delivery}")["status"] != "dead":
-            assert time.monotonic() < ends, "the delivery was not dead-lettered in time"
-            time.sleep(LOOK_AGAIN_SECONDS)
+            assert time.monotonic() < deadline, "the delivery was not dead-lettered in time"
+            time.sleep(POLL_SECONDS)
 
-    def tenant(self, example: str, *, is_there: bool) -> None:
+    def tenant(self, example: str, *, exists: bool) -> None:
         """Map each tenant id in the example to a new one, because tenant ids cannot be reused."""
-        for spoken in set(re.findall(r"\bacct_(?!default)\w+", example)):
+        for sample in set(re.findall(r"\bacct_(?!default)\w+", example)):
             self._tenants += 1
-            self._stage.spoken[spoken] = f"acct_page{self._tenants}"
-            if is_there:
-                self._call("POST", "/tenants", {"name": "Acme", "id": self._stage.spoken[spoken]})
+            self._environment.aliases[sample] = f"acct_page{self._tenants}"
+            if exists:
+                self._call("POST", "/tenants", {"name": "Acme", "id": self._environment.aliases[sample]})
 
-    def away(self, kind: str) -> None:
+    def delete_all(self, kind: str) -> None:
         """Delete all resources of one kind, except the defaults and this environment's key."""
         if kind == "tenants":
             return
@@ -260,19 +269,19 @@ class Properties:
             if each["name"] not in ("ops", "default") and each["id"] != "acct_default":
                 self._call("DELETE", f"/{kind}/{each['id']}")
 
-    def _delivery(self, taken: Mapping[str, Any], consumer: str) -> str:
+    def _select_delivery(self, accepted: Mapping[str, Any], consumer: str) -> str:
         """Return the id of the delivery to one endpoint, and use it in place of sample ids from now on."""
-        (delivery,) = (each["id"] for each in taken["deliveries"] if each["consumer"] == consumer)
-        self._stage.ids |= {"rcp": taken["receipt_id"], "delivery": delivery}
+        (delivery,) = (each["id"] for each in accepted["deliveries"] if each["consumer"] == consumer)
+        self._environment.ids |= {"rcp": accepted["receipt_id"], "delivery": delivery}
         return str(delivery)
 
-    def _have(self, kind: str, wanted: Mapping[str, Any]) -> str:
-        there = self._call("GET", f"/{kind}?limit=100")["data"]
-        found = next((each for each in there if each["name"] == wanted["name"]), None)
-        return str((found or self._call("POST", f"/{kind}", wanted))["id"])
+    def _ensure(self, kind: str, fields: Mapping[str, Any]) -> str:
+        existing = self._call("GET", f"/{kind}?limit=100")["data"]
+        found = next((each for each in existing if each["name"] == fields["name"]), None)
+        return str((found or self._call("POST", f"/{kind}", fields))["id"])
 
     def _call(self, method: str, path: str, body: object = None, content: str | None = None) -> Any:
         json = None if content is not None else body
-        answer = self._client.request(method, path, json=json, content=content, headers=JSON if content else None)
-        assert answer.is_success, f"{method} {path}: {answer.text}"
-        return answer.json() if answer.content else None
+        response = self._client.request(method, path, json=json, content=content, headers=JSON if content else None)
+        assert response.is_success, f"{method} {path}: {response.text}"
+        return response.json() if response.content else None

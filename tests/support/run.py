@@ -25,93 +25,93 @@ from pathlib import Path
 from typing import TypeVar
 
 from relay.tools.embedded import ServerInUse
-from relay.tools.embedded.lock import Lock
+from relay.tools.embedded.lock import FileLock
 
-Made = TypeVar("Made")
+T = TypeVar("Made")
 
 _PREFIX = "relay-run-"
-_PLACES = "places"
+_WATCHED = "places"
 _SHARED = "shared"
-_OURS = {"lock", _PLACES, _SHARED}
-_ENDS_SECONDS = 15.0
+_INTERNAL_FILES = {"lock", _WATCHED, _SHARED}
+_EXIT_SECONDS = 15.0
 _KILLED_SECONDS = 15.0
-_LOOK_AGAIN_SECONDS = 0.05
+_POLL_SECONDS = 0.05
 _MEMORY = Path("/dev/shm")  # noqa: S108 - mkdtemp creates the directory inside it
-_ROOM = 6 * 1024**3
+_MIN_FREE_BYTES = 6 * 1024**3
 """Twice the peak usage of six workers' servers."""
 
 
 class Run:
     """A test run and its directory, which stays locked until the run ends."""
 
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, directory: Path) -> None:
         """Lock the directory. Raises `ServerInUse` if a live run holds it, or `OSError`."""
-        self.folder = folder
-        self._lock = Lock(folder / "lock")
+        self.directory = directory
+        self._lock = FileLock(directory / "lock")
 
     @classmethod
     def begin(cls) -> Run:
         """Clean up after this user's killed runs. Then create a directory and make it the temporary directory."""
         disk = Path(tempfile.gettempdir())
-        for folder in [*disk.glob(f"{_PREFIX}*"), *_MEMORY.glob(f"{_PREFIX}*")]:
+        for directory in [*disk.glob(f"{_PREFIX}*"), *_MEMORY.glob(f"{_PREFIX}*")]:
             with contextlib.suppress(OSError, ServerInUse):  # The run is alive, or another one is removing it.
-                if folder.lstat().st_uid == os.geteuid():
-                    cls(folder).end(within=0)
-        made = Path(tempfile.mkdtemp(prefix=f"new-{_PREFIX}", dir=_MEMORY if _has_room(_MEMORY) else disk))
-        made.chmod(0o711)  # Test servers may run as another user.
-        run = cls(made)
-        run.folder = made.rename(made.with_name(made.name.removeprefix("new-")))
-        run.watch(run.folder)
+                if directory.lstat().st_uid == os.geteuid():
+                    cls(directory).end(timeout=0)
+        created = Path(tempfile.mkdtemp(prefix=f"new-{_PREFIX}", dir=_MEMORY if _has_space(_MEMORY) else disk))
+        created.chmod(0o711)  # Test servers may run as another user.
+        run = cls(created)
+        run.directory = created.rename(created.with_name(created.name.removeprefix("new-")))
+        run.watch(run.directory)
         os.environ.setdefault("PYTEST_DEBUG_TEMPROOT", str(disk))
-        os.environ["TMPDIR"] = tempfile.tempdir = str(run.folder)
+        os.environ["TMPDIR"] = tempfile.tempdir = str(run.directory)
         return run
 
-    def watch(self, place: Path) -> None:
+    def watch(self, path: Path) -> None:
         """Treat processes that use this directory as part of the run."""
-        with (self.folder / _PLACES).open("a") as places:
-            places.write(f"{place}\n")
+        with (self.directory / _WATCHED).open("a") as paths:
+            paths.write(f"{path}\n")
 
     def processes(self) -> dict[int, str]:
         """Return the command lines of the run's other processes, by process id."""
-        places = (self.folder / _PLACES).read_text().splitlines()
+        paths = (self.directory / _WATCHED).read_text().splitlines()
         found = {}
         for entry in Path("/proc").iterdir():
             if entry.name.isdigit() and int(entry.name) != os.getpid():
                 with contextlib.suppress(OSError):  # The process has exited or belongs to another user.
-                    if any(_is_of(entry, place) for place in places):
+                    if any(_belongs_to(entry, watched) for watched in paths):
                         found[int(entry.name)] = (entry / "cmdline").read_bytes().replace(b"\0", b" ").decode().strip()
         return found
 
-    def end(self, *, within: float = _ENDS_SECONDS) -> list[str]:
+    def end(self, *, timeout: float = _EXIT_SECONDS) -> list[str]:
         """Kill the processes that outlast the timeout, remove the directory, and return a list of the leftovers."""
-        ends = time.monotonic() + within
-        while self.processes() and time.monotonic() < ends:
-            time.sleep(_LOOK_AGAIN_SECONDS)
-        left = [f"process {pid}: {words}" for pid, words in self.processes().items()]
-        ends = time.monotonic() + _KILLED_SECONDS
-        while (processes := self.processes()) and time.monotonic() < ends:
+        deadline = time.monotonic() + timeout
+        while self.processes() and time.monotonic() < deadline:
+            time.sleep(_POLL_SECONDS)
+        leftovers = [f"process {pid}: {command}" for pid, command in self.processes().items()]
+        deadline = time.monotonic() + _KILLED_SECONDS
+        while (processes := self.processes()) and time.monotonic() < deadline:
             for pid in processes:
                 with contextlib.suppress(ProcessLookupError):
                     os.kill(pid, signal.SIGKILL)
-            time.sleep(_LOOK_AGAIN_SECONDS)
-        left += [str(path) for path in self.folder.iterdir() if path.name not in _OURS]
-        _unmount_below(self.folder)
-        shutil.rmtree(self.folder)
+            time.sleep(_POLL_SECONDS)
+        leftovers += [str(entry) for entry in self.directory.iterdir() if entry.name not in _INTERNAL_FILES]
+        _unmount_below(self.directory)
+        shutil.rmtree(self.directory)
         self._lock.release()
-        return left
+        return leftovers
 
 
-def once(name: str, make: Callable[[], Made]) -> Made:
+def once(name: str, make: Callable[[], T]) -> T:
     """Compute a picklable value once per run, and share it between the workers."""
-    folder = Path(tempfile.gettempdir()) / _SHARED
-    folder.mkdir(exist_ok=True)
-    kept = folder / name
-    with (folder / f"{name}.lock").open("w") as lock:
+    directory = Path(tempfile.gettempdir()) / _SHARED
+    directory.mkdir(exist_ok=True)
+    cache_file = directory / name
+    with (directory / f"{name}.lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        if not kept.exists():
-            kept.write_bytes(pickle.dumps(make()))
-        made: Made = pickle.loads(kept.read_bytes())  # noqa: S301 - written by this run
-    return made
+        if not cache_file.exists():
+            cache_file.write_bytes(pickle.dumps(make()))
+        result: T = pickle.loads(cache_file.read_bytes())  # noqa: S301 - written by this run
+    return result
 
 
 def is_in_memory() -> bool:
@@ -119,22 +119,22 @@ def is_in_memory() -> bool:
     return Path(tempfile.gettempdir()).is_relative_to(_MEMORY)
 
 
-def _unmount_below(folder: Path) -> None:
+def _unmount_below(directory: Path) -> None:
     """Unmount the file systems that tests mounted below the directory."""
-    places = [line.split()[1] for line in Path("/proc/self/mounts").read_text().splitlines()]
-    for place in places:
-        if Path(place).is_relative_to(folder):
-            subprocess.run(["umount", "--lazy", place], check=True, timeout=_KILLED_SECONDS)
+    paths = [line.split()[1] for line in Path("/proc/self/mounts").read_text().splitlines()]
+    for path in paths:
+        if Path(path).is_relative_to(directory):
+            subprocess.run(["umount", "--lazy", path], check=True, timeout=_KILLED_SECONDS)
 
 
-def _has_room(folder: Path) -> bool:
-    return os.access(folder, os.W_OK) and shutil.disk_usage(folder).free > _ROOM
+def _has_space(directory: Path) -> bool:
+    return os.access(directory, os.W_OK) and shutil.disk_usage(directory).free > _MIN_FREE_BYTES
 
 
-def _is_of(process: Path, place: str) -> bool:
+def _belongs_to(process: Path, path: str) -> bool:
     """Return whether a process belongs to the run that uses this path. Raises `OSError`."""
-    here = re.compile(re.escape(place).encode() + rb"(?![\w-])")  # Do not match a longer directory name.
-    if here.search((process / "environ").read_bytes()):
+    pattern = re.compile(re.escape(path).encode() + rb"(?![\w-])")  # Do not match a longer directory name.
+    if pattern.search((process / "environ").read_bytes()):
         return True
-    works_here = here.search(os.fsencode((process / "cwd").readlink())) is not None
-    return works_here and b"postgres" in (process / "cmdline").read_bytes()
+    cwd_matches = pattern.search(os.fsencode((process / "cwd").readlink())) is not None
+    return cwd_matches and b"postgres" in (process / "cmdline").read_bytes()

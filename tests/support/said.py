@@ -3,7 +3,7 @@
 import pytest
 
 
-def said(caplog: pytest.LogCaptureFixture) -> str:
+def logged_text(caplog: pytest.LogCaptureFixture) -> str:
     """Return all messages, fields and exceptions as one string."""
     return "\n".join(
         f"{record.getMessage()} {getattr(record, 'fields', {})} {record.exc_text or record.exc_info or ''}"

@@ -22,24 +22,24 @@ class Records:
 
 
 @dataclass(frozen=True, slots=True)
-class Missing:
+class NxDomain:
     """The hostname does not exist (NXDOMAIN)."""
 
 
 @dataclass(frozen=True, slots=True)
-class Broken:
+class ServFail:
     """The server failed (SERVFAIL)."""
 
 
 @dataclass(frozen=True, slots=True)
-class Silent:
+class NoResponse:
     """The server never responds. With `only_ipv6`, this applies only to AAAA queries."""
 
     only_ipv6: bool = False
     addresses: Sequence[str] = ()
 
 
-Answer = Records | Missing | Broken | Silent
+Answer = Records | NxDomain | ServFail | NoResponse
 Zone = Callable[[str, int], Answer]
 """Maps a hostname and the number of earlier queries for it (per family) to the response."""
 
@@ -52,7 +52,7 @@ class ScriptedDns:
         self._socket = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
         self._socket.bind(("127.0.0.1", 0))
         self.address = f"127.0.0.1:{self._socket.getsockname()[1]}"
-        self.asked: Counter[tuple[str, int]] = Counter()
+        self.queries: Counter[tuple[str, int]] = Counter()
         self._stopping = threading.Event()
         self._thread = threading.Thread(target=self._serve, name="scripted dns")
 
@@ -61,7 +61,7 @@ class ScriptedDns:
         return self
 
     def __exit__(
-        self, kind: type[BaseException] | None, fault: BaseException | None, trace: TracebackType | None
+        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
         self._stopping.set()
         self._socket.sendto(b"", self._socket.getsockname())  # Wake the thread.
@@ -81,27 +81,27 @@ class ScriptedDns:
         name, end = _read_name(query)
         kind = int.from_bytes(query[end : end + 2], "big")
         question = query[12 : end + 4]
-        answer = self._zone(name, self.asked[name, kind])
-        self.asked[name, kind] += 1
+        answer = self._zone(name, self.queries[name, kind])
+        self.queries[name, kind] += 1
         match answer:
-            case Silent(only_ipv6=False):
+            case NoResponse(only_ipv6=False):
                 return None
-            case Silent(addresses=addresses):
+            case NoResponse(addresses=addresses):
                 return None if kind == AAAA else _message(query, question, 0, addresses, kind, 0)
-            case Missing():
+            case NxDomain():
                 return _message(query, question, 3, (), kind, 0)
-            case Broken():
+            case ServFail():
                 return _message(query, question, 2, (), kind, 0)
             case Records(addresses, ttl):
                 return _message(query, question, 0, addresses, kind, ttl)
 
 
 def _read_name(query: bytes) -> tuple[str, int]:
-    labels, place = [], 12
-    while length := query[place]:
-        labels.append(query[place + 1 : place + 1 + length].decode("ascii").lower())
-        place += length + 1
-    return ".".join(labels), place + 1
+    labels, offset = [], 12
+    while length := query[offset]:
+        labels.append(query[offset + 1 : offset + 1 + length].decode("ascii").lower())
+        offset += length + 1
+    return ".".join(labels), offset + 1
 
 
 def _message(query: bytes, question: bytes, code: int, addresses: Sequence[str], kind: int, ttl: int) -> bytes:
@@ -118,5 +118,5 @@ def scripted_resolver(limits):
     if limits.resolver.servers:
         yield limits
         return
-    with ScriptedDns(lambda _name, _asked: Missing()) as dns:
+    with ScriptedDns(lambda _name, _count: NxDomain()) as dns:
         yield replace(limits, resolver=replace(limits.resolver, servers=(dns.address,)))

@@ -21,7 +21,7 @@ DEADLINE_SECONDS = 30.0
 
 
 @dataclass(frozen=True, slots=True)
-class Received:
+class ReceivedRequest:
     """A raw request. Headers keep their order and case."""
 
     line: str
@@ -42,7 +42,7 @@ class Peer:
         self.number = number
         self._unread = b""
 
-    def read_head(self) -> Received | None:
+    def read_head(self) -> ReceivedRequest | None:
         """Read only the request line and headers, or return None if the client disconnected.
 
         `body` holds any bytes that arrived with them.
@@ -60,9 +60,9 @@ class Peer:
         head, _, self._unread = self._unread.partition(b"\r\n\r\n")
         line, *lines = head.decode("latin-1").split("\r\n")
         pairs = (each.partition(":") for each in lines)
-        return Received(line, tuple((name, value.strip()) for name, _, value in pairs), self._unread)
+        return ReceivedRequest(line, tuple((name, value.strip()) for name, _, value in pairs), self._unread)
 
-    def read_request(self) -> Received | None:
+    def read_request(self) -> ReceivedRequest | None:
         """Read and record a whole request, or return None if the client disconnected first."""
         head = self.read_head()
         if head is None:
@@ -73,7 +73,7 @@ class Peer:
             if not data:
                 return None
             self._unread += data
-        request = Received(head.line, head.headers, self._unread[:length])
+        request = ReceivedRequest(head.line, head.headers, self._unread[:length])
         self._unread = self._unread[length:]
         with self.server.changed:
             self.server.requests.append(request)
@@ -83,7 +83,7 @@ class Peer:
     def send(self, data: bytes) -> None:
         self.socket.sendall(data)
 
-    def answer(self, status: int = 200, body: bytes = b"ok", *headers: bytes) -> None:
+    def respond(self, status: int = 200, body: bytes = b"ok", *headers: bytes) -> None:
         """Send a complete response, and keep the connection open."""
         extra = b"".join(header + b"\r\n" for header in headers)
         self.send(b"HTTP/1.1 %d Word\r\n%sContent-Length: %d\r\n\r\n%s" % (status, extra, len(body), body))
@@ -95,11 +95,11 @@ class Peer:
 
     def wait_for_close(self) -> bytes:
         """Wait until the client closes or resets the connection, and return the unread bytes."""
-        seen = self._unread
+        received = self._unread
         with contextlib.suppress(ConnectionError, ssl.SSLError):
             while data := self.socket.recv(65536):
-                seen += data
-        return seen
+                received += data
+        return received
 
     def pause(self, seconds: float) -> bool:
         """Sleep as part of a script. Return True early if the server is stopping."""
@@ -109,7 +109,7 @@ class Peer:
 Script = Callable[[Peer], None]
 
 
-def answering(*responses: bytes) -> Script:
+def responding(*responses: bytes) -> Script:
     """Return a script that sends the responses in order, one per request, and then repeats the last one."""
 
     def script(peer: Peer) -> None:
@@ -152,10 +152,10 @@ class ScriptedServer:
         self.host = host
         self.changed = threading.Condition()
         self.stopping = threading.Event()
-        self.requests: list[Received] = []
+        self.requests: list[ReceivedRequest] = []
         self.connections = 0
-        self.ended = 0
-        self.faults: list[BaseException] = []
+        self.finished_scripts = 0
+        self.errors: list[BaseException] = []
         self._threads: list[threading.Thread] = []
         self._sockets: list[socket.socket] = []
         self._wake, self._woken = socket.socketpair()
@@ -165,7 +165,7 @@ class ScriptedServer:
         scheme = "http" if self._tls is None else "https"
         return f"{scheme}://{host or self.host}:{self.port}{path}"
 
-    async def saw(self, condition: Callable[[], bool]) -> None:
+    async def wait_until_async(self, condition: Callable[[], bool]) -> None:
         """Call `wait_until` without blocking the event loop."""
         await asyncio.to_thread(self.wait_until, condition)
 
@@ -175,7 +175,7 @@ class ScriptedServer:
             if not self.changed.wait_for(condition, DEADLINE_SECONDS):
                 raise AssertionError("timed out waiting for a condition on the scripted server")
 
-    def note(self) -> None:
+    def notify(self) -> None:
         """Make waiters check their conditions again."""
         with self.changed:
             self.changed.notify_all()
@@ -185,7 +185,7 @@ class ScriptedServer:
         return self
 
     def __exit__(
-        self, kind: type[BaseException] | None, fault: BaseException | None, trace: TracebackType | None
+        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
         self.stopping.set()
         self._wake.send(b".")
@@ -201,8 +201,8 @@ class ScriptedServer:
             thread.join(max(0.0, until - time.monotonic()))
         for sock in self._sockets:
             sock.close()
-        if self.faults and kind is None:
-            raise self.faults[0]
+        if self.errors and kind is None:
+            raise self.errors[0]
 
     def _accept(self) -> None:
         while self._listener in select.select([self._listener, self._woken], [], [])[0]:
@@ -224,15 +224,15 @@ class ScriptedServer:
             self._script(Peer(self, sock, number))
         except (ConnectionError, ssl.SSLError):
             pass  # The client may disconnect at any time.
-        except OSError as fault:
+        except OSError as error:
             if not self.stopping.is_set():
-                self.faults.append(fault)
-        except Exception as fault:  # noqa: BLE001 - __exit__ re-raises it in the test's thread
-            self.faults.append(fault)
+                self.errors.append(error)
+        except Exception as error:  # noqa: BLE001 - __exit__ re-raises it in the test's thread
+            self.errors.append(error)
         finally:
             sock.close()
             with self.changed:
-                self.ended += 1
+                self.finished_scripts += 1
                 self.changed.notify_all()
 
 

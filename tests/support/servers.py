@@ -7,11 +7,11 @@ from typing import Any
 
 import asyncpg
 
-ANSWER_SECONDS = 120.0
+TIMEOUT_SECONDS = 120.0
 DATABASE = "postgres"
 
 
-class Servers(ABC):
+class ServerGroup(ABC):
     """Base class for clusters. Subclasses implement `superuser_dsn`."""
 
     @abstractmethod
@@ -20,9 +20,9 @@ class Servers(ABC):
 
     async def fetch(self, name: str, sql: str, *arguments: object, database: str = DATABASE) -> list[asyncpg.Record]:
         """Run one statement on one server as the superuser, outside a transaction."""
-        connection = await asyncpg.connect(self.superuser_dsn(name, database), timeout=ANSWER_SECONDS)
+        connection = await asyncpg.connect(self.superuser_dsn(name, database), timeout=TIMEOUT_SECONDS)
         try:
-            return list(await connection.fetch(sql, *arguments, timeout=ANSWER_SECONDS))
+            return list(await connection.fetch(sql, *arguments, timeout=TIMEOUT_SECONDS))
         finally:
             connection.terminate()
 

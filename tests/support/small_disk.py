@@ -17,7 +17,7 @@ from pathlib import Path
 import pytest
 
 from relay.tools.embedded import EmbeddedServer
-from tests.support.postgres import throwaway_folder
+from tests.support.postgres import throwaway_directory
 
 MEGABYTES = 400
 _CHUNK = 64 * 1024
@@ -29,18 +29,18 @@ _SETTINGS = {"min_wal_size": "96MB", "max_wal_size": "96MB"}
 class SmallDisk:
     """A mounted file system."""
 
-    folder: Path
+    directory: Path
 
     @property
     def _ballast(self) -> Path:
-        return self.folder / "ballast"
+        return self.directory / "ballast"
 
     def fill(self) -> None:
         """Use up all free space."""
         with self._ballast.open("wb", buffering=0) as ballast, contextlib.suppress(OSError):
             while ballast.write(bytes(_CHUNK)):
                 pass
-        assert shutil.disk_usage(self.folder).free < _CHUNK
+        assert shutil.disk_usage(self.directory).free < _CHUNK
 
     def empty(self) -> None:
         """Release the space that `fill` used."""
@@ -50,11 +50,11 @@ class SmallDisk:
 @contextmanager
 def small_disk() -> Iterator[SmallDisk]:
     """Mount a small disk, or skip the test. Stop everything that uses the disk before the block ends."""
-    with throwaway_folder() as folder:
-        disk = folder / "disk"
+    with throwaway_directory() as directory:
+        disk = directory / "disk"
         disk.mkdir()
-        if (why := mount(disk)) is not None:
-            pytest.skip(why)
+        if (reason := mount(disk)) is not None:
+            pytest.skip(reason)
         try:
             yield SmallDisk(disk)
         finally:
@@ -64,7 +64,7 @@ def small_disk() -> Iterator[SmallDisk]:
 @contextmanager
 def server_on(disk: SmallDisk) -> Iterator[EmbeddedServer]:
     """Run a server whose files are on the disk."""
-    server = EmbeddedServer(disk.folder / "server", settings=_SETTINGS)
+    server = EmbeddedServer(disk.directory / "server", settings=_SETTINGS)
     try:
         server.start()
         yield server
@@ -72,10 +72,10 @@ def server_on(disk: SmallDisk) -> Iterator[EmbeddedServer]:
         server.stop()
 
 
-def mount(folder: Path) -> str | None:
+def mount(directory: Path) -> str | None:
     """Mount an empty file system. Return None on success, or else the reason for the failure."""
     if os.geteuid() != 0 or shutil.which("mount") is None:
         return "only root may mount a small file system"
-    command = ["mount", "-t", "tmpfs", "-o", f"size={MEGABYTES}m,mode=0711", "relay-small-disk", str(folder)]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
-    return None if done.returncode == 0 else f"mount failed: {done.stderr.strip()}"
+    command = ["mount", "-t", "tmpfs", "-o", f"size={MEGABYTES}m,mode=0711", "relay-small-disk", str(directory)]
+    result = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
+    return None if result.returncode == 0 else f"mount failed: {result.stderr.strip()}"

@@ -24,28 +24,28 @@ COMMAND_SECONDS = 60.0
 PORTS = ("8080", "9091", "9099")
 
 
-def make_role(superuser_dsn: str) -> None:
+def create_role(superuser_dsn: str) -> None:
     """Create Relay's role and database with the mounted init script. Raises `AssertionError`."""
     postgres = compose()["services"]["postgres"]
     (script,) = (mount["source"] for mount in postgres["volumes"] if mount["target"].endswith(".sql"))
-    words = ["--no-psqlrc", "--set=ON_ERROR_STOP=1", f"--file={script}", superuser_dsn]
-    done = _run([find_programs().path("psql"), *words], postgres["environment"])
-    assert done.returncode == 0, done.stderr
+    args = ["--no-psqlrc", "--set=ON_ERROR_STOP=1", f"--file={script}", superuser_dsn]
+    result = _run([find_programs().path("psql"), *args], postgres["environment"])
+    assert result.returncode == 0, result.stderr
 
 
 def is_ready(port: int) -> bool:
     """Return whether the database's health check passes for the server on this port."""
-    program, *words = compose()["services"]["postgres"]["healthcheck"]["test"][1:]
-    return _run([find_programs().path(program), *words], {"PGPORT": str(port)}).returncode == 0
+    program, *args = compose()["services"]["postgres"]["healthcheck"]["test"][1:]
+    return _run([find_programs().path(program), *args], {"PGPORT": str(port)}).returncode == 0
 
 
 def _run(
-    command: Sequence[str], environment: Mapping[str, str], folder: str | None = None
+    command: Sequence[str], environment: Mapping[str, str], directory: str | None = None
 ) -> subprocess.CompletedProcess[str]:
     return subprocess.run(
         command,
         env={"PATH": os.defpath, **environment},
-        cwd=folder,
+        cwd=directory,
         capture_output=True,
         text=True,
         timeout=COMMAND_SECONDS,
@@ -53,45 +53,45 @@ def _run(
     )
 
 
-class Stack:
+class ComposeStack:
     """The Compose services as local processes. `postgres` is the DSN that replaces the database service."""
 
     def __init__(self, installation: Installation, postgres: str) -> None:
         self.installation = installation
         self.services: dict[str, Any] = compose()["services"]
         self._stages = dockerfile()
-        folder = installation.folder
-        self.keys = folder / "keys"
+        directory = installation.directory
+        self.keys = directory / "keys"
         self.keys.mkdir()
         self.ports = {port: str(free_port()) for port in PORTS} | {"5432": str(urlsplit(postgres).port)}
-        self._replaced = [
+        self._replacements = [
             (r"/opt/relay/healthy\.py", str(ROOT / "ops" / "docker" / "healthy.py")),
-            (r"(?<![\w/])/keys(?=/)", str(folder / "keys")),
+            (r"(?<![\w/])/keys(?=/)", str(directory / "keys")),
             (r"(?<=[@/])(?:postgres|gateway|dispatcher|testkit)(?=:)", LOOPBACK),
             (re.escape(self.services["gateway"]["environment"]["RELAY_EGRESS_ALLOW_CIDRS"]), f"{LOOPBACK}/32"),
-            *((rf"(?<![\w.]){port}(?!\w)", there) for port, there in self.ports.items()),
+            *((rf"(?<![\w.]){port}(?!\w)", local_port) for port, local_port in self.ports.items()),
         ]
 
-    def file(self, name: str) -> str:
+    def read_key_file(self, name: str) -> str:
         """Return the contents of a file in the keys volume."""
         return (self.keys / name).read_text().strip()
 
-    def here(self, text: str, mounts: Sequence[Mapping[str, str]] = ()) -> str:
+    def localize(self, text: str, mounts: Sequence[Mapping[str, str]] = ()) -> str:
         """Replace container hostnames, ports and directories with local ones."""
         for mount in mounts:
             if mount["type"] == "bind" and text == mount["target"]:
                 return mount["source"]
-        for pattern, instead in self._replaced:
-            text = re.sub(pattern, instead, text)
+        for pattern, replacement in self._replacements:
+            text = re.sub(pattern, replacement, text)
         return text
 
     def environment(self, name: str) -> dict[str, str]:
         """Return the environment of a service's container."""
         stage = self._stages[self.services[name]["build"]["target"]]
-        said = {**stage.environment, **(self.services[name].get("environment") or {})}
-        ours = {"PATH": f"{PROGRAMS}:{os.defpath}", "HOME": str(self.installation.folder)}
-        ours["TMPDIR"] = str(self.installation.folder)
-        return {key: self.here(text) for key, text in said.items()} | ours
+        declared = {**stage.environment, **(self.services[name].get("environment") or {})}
+        overrides = {"PATH": f"{PROGRAMS}:{os.defpath}", "HOME": str(self.installation.directory)}
+        overrides["TMPDIR"] = str(self.installation.directory)
+        return {key: self.localize(text) for key, text in declared.items()} | overrides
 
     def command(self, name: str) -> list[str]:
         """Return a service's command line."""
@@ -99,39 +99,39 @@ class Stack:
         stage = self._stages[service["build"]["target"]]
         entrypoint = service["entrypoint"] or stage.entrypoint
         command = service["command"] if service["command"] is not None else stage.command
-        return [self.here(word, service.get("volumes", ())) for word in (*entrypoint, *command)]
+        return [self.localize(word, service.get("volumes", ())) for word in (*entrypoint, *command)]
 
     def health(self, name: str) -> list[str]:
         """Return the command line of a service's health check."""
         service = self.services[name]
         test = service.get("healthcheck", {}).get("test", [None, *self._stages[service["build"]["target"]].health])
-        return [self.here(word) for word in test[1:]]
+        return [self.localize(word) for word in test[1:]]
 
     def run(self, command: Sequence[str], name: str) -> subprocess.CompletedProcess[str]:
         """Run a command to completion in a service's environment."""
         program = str(PROGRAMS / command[0])
-        return _run([program, *command[1:]], self.environment(name), str(self.installation.folder))
+        return _run([program, *command[1:]], self.environment(name), str(self.installation.directory))
 
     async def complete(self, name: str) -> str:
         """Run a one-shot service, and return its output."""
-        done = await asyncio.to_thread(self.run, self.command(name), name)
-        assert done.returncode == 0, done.stderr
-        return done.stdout + done.stderr
+        result = await asyncio.to_thread(self.run, self.command(name), name)
+        assert result.returncode == 0, result.stderr
+        return result.stdout + result.stderr
 
     def start(self, name: str) -> Service:
         """Start a long-running service."""
-        program, *words = self.command(name)
+        program, *args = self.command(name)
         assert program == "relay"
-        log = self.installation.folder / f"{name}.log"
-        service = Service(name, tuple(words), self.environment(name), log)
+        log = self.installation.directory / f"{name}.log"
+        service = Service(name, tuple(args), self.environment(name), log)
         self.installation.services.append(service)
         service.start()
         return service
 
-    async def healthy(self, name: str) -> None:
+    async def wait_until_healthy(self, name: str) -> None:
         """Wait until the service's health check passes."""
 
-        async def well() -> bool:
+        async def is_healthy() -> bool:
             return (await asyncio.to_thread(self.run, self.health(name), name)).returncode == 0
 
-        await eventually(well, HEALTHY_SECONDS, f"{name} is healthy")
+        await eventually(is_healthy, HEALTHY_SECONDS, f"{name} is healthy")

@@ -18,12 +18,12 @@ import redis
 from redis.backoff import NoBackoff
 from redis.retry import Retry
 
-from tests.support.installation import LOOPBACK, NotInTime, free_port
+from tests.support.installation import LOOPBACK, WaitTimeout, free_port
 from tests.support.tools import Program, find_program
 
 READY_SECONDS = 20.0
 STOP_SECONDS = 10.0
-LOOK_AGAIN_SECONDS = 0.01
+POLL_SECONDS = 0.01
 
 KINDS = ("valkey", "redis")
 
@@ -51,13 +51,13 @@ class StreamServer:
     def __init__(
         self,
         program: Program,
-        folder: Path,
+        directory: Path,
         *options: str,
         sentinel: bool = False,
         ready_seconds: float = READY_SECONDS,
     ) -> None:
         self._ready_seconds = ready_seconds
-        self._program, self._folder, self._options = program, folder, options
+        self._program, self._directory, self._options = program, directory, options
         self._sentinel = sentinel
         self._process: subprocess.Popen[bytes] | None = None
         self._frozen = False
@@ -76,7 +76,7 @@ class StreamServer:
 
     @property
     def _log(self) -> Path:
-        return self._folder / f"{self.port}.log"
+        return self._directory / f"{self.port}.log"
 
     def __enter__(self) -> Self:
         try:
@@ -93,33 +93,42 @@ class StreamServer:
         self.kill()
 
     @property
-    def folder(self) -> Path:
-        return self._folder
+    def directory(self) -> Path:
+        return self._directory
 
     def start(self, *options: str, wait: bool = True) -> None:
-        """Start an empty server, and by default wait until it responds. Raises `NotInTime` with its log."""
-        self._folder.mkdir(parents=True, exist_ok=True)
-        place = ["--port", str(self.port), "--bind", LOOPBACK, "--dir", str(self._folder)]
-        place += ["--set-proc-title", "no"]  # The title overwrites the environment, which cleanup needs.
+        """Start an empty server, and by default wait until it responds. Raises `WaitTimeout` with its log."""
+        self._directory.mkdir(parents=True, exist_ok=True)
+        common_args = ["--port", str(self.port), "--bind", LOOPBACK, "--dir", str(self._directory)]
+        common_args += ["--set-proc-title", "no"]  # The title overwrites the environment, which cleanup needs.
         if self._sentinel:
-            settings = self._folder / f"{self.port}.conf"
+            settings = self._directory / f"{self.port}.conf"
             settings.write_text("\n".join(self._options) + "\n")
-            command = [str(self._program.path), str(settings), *place, "--sentinel"]
+            command = [str(self._program.path), str(settings), *common_args, "--sentinel"]
         else:
-            command = [str(self._program.path), *place, "--save", "", "--appendonly", "no", *self._options, *options]
+            command = [
+                str(self._program.path),
+                *common_args,
+                "--save",
+                "",
+                "--appendonly",
+                "no",
+                *self._options,
+                *options,
+            ]
         with self._log.open("ab") as log:
             self._process = subprocess.Popen(
                 command,
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,
-                cwd=self._folder,
-                env={"PATH": os.defpath, "TMPDIR": str(self._folder), **self._program.environment},
+                cwd=self._directory,
+                env={"PATH": os.defpath, "TMPDIR": str(self._directory), **self._program.environment},
             )
         if wait:
-            self._until_it_answers()
+            self._wait_until_ready()
 
-    def _answers(self) -> bool:
+    def _is_ready(self) -> bool:
         assert self._process is not None
         assert self._process.poll() is None, f"the server exited: {self.log}"
         try:
@@ -129,12 +138,12 @@ class StreamServer:
         except (redis.ConnectionError, redis.TimeoutError):
             return False
 
-    def _until_it_answers(self) -> None:
-        ends = time.monotonic() + self._ready_seconds
-        while not self._answers():
-            if time.monotonic() > ends:
-                raise NotInTime(f"the server did not respond within {self._ready_seconds:g} s: {self.log}")
-            time.sleep(LOOK_AGAIN_SECONDS)
+    def _wait_until_ready(self) -> None:
+        deadline = time.monotonic() + self._ready_seconds
+        while not self._is_ready():
+            if time.monotonic() > deadline:
+                raise WaitTimeout(f"the server did not respond within {self._ready_seconds:g} s: {self.log}")
+            time.sleep(POLL_SECONDS)
 
     def kill(self) -> None:
         """Kill the server, which loses its data."""

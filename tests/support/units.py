@@ -8,7 +8,7 @@ from pathlib import Path
 
 from tests.docs.tree import ROOT
 
-FOLDER = ROOT / "ops" / "systemd"
+DIRECTORY = ROOT / "ops" / "systemd"
 NAMES = ("relay-migrate", "relay-gateway", "relay-dispatcher")
 COMMAND = "/opt/relay/bin/relay"
 CREDENTIALS = "%d"
@@ -16,20 +16,20 @@ CREDENTIALS = "%d"
 
 def unit(name: str) -> Mapping[str, Sequence[str]]:
     """Return all values of each directive, ignoring sections."""
-    said: defaultdict[str, list[str]] = defaultdict(list)
-    for line in (FOLDER / f"{name}.service").read_text().splitlines():
+    directives: defaultdict[str, list[str]] = defaultdict(list)
+    for line in (DIRECTORY / f"{name}.service").read_text().splitlines():
         if not line.startswith(("#", "[")):
             directive, _, value = line.partition("=")
-            said[directive].append(value)
-    return said
+            directives[directive].append(value)
+    return directives
 
 
 def command(name: str) -> list[str]:
     """Return the arguments of the unit's `ExecStart` command."""
     (line,) = unit(name)["ExecStart"]
-    program, *words = line.split()
+    program, *args = line.split()
     assert program == COMMAND
-    return words
+    return args
 
 
 def environment(name: str, credentials: Path) -> dict[str, str]:

@@ -20,7 +20,7 @@ from typing import Any
 
 import httpx
 
-from tests.support.installation import TRUSTING_NOBODY
+from tests.support.installation import NO_CA_CONTEXT
 from tests.support.tools import node, node_modules
 
 PROGRAMS = Path(__file__).parent / "receiving"
@@ -56,7 +56,7 @@ DOCUMENTED = (RELAY_DOCUMENTED, STANDARD_DOCUMENTED, STRIPE_DOCUMENTED, GITHUB_D
 
 
 @dataclass(frozen=True, slots=True)
-class Seen:
+class SeenDelivery:
     """A delivery as a receiver saw it. `at` is the receiver's time. Header names are lowercase."""
 
     status: int
@@ -66,7 +66,7 @@ class Seen:
     headers: Mapping[str, str]
 
 
-class Hook:
+class VendorHook:
     """One path on a receiver."""
 
     def __init__(self, client: httpx.Client, url: str) -> None:
@@ -75,12 +75,12 @@ class Hook:
 
     def trust(self, *secrets: str, busy: int = 0) -> None:
         """Replace the trusted secrets, current one first. Respond with 503 to the next `busy` verified deliveries."""
-        answer = self._client.put(self.url, json={"secrets": secrets, "busy": busy})
-        assert answer.status_code == 204, answer.text
+        response = self._client.put(self.url, json={"secrets": secrets, "busy": busy})
+        assert response.status_code == 204, response.text
 
-    def seen(self) -> list[Seen]:
+    def seen(self) -> list[SeenDelivery]:
         """Return the deliveries received so far, in order."""
-        return [Seen(**seen) for seen in self._client.get(self.url).json()]
+        return [SeenDelivery(**seen) for seen in self._client.get(self.url).json()]
 
     def deliver(self, headers: Mapping[str, str], body: bytes) -> int:
         """Post a body with the headers of an earlier delivery, and return the status code."""
@@ -88,27 +88,27 @@ class Hook:
         return self._client.post(self.url, content=body, headers=sent).status_code
 
 
-class Vendors:
+class VendorReceivers:
     """The receivers for all libraries. Each starts on first use."""
 
     def __init__(self, stack: ExitStack, directory: Path) -> None:
         self._stack = stack
-        self._client = stack.enter_context(httpx.Client(timeout=30.0, trust_env=False, verify=TRUSTING_NOBODY))
+        self._client = stack.enter_context(httpx.Client(timeout=30.0, trust_env=False, verify=NO_CA_CONTEXT))
         self._directory = directory
         self._urls: dict[tuple[str, str], str] = {}
 
-    def hook(self, library: Library, name: str) -> Hook:
+    def hook(self, library: Library, name: str) -> VendorHook:
         """Return a path on the library's receiver. Skips the test if the library is missing."""
         self.start([library])
-        return Hook(self._client, f"{self._urls[library.registry, library.name]}/{library.profile}-{name}")
+        return VendorHook(self._client, f"{self._urls[library.registry, library.name]}/{library.profile}-{name}")
 
     def start(self, libraries: Sequence[Library]) -> None:
         """Start the receivers that are not running yet, in parallel."""
-        wanted = {(library.registry, library.name) for library in libraries} - self._urls.keys()
-        commands = {each: self._command(*each) for each in sorted(wanted)}
+        missing = {(library.registry, library.name) for library in libraries} - self._urls.keys()
+        commands = {each: self._command(*each) for each in sorted(missing)}
         started = {each: self._stack.enter_context(_running(command)) for each, command in commands.items()}
         for each, process in started.items():
-            self._urls[each] = f"http://127.0.0.1:{_told(process)['port']}"
+            self._urls[each] = f"http://127.0.0.1:{_read_startup_record(process)['port']}"
 
     def _command(self, registry: str, name: str) -> list[str]:
         if registry != "npm":
@@ -133,7 +133,7 @@ def _running(command: list[str]) -> Iterator[subprocess.Popen[str]]:
         process.communicate()
 
 
-def _told(process: subprocess.Popen[str]) -> Mapping[str, Any]:
+def _read_startup_record(process: subprocess.Popen[str]) -> Mapping[str, Any]:
     """Return the JSON line that a receiver prints once it is listening."""
     assert process.stdout is not None
     ready, _, _ = select([process.stdout], [], [], START_SECONDS)

@@ -17,10 +17,10 @@ from urllib.parse import urlsplit
 
 import httptools
 
-ANSWER_SECONDS = 30.0
+TIMEOUT_SECONDS = 30.0
 
 
-class Cut(ConnectionError):
+class ConnectionClosed(ConnectionError):
     """The connection closed before the response was complete."""
 
 
@@ -43,12 +43,12 @@ def request(method: str, path: str, *, headers: Mapping[str, str] | None = None,
     return "\r\n".join([*lines, "", ""]).encode("latin-1") + body
 
 
-class Wire(asyncio.Protocol):
+class RawConnection(asyncio.Protocol):
     """One connection. Create it with `connect`, and use it as an async context manager."""
 
     def __init__(self) -> None:
         self._transport: asyncio.Transport | None = None
-        self._came = bytearray()
+        self._buffer = bytearray()
         self._changed = asyncio.Event()
         self._writable = asyncio.Event()
         self._writable.set()
@@ -60,9 +60,9 @@ class Wire(asyncio.Protocol):
         parts = urlsplit(url)
         assert parts.hostname is not None
         assert parts.port is not None
-        async with asyncio.timeout(ANSWER_SECONDS):
-            _, wire = await asyncio.get_running_loop().create_connection(cls, parts.hostname, parts.port, ssl=tls)
-        return wire
+        async with asyncio.timeout(TIMEOUT_SECONDS):
+            _, connection = await asyncio.get_running_loop().create_connection(cls, parts.hostname, parts.port, ssl=tls)
+        return connection
 
     async def __aenter__(self) -> Self:
         return self
@@ -83,40 +83,40 @@ class Wire(asyncio.Protocol):
         assert self._transport is not None
         self._transport.write(data)
         await asyncio.sleep(0)  # Let the event loop notice a closed connection.
-        async with asyncio.timeout(ANSWER_SECONDS):
+        async with asyncio.timeout(TIMEOUT_SECONDS):
             await self._writable.wait()
         if self._lost.is_set():
-            raise Cut("the connection closed during a write")
+            raise ConnectionClosed("the connection closed during a write")
 
-    def end(self) -> None:
+    def write_eof(self) -> None:
         """Close the sending half of the connection."""
         assert self._transport is not None
         self._transport.write_eof()
 
-    async def reply(self, within: float = ANSWER_SECONDS) -> Reply:
+    async def read_response(self, timeout: float = TIMEOUT_SECONDS) -> Reply:
         """Read the next response. Pipelining is not supported. Raises `ConnectionClosed` or `TimeoutError`."""
-        answer = _Answer()
-        parser = httptools.HttpResponseParser(answer)
-        async with asyncio.timeout(within):
-            while not answer.complete:
-                while not self._came:
+        response = _ParsedResponse()
+        parser = httptools.HttpResponseParser(response)
+        async with asyncio.timeout(timeout):
+            while not response.complete:
+                while not self._buffer:
                     if self._lost.is_set():
-                        raise Cut("the connection closed before the response was complete")
+                        raise ConnectionClosed("the connection closed before the response was complete")
                     self._changed.clear()
                     await self._changed.wait()
-                parser.feed_data(bytes(self._came))
-                self._came.clear()
-        return Reply(parser.get_status_code(), answer.headers, b"".join(answer.pieces))
+                parser.feed_data(bytes(self._buffer))
+                self._buffer.clear()
+        return Reply(parser.get_status_code(), response.headers, b"".join(response.chunks))
 
-    async def closed(self, within: float = ANSWER_SECONDS) -> None:
+    async def wait_closed(self, timeout: float = TIMEOUT_SECONDS) -> None:
         """Wait until the peer closes the connection. Raises `TimeoutError`."""
-        async with asyncio.timeout(within):
+        async with asyncio.timeout(timeout):
             await self._lost.wait()
 
-    async def ask(self, data: bytes, within: float = ANSWER_SECONDS) -> Reply:
+    async def exchange(self, data: bytes, timeout: float = TIMEOUT_SECONDS) -> Reply:
         """Write a request and read its response."""
         await self.write(data)
-        return await self.reply(within)
+        return await self.read_response(timeout)
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast("asyncio.Transport", transport)
@@ -127,7 +127,7 @@ class Wire(asyncio.Protocol):
         self._writable.set()
 
     def data_received(self, data: bytes) -> None:
-        self._came += data
+        self._buffer += data
         self._changed.set()
 
     def pause_writing(self) -> None:
@@ -137,19 +137,19 @@ class Wire(asyncio.Protocol):
         self._writable.set()
 
 
-class _Answer:
+class _ParsedResponse:
     """Collects the parser's callbacks."""
 
     def __init__(self) -> None:
         self.headers: dict[str, str] = {}
-        self.pieces: list[bytes] = []
+        self.chunks: list[bytes] = []
         self.complete = False
 
     def on_header(self, name: bytes, value: bytes) -> None:
         self.headers[name.decode("latin-1").lower()] = value.decode("latin-1")
 
-    def on_body(self, piece: bytes) -> None:
-        self.pieces.append(piece)
+    def on_body(self, chunk: bytes) -> None:
+        self.chunks.append(chunk)
 
     def on_message_complete(self) -> None:
         self.complete = True

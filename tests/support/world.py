@@ -11,15 +11,15 @@ from dataclasses import replace
 from datetime import UTC, datetime
 from typing import TypeVar
 
-from relay.domain.runtime import Ambient
-from relay.domain.telemetry.events import Happening
+from relay.domain.runtime import Runtime
+from relay.domain.telemetry.events import TelemetryEvent
 
-Kind = TypeVar("Kind")
+EventT = TypeVar("Kind")
 
 
-def real_ambient() -> Ambient:
+def real_runtime() -> Runtime:
     """Return a runtime with real clocks and randomness, for tests against real servers."""
-    return Ambient(
+    return Runtime(
         now=lambda: datetime.now(UTC),
         monotonic=time.monotonic,
         entropy=os.urandom,
@@ -28,29 +28,29 @@ def real_ambient() -> Ambient:
     )
 
 
-def hurried_ambient(longest_sleep):
+def fast_runtime(max_sleep):
     """Return the real runtime with every sleep capped at `max_sleep`, so that periodic loops run that often."""
-    return replace(real_ambient(), sleep=lambda seconds: asyncio.sleep(min(seconds, longest_sleep)))
+    return replace(real_runtime(), sleep=lambda seconds: asyncio.sleep(min(seconds, max_sleep)))
 
 
-class Ear:
+class EventRecorder:
     """Records telemetry events, so that tests can wait for one instead of sleeping."""
 
     def __init__(self) -> None:
-        self.heard: list[Happening] = []
+        self.events: list[TelemetryEvent] = []
         self._changed = asyncio.Event()
 
-    def __call__(self, happening: Happening) -> None:
-        self.heard.append(happening)
+    def __call__(self, event: TelemetryEvent) -> None:
+        self.events.append(event)
         self._changed.set()
 
-    def of(self, kind: type[Kind]) -> list[Kind]:
+    def of_type(self, kind: type[EventT]) -> list[EventT]:
         """Return the recorded events of one type."""
-        return [each for each in self.heard if isinstance(each, kind)]
+        return [each for each in self.events if isinstance(each, kind)]
 
-    async def until(self, holds: Callable[[], bool], within: float = 30.0) -> None:
+    async def until(self, condition: Callable[[], bool], timeout: float = 30.0) -> None:
         """Wait until the condition is true, checking after each event. Raises `TimeoutError`."""
-        async with asyncio.timeout(within):
-            while not holds():
+        async with asyncio.timeout(timeout):
+            while not condition():
                 self._changed.clear()
                 await self._changed.wait()

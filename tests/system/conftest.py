@@ -23,15 +23,15 @@ from tests.support.database import Server
 from tests.support.github_payloads import Payload, read_payloads
 from tests.support.installation import Installation, Service, api, eventually
 from tests.support.postgres import throwaway_server
-from tests.support.programs import Programs, find_programs
+from tests.support.programs import PrometheusPrograms, find_prometheus_programs
 from tests.support.receiver import Receiver
 from tests.support.stream_server import StreamServer, valkey
-from tests.support.vendors import Vendors
-from tests.support.verified import assert_right
+from tests.support.vendors import VendorReceivers
+from tests.support.verified import assert_consistent
 
 ROLE = "relay_system_tests"
 PASSWORD = "not-a-secret"
-_numbers = count(1)
+_database_counter = count(1)
 _failed = pytest.StashKey[bool]()
 
 
@@ -45,11 +45,11 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestR
     return report
 
 
-def owners_dsn(server: Server, database: str) -> str:
+def owner_dsn(server: Server, database: str) -> str:
     """Return a database's DSN for the unprivileged role."""
     parts = urlsplit(server.dsn(database))
-    place = parts.netloc.rpartition("@")[2]
-    return urlunsplit(parts._replace(netloc=f"{ROLE}:{PASSWORD}@{place}"))
+    host = parts.netloc.rpartition("@")[2]
+    return urlunsplit(parts._replace(netloc=f"{ROLE}:{PASSWORD}@{host}"))
 
 
 @pytest.fixture(scope="session")
@@ -58,7 +58,7 @@ def template_database(database_server: Server, tmp_path_factory: pytest.TempPath
 
     The name is unique because tests/ops imports this fixture, which gives one worker two instances.
     """
-    template = f"relay_system_{os.getpid()}_{next(_numbers)}"
+    template = f"relay_system_{os.getpid()}_{next(_database_counter)}"
 
     async def create() -> None:
         await database_server.run(
@@ -68,9 +68,9 @@ def template_database(database_server: Server, tmp_path_factory: pytest.TempPath
         await database_server.run(f"create database {template} owner {ROLE}")
 
     asyncio.run(create())
-    migration = Installation(tmp_path_factory.mktemp("migration"), owners_dsn(database_server, template))
-    done = migration.run("migrate")
-    assert done.returncode == 0, done.stderr
+    migration = Installation(tmp_path_factory.mktemp("migration"), owner_dsn(database_server, template))
+    result = migration.run("migrate")
+    assert result.returncode == 0, result.stderr
     yield template
     asyncio.run(database_server.drop(template))
 
@@ -78,10 +78,10 @@ def template_database(database_server: Server, tmp_path_factory: pytest.TempPath
 @contextmanager
 def fresh_database(server: Server, template: str) -> Iterator[str]:
     """Yield the owner's DSN for a fresh, migrated database, and drop the database on exit."""
-    name = f"{template}_{next(_numbers)}"
+    name = f"{template}_{next(_database_counter)}"
     asyncio.run(server.clone(template, name, ROLE))
     try:
-        yield owners_dsn(server, name)
+        yield owner_dsn(server, name)
     finally:
         asyncio.run(server.drop(name))
 
@@ -93,20 +93,20 @@ def database_owner_dsn(database_server: Server, template_database: str) -> Itera
         yield dsn
 
 
-PATIENT = {"RELAY_READ_TIMEOUT_SECS": "30", "RELAY_TOTAL_TIMEOUT_SECS": "30", "RELAY_LEASE_SECS": "40"}
+LONG_TIMEOUTS = {"RELAY_READ_TIMEOUT_SECS": "30", "RELAY_TOTAL_TIMEOUT_SECS": "30", "RELAY_LEASE_SECS": "40"}
 """The single-threaded receiver is slow under hundreds of deliveries, which must not cause timeouts."""
 
 
 @pytest.fixture
 def installation(database_owner_dsn: str, tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Installation]:
     """An installation with no running services."""
-    yield from ended(Installation(tmp_path, database_owner_dsn), request)
+    yield from managed(Installation(tmp_path, database_owner_dsn), request)
 
 
 @pytest.fixture
-def patient(installation: Installation) -> Installation:
+def long_timeouts(installation: Installation) -> Installation:
     """`installation` with long timeouts, for tests that count requests and so must avoid spurious retries."""
-    installation.environment |= PATIENT
+    installation.environment |= LONG_TIMEOUTS
     return installation
 
 
@@ -118,18 +118,20 @@ def server() -> Iterator[EmbeddedServer]:
 
 
 @pytest.fixture
-def on_that_server(server: EmbeddedServer, tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Installation]:
+def dedicated_installation(
+    server: EmbeddedServer, tmp_path: Path, request: pytest.FixtureRequest
+) -> Iterator[Installation]:
     """An installation on the dedicated server."""
-    yield from ended(Installation(tmp_path, server.dsn), request)
+    yield from managed(Installation(tmp_path, server.dsn), request)
 
 
 @pytest.fixture
-def alone(tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Installation]:
+def embedded_installation(tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Installation]:
     """An installation that uses the embedded database of `relay up`."""
-    yield from ended(Installation(tmp_path, None), request)
+    yield from managed(Installation(tmp_path, None), request)
 
 
-def ended(installation: Installation, request: pytest.FixtureRequest) -> Iterator[Installation]:
+def managed(installation: Installation, request: pytest.FixtureRequest) -> Iterator[Installation]:
     """Yield an installation, and then close it and verify its database.
 
     If the test failed, print the processes' log tails instead of verifying.
@@ -143,7 +145,7 @@ def ended(installation: Installation, request: pytest.FixtureRequest) -> Iterato
             if request.node.stash.get(_failed, False):
                 print(installation.log_tails())  # noqa: T201 - pytest shows it with the failure
     if installation.dsn is not None and not request.node.stash.get(_failed, False):
-        asyncio.run(assert_right(installation.dsn))
+        asyncio.run(assert_consistent(installation.dsn))
 
 
 QUORUM = {"RELAY_JOURNAL_QUORUM": "2"}
@@ -151,20 +153,20 @@ QUORUM = {"RELAY_JOURNAL_QUORUM": "2"}
 
 
 @pytest.fixture
-def on_three(
+def cluster_installation(
     cluster: Cluster, cluster_database: str, tmp_path: Path, request: pytest.FixtureRequest
 ) -> Iterator[Installation]:
     """An installation on the three-server cluster, with no running services."""
-    for made in ended(Installation(tmp_path, cluster.dsn(cluster_database), QUORUM), request):
+    for installation in managed(Installation(tmp_path, cluster.dsn(cluster_database), QUORUM), request):
         try:
-            yield made
+            yield installation
         finally:
             cluster.thaw()
 
 
 @pytest.fixture(scope="session")
-def programs() -> Programs:
-    return find_programs()
+def programs() -> PrometheusPrograms:
+    return find_prometheus_programs()
 
 
 @pytest.fixture
@@ -189,7 +191,7 @@ def transport(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathF
         yield {"RELAY_BROKER_URL": broker.url, "RELAY_BROKER_SWEEP_SECS": "2"}
 
 
-SHARED_SETTINGS = PATIENT | {
+SHARED_SETTINGS = LONG_TIMEOUTS | {
     "RELAY_LOG_LEVEL": "debug",
     "RELAY_BREAKER_COOLDOWN_SECS": "0.1",
     "RELAY_BREAKER_MAX_COOLDOWN_SECS": "0.3",
@@ -204,10 +206,10 @@ _OWN_ROWS = """
 """
 
 
-class Running:
+class SharedRelay:
     """One test's view of a Relay that many tests share.
 
-    The test starts with no endpoints, and `fetch`, `value` and `all_closed` see only the events that it posted.
+    The test starts with no endpoints, and `fetch`, `value` and `wait_until_delivered` see only the events that it posted.
     Metrics, logs and API listings include earlier tests. Do not create API keys or stop the shared processes.
     """
 
@@ -223,21 +225,21 @@ class Running:
     async def value(self, sql, *arguments):
         return (await self.fetch(sql, *arguments))[0][0]
 
-    async def all_closed(self, receipts, within):
+    async def wait_until_delivered(self, receipts, timeout):
         """Wait until the test has exactly this many receipts, all closed as delivered."""
 
         async def closed():
             (counts,) = await self.fetch("select count(*), count(*) filter (where outcome = 'delivered') from receipts")
             return tuple(counts) == (receipts, receipts)
 
-        await eventually(closed, within, f"{receipts} receipts closed as delivered")
+        await eventually(closed, timeout, f"{receipts} receipts closed as delivered")
 
 
 @contextmanager
-def borrowed(installation: Installation) -> Iterator[Running]:
+def borrowed(installation: Installation) -> Iterator[SharedRelay]:
     """Lend a shared installation to one test. Afterward, remove the test's endpoints and stop its processes."""
     newest = asyncio.run(installation.fetch("select id from receipts order by id desc limit 1"))
-    running = Running(installation, newest[0]["id"] if newest else UUID(int=0))
+    running = SharedRelay(installation, newest[0]["id"] if newest else UUID(int=0))
     environment, shared = dict(installation.environment), len(installation.services)
     try:
         yield running
@@ -254,9 +256,9 @@ def borrowed(installation: Installation) -> Iterator[Running]:
 def shared_installation(request: pytest.FixtureRequest, settings: Mapping[str, str]) -> Iterator[Installation]:
     """Yield an installation with its own database, for a fixture of module or package scope."""
     server, template = request.getfixturevalue("database_server"), request.getfixturevalue("template_database")
-    folder = request.getfixturevalue("tmp_path_factory").mktemp("shared")
+    directory = request.getfixturevalue("tmp_path_factory").mktemp("shared")
     with fresh_database(server, template) as dsn:
-        yield from ended(Installation(folder, dsn, settings), request)
+        yield from managed(Installation(directory, dsn, settings), request)
 
 
 @pytest.fixture(scope="package")
@@ -277,7 +279,7 @@ def shared_relay(chat_platform: Receiver, request: pytest.FixtureRequest) -> Ite
 
 
 @pytest.fixture
-def running(shared_relay: Installation) -> Iterator[Running]:
+def running(shared_relay: Installation) -> Iterator[SharedRelay]:
     """A shared gateway and dispatcher."""
     with borrowed(shared_relay) as view:
         yield view
@@ -285,7 +287,7 @@ def running(shared_relay: Installation) -> Iterator[Running]:
 
 @pytest.fixture(scope="package")
 def shared_gateways(request: pytest.FixtureRequest) -> Iterator[Installation]:
-    for installation in shared_installation(request, PATIENT):
+    for installation in shared_installation(request, LONG_TIMEOUTS):
         first, second = installation.gateway(), installation.gateway()
         installation.environment["RELAY_URL"] = first.url
         assert second.started
@@ -293,7 +295,7 @@ def shared_gateways(request: pytest.FixtureRequest) -> Iterator[Installation]:
 
 
 @pytest.fixture
-def undispatched(shared_gateways: Installation) -> Iterator[Running]:
+def gateways_only(shared_gateways: Installation) -> Iterator[SharedRelay]:
     """Two shared gateways and no dispatcher. A test may start dispatchers with its own settings."""
     with borrowed(shared_gateways) as view:
         yield view
@@ -321,10 +323,10 @@ def production(request: pytest.FixtureRequest) -> Iterator[Production]:
 
 
 @pytest.fixture(scope="package")
-def vendors(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Vendors]:
+def vendors(tmp_path_factory: pytest.TempPathFactory) -> Iterator[VendorReceivers]:
     """Receivers that verify signatures with the vendors' own libraries."""
     with ExitStack() as stack:
-        yield Vendors(stack, tmp_path_factory.mktemp("vendors"))
+        yield VendorReceivers(stack, tmp_path_factory.mktemp("vendors"))
 
 
 @pytest.fixture(params=[pytest.param(30, id="sample"), pytest.param(1, id="all", marks=pytest.mark.slow)])

@@ -15,13 +15,13 @@ import pytest
 
 from relay.web.problems import ERRORS, ErrorCode
 from tests.support.installation import Installation, Service
-from tests.support.payload_styles import LARGEST
-from tests.support.wire import Cut, Reply, Wire, request
+from tests.support.payload_styles import MAX_PAYLOAD_BYTES
+from tests.support.wire import ConnectionClosed, RawConnection, Reply, request
 from tests.system.conftest import Production, borrowed
 
 JSON = {"content-type": "application/json"}
-NOBODY = "0" * 32
-ROWS = """
+UNKNOWN_ID = "0" * 32
+ROW_COUNTS = """
     select 'journal', count(*) from journal union all select 'receipts', count(*) from receipts
     union all select 'deliveries', count(*) from deliveries union all select 'keys', count(*) from idempotency_keys
     union all select 'endpoints', count(*) from endpoints union all select 'secrets', count(*) from secrets
@@ -79,8 +79,8 @@ EVENTS: dict[str, EventCase] = {
     "negative hops": (JSON | {"relay-hops": "-1"}, b'{"type": "a.b"}', ErrorCode.MALFORMED),
     "nine hops": (JSON | {"relay-hops": "9"}, b'{"type": "a.b"}', ErrorCode.RELAY_LOOP),
     "huge hops": (JSON | {"relay-hops": "9" * 5_000}, b'{"type": "a.b"}', ErrorCode.RELAY_LOOP),
-    "one byte too large": (JSON, b'{"type": "a.b"}'.ljust(LARGEST + 1), ErrorCode.PAYLOAD_TOO_LARGE),
-    "far too large": (JSON, b'{"type": "a.b"}'.ljust(8 * LARGEST), ErrorCode.PAYLOAD_TOO_LARGE),
+    "one byte too large": (JSON, b'{"type": "a.b"}'.ljust(MAX_PAYLOAD_BYTES + 1), ErrorCode.PAYLOAD_TOO_LARGE),
+    "far too large": (JSON, b'{"type": "a.b"}'.ljust(8 * MAX_PAYLOAD_BYTES), ErrorCode.PAYLOAD_TOO_LARGE),
 }
 
 OK_URL = "http://127.0.0.1:9/hook"
@@ -94,7 +94,7 @@ FIELDS: dict[str, object] = {
     "a url that is null": {"url": None},
     "an unknown field": {"url": OK_URL, "colour": "red"},
     "a misspelled field": {"url": OK_URL, "eventTypes": ["a.b"]},
-    "an id": {"url": OK_URL, "id": f"ep_{NOBODY}"},
+    "an id": {"url": OK_URL, "id": f"ep_{UNKNOWN_ID}"},
     "a tenant": {"url": OK_URL, "tenant": "acct_other"},
     "a rate of zero": {"url": OK_URL, "rate_per_second": 0},
     "a rate below zero": {"url": OK_URL, "rate_per_second": -1},
@@ -179,15 +179,15 @@ PRIVATE_URLS: dict[str, tuple[str, str]] = {
 }
 
 UNKNOWN: dict[str, tuple[str, str, ErrorCode]] = {
-    "a receipt": ("GET", f"/v1/receipts/rcp_{NOBODY}", ErrorCode.NOT_FOUND),
-    "a payload": ("GET", f"/v1/receipts/rcp_{NOBODY}/payload", ErrorCode.NOT_FOUND),
-    "a delivery": ("GET", f"/v1/deliveries/{NOBODY[:8]}-0000-7000-8000-{NOBODY[:12]}", ErrorCode.NOT_FOUND),
-    "an endpoint": ("GET", f"/v1/endpoints/ep_{NOBODY}", ErrorCode.NOT_FOUND),
-    "an endpoint to remove": ("DELETE", f"/v1/endpoints/ep_{NOBODY}", ErrorCode.NOT_FOUND),
-    "an endpoint to pause": ("POST", f"/v1/endpoints/ep_{NOBODY}/pause", ErrorCode.NOT_FOUND),
-    "an endpoint to resume": ("POST", f"/v1/endpoints/ep_{NOBODY}/resume", ErrorCode.NOT_FOUND),
-    "an endpoint to rotate": ("POST", f"/v1/endpoints/ep_{NOBODY}/rotate-secret", ErrorCode.NOT_FOUND),
-    "an id of another kind": ("GET", f"/v1/receipts/ep_{NOBODY}", ErrorCode.NOT_FOUND),
+    "a receipt": ("GET", f"/v1/receipts/rcp_{UNKNOWN_ID}", ErrorCode.NOT_FOUND),
+    "a payload": ("GET", f"/v1/receipts/rcp_{UNKNOWN_ID}/payload", ErrorCode.NOT_FOUND),
+    "a delivery": ("GET", f"/v1/deliveries/{UNKNOWN_ID[:8]}-0000-7000-8000-{UNKNOWN_ID[:12]}", ErrorCode.NOT_FOUND),
+    "an endpoint": ("GET", f"/v1/endpoints/ep_{UNKNOWN_ID}", ErrorCode.NOT_FOUND),
+    "an endpoint to remove": ("DELETE", f"/v1/endpoints/ep_{UNKNOWN_ID}", ErrorCode.NOT_FOUND),
+    "an endpoint to pause": ("POST", f"/v1/endpoints/ep_{UNKNOWN_ID}/pause", ErrorCode.NOT_FOUND),
+    "an endpoint to resume": ("POST", f"/v1/endpoints/ep_{UNKNOWN_ID}/resume", ErrorCode.NOT_FOUND),
+    "an endpoint to rotate": ("POST", f"/v1/endpoints/ep_{UNKNOWN_ID}/rotate-secret", ErrorCode.NOT_FOUND),
+    "an id of another kind": ("GET", f"/v1/receipts/ep_{UNKNOWN_ID}", ErrorCode.NOT_FOUND),
     "an invalid id": ("GET", "/v1/receipts/1%27%20or%201=1", ErrorCode.NOT_FOUND),
     "an id with a zero byte": ("GET", "/v1/endpoints/%00", ErrorCode.NOT_FOUND),
     "an id in broken UTF-8": ("GET", "/v1/deliveries/%ff%fe", ErrorCode.NOT_FOUND),
@@ -204,7 +204,7 @@ UNKNOWN: dict[str, tuple[str, str, ErrorCode]] = {
     "a filter": ("GET", "/v1/endpoints?colour=red", ErrorCode.BAD_FILTER),
 }
 
-SHOUTS: dict[str, bytes] = {
+MALFORMED_REQUESTS: dict[str, bytes] = {
     "not HTTP": b"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03\r\n\r\n",
     "half a line": b"POST\r\n\r\n",
     "two lengths": b"POST /v1/events HTTP/1.1\r\nhost: x\r\ncontent-length: 5\r\ncontent-length: 6\r\n\r\nhello",
@@ -226,14 +226,14 @@ def each(cases: Mapping[str, Any]) -> pytest.MarkDecorator:
 def gateway(shared_gateways: Installation) -> Iterator[Service]:
     """A gateway that must not store anything from this module's requests."""
     with borrowed(shared_gateways) as running:
-        before = asyncio.run(shared_gateways.fetch(ROWS))
+        before = asyncio.run(shared_gateways.fetch(ROW_COUNTS))
         yield running.gateway
-        assert asyncio.run(shared_gateways.fetch(ROWS)) == before
+        assert asyncio.run(shared_gateways.fetch(ROW_COUNTS)) == before
 
 
-async def ask(service: Service, data: bytes) -> Reply:
-    async with await Wire.connect(service.url) as wire:
-        return await wire.ask(data)
+async def send(service: Service, data: bytes) -> Reply:
+    async with await RawConnection.connect(service.url) as connection:
+        return await connection.exchange(data)
 
 
 def assert_problem(reply: Reply, code: ErrorCode) -> None:
@@ -246,76 +246,76 @@ def assert_problem(reply: Reply, code: ErrorCode) -> None:
 
 
 async def create(service: Service, body: bytes) -> Reply:
-    return await ask(service, request("POST", "/v1/endpoints", headers=JSON, body=body))
+    return await send(service, request("POST", "/v1/endpoints", headers=JSON, body=body))
 
 
 @each(EVENTS)
-async def test_a_bad_event_is_a_problem(gateway: Service, case: EventCase) -> None:
+async def test_invalid_event_returns_problem(gateway: Service, case: EventCase) -> None:
     headers, body, code = case
-    assert_problem(await ask(gateway, request("POST", "/v1/events", headers=headers, body=body)), code)
+    assert_problem(await send(gateway, request("POST", "/v1/events", headers=headers, body=body)), code)
 
 
 @each(FIELDS)
-async def test_a_bad_endpoint_is_invalid_and_says_where(gateway: Service, case: object) -> None:
+async def test_invalid_endpoint_returns_error_pointers(gateway: Service, case: object) -> None:
     reply = await create(gateway, json.dumps(case).encode())
     assert_problem(reply, ErrorCode.INVALID)
-    assert all({"pointer", "detail"} == fault.keys() for fault in reply.json()["errors"])
+    assert all({"pointer", "detail"} == error.keys() for error in reply.json()["errors"])
 
 
 @each(BODIES)
-async def test_an_endpoint_body_that_is_no_json_is_malformed(gateway: Service, case: tuple[bytes, ErrorCode]) -> None:
+async def test_non_json_endpoint_body_is_malformed(gateway: Service, case: tuple[bytes, ErrorCode]) -> None:
     body, code = case
     assert_problem(await create(gateway, body), code)
 
 
 @pytest.mark.parametrize("number", [b"1e999", b"9" * 5_000, b"-0.0", b"1" + b"0" * 400, b"1e-999"])
 @pytest.mark.parametrize("field", [b"burst", b"rate_per_second", b"max_in_flight", b"timeout_seconds"])
-async def test_a_number_that_no_field_can_hold_is_a_problem(gateway: Service, field: bytes, number: bytes) -> None:
+async def test_out_of_range_number_returns_problem(gateway: Service, field: bytes, number: bytes) -> None:
     reply = await create(gateway, b'{"url": "%b", "%b": %b}' % (OK_URL.encode(), field, number))
     assert reply.status in (400, 422)
     assert_problem(reply, ErrorCode(reply.json()["code"]))
 
 
 @each(URLS)
-async def test_a_bad_url_is_refused_with_a_reason(gateway: Service, case: str) -> None:
+async def test_invalid_url_is_rejected_with_reason(gateway: Service, case: str) -> None:
     reply = await create(gateway, json.dumps({"url": case}).encode())
     assert_problem(reply, ErrorCode.URL_REFUSED)
     assert reply.json()["reason"]
 
 
 @each(PRIVATE_URLS)
-async def test_a_url_that_is_not_public_is_refused_unless_allowed(
-    production: Production, case: tuple[str, str]
-) -> None:
+async def test_private_url_is_rejected_by_default(production: Production, case: tuple[str, str]) -> None:
     url, reason = case
     headers = JSON | {"authorization": f"Bearer {production.admin_key}"}
     body = json.dumps({"url": url}).encode()
-    reply = await ask(production.gateway, request("POST", "/v1/endpoints", headers=headers, body=body))
+    reply = await send(production.gateway, request("POST", "/v1/endpoints", headers=headers, body=body))
     assert_problem(reply, ErrorCode.URL_REFUSED)
     assert reply.json()["reason"] == reason
 
 
 @each(UNKNOWN)
-async def test_what_is_not_there_is_a_problem(gateway: Service, case: tuple[str, str, ErrorCode]) -> None:
+async def test_unknown_resource_method_or_filter_returns_problem(
+    gateway: Service, case: tuple[str, str, ErrorCode]
+) -> None:
     method, path, code = case
-    assert_problem(await ask(gateway, request(method, path)), code)
+    assert_problem(await send(gateway, request(method, path)), code)
 
 
-async def test_a_change_of_an_unknown_endpoint_is_not_found(gateway: Service) -> None:
-    change = request("PATCH", f"/v1/endpoints/ep_{NOBODY}", headers=JSON, body=b'{"name": "new"}')
-    assert_problem(await ask(gateway, change), ErrorCode.NOT_FOUND)
+async def test_updating_unknown_endpoint_returns_404(gateway: Service) -> None:
+    change = request("PATCH", f"/v1/endpoints/ep_{UNKNOWN_ID}", headers=JSON, body=b'{"name": "new"}')
+    assert_problem(await send(gateway, change), ErrorCode.NOT_FOUND)
 
 
-@each(SHOUTS)
-async def test_what_is_no_request_is_refused_and_the_connection_closed(gateway: Service, case: bytes) -> None:
-    async with await Wire.connect(gateway.url) as wire:
+@each(MALFORMED_REQUESTS)
+async def test_malformed_http_closes_the_connection(gateway: Service, case: bytes) -> None:
+    async with await RawConnection.connect(gateway.url) as connection:
         with suppress(OSError):
-            await wire.write(case)
-        with suppress(Cut):
-            reply = await wire.reply()
+            await connection.write(case)
+        with suppress(ConnectionClosed):
+            reply = await connection.read_response()
             assert 400 <= reply.status < 500, reply
-        await wire.closed()
-    assert (await ask(gateway, request("GET", "/healthz"))).status == 200
+        await connection.wait_closed()
+    assert (await send(gateway, request("GET", "/healthz"))).status == 200
 
 
 @pytest.mark.parametrize(
@@ -329,39 +329,39 @@ async def test_what_is_no_request_is_refused_and_the_connection_closed(gateway: 
         "PUT /v1/schemas/a.b/v1",
     ],
 )
-async def test_a_body_that_never_ends_is_refused_soon_after_the_limit(gateway: Service, call: str) -> None:
+async def test_endless_body_is_rejected_soon_after_the_limit(gateway: Service, call: str) -> None:
     """The gateway responds while the body is still being sent, and then closes the connection."""
     head = f"{call} HTTP/1.1\r\nhost: x\r\ncontent-type: application/json\r\ntransfer-encoding: chunked\r\n\r\n"
     chunk = b"4000\r\n" + b" " * 0x4000 + b"\r\n"
     # This covers the batch limit, the 32 MiB that the gateway discards, and up to 36 MiB of socket buffers.
-    most = 128 * 1024 * 1024
-    async with await Wire.connect(gateway.url) as wire:
-        await wire.write(head.encode())
+    max_bytes = 128 * 1024 * 1024
+    async with await RawConnection.connect(gateway.url) as connection:
+        await connection.write(head.encode())
 
-        async def pour() -> int:
-            poured = 0
+        async def flood() -> int:
+            sent = 0
             with suppress(OSError):
-                while poured < most:
-                    await wire.write(chunk)
-                    poured += len(chunk)
-            return poured
+                while sent < max_bytes:
+                    await connection.write(chunk)
+                    sent += len(chunk)
+            return sent
 
-        pouring = asyncio.create_task(pour())
-        assert_problem(await wire.reply(), ErrorCode.PAYLOAD_TOO_LARGE)
-        assert await pouring < most, "the gateway did not close the connection"
+        flooding = asyncio.create_task(flood())
+        assert_problem(await connection.read_response(), ErrorCode.PAYLOAD_TOO_LARGE)
+        assert await flooding < max_bytes, "the gateway did not close the connection"
 
 
-async def test_a_declared_length_past_the_limit_is_refused_before_the_body_comes(gateway: Service) -> None:
+async def test_oversized_content_length_is_rejected_before_the_body(gateway: Service) -> None:
     head = b"POST /v1/events HTTP/1.1\r\nhost: x\r\ncontent-type: application/json\r\ncontent-length: %d\r\n\r\n"
-    async with await Wire.connect(gateway.url) as wire:
-        assert_problem(await wire.ask(head % 10**15), ErrorCode.PAYLOAD_TOO_LARGE)
+    async with await RawConnection.connect(gateway.url) as connection:
+        assert_problem(await connection.exchange(head % 10**15), ErrorCode.PAYLOAD_TOO_LARGE)
 
 
-async def test_a_sender_that_leaves_in_the_middle_leaves_nothing_behind(gateway: Service) -> None:
+async def test_disconnect_during_request_stores_nothing(gateway: Service) -> None:
     whole = request("POST", "/v1/events", headers=JSON, body=b'{"type": "a.b"}')
     for length in (10, len(whole) // 2, len(whole) - 1):
-        async with await Wire.connect(gateway.url) as wire:
-            await wire.write(whole[:length])
-            wire.end()
-            await wire.closed()
-    assert (await ask(gateway, request("GET", "/healthz"))).status == 200
+        async with await RawConnection.connect(gateway.url) as connection:
+            await connection.write(whole[:length])
+            connection.write_eof()
+            await connection.wait_closed()
+    assert (await send(gateway, request("GET", "/healthz"))).status == 200

@@ -14,7 +14,7 @@ STATEMENT = block("docs/operations.md", "select waiter.pid as waits").text
 DEADLINE = 30.0
 
 
-async def test_the_statement_of_the_page_names_who_holds_a_dispatcher_up(installation: Installation) -> None:
+async def test_documented_query_finds_the_blocking_session(installation: Installation) -> None:
     holder = await asyncpg.connect(installation.dsn, server_settings={"application_name": "somebody"})
     pid = holder.get_server_pid()
     installation.dispatcher()

@@ -18,12 +18,12 @@ import httpx
 import pytest
 
 from tests.docs.tree import ROOT
-from tests.support.certificates import ClientAuthority, issue
+from tests.support.certificates import ClientCA, issue
 from tests.support.installation import Installation, eventually, free_port
 
 PAGE = ROOT / "docs/operations/security.md"
 MARK = "<!-- run by tests/system/test_client_certificates.py -->"
-WITHIN = 60.0
+DEADLINE = 60.0
 CONNECTIONS = 12
 """Enough connections that both workers get some."""
 
@@ -34,14 +34,16 @@ def blocks() -> list[str]:
     return [found[1] for found in re.finditer(pattern, PAGE.read_text(), re.DOTALL)]
 
 
-def run(command: str, folder: Path) -> str:
+def run(command: str, directory: Path) -> str:
     """Run commands in a shell, and return their stdout."""
-    done = subprocess.run(["sh", "-ec", command], cwd=folder, capture_output=True, text=True, timeout=60, check=False)
-    assert done.returncode == 0, done.stderr
-    return done.stdout
+    result = subprocess.run(
+        ["sh", "-ec", command], cwd=directory, capture_output=True, text=True, timeout=60, check=False
+    )
+    assert result.returncode == 0, result.stderr
+    return result.stdout
 
 
-def curl_of(block: str, url: str) -> str:
+def curl_command(block: str, url: str) -> str:
     """Return the block's curl command, pointed at the test's gateway."""
     call = block[block.index("curl ") :].replace("https://relay.example.com:8443", url)
     return f"{call.rstrip()} --silent"
@@ -49,31 +51,31 @@ def curl_of(block: str, url: str) -> str:
 
 @pytest.mark.slow
 @pytest.mark.requires_tool("openssl", "curl")
-def test_the_pages_commands_let_a_sender_in_and_a_change_ends_it_in_every_worker_on_its_open_connections(
+def test_documented_mtls_setup_works_and_revocation_is_immediate(
     installation: Installation,
 ) -> None:
     """Removing the certificate from its source takes effect on open connections in every worker."""
-    folder = installation.folder
-    making, serving, using = blocks()
-    run(making, folder)
-    run(serving, folder)
-    authority = folder / "relay.pem"
+    directory = installation.directory
+    create_ca, create_server_cert, usage = blocks()
+    run(create_ca, directory)
+    run(create_server_cert, directory)
+    ca_file = directory / "relay.pem"
     key = json.loads(installation.run("keys", "create", "admin", "--local", "--json").stdout)["secret"]
     gateway = installation.gateway(
-        tls_cert=str(authority),
-        tls_key=str(folder / "relay.key"),
-        tls_client_ca=str(folder / "clients-ca.pem"),
+        tls_cert=str(ca_file),
+        tls_key=str(directory / "relay.key"),
+        tls_client_ca=str(directory / "clients-ca.pem"),
         workers="2",
         log_level="debug",
     )
-    trusting = ssl.create_default_context(cafile=str(authority))
-    showing = ssl.create_default_context(cafile=str(authority))
-    showing.load_cert_chain(folder / "billing.pem", folder / "billing.key")
+    anonymous_tls = ssl.create_default_context(cafile=str(ca_file))
+    client_tls = ssl.create_default_context(cafile=str(ca_file))
+    client_tls.load_cert_chain(directory / "billing.pem", directory / "billing.key")
     with httpx.Client(
         base_url=gateway.url,
-        verify=trusting,
+        verify=anonymous_tls,
         trust_env=False,
-        timeout=WITHIN,
+        timeout=DEADLINE,
         headers={"authorization": f"Bearer {key}"},
     ) as admin:
 
@@ -82,38 +84,38 @@ def test_the_pages_commands_let_a_sender_in_and_a_change_ends_it_in_every_worker
             assert reply.is_success, reply.text
             return reply.json() if reply.content else None
 
-        words = shlex.split(using.partition("\n")[0])
-        assert words[:3] == ["relay", "sources", "create"]
-        made = change("POST", "/v1/sources", {"name": words[3], "auth": [words[5]], "certificate_subject": words[7]})
-        accepted = json.loads(run(curl_of(using, gateway.url), folder))
+        args = shlex.split(usage.partition("\n")[0])
+        assert args[:3] == ["relay", "sources", "create"]
+        source = change("POST", "/v1/sources", {"name": args[3], "auth": [args[5]], "certificate_subject": args[7]})
+        accepted = json.loads(run(curl_command(usage, gateway.url), directory))
         assert accepted["receipt_id"].startswith("rcp_")
         clients = [
-            httpx.Client(base_url=gateway.url, verify=showing, trust_env=False, timeout=WITHIN)
+            httpx.Client(base_url=gateway.url, verify=client_tls, trust_env=False, timeout=DEADLINE)
             for _ in range(CONNECTIONS)
         ]
         try:
             assert {each.get("/v1/receipts").status_code for each in clients} == {403}
-            change("PATCH", f"/v1/sources/{made['id']}", {"auth": ["bearer"]})
+            change("PATCH", f"/v1/sources/{source['id']}", {"auth": ["bearer"]})
             assert {each.get("/v1/receipts").status_code for each in clients} == {401}
             assert {each.post("/v1/events", json={"type": "a"}).status_code for each in clients} == {401}
         finally:
             for each in clients:
                 each.close()
         assert change("POST", "/v1/events", {"type": "a"})["receipt_id"]
-    stranger = ClientAuthority(folder, "strangers").issue("billing.example.com")
+    untrusted = ClientCA(directory, "strangers").issue("billing.example.com")
     with pytest.raises(httpx.TransportError):
-        httpx.get(f"{gateway.url}/healthz", verify=stranger.context(authority), trust_env=False, timeout=WITHIN)
+        httpx.get(f"{gateway.url}/healthz", verify=untrusted.context(ca_file), trust_env=False, timeout=DEADLINE)
 
-    async def is_told() -> bool:
+    async def is_logged() -> bool:
         return "certificate verify failed" in gateway.log.read_text()
 
-    asyncio.run(eventually(is_told, WITHIN, "the verification failure is logged"))
+    asyncio.run(eventually(is_logged, DEADLINE, "the verification failure is logged"))
 
 
 @pytest.mark.parametrize("command", ["gateway", pytest.param("up", marks=pytest.mark.slow)])
-def test_a_file_without_an_authority_ends_the_start_in_one_line(installation: Installation, command: str) -> None:
-    server = issue(installation.folder, "127.0.0.1")
-    empty = installation.folder / "clients-ca.pem"
+def test_empty_client_ca_file_fails_startup_with_one_line(installation: Installation, command: str) -> None:
+    server = issue(installation.directory, "127.0.0.1")
+    empty = installation.directory / "clients-ca.pem"
     empty.write_text("")
     installation.environment |= {
         "RELAY_TLS_CERT": str(server.certificate),
@@ -122,7 +124,7 @@ def test_a_file_without_an_authority_ends_the_start_in_one_line(installation: In
         "RELAY_BIND": f"127.0.0.1:{free_port()}",
         "RELAY_METRICS_BIND": f"127.0.0.1:{free_port()}",
     }
-    done = installation.run(command)
-    assert done.returncode == 1
-    (line,) = done.stderr.splitlines()
+    result = installation.run(command)
+    assert result.returncode == 1
+    (line,) = result.stderr.splitlines()
     assert "RELAY_TLS_CLIENT_CA" in line

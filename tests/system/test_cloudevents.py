@@ -11,12 +11,12 @@ from cloudevents.core.bindings import http
 from cloudevents.core.bindings.http import HTTPMessage
 from cloudevents.core.v1.event import CloudEvent
 
-from relay.domain.delivery.trace_context import read_traceparent
+from relay.domain.delivery.trace_context import parse_traceparent
 from relay.tools.testkit.arrivals import Arrival
-from tests.support.gate import Gate
+from tests.support.gate import ManualReceiver
 from tests.support.installation import Service, add_endpoint, api
 from tests.support.receiver import Receiver
-from tests.system.conftest import Running
+from tests.system.conftest import SharedRelay
 
 DELIVERED_SECONDS = 60.0
 
@@ -48,8 +48,8 @@ def post(service: Service, message: HTTPMessage, **headers: str) -> dict[str, An
     with api(service) as client:
         reply = client.post("/v1/events", content=message.body, headers={**message.headers, **headers})
     assert reply.status_code == 202, reply.text
-    answer: dict[str, Any] = reply.json()
-    return answer
+    accepted: dict[str, Any] = reply.json()
+    return accepted
 
 
 def new_message() -> HTTPMessage:
@@ -58,19 +58,17 @@ def new_message() -> HTTPMessage:
     return http.to_binary_event(CloudEvent({**event.get_attributes(), "id": str(uuid4())}, event.get_data()))
 
 
-def as_received(arrival: Arrival) -> CloudEvent:
+def parse_delivery(arrival: Arrival) -> CloudEvent:
     """Parse a delivery with the SDK, in the mode that its content type indicates."""
     assert arrival.body is not None
     message = HTTPMessage(dict(arrival.headers), arrival.body)
     is_structured = (arrival.header("content-type") or "").startswith("application/cloudevents")
-    read = (http.from_structured_event if is_structured else http.from_binary_event)(message)
-    assert isinstance(read, CloudEvent)
-    return read
+    parsed = (http.from_structured_event if is_structured else http.from_binary_event)(message)
+    assert isinstance(parsed, CloudEvent)
+    return parsed
 
 
-async def test_what_the_sdk_emits_in_both_modes_it_reads_from_the_delivery_as_it_was(
-    running: Running, receiver: Receiver
-) -> None:
+async def test_sdk_events_round_trip_in_both_modes(running: SharedRelay, receiver: Receiver) -> None:
     gateway = running.gateway
     add_endpoint(gateway, receiver.url())
     sent: dict[str, tuple[CloudEvent, HTTPMessage]] = {}
@@ -79,44 +77,44 @@ async def test_what_the_sdk_emits_in_both_modes_it_reads_from_the_delivery_as_it
         attributes = {**event.get_attributes(), "id": f"{event.get_id()} {number}"}
         distinct = CloudEvent(attributes, event.get_data())
         message = emit(distinct)
-        answer = post(gateway, message)
-        assert answer["event_id"] == distinct.get_id()
-        sent[answer["receipt_id"]] = (distinct, message)
+        accepted = post(gateway, message)
+        assert accepted["event_id"] == distinct.get_id()
+        sent[accepted["receipt_id"]] = (distinct, message)
         again = post(gateway, message)
-        assert again == answer
+        assert again == accepted
 
-    await running.all_closed(len(sent), DELIVERED_SECONDS)
+    await running.wait_until_delivered(len(sent), DELIVERED_SECONDS)
     arrived = receiver.received()
     assert len(arrived) == len(sent)
     for arrival in arrived:
         event, message = sent[arrival.header("relay-receipt-id") or ""]
         assert arrival.body == message.body
         assert arrival.header("relay-event-type") == event.get_type()
-        read = as_received(arrival)
-        assert read.get_attributes() == event.get_attributes()
-        assert read.get_data() == event.get_data()
-        came = {name: value for name, value in arrival.headers if name.startswith("ce-")}
-        assert came == {name: value for name, value in message.headers.items() if name.startswith("ce-")}
+        parsed = parse_delivery(arrival)
+        assert parsed.get_attributes() == event.get_attributes()
+        assert parsed.get_data() == event.get_data()
+        ce_headers = {name: value for name, value in arrival.headers if name.startswith("ce-")}
+        assert ce_headers == {name: value for name, value in message.headers.items() if name.startswith("ce-")}
 
 
-async def test_a_trace_goes_on_in_each_attempt_with_a_parent_of_its_own(running: Running) -> None:
-    async with Gate() as gate:
+async def test_each_attempt_continues_the_trace_with_a_new_parent_id(running: SharedRelay) -> None:
+    async with ManualReceiver() as receiver:
         gateway = running.gateway
-        add_endpoint(gateway, gate.url)
+        add_endpoint(gateway, receiver.url)
         post(gateway, new_message(), traceparent=PARENT, tracestate=STATE)
-        first = await gate.visit(DELIVERED_SECONDS)
-        first.answer(500)
-        second = await gate.visit(DELIVERED_SECONDS)
-        second.answer(200)
-        await running.all_closed(1, DELIVERED_SECONDS)
+        first = await receiver.next_request(DELIVERED_SECONDS)
+        first.respond(500)
+        second = await receiver.next_request(DELIVERED_SECONDS)
+        second.respond(200)
+        await running.wait_until_delivered(1, DELIVERED_SECONDS)
 
-    parents = [read_traceparent(visit.headers["traceparent"]) for visit in (first, second)]
+    parents = [parse_traceparent(request.headers["traceparent"]) for request in (first, second)]
     assert [(parent.trace_id, parent.flags) for parent in parents if parent] == [(TRACE_ID, 1)] * 2
     assert len({"00f067aa0ba902b7", *(parent.parent_id for parent in parents if parent)}) == 3
-    assert [visit.headers["tracestate"] for visit in (first, second)] == [STATE] * 2
+    assert [request.headers["tracestate"] for request in (first, second)] == [STATE] * 2
 
 
-async def test_events_of_a_batch_go_on_in_the_trace_of_their_request(running: Running, receiver: Receiver) -> None:
+async def test_batch_events_continue_the_request_trace(running: SharedRelay, receiver: Receiver) -> None:
     gateway = running.gateway
     add_endpoint(gateway, receiver.url())
     payloads = [b'{ "n":1.0 }', b'"\\ud800"', b"[1e400]"]
@@ -126,24 +124,26 @@ async def test_events_of_a_batch_go_on_in_the_trace_of_their_request(running: Ru
         reply = client.post("/v1/events/batch", content=b"[%b]" % elements, headers=headers)
     assert reply.status_code == 202
 
-    await running.all_closed(3, DELIVERED_SECONDS)
+    await running.wait_until_delivered(3, DELIVERED_SECONDS)
     arrived = sorted(receiver.received(), key=lambda arrival: arrival.header("relay-event-id") or "")
     assert [arrival.body for arrival in arrived] == payloads
     assert {arrival.header("content-type") for arrival in arrived} == {"application/json"}
-    parents = [read_traceparent(arrival.header("traceparent") or "") for arrival in arrived]
+    parents = [parse_traceparent(arrival.header("traceparent") or "") for arrival in arrived]
     assert {(parent.trace_id, parent.flags) for parent in parents if parent} == {(TRACE_ID, 1)}
     assert len({parent.parent_id for parent in parents if parent}) == 3
     assert {arrival.header("tracestate") for arrival in arrived} == {STATE}
 
 
 @pytest.mark.parametrize("traceparent", ["00-0-0-00", f"00-{'0' * 32}-00f067aa0ba902b7-01", "ff" + PARENT[2:]])
-async def test_an_invalid_trace_is_not_continued(running: Running, receiver: Receiver, traceparent: str) -> None:
+async def test_invalid_traceparent_starts_a_new_trace(
+    running: SharedRelay, receiver: Receiver, traceparent: str
+) -> None:
     gateway = running.gateway
     add_endpoint(gateway, receiver.url())
     post(gateway, new_message(), traceparent=traceparent, tracestate=STATE)
-    await running.all_closed(1, DELIVERED_SECONDS)
+    await running.wait_until_delivered(1, DELIVERED_SECONDS)
     (arrival,) = receiver.received()
-    parent = read_traceparent(arrival.header("traceparent") or "")
+    parent = parse_traceparent(arrival.header("traceparent") or "")
     assert parent is not None
     assert parent.trace_id not in ("0" * 32, TRACE_ID)
     assert arrival.header("tracestate") is None

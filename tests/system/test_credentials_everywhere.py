@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from tests.support.administration import signed
+from tests.support.administration import signature_headers
 from tests.support.installation import Service, api
 from tests.system.conftest import Production
 
@@ -33,23 +33,23 @@ def as_admin(production: Production, method: str, path: str, body: object = None
     return reply.json() if reply.content else None
 
 
-def test_a_key_works_and_ends_at_once_whichever_worker_gets_the_request(production: Production) -> None:
+def test_key_creation_and_revocation_apply_to_all_workers_at_once(production: Production) -> None:
     assert statuses(production.gateway, {}) == {401}
     for number in range(ROUNDS):
         key = as_admin(production, "POST", "/v1/keys", {"name": f"key-{number}", "scopes": ["ingest"]})
-        shown = {"Authorization": f"Bearer {key['secret']}"}
-        assert statuses(production.gateway, shown) == {202}
+        headers = {"Authorization": f"Bearer {key['secret']}"}
+        assert statuses(production.gateway, headers) == {202}
         as_admin(production, "DELETE", f"/v1/keys/{key['id']}")
-        assert statuses(production.gateway, shown) == {401}
+        assert statuses(production.gateway, headers) == {401}
 
 
-def test_a_rotation_leaves_two_secrets_and_the_next_one_ends_the_oldest(production: Production) -> None:
-    made = as_admin(production, "POST", "/v1/sources", {"name": "billing", "auth": ["hmac"]})
-    secrets = [made["secret"]]
+def test_only_the_two_newest_source_secrets_are_valid(production: Production) -> None:
+    source = as_admin(production, "POST", "/v1/sources", {"name": "billing", "auth": ["hmac"]})
+    secrets = [source["secret"]]
     for number in range(ROUNDS):
         body = b'{"type":"invoice.paid","n":%d}' % number
-        known = [dict(signed("billing", secret, body)) for secret in secrets]
-        assert statuses(production.gateway, *known[-2:], body=body) == {202}
-        if known[:-2]:
-            assert statuses(production.gateway, *known[:-2], body=body) == {401}
-        secrets.append(as_admin(production, "POST", f"/v1/sources/{made['id']}/rotate")["secret"])
+        signed_headers = [dict(signature_headers("billing", secret, body)) for secret in secrets]
+        assert statuses(production.gateway, *signed_headers[-2:], body=body) == {202}
+        if signed_headers[:-2]:
+            assert statuses(production.gateway, *signed_headers[:-2], body=body) == {401}
+        secrets.append(as_admin(production, "POST", f"/v1/sources/{source['id']}/rotate")["secret"])

@@ -9,7 +9,7 @@ import pytest
 
 from relay.tools.embedded import EmbeddedServer
 from tests.support.installation import Installation, add_endpoint, api, eventually, kill
-from tests.support.producer import Producer, numbered
+from tests.support.producer import Producer, numbered_events
 from tests.support.receiver import Receiver
 
 pytestmark = pytest.mark.slow
@@ -19,33 +19,33 @@ DEADLINE = 90.0
 
 
 @pytest.mark.parametrize("crash", [False, True], ids=["stopped", "crashed"])
-async def test_a_database_that_restarts_under_load_loses_nothing_and_needs_no_help(
-    on_that_server: Installation, server: EmbeddedServer, receiver: Receiver, crash: bool
+async def test_database_restart_under_load_loses_nothing(
+    dedicated_installation: Installation, server: EmbeddedServer, receiver: Receiver, crash: bool
 ) -> None:
-    installation = on_that_server
+    installation = dedicated_installation
     assert installation.run("migrate").returncode == 0
     gateway, dispatcher = installation.gateway(), installation.dispatcher()
     processes = {gateway.worker(), dispatcher.worker()}
     add_endpoint(gateway, receiver.url("/slow?ms=10"))
-    events = numbered(EVENTS)
+    events = numbered_events(EVENTS)
     producer = Producer([gateway.url])
     posting = asyncio.create_task(producer.post(events, DEADLINE))
-    await producer.has_accepted(EVENTS // 5, DEADLINE)
+    await producer.wait_for_accepted(EVENTS // 5, DEADLINE)
 
     if crash:
         kill(server.pid, signal.SIGQUIT)  # Immediate shutdown, without a checkpoint.
     await asyncio.to_thread(server.stop)
 
-    async def says_so() -> bool:
+    async def reports_outage() -> bool:
         with api(gateway) as client:
-            answer = await asyncio.to_thread(client.get, "/readyz")
-        return answer.status_code == 503 and answer.json()["checks"]["database"] != "ok"
+            response = await asyncio.to_thread(client.get, "/readyz")
+        return response.status_code == 503 and response.json()["checks"]["database"] != "ok"
 
-    await eventually(says_so, DEADLINE, "the gateway reports the database outage")
-    await eventually(lambda: _true(producer.refusals[503] > 0), DEADLINE, "senders get a 503")
+    await eventually(reports_outage, DEADLINE, "the gateway reports the database outage")
+    await eventually(lambda: _true(producer.rejections[503] > 0), DEADLINE, "senders get a 503")
     await asyncio.to_thread(server.start)
     await posting
-    await installation.all_closed(EVENTS, DEADLINE)
+    await installation.wait_until_delivered(EVENTS, DEADLINE)
 
     async def ready() -> bool:
         with api(gateway) as client:
@@ -58,9 +58,9 @@ async def test_a_database_that_restarts_under_load_loses_nothing_and_needs_no_he
     assert "loop_held_up" in dispatcher.log.read_text()
     assert len(producer.accepted) == EVENTS
     assert await installation.value("select count(*) from journal") == EVENTS
-    promised = {reply.json()["deliveries"][0]["id"] for reply in producer.accepted.values()}
-    assert {arrival.delivery_id for arrival in receiver.received()} == promised
+    expected_ids = {reply.json()["deliveries"][0]["id"] for reply in producer.accepted.values()}
+    assert {arrival.delivery_id for arrival in receiver.received()} == expected_ids
 
 
-async def _true(holds: bool) -> bool:
-    return holds
+async def _true(condition: bool) -> bool:
+    return condition

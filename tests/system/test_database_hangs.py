@@ -19,7 +19,7 @@ from relay.tools.embedded import EmbeddedServer
 from tests.support.installation import Installation, Service, add_endpoint, api, children, eventually, kill
 from tests.support.postgres import throwaway_server
 from tests.support.receiver import Receiver
-from tests.system.conftest import ended
+from tests.system.conftest import managed
 
 pytestmark = pytest.mark.slow
 
@@ -37,11 +37,11 @@ def server() -> Iterator[EmbeddedServer]:
 @pytest.fixture
 def installation(server: EmbeddedServer, tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Installation]:
     """An installation on the dedicated server."""
-    yield from ended(Installation(tmp_path, server.dsn), request)
+    yield from managed(Installation(tmp_path, server.dsn), request)
 
 
 @asynccontextmanager
-async def stopped_in_its_tracks(server: EmbeddedServer) -> AsyncIterator[None]:
+async def frozen(server: EmbeddedServer) -> AsyncIterator[None]:
     """Suspend all of the server's processes inside the block."""
     stopped = [server.pid, *children(server.pid)]
     for pid in stopped:
@@ -58,7 +58,7 @@ async def post(client: httpx.AsyncClient, number: int) -> httpx.Response:
     return await client.post("/v1/events", json={"type": "load.posted", "number": number}, headers=headers)
 
 
-async def test_a_database_that_hangs_keeps_nobody_waiting_and_a_keyed_retry_is_one_event(
+async def test_frozen_database_returns_503_and_retries_are_idempotent(
     installation: Installation, server: EmbeddedServer, receiver: Receiver
 ) -> None:
     assert installation.run("migrate").returncode == 0
@@ -68,22 +68,22 @@ async def test_a_database_that_hangs_keeps_nobody_waiting_and_a_keyed_retry_is_o
     limits = httpx.Limits(max_connections=POSTS)
     async with httpx.AsyncClient(base_url=gateway.url, timeout=DEADLINE, limits=limits) as client:
         assert (await post(client, 0)).status_code == 202
-        async with stopped_in_its_tracks(server):
+        async with frozen(server):
             posts = [asyncio.create_task(post(client, number)) for number in range(POSTS)]
             async with httpx.AsyncClient(base_url=gateway.url, timeout=DEADLINE) as other:
                 for path in ("/readyz", "/v1/endpoints"):
                     assert (await other.get(path)).status_code == 503
-            for answer in await asyncio.gather(*posts):
-                assert (answer.status_code, answer.json()["code"]) == (503, "database_unavailable")
-                assert "retry-after" in answer.headers
-        await ready(gateway)
+            for response in await asyncio.gather(*posts):
+                assert (response.status_code, response.json()["code"]) == (503, "database_unavailable")
+                assert "retry-after" in response.headers
+        await wait_until_ready(gateway)
         again = [await post(client, number) for number in range(POSTS)]
-    assert {answer.status_code for answer in again} == {202}
+    assert {response.status_code for response in again} == {202}
     assert await installation.value("select count(*) from journal") == POSTS
-    await installation.all_closed(POSTS, DEADLINE)
+    await installation.wait_until_delivered(POSTS, DEADLINE)
 
 
-async def test_a_database_that_hangs_keeps_nobody_from_stopping_within_the_bound(
+async def test_frozen_database_does_not_block_shutdown(
     installation: Installation, server: EmbeddedServer, receiver: Receiver
 ) -> None:
     assert installation.run("migrate").returncode == 0
@@ -92,7 +92,7 @@ async def test_a_database_that_hangs_keeps_nobody_from_stopping_within_the_bound
     add_endpoint(gateway, receiver.url("/slow?ms=500"))
     async with httpx.AsyncClient(base_url=gateway.url, timeout=DEADLINE) as client:
         assert (await post(client, 0)).status_code == 202
-        async with stopped_in_its_tracks(server):
+        async with frozen(server):
             waiting = asyncio.create_task(post(client, 1))
             await asyncio.sleep(0)  # Let this request take the existing connection first.
             assert (await client.get("/healthz")).status_code == 200
@@ -103,7 +103,7 @@ async def test_a_database_that_hangs_keeps_nobody_from_stopping_within_the_bound
         assert '"process_stopped"' in service.log_tail()
 
 
-async def ready(gateway: Service) -> None:
+async def wait_until_ready(gateway: Service) -> None:
     async def is_ready() -> bool:
         with api(gateway) as client:
             return (await asyncio.to_thread(client.get, "/readyz")).status_code == 200

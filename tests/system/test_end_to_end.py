@@ -17,8 +17,8 @@ import pytest
 
 from tests.support.installation import Installation, Service, add_endpoint, api, eventually, metrics, post
 from tests.support.receiver import Receiver
-from tests.support.scripted_server import Peer, Received, ScriptedServer
-from tests.system.conftest import Running
+from tests.support.scripted_server import Peer, ReceivedRequest, ScriptedServer
+from tests.system.conftest import SharedRelay
 
 EVENT = b'{"type": "invoice.paid", "invoice": "in_5521", "amount": 48000.00, "currency": "EUR"}'
 EVENT_ID = "evt_7Q2M9KXD"
@@ -26,7 +26,7 @@ OTHERS = ("ledger-writer", "analytics-sink")
 DOWN = "email-receipts"
 ATTEMPTS = 6
 RETRY = {"max_attempts": ATTEMPTS}
-SOON = 60.0
+DEADLINE = 60.0
 
 
 class Mailer:
@@ -37,26 +37,26 @@ class Mailer:
 
     def __call__(self, peer: Peer) -> None:
         while peer.read_request() is not None:
-            peer.answer(200 if self.up.is_set() else 503)
+            peer.respond(200 if self.up.is_set() else 503)
 
 
-def relay(installation: Installation, *words: str) -> Any:
+def relay(installation: Installation, *args: str) -> Any:
     """Run a command that must succeed, and return its JSON."""
-    done = installation.run(*words)
-    assert done.returncode == 0, done.stderr
-    return json.loads(done.stdout)
+    result = installation.run(*args)
+    assert result.returncode == 0, result.stderr
+    return json.loads(result.stdout)
 
 
-async def envelope(running: Running) -> tuple[object, ...]:
+async def envelope(running: SharedRelay) -> tuple[object, ...]:
     """Return the event's journal row."""
     (row,) = await running.fetch("select * from journal")
     return tuple(row)
 
 
-async def settled(running: Running, *, delivered: int, dead: int) -> None:
+async def settled(running: SharedRelay, *, delivered: int, dead: int) -> None:
     """Wait until exactly this many deliveries are delivered and dead."""
     counts = "select count(*) filter (where status = 'delivered') = $1 and count(*) filter (where status = 'dead') = $2"
-    await eventually(lambda: running.value(f"{counts} from deliveries", delivered, dead), SOON, "deliveries settle")
+    await eventually(lambda: running.value(f"{counts} from deliveries", delivered, dead), DEADLINE, "deliveries settle")
 
 
 def read_receipt(gateway: Service, receipt_id: str) -> Any:
@@ -64,11 +64,11 @@ def read_receipt(gateway: Service, receipt_id: str) -> Any:
         return client.get(f"/v1/receipts/{receipt_id}").raise_for_status().json()
 
 
-def owed(receipt: Any) -> dict[str, Any]:
+def deliveries_by_endpoint(receipt: Any) -> dict[str, Any]:
     return {each["consumer"]: each for each in receipt["deliveries"]}
 
 
-def story(receipt: Any) -> list[tuple[str, str, str | None]]:
+def timeline_after_routing(receipt: Any) -> list[tuple[str, str, str | None]]:
     """Return the timeline entries that follow routing."""
     steps = [(each["boundary"], each["what"], each["consumer"]) for each in receipt["timeline"]]
     return steps[steps.index(("B3", "routed", None)) + 1 :]
@@ -82,8 +82,8 @@ def mailer() -> Iterator[tuple[Mailer, ScriptedServer]]:
         yield service, server
 
 
-async def test_an_event_for_three_of_which_one_is_down_is_proved_in_the_end(
-    running: Running, receiver: Receiver, mailer: tuple[Mailer, ScriptedServer]
+async def test_redrive_to_the_failed_endpoint_closes_the_receipt(
+    running: SharedRelay, receiver: Receiver, mailer: tuple[Mailer, ScriptedServer]
 ) -> None:
     installation, gateway = running.installation, running.gateway
     service, server = mailer
@@ -98,16 +98,19 @@ async def test_an_event_for_three_of_which_one_is_down_is_proved_in_the_end(
     watched = installation.run("receipt", receipt_id, "--watch", "--json")
     assert watched.returncode == 1, "--watch must exit with 1 on a dead letter"
     receipt = json.loads(watched.stdout)
-    delivery = owed(receipt)[DOWN]
+    delivery = deliveries_by_endpoint(receipt)[DOWN]
     assert (receipt["state"], receipt["event_id"], receipt["outcome"]) == ("open", EVENT_ID, None)
     assert (delivery["status"], delivery["reason"], delivery["boundary"]) == ("dead", "exhausted", "B3")
     assert delivery["attempts"] == ATTEMPTS
     assert "503" in delivery["last_error"]
-    assert {(owed(receipt)[name]["status"], owed(receipt)[name]["attempts"]) for name in OTHERS} == {("delivered", 1)}
-    (letter,) = relay(installation, "dlq", "list", "--consumer", DOWN)
-    assert (letter["consumer"], letter["boundary"], letter["attempts"]) == (DOWN, "B3", ATTEMPTS)
-    assert letter["receipt_id"] == receipt_id
-    assert letter["last_error"] == delivery["last_error"]
+    assert {
+        (deliveries_by_endpoint(receipt)[name]["status"], deliveries_by_endpoint(receipt)[name]["attempts"])
+        for name in OTHERS
+    } == {("delivered", 1)}
+    (dead_letter,) = relay(installation, "dlq", "list", "--consumer", DOWN)
+    assert (dead_letter["consumer"], dead_letter["boundary"], dead_letter["attempts"]) == (DOWN, "B3", ATTEMPTS)
+    assert dead_letter["receipt_id"] == receipt_id
+    assert dead_letter["last_error"] == delivery["last_error"]
 
     service.up.set()
     again = relay(installation, "redrive", receipt_id, "--consumer", DOWN)
@@ -122,16 +125,16 @@ async def test_an_event_for_three_of_which_one_is_down_is_proved_in_the_end(
     assert relay(installation, "dlq", "list", "--consumer", DOWN) == []
     assert {len(receiver.received(f"/ok/{name}")) for name in OTHERS} == {1}
     assert [request.body for request in server.requests] == [EVENT] * (ATTEMPTS + 1)
-    assert {values(server, "Relay-Delivery-Id"), values(server, "Relay-Receipt-Id")} == {
+    assert {header_values(server, "Relay-Delivery-Id"), header_values(server, "Relay-Receipt-Id")} == {
         (delivery["id"],) * (ATTEMPTS + 1),
         (receipt_id,) * (ATTEMPTS + 1),
     }
-    assert values(server, "Relay-Generation") == ("0",) * ATTEMPTS + ("1",)
+    assert header_values(server, "Relay-Generation") == ("0",) * ATTEMPTS + ("1",)
     assert receipt["payload_sha256"] == hashlib.sha256(EVENT).hexdigest()
 
 
-async def test_the_receipt_tells_where_the_event_was_when(
-    running: Running, receiver: Receiver, mailer: tuple[Mailer, ScriptedServer]
+async def test_receipt_timeline_records_every_step(
+    running: SharedRelay, receiver: Receiver, mailer: tuple[Mailer, ScriptedServer]
 ) -> None:
     installation, gateway = running.installation, running.gateway
     dispatcher = installation.services[1]
@@ -147,8 +150,8 @@ async def test_the_receipt_tells_where_the_event_was_when(
         client.post(f"/v1/receipts/{receipt_id}/redrive", json={}).raise_for_status()
     await settled(running, delivered=2, dead=0)
     receipt = read_receipt(gateway, receipt_id)
-    assert set(story(receipt)[:2]) == {("B4", "acked", OTHERS[0]), ("B3", "dead_lettered", DOWN)}
-    assert story(receipt)[2:] == [
+    assert set(timeline_after_routing(receipt)[:2]) == {("B4", "acked", OTHERS[0]), ("B3", "dead_lettered", DOWN)}
+    assert timeline_after_routing(receipt)[2:] == [
         ("B4", "redriven", DOWN),
         ("B4", "acked", DOWN),
         ("B4", "closed", None),
@@ -156,31 +159,33 @@ async def test_the_receipt_tells_where_the_event_was_when(
     times = [each["at_ms"] for each in receipt["timeline"]]
     assert times == sorted(times)
     with api(gateway) as client:
-        attempts = client.get(f"/v1/deliveries/{owed(receipt)[DOWN]['id']}").json()["attempts"]
-    made = [each for each in attempts if each["outcome_class"] != "deferred"]
-    assert [(each["attempt"], each["generation"]) for each in made] == [
+        attempts = client.get(f"/v1/deliveries/{deliveries_by_endpoint(receipt)[DOWN]['id']}").json()["attempts"]
+    sent = [each for each in attempts if each["outcome_class"] != "deferred"]
+    assert [(each["attempt"], each["generation"]) for each in sent] == [
         *((number, 0) for number in range(1, ATTEMPTS + 1)),
         (ATTEMPTS + 1, 1),
     ]
     phases = ("wait_ms", "connect_ms", "send_ms", "first_byte_ms", "total_ms")
-    assert all(each[phase] >= 0 for each in made for phase in phases)
+    assert all(each[phase] >= 0 for each in sent for phase in phases)
 
     async def counted() -> bool:
         return metrics(dispatcher)[closed] == closed_before + 1
 
-    await eventually(counted, SOON, "the closed receipt is counted once")
+    await eventually(counted, DEADLINE, "the closed receipt is counted once")
     assert metrics(gateway)[redriven] == redriven_before + 1
 
 
-async def test_an_endpoint_that_acks_by_a_call_closes_the_receipt_with_it(running: Running) -> None:
+async def test_explicit_ack_closes_the_receipt(running: SharedRelay) -> None:
     gateway = running.gateway
     counters = ('receipts_closed_total{outcome="delivered"}', "relay_delivery_seconds_count")
     before = metrics(gateway)
     with Receiver(relay_url=gateway.url) as receiver:
         add_endpoint(gateway, receiver.url("/ack-later?ms=300"), name="slow-worker", ack="explicit")
         post(gateway, EVENT)
-        await running.all_closed(1, SOON)
-    attempts = await eventually(lambda: running.fetch("select status_code from delivery_attempts"), SOON, "an attempt")
+        await running.wait_until_delivered(1, DEADLINE)
+    attempts = await eventually(
+        lambda: running.fetch("select status_code from delivery_attempts"), DEADLINE, "an attempt"
+    )
     assert [attempt["status_code"] for attempt in attempts] == [202]
     assert len(receiver.received()) == 1
 
@@ -188,35 +193,33 @@ async def test_an_endpoint_that_acks_by_a_call_closes_the_receipt_with_it(runnin
         after = metrics(gateway)
         return [after[name] - before[name] for name in counters] == [1, 1]
 
-    await eventually(counted, SOON, "the gateway counts the receipt that it closed")
+    await eventually(counted, DEADLINE, "the gateway counts the receipt that it closed")
 
 
-async def test_an_ack_that_got_lost_is_asked_for_again_of_that_endpoint_alone(
-    undispatched: Running, receiver: Receiver
-) -> None:
-    gateway = undispatched.gateway
-    dispatcher = undispatched.installation.dispatcher(receipt_deadline_secs="1")
+async def test_missing_ack_redelivers_only_to_that_endpoint(gateways_only: SharedRelay, receiver: Receiver) -> None:
+    gateway = gateways_only.gateway
+    dispatcher = gateways_only.installation.dispatcher(receipt_deadline_secs="1")
     add_endpoint(gateway, receiver.url("/ok/proved"), name="proved")
     add_endpoint(gateway, receiver.url("/ok/silent"), name="silent", ack="explicit")
     receipt_id = post(gateway, EVENT).json()["receipt_id"]
-    await receiver.arrive(1, SOON, "/ok/silent")
+    await receiver.wait_for_async(1, DEADLINE, "/ok/silent")
 
     async def awaited() -> bool:
-        return bool(owed(read_receipt(gateway, receipt_id))["silent"]["waiting_for"] == "ack")
+        return bool(deliveries_by_endpoint(read_receipt(gateway, receipt_id))["silent"]["waiting_for"] == "ack")
 
-    await eventually(awaited, SOON, "the receipt shows that it is waiting for an ack")
-    await receiver.arrive(2, SOON, "/ok/silent")
+    await eventually(awaited, DEADLINE, "the receipt shows that it is waiting for an ack")
+    await receiver.wait_for_async(2, DEADLINE, "/ok/silent")
     with api(gateway) as client:
-        answer = client.post(f"/v1/receipts/{receipt_id}/acks", json={"consumer": "silent"})
-    assert (answer.status_code, answer.json()["outcome"]) == (200, "delivered_after_redrive")
+        response = client.post(f"/v1/receipts/{receipt_id}/acks", json={"consumer": "silent"})
+    assert (response.status_code, response.json()["outcome"]) == (200, "delivered_after_redrive")
     assert len(receiver.received("/ok/proved")) == 1
 
     async def counted() -> bool:
         return metrics(dispatcher)["receipts_redriven_total"] >= 1
 
-    await eventually(counted, SOON, "the reconciler's re-drive is counted")
+    await eventually(counted, DEADLINE, "the reconciler's re-drive is counted")
 
 
-def values(server: ScriptedServer, name: str) -> tuple[str, ...]:
+def header_values(server: ScriptedServer, name: str) -> tuple[str, ...]:
     """Return a header's value from each request."""
-    return tuple(value for request in server.requests for value in Received.values(request, name))
+    return tuple(value for request in server.requests for value in ReceivedRequest.values(request, name))

@@ -70,7 +70,7 @@ async def test_a_redriven_event_is_processed_once(running, example_receiver):
     url, stop = example_receiver
     add_endpoint(running.gateway, url, secret=SECRET)
     receipt_id = publish(running, str(uuid4()))
-    await running.all_closed(1, WAIT_SECONDS)
+    await running.wait_until_delivered(1, WAIT_SECONDS)
 
     with api(running.gateway) as client:
         (delivery,) = client.get(f"/v1/receipts/{receipt_id}").raise_for_status().json()["deliveries"]

@@ -13,7 +13,7 @@ from tests.support.receiver import Receiver
 pytestmark = pytest.mark.slow
 
 CONSUMERS = 1_000
-AT_ONCE = 8
+CONCURRENCY = 8
 DELIVERED_SECONDS = 120.0
 CLOSED = 'receipts_closed_total{outcome="delivered"}'
 
@@ -22,37 +22,37 @@ async def subscribe(gateway: Service, urls: list[str]) -> None:
     """Create an endpoint for each URL. Those with an `ack-later` URL use explicit acks."""
     numbered = list(enumerate(urls))
 
-    async def some(start: int) -> None:
-        for number, url in numbered[start::AT_ONCE]:
+    async def create_share(start: int) -> None:
+        for number, url in numbered[start::CONCURRENCY]:
             ack = "explicit" if "ack-later" in url else "response"
             fields = {"url": url, "name": f"consumer-{number}", "ack": ack, **UNLIMITED}
-            answer = await client.post("/v1/endpoints", json=fields)
-            assert answer.status_code == 201, answer.text
+            response = await client.post("/v1/endpoints", json=fields)
+            assert response.status_code == 201, response.text
 
     async with httpx.AsyncClient(base_url=gateway.url, trust_env=False, timeout=60.0) as client:
-        await asyncio.gather(*map(some, range(AT_ONCE)))
+        await asyncio.gather(*map(create_share, range(CONCURRENCY)))
 
 
-async def test_a_thousand_acks_recorded_by_several_processes_close_a_receipt_once_and_at_the_last(
-    patient: Installation,
+async def test_receipt_closes_once_after_the_last_of_a_thousand_acks(
+    long_timeouts: Installation,
 ) -> None:
-    gateway = patient.gateway(workers="2")
-    dispatcher = patient.dispatcher(workers="4")
+    gateway = long_timeouts.gateway(workers="2")
+    dispatcher = long_timeouts.dispatcher(workers="4")
     with Receiver(relay_url=gateway.url) as receiver:
         modes = (receiver.url("/ok"), receiver.url("/ack-later?ms=1"))
         await subscribe(gateway, [modes[number % 2] for number in range(CONSUMERS)])
         accepted = post(gateway, b'{"type": "invoice.paid"}').json()
         assert len(accepted["deliveries"]) == CONSUMERS
-        await patient.all_closed(1, DELIVERED_SECONDS)
-    (row,) = await patient.fetch(
+        await long_timeouts.wait_until_delivered(1, DELIVERED_SECONDS)
+    (row,) = await long_timeouts.fetch(
         "select acked, expected, closed_at >= (select max(acked_at) from deliveries) from receipts"
     )
     assert tuple(row) == (CONSUMERS, CONSUMERS, True)
     assert metrics(gateway)[CLOSED] + metrics(dispatcher)[CLOSED] == 1
     # The overloaded receiver may cause timeouts and retries, but a delivery that got a response is not sent again.
-    answered = await patient.fetch(
+    responded = await long_timeouts.fetch(
         "select count(*) filter (where status_code is not null) from delivery_attempts where not late"
         " group by delivery_id"
     )
-    assert (len(answered), max(row[0] for row in answered)) == (CONSUMERS, 1)
+    assert (len(responded), max(row[0] for row in responded)) == (CONSUMERS, 1)
     assert metrics(dispatcher)["relay_leases_lost_total"] == 0

@@ -17,34 +17,34 @@ from itertools import pairwise
 import pytest
 
 from relay.tools.testkit.arrivals import Arrival
-from tests.support.accounting import assert_complete
+from tests.support.accounting import assert_all_delivered
 from tests.support.database import Server
 from tests.support.installation import (
-    BRIEF_LEASE,
+    SHORT_LEASE,
     Installation,
-    NotInTime,
     Service,
+    WaitTimeout,
     add_endpoint,
     api,
     eventually,
     kill,
     metrics,
 )
-from tests.support.producer import Producer, numbered
+from tests.support.producer import Producer, numbered_events
 from tests.support.receiver import Receiver
-from tests.system.conftest import ended, fresh_database
+from tests.system.conftest import fresh_database, managed
 
 pytestmark = pytest.mark.slow
 
 DISPATCHERS, GATEWAYS = 4, 2
 DEADLINE = 90.0
 
-LEASE_SECONDS = float(BRIEF_LEASE["lease_secs"])
-ANSWERS_AFTER_SECONDS = 0.3
+LEASE_SECONDS = float(SHORT_LEASE["lease_secs"])
+RESPONSE_DELAY_SECONDS = 0.3
 
 SEED = int(os.environ.get("RELAY_FLEET_SEED", "11"))
 ROUNDS = int(os.environ.get("RELAY_FLEET_ROUNDS", "6"))
-EVENTS_PER_ROUND, BEFORE_IT_STRIKES = 80, 20
+EVENTS_PER_ROUND, EVENTS_BEFORE_FAULT = 80, 20
 """`make fleet` runs more rounds, with a different seed each time."""
 
 ROUNDING = 0.001
@@ -62,24 +62,24 @@ class Fleet:
     dispatchers: Sequence[Service]
 
     @property
-    def everybody(self) -> Sequence[Service]:
+    def services(self) -> Sequence[Service]:
         return [*self.gateways, *self.dispatchers]
 
-    async def is_up(self) -> None:
+    async def wait_until_up(self) -> None:
         """Wait until every service has started."""
-        await asyncio.to_thread(lambda: [service.started for service in self.everybody])
+        await asyncio.to_thread(lambda: [service.started for service in self.services])
 
     def producer(self) -> Producer:
         """Return a producer that fails over between the gateways."""
         return Producer([gateway.url for gateway in self.gateways])
 
     async def all_delivered(self, number: int) -> None:
-        """Wait until at least this many receipts have closed as delivered. Raises `NotInTime`."""
+        """Wait until at least this many receipts have closed as delivered. Raises `WaitTimeout`."""
 
-        async def are() -> bool:
+        async def reached() -> bool:
             return await self.delivered() >= number
 
-        await eventually(are, DEADLINE, f"{number} receipts closed as delivered")
+        await eventually(reached, DEADLINE, f"{number} receipts closed as delivered")
 
     async def delivered(self) -> int:
         """Return the number of receipts that closed as delivered."""
@@ -96,16 +96,16 @@ def fleet(
 ) -> Iterator[Fleet]:
     """A running fleet that the module's tests share. Each test must leave every service running."""
     with fresh_database(database_server, template_database) as dsn:
-        settings = {f"RELAY_{name.upper()}": value for name, value in BRIEF_LEASE.items()}
+        settings = {f"RELAY_{name.upper()}": value for name, value in SHORT_LEASE.items()}
         # A one-second delay at the receiver opens the circuit breaker, so keep its cooldown short.
         settings |= {"RELAY_BREAKER_COOLDOWN_SECS": "0.5", "RELAY_BREAKER_MAX_COOLDOWN_SECS": "1"}
         installation = Installation(tmp_path_factory.mktemp("fleet"), dsn, {**settings, **transport})
-        for running in ended(installation, request):
+        for running in managed(installation, request):
             gateways = [running.gateway() for _ in range(GATEWAYS)]
             yield Fleet(running, gateways, [running.dispatcher() for _ in range(DISPATCHERS)])
 
 
-COUNTED = {
+COUNTERS = {
     "accepted": "journal_commit_seconds_count",
     "acked": "relay_delivery_seconds_count",
     "success": 'relay_delivery_attempts_total{outcome="success"}',
@@ -117,51 +117,49 @@ COUNTED = {
 }
 
 
-async def counted(fleet: Fleet) -> dict[str, float]:
+async def read_counters(fleet: Fleet) -> dict[str, float]:
     """Return each counter's sum over all processes."""
-    said = await asyncio.to_thread(lambda: [metrics(service) for service in fleet.everybody])
-    return {what: sum(each.get(name, 0.0) for each in said) for what, name in COUNTED.items()}
+    samples = await asyncio.to_thread(lambda: [metrics(service) for service in fleet.services])
+    return {key: sum(each.get(name, 0.0) for each in samples) for key, name in COUNTERS.items()}
 
 
-async def test_what_each_process_counts_adds_up_to_what_happened(fleet: Fleet, receiver: Receiver) -> None:
-    await fleet.is_up()
+async def test_counters_add_up_across_processes(fleet: Fleet, receiver: Receiver) -> None:
+    await fleet.wait_until_up()
     add_endpoint(fleet.gateways[0], receiver.url(), event_types=["counted.*"])
     add_endpoint(fleet.gateways[1], receiver.url("/status/404"), event_types=["counted.no"], name="no-such-page")
-    before = await counted(fleet)
-    await fleet.producer().post(numbered(60, prefix="yes", event_type="counted.yes"), DEADLINE)
-    await fleet.producer().post(numbered(20, prefix="no", event_type="counted.no"), DEADLINE)
+    before = await read_counters(fleet)
+    await fleet.producer().post(numbered_events(60, prefix="yes", event_type="counted.yes"), DEADLINE)
+    await fleet.producer().post(numbered_events(20, prefix="no", event_type="counted.no"), DEADLINE)
     happened = {"accepted": 80, "acked": 80, "success": 80, "permanent": 20, "closed": 60, "dead": 20}
-    expected = {what: count + happened.get(what, 0) for what, count in before.items()}
+    expected = {key: count + happened.get(key, 0) for key, count in before.items()}
 
-    async def as_it_happened() -> bool:
-        return await counted(fleet) == expected
+    async def matches() -> bool:
+        return await read_counters(fleet) == expected
 
     try:
-        await eventually(as_it_happened, DEADLINE, "the counters add up")
-    except NotInTime:
-        assert await counted(fleet) == expected
+        await eventually(matches, DEADLINE, "the counters add up")
+    except WaitTimeout:
+        assert await read_counters(fleet) == expected
         raise
 
 
 WAITING = 'relay_queue_depth{status="pending"}'
 
 
-async def test_the_queue_is_told_by_one_dispatcher_and_by_another_when_that_one_is_killed(
-    fleet: Fleet, receiver: Receiver
-) -> None:
-    await fleet.is_up()
+async def test_one_dispatcher_reports_queue_depth_and_fails_over(fleet: Fleet, receiver: Receiver) -> None:
+    await fleet.wait_until_up()
     waiting, gateway, before = 30, fleet.gateways[0], await fleet.delivered()
     endpoint = add_endpoint(gateway, receiver.url(), event_types=["waiting.here"])
     with api(gateway) as client:
         assert client.post(f"/v1/endpoints/{endpoint['id']}/pause").status_code == 200
-    await fleet.producer().post(numbered(waiting, prefix="waiting", event_type="waiting.here"), DEADLINE)
+    await fleet.producer().post(numbered_events(waiting, prefix="waiting", event_type="waiting.here"), DEADLINE)
 
     async def reporter(*others: Service) -> Service | None:
         """Return the service that reports the full backlog, if any."""
-        told = await asyncio.to_thread(lambda: [(service, metrics(service)[WAITING]) for service in others])
+        depths = await asyncio.to_thread(lambda: [(service, metrics(service)[WAITING]) for service in others])
         # The depth may be stale, from partway through the posts or from the previous test.
-        assert sum(depth > 0 for _, depth in told) <= 1, "more than one dispatcher reports the queue depth"
-        return next((service for service, depth in told if depth == waiting), None)
+        assert sum(depth > 0 for _, depth in depths) <= 1, "more than one dispatcher reports the queue depth"
+        return next((service for service, depth in depths if depth == waiting), None)
 
     first = await eventually(lambda: reporter(*fleet.dispatchers), DEADLINE, "a dispatcher reports the backlog")
     assert first is not None
@@ -169,98 +167,96 @@ async def test_the_queue_is_told_by_one_dispatcher_and_by_another_when_that_one_
     others = [service for service in fleet.dispatchers if service is not first]
     second = await eventually(lambda: reporter(*others), DEADLINE, "another dispatcher reports the backlog")
     first.start()
-    await fleet.is_up()
+    await fleet.wait_until_up()
     assert await reporter(*fleet.dispatchers) is second, "the restarted dispatcher took over reporting"
     with api(gateway) as client:
         assert client.post(f"/v1/endpoints/{endpoint['id']}/resume").status_code == 200
-    await receiver.arrive(waiting, DEADLINE)
+    await receiver.wait_for_async(waiting, DEADLINE)
     await fleet.all_delivered(before + waiting)
 
 
 @dataclass(slots=True)
-class Fortune:
+class FaultInjector:
     """Injects seeded random faults. At most one service is frozen at a time."""
 
     fleet: Fleet
-    chance: random.Random
-    standing_still: Service | None = None
+    rng: random.Random
+    frozen: Service | None = None
     log: list[str] = field(default_factory=list)
 
-    async def strike(self) -> None:
+    async def inject(self) -> None:
         """Apply a random fault to a random service, and restart the service if it exited."""
-        ways = [self._end, self._kill, self._kill_worker]
-        if self.standing_still is None:
-            ways.append(self._stop)
-        way = self.chance.choice(ways)
-        whom = self.chance.choice([each for each in self.fleet.everybody if each is not self.standing_still])
-        self.log.append(f"{way.__name__.strip('_')} {whom}")
-        await asyncio.to_thread(lambda: whom.started)
-        await way(whom)
+        faults = [self._terminate, self._kill, self._kill_worker]
+        if self.frozen is None:
+            faults.append(self._freeze)
+        fault = self.rng.choice(faults)
+        service = self.rng.choice([each for each in self.fleet.services if each is not self.frozen])
+        self.log.append(f"{fault.__name__.strip('_')} {service}")
+        await asyncio.to_thread(lambda: service.started)
+        await fault(service)
 
-    async def let_go_on(self) -> None:
+    async def resume(self) -> None:
         """Resume the frozen service, and wait until every service is running."""
-        if self.standing_still is not None:
-            for pid in self.standing_still.workers().values():
+        if self.frozen is not None:
+            for pid in self.frozen.workers().values():
                 kill(pid, signal.SIGCONT)
-            self.standing_still = None
-        await self.fleet.is_up()
+            self.frozen = None
+        await self.fleet.wait_until_up()
 
-    async def _end(self, whom: Service) -> None:
-        assert await asyncio.to_thread(whom.stop) == 0, whom.log_tail()
-        whom.start()
+    async def _terminate(self, service: Service) -> None:
+        assert await asyncio.to_thread(service.stop) == 0, service.log_tail()
+        service.start()
 
-    async def _kill(self, whom: Service) -> None:
-        whom.kill()
-        whom.start()
+    async def _kill(self, service: Service) -> None:
+        service.kill()
+        service.start()
 
-    async def _kill_worker(self, whom: Service) -> None:
-        for pid in whom.workers().values():
+    async def _kill_worker(self, service: Service) -> None:
+        for pid in service.workers().values():
             kill(pid, signal.SIGKILL)
 
-    async def _stop(self, whom: Service) -> None:
-        for pid in whom.workers().values():
+    async def _freeze(self, service: Service) -> None:
+        for pid in service.workers().values():
             kill(pid, signal.SIGSTOP)
-        self.standing_still = whom
+        self.frozen = service
 
 
-async def test_whoever_starts_stops_dies_or_stands_still_nothing_is_lost_and_no_lease_is_held_twice(
-    fleet: Fleet, receiver: Receiver
-) -> None:
+async def test_random_process_faults_lose_nothing_and_never_overlap_leases(fleet: Fleet, receiver: Receiver) -> None:
     """A frozen dispatcher stays frozen until its leases expire, and then resumes its stale work."""
-    await fleet.is_up()
-    fortune, producer, before = Fortune(fleet, random.Random(SEED)), fleet.producer(), await fleet.delivered()
-    events = numbered(ROUNDS * EVENTS_PER_ROUND, prefix=f"struck-{SEED}", event_type="struck.twice")
+    await fleet.wait_until_up()
+    injector, producer, before = FaultInjector(fleet, random.Random(SEED)), fleet.producer(), await fleet.delivered()
+    events = numbered_events(ROUNDS * EVENTS_PER_ROUND, prefix=f"struck-{SEED}", event_type="struck.twice")
     for name in ("left", "right"):
-        url = receiver.url(f"/slow/{name}?ms={ANSWERS_AFTER_SECONDS * 1000:.0f}")
+        url = receiver.url(f"/slow/{name}?ms={RESPONSE_DELAY_SECONDS * 1000:.0f}")
         add_endpoint(fleet.gateways[0], url, event_types=["struck.twice"])
-    await fleet.installation.all_answering()
-    for begin in range(0, len(events), EVENTS_PER_ROUND):
-        posting = asyncio.create_task(producer.post(events[begin : begin + EVENTS_PER_ROUND], DEADLINE))
-        await producer.has_accepted(begin + BEFORE_IT_STRIKES, DEADLINE)
-        await fortune.strike()
-        if fortune.standing_still in fleet.gateways:  # The other gateway accepts all but the in-progress requests.
-            await producer.has_accepted(begin + EVENTS_PER_ROUND - producer.connections, DEADLINE)
-            await fortune.let_go_on()
+    await fleet.installation.mark_endpoints_responsive()
+    for start in range(0, len(events), EVENTS_PER_ROUND):
+        posting = asyncio.create_task(producer.post(events[start : start + EVENTS_PER_ROUND], DEADLINE))
+        await producer.wait_for_accepted(start + EVENTS_BEFORE_FAULT, DEADLINE)
+        await injector.inject()
+        if injector.frozen in fleet.gateways:  # The other gateway accepts all but the in-progress requests.
+            await producer.wait_for_accepted(start + EVENTS_PER_ROUND - producer.connections, DEADLINE)
+            await injector.resume()
         await posting
     await fleet.all_delivered(before + len(events))
-    await fortune.let_go_on()
-    print(f"seed {SEED}: {', '.join(fortune.log)}")  # noqa: T201 - informational
+    await injector.resume()
+    print(f"seed {SEED}: {', '.join(injector.log)}")  # noqa: T201 - informational
 
     assert len(producer.accepted) == len(events)
     arrivals = receiver.received()
-    assert_complete(arrivals, producer.accepted, events)
+    assert_all_delivered(arrivals, producer.accepted, events)
     print(f"{len(arrivals) - 2 * len(events)} of {len(arrivals)} arrivals are duplicates")  # noqa: T201 - informational
-    assert_never_there_twice_at_once(arrivals)
+    assert_no_concurrent_duplicates(arrivals)
     await assert_no_lease_held_twice(fleet.installation)
 
 
-def assert_never_there_twice_at_once(arrivals: Sequence[Arrival]) -> None:
+def assert_no_concurrent_duplicates(arrivals: Sequence[Arrival]) -> None:
     """Assert that each duplicate arrived after the response to the previous request was sent."""
-    came = defaultdict(list)
+    arrival_times = defaultdict(list)
     for arrival in arrivals:
-        came[arrival.delivery_id].append(arrival.at)
-    gaps = [b - a for instants in came.values() for a, b in pairwise(instants)]
-    assert min(gaps, default=1.0) > ANSWERS_AFTER_SECONDS
+        arrival_times[arrival.delivery_id].append(arrival.at)
+    gaps = [b - a for times in arrival_times.values() for a, b in pairwise(times)]
+    assert min(gaps, default=1.0) > RESPONSE_DELAY_SECONDS
 
 
 async def assert_no_lease_held_twice(installation: Installation) -> None:

@@ -11,12 +11,12 @@ from typing import Any
 
 import pytest
 
-from tests.support.gate import Gate
+from tests.support.gate import ManualReceiver
 from tests.support.installation import Installation, Service, add_endpoint, eventually, kill
-from tests.support.link import Link
-from tests.support.producer import numbered, until_accepted
+from tests.support.link import FaultyProxy
+from tests.support.producer import numbered_events, post_until_accepted
 from tests.support.receiver import Receiver
-from tests.support.wire import Wire, request
+from tests.support.wire import RawConnection, request
 
 pytestmark = pytest.mark.slow
 
@@ -24,8 +24,8 @@ DEADLINE = 60.0
 
 
 async def readiness(gateway: Service) -> tuple[int, dict[str, Any]]:
-    async with await Wire.connect(gateway.url) as wire:
-        reply = await wire.ask(request("GET", "/readyz"))
+    async with await RawConnection.connect(gateway.url) as connection:
+        reply = await connection.exchange(request("GET", "/readyz"))
     return reply.status, reply.json()
 
 
@@ -33,36 +33,34 @@ async def is_ready(gateway: Service) -> bool:
     return (await readiness(gateway))[0] == 200
 
 
-async def test_what_is_due_and_taken_by_nobody_is_late_after_the_time_that_is_set(
-    installation: Installation, receiver: Receiver
-) -> None:
+async def test_unclaimed_due_delivery_fails_readiness(installation: Installation, receiver: Receiver) -> None:
     gateway, dispatcher = installation.gateway(ready_late_secs="1"), installation.dispatcher()
     add_endpoint(gateway, receiver.url())
     worker = await asyncio.to_thread(dispatcher.worker)
     await eventually(lambda: is_ready(gateway), DEADLINE, "the gateway is ready")
     kill(worker, signal.SIGSTOP)
     try:
-        await until_accepted(gateway.url, numbered(1)[0], DEADLINE)
+        await post_until_accepted(gateway.url, numbered_events(1)[0], DEADLINE)
 
         async def is_late() -> bool:
-            status, told = await readiness(gateway)
-            assert told["checks"]["database"] == told["checks"]["journal"] == "ok"
-            return status == 503 and "RELAY_READY_LATE_SECS" in told["checks"]["queue"]
+            status, body = await readiness(gateway)
+            assert body["checks"]["database"] == body["checks"]["journal"] == "ok"
+            return status == 503 and "RELAY_READY_LATE_SECS" in body["checks"]["queue"]
 
         await eventually(is_late, DEADLINE, "the queue is late")
     finally:
         kill(worker, signal.SIGCONT)
     await eventually(lambda: is_ready(gateway), DEADLINE, "the gateway is ready again")
-    await installation.all_closed(1, DEADLINE)
+    await installation.wait_until_delivered(1, DEADLINE)
 
 
-async def test_what_an_endpoint_holds_up_is_never_late(installation: Installation) -> None:
+async def test_blocked_endpoint_does_not_fail_readiness(installation: Installation) -> None:
     gateway = installation.gateway(ready_late_secs="1")
     installation.dispatcher()
-    async with Gate() as gate:
-        add_endpoint(gateway, gate.url)
-        await until_accepted(gateway.url, numbered(1)[0], DEADLINE)
-        (await gate.visit(DEADLINE)).answer(429, retry_after=600)
+    async with ManualReceiver() as receiver:
+        add_endpoint(gateway, receiver.url)
+        await post_until_accepted(gateway.url, numbered_events(1)[0], DEADLINE)
+        (await receiver.next_request(DEADLINE)).respond(429, retry_after=600)
 
         async def is_held() -> bool:
             return bool(await installation.value("select count(*) from endpoint_state where held_until > now()"))
@@ -72,23 +70,26 @@ async def test_what_an_endpoint_holds_up_is_never_late(installation: Installatio
         await eventually(lambda: is_ready(gateway), DEADLINE, "the gateway is ready")
 
 
-async def test_a_dispatcher_lives_and_shows_its_numbers_whatever_becomes_of_its_database(
+async def test_dispatcher_serves_health_and_metrics_during_database_outage(
     installation: Installation,
 ) -> None:
     assert installation.dsn is not None
-    async with Link(installation.dsn) as link:
-        installation.environment["DATABASE_URL"] = link.dsn
+    async with FaultyProxy(installation.dsn) as proxy:
+        installation.environment["DATABASE_URL"] = proxy.dsn
         dispatcher = installation.dispatcher()
         assert await asyncio.to_thread(lambda: dispatcher.started)
-        link.go_down()
+        proxy.go_down()
 
         async def is_held_up() -> bool:
             return '"loop_held_up"' in dispatcher.log_tail()
 
         await eventually(is_held_up, DEADLINE, "the dispatcher notices the database outage")
-        async with await Wire.connect(dispatcher.url) as wire:
-            alive, numbers = await wire.ask(request("GET", "/healthz")), await wire.ask(request("GET", "/metrics"))
+        async with await RawConnection.connect(dispatcher.url) as connection:
+            alive, metrics_response = (
+                await connection.exchange(request("GET", "/healthz")),
+                await connection.exchange(request("GET", "/metrics")),
+            )
         assert (alive.status, alive.json()) == (200, {"status": "ok"})
-        assert numbers.status == 200
-        link.come_up()
+        assert metrics_response.status == 200
+        proxy.come_up()
         assert await asyncio.to_thread(dispatcher.stop) == 0

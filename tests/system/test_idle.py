@@ -13,7 +13,7 @@ from relay.store.db.database import Database
 from relay.store.journal.append import Journal, Versions
 from tests.store.world import event
 from tests.support.installation import Installation, add_endpoint
-from tests.support.producer import numbered, until_accepted
+from tests.support.producer import numbered_events, post_until_accepted
 from tests.support.receiver import Receiver
 
 pytestmark = pytest.mark.slow
@@ -23,7 +23,7 @@ RARE_POLL_SECONDS = 60
 FRESH_EVENTS = 3
 
 
-async def test_a_fresh_event_is_at_its_endpoint_at_once_although_all_was_quiet(
+async def test_new_event_wakes_an_idle_dispatcher(
     installation: Installation, receiver: Receiver, transport: Mapping[str, str]
 ) -> None:
     """Polls are further apart than the deadline, so they cannot deliver several events one after another."""
@@ -31,12 +31,12 @@ async def test_a_fresh_event_is_at_its_endpoint_at_once_although_all_was_quiet(
     gateway, dispatcher = installation.gateway(), installation.dispatcher(poll_secs=str(RARE_POLL_SECONDS))
     add_endpoint(gateway, receiver.url())
     assert dispatcher.started
-    for count, fresh in enumerate(numbered(FRESH_EVENTS), start=1):
-        await until_accepted(gateway.url, fresh, DEADLINE)
-        await installation.all_closed(count, DEADLINE)
+    for count, fresh in enumerate(numbered_events(FRESH_EVENTS), start=1):
+        await post_until_accepted(gateway.url, fresh, DEADLINE)
+        await installation.wait_until_delivered(count, DEADLINE)
 
 
-async def test_an_event_whose_wake_up_was_lost_is_delivered_by_the_poll(
+async def test_polling_delivers_an_event_whose_wakeup_was_lost(
     installation: Installation, receiver: Receiver, transport: Mapping[str, str]
 ) -> None:
     """The event is stored without a wake-up, as if its gateway had crashed, and no traffic follows."""
@@ -54,5 +54,5 @@ async def test_an_event_whose_wake_up_was_lost_is_delivered_by_the_poll(
         await journal.append(Versions(rules, credentials, schemas), [event(to=[owner])])
     finally:
         await database.close()
-    await receiver.arrive(1, DEADLINE)
-    await installation.all_closed(1, DEADLINE)
+    await receiver.wait_for_async(1, DEADLINE)
+    await installation.wait_until_delivered(1, DEADLINE)

@@ -8,19 +8,19 @@ import signal
 import asyncpg
 import pytest
 
-from tests.support.accounting import assert_complete
-from tests.support.gate import Gate
+from tests.support.accounting import assert_all_delivered
+from tests.support.gate import ManualReceiver
 from tests.support.installation import (
-    BRIEF_LEASE,
+    SHORT_LEASE,
     Installation,
     add_endpoint,
     eventually,
     kill,
     metrics,
-    replaced,
+    wait_for_new_worker,
 )
 from tests.support.leases import expire_leases
-from tests.support.producer import Producer, numbered
+from tests.support.producer import Producer, numbered_events
 from tests.support.receiver import Receiver
 
 EVENTS = 1_000
@@ -32,26 +32,24 @@ async def nothing_in_flight(installation: Installation) -> bool:
 
 
 @pytest.mark.slow
-async def test_a_dispatcher_killed_in_the_middle_of_a_thousand_deliveries_loses_none(
-    installation: Installation, receiver: Receiver
-) -> None:
+async def test_killed_dispatcher_loses_no_delivery(installation: Installation, receiver: Receiver) -> None:
     gateway = installation.gateway()
-    dispatcher = installation.dispatcher(**BRIEF_LEASE)
+    dispatcher = installation.dispatcher(**SHORT_LEASE)
     # Slow responses and high concurrency ensure that many deliveries are in flight at the kill.
     add_endpoint(gateway, receiver.url("/slow?ms=300"), max_in_flight=128)
-    events = numbered(EVENTS)
+    events = numbered_events(EVENTS)
     producer = Producer([gateway.url])
     posting = asyncio.create_task(producer.post(events, DEADLINE))
 
-    await receiver.arrive(EVENTS // 4, DEADLINE)
+    await receiver.wait_for_async(EVENTS // 4, DEADLINE)
     killed = dispatcher.worker()
     kill(killed, signal.SIGKILL)
     await posting
-    await replaced(dispatcher, killed)
-    await installation.all_closed(EVENTS, DEADLINE)
+    await wait_for_new_worker(dispatcher, killed)
+    await installation.wait_until_delivered(EVENTS, DEADLINE)
 
     arrivals = receiver.received()
-    assert_complete(arrivals, producer.accepted, events)
+    assert_all_delivered(arrivals, producer.accepted, events)
     assert len(producer.accepted) == EVENTS
     assert len(arrivals) > EVENTS, "the in-flight deliveries were not sent again"
     assert await nothing_in_flight(installation)
@@ -62,89 +60,89 @@ async def test_a_dispatcher_killed_in_the_middle_of_a_thousand_deliveries_loses_
     ("count", "kills_at"),
     [pytest.param(150, [0.3], id="once"), pytest.param(EVENTS, [0.2, 0.6], id="twice", marks=pytest.mark.slow)],
 )
-async def test_gateways_killed_in_the_middle_of_posting_lose_nothing_that_was_accepted(
+async def test_killed_gateway_loses_no_accepted_event(
     installation: Installation, receiver: Receiver, count, kills_at
 ) -> None:
     gateway = installation.gateway()
     installation.dispatcher()
     add_endpoint(gateway, receiver.url())
-    events = numbered(count)
+    events = numbered_events(count)
     producer = Producer([gateway.url])
     posting = asyncio.create_task(producer.post(events, DEADLINE))
     for share in kills_at:
-        await producer.has_accepted(int(count * share), DEADLINE)
+        await producer.wait_for_accepted(int(count * share), DEADLINE)
         killed = gateway.worker()
         kill(killed, signal.SIGKILL)
-        await replaced(gateway, killed)
+        await wait_for_new_worker(gateway, killed)
     await posting
 
     assert len(producer.accepted) == count
-    assert producer.unanswered > 0, "no kill interrupted a request"
+    assert producer.lost_responses > 0, "no kill interrupted a request"
     assert await installation.value("select count(*) from journal") == count
-    await installation.all_closed(count, DEADLINE)
-    assert_complete(receiver.received(), producer.accepted, events)
-    numbers = [row[0] for row in await installation.fetch("select number from journal order by number")]
-    assert numbers == list(range(1, count + 1)), "journal positions have a gap"
+    await installation.wait_until_delivered(count, DEADLINE)
+    assert_all_delivered(receiver.received(), producer.accepted, events)
+    positions = [row[0] for row in await installation.fetch("select number from journal order by number")]
+    assert positions == list(range(1, count + 1)), "journal positions have a gap"
 
 
-@pytest.mark.usefixtures("patient")
-async def test_what_a_dead_dispatcher_held_is_sent_by_another_without_any_new_traffic(
+@pytest.mark.usefixtures("long_timeouts")
+async def test_idle_dispatcher_takes_over_expired_leases(
     installation: Installation,
 ) -> None:
     """A dispatcher dies while waiting for responses. The other one is idle and gets no wake-up."""
     held = 10
-    async with Gate() as gate:
+    async with ManualReceiver() as receiver:
         gateway = installation.gateway()
-        doomed, heir = installation.dispatcher(), installation.dispatcher()
-        idle = heir.worker()
+        doomed, successor = installation.dispatcher(), installation.dispatcher()
+        idle = successor.worker()
         kill(idle, signal.SIGSTOP)  # Otherwise it would claim some deliveries itself.
         for number in range(held):
-            add_endpoint(gateway, gate.url, name=f"consumer-{number}")
-        await Producer([gateway.url]).post(numbered(1), DEADLINE)
-        first = {visit.delivery_id: visit for visit in await gate.visits(held, DEADLINE)}
+            add_endpoint(gateway, receiver.url, name=f"consumer-{number}")
+        await Producer([gateway.url]).post(numbered_events(1), DEADLINE)
+        first = {request.delivery_id: request for request in await receiver.next_requests(held, DEADLINE)}
         doomed.kill()
         await expire_leases(installation)
         kill(idle, signal.SIGCONT)
 
-        second = await gate.visits(held, DEADLINE)
-        for visit in second:
-            assert visit.body == first[visit.delivery_id].body
-            assert (first[visit.delivery_id].attempt, visit.attempt) == (1, 2)
-            visit.answer(200)
-        assert {visit.delivery_id for visit in second} == first.keys()
-        await installation.all_closed(1, DEADLINE)
-        assert gate.waiting == 0
+        second = await receiver.next_requests(held, DEADLINE)
+        for request in second:
+            assert request.body == first[request.delivery_id].body
+            assert (first[request.delivery_id].attempt, request.attempt) == (1, 2)
+            request.respond(200)
+        assert {request.delivery_id for request in second} == first.keys()
+        await installation.wait_until_delivered(1, DEADLINE)
+        assert receiver.waiting == 0
 
     async def none_expired() -> bool:
-        return metrics(heir)["relay_leases_expired"] == 0
+        return metrics(successor)["relay_leases_expired"] == 0
 
     await eventually(none_expired, DEADLINE, "all expired leases are reaped")
     assert await installation.value("select bool_and(attempts = 2) from deliveries")
-    assert metrics(heir)["relay_leases_reaped_total"] == held
-    tried = await installation.fetch(
+    assert metrics(successor)["relay_leases_reaped_total"] == held
+    attempts = await installation.fetch(
         "select attempt, outcome_class::text, error_class, count(*) from delivery_attempts group by 1, 2, 3 order by 1"
     )
-    assert [tuple(row) for row in tried] == [(1, "retryable", "lease_expired", held), (2, "success", None, held)]
+    assert [tuple(row) for row in attempts] == [(1, "retryable", "lease_expired", held), (2, "success", None, held)]
 
 
 @pytest.mark.slow
-@pytest.mark.usefixtures("patient")
-async def test_a_dispatcher_killed_between_the_answer_and_its_record_sends_again_under_the_same_id(
+@pytest.mark.usefixtures("long_timeouts")
+async def test_unrecorded_success_is_resent_with_the_same_id(
     installation: Installation,
 ) -> None:
     """The dispatcher dies after it gets a 200 but before it commits the outcome."""
-    async with Gate() as gate:
+    async with ManualReceiver() as receiver:
         gateway = installation.gateway()
         dispatcher = installation.dispatcher()
-        add_endpoint(gateway, gate.url)
-        await Producer([gateway.url]).post(numbered(1), DEADLINE)
-        first = await gate.visit(DEADLINE)
+        add_endpoint(gateway, receiver.url)
+        await Producer([gateway.url]).post(numbered_events(1), DEADLINE)
+        first = await receiver.next_request(DEADLINE)
 
         holder = await asyncpg.connect(installation.dsn)
         holding = holder.transaction()
         await holding.start()
         await holder.execute("select from deliveries for update")
-        first.answer(200)
+        first.respond(200)
 
         async def record_waits() -> list[asyncpg.Record]:
             waiting = "select pid from pg_stat_activity where wait_event_type = 'Lock' and query like $1"
@@ -158,18 +156,18 @@ async def test_a_dispatcher_killed_between_the_answer_and_its_record_sends_again
         await holder.close()
         await expire_leases(installation)
 
-        second = await gate.visit(DEADLINE)
+        second = await receiver.next_request(DEADLINE)
         assert (second.delivery_id, second.attempt) == (first.delivery_id, 2)
-        second.answer(200)
-        await installation.all_closed(1, DEADLINE)
+        second.respond(200)
+        await installation.wait_until_delivered(1, DEADLINE)
     assert await installation.value("select attempts from deliveries") == 2
 
 
 @pytest.mark.parametrize("kind", [pytest.param("gateway", marks=pytest.mark.slow), "dispatcher"])
-async def test_workers_do_not_outlive_a_parent_that_was_killed(installation: Installation, kind: str) -> None:
+async def test_workers_exit_when_their_parent_is_killed(installation: Installation, kind: str) -> None:
     service = installation.gateway(workers="2") if kind == "gateway" else installation.dispatcher(workers="2")
     assert service.started["workers"] == 2
     assert len(service.workers()) == 2
     service.signal(signal.SIGKILL)
     service.wait()
-    await installation.no_strays()
+    await installation.wait_for_no_orphans()

@@ -10,10 +10,10 @@ from itertools import pairwise
 import pytest
 
 from relay.domain.telemetry.events import Process
-from relay.observability.metrics.definitions import Kind, exported_by
-from tests.support.gate import Gate
+from relay.observability.metrics.definitions import MetricType, exported_by
+from tests.support.gate import ManualReceiver
 from tests.support.installation import Installation, Service, add_endpoint, eventually, kill, metrics
-from tests.support.producer import Producer, numbered
+from tests.support.producer import Producer, numbered_events
 
 pytestmark = pytest.mark.slow
 
@@ -23,58 +23,60 @@ WORKERS = 4
 ROUNDS = 2
 DEADLINE = 90.0
 IN_FLIGHT = 7
-COUNTING = ("_total", "_count", "_sum", "_bucket")
+COUNTER_SUFFIXES = ("_total", "_count", "_sum", "_bucket")
 
 
 def counters(service: Service) -> dict[str, float]:
     """Scrape over a new connection, which any worker may accept, and return the monotonic series."""
-    return {name: value for name, value in metrics(service).items() if name.partition("{")[0].endswith(COUNTING)}
+    return {
+        name: value for name, value in metrics(service).items() if name.partition("{")[0].endswith(COUNTER_SUFFIXES)
+    }
 
 
-def went_back(scrapes: list[dict[str, float]]) -> Counter[str]:
+def decreased(scrapes: list[dict[str, float]]) -> Counter[str]:
     """Count the series that decreased or disappeared between consecutive scrapes."""
     return Counter(
         name for before, after in pairwise(scrapes) for name, value in before.items() if after.get(name, -1.0) < value
     )
 
 
-def files_of(installation: Installation, role: str) -> list[str]:
+def metrics_files(installation: Installation, role: str) -> list[str]:
     """Return the names of the metrics files of a role's workers."""
-    (folder,) = installation.folder.glob(f"relay-{role}-*")
-    return sorted(path.name for path in folder.iterdir())
+    (directory,) = installation.directory.glob(f"relay-{role}-*")
+    return sorted(path.name for path in directory.iterdir())
 
 
-async def test_everything_is_there_at_zero_before_anything_happens(installation: Installation) -> None:
+async def test_all_series_start_at_zero(installation: Installation) -> None:
     gateway, dispatcher = installation.gateway(workers="2"), installation.dispatcher(workers="2")
     for process, service in ((Process.GATEWAY, gateway), (Process.DISPATCHER, dispatcher)):
-        shown = await asyncio.to_thread(metrics, service)
+        samples = await asyncio.to_thread(metrics, service)
         assert [name for name, value in counters(service).items() if value] == []
         for metric in exported_by(process):
             first = [label.values[0] if label.values else "other" for label in metric.labels]
             labels = ",".join(f'{label.name}="{value}"' for label, value in zip(metric.labels, first, strict=True))
-            part = "_count" if metric.kind is Kind.HISTOGRAM else ""
-            assert metric.name + part + (f"{{{labels}}}" if labels else "") in shown
+            part = "_count" if metric.kind is MetricType.HISTOGRAM else ""
+            assert metric.name + part + (f"{{{labels}}}" if labels else "") in samples
 
 
-async def test_every_scrape_tells_of_all_workers(installation: Installation) -> None:
+async def test_every_scrape_includes_all_workers(installation: Installation) -> None:
     gateway = installation.gateway(workers=str(WORKERS))
     producer = Producer([gateway.url])
-    posting = asyncio.create_task(producer.post(numbered(EVENTS), DEADLINE))
+    posting = asyncio.create_task(producer.post(numbered_events(EVENTS), DEADLINE))
     scrapes = [await asyncio.to_thread(counters, gateway) for _ in range(SCRAPES)]
     await posting
     scrapes += [await asyncio.to_thread(counters, gateway) for _ in range(SCRAPES)]
 
-    assert went_back(scrapes) == Counter()
+    assert decreased(scrapes) == Counter()
     assert {scrape["journal_commit_seconds_count"] for scrape in scrapes[SCRAPES:]} == {EVENTS}
     assert {scrape['dlq_inflow_total{consumer="",reason="no_route"}'] for scrape in scrapes[SCRAPES:]} == {EVENTS}
 
 
-async def test_no_counter_goes_back_while_workers_are_killed(installation: Installation) -> None:
+async def test_counters_never_decrease_when_workers_are_killed(installation: Installation) -> None:
     gateway = installation.gateway(workers=str(WORKERS))
     producer = Producer([gateway.url])
-    posting = asyncio.create_task(producer.post(numbered(EVENTS), DEADLINE))
+    posting = asyncio.create_task(producer.post(numbered_events(EVENTS), DEADLINE))
     scrapes = [await asyncio.to_thread(counters, gateway)]
-    before = files_of(installation, "gateway")
+    before = metrics_files(installation, "gateway")
     for _ in range(ROUNDS):
         for slot, killed in gateway.workers().items():
             kill(killed, signal.SIGKILL)
@@ -89,25 +91,25 @@ async def test_no_counter_goes_back_while_workers_are_killed(installation: Insta
     scrapes.append(await asyncio.to_thread(counters, gateway))
 
     assert len(scrapes) >= SCRAPES
-    assert went_back(scrapes) == Counter()
+    assert decreased(scrapes) == Counter()
     assert len(producer.accepted) == EVENTS
-    assert files_of(installation, "gateway") == before
+    assert metrics_files(installation, "gateway") == before
     assert scrapes[-1]["relay_workers_lost_total"] == ROUNDS * WORKERS
 
 
-async def test_what_killed_workers_had_under_way_is_not_under_way_any_more(patient: Installation) -> None:
+async def test_in_flight_gauge_drops_when_workers_are_killed(long_timeouts: Installation) -> None:
     """The gauge drops immediately, although the leases have not expired yet."""
-    gateway, dispatcher = patient.gateway(), patient.dispatcher(workers="2", lease_secs="600")
+    gateway, dispatcher = long_timeouts.gateway(), long_timeouts.dispatcher(workers="2", lease_secs="600")
 
-    async def under_way(count: float) -> bool:
+    async def has_in_flight(count: float) -> bool:
         return (await asyncio.to_thread(metrics, dispatcher))["relay_in_flight"] == count
 
-    async with Gate() as gate:
-        add_endpoint(gateway, gate.url, max_in_flight=IN_FLIGHT)
-        await patient.all_answering()
-        await Producer([gateway.url]).post(numbered(IN_FLIGHT), DEADLINE)
-        await eventually(lambda: under_way(IN_FLIGHT), DEADLINE, f"{IN_FLIGHT} deliveries are in flight")
+    async with ManualReceiver() as receiver:
+        add_endpoint(gateway, receiver.url, max_in_flight=IN_FLIGHT)
+        await long_timeouts.mark_endpoints_responsive()
+        await Producer([gateway.url]).post(numbered_events(IN_FLIGHT), DEADLINE)
+        await eventually(lambda: has_in_flight(IN_FLIGHT), DEADLINE, f"{IN_FLIGHT} deliveries are in flight")
         for killed in dispatcher.workers().values():
             kill(killed, signal.SIGKILL)
-        await eventually(lambda: under_way(0), DEADLINE, "no delivery is in flight")
-        assert await patient.value("select count(*) from deliveries where status = 'in_flight'") == IN_FLIGHT
+        await eventually(lambda: has_in_flight(0), DEADLINE, "no delivery is in flight")
+        assert await long_timeouts.value("select count(*) from deliveries where status = 'in_flight'") == IN_FLIGHT

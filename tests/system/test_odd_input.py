@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from tests.support.installation import add_endpoint, api, post
 from tests.support.receiver import Receiver
-from tests.system.conftest import Running
+from tests.system.conftest import SharedRelay
 
 DEADLINE = 60.0
 
@@ -27,24 +27,20 @@ BODIES: dict[str, bytes] = {
 }
 
 
-async def test_odd_but_valid_payloads_are_kept_and_delivered_byte_for_byte(
-    running: Running, receiver: Receiver
-) -> None:
+async def test_unusual_json_is_stored_and_delivered_byte_for_byte(running: SharedRelay, receiver: Receiver) -> None:
     """Numbers are not rounded and lone surrogates are not replaced, although a JSON parser might do either."""
     gateway = running.gateway
     add_endpoint(gateway, receiver.url(), event_types=["odd.one"])
     for name, body in BODIES.items():
-        answer = post(gateway, body)
-        assert answer.status_code == 202, (name, answer.text)
+        response = post(gateway, body)
+        assert response.status_code == 202, (name, response.text)
         with api(gateway) as client:
-            assert client.get(f"/v1/receipts/{answer.json()['receipt_id']}/payload").content == body, name
-    await running.all_closed(len(BODIES), DEADLINE)
+            assert client.get(f"/v1/receipts/{response.json()['receipt_id']}/payload").content == body, name
+    await running.wait_until_delivered(len(BODIES), DEADLINE)
     assert sorted(receiver.bodies()) == sorted(BODIES.values())
 
 
-async def test_with_a_type_in_the_header_any_bytes_of_any_content_type_are_an_event(
-    running: Running, receiver: Receiver
-) -> None:
+async def test_any_content_type_is_accepted_with_a_type_header(running: SharedRelay, receiver: Receiver) -> None:
     gateway = running.gateway
     add_endpoint(gateway, receiver.url())
     sent = {
@@ -53,9 +49,9 @@ async def test_with_a_type_in_the_header_any_bytes_of_any_content_type_are_an_ev
         "image/png": b"",
     }
     for content_type, body in sent.items():
-        answer = post(gateway, body, content_type=content_type, relay_event_type="odd.bytes")
-        assert answer.status_code == 202, answer.text
-    await running.all_closed(len(sent), DEADLINE)
+        response = post(gateway, body, content_type=content_type, relay_event_type="odd.bytes")
+        assert response.status_code == 202, response.text
+    await running.wait_until_delivered(len(sent), DEADLINE)
     arrived = {
         next(value for name, value in arrival.headers if name.lower() == "content-type"): arrival.body
         for arrival in receiver.received()

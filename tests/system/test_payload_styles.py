@@ -17,7 +17,16 @@ import pytest
 
 from tests.support.github_payloads import Payload
 from tests.support.installation import add_endpoint, api, post
-from tests.support.payload_styles import EMPTY, MARKED, ODD_BYTES, ODD_JSON, ODD_TEXT, STYLES, Body, restyled
+from tests.support.payload_styles import (
+    EMPTY,
+    STYLES,
+    UNUSUAL_BYTES,
+    UNUSUAL_JSON,
+    UNUSUAL_TEXT,
+    WITH_BOM,
+    Body,
+    restyled,
+)
 from tests.support.producer import Event, Producer
 from tests.support.vendors import (
     DOCUMENTED,
@@ -29,47 +38,49 @@ from tests.support.vendors import (
     STRIPE_NPM,
     STRIPE_PYPI,
     VENDORS,
-    Hook,
     Library,
-    Vendors,
+    VendorHook,
+    VendorReceivers,
 )
-from tests.system.conftest import Running
+from tests.system.conftest import SharedRelay
 
 DEADLINE = 90.0
 
 EACH_PROFILE = (RELAY_DOCUMENTED, STANDARD_NPM, STRIPE_NPM, GITHUB_NPM)
-EACH_PROFILE_AGAIN = (RELAY_DOCUMENTED, STANDARD_PYPI, STRIPE_PYPI, GITHUB_DOCUMENTED)
+EACH_PROFILE_ALTERNATIVE = (RELAY_DOCUMENTED, STANDARD_PYPI, STRIPE_PYPI, GITHUB_DOCUMENTED)
 
 BATCH_EVENTS = 500
 BATCH_BYTES = 8_000_000
 
-_numbers = count(1)
+_endpoint_counter = count(1)
 
 
 @dataclass(frozen=True, slots=True)
-class Subscribed:
+class Subscription:
     """An endpoint and the vendor receiver that it sends to."""
 
     library: Library
-    hook: Hook
+    hook: VendorHook
     secret: str
 
 
-def subscribe(running: Running, vendors: Vendors, libraries: Sequence[Library], *event_types: str) -> list[Subscribed]:
+def subscribe(
+    running: SharedRelay, vendors: VendorReceivers, libraries: Sequence[Library], *event_types: str
+) -> list[Subscription]:
     """Create an endpoint for each library, subscribed to these event types."""
     vendors.start(libraries)
     subscribed = []
     for library in libraries:
-        name = f"bodies-{next(_numbers)}"
+        name = f"bodies-{next(_endpoint_counter)}"
         hook = vendors.hook(library, name)
-        wanted: dict[str, Any] = {"name": name, "signature": library.profile, "event_types": list(event_types)}
-        secret = add_endpoint(running.gateway, hook.url, **wanted)["secret"]
+        fields: dict[str, Any] = {"name": name, "signature": library.profile, "event_types": list(event_types)}
+        secret = add_endpoint(running.gateway, hook.url, **fields)["secret"]
         hook.trust(secret)
-        subscribed.append(Subscribed(library, hook, secret))
+        subscribed.append(Subscription(library, hook, secret))
     return subscribed
 
 
-def arrived_as_posted(events: Sequence[Event], subscribed: Iterable[Subscribed]) -> None:
+def assert_delivered_unchanged(events: Sequence[Event], subscribed: Iterable[Subscription]) -> None:
     """Assert that every receiver got every event unchanged, and verified its signature."""
     posted = {(event.key, hashlib.sha256(event.body).hexdigest()) for event in events}
     for each in subscribed:
@@ -89,7 +100,7 @@ def batches(events: Iterable[Event]) -> Iterator[list[Event]]:
     yield group
 
 
-def post_batches(running: Running, events: Sequence[Event]) -> dict[str, str]:
+def post_batches(running: SharedRelay, events: Sequence[Event]) -> dict[str, str]:
     """Post the events in batches, with whitespace around each payload. Return the receipt ids by event id."""
     receipts = {}
     with api(running.gateway) as client:
@@ -100,37 +111,37 @@ def post_batches(running: Running, events: Sequence[Event]) -> dict[str, str]:
                 for event in group
             ]
             headers = {"content-type": "application/json"}
-            answer = client.post("/v1/events/batch", content=b"[ %b ]" % b",\n".join(elements), headers=headers)
-            assert answer.status_code == 202, answer.text
-            results = answer.json()["data"]
+            response = client.post("/v1/events/batch", content=b"[ %b ]" % b",\n".join(elements), headers=headers)
+            assert response.status_code == 202, response.text
+            results = response.json()["data"]
             assert [result.get("event_id", result) for result in results] == [event.key for event in group]
             receipts.update({result["event_id"]: result["receipt_id"] for result in results})
     return receipts
 
 
-def some_styles(number: int, other: int = 0) -> list[str]:
+def alternating_styles(number: int, offset: int = 0) -> list[str]:
     """Return every second style, alternating from one payload to the next."""
-    return [style for index, style in enumerate(STYLES) if (number + index + other) % 2 == 0]
+    return [style for index, style in enumerate(STYLES) if (number + index + offset) % 2 == 0]
 
 
-async def test_real_payloads_in_every_style_of_json_arrive_byte_for_byte_and_verify_at_each_profile(
-    running: Running, vendors: Vendors, payloads: list[Payload]
+async def test_every_json_style_arrives_unchanged_and_verifies(
+    running: SharedRelay, vendors: VendorReceivers, payloads: list[Payload]
 ) -> None:
     subscribed = subscribe(running, vendors, EACH_PROFILE, "styles.*")
     events = [
         Event(f"{len(payloads)}-{style}-{number}", restyled(payload.body, style), f"styles.{payload.event}")
         for number, payload in enumerate(payloads)
-        for style in some_styles(number)
+        for style in alternating_styles(number)
     ]
     assert len({event.body for event in events}) > len(events) * 0.9, "the styles must produce different bodies"
 
     await Producer([running.gateway.url]).post(events, DEADLINE)
-    await running.all_closed(len(events), DEADLINE)
-    arrived_as_posted(events, subscribed)
+    await running.wait_until_delivered(len(events), DEADLINE)
+    assert_delivered_unchanged(events, subscribed)
 
 
-async def test_real_payloads_that_name_their_type_themselves_arrive_byte_for_byte_and_verify(
-    running: Running, vendors: Vendors, payloads: list[Payload]
+async def test_payload_with_type_field_arrives_unchanged_and_verifies(
+    running: SharedRelay, vendors: VendorReceivers, payloads: list[Payload]
 ) -> None:
     subscribed = subscribe(running, vendors, EACH_PROFILE, "typed.*")
     styles = list(STYLES)
@@ -142,14 +153,14 @@ async def test_real_payloads_that_name_their_type_themselves_arrive_byte_for_byt
         )
 
     await Producer([running.gateway.url]).post(events, DEADLINE)
-    await running.all_closed(len(events), DEADLINE)
-    arrived_as_posted(events, subscribed)
+    await running.wait_until_delivered(len(events), DEADLINE)
+    assert_delivered_unchanged(events, subscribed)
 
 
-async def test_real_payloads_in_every_style_of_json_through_the_batch_call_arrive_as_the_bytes_of_their_slices(
-    running: Running, vendors: Vendors, payloads: list[Payload]
+async def test_batch_payloads_arrive_unchanged_in_every_json_style(
+    running: SharedRelay, vendors: VendorReceivers, payloads: list[Payload]
 ) -> None:
-    subscribed = subscribe(running, vendors, EACH_PROFILE_AGAIN, "batched.*")
+    subscribed = subscribe(running, vendors, EACH_PROFILE_ALTERNATIVE, "batched.*")
     events = [
         Event(
             f"batched-{len(payloads)}-{style}-{number}",
@@ -157,30 +168,30 @@ async def test_real_payloads_in_every_style_of_json_through_the_batch_call_arriv
             f"batched.{payload.event}",
         )
         for number, payload in enumerate(payloads)
-        for style in some_styles(number, other=1)
+        for style in alternating_styles(number, offset=1)
     ]
 
     post_batches(running, events)
-    await running.all_closed(len(events), DEADLINE)
-    arrived_as_posted(events, subscribed)
+    await running.wait_until_delivered(len(events), DEADLINE)
+    assert_delivered_unchanged(events, subscribed)
 
 
-async def test_values_that_any_re_encoding_would_change_are_kept_by_the_batch_call(
-    running: Running, vendors: Vendors
+async def test_batch_preserves_values_that_reencoding_would_change(
+    running: SharedRelay, vendors: VendorReceivers
 ) -> None:
-    largest = ODD_TEXT["exactly the largest"]
-    events = named({**ODD_JSON, "the largest": largest, "the largest again": largest}, "odd.batched")
+    largest = UNUSUAL_TEXT["exactly the largest"]
+    events = events_for({**UNUSUAL_JSON, "the largest": largest, "the largest again": largest}, "odd.batched")
     subscribed = subscribe(running, vendors, [*DOCUMENTED, *VENDORS], "odd.batched")
     receipts = post_batches(running, events)
-    await running.all_closed(len(events), DEADLINE)
-    arrived_as_posted(events, subscribed)
+    await running.wait_until_delivered(len(events), DEADLINE)
+    assert_delivered_unchanged(events, subscribed)
     with api(running.gateway) as client:
-        kept = {key: client.get(f"/v1/receipts/{receipt}/payload") for key, receipt in receipts.items()}
-    assert {key: answer.content for key, answer in kept.items()} == {event.key: event.body for event in events}
-    assert {answer.headers["content-type"] for answer in kept.values()} == {"application/json"}
+        stored = {key: client.get(f"/v1/receipts/{receipt}/payload") for key, receipt in receipts.items()}
+    assert {key: response.content for key, response in stored.items()} == {event.key: event.body for event in events}
+    assert {response.headers["content-type"] for response in stored.values()} == {"application/json"}
 
 
-def named(bodies: dict[str, Body], event_type: str) -> list[Event]:
+def events_for(bodies: dict[str, Body], event_type: str) -> list[Event]:
     """Return an event for each body."""
     return [
         Event(f"{event_type}-{name}".replace(" ", "-"), body.bytes, event_type, body.content_type)
@@ -188,25 +199,21 @@ def named(bodies: dict[str, Body], event_type: str) -> list[Event]:
     ]
 
 
-async def test_text_that_any_re_encoding_would_change_verifies_at_each_vendors_library(
-    running: Running, vendors: Vendors
-) -> None:
-    events = named({**ODD_JSON, **ODD_TEXT}, "odd.text")
+async def test_unusual_text_verifies_with_every_vendor_library(running: SharedRelay, vendors: VendorReceivers) -> None:
+    events = events_for({**UNUSUAL_JSON, **UNUSUAL_TEXT}, "odd.text")
     subscribed = subscribe(running, vendors, [*DOCUMENTED, *VENDORS], "odd.text")
     await Producer([running.gateway.url]).post(events, DEADLINE)
-    await running.all_closed(len(events), DEADLINE)
-    arrived_as_posted(events, subscribed)
+    await running.wait_until_delivered(len(events), DEADLINE)
+    assert_delivered_unchanged(events, subscribed)
 
 
-async def test_any_bytes_with_a_type_header_verify_at_each_profile_and_keep_their_content_type(
-    running: Running, vendors: Vendors
-) -> None:
-    events = named({**ODD_BYTES, "marked": MARKED, "empty": EMPTY}, "odd.bytes")
+async def test_binary_bodies_verify_and_keep_their_content_type(running: SharedRelay, vendors: VendorReceivers) -> None:
+    events = events_for({**UNUSUAL_BYTES, "marked": WITH_BOM, "empty": EMPTY}, "odd.bytes")
     subscribed = subscribe(running, vendors, DOCUMENTED, "odd.bytes")
     producer = Producer([running.gateway.url])
     await producer.post(events, DEADLINE)
-    await running.all_closed(len(events), DEADLINE)
-    arrived_as_posted(events, subscribed)
+    await running.wait_until_delivered(len(events), DEADLINE)
+    assert_delivered_unchanged(events, subscribed)
 
     content_types = {event.key: event.content_type for event in events}
     for each in subscribed:
@@ -218,8 +225,8 @@ async def test_any_bytes_with_a_type_header_verify_at_each_profile_and_keep_thei
             assert client.get(f"/v1/receipts/{receipt}/payload").content == event.body
 
 
-NEED_UTF8 = set(ODD_BYTES)
-CANNOT_TAKE = {
+NEED_UTF8 = set(UNUSUAL_BYTES)
+UNSUPPORTED_BODIES = {
     "standard-pypi-standardwebhooks": NEED_UTF8,
     "standard-pypi-svix": NEED_UTF8,
     "stripe-pypi-stripe": NEED_UTF8,
@@ -235,24 +242,24 @@ See docs/guides/receiving.md.
 
 @pytest.mark.slow
 @pytest.mark.parametrize("library", VENDORS, ids=str)
-async def test_the_libraries_refuse_just_the_bytes_that_the_documentation_warns_of(
-    running: Running, vendors: Vendors, library: Library
+async def test_vendor_libraries_reject_only_the_documented_bodies(
+    running: SharedRelay, vendors: VendorReceivers, library: Library
 ) -> None:
-    bodies = {**ODD_BYTES, "marked": MARKED, "empty": EMPTY}
+    bodies = {**UNUSUAL_BYTES, "marked": WITH_BOM, "empty": EMPTY}
     documented = next(each for each in DOCUMENTED if each.profile == library.profile)
     event_type = f"limits.{library.registry}-{library.name}"
-    (right,) = subscribe(running, vendors, [documented], event_type)
-    events = named(bodies, event_type)
+    (reference,) = subscribe(running, vendors, [documented], event_type)
+    events = events_for(bodies, event_type)
     await Producer([running.gateway.url]).post(events, DEADLINE)
-    await running.all_closed(len(events), DEADLINE)
+    await running.wait_until_delivered(len(events), DEADLINE)
 
-    theirs = vendors.hook(library, event_type)
-    theirs.trust(right.secret)
-    headers = {one.headers["relay-event-id"]: one.headers for one in right.hook.seen()}
+    vendor_hook = vendors.hook(library, event_type)
+    vendor_hook.trust(reference.secret)
+    headers = {one.headers["relay-event-id"]: one.headers for one in reference.hook.seen()}
     statuses = {
-        name: theirs.deliver(headers[event.key], event.body) for name, event in zip(bodies, events, strict=True)
+        name: vendor_hook.deliver(headers[event.key], event.body) for name, event in zip(bodies, events, strict=True)
     }
-    assert {name for name, status in statuses.items() if status == 401} == CANNOT_TAKE[str(library)]
+    assert {name for name, status in statuses.items() if status == 401} == UNSUPPORTED_BODIES[str(library)]
 
 
 RAW_FORMS: dict[str, tuple[dict[str, str], list[bytes]]] = {
@@ -267,32 +274,32 @@ RAW_FORMS: dict[str, tuple[dict[str, str], list[bytes]]] = {
 
 
 @pytest.mark.parametrize("chunked", [False, True], ids=["with-length", "chunked"])
-async def test_what_is_signed_are_the_raw_bytes_however_they_came(
-    running: Running, vendors: Vendors, chunked: bool
+async def test_signature_covers_the_raw_request_bytes(
+    running: SharedRelay, vendors: VendorReceivers, chunked: bool
 ) -> None:
     subscribed = subscribe(running, vendors, DOCUMENTED, "raw.form")
     events = []
     with api(running.gateway) as client:
-        for name, (headers, pieces) in RAW_FORMS.items():
+        for name, (headers, chunks) in RAW_FORMS.items():
             event = Event(
-                f"raw-{chunked}-{name}".replace(" ", "-"), b"".join(pieces), content_type=headers["content-type"]
+                f"raw-{chunked}-{name}".replace(" ", "-"), b"".join(chunks), content_type=headers["content-type"]
             )
-            named_headers = {**headers, "idempotency-key": event.key}
-            answer = client.post("/v1/events", content=iter(pieces) if chunked else event.body, headers=named_headers)
-            assert answer.status_code == 202, answer.text
+            keyed_headers = {**headers, "idempotency-key": event.key}
+            response = client.post("/v1/events", content=iter(chunks) if chunked else event.body, headers=keyed_headers)
+            assert response.status_code == 202, response.text
             events.append(event)
-    await running.all_closed(len(events), DEADLINE)
-    arrived_as_posted(events, subscribed)
+    await running.wait_until_delivered(len(events), DEADLINE)
+    assert_delivered_unchanged(events, subscribed)
     content_types = {event.key: event.content_type for event in events}
     for each in subscribed:
         assert {one.headers["relay-event-id"]: one.headers["content-type"] for one in each.hook.seen()} == content_types
 
 
-async def test_a_byte_order_mark_is_refused_where_the_type_would_be_read_from_the_body(running: Running) -> None:
-    answer = post(running.gateway, b'\xef\xbb\xbf{"type": "odd.marked"}')
-    assert (answer.status_code, answer.json()["code"]) == (400, "malformed")
+async def test_byte_order_mark_is_rejected_without_a_type_header(running: SharedRelay) -> None:
+    response = post(running.gateway, b'\xef\xbb\xbf{"type": "odd.marked"}')
+    assert (response.status_code, response.json()["code"]) == (400, "malformed")
 
 
-async def test_one_byte_more_than_the_largest_is_refused(running: Running) -> None:
-    answer = post(running.gateway, ODD_TEXT["exactly the largest"].bytes + b" ", relay_event_type="odd.large")
-    assert (answer.status_code, answer.json()["code"]) == (413, "payload_too_large")
+async def test_one_byte_over_the_limit_is_rejected(running: SharedRelay) -> None:
+    response = post(running.gateway, UNUSUAL_TEXT["exactly the largest"].bytes + b" ", relay_event_type="odd.large")
+    assert (response.status_code, response.json()["code"]) == (413, "payload_too_large")

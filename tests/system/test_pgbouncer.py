@@ -16,7 +16,7 @@ import pytest
 from tests.support.database import Server
 from tests.support.installation import (
     LOOPBACK,
-    TRUSTING_NOBODY,
+    NO_CA_CONTEXT,
     Installation,
     Service,
     add_endpoint,
@@ -46,7 +46,7 @@ def pooler(pgbouncer_program: Program, installation: Installation, tmp_path: Pat
         installation.close()
 
 
-async def test_what_the_api_does_through_a_pooler_is_what_it_does_without(
+async def test_api_works_through_a_transaction_pooler(
     installation: Installation, pooler: PgBouncer, receiver: Receiver
 ) -> None:
     """Concurrent clients read and write while events are delivered. The fixture then verifies the database."""
@@ -55,10 +55,10 @@ async def test_what_the_api_does_through_a_pooler_is_what_it_does_without(
     add_endpoint(gateway, receiver.url())
     limits = httpx.Limits(max_connections=CALLERS)
     async with httpx.AsyncClient(
-        base_url=gateway.url, timeout=DEADLINE, trust_env=False, verify=TRUSTING_NOBODY, limits=limits
+        base_url=gateway.url, timeout=DEADLINE, trust_env=False, verify=NO_CA_CONTEXT, limits=limits
     ) as client:
-        await asyncio.gather(*(_event_and_its_receipt(client, number, receiver.url()) for number in range(EVENTS)))
-    await installation.all_closed(EVENTS, DEADLINE)
+        await asyncio.gather(*(_exercise_api(client, number, receiver.url()) for number in range(EVENTS)))
+    await installation.wait_until_delivered(EVENTS, DEADLINE)
     names = "select application_name, count(*) from pg_stat_activity where datname = current_database() group by 1"
     sessions: dict[str, int] = dict(map(tuple, await installation.fetch(names)))
     assert sessions["relay gateway api"] <= 2, "the API must use only the pooler's connections"
@@ -66,27 +66,27 @@ async def test_what_the_api_does_through_a_pooler_is_what_it_does_without(
     assert sessions["relay dispatcher wake-ups"] == 1, "the listener must keep its own session"
 
 
-async def _event_and_its_receipt(client: httpx.AsyncClient, number: int, url: str) -> None:
+async def _exercise_api(client: httpx.AsyncClient, number: int, url: str) -> None:
     """Post an event and read its receipt. Then create, update, list and delete an unrelated endpoint."""
     headers = {"relay-event-type": "load.posted"}
     accepted = await client.post("/v1/events", json={"number": number}, headers=headers)
     assert accepted.status_code == 202, accepted.text
     receipt = await client.get(f"/v1/receipts/{accepted.json()['receipt_id']}")
     assert receipt.status_code == 200, receipt.text
-    made = await client.post("/v1/endpoints", json={"url": url, "name": f"other-{number}", "event_types": ["other"]})
-    assert made.status_code == 201, made.text
-    at = f"/v1/endpoints/{made.json()['id']}"
-    changed = await client.patch(at, json={"rate_per_second": number + 1})
+    created = await client.post("/v1/endpoints", json={"url": url, "name": f"other-{number}", "event_types": ["other"]})
+    assert created.status_code == 201, created.text
+    path = f"/v1/endpoints/{created.json()['id']}"
+    changed = await client.patch(path, json={"rate_per_second": number + 1})
     assert changed.status_code == 200, changed.text
-    assert (await client.get(at)).json()["rate_per_second"] == number + 1
-    twice = await client.post("/v1/endpoints", json={"url": url, "name": f"other-{number}"})
-    assert twice.status_code == 422, twice.text
+    assert (await client.get(path)).json()["rate_per_second"] == number + 1
+    duplicate = await client.post("/v1/endpoints", json={"url": url, "name": f"other-{number}"})
+    assert duplicate.status_code == 422, duplicate.text
     for listing in ("/v1/receipts?limit=5", "/v1/endpoints?limit=5", "/v1/audit?limit=5", "/v1/dead-letters"):
         assert (await client.get(listing)).status_code == 200, listing
-    assert (await client.delete(at)).status_code == 204
+    assert (await client.delete(path)).status_code == 204
 
 
-async def test_a_pooler_that_is_away_stops_the_api_and_no_event(
+async def test_pooler_outage_affects_the_api_but_not_events(
     installation: Installation, pooler: PgBouncer, receiver: Receiver
 ) -> None:
     gateway = installation.gateway()
@@ -101,10 +101,10 @@ async def test_a_pooler_that_is_away_stops_the_api_and_no_event(
         assert client.get("/readyz").status_code == 200
     pooler.start()
 
-    async def answers() -> bool:
+    async def responds() -> bool:
         return _list(gateway).status_code == 200
 
-    await eventually(answers, DEADLINE, "the API responds again without a restart")
+    await eventually(responds, DEADLINE, "the API responds again without a restart")
 
 
 def _list(gateway: Service) -> httpx.Response:
@@ -112,11 +112,11 @@ def _list(gateway: Service) -> httpx.Response:
         return client.get("/v1/endpoints")
 
 
-def test_a_gateway_does_not_start_behind_a_pooler_of_another_database(
+def test_gateway_rejects_a_pooler_for_another_database(
     installation: Installation, pooler: PgBouncer, database_server: Server, template_database: str
 ) -> None:
     with fresh_database(database_server, template_database) as other:
-        pooler.lead_to(other)
+        pooler.set_upstream(other)
         pooler.kill()
         pooler.start()
         installation.environment["RELAY_API_POOLER_URL"] = pooler.dsn
@@ -129,7 +129,7 @@ def test_a_gateway_does_not_start_behind_a_pooler_of_another_database(
 
 @pytest.mark.parametrize("mode", ["session", "transaction"])
 @pytest.mark.parametrize("ignored", [False, True])
-def test_the_servers_own_address_may_not_be_a_poolers(
+def test_database_url_must_not_point_at_a_pooler(
     installation: Installation, pooler: PgBouncer, mode: str, ignored: bool
 ) -> None:
     """A pooler can silently drop Relay's session settings, which would slow down commits and cause table scans."""
@@ -137,9 +137,11 @@ def test_the_servers_own_address_may_not_be_a_poolers(
         "plan_cache_mode,jit,enable_seqscan,idle_in_transaction_session_timeout,statement_timeout,synchronous_commit"
     )
     sockets = "tcp_keepalives_idle,tcp_keepalives_interval,tcp_keepalives_count,tcp_user_timeout"
-    pooler.more = f"pool_mode = {mode}" + (f"\nignore_startup_parameters = {names},{sockets}" if ignored else "")
+    pooler.extra_config = f"pool_mode = {mode}" + (
+        f"\nignore_startup_parameters = {names},{sockets}" if ignored else ""
+    )
     assert installation.dsn is not None
-    pooler.lead_to(installation.dsn)
+    pooler.set_upstream(installation.dsn)
     pooler.kill()
     pooler.start()
     installation.environment |= {"DATABASE_URL": pooler.dsn, "RELAY_API_POOLER_URL": ""}
@@ -148,7 +150,7 @@ def test_the_servers_own_address_may_not_be_a_poolers(
         assert "RELAY_API_POOLER_URL" in service.log_tail()
 
 
-def test_a_gateway_does_not_start_while_its_pooler_is_away(installation: Installation, pooler: PgBouncer) -> None:
+def test_gateway_does_not_start_while_its_pooler_is_down(installation: Installation, pooler: PgBouncer) -> None:
     assert _pooler_level(installation) == "ok"
     pooler.kill()
     gateway = installation.gateway()

@@ -16,13 +16,13 @@ from contextlib import asynccontextmanager
 import httpx
 import pytest
 
-from relay.process.worker_pool import KILLED_SECONDS
+from relay.process.worker_pool import KILL_TIMEOUT_SECONDS
 from tests.support.installation import (
     LOOPBACK,
+    NO_CA_CONTEXT,
     RELAY,
     START_SECONDS,
     STOP_SECONDS,
-    TRUSTING_NOBODY,
     Installation,
     children,
     eventually,
@@ -33,16 +33,16 @@ from tests.support.installation import (
 NAMESPACE = ("unshare", "--pid", "--fork", "--mount-proc", "--kill-child")
 
 
-def _can_be_first() -> bool:
+def _can_create_pid_namespace() -> bool:
     if shutil.which(NAMESPACE[0]) is None:
         return False
     return subprocess.run([*NAMESPACE, "true"], capture_output=True, check=False, timeout=STOP_SECONDS).returncode == 0
 
 
-pytestmark = pytest.mark.skipif(not _can_be_first(), reason="this user cannot create a PID namespace")
+pytestmark = pytest.mark.skipif(not _can_create_pid_namespace(), reason="this user cannot create a PID namespace")
 
 
-class First:
+class Pid1Service:
     """A service that is PID 1 in its namespace, seen from outside. `parent` is the id of the workers' parent."""
 
     def __init__(self, process: subprocess.Popen[str], url: str) -> None:
@@ -56,19 +56,19 @@ class First:
         found: set[int] = set()
         parents = [self.pid]  # Orphans are reparented to PID 1.
         while parents:
-            born = children(parents.pop())
-            found.update(born)
-            parents += born
+            child_pids = children(parents.pop())
+            found.update(child_pids)
+            parents += child_pids
         return found
 
 
 def _start(installation: Installation, role: str) -> subprocess.Popen[str]:
     binds = {"RELAY_BIND": f"{LOOPBACK}:{free_port()}", "RELAY_METRICS_BIND": f"{LOOPBACK}:{free_port()}"}
-    with (installation.folder / f"{role}.log").open("w") as log:
+    with (installation.directory / f"{role}.log").open("w") as log:
         return subprocess.Popen(
             [*NAMESPACE, str(RELAY), role],
             env=installation.environment | binds,
-            cwd=installation.folder,
+            cwd=installation.directory,
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
             stderr=log,
@@ -77,7 +77,7 @@ def _start(installation: Installation, role: str) -> subprocess.Popen[str]:
 
 
 @asynccontextmanager
-async def first(installation: Installation, role: str) -> AsyncIterator[First]:
+async def as_pid1(installation: Installation, role: str) -> AsyncIterator[Pid1Service]:
     """Run a service as PID 1 inside the block."""
     process = _start(installation, role)
     assert process.stdout is not None
@@ -86,52 +86,50 @@ async def first(installation: Installation, role: str) -> AsyncIterator[First]:
             line = await asyncio.to_thread(process.stdout.readline)
         started = json.loads(line)
         assert started["running"] == role
-        yield First(process, started["url"])
+        yield Pid1Service(process, started["url"])
     finally:
         process.kill()  # This also kills everything in the namespace.
         process.stdout.close()
-        process.wait(KILLED_SECONDS)
+        process.wait(KILL_TIMEOUT_SECONDS)
 
 
 each_role = pytest.mark.parametrize("role", [pytest.param("gateway", marks=pytest.mark.slow), "dispatcher"])
 
 
 @pytest.mark.slow
-async def test_the_end_of_a_killed_service_is_told_as_a_failure(installation: Installation) -> None:
-    async with first(installation, "dispatcher") as service:
+async def test_pid1_reports_a_killed_service_in_its_exit_status(installation: Installation) -> None:
+    async with as_pid1(installation, "dispatcher") as service:
         kill(service.parent, signal.SIGKILL)
         assert await asyncio.to_thread(service.process.wait, STOP_SECONDS) == 128 + signal.SIGKILL
 
 
 @each_role
-async def test_the_first_process_reaps_a_killed_worker_and_stops_on_sigterm(
-    installation: Installation, role: str
-) -> None:
-    async with first(installation, role) as service:
-        await _lose_the_worker(service)
+async def test_pid1_reaps_a_killed_worker_and_stops_on_sigterm(installation: Installation, role: str) -> None:
+    async with as_pid1(installation, role) as service:
+        await _kill_worker(service)
         kill(service.pid, signal.SIGTERM)
         assert await asyncio.to_thread(service.process.wait, STOP_SECONDS) == 0
 
 
 @pytest.mark.slow
-async def test_no_zombie_is_left_of_a_killed_workers_own_children(installation: Installation) -> None:
-    async with first(installation, "gateway") as service:
+async def test_pid1_reaps_the_children_of_a_killed_worker(installation: Installation) -> None:
+    async with as_pid1(installation, "gateway") as service:
         # The worker starts a child process to compile the schema.
-        async with httpx.AsyncClient(base_url=service.url, verify=TRUSTING_NOBODY, trust_env=False) as client:
+        async with httpx.AsyncClient(base_url=service.url, verify=NO_CA_CONTEXT, trust_env=False) as client:
             put = await client.put("/v1/schemas/order.paid/v1", json={"type": "object"})
         assert put.status_code == 201, put.text
         assert len(service.descendants()) > 2
-        await _lose_the_worker(service)
+        await _kill_worker(service)
 
 
-async def _lose_the_worker(service: First) -> None:
-    """Kill the worker, and wait until it is replaced and its processes are reaped. Raises `NotInTime`."""
+async def _kill_worker(service: Pid1Service) -> None:
+    """Kill the worker, and wait until it is replaced and its processes are reaped. Raises `WaitTimeout`."""
     before = service.descendants() - {service.parent}
     for pid in children(service.parent):
         kill(pid, signal.SIGKILL)
 
-    async def succeeded() -> bool:
+    async def is_replaced() -> bool:
         now = service.descendants()
         return len(now - before) > 1 and not now & before
 
-    await eventually(succeeded, START_SECONDS, "the worker is replaced and its processes are reaped")
+    await eventually(is_replaced, START_SECONDS, "the worker is replaced and its processes are reaped")

@@ -14,15 +14,15 @@ from functools import partial
 
 import pytest
 
-from tests.support.accounting import assert_complete
+from tests.support.accounting import assert_all_delivered
 from tests.support.cluster import Cluster
 from tests.support.installation import Installation, Service, add_endpoint, eventually, kill
-from tests.support.producer import Event, Producer, ask, numbered, until_accepted
+from tests.support.producer import Event, Producer, numbered_events, post_once, post_until_accepted
 from tests.support.receiver import Receiver
 
 DEADLINE = 90.0
 ROUNDS = int(os.environ.get("RELAY_FAILOVER_ROUNDS", "2"))
-SOME = 30
+EVENTS_BETWEEN_FAULTS = 30
 
 
 class Load:
@@ -35,123 +35,123 @@ class Load:
 
     def __iter__(self) -> Iterator[Event]:
         while not self._ended:
-            (event,) = numbered(1, prefix=f"load-{len(self.sent)}")
+            (event,) = numbered_events(1, prefix=f"load-{len(self.sent)}")
             self.sent.append(event)
             yield event
 
     @asynccontextmanager
-    async def running(self, within: float) -> AsyncIterator[None]:
+    async def running(self, timeout: float) -> AsyncIterator[None]:
         """Generate load inside the block. On exit, wait until every event is accepted."""
-        posting = asyncio.create_task(self.producer.post(iter(self), within))
+        posting = asyncio.create_task(self.producer.post(iter(self), timeout))
         try:
             yield
         finally:
             self._ended = True
             await posting
 
-    async def goes_on(self) -> None:
+    async def wait_for_progress(self) -> None:
         """Wait until more events have been accepted."""
-        await self.producer.has_accepted(len(self.producer.accepted) + SOME, DEADLINE)
+        await self.producer.wait_for_accepted(len(self.producer.accepted) + EVENTS_BETWEEN_FAULTS, DEADLINE)
 
 
 async def assert_nothing_is_missing(installation: Installation, load: Load, receiver: Receiver) -> None:
     """Assert that every accepted event was stored once and delivered, and that journal positions have no gap."""
     assert load.producer.accepted.keys() == {event.key for event in load.sent}
-    await installation.all_closed(len(load.sent), DEADLINE)
-    assert_complete(receiver.received(), load.producer.accepted, load.sent)
+    await installation.wait_until_delivered(len(load.sent), DEADLINE)
+    assert_all_delivered(receiver.received(), load.producer.accepted, load.sent)
     positions = "select partition, min(number), max(number), count(*) from journal group by partition"
     for partition, first, last, count in await installation.fetch(positions):
         assert (first, last) == (1, count), f"partition {partition} has a gap"
 
 
 @pytest.mark.slow
-async def test_standbys_that_are_lost_and_built_anew_under_load_cost_no_event(
-    on_three: Installation, cluster: Cluster, receiver: Receiver
+async def test_losing_standbys_under_load_loses_no_event(
+    cluster_installation: Installation, cluster: Cluster, receiver: Receiver
 ) -> None:
-    gateway = on_three.gateway()
-    on_three.dispatcher()
+    gateway = cluster_installation.gateway()
+    cluster_installation.dispatcher()
     add_endpoint(gateway, receiver.url())
     load = Load(gateway)
     async with load.running(DEADLINE):
-        await load.goes_on()
+        await load.wait_for_progress()
         for name in cluster.standbys:
             await cluster.rebuild(name)
-            await load.goes_on()
+            await load.wait_for_progress()
         for name in cluster.standbys:
             cluster.destroy(name)
-        refused = load.producer.refusals[503]
-        await eventually(lambda: _is(load.producer.refusals[503] > refused), DEADLINE, "senders get a 503")
+        rejections = load.producer.rejections[503]
+        await eventually(lambda: _is(load.producer.rejections[503] > rejections), DEADLINE, "senders get a 503")
         for name in cluster.standbys:
             await cluster.rebuild(name)
-        await load.goes_on()
-    await assert_nothing_is_missing(on_three, load, receiver)
+        await load.wait_for_progress()
+    await assert_nothing_is_missing(cluster_installation, load, receiver)
 
 
-async def _is(holds: bool) -> bool:
-    return holds
+async def _is(condition: bool) -> bool:
+    return condition
 
 
 @pytest.mark.parametrize("rounds", [1, pytest.param(ROUNDS, marks=pytest.mark.slow)], ids=["once", "repeatedly"])
-async def test_primaries_that_are_lost_under_load_cost_no_event(
-    on_three: Installation, cluster: Cluster, receiver: Receiver, rounds
+async def test_losing_the_primary_under_load_loses_no_event(
+    cluster_installation: Installation, cluster: Cluster, receiver: Receiver, rounds
 ) -> None:
-    gateway = on_three.gateway()
-    on_three.dispatcher()
+    gateway = cluster_installation.gateway()
+    cluster_installation.dispatcher()
     add_endpoint(gateway, receiver.url())
     load = Load(gateway)
     async with load.running(DEADLINE * rounds):
         for _ in range(rounds):
-            await load.goes_on()
+            await load.wait_for_progress()
             lost = cluster.primary
             cluster.destroy(lost)
             await cluster.promote_furthest()
-            await load.goes_on()
+            await load.wait_for_progress()
             await cluster.rebuild(lost)
-    await assert_nothing_is_missing(on_three, load, receiver)
+    await assert_nothing_is_missing(cluster_installation, load, receiver)
 
 
 @pytest.mark.slow
-async def test_a_lost_primary_that_takes_connections_and_says_nothing_is_left_for_the_next_one(
-    on_three: Installation, cluster: Cluster, cluster_database: str
+async def test_gateway_fails_over_from_an_unresponsive_primary(
+    cluster_installation: Installation, cluster: Cluster, cluster_database: str
 ) -> None:
     """The old primary hangs without closing its connections, and is the first host in the DSN."""
-    gateway = on_three.gateway()
-    before, during, after = numbered(3)
-    await until_accepted(gateway.url, before, DEADLINE)
+    gateway = cluster_installation.gateway()
+    before, during, after = numbered_events(3)
+    await post_until_accepted(gateway.url, before, DEADLINE)
     lost = cluster.primary
-    await cluster.part(*cluster.standbys)
+    await cluster.disconnect(*cluster.standbys)
     cluster.freeze(lost)
     try:
         await cluster.promote_furthest()
-        await until_accepted(gateway.url, during, DEADLINE)
-        await until_accepted(on_three.gateway().url, after, DEADLINE)
-        on_three.dsn = cluster.dsn(cluster_database)
-        assert await events_are(on_three, 3)
+        await post_until_accepted(gateway.url, during, DEADLINE)
+        await post_until_accepted(cluster_installation.gateway().url, after, DEADLINE)
+        cluster_installation.dsn = cluster.dsn(cluster_database)
+        assert await journal_has(cluster_installation, 3)
     finally:
         cluster.destroy(lost)
 
 
-async def test_what_only_a_lost_primary_had_is_not_confirmed_by_the_next_one(
-    on_three: Installation, cluster: Cluster
+async def test_new_primary_does_not_confirm_unreplicated_events(
+    cluster_installation: Installation, cluster: Cluster
 ) -> None:
     """The primary is lost while events wait. The next barrier reaches a quorum, but on a journal without them."""
-    gateway = on_three.gateway(journal_timeout_ms="60000")
+    gateway = cluster_installation.gateway(journal_timeout_ms="60000")
     worker = gateway.worker()
     lost = cluster.primary
-    await cluster.part(*cluster.standbys)
-    asked = []
+    await cluster.disconnect(*cluster.standbys)
+    requests = []
     # The first event's barrier is already running when the second is written, so the second waits for the next one.
-    for number, event in enumerate(numbered(2), start=1):
-        asked.append(asyncio.create_task(ask(gateway.url, event, DEADLINE)))
-        await eventually(partial(events_are, on_three, number), DEADLINE, "the event is written")
+    for number, event in enumerate(numbered_events(2), start=1):
+        requests.append(asyncio.create_task(post_once(gateway.url, event, DEADLINE)))
+        await eventually(partial(journal_has, cluster_installation, number), DEADLINE, "the event is written")
         await eventually(partial(barrier_waits, cluster), DEADLINE, "the barrier waits")
     kill(worker, signal.SIGSTOP)
     cluster.destroy(lost)
-    await cluster.join(*cluster.standbys)
+    await cluster.reconnect(*cluster.standbys)
     await cluster.promote_furthest()
     kill(worker, signal.SIGCONT)
-    replies = await asyncio.gather(*asked)
-    assert await events_are(on_three, 0)
+    replies = await asyncio.gather(*requests)
+    assert await journal_has(cluster_installation, 0)
     assert [reply.status for reply in replies] == [503, 503]
 
 
@@ -160,5 +160,5 @@ async def barrier_waits(cluster: Cluster) -> bool:
     return bool(await cluster.fetch(cluster.primary, waiting))
 
 
-async def events_are(installation: Installation, count: int) -> bool:
+async def journal_has(installation: Installation, count: int) -> bool:
     return bool(await installation.value("select count(*) = $1 from journal", count))

@@ -11,8 +11,8 @@ import pytest
 
 from tests.support.cluster import Cluster
 from tests.support.installation import Installation, Service, api, eventually
-from tests.support.producer import ask, numbered, until_accepted
-from tests.system.conftest import QUORUM, ended
+from tests.support.producer import numbered_events, post_once, post_until_accepted
+from tests.system.conftest import QUORUM, managed
 
 DEADLINE = 60.0
 
@@ -28,8 +28,8 @@ def gateway(
         return await session_cluster.create_database()
 
     name = asyncio.run(database())
-    made = Installation(tmp_path_factory.mktemp("promise"), session_cluster.dsn(name), QUORUM)
-    for installation in ended(made, request):
+    unmanaged = Installation(tmp_path_factory.mktemp("promise"), session_cluster.dsn(name), QUORUM)
+    for installation in managed(unmanaged, request):
         yield installation.gateway(journal_timeout_ms="30000")
 
 
@@ -43,7 +43,7 @@ class Weakening:
     name: str
     do: Change
     undo: Change
-    named: str
+    mentioned: str
 
 
 WEAKENINGS = (
@@ -75,48 +75,50 @@ WEAKENINGS = (
 
 
 @pytest.mark.parametrize("weakening", WEAKENINGS, ids=lambda weakening: weakening.name.replace(" ", "-"))
-async def test_a_weaker_promise_is_noticed_before_the_next_202_and_forgiven_when_it_is_mended(
+async def test_weakened_replication_rejects_events_until_restored(
     cluster: Cluster, gateway: Service, weakening: Weakening, request: pytest.FixtureRequest
 ) -> None:
-    first, second = numbered(2, prefix=weakening.name.replace(" ", "-"))
-    await until_accepted(gateway.url, first, DEADLINE)
+    first, second = numbered_events(2, prefix=weakening.name.replace(" ", "-"))
+    await post_until_accepted(gateway.url, first, DEADLINE)
     await weakening.do(cluster)
 
-    refused = await ask(gateway.url, second, DEADLINE)
-    assert (refused.status, refused.json()["code"]) == (503, "journal_quorum")
-    await eventually(partial(says, gateway, weakening.named), DEADLINE, "/readyz reports the reason")
+    rejected = await post_once(gateway.url, second, DEADLINE)
+    assert (rejected.status, rejected.json()["code"]) == (503, "journal_quorum")
+    await eventually(
+        partial(journal_check_mentions, gateway, weakening.mentioned), DEADLINE, "/readyz reports the reason"
+    )
 
     await weakening.undo(cluster)
-    await until_accepted(gateway.url, second, DEADLINE)
+    await post_until_accepted(gateway.url, second, DEADLINE)
     await eventually(partial(journal_is_ok, gateway), DEADLINE, "the journal check passes again")
 
 
 @pytest.mark.slow
-async def test_renamed_standbys_are_no_quorum(on_three, cluster) -> None:
-    gateway = on_three.gateway()
-    first, second = numbered(2)
-    await until_accepted(gateway.url, first, DEADLINE)
+async def test_renamed_standbys_do_not_count_toward_the_quorum(cluster_installation, cluster) -> None:
+    gateway = cluster_installation.gateway()
+    first, second = numbered_events(2)
+    await post_until_accepted(gateway.url, first, DEADLINE)
     for name in cluster.standbys:
         await cluster.rename_standby(name, f"{name}x")
 
-    refused = await ask(gateway.url, second, DEADLINE)
-    assert (refused.status, refused.json()["code"]) == (503, "journal_quorum")
+    rejected = await post_once(gateway.url, second, DEADLINE)
+    assert (rejected.status, rejected.json()["code"]) == (503, "journal_quorum")
     assert not await journal_is_ok(gateway)
 
-    await cluster.join(*cluster.standbys)
-    await until_accepted(gateway.url, second, DEADLINE)
+    await cluster.reconnect(*cluster.standbys)
+    await post_until_accepted(gateway.url, second, DEADLINE)
     await eventually(partial(journal_is_ok, gateway), DEADLINE, "the journal check passes again")
 
 
 async def journal_check(gateway):
     with api(gateway) as client:
-        answer = await asyncio.to_thread(client.get, "/readyz")
-    return answer.json()["checks"]["journal"]
+        response = await asyncio.to_thread(client.get, "/readyz")
+    return response.json()["checks"]["journal"]
 
 
 async def journal_is_ok(gateway):
     return await journal_check(gateway) == "ok"
 
 
-async def says(gateway, value):
+async def journal_check_mentions(gateway, value):
     return value in await journal_check(gateway)

@@ -21,10 +21,10 @@ from tests.support.github_payloads import Payload
 from tests.support.installation import add_endpoint, api
 from tests.support.producer import Event, Producer
 from tests.support.receiver import Receiver
-from tests.system.conftest import Running
+from tests.system.conftest import SharedRelay
 
 DELIVERED_SECONDS = 180.0
-FRESH_SECONDS = 300
+TOLERANCE_SECONDS = 300
 
 Verify = Callable[[bytes, Mapping[str, str], str], None]
 """Raises if the body and headers are not signed with the secret."""
@@ -32,77 +32,77 @@ Verify = Callable[[bytes, Mapping[str, str], str], None]
 SIGNATURE_HEADERS = {"relay-signature", "webhook-signature", "stripe-signature", "x-hub-signature-256"}
 
 
-def by_relays_own_scheme(body: bytes, headers: Mapping[str, str], secret: str) -> None:
+def verify_relay(body: bytes, headers: Mapping[str, str], secret: str) -> None:
     signed = headers["relay-timestamp"].encode() + b"." + body
-    code = hmac.new(secret.encode(), signed, hashlib.sha256).hexdigest()
-    assert headers["relay-signature"] == f"v1={code}"
+    digest = hmac.new(secret.encode(), signed, hashlib.sha256).hexdigest()
+    assert headers["relay-signature"] == f"v1={digest}"
 
 
-def by_standardwebhooks_and_svix(body: bytes, headers: Mapping[str, str], secret: str) -> None:
+def verify_standard(body: bytes, headers: Mapping[str, str], secret: str) -> None:
     standardwebhooks.Webhook(secret).verify(body, dict(headers))
     svix.webhooks.Webhook(secret).verify(body, dict(headers))
 
 
-def by_stripe(body: bytes, headers: Mapping[str, str], secret: str) -> None:
-    stripe.WebhookSignature.verify_header(body.decode(), headers["stripe-signature"], secret, FRESH_SECONDS)
+def verify_stripe(body: bytes, headers: Mapping[str, str], secret: str) -> None:
+    stripe.WebhookSignature.verify_header(body.decode(), headers["stripe-signature"], secret, TOLERANCE_SECONDS)
 
 
-def by_githubs_scheme(body: bytes, headers: Mapping[str, str], secret: str) -> None:
-    code = hmac.new(secret.encode(), body, hashlib.sha256).hexdigest()
-    assert headers["x-hub-signature-256"] == f"sha256={code}"
+def verify_github(body: bytes, headers: Mapping[str, str], secret: str) -> None:
+    digest = hmac.new(secret.encode(), body, hashlib.sha256).hexdigest()
+    assert headers["x-hub-signature-256"] == f"sha256={digest}"
     assert headers["x-github-event"] == headers["relay-event-type"]
     assert UUID(headers["x-github-delivery"]) == UUID(headers["relay-delivery-id"])
 
 
-def by_nothing(body: bytes, headers: Mapping[str, str], secret: str) -> None:
+def verify_unsigned(body: bytes, headers: Mapping[str, str], secret: str) -> None:
     assert not SIGNATURE_HEADERS & set(headers)
 
 
 PROFILES: Mapping[str, Verify] = {
-    "relay": by_relays_own_scheme,
-    "standard": by_standardwebhooks_and_svix,
-    "stripe": by_stripe,
-    "github": by_githubs_scheme,
-    "none": by_nothing,
+    "relay": verify_relay,
+    "standard": verify_standard,
+    "stripe": verify_stripe,
+    "github": verify_github,
+    "none": verify_unsigned,
 }
 
 
-def schemas_of(payloads: Sequence[Payload]) -> dict[str, dict[str, Any]]:
+def infer_schemas(payloads: Sequence[Payload]) -> dict[str, dict[str, Any]]:
     """Infer a strict schema for each event type from the fields and types in its payloads."""
     bodies: dict[str, list[Any]] = {}
     for payload in payloads:
         bodies.setdefault(payload.event, []).append(json.loads(payload.body))
-    return {event_type: shape_of(values) for event_type, values in bodies.items()}
+    return {event_type: infer_schema(values) for event_type, values in bodies.items()}
 
 
-def shape_of(values: Sequence[Any]) -> dict[str, Any]:
+def infer_schema(values: Sequence[Any]) -> dict[str, Any]:
     objects = [value for value in values if isinstance(value, dict)]
-    shape: dict[str, Any] = {"type": sorted({KINDS[type(value)] for value in values})}
+    shape: dict[str, Any] = {"type": sorted({JSON_TYPES[type(value)] for value in values})}
     if objects:
         names = sorted({name for each in objects for name in each})
         shape["required"] = [name for name in names if all(name in each for each in objects)]
-        shape["properties"] = {name: shape_of([each[name] for each in objects if name in each]) for name in names}
+        shape["properties"] = {name: infer_schema([each[name] for each in objects if name in each]) for name in names}
         shape["additionalProperties"] = False
     items = [item for value in values if isinstance(value, list) for item in value]
     if items:
-        shape["items"] = shape_of(items)
+        shape["items"] = infer_schema(items)
     return shape
 
 
-KINDS = {dict: "object", list: "array", str: "string", int: "number", float: "number", bool: "boolean"}
-KINDS[type(None)] = "null"
+JSON_TYPES = {dict: "object", list: "array", str: "string", int: "number", float: "number", bool: "boolean"}
+JSON_TYPES[type(None)] = "null"
 
 
 @pytest.mark.parametrize("with_schemas", [False, True], ids=["without_schemas", "with_schemas"])
-async def test_real_payloads_reach_an_endpoint_of_each_profile_byte_for_byte_and_verify(
-    running: Running, receiver: Receiver, payloads: list[Payload], with_schemas: bool
+async def test_github_payloads_arrive_unchanged_and_verify_in_every_profile(
+    running: SharedRelay, receiver: Receiver, payloads: list[Payload], with_schemas: bool
 ) -> None:
     # Schemas and idempotency keys outlive the test, so each variant has its own event types and keys.
     prefix = f"github.{'checked' if with_schemas else 'unchecked'}{len(payloads)}"
     gateway = running.gateway
     if with_schemas:
         with api(gateway) as client:
-            for event_type, schema in schemas_of(payloads).items():
+            for event_type, schema in infer_schemas(payloads).items():
                 client.put(f"/v1/schemas/{prefix}.{event_type}/v1", json=schema).raise_for_status()
     secrets = {
         profile: add_endpoint(gateway, receiver.url(f"/ok/{profile}"), name=profile, signature=profile)["secret"]
@@ -115,8 +115,8 @@ async def test_real_payloads_reach_an_endpoint_of_each_profile_byte_for_byte_and
 
     producer = Producer([gateway.url])
     await producer.post(sent.values(), DELIVERED_SECONDS)
-    await receiver.arrive(len(sent) * len(PROFILES), DELIVERED_SECONDS)
-    await running.all_closed(len(sent), DELIVERED_SECONDS)
+    await receiver.wait_for_async(len(sent) * len(PROFILES), DELIVERED_SECONDS)
+    await running.wait_until_delivered(len(sent), DELIVERED_SECONDS)
 
     for profile, verify in PROFILES.items():
         arrivals = receiver.received(f"/ok/{profile}")

@@ -3,36 +3,36 @@
 from __future__ import annotations
 
 from tests.support.installation import add_endpoint, eventually
-from tests.support.producer import Producer, numbered
+from tests.support.producer import Producer, numbered_events
 from tests.support.receiver import Receiver
-from tests.system.conftest import Running
+from tests.system.conftest import SharedRelay
 
 DEADLINE = 60.0
 
 
-async def test_the_settings_rule_for_endpoints_without_a_rule_of_their_own(
-    undispatched: Running, receiver: Receiver
+async def test_retry_settings_apply_unless_the_endpoint_overrides_them(
+    gateways_only: SharedRelay, receiver: Receiver
 ) -> None:
-    gateway = undispatched.gateway
-    undispatched.installation.dispatcher(
+    gateway = gateways_only.gateway
+    gateways_only.installation.dispatcher(
         retry_max_attempts="3", retry_base_secs="0.4", retry_max_secs="0.8", retry_window_secs="600", retry_jitter="0"
     )
     add_endpoint(gateway, receiver.url("/always500/plain"), name="plain")
     add_endpoint(gateway, receiver.url("/always500/own"), name="own", retry={"max_attempts": 2})
-    await Producer([gateway.url]).post(numbered(1, prefix="retried"), DEADLINE)
+    await Producer([gateway.url]).post(numbered_events(1, prefix="retried"), DEADLINE)
 
     async def both_dead() -> bool:
-        return bool(await undispatched.value("select count(*) = 2 from deliveries where status = 'dead'"))
+        return bool(await gateways_only.value("select count(*) = 2 from deliveries where status = 'dead'"))
 
     await eventually(both_dead, DEADLINE, "both deliveries have exhausted their attempts")
-    tried = await undispatched.fetch(
+    attempts = await gateways_only.fetch(
         "select e.name, a.at from delivery_attempts a join deliveries d on d.id = a.delivery_id"
         " join endpoints e on e.id = d.endpoint_id order by a.at"
     )
-    plain = [row["at"] for row in tried if row["name"] == "plain"]
-    own = [row["at"] for row in tried if row["name"] == "own"]
+    plain = [row["at"] for row in attempts if row["name"] == "plain"]
+    own = [row["at"] for row in attempts if row["name"] == "own"]
     assert (len(plain), len(own)) == (3, 2)
     for gap, planned in ((plain[1] - plain[0], 0.4), (plain[2] - plain[1], 0.8), (own[1] - own[0], 0.4)):
         assert gap.total_seconds() >= planned
-    reasons = await undispatched.fetch("select distinct dead_reason::text from deliveries")
+    reasons = await gateways_only.fetch("select distinct dead_reason::text from deliveries")
     assert [row["dead_reason"] for row in reasons] == ["exhausted"]

@@ -10,54 +10,50 @@ import asyncpg
 import httpx
 import pytest
 
-from tests.support.installation import TRUSTING_NOBODY, UNLIMITED, Installation, eventually, kill
+from tests.support.installation import NO_CA_CONTEXT, UNLIMITED, Installation, eventually, kill
 from tests.support.producer import Event, Producer
 from tests.support.receiver import Receiver
-from tests.support.wire import Wire, request
-from tests.system.conftest import Running
+from tests.support.wire import RawConnection, request
+from tests.system.conftest import SharedRelay
 
 ROUNDS = 20
 DELIVERED_SECONDS = 60.0
 RECOVERED_SECONDS = 60.0
 
 
-async def test_an_endpoint_created_a_moment_before_a_post_is_always_routed_to_under_load(
-    undispatched: Running, receiver: Receiver
-) -> None:
-    gateways = undispatched.gateways
+async def test_new_endpoint_is_routed_to_immediately_under_load(gateways_only: SharedRelay, receiver: Receiver) -> None:
+    gateways = gateways_only.gateways
     load = Producer([gateway.url for gateway in gateways], connections=4)
     loading = asyncio.create_task(
         load.post((Event(f"load-{number}", b"{}") for number in count()), 10 * DELIVERED_SECONDS)
     )
-    await load.has_accepted(20, DELIVERED_SECONDS)
+    await load.wait_for_accepted(20, DELIVERED_SECONDS)
     clients = [
-        httpx.AsyncClient(base_url=gateway.url, verify=TRUSTING_NOBODY, trust_env=False, timeout=30.0)
+        httpx.AsyncClient(base_url=gateway.url, verify=NO_CA_CONTEXT, trust_env=False, timeout=30.0)
         for gateway in gateways
     ]
-    wires = [await Wire.connect(gateway.url) for gateway in gateways]
+    connections = [await RawConnection.connect(gateway.url) for gateway in gateways]
     try:
         for number in range(ROUNDS):
-            there, elsewhere = number % 2, (number + number // 2) % 2
+            create_at, post_at = number % 2, (number + number // 2) % 2
             fields = {"url": receiver.url("/ok/fresh"), "event_types": [f"fresh.n{number}"], **UNLIMITED}
-            created = await clients[there].post("/v1/endpoints", json=fields)
+            created = await clients[create_at].post("/v1/endpoints", json=fields)
             assert created.status_code == 201, created.text
-            reply = await wires[elsewhere].ask(Event(f"fresh-{number}", b"{}", f"fresh.n{number}").bytes)
+            reply = await connections[post_at].exchange(Event(f"fresh-{number}", b"{}", f"fresh.n{number}").bytes)
             assert reply.status == 202, reply.body
-            assert [owed["endpoint_id"] for owed in reply.json()["deliveries"]] == [created.json()["id"]]
+            assert [promised["endpoint_id"] for promised in reply.json()["deliveries"]] == [created.json()["id"]]
         assert not loading.done(), "the background load ended early"
     finally:
         loading.cancel()
         await asyncio.wait([loading])
         for client in clients:
             await client.aclose()
-        for wire in wires:
-            await wire.close()
+        for connection in connections:
+            await connection.close()
 
 
 @pytest.mark.slow
-async def test_a_gateway_killed_in_the_middle_of_an_append_leaves_an_event_with_its_whole_fan_out_or_none(
-    installation: Installation, receiver: Receiver
-) -> None:
+async def test_fan_out_is_atomic_when_the_gateway_is_killed(installation: Installation, receiver: Receiver) -> None:
     gateway = installation.gateway()
     installation.dispatcher()
     consumers = 20
@@ -72,8 +68,8 @@ async def test_a_gateway_killed_in_the_middle_of_an_append_leaves_an_event_with_
     holding = holder.transaction()
     await holding.start()
     await holder.execute("select from journal_heads for update")
-    wire = await Wire.connect(gateway.url)
-    await wire.write(post)
+    connection = await RawConnection.connect(gateway.url)
+    await connection.write(post)
 
     async def append_waits() -> bool:
         waiting = (
@@ -85,26 +81,26 @@ async def test_a_gateway_killed_in_the_middle_of_an_append_leaves_an_event_with_
     await eventually(append_waits, RECOVERED_SECONDS, "the append is blocked on the journal head")
     killed = gateway.worker()
     kill(killed, signal.SIGKILL)
-    await wire.closed()
-    await wire.close()
+    await connection.wait_closed()
+    await connection.close()
     await holding.rollback()
     await holder.close()
 
     producer = Producer([gateway.url], connections=1)
     await producer.post([Event("cut", b'{"cut": true}')], RECOVERED_SECONDS)
     assert gateway.worker() != killed
-    owed = producer.accepted["cut"].json()["deliveries"]
-    assert len(owed) == consumers
-    await installation.all_closed(1, DELIVERED_SECONDS)
+    promised = producer.accepted["cut"].json()["deliveries"]
+    assert len(promised) == consumers
+    await installation.wait_until_delivered(1, DELIVERED_SECONDS)
     assert await installation.value("select count(*) from journal") == 1
-    assert {str(row[0]) for row in await installation.fetch("select id from deliveries")} == {d["id"] for d in owed}
-    assert {arrival.delivery_id for arrival in receiver.received()} == {d["id"] for d in owed}
+    assert {str(row[0]) for row in await installation.fetch("select id from deliveries")} == {d["id"] for d in promised}
+    assert {arrival.delivery_id for arrival in receiver.received()} == {d["id"] for d in promised}
 
 
-async def test_an_event_that_nobody_subscribed_to_is_accepted_and_says_so(running: Running) -> None:
+async def test_event_without_subscribers_is_accepted_as_no_route(running: SharedRelay) -> None:
     gateway = running.gateway
-    async with await Wire.connect(gateway.url) as wire:
-        reply = await wire.ask(Event("lonely", b"{}").bytes)
+    async with await RawConnection.connect(gateway.url) as connection:
+        reply = await connection.exchange(Event("lonely", b"{}").bytes)
         assert (reply.status, reply.json()["deliveries"]) == (202, [])
-        receipt = await wire.ask(request("GET", f"/v1/receipts/{reply.json()['receipt_id']}"))
+        receipt = await connection.exchange(request("GET", f"/v1/receipts/{reply.json()['receipt_id']}"))
     assert receipt.json()["reason"] == "no_route"

@@ -25,14 +25,14 @@ run = Run.begin()
 """
 WITH_A_PROCESS = f"""{BEGIN}
 subprocess.Popen(["sleep", "600"])
-print(run.folder, flush=True)
+print(run.directory, flush=True)
 sys.stdin.read()
-print(*run.end(within=0), sep=chr(10))
+print(*run.end(timeout=0), sep=chr(10))
 """
 WITH_A_DISK = f"""{BEGIN}
 from tests.support.small_disk import mount
-(run.folder / "disk").mkdir()
-print(run.folder, mount(run.folder / "disk") or "", flush=True)
+(run.directory / "disk").mkdir()
+print(run.directory, mount(run.directory / "disk") or "", flush=True)
 sys.stdin.read()
 """
 ONCE = """
@@ -48,12 +48,12 @@ assert once("thing", make) == {"the": "thing"}
 
 
 @contextmanager
-def begun(folder: Path, code: str, *words: str) -> Iterator[subprocess.Popen[str]]:
+def run_script(directory: Path, code: str, *args: str) -> Iterator[subprocess.Popen[str]]:
     """Run Python code in a process whose temporary files fall back to this directory."""
     process = subprocess.Popen(
-        [sys.executable, "-c", code, *words],
+        [sys.executable, "-c", code, *args],
         cwd=ROOT,
-        env={"TMPDIR": str(folder), "PYTHONPATH": str(ROOT)},
+        env={"TMPDIR": str(directory), "PYTHONPATH": str(ROOT)},
         stdin=subprocess.PIPE,
         stdout=subprocess.PIPE,
         text=True,
@@ -65,76 +65,76 @@ def begun(folder: Path, code: str, *words: str) -> Iterator[subprocess.Popen[str
             process.kill()
 
 
-def folder_of(process: subprocess.Popen[str]) -> Path:
+def read_run_directory(process: subprocess.Popen[str]) -> Path:
     """Return the directory that the run printed on startup."""
     assert process.stdout is not None
     return Path(process.stdout.readline().strip())
 
 
 @pytest.mark.slow
-def test_what_a_killed_run_left_is_ended_by_the_next(tmp_path: Path) -> None:
-    with begun(tmp_path, WITH_A_PROCESS) as killed:
-        folder = folder_of(killed)
+def test_next_run_cleans_up_after_a_killed_run(tmp_path: Path) -> None:
+    with run_script(tmp_path, WITH_A_PROCESS) as killed:
+        directory = read_run_directory(killed)
         (sleeper,) = children(killed.pid)
         killed.kill()
         killed.wait(DEADLINE)
         assert Path(f"/proc/{sleeper}").exists()
-        with begun(tmp_path, f"{BEGIN}run.end()") as following:
+        with run_script(tmp_path, f"{BEGIN}run.end()") as following:
             assert following.wait(DEADLINE) == 0
-    assert not folder.exists()
+    assert not directory.exists()
     assert b"sleep" not in command_line(sleeper)
 
 
 @pytest.mark.slow
-def test_a_disk_that_a_killed_run_had_mounted_is_taken_off_by_the_next(tmp_path: Path) -> None:
-    with begun(tmp_path, WITH_A_DISK) as killed:
+def test_next_run_unmounts_the_disk_of_a_killed_run(tmp_path: Path) -> None:
+    with run_script(tmp_path, WITH_A_DISK) as killed:
         assert killed.stdout is not None
-        place, _, why_not = killed.stdout.readline().strip().partition(" ")
+        path, _, skip_reason = killed.stdout.readline().strip().partition(" ")
         killed.kill()
         killed.wait(DEADLINE)
-        with begun(tmp_path, f"{BEGIN}run.end()") as following:
+        with run_script(tmp_path, f"{BEGIN}run.end()") as following:
             assert following.wait(DEADLINE) == 0
-    assert not Path(place).exists()
-    if why_not:
-        pytest.skip(why_not)
+    assert not Path(path).exists()
+    if skip_reason:
+        pytest.skip(skip_reason)
 
 
 @pytest.mark.slow
-def test_a_run_that_goes_on_is_left_alone_by_others(tmp_path: Path) -> None:
-    with begun(tmp_path, WITH_A_PROCESS) as going_on:
-        folder = folder_of(going_on)
-        with begun(tmp_path, f"{BEGIN}run.end()") as other:
+def test_live_run_is_not_cleaned_up(tmp_path: Path) -> None:
+    with run_script(tmp_path, WITH_A_PROCESS) as live:
+        directory = read_run_directory(live)
+        with run_script(tmp_path, f"{BEGIN}run.end()") as other:
             assert other.wait(DEADLINE) == 0
         with pytest.raises(ServerInUse):
-            Run(folder)
-        assert len(children(going_on.pid)) == 1
+            Run(directory)
+        assert len(children(live.pid)) == 1
 
 
 @pytest.mark.slow
-def test_a_run_tells_what_it_left_and_ends_it(tmp_path: Path) -> None:
-    with begun(tmp_path, WITH_A_PROCESS) as run:
-        folder = folder_of(run)
-        (folder / "forgotten").touch()
+def test_run_reports_and_removes_its_leftovers(tmp_path: Path) -> None:
+    with run_script(tmp_path, WITH_A_PROCESS) as run:
+        directory = read_run_directory(run)
+        (directory / "forgotten").touch()
         (sleeper,) = children(run.pid)
-        told, _ = run.communicate("", DEADLINE)
-    assert told.splitlines() == [f"process {sleeper}: sleep 600", f"{folder}/forgotten"]
-    assert not folder.exists()
+        output, _ = run.communicate("", DEADLINE)
+    assert output.splitlines() == [f"process {sleeper}: sleep 600", f"{directory}/forgotten"]
+    assert not directory.exists()
 
 
 @pytest.mark.slow
-def test_what_workers_share_is_made_once(tmp_path: Path) -> None:
-    made = tmp_path / "made"
+def test_shared_value_is_computed_once(tmp_path: Path) -> None:
+    marker = tmp_path / "made"
 
     def run(_: int) -> int:
-        with begun(tmp_path, ONCE, str(made)) as worker:
+        with run_script(tmp_path, ONCE, str(marker)) as worker:
             return worker.wait(DEADLINE)
 
     with ThreadPoolExecutor(3) as pool:
         assert list(pool.map(run, range(3))) == [0] * 3
-    assert made.read_text() == "made\n"
+    assert marker.read_text() == "made\n"
 
 
-def test_no_port_is_given_twice_although_nobody_listens_on_it_yet() -> None:
+def test_free_port_does_not_repeat_unused_ports() -> None:
     """`relay up` needs three ports at once. Among 400 random ports, some would collide."""
     ports = [free_port() for _ in range(400)]
     assert len(set(ports)) == len(ports)

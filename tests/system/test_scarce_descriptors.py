@@ -15,11 +15,11 @@ from tests.support.receiver import Receiver
 
 pytestmark = pytest.mark.slow
 
-WITHIN = 60.0
+DEADLINE = 60.0
 ENDPOINTS = 20
 
-OWED = "select attempts, status::text from deliveries"
-LANES = "select distinct breaker::text, failures from endpoint_state"
+DELIVERY_STATES = "select attempts, status::text from deliveries"
+BREAKER_STATES = "select distinct breaker::text, failures from endpoint_state"
 
 
 @contextmanager
@@ -34,8 +34,8 @@ def no_descriptor_left(pid: int) -> Iterator[None]:
         resource.prlimit(pid, resource.RLIMIT_NOFILE, (soft, hard))
 
 
-@pytest.mark.usefixtures("patient")
-async def test_without_descriptors_nothing_is_charged_and_all_is_delivered_once_there_are_some(
+@pytest.mark.usefixtures("long_timeouts")
+async def test_descriptor_exhaustion_costs_no_attempts(
     installation: Installation,
 ) -> None:
     with Receiver() as receiver:
@@ -47,20 +47,20 @@ async def test_without_descriptors_nothing_is_charged_and_all_is_delivered_once_
         with no_descriptor_left(dispatcher.worker()):
             assert post(gateway, b"{}", relay_event_type="scarce.sent").status_code == 202
 
-            async def told() -> bool:
+            async def is_logged() -> bool:
                 return '"sends_failed_here"' in dispatcher.log.read_text()
 
-            await eventually(told, WITHIN, "the dispatcher logs the local failure")
+            await eventually(is_logged, DEADLINE, "the dispatcher logs the local failure")
 
-            async def back() -> bool:
-                return {tuple(row) for row in await installation.fetch(OWED)} == {(0, "pending")}
+            async def are_released() -> bool:
+                return {tuple(row) for row in await installation.fetch(DELIVERY_STATES)} == {(0, "pending")}
 
-            await eventually(back, WITHIN, "all deliveries are released without an attempt")
+            await eventually(are_released, DEADLINE, "all deliveries are released without an attempt")
             assert receiver.received() == []
 
-        await installation.all_closed(1, WITHIN)
-        assert {tuple(row) for row in await installation.fetch(OWED)} == {(1, "delivered")}
-        assert [tuple(row) for row in await installation.fetch(LANES)] == [("closed", 0)]
+        await installation.wait_until_delivered(1, DEADLINE)
+        assert {tuple(row) for row in await installation.fetch(DELIVERY_STATES)} == {(1, "delivered")}
+        assert [tuple(row) for row in await installation.fetch(BREAKER_STATES)] == [("closed", 0)]
         failed = "select count(*) from delivery_attempts where outcome_class not in ('success', 'deferred')"
         assert await installation.value(failed) == 0
         assert len(receiver.received()) == ENDPOINTS

@@ -31,9 +31,9 @@ from tests.support.installation import (
 )
 from tests.support.receiver import Receiver
 from tests.support.scripted_server import Peer, ScriptedServer
-from tests.system.conftest import PATIENT
+from tests.system.conftest import LONG_TIMEOUTS
 
-WITHIN = 60.0
+DEADLINE = 60.0
 
 SIGNING = "whsec_c2lnbmluZy1zZWNyZXQtb2YtdGhlLXRlc3RzLTEyMzQ1Ng=="
 BOT_TOKEN = "1234567890:AAfakeFAKEfakeFAKEfakeFAKEfakeFAKE12"
@@ -41,14 +41,14 @@ WEBHOOK_TOKEN = "discordDISCORDdiscordDISCORDdiscordDISCORDdiscordDISCORDdiscord
 BEARER = "bearer-of-the-header"
 URL_TOKEN = "token-of-the-url"
 USERINFO = "password-before-the-at"
-KEPT = {"Authorization": f"Bearer {BEARER}", "X-Api-Key": f"{BEARER}-too"}
+SECRET_HEADERS = {"Authorization": f"Bearer {BEARER}", "X-Api-Key": f"{BEARER}-too"}
 
 
 def echo(peer: Peer) -> None:
     """Respond with an error page that contains the request."""
     while (received := peer.read_request()) is not None:
-        told = "\n".join([received.line, *(f"{name}: {value}" for name, value in received.headers)])
-        peer.answer(500, told.encode())
+        request_text = "\n".join([received.line, *(f"{name}: {value}" for name, value in received.headers)])
+        peer.respond(500, request_text.encode())
 
 
 def not_tls(peer: Peer) -> None:
@@ -56,32 +56,32 @@ def not_tls(peer: Peer) -> None:
     peer.send(b"HTTP/1.1 400 Bad Request\r\n\r\n")
 
 
-class Reader:
+class RecordingClient:
     """An API client that records every response, except for a new secret in the response that issues it."""
 
     def __init__(self, client: httpx.Client) -> None:
-        self.answers: list[str] = []
+        self.responses: list[str] = []
         self.shown_once: list[str] = []
         self.client = client
 
     def call(self, method: str, path: str, body: Any = None, expect: int = 200) -> Any:
-        answer = self.client.request(method, path, json=body)
-        assert answer.status_code == expect, answer.text
-        text = answer.text
-        if expect in (200, 201) and method == "POST" and isinstance(secret := answer.json().get("secret"), str):
+        response = self.client.request(method, path, json=body)
+        assert response.status_code == expect, response.text
+        text = response.text
+        if expect in (200, 201) and method == "POST" and isinstance(secret := response.json().get("secret"), str):
             self.shown_once.append(secret)
             text = text.replace(secret, "")
-        self.answers.append(f"{method} {path}: {answer.headers} {text}")
-        return answer.json() if "json" in answer.headers.get("content-type", "") else answer.text
+        self.responses.append(f"{method} {path}: {response.headers} {text}")
+        return response.json() if "json" in response.headers.get("content-type", "") else response.text
 
     def pages(self, path: str) -> list[Any]:
         return list(self.call("GET", path)["data"])
 
 
 @contextmanager
-def reading(gateway: Service) -> Iterator[Reader]:
+def recording_client(gateway: Service) -> Iterator[RecordingClient]:
     with api(gateway) as client:
-        yield Reader(client)
+        yield RecordingClient(client)
 
 
 @pytest.fixture
@@ -96,10 +96,10 @@ def echoing() -> Iterator[ScriptedServer]:
         yield running
 
 
-async def test_no_secret_is_in_anything_that_can_be_read(
+async def test_no_secret_appears_in_any_output(
     installation: Installation, receiver: Receiver, echoing: ScriptedServer, collector: Collector
 ) -> None:
-    installation.environment |= PATIENT | {
+    installation.environment |= LONG_TIMEOUTS | {
         "RELAY_OTLP_ENDPOINT": collector.url,
         "RELAY_LOG_LEVEL": "debug",
         "RELAY_RETRY_MAX_ATTEMPTS": "2",
@@ -109,39 +109,39 @@ async def test_no_secret_is_in_anything_that_can_be_read(
     }
     gateway = installation.gateway()
     dispatcher = installation.dispatcher()
-    with reading(gateway) as reader, ScriptedServer(not_tls) as plain:
-        endpoints = [make(reader, url) for url in urls(receiver, echoing, plain)]
-        endpoints += make_chats(reader)
-        forbidden = make(reader, receiver.url(f"/ok?token={URL_TOKEN}"))
+    with recording_client(gateway) as recorder, ScriptedServer(not_tls) as plain:
+        endpoints = [create_endpoint(recorder, url) for url in urls(receiver, echoing, plain)]
+        endpoints += create_chats(recorder)
+        forbidden = create_endpoint(recorder, receiver.url(f"/ok?token={URL_TOKEN}"))
         await installation.fetch(
             "update endpoints set url = $2 where id = $1::uuid",
             forbidden["id"].removeprefix("ep_"),
             # The unspecified address means this machine. It is forbidden even where private endpoints are allowed.
             f"http://0.0.0.0:{receiver.port}/ok?token={URL_TOKEN}",
         )
-        provoke(reader, endpoints[0])
-        reader.call("POST", f"/v1/endpoints/{endpoints[0]['id']}/rotate-secret")
+        send_invalid_requests(recorder, endpoints[0])
+        recorder.call("POST", f"/v1/endpoints/{endpoints[0]['id']}/rotate-secret")
 
         receipt = post(gateway, b"{}", relay_event_type="secret.used").json()
         await settled(installation, len(endpoints) + 1)
-        read_everything(reader, receipt, [*endpoints, forbidden])
+        read_everything(recorder, receipt, [*endpoints, forbidden])
     installation.environment["RELAY_URL"] = gateway.url
-    printed = [installation.run(*words) for words in [*COMMANDS, ("deliveries", endpoints[0]["name"])]]
+    printed = [installation.run(*terms) for terms in [*COMMANDS, ("deliveries", endpoints[0]["name"])]]
     assert [done.stderr for done in printed if done.returncode] == []
-    numbers = f"{metrics(gateway)} {metrics(dispatcher)}"
+    metrics_text = f"{metrics(gateway)} {metrics(dispatcher)}"
     assert gateway.stop() == dispatcher.stop() == 0
 
     everything = {
         "logs": "".join(service.log.read_text() + json.dumps(service.started) for service in installation.services),
-        "answers": without_configured_urls("\n".join(reader.answers)),
+        "answers": without_configured_urls("\n".join(recorder.responses)),
         "commands": without_configured_urls("\n".join(done.stdout + done.stderr for done in printed)),
-        "metrics": numbers,
+        "metrics": metrics_text,
         "spans": b"".join(collector.bodies).decode(errors="replace"),
         "rows": await rows(installation),
     }
-    found = {where: secrets_in(text, installation, reader) for where, text in everything.items()}
+    found = {where: secrets_in(text, installation, recorder) for where, text in everything.items()}
     assert found == {where: [] for where in everything}
-    missed = {where: [each for each in words if each not in everything[where]] for where, words in EVIDENCE.items()}
+    missed = {where: [each for each in terms if each not in everything[where]] for where, terms in EVIDENCE.items()}
     assert missed == {where: [] for where in EVIDENCE}
 
 
@@ -191,27 +191,27 @@ def urls(receiver: Receiver, echoing: ScriptedServer, plain: ScriptedServer) -> 
     ]
 
 
-def make(reader: Reader, url: str) -> dict[str, Any]:
+def create_endpoint(recorder: RecordingClient, url: str) -> dict[str, Any]:
     fields = {
         "url": url,
         "secret": SIGNING,
-        "headers": KEPT,
+        "headers": SECRET_HEADERS,
         "event_types": ["secret.used"],
     }
     if "/hang" in url:
         fields["timeout_seconds"] = 0.3
-    return dict(reader.call("POST", "/v1/endpoints", fields | UNLIMITED, expect=201))
+    return dict(recorder.call("POST", "/v1/endpoints", fields | UNLIMITED, expect=201))
 
 
-def make_chats(reader: Reader) -> list[dict[str, Any]]:
+def create_chats(recorder: RecordingClient) -> list[dict[str, Any]]:
     chats = {"telegram://-1001234567890": BOT_TOKEN, "discord://123456789012345678": WEBHOOK_TOKEN}
-    wanted = {"event_types": ["secret.used"], "retry": {"max_attempts": 2}}
+    fields = {"event_types": ["secret.used"], "retry": {"max_attempts": 2}}
     return [
         dict(
-            reader.call(
+            recorder.call(
                 "POST",
                 "/v1/endpoints",
-                {"url": url, "transport": url.partition(":")[0], "secret": token, **wanted},
+                {"url": url, "transport": url.partition(":")[0], "secret": token, **fields},
                 expect=201,
             )
         )
@@ -219,10 +219,10 @@ def make_chats(reader: Reader) -> list[dict[str, Any]]:
     ]
 
 
-def provoke(reader: Reader, endpoint: dict[str, Any]) -> None:
+def send_invalid_requests(recorder: RecordingClient, endpoint: dict[str, Any]) -> None:
     """Send invalid requests that contain secrets."""
     url = endpoint["url"]
-    refused: list[dict[str, Any]] = [
+    invalid: list[dict[str, Any]] = [
         {"url": f"http://user:{USERINFO}@localhost/"},
         {"url": f"http://localhost/#{URL_TOKEN}"},
         {"url": url, "secret": "\x7f" + SIGNING},
@@ -234,10 +234,10 @@ def provoke(reader: Reader, endpoint: dict[str, Any]) -> None:
         {"url": url, "headers": BEARER},
         {"url": "telegram://-1", "transport": "telegram", "secret": f"/{BOT_TOKEN}"},
     ]
-    for body in refused:
-        reader.call("POST", "/v1/endpoints", body, expect=422)
-    reader.call("PATCH", f"/v1/endpoints/{endpoint['id']}", refused[0], expect=422)
-    reader.call("PATCH", f"/v1/endpoints/{endpoint['id']}", {"secret": SIGNING}, expect=422)
+    for body in invalid:
+        recorder.call("POST", "/v1/endpoints", body, expect=422)
+    recorder.call("PATCH", f"/v1/endpoints/{endpoint['id']}", invalid[0], expect=422)
+    recorder.call("PATCH", f"/v1/endpoints/{endpoint['id']}", {"secret": SIGNING}, expect=422)
 
 
 async def settled(installation: Installation, deliveries: int) -> None:
@@ -246,30 +246,30 @@ async def settled(installation: Installation, deliveries: int) -> None:
     async def done() -> bool:
         return bool(await installation.value(SETTLED) == deliveries)
 
-    await eventually(done, WITHIN, f"{deliveries} deliveries are delivered or dead")
+    await eventually(done, DEADLINE, f"{deliveries} deliveries are delivered or dead")
 
 
-def read_everything(reader: Reader, receipt: dict[str, Any], endpoints: list[dict[str, Any]]) -> None:
+def read_everything(recorder: RecordingClient, receipt: dict[str, Any], endpoints: list[dict[str, Any]]) -> None:
     for path in ("/healthz", "/readyz", "/openapi.json", "/docs", "/metrics", f"/v1/receipts/{receipt['receipt_id']}"):
-        reader.call("GET", path)
+        recorder.call("GET", path)
     for path in ("/v1/endpoints", "/v1/receipts", "/v1/dead-letters"):
-        reader.pages(path)
+        recorder.pages(path)
     for endpoint in endpoints:
-        reader.call("GET", f"/v1/endpoints/{endpoint['id']}")
-        for delivery in reader.pages(f"/v1/endpoints/{endpoint['id']}/deliveries"):
-            reader.call("GET", f"/v1/deliveries/{delivery['id']}")
-    read_console(reader, receipt, endpoints)
+        recorder.call("GET", f"/v1/endpoints/{endpoint['id']}")
+        for delivery in recorder.pages(f"/v1/endpoints/{endpoint['id']}/deliveries"):
+            recorder.call("GET", f"/v1/deliveries/{delivery['id']}")
+    read_console(recorder, receipt, endpoints)
 
 
-def read_console(reader: Reader, receipt: dict[str, Any], endpoints: list[dict[str, Any]]) -> None:
+def read_console(recorder: RecordingClient, receipt: dict[str, Any], endpoints: list[dict[str, Any]]) -> None:
     """Fetch every console page about these resources, and unescape the HTML."""
     pages = ["", "events", "endpoints", "dead-letters", "tail", "settings/audit", "settings/keys", "settings/sources"]
     pages += [f"receipts/{receipt['receipt_id']}{part}" for part in ("", "/payload", "/redrive", "/discard")]
     for endpoint in endpoints:
         pages += [f"endpoints/{endpoint['id']}{part}" for part in ("", "/edit", "/rotate", "/test", "/remove")]
     for page in pages:
-        reader.call("GET", f"/console/{page}")
-        reader.answers[-1] = unescape(reader.answers[-1])
+        recorder.call("GET", f"/console/{page}")
+        recorder.responses[-1] = unescape(recorder.responses[-1])
 
 
 async def rows(installation: Installation) -> str:
@@ -282,10 +282,10 @@ def without_configured_urls(text: str) -> str:
     return re.sub(rf'("url": ?"[^"]*\?[^"]*){URL_TOKEN}"', r'\1"', text)
 
 
-def secrets_in(text: str, installation: Installation, reader: Reader) -> list[str]:
+def secrets_in(text: str, installation: Installation, recorder: RecordingClient) -> list[str]:
     assert installation.dsn is not None
     secrets = [SIGNING, BEARER, URL_TOKEN, USERINFO, BOT_TOKEN, BOT_TOKEN.partition(":")[2], WEBHOOK_TOKEN]
-    secrets += [*reader.shown_once, installation.environment["RELAY_API_KEY"]]
+    secrets += [*recorder.shown_once, installation.environment["RELAY_API_KEY"]]
     secrets += installation.environment["RELAY_SECRET_KEYS"].split(",")
     secrets += [urlsplit(installation.dsn).password or ""]
     assert all(secrets)

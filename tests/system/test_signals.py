@@ -11,9 +11,9 @@ from tests.support.receiver import Receiver
 
 pytestmark = pytest.mark.slow
 
-SOON = 90.0
+DEADLINE = 90.0
 EVENTS = 3
-KEPT = (
+HISTORY_TABLES = (
     "commit_minutes",
     "acks_counted",
     "open_receipt_days where tenant <> ''",
@@ -27,7 +27,7 @@ def signals(gateway: Service) -> Any:
         return client.get("/v1/signals").raise_for_status().json()
 
 
-async def test_a_gateway_and_a_dispatcher_keep_what_the_signals_are_read_from(
+async def test_gateway_and_dispatcher_record_the_data_for_signals(
     installation: Installation, receiver: Receiver
 ) -> None:
     """One endpoint succeeds, one fails permanently, and one is down. There is also a dead letter from yesterday."""
@@ -42,17 +42,17 @@ async def test_a_gateway_and_a_dispatcher_keep_what_the_signals_are_read_from(
     )
     installation.dispatcher()
 
-    async def told() -> Any:
+    async def reported() -> Any:
         seen = signals(gateway)
         return seen if seen["commit_latency"]["events"] and seen["throughput"]["acked_per_second"] else None
 
-    seen = await eventually(told, SOON, "commits and acks are reported")
+    seen = await eventually(reported, DEADLINE, "commits and acks are reported")
     assert seen["commit_latency"]["events"] == EVENTS
     assert seen["commit_latency"]["p99_seconds"] > 0
     assert [(each["consumer"], each["letters"]) for each in seen["dead_letter_inflow"]["data"]] == [("refuses", EVENTS)]
     assert seen["oldest_open_receipt"]["receipt_id"] is not None
 
-    async def kept() -> bool:
-        return all([await installation.value(f"select count(*) from {each}") for each in KEPT])  # noqa: S608 - the table names are constants
+    async def has_history() -> bool:
+        return all([await installation.value(f"select count(*) from {each}") for each in HISTORY_TABLES])  # noqa: S608 - the table names are constants
 
-    await eventually(kept, SOON, "every history table has rows")
+    await eventually(has_history, DEADLINE, "every history table has rows")

@@ -11,10 +11,10 @@ from opentelemetry.proto.trace.v1.trace_pb2 import Span
 from tests.support.collector import Collector, attributes
 from tests.support.installation import Installation, Service, add_endpoint, api, eventually, free_port, metrics, post
 from tests.support.receiver import Receiver
-from tests.system.conftest import PATIENT, Running, borrowed, shared_installation
+from tests.system.conftest import LONG_TIMEOUTS, SharedRelay, borrowed, shared_installation
 
 TRACE, SPAN = "0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331"
-WITHIN = 60.0
+DEADLINE = 60.0
 KINDS = {
     "server": Span.SPAN_KIND_SERVER,
     "producer": Span.SPAN_KIND_PRODUCER,
@@ -31,7 +31,7 @@ def collector() -> Iterator[Collector]:
 
 @pytest.fixture(scope="module")
 def traced(collector: Collector, request: pytest.FixtureRequest) -> Iterator[Installation]:
-    for installation in shared_installation(request, PATIENT | {"RELAY_OTLP_ENDPOINT": collector.url}):
+    for installation in shared_installation(request, LONG_TIMEOUTS | {"RELAY_OTLP_ENDPOINT": collector.url}):
         installation.gateway()
         installation.dispatcher()
         yield installation
@@ -43,14 +43,14 @@ def services(traced: Installation) -> Iterator[list[Service]]:
         yield traced.services
 
 
-async def spans_of(collector: Collector, trace_id: str, count: int) -> list[Span]:
+async def wait_for_spans(collector: Collector, trace_id: str, count: int) -> list[Span]:
     """Wait for this many spans of one trace, and return all of its spans."""
 
     async def arrived() -> list[Span]:
         found = [span for span in list(collector.spans) if span.trace_id.hex() == trace_id]
         return found if len(found) >= count else []
 
-    return await eventually(arrived, WITHIN, f"{count} spans of trace {trace_id}")
+    return await eventually(arrived, DEADLINE, f"{count} spans of trace {trace_id}")
 
 
 def by_kind(spans: list[Span]) -> dict[str, Span]:
@@ -60,15 +60,15 @@ def by_kind(spans: list[Span]) -> dict[str, Span]:
     return {name: each[0] for name, each in found.items()}
 
 
-async def test_a_senders_trace_goes_through_relay_to_the_receiver(
+async def test_trace_propagates_from_sender_to_receiver(
     services: list[Service], receiver: Receiver, collector: Collector
 ) -> None:
     gateway, dispatcher = services
     add_endpoint(gateway, receiver.url("/ok"), name="ledger")
     receipt = post(gateway, b'{"type": "invoice.paid"}', traceparent=f"00-{TRACE}-{SPAN}-01").json()
-    (arrival,) = await receiver.arrive(1, WITHIN)
+    (arrival,) = await receiver.wait_for_async(1, DEADLINE)
 
-    spans = by_kind(await spans_of(collector, TRACE, 4))
+    spans = by_kind(await wait_for_spans(collector, TRACE, 4))
     assert [spans[name].parent_span_id.hex() for name in ("server", "producer", "consumer", "client")] == [
         SPAN,
         spans["server"].span_id.hex(),
@@ -85,21 +85,21 @@ async def test_a_senders_trace_goes_through_relay_to_the_receiver(
     async def logged() -> list[str]:
         return [line for line in dispatcher.log.read_text().split("\n")[:-1] if TRACE in line]
 
-    (ended,) = map(json.loads, await eventually(logged, WITHIN, "the delivery is logged"))
+    (ended,) = map(json.loads, await eventually(logged, DEADLINE, "the delivery is logged"))
     assert (ended["event"], ended["trace_id"]) == ("delivery_acked", TRACE)
     assert ended["delivery_id"] == receipt["deliveries"][0]["id"]
 
 
-async def test_what_no_sender_traces_is_traced_from_here_on(
+async def test_untraced_request_starts_a_new_trace(
     services: list[Service], receiver: Receiver, collector: Collector
 ) -> None:
     gateway, _ = services
     add_endpoint(gateway, receiver.url("/ok"), name="ledger")
     with api(gateway) as client:
-        answer = client.post("/v1/events/batch", json=[{"type": "a", "payload": 1}, {"type": "b", "payload": 2}])
-    assert answer.status_code == 202
-    arrivals = await receiver.arrive(2, WITHIN)
-    spans = await spans_of(collector, dict(arrivals[0].headers)["traceparent"].split("-")[1], 6)
+        response = client.post("/v1/events/batch", json=[{"type": "a", "payload": 1}, {"type": "b", "payload": 2}])
+    assert response.status_code == 202
+    arrivals = await receiver.wait_for_async(2, DEADLINE)
+    spans = await wait_for_spans(collector, dict(arrivals[0].headers)["traceparent"].split("-")[1], 6)
     (producer,) = [span for span in spans if span.kind == Span.SPAN_KIND_PRODUCER]
     assert attributes(producer)["messaging.batch.message_count"] == 2
     links = [link.span_id for span in spans if span.kind == Span.SPAN_KIND_CONSUMER for link in span.links]
@@ -108,28 +108,26 @@ async def test_what_no_sender_traces_is_traced_from_here_on(
     assert {dict(each.headers)["traceparent"].split("-")[2] for each in arrivals} == requests
 
 
-async def test_a_refused_request_has_a_span_and_publishes_nothing(
-    services: list[Service], collector: Collector
-) -> None:
+async def test_rejected_request_has_only_a_server_span(services: list[Service], collector: Collector) -> None:
     gateway, _ = services
     trace_id = TRACE[::-1]
     assert post(gateway, b"no json", traceparent=f"00-{trace_id}-{SPAN}-01").status_code == 400
-    (span,) = await spans_of(collector, trace_id, 1)
+    (span,) = await wait_for_spans(collector, trace_id, 1)
     assert (span.kind, attributes(span)["http.response.status_code"]) == (Span.SPAN_KIND_SERVER, 400)
 
 
-async def test_a_collector_that_is_away_delays_neither_deliveries_nor_the_end_and_is_told(
-    undispatched: Running, receiver: Receiver
+async def test_unreachable_collector_drops_spans_without_blocking(
+    gateways_only: SharedRelay, receiver: Receiver
 ) -> None:
-    gateway = undispatched.gateway
-    dispatcher = undispatched.installation.dispatcher(otlp_endpoint=f"http://127.0.0.1:{free_port()}")
+    gateway = gateways_only.gateway
+    dispatcher = gateways_only.installation.dispatcher(otlp_endpoint=f"http://127.0.0.1:{free_port()}")
     add_endpoint(gateway, receiver.url("/ok"), name="ledger")
     assert post(gateway, b'{"type": "invoice.paid"}').status_code == 202
-    await receiver.arrive(1, WITHIN)
+    await receiver.wait_for_async(1, DEADLINE)
 
     async def counted() -> bool:
         return metrics(dispatcher)["relay_spans_dropped_total"] == 2
 
-    await eventually(counted, WITHIN, "the attempt's spans are counted as dropped")
+    await eventually(counted, DEADLINE, "the attempt's spans are counted as dropped")
     assert dispatcher.stop() == 0
     assert '"event":"spans_dropped"' in dispatcher.log.read_text()

@@ -14,11 +14,11 @@ import pytest
 
 from tests.support.containers import compose
 from tests.support.database import Server
-from tests.support.installation import TRUSTING_NOBODY, Installation, eventually
-from tests.support.link import Link
+from tests.support.installation import NO_CA_CONTEXT, Installation, eventually
+from tests.support.link import FaultyProxy
 from tests.support.postgres import throwaway_server
-from tests.support.stack import Stack, is_ready, make_role
-from tests.system.conftest import ended
+from tests.support.stack import ComposeStack, create_role, is_ready
+from tests.system.conftest import managed
 
 pytestmark = [pytest.mark.slow, pytest.mark.isolated]  # The images listen on 0.0.0.0.
 
@@ -33,54 +33,56 @@ def container() -> Iterator[Server]:
 
 
 @pytest.fixture
-def relays_database(container: Server) -> Iterator[str]:
+def relay_dsn(container: Server) -> Iterator[str]:
     """The DSN of the role and database that the Compose init script creates."""
-    _forget(container)
-    make_role(container.superuser_dsn)
+    _reset(container)
+    create_role(container.superuser_dsn)
     parts = urlsplit(container.dsn("relay"))
     password = compose()["services"]["postgres"]["environment"]["POSTGRES_RELAY_PASSWORD"]
     yield urlunsplit(parts._replace(netloc=f"relay:{password}@"))
-    _forget(container)
+    _reset(container)
 
 
-def _forget(container: Server) -> None:
+def _reset(container: Server) -> None:
     asyncio.run(container.run("drop database if exists relay with (force)"))
     asyncio.run(container.run("drop role if exists relay"))
 
 
 @pytest.fixture
-async def stack(relays_database: str, tmp_path: Path, request: pytest.FixtureRequest) -> AsyncIterator[Stack]:
+async def stack(relay_dsn: str, tmp_path: Path, request: pytest.FixtureRequest) -> AsyncIterator[ComposeStack]:
     """The stack with only the database running."""
-    async with Link(relays_database) as link:
-        for installation in ended(Installation(tmp_path, None), request):
-            yield Stack(installation, link.dsn)
+    async with FaultyProxy(relay_dsn) as proxy:
+        for installation in managed(Installation(tmp_path, None), request):
+            yield ComposeStack(installation, proxy.dsn)
 
 
 @dataclass(frozen=True, slots=True)
 class _Caller:
     """An API client that uses the key that `init` wrote to the volume."""
 
-    stack: Stack
+    stack: ComposeStack
 
     async def call(self, method: str, path: str, body: object = None) -> httpx.Response:
-        headers = {"authorization": f"Bearer {self.stack.file('api.key')}"}
+        headers = {"authorization": f"Bearer {self.stack.read_key_file('api.key')}"}
         async with httpx.AsyncClient(
-            base_url=f"http://127.0.0.1:{self.stack.ports['8080']}", verify=TRUSTING_NOBODY, trust_env=False, timeout=30
+            base_url=f"http://127.0.0.1:{self.stack.ports['8080']}", verify=NO_CA_CONTEXT, trust_env=False, timeout=30
         ) as client:
             return await client.request(method, path, json=body, headers=headers)
 
 
-async def test_the_whole_stack_starts_in_its_order_and_delivers_to_its_receiver(stack: Stack) -> None:
+async def test_stack_starts_and_delivers_an_event(stack: ComposeStack) -> None:
     assert await asyncio.to_thread(is_ready, int(stack.ports["5432"]))
     await stack.complete("init")
     for name in ("testkit", "dispatcher", "gateway"):
         stack.start(name)
     for name in ("testkit", "dispatcher", "gateway"):
-        await stack.healthy(name)
+        await stack.wait_until_healthy(name)
     caller = _Caller(stack)
 
-    made = await caller.call("POST", "/v1/endpoints", {"url": stack.here("http://testkit:9099/ok"), "name": "demo"})
-    assert made.status_code == 201, made.text
+    created = await caller.call(
+        "POST", "/v1/endpoints", {"url": stack.localize("http://testkit:9099/ok"), "name": "demo"}
+    )
+    assert created.status_code == 201, created.text
     posted = await caller.call("POST", "/v1/events", {"type": "order.paid"})
     assert posted.status_code == 202, posted.text
     receipt = posted.json()["receipt_id"]
@@ -89,40 +91,40 @@ async def test_the_whole_stack_starts_in_its_order_and_delivers_to_its_receiver(
     assert (closed.json()["state"], closed.json()["outcome"]) == ("closed", "delivered")
 
 
-async def test_the_stack_accepts_nobody_without_the_credential(stack: Stack) -> None:
+async def test_stack_rejects_unauthenticated_requests(stack: ComposeStack) -> None:
     await stack.complete("init")
     stack.start("gateway")
-    async with httpx.AsyncClient(verify=TRUSTING_NOBODY, trust_env=False, timeout=30) as client:
+    async with httpx.AsyncClient(verify=NO_CA_CONTEXT, trust_env=False, timeout=30) as client:
 
-        async def refused() -> bool:
+        async def rejected() -> bool:
             try:
-                answer = await client.post(f"http://127.0.0.1:{stack.ports['8080']}/v1/events", json={"type": "a"})
+                response = await client.post(f"http://127.0.0.1:{stack.ports['8080']}/v1/events", json={"type": "a"})
             except httpx.ConnectError:
                 return False
-            assert answer.status_code == 401, answer.text
+            assert response.status_code == 401, response.text
             return True
 
-        await eventually(refused, DELIVERED_SECONDS, "the gateway responds")
+        await eventually(rejected, DELIVERED_SECONDS, "the gateway responds")
 
 
-async def test_the_step_that_prepares_may_run_again_and_changes_nothing(stack: Stack) -> None:
-    said = await stack.complete("init")
-    kept = {name: stack.file(name) for name in ("api.key", "secret.key")}
-    said += await stack.complete("init")
+async def test_init_is_idempotent_and_prints_no_keys(stack: ComposeStack) -> None:
+    output = await stack.complete("init")
+    keys = {name: stack.read_key_file(name) for name in ("api.key", "secret.key")}
+    output += await stack.complete("init")
 
-    assert {name: stack.file(name) for name in kept} == kept
-    assert [text for text in kept.values() if text in said] == []
+    assert {name: stack.read_key_file(name) for name in keys} == keys
+    assert [text for text in keys.values() if text in output] == []
 
 
-async def test_the_keys_are_for_relays_user_alone(stack: Stack) -> None:
+async def test_key_files_are_private(stack: ComposeStack) -> None:
     await stack.complete("init")
     modes = {path.name: stat.S_IMODE(path.stat().st_mode) for path in stack.keys.iterdir()}
     assert modes == {"api.key": 0o600, "secret.key": 0o600}
 
 
-async def test_the_role_owns_its_database_and_is_no_superuser(stack: Stack, relays_database: str) -> None:
+async def test_role_owns_its_database_and_is_not_a_superuser(stack: ComposeStack, relay_dsn: str) -> None:
     await stack.complete("init")
-    rows = await Installation(stack.keys, relays_database).fetch(
+    rows = await Installation(stack.keys, relay_dsn).fetch(
         "select rolsuper, rolcreaterole, rolcreatedb, pg_has_role('relay', 'pg_monitor', 'member') as monitors,"
         " (select datdba = pg_roles.oid from pg_database where datname = 'relay') as owns"
         " from pg_roles where rolname = 'relay'"

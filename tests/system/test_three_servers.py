@@ -9,24 +9,22 @@ from pathlib import Path
 import asyncpg
 import pytest
 
-from tests.support.cluster import Cluster, three_servers
+from tests.support.cluster import Cluster, running_cluster
 from tests.support.installation import eventually
 
 DEADLINE = 60.0
 WAITS = "select count(*) from pg_stat_activity where wait_event = 'SyncRep'"
 
 
-async def test_a_commit_waits_while_both_standbys_are_frozen_and_returns_once_they_go_on(
-    cluster: Cluster, cluster_database: str
-) -> None:
+async def test_commit_blocks_while_both_standbys_are_frozen(cluster: Cluster, cluster_database: str) -> None:
     connection = await asyncpg.connect(cluster.dsn(cluster_database))
     cluster.freeze()
     commit = asyncio.create_task(connection.execute("create table t ()"))
 
-    async def it_waits() -> bool:
+    async def is_waiting() -> bool:
         return bool(await cluster.value(cluster.primary, WAITS))
 
-    await eventually(it_waits, DEADLINE, "the commit waits for a standby")
+    await eventually(is_waiting, DEADLINE, "the commit waits for a standby")
     assert not commit.done()
     cluster.thaw()
     assert await commit == "CREATE TABLE"
@@ -40,9 +38,7 @@ async def test_one_standby_is_enough_for_a_commit(cluster: Cluster, cluster_data
     await connection.close()
 
 
-async def test_the_owner_is_no_superuser_and_sees_how_far_the_standbys_are(
-    cluster: Cluster, cluster_database: str
-) -> None:
+async def test_unprivileged_owner_can_read_replication_status(cluster: Cluster, cluster_database: str) -> None:
     connection = await asyncpg.connect(cluster.dsn(cluster_database))
     assert not await connection.fetchval("select usesuper from pg_user where usename = current_user")
     seen = await connection.fetch(
@@ -69,7 +65,7 @@ class Writer:
                 self._changed.set()
         connection.terminate()
 
-    async def has_confirmed(self, count: int) -> None:
+    async def wait_for_confirmed(self, count: int) -> None:
         async with asyncio.timeout(DEADLINE):
             while self.confirmed < count:
                 self._changed.clear()
@@ -77,14 +73,14 @@ class Writer:
 
 
 @pytest.mark.slow
-async def test_a_failover_to_the_furthest_standby_loses_nothing_that_was_confirmed(cluster: Cluster) -> None:
+async def test_failover_keeps_every_confirmed_commit(cluster: Cluster) -> None:
     lost, behind = cluster.primary, cluster.standbys[0]
     async with cluster.database() as name:
         writer = Writer()
         writing = asyncio.create_task(writer.write(cluster.dsn(name)))
-        await writer.has_confirmed(20)
+        await writer.wait_for_confirmed(20)
         cluster.kill(behind)
-        await writer.has_confirmed(writer.confirmed + 20)
+        await writer.wait_for_confirmed(writer.confirmed + 20)
         cluster.destroy(lost)
         await writing
         await cluster.start(behind)
@@ -100,7 +96,7 @@ async def test_a_failover_to_the_furthest_standby_loses_nothing_that_was_confirm
 
 
 @pytest.mark.slow
-async def test_a_server_that_was_lost_comes_back_as_a_standby_of_the_promoted_one(cluster: Cluster) -> None:
+async def test_lost_primary_is_rebuilt_as_a_standby(cluster: Cluster) -> None:
     lost = cluster.primary
     cluster.destroy(lost)
     promoted = await cluster.promote_furthest()
@@ -111,7 +107,7 @@ async def test_a_server_that_was_lost_comes_back_as_a_standby_of_the_promoted_on
 
 
 @pytest.mark.slow
-async def test_settings_that_were_changed_and_standbys_that_were_killed_are_as_before_for_the_next_test(
+async def test_heal_restores_settings_and_standbys(
     cluster: Cluster,
 ) -> None:
     names = await cluster.value(cluster.primary, "show synchronous_standby_names")
@@ -124,21 +120,21 @@ async def test_settings_that_were_changed_and_standbys_that_were_killed_are_as_b
 
 
 @pytest.mark.slow
-def test_nothing_is_left_of_three_servers_whatever_became_of_them() -> None:
-    with contextlib.suppress(ZeroDivisionError), three_servers() as cluster:
-        folder = Path(cluster.dsn().partition("host=")[2].partition("/pg/")[0])
-        assert folder.is_dir()
+def test_cluster_is_cleaned_up_after_a_failure() -> None:
+    with contextlib.suppress(ZeroDivisionError), running_cluster() as cluster:
+        directory = Path(cluster.dsn().partition("host=")[2].partition("/pg/")[0])
+        assert directory.is_dir()
         cluster.freeze()
         cluster.kill(cluster.primary)
         raise ZeroDivisionError
-    assert not folder.exists()
-    assert not _processes_of(folder)
+    assert not directory.exists()
+    assert not _processes_in(directory)
 
 
-def _processes_of(folder: Path) -> list[int]:
+def _processes_in(directory: Path) -> list[int]:
     found = []
     for entry in Path("/proc").iterdir():
         with contextlib.suppress(OSError):
-            if entry.name.isdigit() and str(folder).encode() in (entry / "cmdline").read_bytes():
+            if entry.name.isdigit() and str(directory).encode() in (entry / "cmdline").read_bytes():
                 found.append(int(entry.name))
     return found

@@ -30,44 +30,44 @@ os.execv(sys.argv[1], sys.argv[1:])
 @pytest.fixture
 def credentials(installation: Installation) -> Path:
     """The directory that systemd would fill from `LoadCredential`."""
-    folder = installation.folder / "credentials"
-    folder.mkdir()
-    (folder / "database-url").write_text(installation.environment.pop("DATABASE_URL") + "\n")
-    (folder / "secret-keys").write_text(installation.environment.pop("RELAY_SECRET_KEYS") + "\n")
-    return folder
+    directory = installation.directory / "credentials"
+    directory.mkdir()
+    (directory / "database-url").write_text(installation.environment.pop("DATABASE_URL") + "\n")
+    (directory / "secret-keys").write_text(installation.environment.pop("RELAY_SECRET_KEYS") + "\n")
+    return directory
 
 
-def _start(installation: Installation, name: str, through: tuple[str, ...] = ()) -> Service:
-    log = installation.folder / f"{name}.log"
-    service = Service(name, tuple(command(name)), installation.environment, log, through)
+def _start(installation: Installation, name: str, wrapper: tuple[str, ...] = ()) -> Service:
+    log = installation.directory / f"{name}.log"
+    service = Service(name, tuple(command(name)), installation.environment, log, wrapper)
     installation.services.append(service)
     service.start()
     return service
 
 
 async def _deliver_one(
-    installation: Installation, credentials: Path, receiver: Receiver, through: tuple[str, ...] = ()
+    installation: Installation, credentials: Path, receiver: Receiver, wrapper: tuple[str, ...] = ()
 ) -> None:
     migrate, gateway, dispatcher = NAMES
     installation.environment |= {"RELAY_BIND": "127.0.0.1:0", "RELAY_METRICS_BIND": "127.0.0.1:0"}
     for name in NAMES:
         installation.environment |= environment(name, credentials)
-    done = installation.run(*command(migrate))
-    assert done.returncode == 0, done.stderr
-    running = _start(installation, gateway, through)
-    assert _start(installation, dispatcher, through).started
+    result = installation.run(*command(migrate))
+    assert result.returncode == 0, result.stderr
+    running = _start(installation, gateway, wrapper)
+    assert _start(installation, dispatcher, wrapper).started
     add_endpoint(running, receiver.url().replace("127.0.0.1", "localhost"))  # This exercises DNS resolution.
     assert post(running, b'{"type": "order.paid"}').status_code == 202
-    await installation.all_closed(1, CLOSED_SECONDS)
+    await installation.wait_until_delivered(1, CLOSED_SECONDS)
 
 
-async def test_the_units_commands_run_by_their_credentials(
+async def test_unit_commands_run_with_systemd_credentials(
     installation: Installation, credentials: Path, receiver: Receiver
 ) -> None:
     await _deliver_one(installation, credentials, receiver)
 
 
-async def test_nothing_wants_memory_that_it_writes_and_executes(
+async def test_relay_runs_under_memory_deny_write_execute(
     installation: Installation, credentials: Path, receiver: Receiver
 ) -> None:
     assert {tuple(unit(name)["MemoryDenyWriteExecute"]) for name in NAMES} == {("yes",)}

@@ -25,12 +25,12 @@ from tests.support.vendors import (
     STANDARD_PYPI,
     STRIPE_PYPI,
     VENDORS,
-    Hook,
     Library,
-    Seen,
-    Vendors,
+    SeenDelivery,
+    VendorHook,
+    VendorReceivers,
 )
-from tests.system.conftest import Running
+from tests.system.conftest import SharedRelay
 
 DEADLINE = 60.0
 
@@ -55,15 +55,15 @@ BODY = rb"""{"b":1.0,"a":0.0,"esc":"\u001B","sl":"\/","e":1E400,"big":1234567890
   "u":"\u00e9""" + 'é", "pretty": [\r\n\t1,\n\t2\n]\n}\n'.encode()
 """A body that would change if it were parsed and serialized again."""
 
-_numbers = count(1)
+_endpoint_counter = count(1)
 
 
 @dataclass(frozen=True, slots=True)
 class Subscription:
     """An endpoint, its vendor receiver, and an event type that only this endpoint subscribes to."""
 
-    running: Running
-    hook: Hook
+    running: SharedRelay
+    hook: VendorHook
     endpoint: dict[str, Any]
     type: str
 
@@ -74,39 +74,39 @@ class Subscription:
 
     def post(self) -> str:
         """Post an event, and return the id of its only delivery."""
-        answer = post(self.running.gateway, BODY, relay_event_type=self.type)
-        assert answer.status_code == 202, answer.text
-        (delivery,) = answer.json()["deliveries"]
+        response = post(self.running.gateway, BODY, relay_event_type=self.type)
+        assert response.status_code == 202, response.text
+        (delivery,) = response.json()["deliveries"]
         return str(delivery["id"])
 
     async def delivery(self, delivery_id: str, status: str) -> dict[str, Any]:
         """Wait until the delivery has this status, and return it."""
 
-        async def there() -> dict[str, Any]:
+        async def with_status() -> dict[str, Any]:
             with api(self.running.gateway) as client:
                 found = dict(client.get(f"/v1/deliveries/{delivery_id}").json())
             return found if found["status"] == status else {}
 
         try:
-            return await eventually(there, DEADLINE, f"{delivery_id} is {status}")
-        except AssertionError as late:
-            raise AssertionError(f"{late}; seen: {self.hook.seen()}") from None
+            return await eventually(with_status, DEADLINE, f"{delivery_id} is {status}")
+        except AssertionError as error:
+            raise AssertionError(f"{error}; seen: {self.hook.seen()}") from None
 
-    async def deliver(self) -> Seen:
+    async def deliver(self) -> SeenDelivery:
         """Post an event that the receiver must accept, and return the receiver's record of it."""
         await self.delivery(self.post(), "delivered")
         return self.hook.seen()[-1]
 
-    async def refused(self) -> dict[str, Any]:
+    async def deliver_rejected(self) -> dict[str, Any]:
         """Post an event that the receiver must reject, and return the dead delivery."""
         return await self.delivery(self.post(), "dead")
 
     def rotate(self) -> str:
         """Rotate the secret, and return the new one."""
         with api(self.running.gateway) as client:
-            answer = client.post(f"/v1/endpoints/{self.endpoint['id']}/rotate-secret")
-        assert answer.status_code == 200, answer.text
-        return str(answer.json()["secret"])
+            response = client.post(f"/v1/endpoints/{self.endpoint['id']}/rotate-secret")
+        assert response.status_code == 200, response.text
+        return str(response.json()["secret"])
 
     async def end_overlap(self) -> None:
         """Expire the previous secret now."""
@@ -114,50 +114,48 @@ class Subscription:
         await self.running.installation.value(sql, self.endpoint["name"])
 
 
-def subscribe(running: Running, vendors: Vendors, library: Library, **fields: object) -> Subscription:
+def subscribe(running: SharedRelay, vendors: VendorReceivers, library: Library, **fields: object) -> Subscription:
     """Create an endpoint with the library's profile. Its receiver trusts the secret exactly as the API returns it."""
-    name = f"vendor-{next(_numbers)}"
+    name = f"vendor-{next(_endpoint_counter)}"
     hook = vendors.hook(library, name)
-    wanted: dict[str, Any] = {"name": name, "signature": library.profile, "event_types": [f"proof.{name}"], **fields}
-    endpoint = add_endpoint(running.gateway, hook.url, **wanted)
+    body: dict[str, Any] = {"name": name, "signature": library.profile, "event_types": [f"proof.{name}"], **fields}
+    endpoint = add_endpoint(running.gateway, hook.url, **body)
     hook.trust(endpoint["secret"])
     return Subscription(running, hook, endpoint, f"proof.{name}")
 
 
 @pytest.mark.parametrize("library", LIBRARIES, ids=str)
-async def test_the_library_verifies_the_bytes_that_were_posted_with_the_secret_that_the_api_showed(
-    running: Running, vendors: Vendors, library: Library
+async def test_library_verifies_delivery_with_the_issued_secret(
+    running: SharedRelay, vendors: VendorReceivers, library: Library
 ) -> None:
     seen = await subscribe(running, vendors, library).deliver()
     assert (seen.status, seen.sha256) == (204, hashlib.sha256(BODY).hexdigest())
 
 
 @parametrize(LIBRARIES, fast=[RELAY_DOCUMENTED])
-async def test_a_receiver_with_another_secret_refuses_and_the_delivery_is_a_dead_letter(
-    running: Running, vendors: Vendors, library: Library
+async def test_wrong_secret_dead_letters_the_delivery(
+    running: SharedRelay, vendors: VendorReceivers, library: Library
 ) -> None:
     subscription = subscribe(running, vendors, library)
     subscription.hook.trust("whsec_" + base64.b64encode(bytes(32)).decode())
-    dead = await subscription.refused()
+    dead = await subscription.deliver_rejected()
     assert [attempt["status_code"] for attempt in dead["attempts"]] == [401]
     assert dead["reason"] == "permanent_failure"
 
 
 @parametrize(LIBRARIES, fast=[RELAY_DOCUMENTED])
-async def test_one_flipped_bit_anywhere_in_the_body_is_refused(
-    running: Running, vendors: Vendors, library: Library
-) -> None:
+async def test_flipped_bit_fails_verification(running: SharedRelay, vendors: VendorReceivers, library: Library) -> None:
     subscription = subscribe(running, vendors, library)
     seen = await subscription.deliver()
-    places = [0, len(BODY) // 2, len(BODY) - 1]
-    flipped = [BODY[:place] + bytes([BODY[place] ^ 1]) + BODY[place + 1 :] for place in places]
+    offsets = [0, len(BODY) // 2, len(BODY) - 1]
+    flipped = [BODY[:offset] + bytes([BODY[offset] ^ 1]) + BODY[offset + 1 :] for offset in offsets]
     statuses = [subscription.hook.deliver(seen.headers, body) for body in (BODY, *flipped)]
     assert statuses == [204, 401, 401, 401]
 
 
 @each_overlapping_library
-async def test_in_an_overlap_the_old_and_the_new_secret_verify_and_after_it_the_new_one_alone(
-    running: Running, vendors: Vendors, library: Library
+async def test_old_secret_verifies_only_during_the_overlap(
+    running: SharedRelay, vendors: VendorReceivers, library: Library
 ) -> None:
     subscription = subscribe(running, vendors, library)
     new = subscription.rotate()
@@ -167,12 +165,14 @@ async def test_in_an_overlap_the_old_and_the_new_secret_verify_and_after_it_the_
     await subscription.end_overlap()
     assert (await subscription.deliver()).status == 204, "the new secret must verify after the overlap"
     subscription.hook.trust(subscription.secret)
-    assert (await subscription.refused())["last_error"] is not None, "the old secret must fail after the overlap"
+    assert (await subscription.deliver_rejected())["last_error"] is not None, (
+        "the old secret must fail after the overlap"
+    )
 
 
 @each_overlapping_library
-async def test_after_two_rotations_in_a_row_the_first_secret_is_worth_nothing(
-    running: Running, vendors: Vendors, library: Library
+async def test_second_rotation_invalidates_the_first_secret(
+    running: SharedRelay, vendors: VendorReceivers, library: Library
 ) -> None:
     subscription = subscribe(running, vendors, library)
     second, third = subscription.rotate(), subscription.rotate()
@@ -180,25 +180,25 @@ async def test_after_two_rotations_in_a_row_the_first_secret_is_worth_nothing(
         subscription.hook.trust(secret)
         assert (await subscription.deliver()).status == 204
     subscription.hook.trust(subscription.secret)
-    await subscription.refused()
+    await subscription.deliver_rejected()
 
 
 @pytest.mark.parametrize("library", [GITHUB_NPM], ids=str)
-async def test_githubs_one_signature_is_of_the_new_secret_at_once_so_a_receiver_holds_both_in_a_rotation(
-    running: Running, vendors: Vendors, library: Library
+async def test_github_profile_switches_to_the_new_secret_immediately(
+    running: SharedRelay, vendors: VendorReceivers, library: Library
 ) -> None:
     subscription = subscribe(running, vendors, library)
     subscription.hook.trust("the-next-secret-is-not-known-yet", subscription.secret)
     assert (await subscription.deliver()).status == 204
     new = subscription.rotate()
-    await subscription.refused()
+    await subscription.deliver_rejected()
     subscription.hook.trust(new, subscription.secret)
     assert (await subscription.deliver()).status == 204
 
 
 @pytest.mark.parametrize("registry", ["none", "pypi", pytest.param("npm", marks=pytest.mark.slow)])
-async def test_a_retry_is_signed_anew_at_its_own_time_under_the_same_delivery_id(
-    running: Running, vendors: Vendors, registry: str
+async def test_retry_has_a_new_timestamp_and_the_same_delivery_id(
+    running: SharedRelay, vendors: VendorReceivers, registry: str
 ) -> None:
     async def retry(library: Library, subscription: Subscription) -> None:
         subscription.hook.trust(subscription.secret, busy=1)
@@ -223,8 +223,8 @@ async def test_a_retry_is_signed_anew_at_its_own_time_under_the_same_delivery_id
 
 
 @parametrize(LIBRARIES, fast=[RELAY_DOCUMENTED])
-async def test_a_replay_is_the_same_delivery_with_the_same_bytes_signed_anew(
-    running: Running, vendors: Vendors, library: Library
+async def test_redrive_keeps_the_delivery_id_and_body(
+    running: SharedRelay, vendors: VendorReceivers, library: Library
 ) -> None:
     subscription = subscribe(running, vendors, library)
     delivery_id = subscription.post()
@@ -232,18 +232,18 @@ async def test_a_replay_is_the_same_delivery_with_the_same_bytes_signed_anew(
     with api(running.gateway) as client:
         assert client.post(f"/v1/deliveries/{delivery_id}/redrive").status_code == 202
 
-    async def came_again() -> list[Seen]:
+    async def redelivered() -> list[SeenDelivery]:
         return list(subscription.hook.seen()[1:])
 
-    (replay,) = await eventually(came_again, DEADLINE, "the replay arrives")
+    (replay,) = await eventually(redelivered, DEADLINE, "the replay arrives")
     assert (replay.status, replay.sha256) == (204, hashlib.sha256(BODY).hexdigest())
-    told = {name: replay.headers[name] for name in ("relay-delivery-id", "relay-generation", "relay-attempt")}
-    assert told == {"relay-delivery-id": delivery_id, "relay-generation": "1", "relay-attempt": "2"}
+    headers = {name: replay.headers[name] for name in ("relay-delivery-id", "relay-generation", "relay-attempt")}
+    assert headers == {"relay-delivery-id": delivery_id, "relay-generation": "1", "relay-attempt": "2"}
 
 
 @each_standard_library
-async def test_the_webhook_id_is_the_delivery_id_and_has_no_dot(
-    running: Running, vendors: Vendors, library: Library
+async def test_webhook_id_is_the_delivery_id_and_has_no_dot(
+    running: SharedRelay, vendors: VendorReceivers, library: Library
 ) -> None:
     subscription = subscribe(running, vendors, library)
     seen = await subscription.deliver()
@@ -251,22 +251,20 @@ async def test_the_webhook_id_is_the_delivery_id_and_has_no_dot(
     assert "." not in seen.headers["webhook-id"]
 
 
-async def test_the_receiver_in_the_readme_accepts_what_relay_sends_and_nothing_else(
-    running: Running, vendors: Vendors
-) -> None:
+async def test_readme_receiver_accepts_only_valid_deliveries(running: SharedRelay, vendors: VendorReceivers) -> None:
     program = block("docs/guides/receiving.md", "def receive(headers").text
     subscription = subscribe(running, vendors, RELAY_DOCUMENTED)
-    worked: list[bytes] = []
-    readme: dict[str, Any] = {"work": worked.append}
+    processed: list[bytes] = []
+    readme: dict[str, Any] = {"work": processed.append}
     exec(program, readme)  # noqa: S102 - runs the documented example as written
     readme["SECRET"] = subscription.secret.encode()
     headers = {name.title(): value for name, value in (await subscription.deliver()).headers.items()}
     assert [readme["receive"](headers, body) for body in (BODY, BODY, BODY + b" ")] == [204, 204, 401]
     assert {headers["Relay-Delivery-Id"]} == readme["SEEN"]
-    assert worked == [BODY]
+    assert processed == [BODY]
 
 
-OWN_SECRETS = {
+CUSTOM_SECRETS = {
     "standard": [f"whsec_{base64.b64encode(bytes(range(size))).decode()}" for size in (24, 25, 64)],
     "relay": ["It's a Secret to Everybody", "whsec_not base64 at all", "x" * 256],
     "stripe": ["It's a Secret to Everybody", "whsec_not base64 at all", "x" * 256],
@@ -275,17 +273,17 @@ OWN_SECRETS = {
 
 
 @each_library
-async def test_a_secret_of_ones_own_is_exactly_what_the_library_takes(
-    running: Running, vendors: Vendors, library: Library
+async def test_custom_secret_verifies_with_the_library(
+    running: SharedRelay, vendors: VendorReceivers, library: Library
 ) -> None:
-    for secret in OWN_SECRETS[library.profile]:
+    for secret in CUSTOM_SECRETS[library.profile]:
         subscription = subscribe(running, vendors, library, secret=secret)
         assert subscription.secret == secret
         assert (await subscription.deliver()).status == 204
 
 
 KEY = base64.b64encode(bytes(range(231, 255))).decode()
-NO_SECRETS = {
+INVALID_SECRETS = {
     "without the prefix": KEY,
     "with v1, pasted in": f"v1,whsec_{KEY}",
     "in the URL-safe alphabet": "whsec_" + base64.urlsafe_b64encode(b"\xfb" * 24).decode(),
@@ -297,23 +295,23 @@ NO_SECRETS = {
 }
 
 
-@pytest.mark.parametrize("secret", NO_SECRETS.values(), ids=NO_SECRETS.keys())
-async def test_a_secret_that_the_standards_library_would_not_take_is_refused_when_it_is_written(
-    running: Running, receiver: Receiver, secret: str
+@pytest.mark.parametrize("secret", INVALID_SECRETS.values(), ids=INVALID_SECRETS.keys())
+async def test_invalid_standard_webhooks_secret_is_rejected(
+    running: SharedRelay, receiver: Receiver, secret: str
 ) -> None:
-    wanted = {
+    body = {
         "url": receiver.url(),
         "signature": "standard",
         "secret": secret,
         "event_types": ["proof.none"],
     }
     with api(running.gateway) as client:
-        answer = client.post("/v1/endpoints", json=wanted)
-    assert (answer.status_code, answer.json()["code"]) == (422, "invalid"), answer.text
-    assert [error["pointer"] for error in answer.json()["errors"]] == ["/secret"]
+        response = client.post("/v1/endpoints", json=body)
+    assert (response.status_code, response.json()["code"]) == (422, "invalid"), response.text
+    assert [error["pointer"] for error in response.json()["errors"]] == ["/secret"]
 
 
-def timestamp(seen: Seen) -> int:
+def timestamp(seen: SeenDelivery) -> int:
     """Return the attempt's signature timestamp, in Unix seconds."""
     for name in ("relay-timestamp", "webhook-timestamp"):
         if name in seen.headers:

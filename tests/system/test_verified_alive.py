@@ -10,18 +10,18 @@ from typing import Any
 import pytest
 
 from tests.support.installation import Installation, add_endpoint, api, eventually, post
-from tests.support.producer import Event, Producer, numbered
+from tests.support.producer import Event, Producer, numbered_events
 from tests.support.receiver import Receiver
 
 pytestmark = pytest.mark.slow
 
 DEADLINE = 90.0
-TIMES = 3
+ROUNDS = 3
 
 
-def until(stopped: asyncio.Event) -> Iterator[Event]:
+def events_until(stopped: asyncio.Event) -> Iterator[Event]:
     """Yield events until `stopped` is set."""
-    for event in numbered(1_000_000):
+    for event in numbered_events(1_000_000):
         if stopped.is_set():
             return
         yield event
@@ -29,31 +29,29 @@ def until(stopped: asyncio.Event) -> Iterator[Event]:
 
 async def verify(installation: Installation) -> dict[str, Any]:
     """Run `relay verify`, assert that it passes, and return its report."""
-    done = await asyncio.to_thread(installation.run, "verify")
-    assert (done.returncode, done.stderr) == (0, ""), f"{done.stdout}\n{done.stderr}"
-    return dict(json.loads(done.stdout))
+    result = await asyncio.to_thread(installation.run, "verify")
+    assert (result.returncode, result.stderr) == (0, ""), f"{result.stdout}\n{result.stderr}"
+    return dict(json.loads(result.stdout))
 
 
-async def test_a_system_that_accepts_delivers_and_buries_is_right_whenever_it_is_looked_at(
-    installation: Installation, receiver: Receiver
-) -> None:
+async def test_verify_passes_under_load(installation: Installation, receiver: Receiver) -> None:
     gateway = installation.gateway()
     installation.dispatcher()
     for path in ("/ok", "/flaky?pct=30", "/status/404"):
         add_endpoint(gateway, receiver.url(path))
     stopped = asyncio.Event()
     producer = Producer([gateway.url], connections=4)
-    posting = asyncio.create_task(producer.post(until(stopped), DEADLINE))
-    await producer.has_accepted(200, DEADLINE)
+    posting = asyncio.create_task(producer.post(events_until(stopped), DEADLINE))
+    await producer.wait_for_accepted(200, DEADLINE)
 
     counted = []
-    for _ in range(TIMES):
+    for _ in range(ROUNDS):
         before = len(producer.accepted)
-        found = await verify(installation)
-        assert before <= found["events"]
-        assert found["events"] < len(producer.accepted) + 200, "verify must finish although events keep arriving"
-        counted.append(found["events"])
-        await producer.has_accepted(len(producer.accepted) + 100, DEADLINE)
+        report = await verify(installation)
+        assert before <= report["events"]
+        assert report["events"] < len(producer.accepted) + 200, "verify must finish although events keep arriving"
+        counted.append(report["events"])
+        await producer.wait_for_accepted(len(producer.accepted) + 100, DEADLINE)
     assert counted == sorted(set(counted))
 
     stopped.set()
@@ -63,7 +61,7 @@ async def test_a_system_that_accepts_delivers_and_buries_is_right_whenever_it_is
     assert (at_rest["events"], at_rest["matched"], at_rest["unaccounted"]) == (accepted, 3 * accepted, 0)
 
 
-BURIALS: dict[str, dict[str, Any]] = {
+FAILING_ENDPOINTS: dict[str, dict[str, Any]] = {
     "/status/400": {},
     "/status/410": {},
     "/status/404": {"ack": "explicit"},
@@ -72,34 +70,34 @@ BURIALS: dict[str, dict[str, Any]] = {
 }
 """Endpoints that each dead-letter a delivery in a different way. After a 410, the next delivery stays pending."""
 
-DEAD = 2 * len(BURIALS) - 1
+DEAD = 2 * len(FAILING_ENDPOINTS) - 1
 """The number of dead letters that two events produce."""
 
 
-async def test_what_was_acked_after_its_burial_is_accounted_for(installation: Installation, receiver: Receiver) -> None:
+async def test_verify_accounts_for_acked_dead_letters(installation: Installation, receiver: Receiver) -> None:
     """Covers dead letters that are untouched, discarded, or belong to a removed endpoint."""
     gateway = installation.gateway()
     installation.dispatcher()
-    for path, fields in BURIALS.items():
+    for path, fields in FAILING_ENDPOINTS.items():
         add_endpoint(gateway, receiver.url(path), event_types=["acked"], **fields)
     removed = add_endpoint(gateway, receiver.url("/ok"), event_types=["acked"], ack="explicit")
     receipts = [post(gateway, b'{"type": "acked"}').json()["receipt_id"] for _ in range(2)]
     with api(gateway) as client:
-        await eventually(lambda: _is_dead(installation, DEAD), DEADLINE, "the failing deliveries are dead")
+        await eventually(lambda: _has_dead_letters(installation, DEAD), DEADLINE, "the failing deliveries are dead")
         assert client.delete(f"/v1/endpoints/{removed['id']}").is_success
         await eventually(
-            lambda: _is_dead(installation, DEAD + 2), DEADLINE, "the removed endpoint's deliveries are dead"
+            lambda: _has_dead_letters(installation, DEAD + 2), DEADLINE, "the removed endpoint's deliveries are dead"
         )
-        for receipt, given_up in zip(receipts, (False, True), strict=True):
-            if given_up:
-                assert client.post("/v1/dead-letters/discard", json={}).json()["count"] == len(BURIALS)
+        for receipt, discarded in zip(receipts, (False, True), strict=True):
+            if discarded:
+                assert client.post("/v1/dead-letters/discard", json={}).json()["count"] == len(FAILING_ENDPOINTS)
             for delivery in client.get(f"/v1/receipts/{receipt}").json()["deliveries"]:
                 acked = client.post(f"/v1/receipts/{receipt}/acks", json={"delivery_id": delivery["id"]})
                 assert acked.is_success, acked.text
             assert client.get(f"/v1/receipts/{receipt}").json()["outcome"] == "delivered"
-    found = await verify(installation)
-    assert (found["matched"], found["unaccounted"]) == (2 * len(BURIALS) + 2, 0)
+    report = await verify(installation)
+    assert (report["matched"], report["unaccounted"]) == (2 * len(FAILING_ENDPOINTS) + 2, 0)
 
 
-async def _is_dead(installation: Installation, number: int) -> bool:
+async def _has_dead_letters(installation: Installation, number: int) -> bool:
     return bool(await installation.value("select count(*) from deliveries where status = 'dead'") == number)

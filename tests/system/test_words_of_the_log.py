@@ -10,11 +10,11 @@ import pytest
 from relay.observability.logs.definitions import FIELDS, events
 from tests.support.installation import Installation, Service, add_endpoint, eventually, free_port, kill, post
 from tests.support.receiver import Receiver
-from tests.system.conftest import Running
+from tests.system.conftest import SharedRelay
 
-WITHIN = 60.0
-MOST_TIMES = {"claim_ms", "gate_ms", "send_ms", "persist_ms", "total_ms"}
-IDS = {"delivery_id", "receipt_id", "event_id", "event_type", "tenant", "consumer", "attempt", "generation"}
+DEADLINE = 60.0
+TIMING_FIELDS = {"claim_ms", "gate_ms", "send_ms", "persist_ms", "total_ms"}
+ID_FIELDS = {"delivery_id", "receipt_id", "event_id", "event_type", "tenant", "consumer", "attempt", "generation"}
 
 
 def logged(*services: Service) -> list[dict]:
@@ -27,7 +27,7 @@ def assert_documented(lines: list[dict]) -> None:
     assert {name for line in lines for name in line} - set(FIELDS) == set()
 
 
-async def test_every_line_is_an_object_of_documented_words(running: Running, receiver: Receiver) -> None:
+async def test_log_lines_use_only_documented_events_and_fields(running: SharedRelay, receiver: Receiver) -> None:
     """The shared logs also contain lines from earlier tests."""
     gateway, dispatcher = running.installation.services
     add_endpoint(gateway, receiver.url("/ok"), name="ledger")
@@ -41,25 +41,25 @@ async def test_every_line_is_an_object_of_documented_words(running: Running, rec
         found = [line for line in own if line["event"].startswith("delivery_")]
         return found if len(found) >= 4 else []
 
-    ended = await eventually(outcomes, WITHIN, "all four attempts are logged")
+    ended = await eventually(outcomes, DEADLINE, "all four attempts are logged")
     lines = logged(gateway, dispatcher)
     assert_documented(lines)
     assert {"request_served", "deliveries_claimed"} <= {line["event"] for line in lines}
     assert {line["event"] for line in ended} == {"delivery_acked", "delivery_retries", "delivery_dead"}
-    assert [line for line in ended if not line.keys() >= IDS | MOST_TIMES] == []
+    assert [line for line in ended if not line.keys() >= ID_FIELDS | TIMING_FIELDS] == []
     assert {line["error_class"] or line["status_code"] for line in ended} == {200, 404, "connect_refused"}
 
 
 @pytest.mark.slow
-async def test_the_lines_about_a_killed_worker_and_a_stop_are_documented(installation: Installation) -> None:
+async def test_worker_crash_and_shutdown_logs_are_documented(installation: Installation) -> None:
     installation.environment["RELAY_LOG_LEVEL"] = "debug"
     gateway, dispatcher = installation.gateway(), installation.dispatcher()
     kill(dispatcher.worker(), signal.SIGKILL)
 
-    async def succeeded() -> bool:
+    async def is_replaced() -> bool:
         return dispatcher.log.read_text().count('"event":"process_started"') == 2
 
-    await eventually(succeeded, WITHIN, "the next worker starts")
+    await eventually(is_replaced, DEADLINE, "the next worker starts")
     assert gateway.stop() == dispatcher.stop() == 0
 
     lines = logged(gateway, dispatcher)

@@ -8,11 +8,11 @@ from typing import Any
 
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.lifecycle import ClaimedDelivery
-from relay.domain.delivery.request import SendFacts
+from relay.domain.delivery.request import SendResult
 from relay.domain.endpoints.config import Destination, SignatureProfile, Transport
-from relay.transports.base import Platforms, Prepared
+from relay.transports.base import Platforms, PreparedDestination
 from relay.transports.registry import prepare
-from tests.transports.samples import AT, CLAIMED, DESTINATION, ENTROPY
+from tests.transports.samples import CLAIMED, DESTINATION, ENTROPY, TIMESTAMP
 
 BOT_SECRET = "AAHdqTcvCH1vGWJxfSeofSAs0K5PALDsaw"
 BOT = f"110201543:{BOT_SECRET}"
@@ -36,7 +36,7 @@ DISCORD = replace(
 )
 
 
-def ready(destination: Destination) -> Prepared:
+def prepared(destination: Destination) -> PreparedDestination:
     """Prepare the destination as the dispatcher would."""
     return prepare(destination, user_agent="Relay/1.2.3", timeout_seconds=10.0, platforms=PLATFORMS)
 
@@ -49,19 +49,19 @@ def event(payload: bytes | str, content_type: str = "text/plain", **changes: Any
 
 def message(destination: Destination, claimed: ClaimedDelivery) -> dict[str, Any]:
     """Return the JSON body that is sent for the delivery."""
-    request = ready(destination).request(claimed, timestamp=AT, entropy=ENTROPY)
-    sent: dict[str, Any] = json.loads(request.body)
-    return sent
+    request = prepared(destination).request(claimed, timestamp=TIMESTAMP, entropy=ENTROPY)
+    body_json: dict[str, Any] = json.loads(request.body)
+    return body_json
 
 
-def shown(destination: Destination, claimed: ClaimedDelivery) -> str:
+def message_text(destination: Destination, claimed: ClaimedDelivery) -> str:
     """Return the text that appears in the chat."""
-    sent = message(destination, claimed)
-    text: str = sent["text" if destination.transport is Transport.TELEGRAM else "content"]
+    body_json = message(destination, claimed)
+    text: str = body_json["text" if destination.transport is Transport.TELEGRAM else "content"]
     return text
 
 
-def read(destination: Destination, status: int, body: object, *headers: tuple[str, str]) -> SendFacts:
+def read_response(destination: Destination, status: int, body: object, *headers: tuple[str, str]) -> SendResult:
     """Return the transport's interpretation of a response."""
     snippet = body if isinstance(body, bytes) else json.dumps(body, separators=(",", ":")).encode()
-    return ready(destination).read(SendFacts(status, headers=headers, snippet=snippet))
+    return prepared(destination).read(SendResult(status, headers=headers, snippet=snippet))

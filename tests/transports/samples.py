@@ -11,7 +11,7 @@ from relay.domain.endpoints.config import AckMode, Destination, SignatureProfile
 from relay.domain.endpoints.signing import new_secret
 from relay.domain.events.envelope import JournalPosition
 
-AT = 1_764_480_000
+TIMESTAMP = 1_764_480_000
 ENTROPY = bytes(range(TRACE_ENTROPY_BYTES))
 BODY = b'{"b":1.0,"a":0.0,"esc":"\\u001B","e":1E400,"dup":1,"dup":2,"u":"\xc3\xa9"}\x00'
 

@@ -17,14 +17,14 @@ from relay.domain.endpoints.config import Destination, SignatureProfile
 from relay.domain.endpoints.signing import InvalidSecret
 from relay.transports.http.redaction import display_url
 from relay.transports.http.request import build, prepare
-from tests.transports.samples import AT, BODY, CLAIMED, DESTINATION, ENTROPY
+from tests.transports.samples import BODY, CLAIMED, DESTINATION, ENTROPY, TIMESTAMP
 
 TRACEPARENT = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
 
 
 def _request(claimed: ClaimedDelivery = CLAIMED, destination: Destination = DESTINATION) -> OutboundRequest:
-    ready = prepare(destination, user_agent="Relay/1.2.3", timeout_seconds=10.0)
-    return build(claimed, ready, timestamp=AT, entropy=ENTROPY)
+    prepared = prepare(destination, user_agent="Relay/1.2.3", timeout_seconds=10.0)
+    return build(claimed, prepared, timestamp=TIMESTAMP, entropy=ENTROPY)
 
 
 def _headers(claimed: ClaimedDelivery = CLAIMED, destination: Destination = DESTINATION) -> dict[str, str]:
@@ -33,7 +33,7 @@ def _headers(claimed: ClaimedDelivery = CLAIMED, destination: Destination = DEST
     return dict(headers)
 
 
-def test_an_endpoint_receives_every_header_of_the_contract_once() -> None:
+def test_every_documented_header_is_sent_once() -> None:
     headers = _headers()
     signature = headers.pop("Relay-Signature")
     assert headers == {
@@ -57,11 +57,11 @@ def test_an_endpoint_receives_every_header_of_the_contract_once() -> None:
     assert len(signature) == len("v1=") + 64
 
 
-def test_the_body_is_the_payload_itself() -> None:
+def test_body_is_the_unchanged_payload() -> None:
     assert _request().body is BODY
 
 
-def test_only_the_relay_profile_has_relays_own_signature_headers() -> None:
+def test_only_relay_profile_has_relay_signature_headers() -> None:
     others = [profile for profile in SignatureProfile if profile is not SignatureProfile.RELAY]
     for profile in others:
         headers = _headers(destination=replace(DESTINATION, signature=profile))
@@ -69,70 +69,70 @@ def test_only_the_relay_profile_has_relays_own_signature_headers() -> None:
         assert headers["Relay-Delivery-Id"] == str(CLAIMED.id)
 
 
-def test_every_header_but_the_customers_is_reserved_so_none_can_be_set_twice() -> None:
+def test_all_generated_headers_are_reserved() -> None:
     forwarded = (("traceparent", TRACEPARENT), ("tracestate", "a=b"), ("ce-id", "1"))
-    own = dict(DESTINATION.headers)
+    custom = dict(DESTINATION.headers)
     for profile in SignatureProfile:
         headers = _headers(CLAIMED._replace(forwarded=forwarded), replace(DESTINATION, signature=profile))
-        assert [name for name in headers if name not in own and not is_reserved(name)] == []
+        assert [name for name in headers if name not in custom and not is_reserved(name)] == []
 
 
-def test_a_rotation_signs_with_both_secrets_only_while_the_claim_says_so() -> None:
-    alone = _headers()["Relay-Signature"]
+def test_previous_secret_signs_only_when_claim_requests_it() -> None:
+    single = _headers()["Relay-Signature"]
     both = _headers(CLAIMED._replace(sign_with_previous=True))["Relay-Signature"]
-    assert both.split(",")[0] == alone
+    assert both.split(",")[0] == single
     assert both.count("v1=") == 2
 
 
-def test_a_claim_of_before_a_rotation_that_is_known_by_now_is_signed_with_both_secrets() -> None:
+def test_claim_from_before_rotation_is_signed_with_both_secrets() -> None:
     """The claim predates the rotation, and the receiver may have only the previous secret."""
     rotated = replace(DESTINATION, revision=CLAIMED.endpoint_revision + 1)
     both = _headers(CLAIMED._replace(sign_with_previous=True))["Relay-Signature"]
     assert _headers(CLAIMED, rotated)["Relay-Signature"] == both
 
 
-def test_a_claim_that_asks_for_a_previous_secret_which_is_gone_gets_the_current_one() -> None:
+def test_missing_previous_secret_falls_back_to_current() -> None:
     no_previous = replace(DESTINATION, previous_secret=None)
     rotating = _headers(CLAIMED._replace(sign_with_previous=True), no_previous)
     assert rotating["Relay-Signature"] == _headers()["Relay-Signature"]
 
 
-def test_a_destination_whose_secret_does_not_suit_its_profile_is_not_prepared() -> None:
-    unsuited = replace(DESTINATION, secret=Secret("sixteen letters!"), signature=SignatureProfile.STANDARD)
+def test_secret_must_suit_signature_profile() -> None:
+    invalid = replace(DESTINATION, secret=Secret("sixteen letters!"), signature=SignatureProfile.STANDARD)
     with pytest.raises(InvalidSecret):
-        prepare(unsuited, user_agent="Relay", timeout_seconds=10.0)
+        prepare(invalid, user_agent="Relay", timeout_seconds=10.0)
 
 
-def test_an_endpoints_own_timeout_replaces_the_installations() -> None:
+def test_endpoint_timeout_overrides_default() -> None:
     assert _request().timeout_seconds == 10.0
     assert _request(destination=replace(DESTINATION, timeout_seconds=2.5)).timeout_seconds == 2.5
 
 
-def test_an_endpoint_may_be_silent_for_the_time_that_it_names_itself() -> None:
+def test_endpoint_timeout_extends_read_timeout() -> None:
     assert _request().silence_seconds == 0.0
     assert _request(destination=replace(DESTINATION, timeout_seconds=20.0)).silence_seconds == 20.0
 
 
-def test_the_reception_time_is_shown_in_utc() -> None:
-    elsewhere = CLAIMED.received_at.astimezone(timezone(timedelta(hours=5, minutes=30)))
-    assert _headers(CLAIMED._replace(received_at=elsewhere))["Relay-Received-At"] == "2026-11-30T12:00:00.042Z"
+def test_received_at_is_in_utc() -> None:
+    local_time = CLAIMED.received_at.astimezone(timezone(timedelta(hours=5, minutes=30)))
+    assert _headers(CLAIMED._replace(received_at=local_time))["Relay-Received-At"] == "2026-11-30T12:00:00.042Z"
 
 
-def test_an_attempt_continues_its_events_trace_with_a_parent_id_of_its_own() -> None:
+def test_attempt_continues_trace_with_new_parent_id() -> None:
     forwarded = (("tracestate", "congo=t61rcWkgMzE"), ("traceparent", TRACEPARENT))
     headers = _headers(CLAIMED._replace(forwarded=forwarded))
     assert headers["traceparent"] == "00-0af7651916cd43dd8448eb211c80319c-1011121314151617-01"
     assert headers["tracestate"] == "congo=t61rcWkgMzE"
 
 
-def test_without_a_valid_trace_a_new_one_starts_and_tracestate_is_dropped() -> None:
+def test_invalid_trace_starts_new_one_and_drops_tracestate() -> None:
     for forwarded in ((("tracestate", "a=b"),), (("traceparent", "00-nonsense"), ("tracestate", "a=b"))):
         headers = _headers(CLAIMED._replace(forwarded=forwarded))
         assert headers["traceparent"].startswith("00-000102030405060708090a0b0c0d0e0f-")
         assert "tracestate" not in headers
 
 
-def test_cloudevents_attributes_travel_on_and_other_forwarded_names_do_not() -> None:
+def test_cloudevents_headers_are_forwarded_and_others_dropped() -> None:
     forwarded = (("ce-id", "1"), ("ce-source", "/a b%20c"), ("host", "internal"), ("content-length", "0"))
     headers = _headers(CLAIMED._replace(forwarded=forwarded))
     assert (headers["ce-id"], headers["ce-source"]) == ("1", "/a b%20c")
@@ -141,18 +141,18 @@ def test_cloudevents_attributes_travel_on_and_other_forwarded_names_do_not() -> 
 
 @settings(max_examples=60)
 @given(st.text(), st.text(), st.text())
-def test_nothing_that_a_sender_wrote_can_break_a_header(event_id: str, content_type: str, attribute: str) -> None:
+def test_producer_input_cannot_break_headers(event_id: str, content_type: str, attribute: str) -> None:
     claimed = CLAIMED._replace(event_id=event_id, content_type=content_type, forwarded=(("ce-subject", attribute),))
     values = "".join(value for _, value in _request(claimed).headers)
     assert all(" " <= character <= "~" or character == "\t" for character in values)
 
 
-def test_an_event_id_outside_of_visible_ascii_is_percent_encoded() -> None:
+def test_event_id_outside_visible_ascii_is_percent_encoded() -> None:
     assert _headers(CLAIMED._replace(event_id="a b€\r\nHost: x"))["Relay-Event-Id"] == "a%20b%E2%82%AC%0D%0AHost:%20x"
 
 
-def test_the_shown_url_hides_the_values_of_its_query() -> None:
-    shown = {
+def test_display_url_masks_query_values() -> None:
+    displayed = {
         "https://example.com/hook": "https://example.com/hook",
         "https://example.com/hook?": "https://example.com/hook?",
         "https://example.com/hook?token=s3cret&n=1": "https://example.com/hook?token=***&n=***",
@@ -160,12 +160,12 @@ def test_the_shown_url_hides_the_values_of_its_query() -> None:
         "https://example.com/?a=s3cret=s3cret&=s3cret&&b=": "https://example.com/?a=***&=***&***&b=***",
         "https://example.com/?a=s3?cret": "https://example.com/?a=***",
     }
-    assert {url: display_url(url) for url in shown} == shown
+    assert {url: display_url(url) for url in displayed} == displayed
 
 
-def test_no_printable_form_of_a_request_or_a_prepared_destination_holds_a_credential() -> None:
+def test_reprs_contain_no_credentials() -> None:
     destination = replace(DESTINATION, url="https://example.com/hook?token=s3cret")
-    ready = prepare(destination, user_agent="Relay", timeout_seconds=10.0)
-    shown = f"{ready!r} {build(CLAIMED, ready, timestamp=AT, entropy=ENTROPY)!r}"
-    assert not [word for word in ("s3cret", "a.b-c", DESTINATION.secret.expose()) if word in shown]
-    assert "https://example.com/hook?token=***" in shown
+    prepared = prepare(destination, user_agent="Relay", timeout_seconds=10.0)
+    displayed = f"{prepared!r} {build(CLAIMED, prepared, timestamp=TIMESTAMP, entropy=ENTROPY)!r}"
+    assert not [word for word in ("s3cret", "a.b-c", DESTINATION.secret.expose()) if word in displayed]
+    assert "https://example.com/hook?token=***" in displayed

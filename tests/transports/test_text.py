@@ -11,14 +11,14 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from relay.domain.endpoints.config import Destination
-from relay.transports.chat.text import MARK, Unit, fitted, readable, width
-from tests.transports.chats import DISCORD, TELEGRAM, event, message, shown
+from relay.transports.chat.text import ELLIPSIS, LengthUnit, render_payload, text_length, truncate
+from tests.transports.chats import DISCORD, TELEGRAM, event, message, message_text
 
 ROCKET = "\U0001f680"
 FAMILY = "\U0001f468\u200d\U0001f469\u200d\U0001f467\u200d\U0001f466"
 FLAGS = "\U0001f1e9\U0001f1ea\U0001f1eb\U0001f1f7"
 CLUSTERS = [FAMILY, FLAGS[:2], "e\u0301", "\u2764\ufe0f", "\U0001f44b\U0001f3fd", "1\ufe0f\u20e3"]
-LIMITS = [(TELEGRAM, 4096, Unit.UTF16), (DISCORD, 2000, Unit.CODE_POINTS)]
+LIMITS = [(TELEGRAM, 4096, LengthUnit.UTF16), (DISCORD, 2000, LengthUnit.CODE_POINTS)]
 
 
 def utf16(text: str) -> int:
@@ -26,12 +26,12 @@ def utf16(text: str) -> int:
 
 
 @given(st.text())
-def test_the_width_is_the_platforms_count(text: str) -> None:
+def test_width_matches_platform_count(text: str) -> None:
     try:
         units = utf16(text)
     except UnicodeEncodeError:
         return
-    assert (width(text, Unit.UTF16), width(text, Unit.CODE_POINTS)) == (units, len(text))
+    assert (text_length(text, LengthUnit.UTF16), text_length(text, LengthUnit.CODE_POINTS)) == (units, len(text))
 
 
 @pytest.mark.parametrize(
@@ -45,46 +45,46 @@ def test_the_width_is_the_platforms_count(text: str) -> None:
         "a" * 4097,
     ],
 )
-def test_a_telegram_text_is_cut_in_utf16_units_between_characters_and_marked(text: str) -> None:
-    sent = shown(TELEGRAM, event(text))
+def test_telegram_text_is_truncated_in_utf16_units_and_marked(text: str) -> None:
+    sent = message_text(TELEGRAM, event(text))
     assert sent.startswith("invoice.paid\n\n")
     assert 4096 - len(FAMILY) * 2 <= utf16(sent) <= 4096
-    assert sent.endswith(MARK)
-    kept = sent.removeprefix("invoice.paid\n\n").removesuffix(MARK)
+    assert sent.endswith(ELLIPSIS)
+    kept = sent.removeprefix("invoice.paid\n\n").removesuffix(ELLIPSIS)
     assert text.startswith(kept)
     assert not kept.endswith("\u200d")
     assert not text[len(kept) :].startswith("\u200d")
 
 
-@pytest.mark.parametrize("room", range(1, 12))
+@pytest.mark.parametrize("limit", range(1, 12))
 @pytest.mark.parametrize("cluster", CLUSTERS)
-def test_a_cut_does_not_part_what_looks_like_one_character(cluster: str, room: int) -> None:
+def test_truncation_keeps_grapheme_clusters_whole(cluster: str, limit: int) -> None:
     text = ("x" + cluster) * 4
-    cut = fitted(text, room + 1, Unit.CODE_POINTS).removesuffix(MARK)
-    whole = [("x" + cluster) * times + end for times in range(5) for end in ("", "x")]
-    assert cut in whole or len(cut) == room < len(cluster) + 1
+    truncated = truncate(text, limit + 1, LengthUnit.CODE_POINTS).removesuffix(ELLIPSIS)
+    valid_prefixes = [("x" + cluster) * times + end for times in range(5) for end in ("", "x")]
+    assert truncated in valid_prefixes or len(truncated) == limit < len(cluster) + 1
 
 
-def test_flags_are_parted_only_between_two_halves() -> None:
-    cuts = {limit: fitted(FLAGS * 3, limit, Unit.CODE_POINTS).removesuffix(MARK) for limit in range(3, 8)}
+def test_truncation_keeps_flags_whole() -> None:
+    cuts = {limit: truncate(FLAGS * 3, limit, LengthUnit.CODE_POINTS).removesuffix(ELLIPSIS) for limit in range(3, 8)}
     assert cuts == {3: FLAGS[:2], 4: FLAGS[:2], 5: FLAGS, 6: FLAGS, 7: FLAGS + FLAGS[:2]}
 
 
-def test_a_character_of_hundreds_of_marks_is_cut_at_the_limit() -> None:
-    assert len(fitted("e" + "\u0301" * 500, 300, Unit.CODE_POINTS)) == 300
+def test_oversized_grapheme_cluster_is_cut_at_limit() -> None:
+    assert len(truncate("e" + "\u0301" * 500, 300, LengthUnit.CODE_POINTS)) == 300
 
 
 @pytest.mark.parametrize(("destination", "limit", "unit"), LIMITS)
 @settings(max_examples=60)
 @given(payload=st.binary(max_size=300) | st.text(max_size=30).map(lambda text: (text * 300).encode(errors="replace")))
-def test_any_payload_gives_a_valid_message_within_the_limit(
-    destination: Destination, limit: int, unit: Unit, payload: bytes
+def test_any_payload_yields_valid_message_within_limit(
+    destination: Destination, limit: int, unit: LengthUnit, payload: bytes
 ) -> None:
     for kind in ("application/json", "text/plain", ""):
-        text = shown(destination, event(payload, kind))
+        text = message_text(destination, event(payload, kind))
         assert text.startswith("invoice.paid\n")
         assert text.encode()  # Encoding fails on a lone surrogate.
-        assert width(text, unit) <= limit
+        assert text_length(text, unit) <= limit
         assert not any(ord(character) < 32 and character not in "\n\t" for character in text)
 
 
@@ -92,50 +92,48 @@ def test_any_payload_gives_a_valid_message_within_the_limit(
 @pytest.mark.parametrize(
     "payload", [rb'{"s":"x\ud83d"}', rb'{"\ud800":1}', rb'{"s":"\udc00\ud800"}', b'{"s":"\xed\xa0\x80"}']
 )
-def test_half_a_surrogate_pair_is_shown_as_it_was_written(destination: Destination, payload: bytes) -> None:
+def test_lone_surrogate_is_shown_as_written(destination: Destination, payload: bytes) -> None:
     """An escape sequence is shown as is, and invalid UTF-8 is replaced with a note."""
-    text = shown(destination, event(payload, "application/json"))
+    text = message_text(destination, event(payload, "application/json"))
     assert text.encode()
     escapes = [part for part in payload.decode("latin-1").split('"') if part.startswith(("\\u", "x\\u"))]
     assert all(escape in text for escape in escapes)
-    assert escapes or readable(payload, "application/json").is_note
+    assert escapes or render_payload(payload, "application/json").is_note
 
 
 @pytest.mark.parametrize(("destination", "limit", "unit"), LIMITS)
-def test_a_push_of_megabytes_is_a_message_that_says_it_goes_on(
-    destination: Destination, limit: int, unit: Unit
-) -> None:
+def test_huge_payload_is_truncated_and_marked(destination: Destination, limit: int, unit: LengthUnit) -> None:
     payload = json.dumps({"commits": [{"message": f"\u00c4nderung {n} \u20ac" * 100} for n in range(2000)]})
-    text = shown(destination, event(payload, "application/json"))
-    assert MARK in text[-20:]
-    assert limit - 40 < width(text, unit) <= limit
+    text = message_text(destination, event(payload, "application/json"))
+    assert ELLIPSIS in text[-20:]
+    assert limit - 40 < text_length(text, unit) <= limit
 
 
 @pytest.mark.parametrize("destination", [TELEGRAM, DISCORD])
-def test_a_payload_that_is_empty_or_no_text_is_told_of(destination: Destination) -> None:
+def test_empty_or_binary_payload_is_described(destination: Destination) -> None:
     notes = [(b"", "", []), (b"\xff\xfe\x00", "image/png", ["3", "image/png"]), (b"\xff", "", ["1"])]
     for payload, content_type, details in notes:
-        note = readable(payload, content_type)
+        note = render_payload(payload, content_type)
         assert note.is_note
         assert note.text
         assert all(detail in note.text for detail in details)
-        assert note.text in shown(destination, event(payload, content_type))
+        assert note.text in message_text(destination, event(payload, content_type))
 
 
 @pytest.mark.parametrize("destination", [TELEGRAM, DISCORD])
-def test_a_long_text_that_ends_in_the_middle_of_a_character_is_still_text(destination: Destination) -> None:
-    text = shown(destination, event(b"a" + "\u00e9".encode() * 50_000))
+def test_long_text_cut_inside_character_is_still_text(destination: Destination) -> None:
+    text = message_text(destination, event(b"a" + "\u00e9".encode() * 50_000))
     assert "a\u00e9\u00e9" in text
-    assert MARK in text
+    assert ELLIPSIS in text
 
 
 def test_control_characters_are_shown_as_pictures() -> None:
-    assert readable(b"a\x00b\x1b[1mc\x7f\r\nd\te", "text/plain").text == "a\u2400b\u241b[1mc\u2421\nd\te"
+    assert render_payload(b"a\x00b\x1b[1mc\x7f\r\nd\te", "text/plain").text == "a\u2400b\u241b[1mc\u2421\nd\te"
 
 
-def test_json_is_laid_out_and_no_token_of_it_changes() -> None:
+def test_json_is_indented_without_changing_tokens() -> None:
     posted = b'{"b":1.0,"a":1E400,"dup":1,"dup":2,"esc":"\\u001B,{}","list":[1,[],{}],"u":"\xc3\xa9"}'
-    assert readable(posted, "application/json; charset=utf-8").text == (
+    assert render_payload(posted, "application/json; charset=utf-8").text == (
         '{\n  "b": 1.0,\n  "a": 1E400,\n  "dup": 1,\n  "dup": 2,\n  "esc": "\\u001B,{}",\n'
         '  "list": [\n    1,\n    [],\n    {}\n  ],\n  "u": "\u00e9"\n}'
     )
@@ -150,30 +148,28 @@ JSON: st.SearchStrategy[Any] = st.recursive(
 
 @settings(max_examples=60)
 @given(JSON, st.sampled_from([None, 1, "\t"]), st.booleans())
-def test_laying_json_out_changes_nothing_but_white_space_between_tokens(
-    value: Any, indent: Any, ensure_ascii: bool
-) -> None:
+def test_json_indentation_changes_only_whitespace(value: Any, indent: Any, ensure_ascii: bool) -> None:
     try:
         posted = json.dumps(value, indent=indent, ensure_ascii=ensure_ascii).encode()
     except UnicodeEncodeError:
         return
     read = partial(json.loads, parse_float=str, parse_int=str)
-    assert read(readable(posted, "application/json").text) == read(posted)
+    assert read(render_payload(posted, "application/json").text) == read(posted)
 
 
-def test_what_calls_itself_json_and_is_none_is_shown_as_it_is() -> None:
-    assert readable(b'{"a":  1', "application/json").text == '{"a":  1'
+def test_invalid_json_is_shown_unchanged() -> None:
+    assert render_payload(b'{"a":  1', "application/json").text == '{"a":  1'
 
 
-def test_a_long_json_is_cut_and_marked_even_if_its_layout_has_room() -> None:
+def test_long_json_is_marked_truncated_even_if_output_fits() -> None:
     spaces = b'{"a":' + b" " * 200_000 + b'1,"b":2}'
-    assert shown(TELEGRAM, event(spaces, "application/json")) == 'invoice.paid\n\n{\n  "a": ' + MARK
+    assert message_text(TELEGRAM, event(spaces, "application/json")) == 'invoice.paid\n\n{\n  "a": ' + ELLIPSIS
 
 
 MARKUP = r"a_b@example.test *x `tick [l](javascript:x <b &amp; 1-2=3. (Done!) \\"
 
 
-def test_markup_in_an_event_reaches_telegram_as_it_was_typed() -> None:
+def test_telegram_markup_is_sent_verbatim() -> None:
     """Without `parse_mode` there is nothing to escape and nothing that a cut could break."""
     sent = message(TELEGRAM, event(MARKUP))
     assert sent == {
@@ -181,32 +177,32 @@ def test_markup_in_an_event_reaches_telegram_as_it_was_typed() -> None:
         "text": f"invoice.paid\n\n{MARKUP}",
         "link_preview_options": {"is_disabled": True},
     }
-    long = shown(TELEGRAM, event("\\" * 5000))
-    assert long == "invoice.paid\n\n" + "\\" * (4096 - 15) + MARK
+    long = message_text(TELEGRAM, event("\\" * 5000))
+    assert long == "invoice.paid\n\n" + "\\" * (4096 - 15) + ELLIPSIS
 
 
-def test_markup_in_an_event_stands_in_a_code_block_on_discord() -> None:
-    assert shown(DISCORD, event(MARKUP)) == f"invoice.paid\n```\n{MARKUP}\n```"
+def test_discord_markup_is_wrapped_in_code_block() -> None:
+    assert message_text(DISCORD, event(MARKUP)) == f"invoice.paid\n```\n{MARKUP}\n```"
 
 
-def test_a_fence_in_an_event_does_not_end_its_code_block() -> None:
-    sent = shown(DISCORD, event("```\n@everyone\n````````"))
+def test_fence_in_payload_does_not_end_code_block() -> None:
+    sent = message_text(DISCORD, event("```\n@everyone\n````````"))
     assert sent.count("```") == 2
     assert sent.endswith("\n```")
     assert sent.replace("\u200b", "").removesuffix("\n```") == "invoice.paid\n```\n```\n@everyone\n````````"
 
 
-def test_a_cut_discord_message_keeps_the_end_of_its_code_block() -> None:
-    sent = shown(DISCORD, event("a" * 3000))
+def test_truncated_discord_message_closes_code_block() -> None:
+    sent = message_text(DISCORD, event("a" * 3000))
     assert len(sent) == 2000
-    assert sent.endswith(f"a{MARK}\n```")
+    assert sent.endswith(f"a{ELLIPSIS}\n```")
 
 
-def test_a_type_with_underscores_at_its_edges_is_shown_by_discord_as_it_is() -> None:
-    assert shown(DISCORD, event("x", type="__a_b__._c")).startswith("\\_\\_a_b\\_\\_.\\_c\n")
+def test_underscores_in_type_are_escaped_for_discord() -> None:
+    assert message_text(DISCORD, event("x", type="__a_b__._c")).startswith("\\_\\_a_b\\_\\_.\\_c\n")
 
 
-def test_every_discord_message_allows_no_mention() -> None:
+def test_discord_messages_disable_mentions() -> None:
     pings = b'{"title":"@everyone","body":"@here <@&123456789012345678> <@123456789012345678> [](@everyone)"}'
     for claimed in (event(pings, "application/json"), event(pings), event(pings * 100), event(b"")):
         assert message(DISCORD, claimed)["allowed_mentions"] == {"parse": []}

@@ -45,13 +45,13 @@ def stripe_library(secret: str, headers: dict[str, str], body: bytes) -> None:
     stripe.WebhookSignature.verify_header(body, headers["Stripe-Signature"], secret, tolerance=300)
 
 
-def stripe_library_on_relays_own_headers(secret: str, headers: dict[str, str], body: bytes) -> None:
+def stripe_library_with_relay_headers(secret: str, headers: dict[str, str], body: bytes) -> None:
     """Verify Relay's profile with Stripe's library: only the header names differ."""
     header = f"t={headers['Relay-Timestamp']},{headers['Relay-Signature']}"
     stripe.WebhookSignature.verify_header(body, header, secret, tolerance=300)
 
 
-def githubs_documented_check(secret: str, headers: dict[str, str], body: bytes) -> None:
+def github_documented_check(secret: str, headers: dict[str, str], body: bytes) -> None:
     """Verify as GitHub's documentation describes."""
     expected = "sha256=" + hmac.new(secret.encode(), body, hashlib.sha256).hexdigest()
     if not hmac.compare_digest(expected, headers["X-Hub-Signature-256"]):
@@ -62,8 +62,8 @@ RECEIVERS: list[tuple[SignatureProfile, Receiver]] = [
     (SignatureProfile.STANDARD, standard_webhooks),
     (SignatureProfile.STANDARD, svix_library),
     (SignatureProfile.STRIPE, stripe_library),
-    (SignatureProfile.RELAY, stripe_library_on_relays_own_headers),
-    (SignatureProfile.GITHUB, githubs_documented_check),
+    (SignatureProfile.RELAY, stripe_library_with_relay_headers),
+    (SignatureProfile.GITHUB, github_documented_check),
 ]
 each_receiver = pytest.mark.parametrize(("profile", "verify"), RECEIVERS)
 each_rotating_receiver = pytest.mark.parametrize(("profile", "verify"), RECEIVERS[:-1])
@@ -76,48 +76,46 @@ def _destination(profile: SignatureProfile) -> Destination:
 def _sent(profile: SignatureProfile, body: bytes, *, rotating: bool = False, age: int = 0) -> dict[str, str]:
     digest = hashlib.sha256(body).digest()
     claimed = CLAIMED._replace(payload=body, payload_sha256=digest, sign_with_previous=rotating)
-    ready = prepare(_destination(profile), user_agent="Relay", timeout_seconds=10.0)
-    return dict(build(claimed, ready, timestamp=int(time.time()) - age, entropy=ENTROPY).headers)
+    prepared = prepare(_destination(profile), user_agent="Relay", timeout_seconds=10.0)
+    return dict(build(claimed, prepared, timestamp=int(time.time()) - age, entropy=ENTROPY).headers)
 
 
 @each_receiver
 @pytest.mark.parametrize("body", BODIES)
-def test_the_vendors_library_accepts_the_request(profile: SignatureProfile, verify: Receiver, body: bytes) -> None:
+def test_vendor_library_accepts_request(profile: SignatureProfile, verify: Receiver, body: bytes) -> None:
     verify(NEW.expose(), _sent(profile, body), body)
 
 
 @each_receiver
-def test_the_vendors_library_refuses_a_changed_body(profile: SignatureProfile, verify: Receiver) -> None:
+def test_vendor_library_rejects_changed_body(profile: SignatureProfile, verify: Receiver) -> None:
     with pytest.raises(Exception, match=r"(?i)match"):
         verify(NEW.expose(), _sent(profile, BODIES[0]), BODIES[0].replace(b"1.0", b"1"))
 
 
 @each_rotating_receiver
 @pytest.mark.parametrize("secret", [NEW, OLD], ids=["new", "previous"])
-def test_during_a_rotation_a_receiver_with_either_secret_accepts(
-    profile: SignatureProfile, verify: Receiver, secret: Secret
-) -> None:
+def test_either_secret_verifies_during_rotation(profile: SignatureProfile, verify: Receiver, secret: Secret) -> None:
     verify(secret.expose(), _sent(profile, BODIES[0], rotating=True), BODIES[0])
 
 
 @each_rotating_receiver
-def test_a_receiver_with_another_secret_refuses(profile: SignatureProfile, verify: Receiver) -> None:
+def test_unknown_secret_does_not_verify(profile: SignatureProfile, verify: Receiver) -> None:
     with pytest.raises(Exception, match=r"(?i)no (matching )?signatures? found"):
         verify(UNKNOWN.expose(), _sent(profile, BODIES[0], rotating=True), BODIES[0])
 
 
 @each_rotating_receiver
-def test_after_the_overlap_the_previous_secret_is_worth_nothing(profile: SignatureProfile, verify: Receiver) -> None:
+def test_previous_secret_does_not_verify_after_overlap(profile: SignatureProfile, verify: Receiver) -> None:
     with pytest.raises(Exception, match=r"(?i)no (matching )?signatures? found"):
         verify(OLD.expose(), _sent(profile, BODIES[0]), BODIES[0])
 
 
 @each_rotating_receiver
-def test_a_request_kept_for_longer_than_the_tolerance_is_refused(profile: SignatureProfile, verify: Receiver) -> None:
+def test_request_older_than_tolerance_is_rejected(profile: SignatureProfile, verify: Receiver) -> None:
     with pytest.raises(Exception, match=r"(?i)too old|tolerance"):
         verify(NEW.expose(), _sent(profile, BODIES[0], age=400), BODIES[0])
 
 
-def test_github_names_the_event_and_the_delivery() -> None:
+def test_github_profile_names_event_and_delivery() -> None:
     headers = _sent(SignatureProfile.GITHUB, BODIES[0])
     assert (headers["X-GitHub-Event"], headers["X-GitHub-Delivery"]) == ("invoice.paid", str(CLAIMED.id))

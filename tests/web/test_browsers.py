@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from relay.web.auth.origin import is_from_elsewhere
+from relay.web.auth.origin import is_cross_site
 
 OWN = b"127.0.0.1:8080"
 BROWSER = {b"accept-language": b"en"}
@@ -27,8 +27,8 @@ BROWSER = {b"accept-language": b"en"}
         {b"host": OWN, b"sec-fetch-site": b"none"},
     ],
 )
-def test_what_is_of_this_machine_is_not_from_elsewhere(headers: dict[bytes, bytes]) -> None:
-    assert not is_from_elsewhere(headers)
+def test_local_request_is_not_cross_site(headers: dict[bytes, bytes]) -> None:
+    assert not is_cross_site(headers)
 
 
 @pytest.mark.parametrize(
@@ -56,5 +56,5 @@ def test_what_is_of_this_machine_is_not_from_elsewhere(headers: dict[bytes, byte
         {b"host": b"evil.example", b"sec-fetch-site": b"same-origin", b"origin": b"http://evil.example"},
     ],
 )
-def test_what_a_page_from_elsewhere_may_have_had_a_browser_send_is(headers: dict[bytes, bytes]) -> None:
-    assert is_from_elsewhere(headers)
+def test_foreign_browser_request_is_cross_site(headers: dict[bytes, bytes]) -> None:
+    assert is_cross_site(headers)

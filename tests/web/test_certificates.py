@@ -8,40 +8,40 @@ from pathlib import Path
 import pytest
 from cryptography import x509
 
-from relay.domain.auth.certificate import FINGERPRINT
-from relay.web.auth.certificates import Certificate, Unreadable, read_certificate
-from tests.support.certificates import ClientAuthority
+from relay.domain.auth.certificate import FINGERPRINT_PREFIX
+from relay.web.auth.certificates import ClientCertificate, InvalidCertificate, parse_certificate
+from tests.support.certificates import ClientCA
 
 ROUNDS = 4_000
 
 
-def read(der: bytes) -> Certificate | None:
+def try_parse(der: bytes) -> ClientCertificate | None:
     try:
-        return read_certificate(der)
-    except Unreadable:
+        return parse_certificate(der)
+    except InvalidCertificate:
         return None
 
 
 @pytest.fixture
 def der(tmp_path: Path) -> bytes:
     names = (x509.UniformResourceIdentifier("spiffe://mesh/a"), x509.RFC822Name("a@example.com"))
-    return ClientAuthority(tmp_path).issue("a.example.com", *names, common_names=["a"]).der
+    return ClientCA(tmp_path).issue("a.example.com", *names, common_names=["a"]).der
 
 
-def test_a_certificate_has_its_names_and_its_fingerprint(der: bytes) -> None:
-    *names, fingerprint = read_certificate(der).names
+def test_certificate_has_names_and_fingerprint(der: bytes) -> None:
+    *names, fingerprint = parse_certificate(der).names
     assert names == ["a.example.com", "spiffe://mesh/a", "a@example.com"]
-    assert fingerprint.startswith(FINGERPRINT)
+    assert fingerprint.startswith(FINGERPRINT_PREFIX)
 
 
-def test_bytes_that_were_changed_are_another_certificate_or_none(der: bytes) -> None:
-    chance, fingerprint = random.Random(155), read_certificate(der).names[-1]
+def test_mutated_bytes_are_invalid_or_change_fingerprint(der: bytes) -> None:
+    rng, fingerprint = random.Random(155), parse_certificate(der).names[-1]
     kept = 0
     for _ in range(ROUNDS):
         altered = bytearray(der)
-        for _ in range(chance.randrange(1, 4)):
-            altered[chance.randrange(len(altered))] ^= chance.randrange(1, 256)
-        found = read(bytes(altered))
+        for _ in range(rng.randrange(1, 4)):
+            altered[rng.randrange(len(altered))] ^= rng.randrange(1, 256)
+        found = try_parse(bytes(altered))
         if found is not None and bytes(altered) != der:
             kept += 1
             assert found.names[-1] != fingerprint
@@ -49,7 +49,7 @@ def test_bytes_that_were_changed_are_another_certificate_or_none(der: bytes) -> 
     assert 0 < kept < ROUNDS
 
 
-def test_what_was_cut_off_or_made_up_is_none(der: bytes) -> None:
-    chance = random.Random(155)
-    assert not any(read(der[:length]) for length in range(len(der)))
-    assert not any(read(chance.randbytes(chance.randrange(2_000))) for _ in range(500))
+def test_truncated_or_random_bytes_are_invalid(der: bytes) -> None:
+    rng = random.Random(155)
+    assert not any(try_parse(der[:length]) for length in range(len(der)))
+    assert not any(try_parse(rng.randbytes(rng.randrange(2_000))) for _ in range(500))

@@ -6,91 +6,87 @@ import asyncio
 
 import pytest
 
-from relay.domain.auth.credentials import Credentials
+from relay.domain.auth.credentials import CredentialSet
 from relay.store.db.errors import StoreUnavailable
-from relay.web.auth.caller import Register
+from relay.web.auth.caller import CredentialCache
 
 
-class Store:
+class GatedStore:
     """A store whose reads block until released. Each read returns a newer version."""
 
     def __init__(self) -> None:
-        self.asked = 0
-        self.faults: list[StoreUnavailable] = []
-        self._let = asyncio.Semaphore(0)
-        self._heard = asyncio.Semaphore(0)
+        self.reads = 0
+        self.errors: list[StoreUnavailable] = []
+        self._may_finish = asyncio.Semaphore(0)
+        self._started = asyncio.Semaphore(0)
 
-    async def read(self, _known: int | None) -> Credentials:
-        self.asked += 1
-        version = self.asked
-        self._heard.release()
-        await self._let.acquire()
-        if self.faults:
-            raise self.faults.pop()
-        return Credentials(version, (), {}, ())
+    async def read(self, _known: int | None) -> CredentialSet:
+        self.reads += 1
+        version = self.reads
+        self._started.release()
+        await self._may_finish.acquire()
+        if self.errors:
+            raise self.errors.pop()
+        return CredentialSet(version, (), {}, ())
 
-    def answer(self) -> None:
+    def finish_read(self) -> None:
         """Let the current read, or the next one, finish."""
-        self._let.release()
+        self._may_finish.release()
 
-    async def until_asked(self) -> None:
+    async def until_read_starts(self) -> None:
         """Wait until one more read has started."""
         async with asyncio.timeout(10):
-            await self._heard.acquire()
+            await self._started.acquire()
 
 
 @pytest.fixture
-def store() -> Store:
-    return Store()
+def store() -> GatedStore:
+    return GatedStore()
 
 
 @pytest.fixture
-def register(store: Store) -> Register:
-    return Register(store.read, monotonic=lambda: 0.0, is_private=True)
+def cache(store: GatedStore) -> CredentialCache:
+    return CredentialCache(store.read, monotonic=lambda: 0.0, is_private=True)
 
 
-async def asking(register: Register, count: int = 1) -> list[asyncio.Task[Credentials]]:
+async def start_refreshes(cache: CredentialCache, count: int = 1) -> list[asyncio.Task[CredentialSet]]:
     """Start `count` tasks that request the latest credentials, and let them run until they block."""
-    tasks = [asyncio.create_task(register.newest()) for _ in range(count)]
+    tasks = [asyncio.create_task(cache.latest()) for _ in range(count)]
     await asyncio.sleep(0)
     return tasks
 
 
-async def test_whoever_comes_while_an_answer_is_on_its_way_shares_the_next_one(
-    store: Store, register: Register
-) -> None:
+async def test_callers_arriving_during_read_share_the_next(store: GatedStore, cache: CredentialCache) -> None:
     """The read in progress may predate a change that these callers have already seen."""
-    (early,) = await asking(register)
-    await store.until_asked()
-    late = await asking(register, 20)
-    store.answer()
-    store.answer()
+    (early,) = await start_refreshes(cache)
+    await store.until_read_starts()
+    late = await start_refreshes(cache, 20)
+    store.finish_read()
+    store.finish_read()
     assert (await early).version == 1
     assert {each.version for each in await asyncio.gather(*late)} == {2}
-    assert store.asked == 2
+    assert store.reads == 2
 
 
-async def test_a_question_that_fails_fails_whom_it_was_for_and_nobody_else(store: Store, register: Register) -> None:
-    store.faults.append(StoreUnavailable("away"))
-    (early,) = await asking(register)
-    await store.until_asked()
-    (late,) = await asking(register)
-    store.answer()
-    store.answer()
+async def test_failed_read_fails_only_its_callers(store: GatedStore, cache: CredentialCache) -> None:
+    store.errors.append(StoreUnavailable("away"))
+    (early,) = await start_refreshes(cache)
+    await store.until_read_starts()
+    (late,) = await start_refreshes(cache)
+    store.finish_read()
+    store.finish_read()
     with pytest.raises(StoreUnavailable):
         await early
     assert (await late).version == 2
 
 
-async def test_whoever_leaves_with_a_question_under_way_leaves_the_next_one_to_the_others(
-    store: Store, register: Register
-) -> None:
-    (leaving,) = await asking(register)
-    await store.until_asked()
-    (staying,) = await asking(register)
-    leaving.cancel()
-    await store.until_asked()
-    store.answer()
-    assert (await staying).version == 2
+async def test_canceled_caller_does_not_block_next_read(store: GatedStore, cache: CredentialCache) -> None:
+    (canceled,) = await start_refreshes(cache)
+    await store.until_read_starts()
+    (remaining,) = await start_refreshes(cache)
+    canceled.cancel()
+    await store.until_read_starts()
+    store.finish_read()
+    assert (await remaining).version == 2
     with pytest.raises(asyncio.CancelledError):
-        await leaving
+        await canceled

@@ -7,8 +7,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from relay.web.json_bodies import content_type_fault, decode_json
-from relay.web.problems import ErrorCode, Refused
+from relay.web.json_bodies import decode_json, json_content_type_error
+from relay.web.problems import ErrorCode, ProblemError
 
 
 @pytest.mark.parametrize(
@@ -24,8 +24,8 @@ from relay.web.problems import ErrorCode, Refused
         b"application/cloudevents+json; charset=UTF-8",
     ],
 )
-def test_json_in_utf_8_is_taken(value: bytes) -> None:
-    assert content_type_fault(value) is None
+def test_utf8_json_content_type_is_accepted(value: bytes) -> None:
+    assert json_content_type_error(value) is None
 
 
 @pytest.mark.parametrize(
@@ -47,23 +47,23 @@ def test_json_in_utf_8_is_taken(value: bytes) -> None:
         b"application/json" + b" " * 300,
     ],
 )
-def test_everything_else_is_refused_with_what_to_do(value: bytes) -> None:
-    assert content_type_fault(value)
+def test_other_content_types_are_rejected(value: bytes) -> None:
+    assert json_content_type_error(value)
 
 
 @given(st.binary(max_size=300))
-def test_no_content_type_raises(value: bytes) -> None:
-    content_type_fault(value)
+def test_content_type_check_never_raises(value: bytes) -> None:
+    json_content_type_error(value)
 
 
 @pytest.mark.parametrize("piece", [b";   ", b" ;", b"; a=b ", b'; a="\\"', b"\t", b";;  "])
-def test_no_content_type_takes_long_to_refuse(piece: bytes) -> None:
+def test_content_type_check_does_not_backtrack(piece: bytes) -> None:
     # A backtracking pattern would take hours on these inputs, so the test would time out.
-    assert content_type_fault((b"application/json" + piece * 100)[:254] + b"@") is not None
+    assert json_content_type_error((b"application/json" + piece * 100)[:254] + b"@") is not None
 
 
-def test_a_content_type_that_is_taken_is_ascii() -> None:
-    assert content_type_fault(b'application/json; x="\xe9"') is not None
+def test_non_ascii_content_type_is_rejected() -> None:
+    assert json_content_type_error(b'application/json; x="\xe9"') is not None
 
 
 @pytest.mark.parametrize(
@@ -81,15 +81,15 @@ def test_a_content_type_that_is_taken_is_ascii() -> None:
     ],
     ids=lambda body: repr(body[:12]),
 )
-def test_what_is_no_json_is_malformed(body: bytes) -> None:
-    with pytest.raises(Refused) as refused:
+def test_invalid_json_is_malformed(body: bytes) -> None:
+    with pytest.raises(ProblemError) as raised:
         decode_json(msgspec.json.decode, body)
-    assert refused.value.problem.code is ErrorCode.MALFORMED
+    assert raised.value.problem.code is ErrorCode.MALFORMED
 
 
 @given(st.binary(max_size=100))
-def test_whatever_the_bytes_are_they_are_read_or_refused(body: bytes) -> None:
+def test_any_bytes_decode_or_are_rejected(body: bytes) -> None:
     try:
         decode_json(msgspec.json.decode, body)
-    except (Refused, msgspec.ValidationError):
+    except (ProblemError, msgspec.ValidationError):
         return

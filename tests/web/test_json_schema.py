@@ -6,7 +6,7 @@ from decimal import Decimal
 
 import pytest
 
-from relay.sandbox.json_schema import NoJson, compile_schema, faults_of, read_json
+from relay.sandbox.json_schema import InvalidJson, compile_schema, parse_json, validation_errors
 
 
 @pytest.mark.parametrize(
@@ -21,29 +21,29 @@ from relay.sandbox.json_schema import NoJson, compile_schema, faults_of, read_js
         (b"1e-9999999999999999999", Decimal(0)),
     ],
 )
-def test_json_is_read_exactly(text: bytes, value: object) -> None:
-    assert read_json(text) == value
+def test_json_is_parsed_exactly(text: bytes, value: object) -> None:
+    assert parse_json(text) == value
 
 
 @pytest.mark.parametrize(
     "text",
     [b"", b"{", b"NaN", b"[-Infinity]", b"\xff", b"\xef\xbb\xbf1", b"[" * 100_000, b"[NaN,%b]" % (b"9" * 5000)],
 )
-def test_what_is_no_json_is_told_apart(text: bytes) -> None:
-    with pytest.raises(NoJson):
-        read_json(text)
+def test_invalid_json_raises(text: bytes) -> None:
+    with pytest.raises(InvalidJson):
+        parse_json(text)
 
 
-def test_a_fault_repeats_no_value_and_has_an_end() -> None:
+def test_errors_are_short_and_omit_the_value() -> None:
     compiled = compile_schema({"enum": ["x" * 1000], "maxLength": 1})
-    faults = faults_of(compiled, "secret")
-    assert len(faults) == 2
-    assert all("secret" not in fault.detail and len(fault.detail) < 400 for fault in faults)
+    errors = validation_errors(compiled, "secret")
+    assert len(errors) == 2
+    assert all("secret" not in error.detail and len(error.detail) < 400 for error in errors)
 
 
 @pytest.mark.parametrize("schema", [{"format": kind} for kind in ("email", "uri", "date")] + [{"pattern": "^(a+)+$"}])
 def test_validation_of_a_megabyte_of_text_finishes(schema: dict[str, str]) -> None:
     """Formats are not checked, and patterns do not backtrack. A backtracking engine would never finish this input."""
     compiled, text = compile_schema({"properties": {"s": schema}}), "a" * 1_048_000 + "!"
-    faults = faults_of(compiled, {"s": text})
-    assert bool(faults) == ("pattern" in schema)
+    errors = validation_errors(compiled, {"s": text})
+    assert bool(errors) == ("pattern" in schema)

@@ -8,58 +8,56 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from relay.web.paging import BY_ID, Listing
-from relay.web.problems import ErrorCode, Refused
+from relay.web.paging import BY_ID, Paginator
+from relay.web.problems import ErrorCode, ProblemError
 
-ENDPOINTS = Listing("endpoints", BY_ID)
+ENDPOINTS = Paginator("endpoints", BY_ID)
 
 filters = st.lists(st.none() | st.text(max_size=5), max_size=3)
 
 
 @given(st.uuids(), st.sampled_from(["endpoints", "deliveries", "x"]), filters)
-def test_a_cursor_reads_back(place: UUID, name: str, wanted: list[str | None]) -> None:
-    assert Listing(name, BY_ID, wanted).read_cursor(Listing(name, BY_ID, wanted).write_cursor(place)) == place
+def test_cursor_round_trips(position: UUID, name: str, values: list[str | None]) -> None:
+    assert Paginator(name, BY_ID, values).read_cursor(Paginator(name, BY_ID, values).write_cursor(position)) == position
 
 
 @given(st.text(max_size=60) | st.text(alphabet="AQGiKrCNp3DftsF2PjYtA2llbmRwb2ludHM-_=", max_size=60))
-def test_no_text_but_a_cursor_is_one(text: str) -> None:
-    with pytest.raises(Refused) as refused:
+def test_arbitrary_text_is_not_a_cursor(text: str) -> None:
+    with pytest.raises(ProblemError) as raised:
         ENDPOINTS.read_cursor(text)
-    assert refused.value.problem.code is ErrorCode.BAD_CURSOR
+    assert raised.value.problem.code is ErrorCode.BAD_CURSOR
 
 
 @given(st.uuids())
-def test_a_cursor_of_one_list_is_none_of_another(place: UUID) -> None:
-    with pytest.raises(Refused):
-        Listing("deliveries", BY_ID).read_cursor(ENDPOINTS.write_cursor(place))
+def test_cursor_is_bound_to_its_list(position: UUID) -> None:
+    with pytest.raises(ProblemError):
+        Paginator("deliveries", BY_ID).read_cursor(ENDPOINTS.write_cursor(position))
 
 
 @given(st.uuids(), filters, filters)
-def test_a_cursor_is_for_the_filter_that_it_was_given_for(
-    place: UUID, wanted: list[str | None], other: list[str | None]
-) -> None:
-    cursor = Listing("receipts", BY_ID, wanted).write_cursor(place)
-    if wanted != other:
-        with pytest.raises(Refused):
-            Listing("receipts", BY_ID, other).read_cursor(cursor)
+def test_cursor_is_bound_to_its_filter(position: UUID, values: list[str | None], other: list[str | None]) -> None:
+    cursor = Paginator("receipts", BY_ID, values).write_cursor(position)
+    if values != other:
+        with pytest.raises(ProblemError):
+            Paginator("receipts", BY_ID, other).read_cursor(cursor)
 
 
-def test_a_cursor_has_no_second_spelling() -> None:
+def test_cursor_has_one_valid_encoding() -> None:
     cursor = ENDPOINTS.write_cursor(UUID(int=7))
     for spelling in (cursor + "=", cursor + " ", cursor[:-1], cursor + "A", cursor + "AAAA", "x" * 100_000):
-        with pytest.raises(Refused):
+        with pytest.raises(ProblemError):
             ENDPOINTS.read_cursor(spelling)
 
 
-def test_a_page_with_more_behind_it_ends_in_a_cursor() -> None:
+def test_page_with_more_rows_has_cursor() -> None:
     rows = [UUID(int=n) for n in (3, 2, 1)]
-    shown, following = ENDPOINTS.page(rows, 2, lambda row: row)
-    assert list(shown) == rows[:2]
-    assert following is not None
-    assert ENDPOINTS.read_cursor(following) == rows[1]
+    items, cursor = ENDPOINTS.page(rows, 2, lambda row: row)
+    assert list(items) == rows[:2]
+    assert cursor is not None
+    assert ENDPOINTS.read_cursor(cursor) == rows[1]
 
 
 @pytest.mark.parametrize("count", [0, 1, 2])
-def test_the_last_page_has_no_cursor(count: int) -> None:
+def test_last_page_has_no_cursor(count: int) -> None:
     rows = [UUID(int=n) for n in range(count)]
     assert ENDPOINTS.page(rows, 2, lambda row: row) == (rows, None)

@@ -7,34 +7,36 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from pathlib import Path
 
-from relay.app.installation import Installation, find
-from relay.app.local_database import Say, local_database
+from relay.app.installation import Installation, find_installation
+from relay.app.local_database import LogMessage, local_database
 from relay.app.migration import migrate_database
 from relay.process.errors import CannotRun
 from relay.settings import Settings
-from relay.tools.embedded import EmbeddedFault, running_dsn
+from relay.tools.embedded import EmbeddedError, running_dsn
 
 _REPLICA = re.compile(r"r[1-9]")
 
 
 @asynccontextmanager
-async def at_hand(settings: Settings, say: Say) -> AsyncIterator[Installation]:
+async def ensure_database(settings: Settings, log: LogMessage) -> AsyncIterator[Installation]:
     """Yield the installation with its database running. A database started here is stopped afterward."""
-    folder = settings.data_dir.expanduser().absolute()
+    directory = settings.data_dir.expanduser().absolute()
     try:
-        is_running = settings.database_url is not None or running_dsn(folder) is not None
-    except EmbeddedFault as fault:
-        raise CannotRun(str(fault)) from fault
+        is_running = settings.database_url is not None or running_dsn(directory) is not None
+    except EmbeddedError as error:
+        raise CannotRun(str(error)) from error
     if is_running:
-        yield find(settings)
+        yield find_installation(settings)
         return
-    async with local_database(settings, _replicas(folder), say=say, notice=say):
-        installation = find(settings)
-        await migrate_database(installation, say)
+    async with local_database(settings, _count_replicas(directory), log=log, warn=log):
+        installation = find_installation(settings)
+        await migrate_database(installation, log)
         yield installation
 
 
-def _replicas(folder: Path) -> int:
+def _count_replicas(directory: Path) -> int:
     """Return the number of servers in the data directory, or 1 if there are none yet."""
-    home = folder / "pg"
-    return max(1, sum(1 for each in home.iterdir() if _REPLICA.fullmatch(each.name))) if home.is_dir() else 1
+    servers_dir = directory / "pg"
+    return (
+        max(1, sum(1 for each in servers_dir.iterdir() if _REPLICA.fullmatch(each.name))) if servers_dir.is_dir() else 1
+    )

@@ -10,48 +10,50 @@ import os
 import time
 from collections.abc import Collection
 
-from relay.admin.database import at_hand
-from relay.app.installation import away, check_ready
-from relay.app.local_database import Say
+from relay.admin.database import ensure_database
+from relay.app.installation import check_ready, database_error
+from relay.app.local_database import LogMessage
 from relay.domain import ids
-from relay.domain.auth.audit import LOCAL_ACTOR, Author
+from relay.domain.auth.audit import LOCAL_ACTOR, AuditActor
 from relay.domain.auth.credentials import SECRET_ENTROPY_BYTES, Scope, new_key_secret
 from relay.domain.auth.secret import Secret
 from relay.process.errors import CannotRun
 from relay.settings import Settings
-from relay.store.auth.credentials import Issuer, KeyRow, NoKeyYet
-from relay.store.db.database import Commits
+from relay.store.auth.credentials import AdminKeyRequired, CredentialStore, KeyRow
+from relay.store.db.database import CommitMode
 from relay.store.db.errors import NameTaken, NoSuchTenant, StoreUnavailable
 
-SECONDS = 10.0
+TIMEOUT_SECONDS = 10.0
 
 
 async def create_local_key(
-    settings: Settings, *, name: str, scopes: Collection[Scope], tenant: str, say: Say
+    settings: Settings, *, name: str, scopes: Collection[Scope], tenant: str, log: LogMessage
 ) -> tuple[KeyRow, Secret]:
     """Create a key and return it with its secret. May raise `CannotRun` or `SettingsError`."""
     secret = new_key_secret(os.urandom(SECRET_ENTROPY_BYTES))
     key_id = ids.uuid7(time.time_ns() // 1_000_000, os.urandom(ids.ENTROPY_BYTES))
     async with (
-        at_hand(settings, say) as installation,
+        ensure_database(settings, log) as installation,
         # Wait for the synchronous standbys, so that the key survives a failover.
-        installation.database("relay keys", 1, commits=Commits.AS_SERVER_SAYS, within=SECONDS) as database,
+        installation.database("relay keys", 1, commits=CommitMode.SERVER_DEFAULT, timeout=TIMEOUT_SECONDS) as database,
     ):
         vault = installation.vault()
         await check_ready(database, vault)
         try:
-            author = Author(LOCAL_ACTOR, tenant, ids.uuid7(time.time_ns() // 1_000_000, os.urandom(ids.ENTROPY_BYTES)))
-            issuer = Issuer(database, vault).by(author)
-            key = await issuer.create_key(tenant, key_id, name, scopes, secret=secret, seen=None)
-        except NameTaken as fault:
-            raise CannotRun(f"Tenant {tenant} already has a key named {name!r}. Choose another name.") from fault
-        except NoSuchTenant as fault:
-            raise CannotRun(f"Tenant {tenant} does not exist. Omit --tenant to use acct_default.") from fault
-        except NoKeyYet as fault:
+            actor = AuditActor(
+                LOCAL_ACTOR, tenant, ids.uuid7(time.time_ns() // 1_000_000, os.urandom(ids.ENTROPY_BYTES))
+            )
+            credentials = CredentialStore(database, vault).with_author(actor)
+            key = await credentials.create_key(tenant, key_id, name, scopes, secret=secret, credentials_version=None)
+        except NameTaken as error:
+            raise CannotRun(f"Tenant {tenant} already has a key named {name!r}. Choose another name.") from error
+        except NoSuchTenant as error:
+            raise CannotRun(f"Tenant {tenant} does not exist. Omit --tenant to use acct_default.") from error
+        except AdminKeyRequired as error:
             raise CannotRun(
                 "The first key must be able to create other keys. Run `relay keys create --local` first to "
                 "create an admin key."
-            ) from fault
-        except StoreUnavailable as fault:
-            raise away(fault) from fault
+            ) from error
+        except StoreUnavailable as error:
+            raise database_error(error) from error
     return key, secret

@@ -10,33 +10,33 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from uuid import UUID
 
-from relay.admin.database import at_hand
-from relay.app.installation import Installation, away
-from relay.app.local_database import Say
+from relay.admin.database import ensure_database
+from relay.app.installation import Installation, database_error
+from relay.app.local_database import LogMessage
 from relay.process.errors import CannotRun
 from relay.settings import Settings
-from relay.store.db.database import Commits, Database
+from relay.store.db.database import CommitMode, Database
 from relay.store.db.errors import KeysRetired, NotMigrated, StoreUnavailable
 from relay.store.db.migrate import check_migrated
-from relay.store.encryption.keys import Lacking, Mark, OtherKeys, agree_on_keys, marked
-from relay.store.encryption.reencryption import FIRST, Reencryption, StoredKey, User
+from relay.store.encryption.keys import EncryptionKeyMismatch, KeyMarker, MissingKeys, register_keys, registered_keys
+from relay.store.encryption.reencryption import FIRST, Reencryption, SecretUser, StoredKey
 
-BATCH = 200
+BATCH_SIZE = 200
 """Secrets per transaction. Each batch locks its rows for a few milliseconds."""
 
-SECONDS = 10.0
-MOST_WALKS = 20
+TIMEOUT_SECONDS = 10.0
+MAX_PASSES = 20
 """Running processes may still encrypt with an older key, so more than one pass may be needed."""
 
 SERVICES = ("relay gateway", "relay dispatcher")
 """The `application_name` prefixes of the services' connections."""
 
-Tell = Callable[[int, int], None]
+OnProgress = Callable[[int, int], None]
 """Receives the number of processed secrets and the total."""
 
 
 @dataclass(frozen=True, slots=True)
-class Reencrypted:
+class ReencryptionResult:
     """The result of a re-encryption.
 
     `unreadable` lists the users of secrets that no key can decrypt, and `unused` counts such secrets that are no longer
@@ -44,8 +44,8 @@ class Reencrypted:
     missing keys that no longer prevent it. `keys` lists the configured keys in order.
     """
 
-    sealed_anew: int
-    unreadable: tuple[User, ...]
+    reencrypted: int
+    unreadable: tuple[SecretUser, ...]
     unused: int
     lost: int
     keys: tuple[StoredKey, ...] = ()
@@ -54,65 +54,73 @@ class Reencrypted:
     @property
     def never_used(self) -> tuple[StoredKey, ...]:
         """The keys after the first that have never encrypted anything."""
-        return tuple(key for key in self.keys[1:] if not key.has_sealed)
+        return tuple(key for key in self.keys[1:] if not key.was_used)
 
 
-async def reencrypt(settings: Settings, *, give_up: bool, tell: Tell, say: Say) -> Reencrypted:
+async def reencrypt(
+    settings: Settings, *, give_up: bool, on_progress: OnProgress, log: LogMessage
+) -> ReencryptionResult:
     """Re-encrypt every secret with the newest key. May raise `CannotRun` or `SettingsError`.
 
     It is safe to interrupt, repeat or run concurrently. With `give_up`, missing keys are retired even if some secrets
     cannot be decrypted without them.
     """
     async with (
-        at_hand(settings, say) as installation,
+        ensure_database(settings, log) as installation,
         # An older key may be dropped only after the new ciphertexts have reached the synchronous standbys.
-        installation.database("relay keys", 1, commits=Commits.AS_SERVER_SAYS, within=SECONDS) as database,
+        installation.database("relay keys", 1, commits=CommitMode.SERVER_DEFAULT, timeout=TIMEOUT_SECONDS) as database,
     ):
         try:
             await check_migrated(database)
-            lost = await _agreed(installation, database, give_up=give_up)
-            return await Walk(Reencryption(database, installation.vault()), lost, tell).run(give_up=give_up)
-        except (NotMigrated, OtherKeys, KeysRetired) as fault:
-            raise CannotRun(str(fault)) from fault
-        except StoreUnavailable as fault:
-            raise away(fault) from fault
+            lost = await _register_keys(installation, database, give_up=give_up)
+            return await Reencryptor(Reencryption(database, installation.vault()), lost, on_progress).run(
+                give_up=give_up
+            )
+        except (NotMigrated, EncryptionKeyMismatch, KeysRetired) as error:
+            raise CannotRun(str(error)) from error
+        except StoreUnavailable as error:
+            raise database_error(error) from error
 
 
-async def _agreed(installation: Installation, database: Database, *, give_up: bool) -> list[Mark]:
+async def _register_keys(installation: Installation, database: Database, *, give_up: bool) -> list[KeyMarker]:
     """Return the markers of missing keys. Raise `CannotRun` if running services may lack the newest key."""
     vault = installation.vault()
-    if vault.newest not in await marked(database, vault) and await Reencryption(database, vault).sessions(SERVICES):
+    if vault.newest not in await registered_keys(database, vault) and await Reencryption(database, vault).sessions(
+        SERVICES
+    ):
         raise CannotRun(
             "No running gateway or dispatcher was started with the newest key, so they could not decrypt the "
             "new secrets. Restart all of them with the new key listed after the old one, then again with it "
             "listed first."
         )
-    return await agree_on_keys(database, vault, may_lack=Lacking.ALL if give_up else Lacking.SOME)
+    return await register_keys(database, vault, allow_missing=MissingKeys.ALL if give_up else MissingKeys.SOME)
 
 
-class Walk:
+class Reencryptor:
     """Re-encrypts a database's secrets in as many passes as needed."""
 
-    def __init__(self, store: Reencryption, lost: list[Mark], tell: Tell, batch: int = BATCH) -> None:
+    def __init__(
+        self, store: Reencryption, lost: list[KeyMarker], on_progress: OnProgress, batch: int = BATCH_SIZE
+    ) -> None:
         self._store = store
         self._lost = lost
-        self._tell = tell
+        self._on_progress = on_progress
         self._batch = batch
-        self._sealed_anew = 0
+        self._reencrypted = 0
 
-    async def run(self, *, give_up: bool = False) -> Reencrypted:
+    async def run(self, *, give_up: bool = False) -> ReencryptionResult:
         """Repeat until no secret uses an older key.
 
         Raise `CannotRun` if other processes keep encrypting with one. May also raise `KeysRetired`.
         """
         total = await self._store.remaining()
-        for _ in range(MOST_WALKS):
-            unreadable = await self._once(total)
+        for _ in range(MAX_PASSES):
+            unreadable = await self._run_pass(total)
             users = await self._store.users(unreadable) if unreadable else ()
             given_up = self._lost if give_up or not users else []
             if await self._store.retire(unreadable, given_up):
-                return Reencrypted(
-                    self._sealed_anew,
+                return ReencryptionResult(
+                    self._reencrypted,
                     users,
                     len(unreadable) - len(users),
                     lost=len(self._lost) - len(given_up),
@@ -124,17 +132,17 @@ class Walk:
             "dispatcher with the newest key first in RELAY_SECRET_KEYS, then run this command again."
         )
 
-    async def _once(self, total: int) -> list[UUID]:
+    async def _run_pass(self, total: int) -> list[UUID]:
         """Re-encrypt all secrets once. Return the ids of those that no key can decrypt."""
         unreadable: list[UUID] = []
         last: UUID | None = FIRST
         done = 0
-        self._tell(done, total)
+        self._on_progress(done, total)
         while last is not None:
-            batch = await self._store.reseal(last, self._batch)
+            batch = await self._store.reencrypt(last, self._batch)
             last = batch.last
-            self._sealed_anew += batch.sealed_anew
+            self._reencrypted += batch.reencrypted
             unreadable += batch.unreadable
-            done += batch.looked_at
-            self._tell(done, max(total, done))
+            done += batch.scanned
+            self._on_progress(done, max(total, done))
         return unreadable

@@ -19,9 +19,9 @@ from relay.api.openapi import page
 from relay.api.v1 import ROUTERS
 from relay.services.deps import ServiceDeps
 from relay.services.parsing import body_error, filter_error
-from relay.web.auth.replay_guard import Once
+from relay.web.auth.replay_guard import ReplayGuard
 from relay.web.bodies import BodyReader
-from relay.web.middleware import Guard
+from relay.web.middleware import ErrorMiddleware
 from relay.web.problems import ErrorCode, Problem
 
 _DESCRIPTION = """Relay accepts events, stores them durably and delivers them to every endpoint that subscribes to their
@@ -29,7 +29,12 @@ type. Each event has a receipt that tracks its deliveries."""
 
 
 def create_api(
-    deps: ServiceDeps, *, once: Once, max_body_bytes: int, exposition: Callable[[str], tuple[str, bytes]], version: str
+    deps: ServiceDeps,
+    *,
+    replay_guard: ReplayGuard,
+    max_body_bytes: int,
+    exposition: Callable[[str], tuple[str, bytes]],
+    version: str,
 ) -> FastAPI:
     """Create the application. `exposition` maps an `Accept` header to the content type and text of the metrics."""
     app = _with_routes(version)
@@ -38,16 +43,16 @@ def create_api(
     app.state.bodies = BodyReader(max_body_bytes)
     app.add_exception_handler(RequestValidationError, _validation_error)
     app.add_exception_handler(HTTPException, _routing_error)
-    app.add_middleware(AuthMiddleware, deps=deps, once=once, bodies=app.state.bodies)
-    app.add_middleware(Guard)
+    app.add_middleware(AuthMiddleware, deps=deps, once=replay_guard, bodies=app.state.bodies)
+    app.add_middleware(ErrorMiddleware)
     # Build the document now. It takes 0.1 s, which would block the event loop during the first request.
-    document = description(version)
+    document = openapi_document(version)
     app.openapi = lambda: document  # type: ignore[method-assign] # This is the documented way to override it.
     return app
 
 
 @cache
-def description(version: str) -> dict[str, Any]:
+def openapi_document(version: str) -> dict[str, Any]:
     """Return the OpenAPI document. It is cached, so do not modify it."""
     return documentation.describe(_with_routes(version))
 
@@ -70,7 +75,7 @@ def _with_routes(version: str) -> FastAPI:
 
 
 def _response(problem: Problem) -> Response:
-    response = problem.answer()
+    response = problem.to_response()
     headers = {name.decode(): value.decode() for name, value in response.headers}
     return Response(response.body, response.status, headers, response.media_type.decode())
 

@@ -19,13 +19,13 @@ from relay.domain.telemetry.events import RejectReason, RequestRefused
 from relay.services.context import UNAVAILABLE, require_quorum
 from relay.services.deps import ServiceDeps
 from relay.store.db.errors import StoreUnavailable
-from relay.web.auth.authenticator import HEADERS, Proven
-from relay.web.auth.caller import require
-from relay.web.auth.certificates import peer_in
-from relay.web.auth.replay_guard import Once
-from relay.web.bodies import BodyReader, Intake
-from relay.web.middleware import Guard
-from relay.web.problems import Refused
+from relay.web.auth.authenticator import HEADERS, Authenticated
+from relay.web.auth.caller import require_scope
+from relay.web.auth.certificates import get_peer
+from relay.web.auth.replay_guard import ReplayGuard
+from relay.web.bodies import BodyReader, RequestBody
+from relay.web.middleware import ErrorMiddleware
+from relay.web.problems import ProblemError
 
 _SCOPES = [
     (re.compile("/v1/events(/batch)?"), "POST", Scope.INGEST),
@@ -33,7 +33,7 @@ _SCOPES = [
 ]
 
 
-def needed(method: str, path: str) -> Scope | None:
+def required_scope(method: str, path: str) -> Scope | None:
     """Return the scope that a request requires, or None if it is public. `path` may be a path template.
 
     All read methods on a path share one scope, and so do all write methods. Unknown paths require `read` or `admin`.
@@ -52,45 +52,47 @@ def needed(method: str, path: str) -> Scope | None:
 class AuthMiddleware:
     """Stores the caller in the ASGI scope, or raises `Refused`."""
 
-    def __init__(self, app: ASGIApp, *, deps: ServiceDeps, once: Once, bodies: BodyReader) -> None:
+    def __init__(self, app: ASGIApp, *, deps: ServiceDeps, replay_guard: ReplayGuard, bodies: BodyReader) -> None:
         self._app = app
         self._deps = deps
-        self._once = once
+        self._replay_guard = replay_guard
         self._bodies = bodies
 
     async def __call__(self, scope: AsgiScope, receive: Receive, send: Send) -> None:
-        required = needed(scope["method"], scope["path"]) if scope["type"] == "http" else None
+        required = required_scope(scope["method"], scope["path"]) if scope["type"] == "http" else None
         if required is None:
             await self._app(scope, receive, send)
             return
         try:
-            proven = await self._authorize(scope, required)
-        except Refused as rejection:
+            authenticated = await self._authorize(scope, required)
+        except ProblemError as rejection:
             counted_as = rejection.problem.kind.counted_as
             if isinstance(counted_as, RejectReason):
                 self._deps.emit(RequestRefused(counted_as))
             raise
         if scope["method"] not in READ_METHODS:
             require_quorum(self._deps.barrier)
-        scope = {**scope, CALLER: proven.caller}
-        if proven.body is not None:
-            receive = _replay(proven.body, receive)
-            scope[Guard.INTAKE] = Intake.of(scope, receive)
+        scope = {**scope, CALLER: authenticated.caller}
+        if authenticated.body is not None:
+            receive = _replay(authenticated.body, receive)
+            scope[ErrorMiddleware.REQUEST_BODY] = RequestBody.from_scope(scope, receive)
         await self._app(scope, receive, send)
 
-    async def _authorize(self, scope: AsgiScope, required: Scope) -> Proven:
+    async def _authorize(self, scope: AsgiScope, required: Scope) -> Authenticated:
         try:
-            proven = await self._authenticate(scope)
-            require(proven.caller, required)
+            authenticated = await self._authenticate(scope)
+            require_scope(authenticated.caller, required)
             if scope["method"] not in READ_METHODS:
-                await self._once.take(proven, fingerprint(scope["path"], None, None))
-            return proven
+                await self._replay_guard.check(authenticated, fingerprint(scope["path"], None, None))
+            return authenticated
         except StoreUnavailable:
-            raise Refused(UNAVAILABLE) from None
+            raise ProblemError(UNAVAILABLE) from None
 
-    async def _authenticate(self, scope: AsgiScope) -> Proven:
-        intake: Intake = scope[Guard.INTAKE]
-        return await self._deps.prover.prove_anew(peer_in(scope), _headers(scope), lambda: self._bodies.read(intake))
+    async def _authenticate(self, scope: AsgiScope) -> Authenticated:
+        intake: RequestBody = scope[ErrorMiddleware.REQUEST_BODY]
+        return await self._deps.authenticator.authenticate_fresh(
+            get_peer(scope), _headers(scope), lambda: self._bodies.read(intake)
+        )
 
 
 def _headers(scope: AsgiScope) -> dict[bytes, bytes]:

@@ -15,14 +15,14 @@ from fastapi.routing import APIRoute
 from pydantic_core import ErrorDetails
 
 from relay.services.parsing import filter_error
-from relay.web.bodies import BodyReader, Intake
-from relay.web.json_bodies import content_type_fault, decode_json
-from relay.web.middleware import Guard
-from relay.web.problems import ErrorCode, refuse
+from relay.web.bodies import BodyReader, RequestBody
+from relay.web.json_bodies import decode_json, json_content_type_error
+from relay.web.middleware import ErrorMiddleware
+from relay.web.problems import ErrorCode, reject
 
 
 class JsonRoute(APIRoute):
-    """An API route. It requires the `Guard` middleware and a `BodyReader` in the application state.
+    """An API route. It requires the `ErrorMiddleware` middleware and a `BodyReader` in the application state.
 
     The body is optional if its parameter has a default. `NO_OBJECT` is the error code for a null body, and `NO_BODY` is
     the message for a missing one.
@@ -44,28 +44,28 @@ class JsonRoute(APIRoute):
         return read_and_handle
 
     async def _read(self, request: Request, *, is_required: bool) -> None:
-        intake: Intake = request.scope[Guard.INTAKE]
+        intake: RequestBody = request.scope[ErrorMiddleware.REQUEST_BODY]
         if intake.ended:
             if is_required:
-                raise refuse(ErrorCode.MALFORMED, self.NO_BODY)
+                raise reject(ErrorCode.MALFORMED, self.NO_BODY)
             request._body = b""
             return
-        fault = content_type_fault(request.headers.get("content-type", "").encode("latin-1"))
-        if fault is not None:
-            raise refuse(ErrorCode.CONTENT_TYPE, fault)
+        error = json_content_type_error(request.headers.get("content-type", "").encode("latin-1"))
+        if error is not None:
+            raise reject(ErrorCode.CONTENT_TYPE, error)
         if request.headers.get("content-encoding", "identity").strip().lower() != "identity":
-            raise refuse(ErrorCode.CONTENT_TYPE, "Content-Encoding is not supported. Send the body uncompressed.")
+            raise reject(ErrorCode.CONTENT_TYPE, "Content-Encoding is not supported. Send the body uncompressed.")
         bodies: BodyReader = request.app.state.bodies
         body = await bodies.read(intake)
         if not body and is_required:
-            raise refuse(ErrorCode.MALFORMED, self.NO_BODY)
+            raise reject(ErrorCode.MALFORMED, self.NO_BODY)
         try:
             value = decode_json(msgspec.json.decode, body)
         except msgspec.ValidationError:
-            raise refuse(ErrorCode.MALFORMED, _TOO_LARGE) from None
+            raise reject(ErrorCode.MALFORMED, _TOO_LARGE) from None
         if value is None and (not is_required or self.NO_OBJECT is ErrorCode.BAD_FILTER):
             # FastAPI would treat null as a missing body and apply the defaults.
-            raise refuse(self.NO_OBJECT, "The body must be a JSON object.")
+            raise reject(self.NO_OBJECT, "The body must be a JSON object.")
         # Starlette caches a request's parsed body in these attributes.
         request._body = body
         request._json = value

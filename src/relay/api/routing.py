@@ -31,7 +31,7 @@ from relay.services.fields import (
 )
 from relay.services.parsing import parse_delivery_id, parse_id, parse_tenant_id
 from relay.web.problems import ErrorCode
-from relay.web.queries import require_known
+from relay.web.queries import check_query_names
 
 F = TypeVar("F", bound=Callable[..., Any])
 
@@ -101,7 +101,9 @@ async def _reject_unknown_parameters(request: Request) -> None:
     operation = request.app.openapi()["paths"][request.scope["route"].path_format][request.method.lower()]
     known = [each["name"] for each in operation.get("parameters", ()) if each["in"] == "query"]
     given = (name for name, _ in request.query_params.multi_items())
-    require_known(given, known, none="This operation takes no query parameters. Use the request body.")
+    check_query_names(
+        given, known, no_parameters_hint="This operation takes no query parameters. Use the request body."
+    )
 
 
 async def _client(request: Request) -> Client:

@@ -6,67 +6,69 @@ workers may open.
 
 from __future__ import annotations
 
-from relay.app.installation import Installation, away
+from relay.app.installation import Installation, database_error
 from relay.process.errors import CannotRun
 from relay.settings import Settings
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
-from relay.store.maintenance.health import Health
+from relay.store.maintenance.health import HealthStore
 
-GATEWAY_OWN = 5
+GATEWAY_DIRECT_CONNECTIONS = 5
 """Gateway connections that need their own session or must not wait behind API requests. The API gets the rest of
 `RELAY_DATABASE_POOL`, through the pooler if there is one.
 """
 
-LEAST = 100
+MIN_EMBEDDED_CONNECTIONS = 100
 """The embedded server's lowest `max_connections`, which leaves space for an additional service."""
 
-MOST = 2_000
+MAX_EMBEDDED_CONNECTIONS = 2_000
 """The embedded server's highest `max_connections`. Each connection needs a process and memory for locks."""
 
-SPARE = 25
+SPARE_CONNECTIONS = 25
 """Connections for CLI commands, psql and PostgreSQL's reserved slots."""
 
 
-def of_dispatchers(settings: Settings) -> int:
+def dispatcher_connections(settings: Settings) -> int:
     """Return the maximum number of connections from one machine's dispatchers."""
     return settings.workers * settings.database_pool
 
 
-def of_gateways(settings: Settings) -> int:
+def gateway_connections(settings: Settings) -> int:
     """Return the maximum number of direct connections from one machine's gateways."""
-    return settings.workers * (settings.database_pool if settings.api_pooler_url is None else GATEWAY_OWN)
+    return settings.workers * (
+        settings.database_pool if settings.api_pooler_url is None else GATEWAY_DIRECT_CONNECTIONS
+    )
 
 
-def of_everything(settings: Settings) -> int:
+def total_connections(settings: Settings) -> int:
     """Return the maximum number of direct connections from the workers of `relay up`."""
-    return of_gateways(settings) + of_dispatchers(settings)
+    return gateway_connections(settings) + dispatcher_connections(settings)
 
 
-def of_server(settings: Settings) -> int:
+def embedded_max_connections(settings: Settings) -> int:
     """Return `max_connections` for the embedded server. Raise `CannotRun` if it would be too high.
 
     The result includes 25% headroom, because a killed worker's connections briefly overlap with its replacement's.
     """
-    asked = of_everything(settings)
-    allowed = max(LEAST, asked + asked // 4 + SPARE)
-    if allowed > MOST:
+    needed = total_connections(settings)
+    allowed = max(MIN_EMBEDDED_CONNECTIONS, needed + needed // 4 + SPARE_CONNECTIONS)
+    if allowed > MAX_EMBEDDED_CONNECTIONS:
         raise CannotRun(
-            f"{_asked(asked, settings)}, which is more than the embedded server supports. Lower one of these "
+            f"{_describe_demand(needed, settings)}, which is more than the embedded server supports. Lower one of these "
             "settings, or set DATABASE_URL to an external server."
         )
     return allowed
 
 
-async def check_connections(database: Database, asked: int, settings: Settings) -> None:
+async def check_connections(database: Database, needed: int, settings: Settings) -> None:
     """Raise `CannotRun` unless the server allows this many concurrent connections."""
     try:
-        allowed = await Health(database).connections_allowed()
-    except StoreUnavailable as fault:
-        raise away(fault) from fault
-    if asked > allowed.connections:
+        allowed = await HealthStore(database).connections_allowed()
+    except StoreUnavailable as error:
+        raise database_error(error) from error
+    if needed > allowed.connections:
         raise CannotRun(
-            f"{_asked(asked, settings)}, but the database allows {allowed.connections}. Raise its "
+            f"{_describe_demand(needed, settings)}, but the database allows {allowed.connections}. Raise its "
             f"{allowed.limit}, or lower one of these settings."
         )
 
@@ -74,10 +76,10 @@ async def check_connections(database: Database, asked: int, settings: Settings) 
 async def check_all_connections(installation: Installation, settings: Settings) -> None:
     """Raise `CannotRun` unless the server allows the connections of all workers of `relay up`."""
     async with installation.database("relay up", 1) as database:
-        await check_connections(database, of_everything(settings), settings)
+        await check_connections(database, total_connections(settings), settings)
 
 
-def _asked(connections: int, settings: Settings) -> str:
+def _describe_demand(connections: int, settings: Settings) -> str:
     return (
         f"With RELAY_WORKERS at {settings.workers} and RELAY_DATABASE_POOL at {settings.database_pool},"
         f" {connections} database connections may be open at once"

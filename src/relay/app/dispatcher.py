@@ -16,42 +16,50 @@ from functools import partial
 from starlette.types import ASGIApp
 
 from relay import __version__, broker
-from relay.app.connections import check_connections, of_dispatchers
-from relay.app.installation import Installation, check_quorum, check_ready, find
+from relay.app.connections import check_connections, dispatcher_connections
+from relay.app.installation import Installation, check_quorum, check_ready, find_installation
 from relay.app.wiring.broker import broker_address
 from relay.app.wiring.dispatcher_http import dispatcher_http
-from relay.app.wiring.egress import platforms_of, policy_of, tell_of_bug
-from relay.app.wiring.key_warnings import tell_of_keys
-from relay.app.wiring.metrics import numbers_of
-from relay.app.wiring.retention import windows_of
-from relay.app.wiring.runtime import ambient
-from relay.app.wiring.stats_buffer import Tally
-from relay.app.wiring.telemetry import accounts, emit_to, spans_of
-from relay.dispatcher import ClaimTuning, Directory, Dispatcher, Fleet, Flight, Stores, Tuning
-from relay.dispatcher.dispatcher import Deliver
+from relay.app.wiring.egress import chat_platforms, egress_policy, log_sender_bug
+from relay.app.wiring.key_warnings import log_key_warnings
+from relay.app.wiring.metrics import open_metrics
+from relay.app.wiring.retention import retention_windows
+from relay.app.wiring.runtime import system_runtime
+from relay.app.wiring.stats_buffer import StatsBuffer
+from relay.app.wiring.telemetry import create_emitter, create_spans, telemetry_tasks
+from relay.dispatcher import (
+    BrokerDependencies,
+    ClaimConfig,
+    Dispatcher,
+    DispatcherConfig,
+    DispatcherStores,
+    EndpointCache,
+    InFlightDelivery,
+)
+from relay.dispatcher.dispatcher import OnResults
 from relay.domain import ids
-from relay.domain.runtime import Ambient
+from relay.domain.runtime import Runtime
 from relay.domain.telemetry.broadcast import Broadcast
 from relay.domain.telemetry.events import Process
-from relay.net import HttpSender, NoAuthorities, SendLimits
-from relay.process.context import Work
+from relay.net import CaBundleNotFound, HttpSender, SendLimits
+from relay.process.context import WorkerContext
 from relay.process.errors import CannotRun
 from relay.process.roles import Role
-from relay.process.sockets import address_of
+from relay.process.sockets import bound_address
 from relay.process.worker import main
 from relay.settings import Settings
 from relay.settings.loader import LEASE_MARGIN_SECS
-from relay.store.db.database import Commits, Database
+from relay.store.db.database import CommitMode, Database
 from relay.store.endpoints.config import Destinations
-from relay.store.history.signal_rollup import SignalDays
-from relay.store.history.signals import Signals
-from relay.store.maintenance.health import Health, Promises
+from relay.store.history.signal_rollup import SignalRollup
+from relay.store.history.signals import SignalStore
+from relay.store.maintenance.health import DeliveryDeadlines, HealthStore
 from relay.store.maintenance.retention import Retention
-from relay.store.queue.acks import Acks
-from relay.store.queue.announcements import Announcing
-from relay.store.queue.deliveries import Gates, Queue
+from relay.store.queue.acks import AckStore
+from relay.store.queue.announcements import PublisherElection
+from relay.store.queue.deliveries import Queue, QueueLimits
 from relay.store.queue.wakeups import WakeupListener
-from relay.store.replication.quorum import examine
+from relay.store.replication.quorum import check_quorum_configuration
 from relay.transports.registry import prepare
 from relay.web.server.server import serve
 
@@ -59,10 +67,10 @@ NAME = "relay dispatcher"
 
 logger = logging.getLogger("relay")
 
-PROOF_SECONDS = 0.25
+MAX_QUORUM_WAIT_SECONDS = 0.25
 """The longest that a claimed batch waits for quorum confirmation, because it also delays the batches behind it."""
 
-WORKING_SECONDS = 10.0
+QUERY_TIMEOUT_SECONDS = 10.0
 """The timeout for a claim, a batch of outcomes or a heartbeat. It limits how long a silently dropped database
 connection can delay deliveries.
 """
@@ -72,7 +80,7 @@ _LISTENING, _CLAIMING, _HOUSEKEEPING, _RETAINING, _ANNOUNCING = 1, 1, 2, 1, 1
 publishing to the broker. The rest of `RELAY_DATABASE_POOL` records outcomes and reads endpoints.
 """
 
-RETAINING_SECONDS = 900.0
+RETENTION_TIMEOUT_SECONDS = 900.0
 """The timeout for one retention step, which may scan a whole day of many millions of events."""
 
 
@@ -81,48 +89,48 @@ class _Pools:
     claims: Database
     records: Database
     housekeeping: Database
-    retaining: Database
+    retention: Database
     announcing: Database | None
 
 
-async def run_dispatcher(work: Work) -> None:
+async def run_dispatcher(work: WorkerContext) -> None:
     """Dispatch until asked to stop. Raise `CannotRun` if the database or the encryption keys are unusable."""
-    installation = find(work.settings)
-    world = ambient()
+    installation = find_installation(work.settings)
+    runtime = system_runtime()
     async with _pools(installation, work.settings) as pools:
         await check_ready(pools.records, installation.vault())
-        await check_quorum(partial(examine, pools.records, work.settings.journal_quorum))
-        await check_connections(pools.records, of_dispatchers(work.settings), work.settings)
-        await tell_of_keys(pools.records, installation.vault())
-        await _settle(pools, installation, work.settings)
-        with numbers_of(Process.DISPATCHER, work) as metrics:
-            spans = spans_of(Process.DISPATCHER, work.settings.otlp_endpoint)
-            tally = Tally(Signals(pools.housekeeping), world)
-            emit = emit_to(metrics, work.lines, spans, tally)
-            dispatcher = _dispatcher(installation, work, pools, world, emit)
+        await check_quorum(partial(check_quorum_configuration, pools.records, work.settings.journal_quorum))
+        await check_connections(pools.records, dispatcher_connections(work.settings), work.settings)
+        await log_key_warnings(pools.records, installation.vault())
+        await _apply_settings(pools, installation, work.settings)
+        with open_metrics(Process.DISPATCHER, work) as metrics:
+            spans = create_spans(Process.DISPATCHER, work.settings.otlp_endpoint)
+            stats = StatsBuffer(SignalStore(pools.housekeeping), runtime)
+            emit = create_emitter(metrics, work.log_writer, spans, stats)
+            dispatcher = _dispatcher(installation, work, pools, runtime, emit)
             try:
-                async with accounts(work.lines, spans, tally, world, emit):
-                    trouble = None if work.settings.broker_url is None else dispatcher.trouble
-                    http = dispatcher_http(metrics.exposition, work.stop.is_set, trouble)
+                async with telemetry_tasks(work.log_writer, spans, stats, runtime, emit):
+                    broker_error = None if work.settings.broker_url is None else dispatcher.broker_error
+                    http = dispatcher_http(metrics.exposition, work.stop.is_set, broker_error)
                     await _run(dispatcher, http, work)
-            except ExceptionGroup as trouble:
-                if trouble.subgroup(NoAuthorities) is None:
+            except ExceptionGroup as broker_error:
+                if broker_error.subgroup(CaBundleNotFound) is None:
                     raise
                 raise CannotRun(
                     "No CA bundle was found, so endpoints cannot be verified. Install the ca-certificates package."
-                ) from trouble
+                ) from broker_error
 
 
-async def _settle(pools: _Pools, installation: Installation, settings: Settings) -> None:
+async def _apply_settings(pools: _Pools, installation: Installation, settings: Settings) -> None:
     """Close circuit breakers if they are now disabled, and warn about endpoint timeouts that exceed the lease."""
-    await Queue(pools.claims, pools.records, gates_of(settings)).close_breakers()
-    cut = await _destinations(pools, installation, settings).beyond_timeout()
-    if cut:
+    await Queue(pools.claims, pools.records, queue_limits(settings)).close_breakers()
+    capped = await _destinations(pools, installation, settings).exceeding_max_timeout()
+    if capped:
         detail = (
-            f"These endpoints have a timeout_seconds above the {_most_timeout(settings):g} s that "
+            f"These endpoints have a timeout_seconds above the {_max_timeout(settings):g} s that "
             "RELAY_LEASE_SECS allows, so it is capped. Lower their timeout or raise RELAY_LEASE_SECS."
         )
-        logger.warning("timeouts_cut", extra={"fields": {"endpoints": cut, "detail": detail}})
+        logger.warning("timeouts_cut", extra={"fields": {"endpoints": capped, "detail": detail}})
 
 
 def _destinations(pools: _Pools, installation: Installation, settings: Settings) -> Destinations:
@@ -130,15 +138,15 @@ def _destinations(pools: _Pools, installation: Installation, settings: Settings)
         pools.records,
         installation.vault(),
         default_retry=settings.retry,
-        most_timeout_seconds=_most_timeout(settings),
+        max_timeout_seconds=_max_timeout(settings),
     )
 
 
-def _most_timeout(settings: Settings) -> float:
+def _max_timeout(settings: Settings) -> float:
     return settings.lease_secs - LEASE_MARGIN_SECS
 
 
-async def _run(dispatcher: Dispatcher, http: ASGIApp, work: Work) -> None:
+async def _run(dispatcher: Dispatcher, http: ASGIApp, work: WorkerContext) -> None:
     """Dispatch until asked to stop, and serve metrics until the dispatcher has finished."""
     closing = asyncio.Event()
     async with asyncio.TaskGroup() as group:
@@ -147,70 +155,75 @@ async def _run(dispatcher: Dispatcher, http: ASGIApp, work: Work) -> None:
         closing.set()
 
 
-def _dispatcher(installation: Installation, work: Work, pools: _Pools, world: Ambient, emit: Broadcast) -> Dispatcher:
+def _dispatcher(
+    installation: Installation, work: WorkerContext, pools: _Pools, runtime: Runtime, emit: Broadcast
+) -> Dispatcher:
     settings = work.settings
     destinations = _destinations(pools, installation, settings)
-    ready = partial(
+    build_request = partial(
         prepare,
         user_agent=f"Relay/{__version__}",
         timeout_seconds=settings.total_timeout_secs,
-        platforms=platforms_of(settings),
+        platforms=chat_platforms(settings),
         traces=settings.otlp_endpoint is not None,
     )
-    process = ids.uuid7(int(world.now().timestamp() * 1000), world.entropy(ids.ENTROPY_BYTES))
+    process = ids.uuid7(int(runtime.now().timestamp() * 1000), runtime.entropy(ids.ENTROPY_BYTES))
     return Dispatcher(
         process=process,
-        stores=Stores(
-            queue=Queue(pools.claims, pools.records, gates_of(settings)),
-            acks=Acks(pools.housekeeping),
-            health=Health(pools.housekeeping),
-            retention=Retention(pools.retaining),
-            signals=Signals(pools.housekeeping),
-            signal_days=SignalDays(pools.retaining),
+        stores=DispatcherStores(
+            queue=Queue(pools.claims, pools.records, queue_limits(settings)),
+            acks=AckStore(pools.housekeeping),
+            health=HealthStore(pools.housekeeping),
+            retention=Retention(pools.retention),
+            signals=SignalStore(pools.housekeeping),
+            signal_days=SignalRollup(pools.retention),
             wakeups=WakeupListener(installation.dsn.expose(), name=f"{NAME} wake-ups"),
-            fleet=_fleet(settings, pools, str(process), emit),
+            fleet=_broker_dependencies(settings, pools, str(process), emit),
         ),
-        directory=Directory(destinations, ready),
-        make_sender=partial(_sender, settings, world),
-        tuning=tuning_of(settings, drain_seconds=work.drain_seconds),
-        ambient=world,
+        endpoint_cache=EndpointCache(destinations, build_request),
+        make_sender=partial(_sender, settings, runtime),
+        config=dispatcher_config(settings, drain_seconds=work.drain_seconds),
+        runtime=runtime,
         emit=emit,
-        address=str(address_of(work.listener)),
+        address=str(bound_address(work.listener)),
     )
 
 
-def _fleet(settings: Settings, pools: _Pools, consumer: str, emit: Broadcast) -> Fleet | None:
+def _broker_dependencies(
+    settings: Settings, pools: _Pools, consumer: str, emit: Broadcast
+) -> BrokerDependencies | None:
     address = broker_address(settings)
     if address is None or pools.announcing is None:
         return None
-    return Fleet(
-        broker.RedisStreams(address, consumer=consumer, emit=emit), Announcing(pools.announcing, gates_of(settings))
+    return BrokerDependencies(
+        broker.RedisStreams(address, consumer=consumer, emit=emit),
+        PublisherElection(pools.announcing, queue_limits(settings)),
     )
 
 
-def tuning_of(settings: Settings, *, drain_seconds: float) -> Tuning:
-    return Tuning(
-        claim=ClaimTuning(
+def dispatcher_config(settings: Settings, *, drain_seconds: float) -> DispatcherConfig:
+    return DispatcherConfig(
+        claim=ClaimConfig(
             batch=settings.claim_batch, lease_seconds=settings.lease_secs, poll_seconds=settings.poll_secs
         ),
         concurrency=settings.global_concurrency,
         max_payload_bytes=settings.max_payload_bytes,
         heartbeat_seconds=settings.heartbeat_secs,
         drain_seconds=drain_seconds,
-        promises=Promises(settings.retry.window_seconds, settings.receipt_deadline_secs),
-        windows=windows_of(settings),
+        deadlines=DeliveryDeadlines(settings.retry.window_seconds, settings.receipt_deadline_secs),
+        windows=retention_windows(settings),
         quorum=settings.journal_quorum,
-        quorum_seconds=min(settings.journal_timeout_ms / 1000, PROOF_SECONDS),
+        quorum_seconds=min(settings.journal_timeout_ms / 1000, MAX_QUORUM_WAIT_SECONDS),
         sweep_seconds=settings.broker_sweep_secs,
     )
 
 
-def gates_of(settings: Settings) -> Gates:
+def queue_limits(settings: Settings) -> QueueLimits:
     """Return the settings that decide when an endpoint is blocked."""
-    return Gates(breaker=settings.breaker_policy, timeout_seconds=settings.total_timeout_secs)
+    return QueueLimits(breaker=settings.breaker_policy, timeout_seconds=settings.total_timeout_secs)
 
 
-def send_limits_of(settings: Settings) -> SendLimits:
+def send_limits(settings: Settings) -> SendLimits:
     """Return the sender's limits.
 
     Concurrency is limited per endpoint before a request starts. There is no lower per-host limit, because requests to
@@ -225,35 +238,37 @@ def send_limits_of(settings: Settings) -> SendLimits:
     )
 
 
-def _sender(settings: Settings, world: Ambient, deliver: Deliver) -> HttpSender[Flight]:
+def _sender(settings: Settings, runtime: Runtime, on_results: OnResults) -> HttpSender[InFlightDelivery]:
     return HttpSender(
-        policy=policy_of(settings),
-        limits=send_limits_of(settings),
-        clock=world.monotonic,
-        deliver=deliver,
-        on_fault=tell_of_bug,
+        policy=egress_policy(settings),
+        limits=send_limits(settings),
+        clock=runtime.monotonic,
+        on_results=on_results,
+        on_error=log_sender_bug,
     )
 
 
 @asynccontextmanager
 async def _pools(installation: Installation, settings: Settings) -> AsyncIterator[_Pools]:
     """Open the process's pools, which total `RELAY_DATABASE_POOL` connections."""
-    left = settings.database_pool - _LISTENING - _CLAIMING - _HOUSEKEEPING - _RETAINING
+    remaining = settings.database_pool - _LISTENING - _CLAIMING - _HOUSEKEEPING - _RETAINING
     if settings.broker_url is not None:
-        left -= _ANNOUNCING
+        remaining -= _ANNOUNCING
     async with (
         AsyncExitStack() as stack,
-        installation.database(f"{NAME} claims", _CLAIMING, commits=Commits.LAZY, within=WORKING_SECONDS) as claims,
-        installation.database(f"{NAME} records", left, within=WORKING_SECONDS) as records,
-        installation.database(f"{NAME} housekeeping", _HOUSEKEEPING, within=WORKING_SECONDS) as housekeeping,
-        installation.database(f"{NAME} retention", _RETAINING, within=RETAINING_SECONDS) as retaining,
+        installation.database(
+            f"{NAME} claims", _CLAIMING, commits=CommitMode.LAZY, timeout=QUERY_TIMEOUT_SECONDS
+        ) as claims,
+        installation.database(f"{NAME} records", remaining, timeout=QUERY_TIMEOUT_SECONDS) as records,
+        installation.database(f"{NAME} housekeeping", _HOUSEKEEPING, timeout=QUERY_TIMEOUT_SECONDS) as housekeeping,
+        installation.database(f"{NAME} retention", _RETAINING, timeout=RETENTION_TIMEOUT_SECONDS) as retention,
     ):
         announcing = None
         if settings.broker_url is not None:
             announcing = await stack.enter_async_context(
-                installation.database(f"{NAME} announcing", _ANNOUNCING, within=WORKING_SECONDS)
+                installation.database(f"{NAME} announcing", _ANNOUNCING, timeout=QUERY_TIMEOUT_SECONDS)
             )
-        yield _Pools(claims, records, housekeeping, retaining, announcing)
+        yield _Pools(claims, records, housekeeping, retention, announcing)
 
 
 if __name__ == "__main__":

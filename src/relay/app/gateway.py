@@ -18,76 +18,76 @@ from starlette.types import ASGIApp
 
 from relay import __version__
 from relay.api import create_api
-from relay.app.connections import GATEWAY_OWN, check_connections, of_gateways
+from relay.app.connections import GATEWAY_DIRECT_CONNECTIONS, check_connections, gateway_connections
 from relay.app.installation import (
     Installation,
-    away,
     check_pooler,
+    check_public_bind,
     check_quorum,
-    check_reach,
     check_ready,
-    find,
-    unused_standbys,
+    database_error,
+    find_installation,
+    unused_standbys_warning,
 )
-from relay.app.wiring.clock_skew import comparing
-from relay.app.wiring.egress import platforms_of, policy_of
-from relay.app.wiring.key_warnings import tell_of_keys
-from relay.app.wiring.metrics import numbers_of
-from relay.app.wiring.runtime import ambient
-from relay.app.wiring.stats_buffer import Tally
-from relay.app.wiring.telemetry import accounts, emit_to, spans_of
+from relay.app.wiring.clock_skew import monitor_clock_skew
+from relay.app.wiring.egress import chat_platforms, egress_policy
+from relay.app.wiring.key_warnings import log_key_warnings
+from relay.app.wiring.metrics import open_metrics
+from relay.app.wiring.runtime import system_runtime
+from relay.app.wiring.stats_buffer import StatsBuffer
+from relay.app.wiring.telemetry import create_emitter, create_spans, telemetry_tasks
 from relay.console import ConsoleDeps, create_console
-from relay.domain.runtime import Ambient
+from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Process, ProcessDraining, ProcessStarted, ProcessStopped
-from relay.gateway import APPEND_SECONDS, Gateway, IngestLimits, Rulebook, Senders, create_gateway
+from relay.gateway import APPEND_SECONDS, Gateway, IngestAuth, IngestLimits, IngestRules, create_gateway
 from relay.observability.metrics import Metrics
-from relay.process.context import Work
+from relay.process.context import WorkerContext
 from relay.process.roles import LAST_APPENDS_SECONDS, Role
-from relay.process.sockets import address_of
+from relay.process.sockets import bound_address
 from relay.process.worker import main
-from relay.sandbox.pool import Judge, judging
+from relay.sandbox.pool import ValidatorPool, validator_pool
 from relay.services import EndpointLimits, ServiceDeps
 from relay.settings import Settings
 from relay.settings.loader import LEASE_MARGIN_SECS
-from relay.store.auth.audit import Audit
-from relay.store.auth.credentials import Issuer
+from relay.store.auth.audit import AuditLog
+from relay.store.auth.credentials import CredentialStore
 from relay.store.auth.sessions import Sessions
 from relay.store.auth.signed_requests import SignedRequests
 from relay.store.auth.snapshot import CredentialReader
-from relay.store.db.database import Commits, Database
+from relay.store.db.database import CommitMode, Database
 from relay.store.db.errors import StoreUnavailable
 from relay.store.dead_letters.listing import DeadLetters
-from relay.store.dead_letters.redrive import Redrives
+from relay.store.dead_letters.redrive import RedriveStore
 from relay.store.encryption.vault import Vault
-from relay.store.endpoints.config import Destinations, Endpoints
-from relay.store.endpoints.health import EndpointsHealth
+from relay.store.endpoints.config import Destinations, EndpointStore
+from relay.store.endpoints.health import EndpointHealthReader
 from relay.store.history.listing import History
-from relay.store.history.receipts import Receipts
-from relay.store.history.signals import GATEWAY_SESSION, Signals
+from relay.store.history.receipts import ReceiptReader
+from relay.store.history.signals import GATEWAY_SESSION, SignalStore
 from relay.store.journal.append import Journal
-from relay.store.journal.schemas import Schemas
-from relay.store.journal.tail import Tail
-from relay.store.maintenance.health import Health, Promises
-from relay.store.queue.acks import Acks
+from relay.store.journal.schemas import SchemaStore
+from relay.store.journal.tail import JournalTail
+from relay.store.maintenance.health import DeliveryDeadlines, HealthStore
+from relay.store.queue.acks import AckStore
 from relay.store.queue.deliveries import Queue
 from relay.store.queue.wakeups import WakeupSender
-from relay.store.replication.barrier import NAME as BARRIER
+from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
 from relay.store.replication.barrier import Barrier
-from relay.store.replication.quorum import examine, see
-from relay.web.auth.authenticator import Prover
-from relay.web.auth.caller import Register
-from relay.web.auth.replay_guard import Once
-from relay.web.middleware import beneath, by_path
-from relay.web.server.peers import Peers
+from relay.store.replication.quorum import check_quorum_configuration, fetch_replication_status
+from relay.web.auth.authenticator import Authenticator
+from relay.web.auth.caller import CredentialCache
+from relay.web.auth.replay_guard import ReplayGuard
+from relay.web.middleware import mount, route_by_path
+from relay.web.server.peers import PeerIdentifier
 from relay.web.server.server import serve
-from relay.web.server.tls import tls_of
+from relay.web.server.tls import tls_from_settings
 
 NAME = "relay gateway"
 
 logger = logging.getLogger("relay")
 
 _APPENDING, _WAKING, _CHECKING = 2, 1, 1
-_BARRIER = GATEWAY_OWN - _APPENDING - _WAKING - _CHECKING
+_BARRIER = GATEWAY_DIRECT_CONNECTIONS - _APPENDING - _WAKING - _CHECKING
 """Dedicated connections for appends and routing rules, wake-ups, readiness checks and the quorum barrier, which blocks
 while the quorum is missing. The API gets the rest of `RELAY_DATABASE_POOL`, optionally through a pooler, so API load
 cannot delay ingest or fail health checks.
@@ -112,108 +112,116 @@ class _Pools:
 @dataclass(frozen=True, slots=True)
 class _Parts:
     gateway: Gateway
-    prover: Prover
-    judge: Judge
+    authenticator: Authenticator
+    validators: ValidatorPool
     barrier: Barrier
     emit: Listener
 
 
-async def run_gateway(work: Work) -> None:
+async def run_gateway(work: WorkerContext) -> None:
     """Serve until asked to stop. Raise `CannotRun` if the database or the encryption keys are unusable."""
-    installation = find(work.settings)
-    world = ambient()
+    installation = find_installation(work.settings)
+    runtime = system_runtime()
     vault = installation.vault()
     async with _pools(installation, work.settings) as pools:
         await check_ready(pools.api, vault)
         await check_pooler(installation, pools.appends, pools.api)
-        await check_reach(Issuer(pools.api, vault), address_of(work.listener))
-        await check_connections(pools.api, of_gateways(work.settings), work.settings)
-        await tell_of_keys(pools.api, vault)
-        with numbers_of(Process.GATEWAY, work) as metrics:
-            spans = spans_of(Process.GATEWAY, work.settings.otlp_endpoint)
-            tally = Tally(_signals(pools, work.settings), world)
-            emit = emit_to(metrics, work.lines, spans, tally)
-            barrier = _barrier(work.settings, pools, world, emit)
+        await check_public_bind(CredentialStore(pools.api, vault), bound_address(work.listener))
+        await check_connections(pools.api, gateway_connections(work.settings), work.settings)
+        await log_key_warnings(pools.api, vault)
+        with open_metrics(Process.GATEWAY, work) as metrics:
+            spans = create_spans(Process.GATEWAY, work.settings.otlp_endpoint)
+            stats = StatsBuffer(_signals(pools, work.settings), runtime)
+            emit = create_emitter(metrics, work.log_writer, spans, stats)
+            barrier = _barrier(work.settings, pools, runtime, emit)
             await check_quorum(barrier.check)
-            await _tell_of_unused(pools, work.settings)
-            clocks = comparing(Health(pools.checks), world, every_seconds=work.settings.heartbeat_secs, emit=emit)
-            told = accounts(work.lines, spans, tally, world, emit)
-            async with told, clocks, barrier.running(), judging() as judge:
-                prover = _prover(work, pools, vault, world)
-                rulebook = Rulebook(Endpoints(pools.appends, vault), Schemas(pools.appends), Schemas(pools.api), judge)
-                gateway = _gateway(work.settings, pools, rulebook, prover, world, barrier, emit)
-                parts = _Parts(gateway, prover, judge, barrier, emit)
+            await _warn_of_unused_standbys(pools, work.settings)
+            clocks = monitor_clock_skew(
+                HealthStore(pools.checks), runtime, interval_seconds=work.settings.heartbeat_secs, emit=emit
+            )
+            telemetry = telemetry_tasks(work.log_writer, spans, stats, runtime, emit)
+            async with telemetry, clocks, barrier.running(), validator_pool() as validators:
+                authenticator = _authenticator(work, pools, vault, runtime)
+                rulebook = IngestRules(
+                    EndpointStore(pools.appends, vault), SchemaStore(pools.appends), SchemaStore(pools.api), validators
+                )
+                gateway = _gateway(work.settings, pools, rulebook, authenticator, runtime, barrier, emit)
+                parts = _Parts(gateway, authenticator, validators, barrier, emit)
                 deps = _deps(work, pools, vault, parts)
-                await _serve(work, gateway, _behind_the_ingest(work.settings, deps, pools, metrics), emit)
+                await _serve(work, gateway, _api_and_console(work.settings, deps, pools, metrics), emit)
 
 
-async def _serve(work: Work, gateway: Gateway, otherwise: ASGIApp, emit: Listener) -> None:
+async def _serve(work: WorkerContext, gateway: Gateway, fallback: ASGIApp, emit: Listener) -> None:
     """Serve requests until asked to stop, then drain the gateway."""
-    tls = tls_of(work.settings)
+    tls = tls_from_settings(work.settings)
     try:
         await gateway.start()
-    except StoreUnavailable as fault:
-        raise away(fault) from fault
-    draining = asyncio.create_task(_tell_of_drain(work.stop, emit))
+    except StoreUnavailable as error:
+        raise database_error(error) from error
+    draining = asyncio.create_task(_report_drain(work.stop, emit))
     try:
-        emit(ProcessStarted(Process.GATEWAY, str(address_of(work.listener))))
+        emit(ProcessStarted(Process.GATEWAY, str(bound_address(work.listener))))
         await serve(
-            by_path(gateway.routes, otherwise),
+            route_by_path(gateway.routes, fallback),
             work.listener,
             stop=work.stop,
             ready=work.ready,
             drain_seconds=work.drain_seconds,
             tls=tls,
-            peers=Peers(work.settings.trusted_proxies),
+            peers=PeerIdentifier(work.settings.trusted_proxies),
         )
     finally:
         draining.cancel()
         emit(ProcessStopped(Process.GATEWAY, await gateway.drain(LAST_APPENDS_SECONDS)))
 
 
-async def _tell_of_drain(stop: asyncio.Event, emit: Listener) -> None:
+async def _report_drain(stop: asyncio.Event, emit: Listener) -> None:
     await stop.wait()
     emit(ProcessDraining(Process.GATEWAY))
 
 
-def _barrier(settings: Settings, pools: _Pools, world: Ambient, emit: Listener) -> Barrier:
+def _barrier(settings: Settings, pools: _Pools, runtime: Runtime, emit: Listener) -> Barrier:
     seconds = settings.journal_timeout_ms / 1000
-    return Barrier(pools.barrier, quorum=settings.journal_quorum, seconds=seconds, ambient=world, emit=emit)
+    return Barrier(pools.barrier, quorum=settings.journal_quorum, seconds=seconds, runtime=runtime, emit=emit)
 
 
-async def _tell_of_unused(pools: _Pools, settings: Settings) -> None:
+async def _warn_of_unused_standbys(pools: _Pools, settings: Settings) -> None:
     """Warn about standbys that the quorum ignores, because the operator probably expects a 202 to include them."""
-    unused = unused_standbys(await examine(pools.checks, settings.journal_quorum), settings.journal_quorum)
+    unused = unused_standbys_warning(
+        await check_quorum_configuration(pools.checks, settings.journal_quorum), settings.journal_quorum
+    )
     if unused is not None:
         logger.warning("standbys_not_waited_for", extra={"fields": {"detail": unused}})
 
 
-def _prover(work: Work, pools: _Pools, vault: Vault, world: Ambient) -> Prover:
+def _authenticator(work: WorkerContext, pools: _Pools, vault: Vault, runtime: Runtime) -> Authenticator:
     """Create the authenticator. Without credentials, anonymous access is allowed only on a loopback address."""
-    reader = CredentialReader(pools.appends, vault, monotonic=world.monotonic)
-    register = Register(reader.read, monotonic=world.monotonic, is_private=address_of(work.listener).is_loopback)
-    return Prover(register=register, signers=reader.signer, ambient=world)
+    reader = CredentialReader(pools.appends, vault, monotonic=runtime.monotonic)
+    register = CredentialCache(
+        reader.read, monotonic=runtime.monotonic, is_private=bound_address(work.listener).is_loopback
+    )
+    return Authenticator(credential_cache=register, signers=reader.signer, runtime=runtime)
 
 
-def _signals(pools: _Pools, settings: Settings) -> Signals:
-    return Signals(pools.api, Promises(settings.retry.window_seconds, settings.receipt_deadline_secs))
+def _signals(pools: _Pools, settings: Settings) -> SignalStore:
+    return SignalStore(pools.api, DeliveryDeadlines(settings.retry.window_seconds, settings.receipt_deadline_secs))
 
 
 def _gateway(
     settings: Settings,
     pools: _Pools,
-    rulebook: Rulebook,
-    prover: Prover,
-    world: Ambient,
+    rulebook: IngestRules,
+    authenticator: Authenticator,
+    runtime: Runtime,
     barrier: Barrier,
     emit: Listener,
 ) -> Gateway:
     return create_gateway(
         journal=Journal(pools.appends, key_retention_seconds=settings.idempotency_retention_secs),
-        rulebook=rulebook,
-        senders=Senders(prover=prover, requests=SignedRequests(pools.wakeups)),
+        rules=rulebook,
+        senders=IngestAuth(authenticator=authenticator, requests=SignedRequests(pools.wakeups)),
         wakeups=WakeupSender(pools.wakeups),
-        ambient=world,
+        runtime=runtime,
         emit=emit,
         barrier=barrier,
         limits=IngestLimits(
@@ -222,56 +230,58 @@ def _gateway(
     )
 
 
-def _deps(work: Work, pools: _Pools, vault: Vault, parts: _Parts) -> ServiceDeps:
+def _deps(work: WorkerContext, pools: _Pools, vault: Vault, parts: _Parts) -> ServiceDeps:
     settings, gateway = work.settings, parts.gateway
     return ServiceDeps(
-        endpoints=Endpoints(pools.api, vault),
+        endpoints=EndpointStore(pools.api, vault),
         destinations=Destinations(pools.api, vault, default_retry=settings.retry),
-        receipts=Receipts(pools.api),
+        receipts=ReceiptReader(pools.api),
         history=History(pools.api),
-        endpoints_health=EndpointsHealth(pools.api),
+        endpoints_health=EndpointHealthReader(pools.api),
         dead_letters=DeadLetters(pools.api),
-        redrives=Redrives(
+        redrives=RedriveStore(
             pools.api,
-            entropy=gateway.ambient.entropy,
+            entropy=gateway.runtime.entropy,
             key_retention_seconds=settings.idempotency_retention_secs,
         ),
-        acks=Acks(pools.api),
-        audit=Audit(pools.api),
+        acks=AckStore(pools.api),
+        audit=AuditLog(pools.api),
         queue=Queue(pools.api, pools.api),
         signals=_signals(pools, settings),
-        schemas=Schemas(pools.api),
-        judge=parts.judge,
-        issuer=Issuer(pools.api, vault),
-        prover=parts.prover,
-        health=Health(pools.checks),
-        intake=Health(pools.appends),
+        schemas=SchemaStore(pools.api),
+        validators=parts.validators,
+        credentials=CredentialStore(pools.api, vault),
+        authenticator=parts.authenticator,
+        health=HealthStore(pools.checks),
+        intake=HealthStore(pools.appends),
         barrier=parts.barrier,
-        ambient=gateway.ambient,
+        runtime=gateway.runtime,
         emit=parts.emit,
-        egress=policy_of(settings),
-        platforms=platforms_of(settings),
+        egress=egress_policy(settings),
+        platforms=chat_platforms(settings),
         limits=EndpointLimits(
             in_flight=settings.endpoint_concurrency,
-            most_in_flight=settings.global_concurrency // 2,
-            most_timeout_seconds=settings.lease_secs - LEASE_MARGIN_SECS,
+            max_in_flight=settings.global_concurrency // 2,
+            max_timeout_seconds=settings.lease_secs - LEASE_MARGIN_SECS,
             retry=settings.retry,
         ),
         secret_overlap_seconds=settings.secret_overlap_secs,
         ready_late_seconds=settings.ready_late_secs,
-        wake=gateway.wakeups.announce,
+        wake=gateway.wakeups.notify,
         publisher=gateway.publisher,
         is_leaving=work.leaving.is_set,
         is_draining=work.stop.is_set,
     )
 
 
-def _behind_the_ingest(settings: Settings, deps: ServiceDeps, pools: _Pools, metrics: Metrics) -> ASGIApp:
-    once = Once(SignedRequests(pools.wakeups))
-    api = create_api(deps, once=once, max_body_bytes=API_BODY_BYTES, exposition=metrics.exposition, version=__version__)
+def _api_and_console(settings: Settings, deps: ServiceDeps, pools: _Pools, metrics: Metrics) -> ASGIApp:
+    once = ReplayGuard(SignedRequests(pools.wakeups))
+    api = create_api(
+        deps, replay_guard=once, max_body_bytes=API_BODY_BYTES, exposition=metrics.exposition, version=__version__
+    )
     if not settings.console:
         return api
-    return beneath("/console", create_console(_console_deps(settings, deps, pools)), api)
+    return mount("/console", create_console(_console_deps(settings, deps, pools)), api)
 
 
 def _console_deps(settings: Settings, deps: ServiceDeps, pools: _Pools) -> ConsoleDeps:
@@ -279,10 +289,10 @@ def _console_deps(settings: Settings, deps: ServiceDeps, pools: _Pools) -> Conso
         services=deps,
         sessions=Sessions(pools.api),
         requests=SignedRequests(pools.api),
-        sight=partial(see, pools.checks),
+        sight=partial(fetch_replication_status, pools.checks),
         quorum=settings.journal_quorum,
-        tail=Tail(pools.api, deps.barrier),
-        ambient=deps.ambient,
+        tail=JournalTail(pools.api, deps.barrier),
+        ambient=deps.runtime,
         is_draining=deps.is_draining,
         version=__version__,
     )
@@ -291,13 +301,13 @@ def _console_deps(settings: Settings, deps: ServiceDeps, pools: _Pools) -> Conso
 @asynccontextmanager
 async def _pools(installation: Installation, settings: Settings) -> AsyncIterator[_Pools]:
     """Open the process's pools, which total `RELAY_DATABASE_POOL` connections."""
-    left = settings.database_pool - GATEWAY_OWN
+    remaining = settings.database_pool - GATEWAY_DIRECT_CONNECTIONS
     async with (
-        installation.database(f"{NAME} appends", _APPENDING, within=APPEND_SECONDS) as appends,
-        installation.database(f"{NAME} wake-ups", _WAKING, commits=Commits.LAZY, within=APPEND_SECONDS) as wakeups,
-        installation.database(GATEWAY_SESSION, _CHECKING, within=API_SECONDS) as checks,
-        installation.database(BARRIER, _BARRIER, commits=Commits.AS_SERVER_SAYS, within=APPEND_SECONDS) as barrier,
-        installation.pooled(f"{NAME} api", left, within=API_SECONDS) as api,
+        installation.database(f"{NAME} appends", _APPENDING, timeout=APPEND_SECONDS) as appends,
+        installation.database(f"{NAME} wake-ups", _WAKING, commits=CommitMode.LAZY, timeout=APPEND_SECONDS) as wakeups,
+        installation.database(GATEWAY_SESSION, _CHECKING, timeout=API_SECONDS) as checks,
+        installation.database(BARRIER, _BARRIER, commits=CommitMode.SERVER_DEFAULT, timeout=APPEND_SECONDS) as barrier,
+        installation.pooled(f"{NAME} api", remaining, timeout=API_SECONDS) as api,
     ):
         yield _Pools(appends, wakeups, checks, barrier, api)
 

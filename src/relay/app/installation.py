@@ -16,40 +16,40 @@ from pathlib import Path
 
 from relay.domain.auth.secret import Secret
 from relay.process.errors import CannotRun
-from relay.settings import Bind, Settings, check_database
-from relay.store.auth.credentials import Issuer
-from relay.store.db.database import Commits, Database
+from relay.settings import BindAddress, Settings, check_database
+from relay.store.auth.credentials import CredentialStore
+from relay.store.db.database import CommitMode, Database
 from relay.store.db.errors import (
     HostUnknown,
-    LoginRefused,
+    LoginRejected,
     NoSuchDatabase,
     NotMigrated,
     NotPermitted,
-    PoolerInBetween,
-    QuorumNotPromised,
-    StoreFull,
+    QuorumNotConfigured,
     StoreUnavailable,
+    TooManyConnections,
+    UnexpectedPooler,
 )
 from relay.store.db.migrate import check_migrated
-from relay.store.encryption.keys import OtherKeys, agree_on_keys
+from relay.store.encryption.keys import EncryptionKeyMismatch, register_keys
 from relay.store.encryption.vault import InvalidKey, Vault, new_key
-from relay.store.maintenance.health import Health
-from relay.store.replication.quorum import Sight
-from relay.tools.embedded import EmbeddedFault, running_dsn
-from relay.tools.embedded.files import place, settle
+from relay.store.maintenance.health import HealthStore
+from relay.store.replication.quorum import ReplicationStatus
+from relay.tools.embedded import EmbeddedError, running_dsn
+from relay.tools.embedded.files import fsync_directory, write_atomically
 
 KEY_FILE = "secret-keys"
 
-_NO_LINKS = {errno.EPERM, errno.EOPNOTSUPP, errno.ENOSYS, errno.EMLINK, errno.EACCES}
+_NO_HARD_LINK_ERRNOS = {errno.EPERM, errno.EOPNOTSUPP, errno.ENOSYS, errno.EMLINK, errno.EACCES}
 """Errors from file systems without hard links, such as exFAT and some network and FUSE mounts."""
 
-_LOOK = "Check that the server is running and that DATABASE_URL points to it."
+_DEFAULT_ADVICE = "Check that the server is running and that DATABASE_URL points to it."
 _ADVICE = (
-    (StoreFull, "Raise the server's max_connections, or lower RELAY_WORKERS or RELAY_DATABASE_POOL."),
-    (LoginRefused, "Check the role and password in DATABASE_URL."),
+    (TooManyConnections, "Raise the server's max_connections, or lower RELAY_WORKERS or RELAY_DATABASE_POOL."),
+    (LoginRejected, "Check the role and password in DATABASE_URL."),
     (NoSuchDatabase, "Create it with `createdb --owner=ROLE NAME`, or set DATABASE_URL to another database."),
     (HostUnknown, "Check the host in DATABASE_URL."),
-    (PoolerInBetween, "Point DATABASE_URL directly at the server. Only RELAY_API_POOLER_URL may use a pooler."),
+    (UnexpectedPooler, "Point DATABASE_URL directly at the server. Only RELAY_API_POOLER_URL may use a pooler."),
     (NotPermitted, "Make the role in DATABASE_URL the owner: `ALTER DATABASE name OWNER TO role`."),
 )
 """The remedy for each kind of database error."""
@@ -68,37 +68,37 @@ class Installation:
         """Return a vault that uses these keys. Raise `CannotRun` if a key is invalid."""
         try:
             return Vault(self.keys)
-        except InvalidKey as fault:
-            raise CannotRun(str(fault)) from fault
+        except InvalidKey as error:
+            raise CannotRun(str(error)) from error
 
     async def open(
-        self, name: str, size: int, *, commits: Commits = Commits.HERE, within: float | None = None
+        self, name: str, size: int, *, commits: CommitMode = CommitMode.LOCAL, timeout: float | None = None
     ) -> Database:
         """Open a pool of up to `size` connections named `name`. `timeout` limits each use of a connection.
 
         Raise `CannotRun` if the database is unavailable.
         """
         try:
-            return await Database.connect(self.dsn.expose(), name=name, size=size, commits=commits, within=within)
-        except StoreUnavailable as fault:
-            raise away(fault) from fault
+            return await Database.connect(self.dsn.expose(), name=name, size=size, commits=commits, timeout=timeout)
+        except StoreUnavailable as error:
+            raise database_error(error) from error
 
     @asynccontextmanager
-    async def pooled(self, name: str, size: int, *, within: float) -> AsyncIterator[Database]:
+    async def pooled(self, name: str, size: int, *, timeout: float) -> AsyncIterator[Database]:
         """Yield a pool for work that needs no session state, using the pooler if there is one.
 
         Raise `CannotRun` if the pooler or the database is unavailable.
         """
         if self.pooler is None:
-            async with self.database(name, size, within=within) as database:
+            async with self.database(name, size, timeout=timeout) as database:
                 yield database
             return
         try:
-            database = await Database.connect(self.pooler.expose(), name=name, size=size, within=within, pooled=True)
-        except StoreUnavailable as fault:
+            database = await Database.connect(self.pooler.expose(), name=name, size=size, timeout=timeout, pooled=True)
+        except StoreUnavailable as error:
             raise CannotRun(
-                f"{str(fault).rstrip('.')}. Check the pooler at RELAY_API_POOLER_URL and its target."
-            ) from fault
+                f"{str(error).rstrip('.')}. Check the pooler at RELAY_API_POOLER_URL and its target."
+            ) from error
         try:
             yield database
         finally:
@@ -106,17 +106,17 @@ class Installation:
 
     @asynccontextmanager
     async def database(
-        self, name: str, size: int, *, commits: Commits = Commits.HERE, within: float | None = None
+        self, name: str, size: int, *, commits: CommitMode = CommitMode.LOCAL, timeout: float | None = None
     ) -> AsyncIterator[Database]:
         """Open a pool, and close it when the block exits."""
-        database = await self.open(name, size, commits=commits, within=within)
+        database = await self.open(name, size, commits=commits, timeout=timeout)
         try:
             yield database
         finally:
             await database.close()
 
 
-def find(settings: Settings) -> Installation:
+def find_installation(settings: Settings) -> Installation:
     """Return the database at `DATABASE_URL`, or else the embedded server running in the data directory.
 
     Raise `SettingsError` for an external database without keys. Raise `CannotRun` if no embedded server is running or
@@ -125,19 +125,19 @@ def find(settings: Settings) -> Installation:
     if settings.database_url is not None:
         check_database(settings)
         return Installation(settings.database_url, settings.secret_keys or (), settings.api_pooler_url)
-    folder = settings.data_dir.expanduser().absolute()
+    directory = settings.data_dir.expanduser().absolute()
     try:
-        dsn = running_dsn(folder)
-    except EmbeddedFault as fault:
-        raise CannotRun(one_line(fault)) from fault
+        dsn = running_dsn(directory)
+    except EmbeddedError as error:
+        raise CannotRun(one_line(error)) from error
     if dsn is None:
         raise CannotRun(
-            f"DATABASE_URL is not set and no embedded server is running in {folder}. Set DATABASE_URL, run "
+            f"DATABASE_URL is not set and no embedded server is running in {directory}. Set DATABASE_URL, run "
             "`relay up`, or set RELAY_DATA_DIR to the directory of a running server."
         )
-    keys = settings.secret_keys or read_keys(folder)
+    keys = settings.secret_keys or read_keys(directory)
     if keys is None:
-        raise CannotRun(f"{folder / KEY_FILE} is missing. Restore it from a backup, or set RELAY_SECRET_KEYS.")
+        raise CannotRun(f"{directory / KEY_FILE} is missing. Restore it from a backup, or set RELAY_SECRET_KEYS.")
     return Installation(Secret(dsn), keys)
 
 
@@ -145,11 +145,11 @@ async def check_ready(database: Database, vault: Vault) -> None:
     """Raise `CannotRun` unless the database is migrated and its secrets are encrypted with the vault's keys."""
     try:
         await check_migrated(database)
-        await agree_on_keys(database, vault)
-    except (NotMigrated, OtherKeys) as fault:
-        raise CannotRun(str(fault)) from fault
-    except StoreUnavailable as fault:
-        raise away(fault) from fault
+        await register_keys(database, vault)
+    except (NotMigrated, EncryptionKeyMismatch) as error:
+        raise CannotRun(str(error)) from error
+    except StoreUnavailable as error:
+        raise database_error(error) from error
 
 
 async def check_pooler(installation: Installation, direct: Database, pooled: Database) -> None:
@@ -157,128 +157,128 @@ async def check_pooler(installation: Installation, direct: Database, pooled: Dat
     if installation.pooler is None:
         return
     try:
-        if await Health(direct).identity() != await Health(pooled).identity():
+        if await HealthStore(direct).identity() != await HealthStore(pooled).identity():
             raise CannotRun("RELAY_API_POOLER_URL and DATABASE_URL must point to the same database.")
-    except StoreUnavailable as fault:
-        raise away(fault) from fault
+    except StoreUnavailable as error:
+        raise database_error(error) from error
 
 
 async def check_quorum(check: Callable[[], Awaitable[object]]) -> None:
     """Raise `CannotRun` if the server is not configured for the requested quorum."""
     try:
         await check()
-    except QuorumNotPromised as fault:
-        raise CannotRun(f"RELAY_JOURNAL_QUORUM cannot be met: {fault}") from fault
-    except StoreUnavailable as fault:
-        raise away(fault) from fault
+    except QuorumNotConfigured as error:
+        raise CannotRun(f"RELAY_JOURNAL_QUORUM cannot be met: {error}") from error
+    except StoreUnavailable as error:
+        raise database_error(error) from error
 
 
-async def check_reach(issuer: Issuer, address: Bind) -> None:
+async def check_public_bind(credentials: CredentialStore, address: BindAddress) -> None:
     """Raise `CannotRun` if the address is reachable from other machines and no credential exists."""
     try:
-        if address.is_loopback or not await issuer.is_open():
+        if address.is_loopback or not await credentials.is_open():
             return
-    except StoreUnavailable as fault:
-        raise away(fault) from fault
+    except StoreUnavailable as error:
+        raise database_error(error) from error
     raise CannotRun(
         f"RELAY_BIND is {address}, which other machines can reach, but no credential exists yet. Create one "
         f"with `relay keys create --local`, or set RELAY_BIND to 127.0.0.1:{address.port}."
     )
 
 
-def unused_standbys(sight: Sight, quorum: int) -> str | None:
+def unused_standbys_warning(status: ReplicationStatus, quorum: int) -> str | None:
     """Return a warning if the server has synchronous standbys but the quorum is 1."""
-    if quorum > 1 or not sight.listed.names:
+    if quorum > 1 or not status.listed.names:
         return None
     return (
-        f"The server has synchronous standbys ({', '.join(sight.listed.names)}), but RELAY_JOURNAL_QUORUM is "
+        f"The server has synchronous standbys ({', '.join(status.listed.names)}), but RELAY_JOURNAL_QUORUM is "
         "1, so a 202 waits for only one disk. Set it to 2."
     )
 
 
-def away(fault: StoreUnavailable) -> CannotRun:
+def database_error(error: StoreUnavailable) -> CannotRun:
     """Convert a database error into a `CannotRun` that includes the remedy."""
-    advice = next((advice for kind, advice in _ADVICE if isinstance(fault, kind)), _LOOK)
-    return CannotRun(f"{one_line(fault).rstrip('.')}. {advice}")
+    advice = next((advice for kind, advice in _ADVICE if isinstance(error, kind)), _DEFAULT_ADVICE)
+    return CannotRun(f"{one_line(error).rstrip('.')}. {advice}")
 
 
-def one_line(fault: BaseException) -> str:
+def one_line(error: BaseException) -> str:
     """Return the error's message without line breaks."""
-    return " ".join(str(fault).split())
+    return " ".join(str(error).split())
 
 
-def read_keys(folder: Path) -> tuple[Secret, ...] | None:
+def read_keys(directory: Path) -> tuple[Secret, ...] | None:
     """Return the keys in the data directory, newest first, or None if there is no key file. May raise `CannotRun`."""
-    path = folder / KEY_FILE
+    path = directory / KEY_FILE
     try:
         lines = path.read_text(encoding="ascii").split()
     except FileNotFoundError:
         return None
-    except (OSError, UnicodeDecodeError) as fault:
-        raise CannotRun(f"Cannot read {path}: {one_line(fault)}. Run Relay as the file's owner.") from fault
+    except (OSError, UnicodeDecodeError) as error:
+        raise CannotRun(f"Cannot read {path}: {one_line(error)}. Run Relay as the file's owner.") from error
     if not lines:
         raise CannotRun(f"{path} is empty. Restore it from a backup, or delete it if you never created an endpoint.")
     return tuple(Secret(line) for line in lines)
 
 
-def keys_of_folder(folder: Path) -> tuple[Secret, ...]:
+def ensure_keys(directory: Path) -> tuple[Secret, ...]:
     """Return the keys in the data directory, creating one if there are none. May raise `CannotRun`."""
-    known = read_keys(folder)
-    if known is not None:
-        return known
+    existing = read_keys(directory)
+    if existing is not None:
+        return existing
     key = new_key()
     try:
-        _place(folder / KEY_FILE, key.expose() + "\n")
+        _create_atomically(directory / KEY_FILE, key.expose() + "\n")
     except FileExistsError:  # Another process created the file first, so use its key.
-        return keys_of_folder(folder)
-    except OSError as fault:
-        raise CannotRun(f"Cannot write the encryption key to {folder}: {fault.strerror}.") from fault
+        return ensure_keys(directory)
+    except OSError as error:
+        raise CannotRun(f"Cannot write the encryption key to {directory}: {error.strerror}.") from error
     return (key,)
 
 
-def add_key(folder: Path) -> int:
+def add_key(directory: Path) -> int:
     """Add a new key at the top of the key file and return the number of keys. May raise `CannotRun`.
 
     Concurrent calls may lose one of the new keys, but only before it has encrypted anything.
     """
-    known = read_keys(folder)
-    if known is None:
+    existing = read_keys(directory)
+    if existing is None:
         raise CannotRun(
-            f"{folder / KEY_FILE} does not exist. `relay up` creates it with the embedded database. For an "
+            f"{directory / KEY_FILE} does not exist. `relay up` creates it with the embedded database. For an "
             "external database, set the keys in RELAY_SECRET_KEYS."
         )
-    lines = "".join(f"{key.expose()}\n" for key in (new_key(), *known))
+    lines = "".join(f"{key.expose()}\n" for key in (new_key(), *existing))
     try:
-        owner = (folder / KEY_FILE).stat()
-        place(folder / KEY_FILE, lines, owner=(owner.st_uid, owner.st_gid))
-    except OSError as fault:
-        raise CannotRun(f"Cannot replace {folder / KEY_FILE}: {fault.strerror}. Run this as its owner.") from fault
-    return len(known) + 1
+        owner = (directory / KEY_FILE).stat()
+        write_atomically(directory / KEY_FILE, lines, owner=(owner.st_uid, owner.st_gid))
+    except OSError as error:
+        raise CannotRun(f"Cannot replace {directory / KEY_FILE}: {error.strerror}. Run this as its owner.") from error
+    return len(existing) + 1
 
 
-def _place(path: Path, text: str) -> None:
+def _create_atomically(path: Path, text: str) -> None:
     """Atomically create a file that only its owner can read. May raise `OSError`."""
     path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-    descriptor, aside = tempfile.mkstemp(prefix=f"{path.name}.", dir=path.parent)  # The mode is 0600.
+    descriptor, temporary = tempfile.mkstemp(prefix=f"{path.name}.", dir=path.parent)  # The mode is 0600.
     try:
         with os.fdopen(descriptor, "w", encoding="ascii") as file:
             file.write(text)
             file.flush()
             os.fsync(file.fileno())
-        _name(path, Path(aside))
-        settle(path.parent)
+        _link_exclusively(path, Path(temporary))
+        fsync_directory(path.parent)
     finally:
-        Path(aside).unlink(missing_ok=True)
+        Path(temporary).unlink(missing_ok=True)
 
 
-def _name(path: Path, aside: Path) -> None:
+def _link_exclusively(path: Path, temporary: Path) -> None:
     """Give the temporary file its final name. Raise `FileExistsError` if the name is taken."""
     try:
-        path.hardlink_to(aside)
-    except OSError as fault:
-        if fault.errno not in _NO_LINKS:
+        path.hardlink_to(temporary)
+    except OSError as error:
+        if error.errno not in _NO_HARD_LINK_ERRNOS:
             raise
         # This fallback is not atomic, but a process that creates a key holds the embedded server's lock.
         if path.exists():
-            raise FileExistsError(path) from fault
-        aside.rename(path)
+            raise FileExistsError(path) from error
+        temporary.rename(path)

@@ -14,87 +14,89 @@ from contextlib import asynccontextmanager
 from pathlib import Path
 from typing import TypeVar
 
-from relay.app.connections import of_server
-from relay.app.installation import KEY_FILE, Installation, away, keys_of_folder, one_line, read_keys
+from relay.app.connections import embedded_max_connections
+from relay.app.installation import KEY_FILE, Installation, database_error, ensure_keys, one_line, read_keys
 from relay.domain.auth.secret import Secret
 from relay.process.errors import CannotRun
 from relay.settings import Settings
 from relay.store.db.errors import StoreUnavailable
-from relay.store.encryption.keys import is_sealed
-from relay.tools.embedded import EmbeddedFault, EmbeddedReplicas, running_dsn
+from relay.store.encryption.keys import has_encrypted_data
+from relay.tools.embedded import EmbeddedError, EmbeddedReplicas, running_dsn
 
-LOOK_SECONDS = 1.0
+POLL_SECONDS = 1.0
 """How often to check that the server processes are alive. Standbys are queried less often."""
 
 RETRY_SECONDS = 5.0
 """The delay after a failed restart."""
 
-Say = Callable[[str], None]
+LogMessage = Callable[[str], None]
 T = TypeVar("T")
 
 
 @asynccontextmanager
 async def local_database(
-    settings: Settings, replicas: int, *, say: Say, notice: Say
+    settings: Settings, replicas: int, *, log: LogMessage, warn: LogMessage
 ) -> AsyncIterator[asyncio.Task[None]]:
     """Run `replicas` servers during the block, ensure that an encryption key exists, and yield the supervisor task.
 
     The task ends only on an unexpected exception. `log` receives progress messages and `warn` receives problems. May
     raise `CannotRun`.
     """
-    folder = settings.data_dir.expanduser().absolute()
-    database = EmbeddedReplicas(folder, replicas, quorum=settings.journal_quorum, connections=of_server(settings))
+    directory = settings.data_dir.expanduser().absolute()
+    database = EmbeddedReplicas(
+        directory, replicas, quorum=settings.journal_quorum, connections=embedded_max_connections(settings)
+    )
     servers = "" if replicas == 1 else f" ({replicas} servers, quorum {settings.journal_quorum})"
-    say(f"Starting the database{servers} in {folder}")
+    log(f"Starting the database{servers} in {directory}")
     try:
         async with contextlib.AsyncExitStack() as stack:
             stack.push_async_callback(_stop, database)
-            await _in_thread(database.start, say)
-            stack.callback(say, "Stopping the database")
-            await _keys(settings, folder)
-            keeper = asyncio.create_task(_keep(database, notice), name="database")
-            stack.push_async_callback(_cancelled, keeper)
-            yield keeper
-    except EmbeddedFault as fault:
-        raise CannotRun(one_line(fault)) from fault
+            await _in_thread(database.start, log)
+            stack.callback(log, "Stopping the database")
+            await _ensure_key(settings, directory)
+            supervisor = asyncio.create_task(_supervise(database, warn), name="database")
+            stack.push_async_callback(_cancel_and_wait, supervisor)
+            yield supervisor
+    except EmbeddedError as error:
+        raise CannotRun(one_line(error)) from error
 
 
-async def _keys(settings: Settings, folder: Path) -> None:
+async def _ensure_key(settings: Settings, directory: Path) -> None:
     """Create an encryption key if there is none, unless the database holds secrets encrypted with a missing key."""
-    if settings.secret_keys is not None or read_keys(folder) is not None:
+    if settings.secret_keys is not None or read_keys(directory) is not None:
         return
-    dsn = running_dsn(folder)
+    dsn = running_dsn(directory)
     if dsn is None:
-        raise CannotRun(f"The database in {folder} stopped unexpectedly. Check its log there, then try again.")
+        raise CannotRun(f"The database in {directory} stopped unexpectedly. Check its log there, then try again.")
     async with Installation(Secret(dsn), ()).database("relay up", 1) as database:
         try:
-            sealed = await is_sealed(database)
-        except StoreUnavailable as fault:
-            raise away(fault) from fault
-    if sealed:
+            has_secrets = await has_encrypted_data(database)
+        except StoreUnavailable as error:
+            raise database_error(error) from error
+    if has_secrets:
         raise CannotRun(
-            f"{folder / KEY_FILE} is missing, and the database holds secrets encrypted with its key. Restore "
+            f"{directory / KEY_FILE} is missing, and the database holds secrets encrypted with its key. Restore "
             "the file from a backup, or set RELAY_SECRET_KEYS. To start over, use another data directory."
         )
-    keys_of_folder(folder)
+    ensure_keys(directory)
 
 
-async def _in_thread(work: Callable[..., T], say: Say) -> T:
+async def _in_thread(work: Callable[..., T], log: LogMessage) -> T:
     """Run `work` in a thread and forward its messages. On cancellation, ask it to stop and wait for it."""
     loop = asyncio.get_running_loop()
-    give_up = threading.Event()
+    cancel = threading.Event()
 
-    def say_from_thread(line: str) -> None:
-        loop.call_soon_threadsafe(say, line)
+    def log_from_thread(line: str) -> None:
+        loop.call_soon_threadsafe(log, line)
 
-    doing = asyncio.ensure_future(asyncio.to_thread(work, say_from_thread, give_up=give_up))
+    future = asyncio.ensure_future(asyncio.to_thread(work, log_from_thread, cancel=cancel))
     try:
-        return await asyncio.shield(doing)
+        return await asyncio.shield(future)
     except asyncio.CancelledError:
-        give_up.set()
-        await asyncio.wait([doing])
-        if not doing.cancelled():
-            doing.exception()  # Discard the error that the cancellation caused.
+        cancel.set()
+        await asyncio.wait([future])
+        if not future.cancelled():
+            future.exception()  # Discard the error that the cancellation caused.
         raise
 
 
@@ -108,19 +110,19 @@ async def _stop(database: EmbeddedReplicas) -> None:
         raise
 
 
-async def _keep(database: EmbeddedReplicas, notice: Say) -> None:
+async def _supervise(database: EmbeddedReplicas, warn: LogMessage) -> None:
     """Restart or rebuild servers that have failed."""
     while True:
-        await asyncio.sleep(LOOK_SECONDS)
+        await asyncio.sleep(POLL_SECONDS)
         try:
-            well = await _in_thread(database.mend, notice)
-        except EmbeddedFault as fault:
-            notice(f"The database failed to restart: {one_line(fault)}")
-            well = False
-        if not well:
+            healthy = await _in_thread(database.repair, warn)
+        except EmbeddedError as error:
+            warn(f"The database failed to restart: {one_line(error)}")
+            healthy = False
+        if not healthy:
             await asyncio.sleep(RETRY_SECONDS)
 
 
-async def _cancelled(task: asyncio.Task[None]) -> None:
+async def _cancel_and_wait(task: asyncio.Task[None]) -> None:
     task.cancel()
     await asyncio.wait([task])

@@ -4,18 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from relay.app.installation import Installation, away
+from relay.app.installation import Installation, database_error
 from relay.process.errors import CannotRun
-from relay.store.db.errors import NotMigrated, StoreRefused, StoreUnavailable
-from relay.store.db.migrate import MIGRATION_SECONDS, migrate
+from relay.store.db.errors import NotMigrated, StoreUnavailable, WriteRejected
+from relay.store.db.migrate import MIGRATION_TIMEOUT_SECONDS, migrate
 
 
-async def migrate_database(installation: Installation, tell: Callable[[str], None]) -> list[str]:
+async def migrate_database(installation: Installation, log: Callable[[str], None]) -> list[str]:
     """Apply pending migrations and return their names. `log` receives progress messages. May raise `CannotRun`."""
-    async with installation.database("relay migrate", 1, within=MIGRATION_SECONDS) as database:
+    async with installation.database("relay migrate", 1, timeout=MIGRATION_TIMEOUT_SECONDS) as database:
         try:
-            return await migrate(database, tell)
-        except (NotMigrated, StoreRefused) as fault:
-            raise CannotRun(str(fault)) from fault
-        except StoreUnavailable as fault:
-            raise away(fault) from fault
+            return await migrate(database, log)
+        except (NotMigrated, WriteRejected) as error:
+            raise CannotRun(str(error)) from error
+        except StoreUnavailable as error:
+            raise database_error(error) from error

@@ -10,8 +10,8 @@ import sys
 import time
 from functools import partial
 
-from relay.app.receiver_secrets import read_taught, write_taught
-from relay.process.context import Work
+from relay.app.receiver_secrets import read_receiver_secrets, write_receiver_secrets
+from relay.process.context import WorkerContext
 from relay.process.roles import Role
 from relay.process.worker import main
 from relay.settings import Settings
@@ -20,20 +20,20 @@ from relay.tools.testkit.keyring import Keyring
 from relay.tools.testkit.server import serve
 
 
-async def run_receiver(work: Work) -> None:
+async def run_receiver(context: WorkerContext) -> None:
     """Serve until asked to stop, then close any connections that a mode is holding open."""
-    settings = work.settings
+    settings = context.settings
     app = create_app(clock=time.time, keyring=_keyring(settings), relay_url=settings.url, api_key=settings.api_key)
-    await serve(app, work.listener, stop=work.stop, ready=lambda _: work.ready())
+    await serve(app, context.listener, stop=context.stop, ready=lambda _: context.ready())
 
 
 def _keyring(settings: Settings) -> Keyring:
-    given = () if settings.testkit_secret is None else (settings.testkit_secret,)
+    configured = () if settings.testkit_secret is None else (settings.testkit_secret,)
     file = settings.testkit_secrets_file
     if file is None:
-        return Keyring(*given)
+        return Keyring(*configured)
     file = file.expanduser()
-    return Keyring(*given, taught=read_taught(file), keep=partial(write_taught, file))
+    return Keyring(*configured, registered=read_receiver_secrets(file), persist=partial(write_receiver_secrets, file))
 
 
 if __name__ == "__main__":

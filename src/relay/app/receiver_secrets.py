@@ -12,29 +12,31 @@ from pathlib import Path
 
 from relay.domain.auth.secret import Secret
 from relay.process.errors import CannotRun
-from relay.tools.embedded.files import place, read_or_none
-from relay.tools.testkit.keyring import Taught
+from relay.tools.embedded.files import read_or_none, write_atomically
+from relay.tools.testkit.keyring import RegisteredSecrets
 
-FILE = "receiver-secrets"
+SECRETS_FILE = "receiver-secrets"
 """The file's name in the data directory."""
 
 
-def read_taught(path: Path) -> Taught:
+def read_receiver_secrets(path: Path) -> RegisteredSecrets:
     """Return the stored secrets, which are empty if there is no file. May raise `CannotRun`."""
     advice = "Delete it and register the receiver's secrets again."
     try:
         text = read_or_none(path)
-        known = {} if text is None else json.loads(text)
-    except OSError as fault:
-        raise CannotRun(f"Cannot read {path}: {fault.strerror}. Run Relay as the file's owner.") from fault
-    except ValueError as fault:
-        raise CannotRun(f"{path} is corrupt. {advice}") from fault
-    if not isinstance(known, Mapping) or not all(isinstance(each, list) for each in known.values()):
+        stored = {} if text is None else json.loads(text)
+    except OSError as error:
+        raise CannotRun(f"Cannot read {path}: {error.strerror}. Run Relay as the file's owner.") from error
+    except ValueError as error:
+        raise CannotRun(f"{path} is corrupt. {advice}") from error
+    if not isinstance(stored, Mapping) or not all(isinstance(each, list) for each in stored.values()):
         raise CannotRun(f"{path} is corrupt. {advice}")
-    return {name: tuple(Secret(str(text)) for text in texts) for name, texts in known.items()}
+    return {name: tuple(Secret(str(text)) for text in texts) for name, texts in stored.items()}
 
 
-def write_taught(path: Path, taught: Taught) -> None:
+def write_receiver_secrets(path: Path, registered: RegisteredSecrets) -> None:
     """Save the secrets. May raise `OSError`."""
     path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-    place(path, json.dumps({name: [each.expose() for each in secrets] for name, secrets in taught.items()}))
+    write_atomically(
+        path, json.dumps({name: [each.expose() for each in secrets] for name, secrets in registered.items()})
+    )

@@ -13,24 +13,24 @@ from dataclasses import replace
 from pathlib import Path
 from tempfile import gettempdir
 
-from relay.app.installation import find
+from relay.app.installation import find_installation
 from relay.app.wiring.broker import broker_address
 from relay.domain.telemetry.events import Process
-from relay.observability.metrics import Slot, bury, prepare
+from relay.observability.metrics import MetricsSlot, prepare_metrics_dir, record_worker_lost
 from relay.process.errors import CannotRun
-from relay.process.metrics_dir import number_folder
-from relay.process.roles import Role, bounds
-from relay.process.sockets import address_of, listen, url_of
-from relay.process.worker_pool import Burial, Crew, Duty, Notice
+from relay.process.metrics_dir import metrics_directory
+from relay.process.roles import Role, shutdown_timeouts
+from relay.process.sockets import bound_address, listen, local_url
+from relay.process.worker_pool import OnWarning, OnWorkerExit, WorkerPool, WorkerSpec
 from relay.settings import Settings
-from relay.web.server.tls import tls_of
+from relay.web.server.tls import tls_from_settings
 
 
-def socket_of(role: Role, settings: Settings) -> socket.socket:
+def bind_socket(role: Role, settings: Settings) -> socket.socket:
     """Bind the role's listening socket, after validating any TLS files. May raise `CannotRun`."""
     match role:
         case Role.GATEWAY:
-            tls_of(settings)
+            tls_from_settings(settings)
             return listen(settings.bind, "RELAY_BIND")
         case Role.DISPATCHER:
             return listen(settings.metrics_bind, "RELAY_METRICS_BIND")
@@ -38,46 +38,46 @@ def socket_of(role: Role, settings: Settings) -> socket.socket:
             return listen(settings.testkit_bind, "RELAY_TESTKIT_BIND")
 
 
-def sockets_of(roles: Iterable[Role], settings: Settings) -> dict[Role, socket.socket]:
+def bind_sockets(roles: Iterable[Role], settings: Settings) -> dict[Role, socket.socket]:
     """Bind the sockets of all roles. If any fails, close the others and raise `CannotRun` with every error."""
     bound: dict[Role, socket.socket] = {}
-    faults: list[str] = []
+    errors: list[str] = []
     for role in roles:
         try:
-            bound[role] = socket_of(role, settings)
-        except CannotRun as fault:
-            faults.append(str(fault))
-    if faults:
+            bound[role] = bind_socket(role, settings)
+        except CannotRun as error:
+            errors.append(str(error))
+    if errors:
         for listener in bound.values():
             listener.close()
-        raise CannotRun("\n".join(faults))
+        raise CannotRun("\n".join(errors))
     return bound
 
 
 @asynccontextmanager
-async def crew_of(
+async def worker_pool(
     role: Role,
     settings: Settings,
     environment: Mapping[str, str],
     *,
     listener: socket.socket,
-    notice: Notice,
-    hurry: asyncio.Event,
-) -> AsyncIterator[Crew]:
+    warn: OnWarning,
+    force_stop: asyncio.Event,
+) -> AsyncIterator[WorkerPool]:
     """Run a worker pool for the duration of the block. Entering may raise `CannotRun`."""
-    with _shared_numbers(role) as numbers:
-        duty = Duty(
+    with _shared_metrics_dir(role) as metrics_dir:
+        spec = WorkerSpec(
             role=role,
             workers=1 if role is Role.RECEIVER else settings.workers,
             listener=listener,
             environment=environment,
-            bounds=bounds(role, settings),
-            numbers=numbers,
+            timeouts=shutdown_timeouts(role, settings),
+            metrics_dir=metrics_dir,
         )
-        if numbers is not None:
-            duty = replace(duty, bury=_burial(Process(role), numbers, settings.metric_consumers))
-        async with Crew(duty, notice=notice, hurry=hurry) as crew:
-            yield crew
+        if metrics_dir is not None:
+            spec = replace(spec, on_exit=_metrics_cleanup(Process(role), metrics_dir, settings.metric_consumers))
+        async with WorkerPool(spec, warn=warn, force_stop=force_stop) as pool:
+            yield pool
 
 
 async def run_service(
@@ -85,50 +85,50 @@ async def run_service(
     settings: Settings,
     environment: Mapping[str, str],
     *,
-    started: Callable[[str], None],
-    notice: Notice,
-    hurry: asyncio.Event,
+    on_started: Callable[[str], None],
+    warn: OnWarning,
+    force_stop: asyncio.Event,
 ) -> None:
     """Run a gateway or a dispatcher until canceled, and pass its URL to `on_started`.
 
     May raise `CannotRun` or `SettingsError`.
     """
     broker_address(settings)
-    find(settings)
-    listener = socket_of(role, settings)
-    url = url_of(address_of(listener), scheme_of(role, settings))
-    async with crew_of(role, settings, environment, listener=listener, notice=notice, hurry=hurry) as crew:
-        started(url)
-        await crew.watch()
+    find_installation(settings)
+    listener = bind_socket(role, settings)
+    url = local_url(bound_address(listener), url_scheme(role, settings))
+    async with worker_pool(role, settings, environment, listener=listener, warn=warn, force_stop=force_stop) as pool:
+        on_started(url)
+        await pool.watch()
 
 
-def scheme_of(role: Role, settings: Settings) -> str:
+def url_scheme(role: Role, settings: Settings) -> str:
     return "https" if role is Role.GATEWAY and settings.tls_cert is not None else "http"
 
 
-def _burial(process: Process, numbers: Path, consumers: int) -> Burial:
+def _metrics_cleanup(process: Process, metrics_dir: Path, consumers: int) -> OnWorkerExit:
     """Return a callback that clears a dead worker's gauges as soon as the parent notices its exit."""
 
-    def bury_slot(slot: int) -> None:
+    def clean_slot(slot: int) -> None:
         with suppress(OSError):  # The replacement worker retries, and reports the error if it fails too.
-            bury(process, Slot(numbers, slot), consumers=consumers)
+            record_worker_lost(process, MetricsSlot(metrics_dir, slot), consumers=consumers)
 
-    return bury_slot
+    return clean_slot
 
 
 @contextmanager
-def _shared_numbers(role: Role) -> Iterator[Path | None]:
+def _shared_metrics_dir(role: Role) -> Iterator[Path | None]:
     """Yield the directory in which a pool's workers share metrics, or None for the testkit."""
     if role is Role.RECEIVER:
         yield None
         return
     with ExitStack() as stack:
         try:
-            folder = stack.enter_context(number_folder(f"relay-{role}-"))
-            prepare(folder)
-        except OSError as fault:
+            directory = stack.enter_context(metrics_directory(f"relay-{role}-"))
+            prepare_metrics_dir(directory)
+        except OSError as error:
             raise CannotRun(
-                f"Cannot create the {role}'s metrics directory at {fault.filename or gettempdir()}: "
-                f"{fault.strerror}. Free up space there, or set TMPDIR to another directory."
-            ) from fault
-        yield folder
+                f"Cannot create the {role}'s metrics directory at {error.filename or gettempdir()}: "
+                f"{error.strerror}. Free up space there, or set TMPDIR to another directory."
+            ) from error
+        yield directory

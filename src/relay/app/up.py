@@ -14,23 +14,23 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from relay.app.connections import check_all_connections
-from relay.app.installation import Installation, away, find
-from relay.app.local_database import Say, local_database
+from relay.app.installation import Installation, database_error, find_installation
+from relay.app.local_database import LogMessage, local_database
 from relay.app.migration import migrate_database
-from relay.app.receiver_secrets import FILE
-from relay.app.service import crew_of, scheme_of, sockets_of
+from relay.app.receiver_secrets import SECRETS_FILE
+from relay.app.service import bind_sockets, url_scheme, worker_pool
 from relay.app.wiring.broker import broker_address
 from relay.process.errors import CannotRun
 from relay.process.roles import Role
-from relay.process.sockets import address_of, url_of
-from relay.process.worker_pool import Crew
+from relay.process.sockets import bound_address, local_url
+from relay.process.worker_pool import WorkerPool
 from relay.settings import Settings
-from relay.store.auth.credentials import Issuer
+from relay.store.auth.credentials import CredentialStore
 from relay.store.db.errors import StoreUnavailable
 
 
 @dataclass(frozen=True, slots=True)
-class Site:
+class LocalStack:
     """The running services and their local URLs.
 
     `receiver` is None without a receiver, and `data_dir` is None with an external database. `requires_auth` is true if
@@ -41,16 +41,16 @@ class Site:
     dispatcher: str
     receiver: str | None
     data_dir: Path | None
-    asks_for_keys: bool
-    crews: tuple[Crew, ...]
-    keeper: asyncio.Task[None] | None
+    requires_auth: bool
+    pools: tuple[WorkerPool, ...]
+    database_supervisor: asyncio.Task[None] | None
 
     async def watch(self) -> None:
         """Wait forever, and re-raise any exception from a supervisor."""
-        watched = [crew.watch() for crew in self.crews]
-        if self.keeper is not None:
+        watched = [pool.watch() for pool in self.pools]
+        if self.database_supervisor is not None:
             # Canceling this call must not stop the supervision of the database.
-            watched.append(_shielded(self.keeper))
+            watched.append(_shielded(self.database_supervisor))
         await asyncio.gather(*watched)
 
 
@@ -59,16 +59,16 @@ async def _shielded(task: asyncio.Task[None]) -> None:
 
 
 @asynccontextmanager
-async def everything(
+async def run_local_stack(
     settings: Settings,
     environment: Mapping[str, str],
     *,
     receiver: bool,
     replicas: int,
-    say: Say,
-    notice: Say,
-    hurry: asyncio.Event,
-) -> AsyncIterator[Site]:
+    log: LogMessage,
+    warn: LogMessage,
+    force_stop: asyncio.Event,
+) -> AsyncIterator[LocalStack]:
     """Run all services for the duration of the block. May raise `CannotRun` or `SettingsError`.
 
     `replicas` is the number of embedded database servers. `log` receives progress messages and `warn` receives problems
@@ -80,39 +80,41 @@ async def everything(
     if receiver:
         roles.insert(0, Role.RECEIVER)
     async with AsyncExitStack() as stack:
-        listeners = sockets_of(roles, settings)
+        listeners = bind_sockets(roles, settings)
         for listener in listeners.values():
             stack.enter_context(listener)
-        urls = {role: url_of(address_of(listeners[role]), scheme_of(role, settings)) for role in roles}
-        keeper = None
+        urls = {role: local_url(bound_address(listeners[role]), url_scheme(role, settings)) for role in roles}
+        database_supervisor = None
         if settings.database_url is None:
-            keeper = await stack.enter_async_context(local_database(settings, replicas, say=say, notice=notice))
-        installation = find(settings)
+            database_supervisor = await stack.enter_async_context(
+                local_database(settings, replicas, log=log, warn=warn)
+            )
+        installation = find_installation(settings)
         await check_all_connections(installation, settings)
-        await migrate_database(installation, say)
-        asks_for_keys = await _asks_for_keys(installation)
-        crews = []
-        ours = {"RELAY_URL": urls[Role.GATEWAY], **_receivers_file(settings)}
+        await migrate_database(installation, log)
+        requires_auth = await _requires_auth(installation)
+        pools = []
+        overrides = {"RELAY_URL": urls[Role.GATEWAY], **_receiver_environment(settings)}
         for role in roles:
-            say(f"Starting the {role}")
-            crew = crew_of(
+            log(f"Starting the {role}")
+            pool = worker_pool(
                 role,
                 settings,
-                {**environment, **ours},
+                {**environment, **overrides},
                 listener=listeners[role],
-                notice=notice,
-                hurry=hurry,
+                warn=warn,
+                force_stop=force_stop,
             )
-            crews.append(await stack.enter_async_context(crew))
-            stack.callback(say, f"Stopping the {role}")
-        yield Site(
+            pools.append(await stack.enter_async_context(pool))
+            stack.callback(log, f"Stopping the {role}")
+        yield LocalStack(
             gateway=urls[Role.GATEWAY],
             dispatcher=urls[Role.DISPATCHER],
             receiver=urls.get(Role.RECEIVER),
             data_dir=settings.data_dir.expanduser().absolute() if settings.database_url is None else None,
-            asks_for_keys=asks_for_keys,
-            crews=tuple(crews),
-            keeper=keeper,
+            requires_auth=requires_auth,
+            pools=tuple(pools),
+            database_supervisor=database_supervisor,
         )
 
 
@@ -122,18 +124,18 @@ def _check_replicas(settings: Settings, replicas: int) -> None:
         if replicas > 1:
             raise CannotRun("--replicas applies only to the embedded database. Omit it, or unset DATABASE_URL.")
     elif settings.journal_quorum > replicas:
-        there = "1 server. Lower it, or use --replicas 3." if replicas == 1 else "3 servers. Lower it."
-        raise CannotRun(f"RELAY_JOURNAL_QUORUM is {settings.journal_quorum}, but the database has {there}")
+        detail = "1 server. Lower it, or use --replicas 3." if replicas == 1 else "3 servers. Lower it."
+        raise CannotRun(f"RELAY_JOURNAL_QUORUM is {settings.journal_quorum}, but the database has {detail}")
 
 
-async def _asks_for_keys(installation: Installation) -> bool:
+async def _requires_auth(installation: Installation) -> bool:
     async with installation.database("relay up", 1) as database:
         try:
-            return not await Issuer(database, installation.vault()).is_open()
-        except StoreUnavailable as fault:
-            raise away(fault) from fault
+            return not await CredentialStore(database, installation.vault()).is_open()
+        except StoreUnavailable as error:
+            raise database_error(error) from error
 
 
-def _receivers_file(settings: Settings) -> dict[str, str]:
-    file = settings.testkit_secrets_file or settings.data_dir.expanduser().absolute() / FILE
+def _receiver_environment(settings: Settings) -> dict[str, str]:
+    file = settings.testkit_secrets_file or settings.data_dir.expanduser().absolute() / SECRETS_FILE
     return {"RELAY_TESTKIT_SECRETS_FILE": str(file)}

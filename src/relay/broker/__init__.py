@@ -9,14 +9,14 @@ Classes that need redis-py are imported lazily, which saves about 10 MB in a pro
 from importlib import import_module
 from typing import TYPE_CHECKING
 
-from relay.broker.address import Address, AddressRefused, read_address
+from relay.broker.address import BrokerAddress, InvalidBrokerUrl, parse_broker_url
 from relay.broker.interface import (
-    LONGEST_WAIT_SECONDS,
-    MESSAGE_DELIVERIES,
+    MAX_IDS_PER_MESSAGE,
+    MAX_WAIT_SECONDS,
     Broker,
+    BrokerBacklog,
     BrokerUnavailable,
     Message,
-    Standing,
 )
 
 if TYPE_CHECKING:
@@ -24,23 +24,23 @@ if TYPE_CHECKING:
     from relay.broker.redis_streams import RedisStreams
 
 __all__ = [
-    "LONGEST_WAIT_SECONDS",
-    "MESSAGE_DELIVERIES",
-    "Address",
-    "AddressRefused",
+    "MAX_IDS_PER_MESSAGE",
+    "MAX_WAIT_SECONDS",
     "Broker",
+    "BrokerAddress",
+    "BrokerBacklog",
     "BrokerUnavailable",
+    "InvalidBrokerUrl",
     "Message",
     "RedisStreams",
     "ServerFacts",
-    "Standing",
-    "read_address",
+    "parse_broker_url",
 ]
 
-_LATER = {"RedisStreams": "relay.broker.redis_streams", "ServerFacts": "relay.broker.client"}
+_LAZY_IMPORTS = {"RedisStreams": "relay.broker.redis_streams", "ServerFacts": "relay.broker.client"}
 
 
 def __getattr__(name: str) -> object:
-    if name not in _LATER:
+    if name not in _LAZY_IMPORTS:
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-    return getattr(import_module(_LATER[name]), name)
+    return getattr(import_module(_LAZY_IMPORTS[name]), name)

@@ -22,10 +22,10 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import parse_qsl, unquote, urlsplit
 
-from relay.broker.interface import LONGEST_WAIT_SECONDS
-from relay.domain.url_authority import authority_of
+from relay.broker.interface import MAX_WAIT_SECONDS
+from relay.domain.url_authority import parse_authority
 
-STREAM = "relay.deliveries"
+DEFAULT_STREAM = "relay.deliveries"
 """The default stream key. Installations that share a server must each set their own."""
 
 SERVER_PORT, SENTINEL_PORT = 6379, 26379
@@ -37,18 +37,18 @@ _SCHEMES = {
 }
 
 
-class AddressRefused(ValueError):
+class InvalidBrokerUrl(ValueError):
     """The broker URL is invalid. The message contains no credentials."""
 
 
 @dataclass(frozen=True, slots=True)
-class Address:
+class BrokerAddress:
     """A parsed broker URL. If `service` is set, it names the primary and `hosts` lists the Sentinels.
 
     `socket_timeout` is None for the default, and otherwise greater than `MAX_WAIT_SECONDS`.
     """
 
-    shown: str
+    display_url: str
     hosts: tuple[tuple[str, int], ...]
     database: int = 0
     service: str | None = None
@@ -58,105 +58,105 @@ class Address:
     sentinel_password: str | None = field(default=None, repr=False)
     tls: Mapping[str, str | bool] | None = field(default=None, repr=False)
     socket_timeout: float | None = None
-    stream: str = STREAM
+    stream: str = DEFAULT_STREAM
 
 
-def read_address(url: str) -> Address:
+def parse_broker_url(url: str) -> BrokerAddress:
     """Parse a broker URL, or raise `InvalidBrokerUrl`."""
-    authority = authority_of(url)
+    authority = parse_authority(url)
     scheme = "" if authority is None else authority.scheme.lower()
     if authority is None or scheme not in _SCHEMES:
-        raise AddressRefused(f"the broker URL must start with one of {', '.join(f'{each}://' for each in _SCHEMES)}")
-    encrypted, watched = _SCHEMES[scheme]
-    if "@" in authority.behind:
-        raise AddressRefused(_CUT)
-    parts = urlsplit(f"{scheme}://host{authority.behind}")
+        raise InvalidBrokerUrl(f"the broker URL must start with one of {', '.join(f'{each}://' for each in _SCHEMES)}")
+    uses_tls, uses_sentinel = _SCHEMES[scheme]
+    if "@" in authority.remainder:
+        raise InvalidBrokerUrl(_UNENCODED_CREDENTIAL)
+    parts = urlsplit(f"{scheme}://host{authority.remainder}")
     username, colon, password = (authority.credential or "").partition(":")
-    hosts = _hosts(authority.each, SENTINEL_PORT if watched else SERVER_PORT)
-    service, database = _path(parts.path, watched=watched)
+    hosts = _hosts(authority.host_list, SENTINEL_PORT if uses_sentinel else SERVER_PORT)
+    service, database = _path(parts.path, uses_sentinel=uses_sentinel)
     options = _options(parts.query)
-    if len(hosts) > 1 and not watched:
-        raise AddressRefused("the broker URL can list several hosts only for Sentinel (redis+sentinel://)")
+    if len(hosts) > 1 and not uses_sentinel:
+        raise InvalidBrokerUrl("the broker URL can list several hosts only for Sentinel (redis+sentinel://)")
     tls = {name: options.pop(name) for name in _TLS if name in options}
-    if tls and not encrypted:
-        raise AddressRefused(f"{min(tls)} in the broker URL requires TLS: use rediss:// or rediss+sentinel://")
-    _look_into(tls)
-    if not watched and not options.keys().isdisjoint(_OF_SENTINELS):
-        raise AddressRefused("sentinel_username and sentinel_password require a Sentinel URL (redis+sentinel://)")
-    return Address(
-        shown=f"{scheme}://{authority.places}{parts.path}",
+    if tls and not uses_tls:
+        raise InvalidBrokerUrl(f"{min(tls)} in the broker URL requires TLS: use rediss:// or rediss+sentinel://")
+    _check_tls_files(tls)
+    if not uses_sentinel and not options.keys().isdisjoint(_SENTINEL_OPTIONS):
+        raise InvalidBrokerUrl("sentinel_username and sentinel_password require a Sentinel URL (redis+sentinel://)")
+    return BrokerAddress(
+        display_url=f"{scheme}://{authority.hosts}{parts.path}",
         hosts=hosts,
         database=database,
         service=service,
         username=unquote(username) or None,
         password=unquote(password) if colon else None,
-        tls=tls if encrypted else None,
+        tls=tls if uses_tls else None,
         **options,
     )
 
 
-_CUT = (
+_UNENCODED_CREDENTIAL = (
     "the broker URL has an @ after its hosts: percent-encode special characters in the user and password (/ "
     "as %2F, ? as %3F, # as %23), and write an @ in an option as %40"
 )
 """This does not quote the URL, because the text may be part of a password."""
 
 
-def _hosts(places: Sequence[str], port: int) -> tuple[tuple[str, int], ...]:
-    found = []
-    for place in places:
+def _hosts(entries: Sequence[str], port: int) -> tuple[tuple[str, int], ...]:
+    hosts = []
+    for entry in entries:
         try:
-            host, own = urlsplit(f"//{place}").hostname, urlsplit(f"//{place}").port
+            host, explicit_port = urlsplit(f"//{entry}").hostname, urlsplit(f"//{entry}").port
         except ValueError:
-            raise AddressRefused(f"{place!r} in the broker URL is not a valid host and port") from None
+            raise InvalidBrokerUrl(f"{entry!r} in the broker URL is not a valid host and port") from None
         if not host:
-            raise AddressRefused("the broker URL has no host")
-        if own == 0:
-            raise AddressRefused(f"{place!r} in the broker URL has the invalid port 0")
-        found.append((unquote(host), port if own is None else own))
-    return tuple(found)
+            raise InvalidBrokerUrl("the broker URL has no host")
+        if explicit_port == 0:
+            raise InvalidBrokerUrl(f"{entry!r} in the broker URL has the invalid port 0")
+        hosts.append((unquote(host), port if explicit_port is None else explicit_port))
+    return tuple(hosts)
 
 
-def _path(path: str, *, watched: bool) -> tuple[str | None, int]:
+def _path(path: str, *, uses_sentinel: bool) -> tuple[str | None, int]:
     names = [unquote(name) for name in path.strip("/").split("/") if name]
     service = None
-    if watched:
+    if uses_sentinel:
         if not names:
-            raise AddressRefused(
+            raise InvalidBrokerUrl(
                 "a Sentinel URL must end with the primary's name: redis+sentinel://host:26379/mymaster"
             )
         service = names.pop(0)
     if len(names) > 1 or not all(name.isascii() and name.isdecimal() for name in names):
-        raise AddressRefused(f"{path!r} in the broker URL is not a database number")
+        raise InvalidBrokerUrl(f"{path!r} in the broker URL is not a database number")
     return service, int(names[0]) if names else 0
 
 
 def _file(text: str) -> str:
     if not Path(text).exists():
-        raise AddressRefused(f"the path {text!r} in the broker URL does not exist")
+        raise InvalidBrokerUrl(f"the path {text!r} in the broker URL does not exist")
     return text
 
 
-def _look_into(tls: Mapping[str, str | bool]) -> None:
+def _check_tls_files(tls: Mapping[str, str | bool]) -> None:
     """Load the TLS files now. An error at connect time would be blamed on the server."""
     context = ssl.create_default_context()
-    authorities, certificate, key = (tls.get(name) for name in ("ssl_ca_certs", "ssl_certfile", "ssl_keyfile"))
+    ca_file, certificate, key = (tls.get(name) for name in ("ssl_ca_certs", "ssl_certfile", "ssl_keyfile"))
     try:
-        if authorities:
-            context.load_verify_locations(cafile=str(authorities))
+        if ca_file:
+            context.load_verify_locations(cafile=str(ca_file))
     except OSError:
-        raise AddressRefused(f"ssl_ca_certs in the broker URL: {authorities!r} contains no certificate") from None
+        raise InvalidBrokerUrl(f"ssl_ca_certs in the broker URL: {ca_file!r} contains no certificate") from None
     try:
         if certificate:
             context.load_cert_chain(str(certificate), str(key) if key else None, password="")
     except OSError:
-        raise AddressRefused(
+        raise InvalidBrokerUrl(
             f"ssl_certfile in the broker URL: {certificate!r} must be a certificate whose unencrypted key is "
             f"in {key or certificate!r}"
         ) from None
 
 
-def _yes_or_no(text: str) -> bool:
+def _boolean(text: str) -> bool:
     if text.lower() not in {"true", "false"}:
         raise ValueError
     return text.lower() == "true"
@@ -170,15 +170,15 @@ def _requirement(text: str) -> str:
 
 def _seconds(text: str) -> float:
     seconds = float(text)
-    if not LONGEST_WAIT_SECONDS < seconds < 3600:
-        raise AddressRefused(
+    if not MAX_WAIT_SECONDS < seconds < 3600:
+        raise InvalidBrokerUrl(
             f"socket_timeout={text} in the broker URL must be longer than an idle read, which blocks for "
-            f"{LONGEST_WAIT_SECONDS:g} s; omit it to use the default"
+            f"{MAX_WAIT_SECONDS:g} s; omit it to use the default"
         )
     return seconds
 
 
-def _words(text: str) -> str:
+def _non_empty(text: str) -> str:
     if not text:
         raise ValueError
     return text
@@ -189,15 +189,15 @@ _TLS: dict[str, Callable[[str], str | bool]] = {
     "ssl_ca_path": _file,
     "ssl_certfile": _file,
     "ssl_keyfile": _file,
-    "ssl_check_hostname": _yes_or_no,
+    "ssl_check_hostname": _boolean,
     "ssl_cert_reqs": _requirement,
 }
-_OF_SENTINELS = {"sentinel_username", "sentinel_password"}
+_SENTINEL_OPTIONS = {"sentinel_username", "sentinel_password"}
 _OPTIONS: dict[str, Callable[[str], str | bool | float]] = {
     **_TLS,
-    **dict.fromkeys(_OF_SENTINELS, _words),
+    **dict.fromkeys(_SENTINEL_OPTIONS, _non_empty),
     "socket_timeout": _seconds,
-    "stream": _words,
+    "stream": _non_empty,
 }
 
 
@@ -206,15 +206,15 @@ _NAME = re.compile("[a-z_]{1,30}")
 
 
 def _options(query: str) -> dict[str, Any]:
-    read = {}
+    options = {}
     for name, text in parse_qsl(query, keep_blank_values=True):
         if name not in _OPTIONS:
-            named = repr(name) if _NAME.fullmatch(name) else "a query parameter"
-            raise AddressRefused(f"{named} is not a broker URL option; allowed: {', '.join(sorted(_OPTIONS))}")
+            label = repr(name) if _NAME.fullmatch(name) else "a query parameter"
+            raise InvalidBrokerUrl(f"{label} is not a broker URL option; allowed: {', '.join(sorted(_OPTIONS))}")
         try:
-            read[name] = _OPTIONS[name](text)
-        except AddressRefused:
+            options[name] = _OPTIONS[name](text)
+        except InvalidBrokerUrl:
             raise
         except ValueError:
-            raise AddressRefused(f"the broker URL has an invalid value for {name}") from None
-    return read
+            raise InvalidBrokerUrl(f"the broker URL has an invalid value for {name}") from None
+    return options

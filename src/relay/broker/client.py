@@ -17,26 +17,26 @@ from redis.exceptions import ConnectionError as ConnectionLost
 from redis.exceptions import InvalidResponse
 from redis.utils import str_if_bytes
 
-from relay.broker.address import Address
-from relay.broker.errors import OLDEST_VERSION, Unusable
-from relay.broker.interface import LONGEST_WAIT_SECONDS
+from relay.broker.address import BrokerAddress
+from relay.broker.errors import MIN_REDIS_VERSION, UnsupportedServer
+from relay.broker.interface import MAX_WAIT_SECONDS
 
-ANSWER_SECONDS = 3.0
+RESPONSE_SECONDS = 3.0
 """Timeout for a non-blocking command, including the time to connect."""
 
 CONNECT_SECONDS = 2.0
 SENTINEL_SECONDS = 1.0
 """Timeout for connecting to a Sentinel, and again for its response. Sentinels are tried in turn."""
 
-SOCKET_SECONDS = LONGEST_WAIT_SECONDS + 2 * ANSWER_SECONDS
+SOCKET_SECONDS = MAX_WAIT_SECONDS + 2 * RESPONSE_SECONDS
 """A fallback timeout for socket operations that no call's own timeout covers."""
 
-MOST_CONNECTIONS = 32
+MAX_CONNECTIONS = 32
 
 
-def answer_seconds(address: Address) -> float:
+def response_timeout(address: BrokerAddress) -> float:
     """Return the timeout for a command, including the time to try every Sentinel."""
-    return ANSWER_SECONDS + (2 * SENTINEL_SECONDS * len(address.hosts) if address.service else 0.0)
+    return RESPONSE_SECONDS + (2 * SENTINEL_SECONDS * len(address.hosts) if address.service else 0.0)
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,22 +46,22 @@ class ServerFacts:
     server: str
     is_replica: bool
     eviction: str
-    memory_bound: int
+    max_memory: int
 
 
-class Client:
+class RedisClient:
     """A redis-py client and its Sentinel connections."""
 
-    def __init__(self, address: Address) -> None:
+    def __init__(self, address: BrokerAddress) -> None:
         """Configure the client without connecting."""
         self._sentinel: Sentinel | None = None
         settings = {
-            **_plain(address.socket_timeout or SOCKET_SECONDS, CONNECT_SECONDS),
+            **_connection_options(address.socket_timeout or SOCKET_SECONDS, CONNECT_SECONDS),
             "db": address.database,
             "username": address.username,
             "password": address.password,
-            "redis_connect_func": _greet,
-            "max_connections": MOST_CONNECTIONS,
+            "redis_connect_func": _handshake,
+            "max_connections": MAX_CONNECTIONS,
         }
         tls: dict[str, Any] = dict(address.tls or {})
         if address.service is None:
@@ -70,24 +70,24 @@ class Client:
             pool = ConnectionPool(connection_class=kind, host=host, port=port, **settings, **tls)
             self._redis = Redis(connection_pool=pool)
         else:
-            own = {
-                **_plain(SENTINEL_SECONDS, SENTINEL_SECONDS),
+            sentinel_settings = {
+                **_connection_options(SENTINEL_SECONDS, SENTINEL_SECONDS),
                 "username": address.sentinel_username,
                 "password": address.sentinel_password,
             }
             tls |= {} if address.tls is None else {"ssl": True}
-            watchers: Any = Sentinel  # redis-py does not annotate these arguments.
-            self._sentinel = watchers(list(address.hosts), sentinel_kwargs={**own, **tls})
+            sentinel_class: Any = Sentinel  # redis-py does not annotate these arguments.
+            self._sentinel = sentinel_class(list(address.hosts), sentinel_kwargs={**sentinel_settings, **tls})
             self._redis = self._sentinel.master_for(address.service, **settings, **tls)
         # Keep responses raw, because redis-py's parsing varies by version and protocol. `entries` parses them.
         self._redis.response_callbacks.clear()
 
-    async def ask(self, *command: bytes | int | str) -> Any:  # noqa: ANN401 - the type depends on the command
+    async def execute(self, *command: bytes | int | str) -> Any:  # noqa: ANN401 - the type depends on the command
         """Run a command and return its raw RESP2 response. redis-py's exceptions propagate."""
-        ask: Any = self._redis.execute_command  # redis-py does not annotate this method.
-        return await ask(*command)
+        execute: Any = self._redis.execute_command  # redis-py does not annotate this method.
+        return await execute(*command)
 
-    async def ask_all(self, commands: Iterable[Sequence[bytes | int | str]]) -> list[Any]:
+    async def execute_all(self, commands: Iterable[Sequence[bytes | int | str]]) -> list[Any]:
         """Run several commands in one round trip and return their responses.
 
         The first error is raised here, because redis-py would add the command's arguments to its message.
@@ -95,22 +95,22 @@ class Client:
         pipeline: Any = self._redis.pipeline(transaction=False)
         for command in commands:
             pipeline.execute_command(*command)
-        answers: list[Any] = await pipeline.execute(raise_on_error=False)
-        for answer in answers:
-            if isinstance(answer, Exception):
-                raise answer
-        return answers
+        responses: list[Any] = await pipeline.execute(raise_on_error=False)
+        for response in responses:
+            if isinstance(response, Exception):
+                raise response
+        return responses
 
-    async def facts(self) -> ServerFacts:
-        told = _parsed(await self.ask("INFO", "server", "memory", "replication"))
+    async def server_info(self) -> ServerFacts:
+        raw = _parse_info(await self.execute("INFO", "server", "memory", "replication"))
         return ServerFacts(
-            server=f"Valkey {told['valkey_version']}" if "valkey_version" in told else f"Redis {told['redis_version']}",
-            is_replica=told.get("role") == "slave",
-            eviction=told.get("maxmemory_policy", ""),
-            memory_bound=int(told.get("maxmemory", 0)),
+            server=f"Valkey {raw['valkey_version']}" if "valkey_version" in raw else f"Redis {raw['redis_version']}",
+            is_replica=raw.get("role") == "slave",
+            eviction=raw.get("maxmemory_policy", ""),
+            max_memory=int(raw.get("maxmemory", 0)),
         )
 
-    async def forget_idle(self) -> None:
+    async def close_idle(self) -> None:
         """Close idle connections. If one connection has failed, the others probably have too."""
         await self._redis.connection_pool.disconnect(inuse_connections=False)
 
@@ -120,7 +120,7 @@ class Client:
             await self._sentinel.aclose()
 
 
-def _plain(seconds: float, to_connect: float) -> dict[str, Any]:
+def _connection_options(seconds: float, connect_seconds: float) -> dict[str, Any]:
     """Return connection options that retry once, immediately, after a lost connection.
 
     The server may have closed an idle connection, or the primary may have been demoted. Further retries are up to the
@@ -128,7 +128,7 @@ def _plain(seconds: float, to_connect: float) -> dict[str, Any]:
     """
     return {
         "socket_timeout": seconds,
-        "socket_connect_timeout": to_connect,
+        "socket_connect_timeout": connect_seconds,
         "socket_keepalive": True,
         "retry": Retry(NoBackoff(), 1, supported_errors=(ConnectionLost,)),
         "protocol": 2,
@@ -136,31 +136,33 @@ def _plain(seconds: float, to_connect: float) -> dict[str, Any]:
     }
 
 
-async def _greet(connection: Connection) -> None:
+async def _handshake(connection: Connection) -> None:
     """Authenticate, and raise `UnsupportedServer` unless this is a supported version of Redis or Valkey."""
     try:
         await connection.on_connect()
         await connection.send_command("INFO", "server", check_health=False)
-        told = await connection.read_response()
+        raw = await connection.read_response()
     except (ValueError, InvalidResponse) as error:  # redis-py failed to parse a number.
-        raise Unusable(_NO_SERVER) from error
+        raise UnsupportedServer(_NOT_REDIS) from error
     except ConnectionLost as error:
-        if _HUNG_UP not in str(error):
+        if _CLOSED_BY_SERVER not in str(error):
             raise
-        raise Unusable(_NO_SERVER) from error
-    facts = _parsed(told) if isinstance(told, bytes) else {}
-    version = facts.get("redis_version", "")
+        raise UnsupportedServer(_NOT_REDIS) from error
+    info = _parse_info(raw) if isinstance(raw, bytes) else {}
+    version = info.get("redis_version", "")
     major = version.partition(".")[0]
     if not major.isdecimal():
-        raise Unusable(_NO_SERVER)
-    if int(major) < OLDEST_VERSION:
-        raise Unusable(f"is Redis {version}, but Relay requires Redis {OLDEST_VERSION}.0 or newer, or Valkey")
+        raise UnsupportedServer(_NOT_REDIS)
+    if int(major) < MIN_REDIS_VERSION:
+        raise UnsupportedServer(
+            f"is Redis {version}, but Relay requires Redis {MIN_REDIS_VERSION}.0 or newer, or Valkey"
+        )
 
 
-_HUNG_UP = "closed by server"
-_NO_SERVER = "does not respond like Redis or Valkey: check the address, or use rediss:// if it requires TLS"
+_CLOSED_BY_SERVER = "closed by server"
+_NOT_REDIS = "does not respond like Redis or Valkey: check the address, or use rediss:// if it requires TLS"
 
 
-def _parsed(told: bytes | str) -> dict[str, str]:
+def _parse_info(raw: bytes | str) -> dict[str, str]:
     """Parse the `name:value` lines of an INFO response."""
-    return dict(line.partition(":")[::2] for line in str_if_bytes(told).splitlines())
+    return dict(line.partition(":")[::2] for line in str_if_bytes(raw).splitlines())

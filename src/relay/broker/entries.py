@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from uuid import UUID
 
-from relay.broker.interface import MESSAGE_DELIVERIES, Message
+from relay.broker.interface import MAX_IDS_PER_MESSAGE, Message
 
 FIELD = b"ids"
 _ID_BYTES = 16
@@ -26,45 +26,47 @@ class Entries:
     """Decoded messages, and the IDs of invalid entries."""
 
     messages: tuple[Message, ...] = ()
-    alien: tuple[str, ...] = ()
+    invalid: tuple[str, ...] = ()
 
 
-def written(deliveries: Sequence[UUID]) -> bytes:
+def encode_ids(deliveries: Sequence[UUID]) -> bytes:
     """Encode a message's field value. Raises `ValueError` for zero or too many IDs."""
-    if not 0 < len(deliveries) <= MESSAGE_DELIVERIES:
-        raise ValueError(f"a message must have 1 to {MESSAGE_DELIVERIES} IDs, not {len(deliveries)}")
+    if not 0 < len(deliveries) <= MAX_IDS_PER_MESSAGE:
+        raise ValueError(f"a message must have 1 to {MAX_IDS_PER_MESSAGE} IDs, not {len(deliveries)}")
     return b"".join(delivery.bytes for delivery in deliveries)
 
 
-def read_new(reply: Sequence[tuple[bytes, Sequence[Entry]]] | None) -> Entries:
+def parse_xreadgroup(reply: Sequence[tuple[bytes, Sequence[Entry]]] | None) -> Entries:
     """Parse an XREADGROUP reply for one stream. The reply is nil after a timeout."""
-    return _told_apart(reply[0][1]) if reply else Entries()
+    return _partition(reply[0][1]) if reply else Entries()
 
 
-def read_all(reply: Sequence[Entry]) -> Entries:
-    return _told_apart(reply)
+def parse_xrange(reply: Sequence[Entry]) -> Entries:
+    return _partition(reply)
 
 
-def read_claimed(reply: tuple[bytes, Sequence[Entry]] | tuple[bytes, Sequence[Entry], object]) -> tuple[bytes, Entries]:
+def parse_xautoclaim(
+    reply: tuple[bytes, Sequence[Entry]] | tuple[bytes, Sequence[Entry], object],
+) -> tuple[bytes, Entries]:
     """Parse an XAUTOCLAIM reply into the next cursor and the entries.
 
     Since Redis 7.0, a third element lists deleted entries. It is ignored because the server has already released them.
     """
-    return reply[0], _told_apart(reply[1])
+    return reply[0], _partition(reply[1])
 
 
-def _told_apart(entries: Sequence[Entry]) -> Entries:
-    messages, alien = [], []
+def _partition(entries: Sequence[Entry]) -> Entries:
+    messages, invalid = [], []
     for entry in entries:
         if entry is None:
             continue
-        name = entry[0].decode()
+        entry_id = entry[0].decode()
         deliveries = _deliveries(entry[1])
         if deliveries:
-            messages.append(Message(name, deliveries))
+            messages.append(Message(entry_id, deliveries))
         else:
-            alien.append(name)
-    return Entries(tuple(messages), tuple(alien))
+            invalid.append(entry_id)
+    return Entries(tuple(messages), tuple(invalid))
 
 
 def _deliveries(fields: Sequence[bytes] | None) -> tuple[UUID, ...]:
@@ -72,6 +74,6 @@ def _deliveries(fields: Sequence[bytes] | None) -> tuple[UUID, ...]:
     if fields is None or len(fields) != 2 or fields[0] != FIELD:
         return ()
     value = fields[1]
-    if not 0 < len(value) <= MESSAGE_DELIVERIES * _ID_BYTES or len(value) % _ID_BYTES:
+    if not 0 < len(value) <= MAX_IDS_PER_MESSAGE * _ID_BYTES or len(value) % _ID_BYTES:
         return ()
     return tuple(UUID(bytes=value[at : at + _ID_BYTES]) for at in range(0, len(value), _ID_BYTES))

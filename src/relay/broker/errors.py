@@ -11,11 +11,11 @@ from redis.exceptions import TimeoutError as SocketTimeout
 
 from relay.broker.interface import BrokerUnavailable
 
-OLDEST_VERSION = 7
+MIN_REDIS_VERSION = 7
 
-_MOST_SAID = 200
+_MAX_MESSAGE_LENGTH = 200
 
-_SAID: dict[str, str] = {
+_MESSAGES: dict[str, str] = {
     "LOADING": "is still loading its data from disk; wait for it to finish",
     "READONLY": ("is a read-only replica: point RELAY_BROKER_URL at the primary or at its Sentinels"),
     "MISCONF": (
@@ -44,10 +44,10 @@ _SAID: dict[str, str] = {
 """Messages by Redis error code."""
 
 
-_PLAIN = "; RELAY_BROKER_URL uses TLS (rediss), so check that the server does too"
+_TLS_HINT = "; RELAY_BROKER_URL uses TLS (rediss), so check that the server does too"
 
-_SAID_OF_THE_LAST = ("invalid start ID for the interval", "exhausted the last possible ID")
-_AT_THE_LAST = (
+_ID_EXHAUSTED_ERRORS = ("invalid start ID for the interval", "exhausted the last possible ID")
+_ID_EXHAUSTED = (
     "has a foreign entry with the maximum ID under the key {stream}, so nothing can be added: delete the key "
     "(DEL {stream}), and Relay will announce the deliveries again"
 )
@@ -56,53 +56,56 @@ _NO_PRIMARY = (
     "has no primary: check that a Sentinel is reachable, accepts sentinel_password and knows a running "
     "primary with this name"
 )
-_NO_SENTINEL = "is not a Sentinel: use redis:// or rediss:// to connect to a server directly"
+_NOT_SENTINEL = "is not a Sentinel: use redis:// or rediss:// to connect to a server directly"
 _NO_STREAMS = "does not support streams: if it is a Sentinel, use redis+sentinel://host:26379/NAME"
 
 
-class Unusable(RedisError):
+class UnsupportedServer(RedisError):
     """The server is too old, or is not Redis or Valkey."""
 
 
-def code_of(error: BaseException) -> str:
+def error_code(error: BaseException) -> str:
     """Return a Redis error code such as `NOGROUP`. redis-py moves some codes out of the message."""
     if isinstance(error, BusyLoadingError):
         return "LOADING"
     return str(getattr(error, "status_code", None) or str(error).split(" ", 1)[0])
 
 
-def is_emptied(error: BaseException) -> bool:
+def is_group_missing(error: BaseException) -> bool:
     """Return whether the error means that the stream or consumer group is gone.
 
     A blocked read gets UNBLOCKED before Redis 7.2, and NOGROUP since.
     """
-    return isinstance(error, ResponseError) and code_of(error) in {"NOGROUP", "UNBLOCKED"}
+    return isinstance(error, ResponseError) and error_code(error) in {"NOGROUP", "UNBLOCKED"}
 
 
-def unavailable(error: Exception, *, shown: str, stream: str, bound: float) -> BrokerUnavailable:
+def translate_error(error: Exception, *, display_url: str, stream: str, timeout: float) -> BrokerUnavailable:
     """Translate a redis-py or network error."""
-    code = code_of(error)
-    if isinstance(error, Unusable):
-        reason, words = "unusable", str(error)
-    elif code in _SAID:
-        reason, words = code, _SAID[code].format(stream=stream)
+    code = error_code(error)
+    if isinstance(error, UnsupportedServer):
+        reason, message = "unusable", str(error)
+    elif code in _MESSAGES:
+        reason, message = code, _MESSAGES[code].format(stream=stream)
     elif isinstance(error, MasterNotFoundError):
-        reason, words = "no_primary", _NO_PRIMARY
+        reason, message = "no_primary", _NO_PRIMARY
     elif isinstance(error, AuthenticationError):
-        reason, words = "WRONGPASS", _SAID["WRONGPASS"]
+        reason, message = "WRONGPASS", _MESSAGES["WRONGPASS"]
     elif isinstance(error, (TimeoutError, SocketTimeout)):
-        reason, words = "timeout", f"did not respond within {bound:g} s{_PLAIN if shown.startswith('rediss') else ''}"
-    elif any(said in str(error) for said in _SAID_OF_THE_LAST):
-        reason, words = "last_id", _AT_THE_LAST.format(stream=stream)
+        reason, message = (
+            "timeout",
+            f"did not respond within {timeout:g} s{_TLS_HINT if display_url.startswith('rediss') else ''}",
+        )
+    elif any(text in str(error) for text in _ID_EXHAUSTED_ERRORS):
+        reason, message = "last_id", _ID_EXHAUSTED.format(stream=stream)
     elif "unknown command" in str(error):  # The original message includes the arguments.
         asked_sentinel = "sentinel" in str(error).lower()
-        reason, words = ("no_sentinel", _NO_SENTINEL) if asked_sentinel else ("no_streams", _NO_STREAMS)
+        reason, message = ("no_sentinel", _NOT_SENTINEL) if asked_sentinel else ("no_streams", _NO_STREAMS)
     elif isinstance(error, ResponseError):
-        reason, words = "refused", f"returned an error: {_plain(error)}"
+        reason, message = "refused", f"returned an error: {_one_line(error)}"
     else:
-        reason, words = "unreachable", f"cannot be reached: {_plain(error) or type(error).__name__}"
-    return BrokerUnavailable(f"the broker at {shown} {words}", reason=reason)
+        reason, message = "unreachable", f"cannot be reached: {_one_line(error) or type(error).__name__}"
+    return BrokerUnavailable(f"the broker at {display_url} {message}", reason=reason)
 
 
-def _plain(error: Exception) -> str:
-    return " ".join(str(error).split())[:_MOST_SAID]
+def _one_line(error: Exception) -> str:
+    return " ".join(str(error).split())[:_MAX_MESSAGE_LENGTH]

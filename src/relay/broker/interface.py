@@ -21,9 +21,9 @@ from dataclasses import dataclass, field
 from typing import Protocol
 from uuid import UUID
 
-MESSAGE_DELIVERIES = 50
+MAX_IDS_PER_MESSAGE = 50
 
-LONGEST_WAIT_SECONDS = 5.0
+MAX_WAIT_SECONDS = 5.0
 """Maximum time that `receive` blocks, which also limits how long a dead connection goes unnoticed."""
 
 
@@ -36,7 +36,7 @@ class Message:
 
 
 @dataclass(frozen=True, slots=True)
-class Standing:
+class BrokerBacklog:
     """The numbers of unread and pending messages.
 
     `unread` is capped at 1,000, and is 0 if the stream or group does not exist. `unread_seconds` is the age of the
@@ -89,7 +89,7 @@ class Broker(Protocol):
         """Atomically acknowledge and delete messages by ID. Unknown IDs are ignored."""
         ...
 
-    async def standing(self) -> Standing:
+    async def backlog(self) -> BrokerBacklog:
         """Return a consistent snapshot of the unread and pending counts."""
         ...
 

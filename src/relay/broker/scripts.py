@@ -1,6 +1,6 @@
 """Lua scripts for operations that must be atomic. `KEYS[1]` is the stream and `ARGV[1]` is the group."""
 
-STANDING = """
+BACKLOG = """
 if redis.call('EXISTS', KEYS[1]) == 0 then return {0, 0, 0} end
 for _, group in ipairs(redis.call('XINFO', 'GROUPS', KEYS[1])) do
   local of = {}
@@ -22,7 +22,7 @@ return {0, 0, 0}
 This counts entries because the server's own `lag` is null after deletes, and wrong after trims before Redis 7.4.2.
 """
 
-AMEND = """
+REPAIR_GROUP = """
 local function number(id)
   local first, second = string.match(id, '^(%d+)-(%d+)$')
   return string.rep('0', 20 - #first) .. first .. string.rep('0', 20 - #second) .. second
@@ -46,7 +46,7 @@ return 0
 caught up. The next read recreates it.
 """
 
-FORGET = """
+REMOVE_CONSUMERS = """
 local forgotten = 0
 for _, consumer in ipairs(redis.call('XINFO', 'CONSUMERS', KEYS[1], ARGV[1])) do
   local of = {}
@@ -64,7 +64,7 @@ return forgotten
 Removing a consumer discards its pending messages, so the check and the removal must be atomic.
 """
 
-FINISH = """
+ACK_AND_DELETE = """
 local known = 0
 for at = 2, #ARGV, 1000 do
   local last = math.min(at + 999, #ARGV)

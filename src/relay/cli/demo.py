@@ -15,10 +15,10 @@ from typing import Any
 
 import httpx
 
-from relay.app.up import Site
-from relay.cli.api.client import TIMEOUT, Client, connect
+from relay.app.up import LocalStack
+from relay.cli.api.client import TIMEOUT, ApiClient, connect
 from relay.cli.errors import CommandFailed
-from relay.cli.output.receipts import headline, is_settled, line
+from relay.cli.output.receipts import headline, is_settled, timeline_line
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import show
 from relay.settings import Settings
@@ -27,16 +27,16 @@ NAME = "demo"
 EVENT_TYPE = "demo.hello"
 PAYLOAD = {"type": EVENT_TYPE, "message": "Hello from Relay"}
 
-LIMIT_SECONDS = 30.0
+TIMEOUT_SECONDS = 30.0
 """Maximum wait for the receipt to close. It normally takes a few milliseconds."""
 
-PAUSE_SECONDS = 0.02
+POLL_INTERVAL_SECONDS = 0.02
 
 
-class Demonstration:
+class Demo:
     """A blocking run of the demo. Setting `stopped` from another thread ends it after the current request."""
 
-    def __init__(self, site: Site, settings: Settings, streams: Streams, stopped: threading.Event) -> None:
+    def __init__(self, site: LocalStack, settings: Settings, streams: Streams, stopped: threading.Event) -> None:
         self._site = site
         self._settings = replace(settings, url=site.gateway)
         self._streams = streams
@@ -49,49 +49,49 @@ class Demonstration:
                 self._subscribe(relay)
                 accepted = relay.call("POST", "/v1/events", body=PAYLOAD)
                 receipt = self._follow(relay, accepted["receipt_id"])
-        except CommandFailed as fault:
-            self._fail(str(fault))
+        except CommandFailed as error:
+            self._fail(str(error))
             return
         if not self._stopped.is_set():
-            self._conclude(receipt)
+            self._print_result(receipt)
 
-    def _subscribe(self, relay: Client) -> None:
+    def _subscribe(self, relay: ApiClient) -> None:
         """Subscribe the receiver's signature-verifying endpoint and give the receiver its secret."""
         url = f"{self._site.receiver}/verify/{NAME}"
-        known = next((each for each in relay.pages("/v1/endpoints") if each["name"] == NAME), None)
-        if known is None:
+        existing = next((each for each in relay.pages("/v1/endpoints") if each["name"] == NAME), None)
+        if existing is None:
             endpoint = relay.call("POST", "/v1/endpoints", body={"url": url, "name": NAME})
         else:
-            path = f"/v1/endpoints/{known['id']}"
+            path = f"/v1/endpoints/{existing['id']}"
             relay.call("PATCH", path, body={"url": url})
             relay.call("POST", f"{path}/resume")
             endpoint = relay.call("POST", f"{path}/rotate-secret")
         secret = str(endpoint["secret"])
         with httpx.Client(timeout=TIMEOUT, trust_env=False) as http:
-            Client(http).send("POST", f"{self._site.receiver}/secret/{NAME}", content=secret.encode(), headers={})
+            ApiClient(http).send("POST", f"{self._site.receiver}/secret/{NAME}", content=secret.encode(), headers={})
 
-    def _follow(self, relay: Client, receipt_id: str) -> dict[str, Any]:
+    def _follow(self, relay: ApiClient, receipt_id: str) -> dict[str, Any]:
         """Print timeline entries as they appear, and return the final receipt."""
         if not self._streams.json:
             self._streams.line(f"Sent {json.dumps(PAYLOAD)}: {receipt_id}")
-        deadline = time.monotonic() + LIMIT_SECONDS
-        told = 0
+        deadline = time.monotonic() + TIMEOUT_SECONDS
+        printed = 0
         while True:
             receipt: dict[str, Any] = relay.call("GET", f"/v1/receipts/{receipt_id}")
-            news = receipt["timeline"][told:]
-            told += len(news)
+            new_entries = receipt["timeline"][printed:]
+            printed += len(new_entries)
             if not self._streams.json:
-                show(self._streams, *map(line, news))
-            if is_settled(receipt) or time.monotonic() > deadline or self._stopped.wait(PAUSE_SECONDS):
+                show(self._streams, *map(timeline_line, new_entries))
+            if is_settled(receipt) or time.monotonic() > deadline or self._stopped.wait(POLL_INTERVAL_SECONDS):
                 return receipt
 
-    def _fail(self, why: str) -> None:
+    def _fail(self, reason: str) -> None:
         if self._streams.json:
-            self._streams.record({"demonstration": None, "fault": why})
+            self._streams.record({"demonstration": None, "fault": reason})
         else:
-            self._streams.note(f"The demo failed: {why}")
+            self._streams.note(f"The demo failed: {reason}")
 
-    def _conclude(self, receipt: dict[str, Any]) -> None:
+    def _print_result(self, receipt: dict[str, Any]) -> None:
         if self._streams.json:
             self._streams.record({"demonstration": receipt})
         else:
@@ -102,13 +102,13 @@ class Demonstration:
             )
 
 
-def tell_of_key(streams: Streams) -> None:
+def report_missing_key(streams: Streams) -> None:
     """Report that the demo was skipped because it needs an API key."""
-    why = (
+    reason = (
         "Skipped the demo because this Relay requires an API key. Create one with `relay keys create "
         "--local`, export RELAY_API_KEY=… and restart."
     )
     if streams.json:
-        streams.record({"demonstration": None, "fault": why})
+        streams.record({"demonstration": None, "fault": reason})
     else:
-        streams.note(why)
+        streams.note(reason)

@@ -14,9 +14,9 @@ from relay.app.service import run_service
 from relay.cli.errors import WRONG_USAGE, CommandFailed
 from relay.cli.input.settings import read_settings
 from relay.cli.output.streams import Streams
-from relay.observability.logs.formatting import catch_uncaught, configure
+from relay.observability.logs.formatting import configure, install_exception_hooks
 from relay.process.errors import CannotRun
-from relay.process.pid1 import leave_first_place
+from relay.process.pid1 import fork_if_pid1
 from relay.process.roles import Role
 from relay.process.signals import until_interrupted
 from relay.settings import LogLevel, Settings, SettingsError
@@ -24,29 +24,29 @@ from relay.settings import LogLevel, Settings, SettingsError
 
 def run(body: Callable[[asyncio.Event], Coroutine[None, None, None]]) -> None:
     """Run `body` until a signal stops it. Raise `CommandFailed` if it cannot run."""
-    leave_first_place()
+    fork_if_pid1()
     try:
         asyncio.run(until_interrupted(body))
-    except SettingsError as fault:
-        raise CommandFailed(str(fault), WRONG_USAGE) from fault
-    except CannotRun as fault:
-        raise CommandFailed(str(fault)) from fault
+    except SettingsError as error:
+        raise CommandFailed(str(error), WRONG_USAGE) from error
+    except CannotRun as error:
+        raise CommandFailed(str(error)) from error
 
 
-def prepare_log(settings: Settings) -> None:
+def configure_logging(settings: Settings) -> None:
     """Configure this process's log format, and silence httpx's per-request logs unless the level is debug."""
     configure(settings.log_format, settings.log_level)
-    catch_uncaught()
+    install_exception_hooks()
     if settings.log_level is not LogLevel.DEBUG:
         logging.getLogger("httpx").setLevel(logging.WARNING)
 
 
-def notice(text: str) -> None:
+def log_notice(text: str) -> None:
     """Log a warning for the operator."""
     logging.getLogger("relay").warning("notice", extra={"fields": {"detail": text}})
 
 
-def for_workers(command_line: Mapping[str, str]) -> dict[str, str]:
+def worker_environment(command_line: Mapping[str, str]) -> dict[str, str]:
     """Return this process's environment with the command-line overrides applied."""
     return {**os.environ, **command_line}
 
@@ -55,7 +55,7 @@ def serve(role: Role, streams: Streams, workers: int | None) -> None:
     """Run a gateway or dispatcher. `workers` overrides RELAY_WORKERS."""
     command_line = {} if workers is None else {"RELAY_WORKERS": str(workers)}
     settings = read_settings(command_line=command_line)
-    prepare_log(settings)
+    configure_logging(settings)
 
     def started(url: str) -> None:
         if streams.json:
@@ -65,6 +65,6 @@ def serve(role: Role, streams: Streams, workers: int | None) -> None:
 
     run(
         lambda hurry: run_service(
-            role, settings, for_workers(command_line), started=started, notice=notice, hurry=hurry
+            role, settings, worker_environment(command_line), on_started=started, warn=log_notice, force_stop=hurry
         )
     )

@@ -18,10 +18,10 @@ import click
 from click.shell_completion import CompletionItem
 
 from relay.cli.errors import DONE, FAILED, INTERRUPTED, WRONG_USAGE, CommandFailed
-from relay.cli.output.streams import Streams, prepared_streams
+from relay.cli.output.streams import Streams, open_streams
 
 
-class _Entry(NamedTuple):
+class _CommandEntry(NamedTuple):
     """A command's module and its summary in `relay --help`."""
 
     module: str
@@ -29,32 +29,32 @@ class _Entry(NamedTuple):
 
 
 COMMANDS = {
-    "up": _Entry("server.up", "Run the database, gateway and dispatcher on this machine."),
-    "gateway": _Entry("server.gateway", "Run the gateway, which accepts events and serves the API."),
-    "dispatcher": _Entry("server.dispatcher", "Run the dispatcher, which delivers events."),
-    "migrate": _Entry("admin.migrate", "Run database migrations."),
-    "testkit": _Entry("server.testkit", "Run a test receiver that simulates endpoints."),
-    "send": _Entry("send", "Send an event."),
-    "receipt": _Entry("receipt", "Show an event's delivery status, or list receipts."),
-    "top": _Entry("top", "Show a live overview of health and throughput."),
-    "endpoints": _Entry("endpoints", "Manage endpoints."),
-    "keys": _Entry("keys", "Manage API keys and re-encrypt stored secrets."),
-    "sources": _Entry("sources", "Manage the sources that send events."),
-    "tenants": _Entry("tenants", "Manage tenants."),
-    "deliveries": _Entry("deliveries", "List an endpoint's deliveries, or show one delivery."),
-    "redrive": _Entry("redrive", "Retry an event's unacknowledged deliveries."),
-    "dlq": _Entry("dlq", "List, re-drive and discard dead letters."),
-    "schemas": _Entry("schemas", "List, upload and show event schemas."),
-    "audit": _Entry("audit", "List audit log entries."),
-    "verify": _Entry("admin.verify", "Verify that every event is intact and accounted for."),
-    "doctor": _Entry("admin.doctor", "Check for common problems and suggest fixes."),
-    "config": _Entry("admin.config", "Show every setting with its value and source."),
-    "secret-key": _Entry("admin.secret_key", "Generate an encryption key for RELAY_SECRET_KEYS."),
-    "loadtest": _Entry("server.loadtest", "Measure Relay's performance on this machine."),
+    "up": _CommandEntry("server.up", "Run the database, gateway and dispatcher on this machine."),
+    "gateway": _CommandEntry("server.gateway", "Run the gateway, which accepts events and serves the API."),
+    "dispatcher": _CommandEntry("server.dispatcher", "Run the dispatcher, which delivers events."),
+    "migrate": _CommandEntry("admin.migrate", "Run database migrations."),
+    "testkit": _CommandEntry("server.testkit", "Run a test receiver that simulates endpoints."),
+    "send": _CommandEntry("send", "Send an event."),
+    "receipt": _CommandEntry("receipt", "Show an event's delivery status, or list receipts."),
+    "top": _CommandEntry("top", "Show a live overview of health and throughput."),
+    "endpoints": _CommandEntry("endpoints", "Manage endpoints."),
+    "keys": _CommandEntry("keys", "Manage API keys and re-encrypt stored secrets."),
+    "sources": _CommandEntry("sources", "Manage the sources that send events."),
+    "tenants": _CommandEntry("tenants", "Manage tenants."),
+    "deliveries": _CommandEntry("deliveries", "List an endpoint's deliveries, or show one delivery."),
+    "redrive": _CommandEntry("redrive", "Retry an event's unacknowledged deliveries."),
+    "dlq": _CommandEntry("dlq", "List, re-drive and discard dead letters."),
+    "schemas": _CommandEntry("schemas", "List, upload and show event schemas."),
+    "audit": _CommandEntry("audit", "List audit log entries."),
+    "verify": _CommandEntry("admin.verify", "Verify that every event is intact and accounted for."),
+    "doctor": _CommandEntry("admin.doctor", "Check for common problems and suggest fixes."),
+    "config": _CommandEntry("admin.config", "Show every setting with its value and source."),
+    "secret-key": _CommandEntry("admin.secret_key", "Generate an encryption key for RELAY_SECRET_KEYS."),
+    "loadtest": _CommandEntry("server.loadtest", "Measure Relay's performance on this machine."),
 }
 
 
-class _Commands(click.Group):
+class _LazyGroup(click.Group):
     """A group that imports each command only when it is invoked."""
 
     def list_commands(self, ctx: click.Context) -> list[str]:
@@ -77,10 +77,10 @@ class _Commands(click.Group):
         """Resolve a command, and suggest similar names for an unknown one."""
         try:
             return super().resolve_command(ctx, args)
-        except click.NoSuchCommand as fault:
-            if fault.command_name == "version":
+        except click.NoSuchCommand as error:
+            if error.command_name == "version":
                 raise click.UsageError("No such command 'version'. Use `relay --version`.", ctx) from None
-            raise click.NoSuchCommand(fault.command_name, possibilities=COMMANDS, ctx=ctx) from None
+            raise click.NoSuchCommand(error.command_name, possibilities=COMMANDS, ctx=ctx) from None
 
     def shell_complete(self, ctx: click.Context, incomplete: str) -> list[CompletionItem]:
         """Complete command names and options without importing any command."""
@@ -96,7 +96,7 @@ class _Commands(click.Group):
 
 
 @click.command(
-    cls=_Commands,
+    cls=_LazyGroup,
     context_settings={"help_option_names": ["-h", "--help"], "max_content_width": 100},
     epilog="Example: relay up --dev",
 )
@@ -111,49 +111,49 @@ def relay() -> None:
 
 def main(arguments: Sequence[str] | None = None) -> int:
     """Run a command and return its exit code."""
-    with prepared_streams() as streams:
+    with open_streams() as streams:
         code = _run(sys.argv[1:] if arguments is None else list(arguments), streams)
         return streams.finish(code)
 
 
 def _run(arguments: list[str], streams: Streams) -> int:
-    if (odd := next(filter(_is_unreadable, arguments), None)) is not None:
-        streams.fault(f"Cannot decode the argument {odd!a}. Use UTF-8 and a locale such as C.UTF-8.")
+    if (invalid := next(filter(_is_undecodable, arguments), None)) is not None:
+        streams.error(f"Cannot decode the argument {invalid!a}. Use UTF-8 and a locale such as C.UTF-8.")
         return WRONG_USAGE
     try:
         outcome: object = relay.main(arguments, prog_name="relay", standalone_mode=False, obj=streams)
     except (click.exceptions.Abort, KeyboardInterrupt):
         return INTERRUPTED
-    except click.exceptions.NoArgsIsHelpError as wanting:
-        wanting.show()
+    except click.exceptions.NoArgsIsHelpError as no_args:
+        no_args.show()
         return WRONG_USAGE
-    except click.UsageError as fault:
-        streams.fault(_usage(fault))
+    except click.UsageError as error:
+        streams.error(_usage_message(error))
         return WRONG_USAGE
-    except click.ClickException as fault:
-        streams.fault(fault.format_message())
+    except click.ClickException as error:
+        streams.error(error.format_message())
         return FAILED
-    except CommandFailed as fault:
-        streams.fault(str(fault))
-        return fault.exit_code
+    except CommandFailed as error:
+        streams.error(str(error))
+        return error.exit_code
     except ImportError as missing:
         # Import this lazily, so that `relay --help` loads no other package.
-        streams.fault(import_module("relay.process.errors").cannot_import(missing))
+        streams.error(import_module("relay.process.errors").cannot_import(missing))
         return FAILED
     except SystemExit:  # Click exits when the reader of the help closes the pipe.
         return DONE
     return outcome if isinstance(outcome, int) else DONE
 
 
-def _is_unreadable(argument: str) -> bool:
+def _is_undecodable(argument: str) -> bool:
     """Return whether an argument has bytes that the locale cannot decode. Names of existing files are exempt."""
     return any("\ud800" <= each <= "\udfff" for each in argument) and not Path(argument).exists()
 
 
-def _usage(fault: click.UsageError) -> str:
+def _usage_message(error: click.UsageError) -> str:
     """Format a usage error as one line that points to the command's help."""
-    command = fault.ctx.command_path if fault.ctx else "relay"
-    message = " ".join(fault.format_message().split())
+    command = error.ctx.command_path if error.ctx else "relay"
+    message = " ".join(error.format_message().split())
     if not message.endswith((".", "?", "!")):
         message += "."
     return f"{message} See `{command} --help`."

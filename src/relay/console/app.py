@@ -27,16 +27,16 @@ from relay.console.pages.receipts import routes as receipts
 from relay.console.pages.settings import audit, credentials, durability, schemas, tenants
 from relay.console.pages.sign_in import routes as signing_in
 from relay.console.pages.tail import routes as tail
-from relay.console.requests import FORM_BYTES, TROUBLES, Visit, problem_page, visited
-from relay.console.security_headers import Forbidding
+from relay.console.requests import ERROR_HANDLERS, FORM_BYTES, PageVisit, page_endpoint, problem_page
+from relay.console.security_headers import SecurityHeadersMiddleware
 from relay.web.bodies import BodyReader
-from relay.web.middleware import Guard
-from relay.web.problems import ErrorCode, refuse
+from relay.web.middleware import ErrorMiddleware
+from relay.web.problems import ErrorCode, reject
 
 PREFIX = "/console"
 _ANY = f"{PREFIX}/{{rest:path}}"
 
-ROOMS = (
+PAGE_MODULES = (
     signing_in,
     overview,
     events,
@@ -61,26 +61,26 @@ def create_console(deps: ConsoleDeps) -> ASGIApp:
     routes = [
         Route(PREFIX, _to_overview, methods=["GET"]),
         Route(f"{STATIC}/{{digest}}/{{name}}", serve_asset, methods=["GET"]),
-        *(route for room in ROOMS for route in room.routes),
-        Route(_ANY, visited(_show_nothing, is_page=False), methods=["GET"]),
+        *(route for module in PAGE_MODULES for route in module.routes),
+        Route(_ANY, page_endpoint(_not_found, is_page=False), methods=["GET"]),
     ]
     app = Starlette(
         routes=routes,
-        exception_handlers={**TROUBLES, HTTPException: _show_framework_error},
+        exception_handlers={**ERROR_HANDLERS, HTTPException: _show_framework_error},
     )
     app.router.redirect_slashes = False
     app.state.deps = deps
     app.state.feeds = Feeds(deps.ambient, deps.is_draining)
     app.state.bodies = BodyReader(FORM_BYTES)
-    return Guard(Forbidding(app))
+    return ErrorMiddleware(SecurityHeadersMiddleware(app))
 
 
 async def _to_overview(_: Request) -> Response:
     return RedirectResponse(f"{PREFIX}/", 308)
 
 
-async def _show_nothing(_: Visit) -> Response:
-    raise refuse(ErrorCode.NOT_FOUND, "This page does not exist.")
+async def _not_found(_: PageVisit) -> Response:
+    raise reject(ErrorCode.NOT_FOUND, "This page does not exist.")
 
 
 async def _show_framework_error(request: Request, error: Exception) -> Response:
@@ -90,12 +90,12 @@ async def _show_framework_error(request: Request, error: Exception) -> Response:
     headers = {}
     if error.status_code == 405:
         title, detail = "Method not allowed", "This page does not support that HTTP method."
-        headers["allow"] = ", ".join(_methods(request))
-    answer = problem_page(request, request.app.state.deps, None, error.status_code, title, detail)
-    answer.headers.update(headers)
-    return answer
+        headers["allow"] = ", ".join(_allowed_methods(request))
+    response = problem_page(request, request.app.state.deps, None, error.status_code, title, detail)
+    response.headers.update(headers)
+    return response
 
 
-def _methods(request: Request) -> list[str]:
+def _allowed_methods(request: Request) -> list[str]:
     routes = [route for route in request.app.routes if isinstance(route, Route) and route.path != _ANY]
     return sorted({m for r in routes if r.matches(request.scope)[0] is not Match.NONE for m in r.methods or ()})

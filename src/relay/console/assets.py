@@ -13,12 +13,12 @@ from importlib.resources import files
 from starlette.requests import Request
 from starlette.responses import Response
 
-from relay.web.problems import ErrorCode, refuse
+from relay.web.problems import ErrorCode, reject
 
 PREFIX = "/console/static"
 
-_TYPES = {"css": "text/css", "js": "text/javascript", "svg": "image/svg+xml"}
-_FOREVER = "public, max-age=31536000, immutable"
+_MEDIA_TYPES = {"css": "text/css", "js": "text/javascript", "svg": "image/svg+xml"}
+_CACHE_FOREVER = "public, max-age=31536000, immutable"
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,18 +36,18 @@ def assets() -> dict[str, Asset]:
     found = {}
     for each in files("relay.console").joinpath("static").iterdir():
         body = each.read_bytes()
-        kind = _TYPES.get(each.name.rpartition(".")[2])
-        if kind is not None:
-            found[each.name] = Asset(body, kind, hashlib.sha256(body).hexdigest()[:16])
+        media_type = _MEDIA_TYPES.get(each.name.rpartition(".")[2])
+        if media_type is not None:
+            found[each.name] = Asset(body, media_type, hashlib.sha256(body).hexdigest()[:16])
     return found
 
 
-def url_of(name: str) -> str:
+def asset_url(name: str) -> str:
     return f"{PREFIX}/{assets()[name].digest}/{name}"
 
 
 async def serve_asset(request: Request) -> Response:
     asset = assets().get(request.path_params["name"])
     if asset is None or asset.digest != request.path_params["digest"]:
-        raise refuse(ErrorCode.NOT_FOUND, "This file does not exist.")
-    return Response(asset.body, media_type=asset.media_type, headers={"cache-control": _FOREVER})
+        raise reject(ErrorCode.NOT_FOUND, "This file does not exist.")
+    return Response(asset.body, media_type=asset.media_type, headers={"cache-control": _CACHE_FOREVER})

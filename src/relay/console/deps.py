@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 
-from relay.domain.runtime import Ambient
+from relay.domain.runtime import Runtime
 from relay.services.deps import ServiceDeps
 from relay.store.auth.sessions import Sessions
 from relay.store.auth.signed_requests import SignedRequests
-from relay.store.journal.tail import Tail
-from relay.store.replication.quorum import Sight
+from relay.store.journal.tail import JournalTail
+from relay.store.replication.quorum import ReplicationStatus
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,9 +36,9 @@ class ConsoleDeps:
     services: ServiceDeps
     sessions: Sessions
     requests: SignedRequests
-    tail: Tail
-    ambient: Ambient
-    sight: Callable[[], Awaitable[Sight]]
+    tail: JournalTail
+    ambient: Runtime
+    sight: Callable[[], Awaitable[ReplicationStatus]]
     quorum: int
     is_draining: Callable[[], bool]
     version: str

@@ -17,30 +17,30 @@ from typing import Any, NamedTuple
 
 from starlette.responses import StreamingResponse
 
-from relay.domain.runtime import Ambient
+from relay.domain.runtime import Runtime
 from relay.store.db.errors import StoreUnavailable
-from relay.web.problems import ErrorCode, Refused, refuse
+from relay.web.problems import ErrorCode, ProblemError, reject
 
 logger = logging.getLogger(__name__)
 
 MEDIA_TYPE = "text/event-stream"
 
-MOST_STREAMS = 256
+MAX_STREAMS = 256
 """Maximum number of open streams per process."""
 
-MOST_OF_A_TENANT = 64
+MAX_STREAMS_PER_TENANT = 64
 """Prevents one tenant from using all of the streams."""
 
 PAUSE_SECONDS = 1.0
 """Maximum delay before a stream notices that it must end."""
 
-ASSURED_EVERY_SECONDS = 15.0
+SESSION_CHECK_SECONDS = 15.0
 """Interval at which a stream checks its session and sends a keepalive for proxies."""
 
 RETRY_MS = 2000
 """Delay before a browser reconnects."""
 
-_BEHIND = 64
+_MAX_BACKLOG = 64
 """Maximum number of snapshots queued for one listener."""
 
 
@@ -48,117 +48,117 @@ _BEHIND = 64
 class FeedLimits:
     """The limits and intervals of one process's streams. The constants above describe the defaults."""
 
-    max_streams: int = MOST_STREAMS
-    max_streams_per_tenant: int = MOST_OF_A_TENANT
-    max_backlog: int = _BEHIND
+    max_streams: int = MAX_STREAMS
+    max_streams_per_tenant: int = MAX_STREAMS_PER_TENANT
+    max_backlog: int = _MAX_BACKLOG
     pause_seconds: float = PAUSE_SECONDS
-    session_check_seconds: float = ASSURED_EVERY_SECONDS
+    session_check_seconds: float = SESSION_CHECK_SECONDS
 
 
-class Event(NamedTuple):
+class ServerSentEvent(NamedTuple):
     """A server-sent event. On reconnecting, a browser sends the last non-empty `id` that it received."""
 
     name: str
     data: str
     id: str = ""
 
-    def written(self) -> str:
+    def encode(self) -> str:
         lines = [f"event: {self.name}", *([f"id: {self.id}"] if self.id else ())]
         return "\n".join([*lines, *(f"data: {line}" for line in self.data.splitlines() or [""]), "", ""])
 
 
-OVER = Event("over", "")
+END = ServerSentEvent("over", "")
 """The last event of a stream. The browser then reloads the page, which redirects to sign-in if the session has expired.
 """
 
-AWAY = Event("state", "database unavailable: this data may be out of date")
-BACK = Event("state", "live")
+DATABASE_DOWN = ServerSentEvent("state", "database unavailable: this data may be out of date")
+DATABASE_UP = ServerSentEvent("state", "live")
 
 _UNAVAILABLE = 503
 
-_ALIVE = Event("", "")
+_KEEPALIVE = ServerSentEvent("", "")
 """Sent as a comment line to keep the connection open."""
 
-Look = Callable[[], Awaitable[Any]]
+Poll = Callable[[], Awaitable[Any]]
 """Returns a snapshot of the watched data, or None if there is nothing to send."""
 
 
 @dataclass(eq=False)
 class _Listener:
     queue: asyncio.Queue[Any]
-    is_lost: bool = False
+    is_dropped: bool = False
 
 
 class _Feed:
     """A polling task and its listeners."""
 
-    def __init__(self, look: Look, every: float, ambient: Ambient) -> None:
-        self._look = look
-        self._every = every
-        self._ambient = ambient
+    def __init__(self, poll: Poll, interval: float, runtime: Runtime) -> None:
+        self._poll = poll
+        self._interval = interval
+        self._runtime = runtime
         self._last: Any = None
-        self._is_away = False
+        self._is_database_down = False
         self.listeners: set[_Listener] = set()
         self.task = asyncio.create_task(self._run(), name="console feed")
 
-    def join(self, max_backlog: int) -> _Listener:
+    def subscribe(self, max_backlog: int) -> _Listener:
         listener = _Listener(asyncio.Queue(max_backlog))
         if self._last is not None:
             listener.queue.put_nowait(self._last)
-        if self._is_away:
-            listener.queue.put_nowait(AWAY)
+        if self._is_database_down:
+            listener.queue.put_nowait(DATABASE_DOWN)
         self.listeners.add(listener)
         return listener
 
     async def _run(self) -> None:
         try:
             while True:
-                seen = await self._seen()
-                if seen is not None and seen != self._last:
-                    self._last = seen
-                    self._tell(seen)
-                await self._ambient.sleep(self._every)
+                snapshot = await self._poll_once()
+                if snapshot is not None and snapshot != self._last:
+                    self._last = snapshot
+                    self._broadcast(snapshot)
+                await self._runtime.sleep(self._interval)
         except Exception:
             logger.exception("console_feed_met_bug")
         finally:
             for each in self.listeners:
-                each.is_lost = True
+                each.is_dropped = True
 
-    async def _seen(self) -> object:
+    async def _poll_once(self) -> object:
         """Return a snapshot, `END` if the resource is gone, or None during a database outage.
 
         Listeners are notified when an outage begins and when it ends.
         """
         try:
-            seen = await self._look()
-        except (StoreUnavailable, Refused) as error:
-            if isinstance(error, Refused) and error.problem.code is ErrorCode.NOT_FOUND:
-                return OVER
-            if isinstance(error, Refused) and error.problem.kind.status != _UNAVAILABLE:
+            snapshot = await self._poll()
+        except (StoreUnavailable, ProblemError) as error:
+            if isinstance(error, ProblemError) and error.problem.code is ErrorCode.NOT_FOUND:
+                return END
+            if isinstance(error, ProblemError) and error.problem.kind.status != _UNAVAILABLE:
                 raise
-            if not self._is_away:
-                self._is_away = True
-                self._tell(AWAY)
+            if not self._is_database_down:
+                self._is_database_down = True
+                self._broadcast(DATABASE_DOWN)
             return None
-        if self._is_away:
-            self._is_away = False
-            self._tell(BACK)
-        return seen
+        if self._is_database_down:
+            self._is_database_down = False
+            self._broadcast(DATABASE_UP)
+        return snapshot
 
-    def _tell(self, seen: object) -> None:
+    def _broadcast(self, snapshot: object) -> None:
         for each in self.listeners:
             if each.queue.full():
-                each.is_lost = True
+                each.is_dropped = True
             else:
-                each.queue.put_nowait(seen)
+                each.queue.put_nowait(snapshot)
 
 
 class Feeds:
     """The feeds of one process, by tenant and key."""
 
-    def __init__(self, ambient: Ambient, is_draining: Callable[[], bool], limits: FeedLimits | None = None) -> None:
+    def __init__(self, runtime: Runtime, is_draining: Callable[[], bool], limits: FeedLimits | None = None) -> None:
         self._limits = limits or FeedLimits()
-        self._ambient = ambient
+        self._runtime = runtime
         self._is_draining = is_draining
         self._feeds: dict[Hashable, _Feed] = {}
         self._streams: Counter[str] = Counter()
@@ -167,11 +167,11 @@ class Feeds:
         self,
         tenant: str,
         key: Hashable,
-        look: Look,
+        poll: Poll,
         *,
-        every: float,
-        write: Callable[[Any], Iterable[Event]],
-        still_holds: Callable[[], Awaitable[bool]],
+        interval: float,
+        write: Callable[[Any], Iterable[ServerSentEvent]],
+        is_session_valid: Callable[[], Awaitable[bool]],
     ) -> StreamingResponse:
         """Return a response that streams the latest snapshot and then every change.
 
@@ -180,26 +180,26 @@ class Feeds:
         """
         limits = self._limits
         if self._streams.total() >= limits.max_streams or self._streams[tenant] >= limits.max_streams_per_tenant:
-            raise refuse(ErrorCode.OVERLOADED, "Too many live pages are open. Close some and try again.")
+            raise reject(ErrorCode.OVERLOADED, "Too many live pages are open. Close some and try again.")
 
         async def lines() -> AsyncIterator[str]:
             self._streams[tenant] += 1
             try:
                 yield f"retry: {RETRY_MS}\n\n"
-                with self._joined((tenant, key), look, every) as listener:
-                    async for event in self._heard(listener, write, still_holds):
-                        yield ":\n\n" if event is _ALIVE else event.written()
+                with self._subscribe((tenant, key), poll, interval) as listener:
+                    async for event in self._events(listener, write, is_session_valid):
+                        yield ":\n\n" if event is _KEEPALIVE else event.encode()
             finally:
                 self._streams -= Counter([tenant])  # Subtraction also removes tenants whose count is zero.
 
         return _response(lines())
 
     @contextmanager
-    def _joined(self, key: Hashable, look: Look, every: float) -> Iterator[_Listener]:
+    def _subscribe(self, key: Hashable, poll: Poll, interval: float) -> Iterator[_Listener]:
         feed = self._feeds.get(key)
         if feed is None or feed.task.done():
-            feed = self._feeds[key] = _Feed(look, every, self._ambient)
-        listener = feed.join(self._limits.max_backlog)
+            feed = self._feeds[key] = _Feed(poll, interval, self._runtime)
+        listener = feed.subscribe(self._limits.max_backlog)
         try:
             yield listener
         finally:
@@ -209,37 +209,37 @@ class Feeds:
                 if self._feeds.get(key) is feed:
                     del self._feeds[key]
 
-    async def _heard(
+    async def _events(
         self,
         listener: _Listener,
-        write: Callable[[Any], Iterable[Event]],
-        still_holds: Callable[[], Awaitable[bool]],
-    ) -> AsyncIterator[Event]:
-        asked = self._ambient.monotonic()
-        while not (listener.is_lost or self._is_draining()):
-            now = self._ambient.monotonic()
-            if now - asked >= self._limits.session_check_seconds:
-                asked = now
-                if not await still_holds():
-                    yield OVER
+        write: Callable[[Any], Iterable[ServerSentEvent]],
+        is_session_valid: Callable[[], Awaitable[bool]],
+    ) -> AsyncIterator[ServerSentEvent]:
+        checked_at = self._runtime.monotonic()
+        while not (listener.is_dropped or self._is_draining()):
+            now = self._runtime.monotonic()
+            if now - checked_at >= self._limits.session_check_seconds:
+                checked_at = now
+                if not await is_session_valid():
+                    yield END
                     return
-                yield _ALIVE
+                yield _KEEPALIVE
             try:
                 async with asyncio.timeout(self._limits.pause_seconds):
-                    seen = await listener.queue.get()
+                    snapshot = await listener.queue.get()
             except TimeoutError:
                 continue
-            for event in [seen] if isinstance(seen, Event) else write(seen):
+            for event in [snapshot] if isinstance(snapshot, ServerSentEvent) else write(snapshot):
                 yield event
-                if event is OVER:
+                if event is END:
                     return
 
 
-def over() -> StreamingResponse:
+def ended_stream() -> StreamingResponse:
     """Return a stream that ends immediately."""
 
     async def lines() -> AsyncIterator[str]:
-        yield OVER.written()
+        yield END.encode()
 
     return _response(lines())
 

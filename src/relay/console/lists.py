@@ -16,14 +16,14 @@ from starlette.datastructures import QueryParams
 
 from relay.services.fields import PageQuery
 from relay.services.parsing import parse_filter
-from relay.web.problems import ErrorCode, Refused
+from relay.web.problems import ErrorCode, ProblemError
 
 Q = TypeVar("Q", bound=PageQuery)
 
-MOST_BACK = 20
+MAX_CURSORS = 20
 """Maximum number of cursors in a URL, which limits its length."""
 
-_MOST_CHARACTERS = 300
+_MAX_CHARACTERS = 300
 FROM = "from"
 """The query parameter for cursors. It is the only one that may repeat."""
 
@@ -31,7 +31,7 @@ FROM = "from"
 _TIME = re.compile(r"(\d{4}-\d\d-\d\d)(?:[Tt ](\d\d:\d\d)(?::(\d\d(?:\.\d+)?))?)?", re.ASCII)
 
 
-def moment(text: str) -> str:
+def to_rfc3339(text: str) -> str:
     """Complete a partial timestamp. The default offset is UTC and the default time is midnight.
 
     Return any other text unchanged, so that the service can report the error.
@@ -44,7 +44,7 @@ def moment(text: str) -> str:
 
 
 @dataclass(frozen=True, slots=True)
-class Asked:
+class ListRequest:
     """A list's filter fields, as typed, and the cursors of the pages visited so far.
 
     The last cursor selects the current page. Without one, the newest page is shown.
@@ -56,11 +56,13 @@ class Asked:
     moments: frozenset[str] = frozenset()
 
     @classmethod
-    def read(cls, path: str, query: QueryParams, names: Iterable[str], *, moments: Iterable[str] = ()) -> Asked:
+    def read(
+        cls, path: str, query: QueryParams, names: Iterable[str], *, time_fields: Iterable[str] = ()
+    ) -> ListRequest:
         """Parse a query string. Overlong values, which are invalid anyway, are truncated."""
-        fields = {name: (query.get(name) or "").strip()[:_MOST_CHARACTERS] for name in names}
-        cursors = tuple(each[:_MOST_CHARACTERS] for each in query.getlist(FROM) if each)
-        return cls(path, fields, cursors[-MOST_BACK:], frozenset(moments))
+        fields = {name: (query.get(name) or "").strip()[:_MAX_CHARACTERS] for name in names}
+        cursors = tuple(each[:_MAX_CHARACTERS] for each in query.getlist(FROM) if each)
+        return cls(path, fields, cursors[-MAX_CURSORS:], frozenset(time_fields))
 
     @property
     def given(self) -> dict[str, str]:
@@ -70,7 +72,7 @@ class Asked:
     @property
     def filter(self) -> dict[str, str]:
         """Return the non-empty fields, with timestamps completed."""
-        return {name: moment(text) if name in self.moments else text for name, text in self.given.items()}
+        return {name: to_rfc3339(text) if name in self.moments else text for name, text in self.given.items()}
 
     def params(self, model: type[Q], **fixed: int) -> Q:
         """Return the service's parameters for the current page. Raise `Refused` if the filter is invalid."""
@@ -79,11 +81,11 @@ class Asked:
     def url(self, cursors: Sequence[str] = (), *, path: str | None = None, **change: str) -> str:
         """Return the URL of a page of this list, or of another path with the same filter."""
         fields = [(name, text) for name, text in {**self.given, **change}.items() if text]
-        query = urlencode([*fields, *((FROM, each) for each in cursors[-MOST_BACK:])])
+        query = urlencode([*fields, *((FROM, each) for each in cursors[-MAX_CURSORS:])])
         return f"{path or self.path}?{query}" if query else path or self.path
 
-    def links(self, next_cursor: str | None) -> Ways:
-        return Ways(
+    def links(self, next_cursor: str | None) -> PageLinks:
+        return PageLinks(
             newest=self.url() if len(self.cursors) > 1 else None,
             newer=self.url(self.cursors[:-1]) if self.cursors else None,
             older=None if next_cursor is None else self.url((*self.cursors, next_cursor)),
@@ -91,7 +93,7 @@ class Asked:
 
 
 @dataclass(frozen=True, slots=True)
-class Ways:
+class PageLinks:
     """The URLs of the adjacent pages, or None if there is no such page."""
 
     newest: str | None = None
@@ -99,20 +101,20 @@ class Ways:
     older: str | None = None
 
 
-def wrong_fields(refused: Refused, names: Iterable[str]) -> dict[str, str]:
+def filter_errors(rejection: ProblemError, names: Iterable[str]) -> dict[str, str]:
     """Return filter errors by field, with general errors under "". Re-raise any other rejection."""
-    if refused.problem.code is ErrorCode.BAD_CURSOR:
+    if rejection.problem.code is ErrorCode.BAD_CURSOR:
         return {"": "This page link does not match the list or its filter. Start from the first page."}
-    if refused.problem.code is not ErrorCode.BAD_FILTER:
-        raise refused
+    if rejection.problem.code is not ErrorCode.BAD_FILTER:
+        raise rejection
     # `filter_error` and `bad_filter` in the services format the detail as "field: message; field: message".
-    begins = re.compile(rf"(?:^|; )({'|'.join(map(re.escape, names))}): ")
-    parts = begins.split(refused.problem.detail)
+    field_prefix = re.compile(rf"(?:^|; )({'|'.join(map(re.escape, names))}): ")
+    parts = field_prefix.split(rejection.problem.detail)
     errors = dict(zip(parts[1::2], parts[2::2], strict=True))
     return {**({"": parts[0]} if parts[0] else {}), **errors}
 
 
-def form_errors(rejection: Refused, fields: Collection[str], *, nested: str = "") -> dict[str, str]:
+def form_errors(rejection: ProblemError, fields: Collection[str], *, nested: str = "") -> dict[str, str]:
     """Return a form's errors by field, with general errors under "". Re-raise a rejection that the input did not cause.
 
     `nested` is the JSON Pointer prefix of an object whose members have their own fields in the form.

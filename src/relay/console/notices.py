@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from urllib.parse import urlencode
 
-SAID = "said"
+NOTICE_PARAMETER = "said"
 
 NOTICES: Mapping[str, str] = {
     "signed_in": "You are signed in.",
@@ -41,8 +41,8 @@ def notice(code: str | None) -> str | None:
     return NOTICES.get(code or "")
 
 
-def saying(path: str, code: str) -> str:
+def with_notice(path: str, code: str) -> str:
     """Return `path` with the parameter that displays the notice."""
     assert code in NOTICES, code
-    joint = "&" if "?" in path else "?"
-    return f"{path}{joint}{urlencode({SAID: code})}"
+    separator = "&" if "?" in path else "?"
+    return f"{path}{separator}{urlencode({NOTICE_PARAMETER: code})}"

@@ -13,8 +13,8 @@ from typing import Any
 from jinja2 import ChoiceLoader, Environment, PackageLoader, StrictUndefined
 from pydantic import BaseModel
 
-from relay.console.assets import url_of
-from relay.web.story.signals import whole
+from relay.console.assets import asset_url
+from relay.web.story.signals import format_count
 
 NAVIGATION = (
     ("/console/", "Overview"),
@@ -28,7 +28,7 @@ NAVIGATION = (
 
 @cache
 def _environment() -> Environment:
-    made = Environment(
+    environment = Environment(
         loader=ChoiceLoader([PackageLoader("relay.console"), PackageLoader("relay.console", "pages")]),
         autoescape=True,
         undefined=StrictUndefined,
@@ -36,9 +36,9 @@ def _environment() -> Environment:
         lstrip_blocks=True,
         auto_reload=False,
     )
-    made.globals |= {"asset": url_of, "navigation": NAVIGATION}
-    made.filters |= {"timestamp": instant, "thousands": whole}
-    return made
+    environment.globals |= {"asset": asset_url, "navigation": NAVIGATION}
+    environment.filters |= {"timestamp": instant, "thousands": format_count}
+    return environment
 
 
 def render(template: str, view: Mapping[str, Any]) -> str:

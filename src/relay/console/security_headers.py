@@ -12,7 +12,7 @@ POLICY = (
     " base-uri 'none'; frame-ancestors 'none'"
 )
 
-_ALWAYS = (
+_HEADERS = (
     (b"content-security-policy", POLICY.encode()),
     (b"x-content-type-options", b"nosniff"),
     (b"x-frame-options", b"DENY"),
@@ -21,10 +21,10 @@ _ALWAYS = (
     (b"cross-origin-resource-policy", b"same-origin"),
     (b"permissions-policy", b"camera=(), geolocation=(), microphone=(), payment=(), usb=()"),
 )
-_KEPT_BY_NOBODY = (b"cache-control", b"no-store")
+_NO_STORE = (b"cache-control", b"no-store")
 
 
-class Forbidding:
+class SecurityHeadersMiddleware:
     """ASGI middleware that adds the security headers."""
 
     def __init__(self, app: ASGIApp) -> None:
@@ -34,10 +34,10 @@ class Forbidding:
 
         async def send_with_headers(message: Message) -> None:
             if message["type"] == "http.response.start":
-                given = list(message.get("headers", ()))
-                if not any(name == b"cache-control" for name, _ in given):
-                    given.append(_KEPT_BY_NOBODY)
-                message = {**message, "headers": [*given, *_ALWAYS]}
+                headers = list(message.get("headers", ()))
+                if not any(name == b"cache-control" for name, _ in headers):
+                    headers.append(_NO_STORE)
+                message = {**message, "headers": [*headers, *_HEADERS]}
             await send(message)
 
         await self._app(scope, receive, send_with_headers)

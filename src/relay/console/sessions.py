@@ -17,9 +17,9 @@ from starlette.responses import Response
 
 from relay.console.deps import ConsoleDeps
 from relay.domain.auth.credentials import Scope
-from relay.web.auth.caller import ANONYMOUS, FROM_ELSEWHERE, Caller, read_bearer, require
-from relay.web.auth.origin import is_of_own_page, is_own_name
-from relay.web.problems import ErrorCode, Refused, refuse
+from relay.web.auth.caller import ANONYMOUS, CROSS_SITE, Caller, read_bearer, require_scope
+from relay.web.auth.origin import is_local_host, is_same_origin
+from relay.web.problems import ErrorCode, ProblemError, reject
 
 COOKIE = "relay_console"
 
@@ -28,13 +28,13 @@ SESSION_SECONDS = 12 * 3600.0
 
 _ENTROPY_BYTES = 32
 _FORM = "relay console form"
-_HALF = 32
+_TOKEN_PART_LENGTH = 32
 """A CSRF token has two parts of this length. The first is bound to the browser, and the second also to the tenant."""
 
-NO_KEY = "This is not a valid API key. Keys start with rlk_ and are shown once, when they are created."
+INVALID_KEY = "This is not a valid API key. Keys start with rlk_ and are shown once, when they are created."
 
 
-class NotOurForm(Exception):
+class CsrfFailure(Exception):
     """A form has the wrong CSRF token or came from another origin."""
 
 
@@ -55,33 +55,33 @@ class Visitor:
     def form_token(self) -> str:
         """Return the CSRF token. It is bound to the tenant, so a form cannot act on a tenant selected later."""
         tenant = "" if self.caller is None else self.caller.tenant
-        return self._half(_FORM) + self._half(f"{_FORM}:{tenant}")
+        return self._token_part(_FORM) + self._token_part(f"{_FORM}:{tenant}")
 
-    def _half(self, of: str) -> str:
-        return hmac.new(self.token.encode(), of.encode(), hashlib.sha256).hexdigest()[:_HALF]
+    def _token_part(self, purpose: str) -> str:
+        return hmac.new(self.token.encode(), purpose.encode(), hashlib.sha256).hexdigest()[:_TOKEN_PART_LENGTH]
 
 
 async def find_visitor(deps: ConsoleDeps, request: Request) -> Visitor:
     """Identify the visitor. Raise `StoreUnavailable`, or `Refused` for an anonymous request to another hostname."""
-    given = request.cookies.get(COOKIE)
-    token = given or new_token(deps)
-    session = None if given is None else await deps.sessions.read(given)
+    submitted = request.cookies.get(COOKIE)
+    token = submitted or new_token(deps)
+    session = None if submitted is None else await deps.sessions.read(submitted)
     try:
         if session is None:
-            caller = await deps.services.prover.prove_again(None, None)
+            caller = await deps.services.authenticator.authenticate_digest(None, None)
         else:
-            caller = await _caller_of(deps, session.secret_sha256, session.tenant)
-    except Refused:
-        return Visitor(token, given is None, None)
-    visitor = Visitor(token, given is None, caller)
-    if visitor.is_anonymous and not is_own_name(request.headers.get("host", "")):
-        raise Refused(FROM_ELSEWHERE)
+            caller = await _authenticate(deps, session.secret_sha256, session.tenant)
+    except ProblemError:
+        return Visitor(token, submitted is None, None)
+    visitor = Visitor(token, submitted is None, caller)
+    if visitor.is_anonymous and not is_local_host(request.headers.get("host", "")):
+        raise ProblemError(CROSS_SITE)
     return visitor
 
 
-async def _caller_of(deps: ConsoleDeps, secret_sha256: bytes, tenant: str | None) -> Caller:
-    caller = await deps.services.prover.prove_again(secret_sha256, tenant)
-    require(caller, Scope.READ)
+async def _authenticate(deps: ConsoleDeps, secret_sha256: bytes, tenant: str | None) -> Caller:
+    caller = await deps.services.authenticator.authenticate_digest(secret_sha256, tenant)
+    require_scope(caller, Scope.READ)
     return caller
 
 
@@ -94,16 +94,16 @@ async def open_session(deps: ConsoleDeps, key: str) -> Visitor:
     try:
         # Keys contain only characters that are valid in a header.
         bearer = read_bearer(b"Bearer " + key.strip().encode("ascii", "replace"))
-    except Refused:
-        raise refuse(ErrorCode.CREDENTIAL_INVALID, NO_KEY) from None
+    except ProblemError:
+        raise reject(ErrorCode.CREDENTIAL_INVALID, INVALID_KEY) from None
     assert bearer is not None, "the Bearer scheme was added above"
-    caller = await _caller_of(deps, bearer, None)
+    caller = await _authenticate(deps, bearer, None)
     token = new_token(deps)
     await deps.sessions.open(token, bearer, seconds=SESSION_SECONDS)
     return Visitor(token, True, caller)
 
 
-def keep_cookie(request: Request, response: Response, token: str) -> None:
+def set_session_cookie(request: Request, response: Response, token: str) -> None:
     response.set_cookie(
         COOKIE,
         token,
@@ -115,7 +115,7 @@ def keep_cookie(request: Request, response: Response, token: str) -> None:
     )
 
 
-def drop_cookie(response: Response) -> None:
+def delete_session_cookie(response: Response) -> None:
     response.delete_cookie(COOKIE, path="/console", httponly=True, samesite="lax")
 
 
@@ -127,9 +127,9 @@ def is_https(request: Request) -> bool:
     return request.url.scheme == "https" or request.headers.get("x-forwarded-proto") == "https"
 
 
-def require_own_form(request: Request, visitor: Visitor, given: str, *, in_any_tenant: bool = False) -> None:
+def check_csrf(request: Request, visitor: Visitor, submitted: str, *, in_any_tenant: bool = False) -> None:
     """Raise `CsrfFailure` unless the form has this browser's token and came from the same origin."""
-    part = slice(_HALF if in_any_tenant else None)
-    is_ours = hmac.compare_digest(given[part].encode(), visitor.form_token[part].encode())
-    if not (is_ours and is_of_own_page(dict(request.headers.raw))):
-        raise NotOurForm
+    part = slice(_TOKEN_PART_LENGTH if in_any_tenant else None)
+    is_valid = hmac.compare_digest(submitted[part].encode(), visitor.form_token[part].encode())
+    if not (is_valid and is_same_origin(dict(request.headers.raw))):
+        raise CsrfFailure

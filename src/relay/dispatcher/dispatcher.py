@@ -12,27 +12,27 @@ from typing import Any
 from uuid import UUID
 
 from relay.broker import Broker
-from relay.dispatcher.broker.consumer import Consumer, ConsumerTuning
-from relay.dispatcher.broker.mode import REST_SECONDS, Mode
-from relay.dispatcher.broker.publisher import Publisher, Publishing
-from relay.dispatcher.maintenance.ack_timeouts import Reconciler
+from relay.dispatcher.broker.consumer import BrokerConsumer, ConsumerTuning
+from relay.dispatcher.broker.mode import MIN_COOLDOWN_SECONDS, BrokerMode
+from relay.dispatcher.broker.publisher import BrokerPublisher, PublisherConfig
+from relay.dispatcher.maintenance.ack_timeouts import AckReconciler
 from relay.dispatcher.maintenance.heartbeat import Heartbeat
-from relay.dispatcher.maintenance.partitions import Maintainer
+from relay.dispatcher.maintenance.partitions import PartitionMaintainer
 from relay.dispatcher.maintenance.pruner import Pruner
-from relay.dispatcher.maintenance.queue_metrics import Reporter
+from relay.dispatcher.maintenance.queue_metrics import QueueMetricsReporter
 from relay.dispatcher.maintenance.reaper import Reaper
-from relay.dispatcher.maintenance.stats_rollup import DAYS_EVERY_SECONDS, Condenser
-from relay.dispatcher.pipeline.admission import Boarding
-from relay.dispatcher.pipeline.claimer import Claimer, ClaimTuning
-from relay.dispatcher.pipeline.endpoint_cache import Directory
-from relay.dispatcher.pipeline.executor import Landing, Launcher
-from relay.dispatcher.pipeline.in_flight import Flight, Flights
-from relay.dispatcher.pipeline.quorum_check import Proofs
+from relay.dispatcher.maintenance.stats_rollup import ROLLUP_INTERVAL_SECONDS, StatsRollup
+from relay.dispatcher.pipeline.admission import Admission
+from relay.dispatcher.pipeline.claimer import ClaimConfig, Claimer
+from relay.dispatcher.pipeline.endpoint_cache import EndpointCache
+from relay.dispatcher.pipeline.executor import CompletedSend, Executor
+from relay.dispatcher.pipeline.in_flight import InFlightDeliveries, InFlightDelivery
+from relay.dispatcher.pipeline.quorum_check import QuorumCheck
 from relay.dispatcher.pipeline.recorder import QUIET_SECONDS, Recorder
-from relay.dispatcher.pipeline.wakeup import Alarm
-from relay.dispatcher.supervisor import Body, supervise
+from relay.dispatcher.pipeline.wakeup import Wakeup
+from relay.dispatcher.supervisor import LoopBody, supervise
 from relay.domain.delivery.outcome import HandBackReason
-from relay.domain.runtime import Ambient
+from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import (
     Listener,
     Loop,
@@ -43,12 +43,12 @@ from relay.domain.telemetry.events import (
     ProcessStopped,
 )
 from relay.net import HttpSender
-from relay.store.history.signal_rollup import SignalDays
-from relay.store.history.signals import Signals
-from relay.store.maintenance.health import DEFAULT_PROMISES, Health, Promises
-from relay.store.maintenance.retention import DEFAULT_WINDOWS, Retention, Windows
-from relay.store.queue.acks import Acks
-from relay.store.queue.announcements import Announcing
+from relay.store.history.signal_rollup import SignalRollup
+from relay.store.history.signals import SignalStore
+from relay.store.maintenance.health import DEFAULT_DEADLINES, DeliveryDeadlines, HealthStore
+from relay.store.maintenance.retention import DEFAULT_RETENTION, Retention, RetentionPeriods
+from relay.store.queue.acks import AckStore
+from relay.store.queue.announcements import PublisherElection
 from relay.store.queue.deliveries import Queue
 from relay.store.queue.wakeups import WakeupListener
 
@@ -57,7 +57,7 @@ RECORD_GRACE_SECONDS = 5.0
 
 
 @dataclass(frozen=True, slots=True)
-class Tuning:
+class DispatcherConfig:
     """The dispatcher's settings.
 
     `concurrency` limits simultaneous sends, and `drain_seconds` is the time they get to finish at shutdown. A delivery
@@ -69,52 +69,52 @@ class Tuning:
     `condense_seconds`. A broker that failed is not used for at least `broker_rest_seconds`.
     """
 
-    claim: ClaimTuning
+    claim: ClaimConfig
     concurrency: int
     max_payload_bytes: int
     heartbeat_seconds: float
     drain_seconds: float
-    promises: Promises = DEFAULT_PROMISES
-    windows: Windows = DEFAULT_WINDOWS
+    deadlines: DeliveryDeadlines = DEFAULT_DEADLINES
+    windows: RetentionPeriods = DEFAULT_RETENTION
     quorum: int = 1
     quorum_seconds: float = 0.25
     sweep_seconds: float = 15.0
     quiet_seconds: float = QUIET_SECONDS
-    condense_seconds: float = DAYS_EVERY_SECONDS
-    broker_rest_seconds: float = REST_SECONDS
+    condense_seconds: float = ROLLUP_INTERVAL_SECONDS
+    broker_rest_seconds: float = MIN_COOLDOWN_SECONDS
     consumer: ConsumerTuning = field(default_factory=ConsumerTuning)
 
 
 @dataclass(frozen=True, slots=True)
-class Fleet:
+class BrokerDependencies:
     """The broker and the publisher election, which a dispatcher needs in broker mode."""
 
     broker: Broker
-    announcing: Announcing
+    election: PublisherElection
 
 
 @dataclass(frozen=True, slots=True)
-class Stores:
+class DispatcherStores:
     """The stores that a dispatcher uses. Setting `fleet` enables broker mode."""
 
     queue: Queue
-    acks: Acks
-    health: Health
+    acks: AckStore
+    health: HealthStore
     retention: Retention
-    signals: Signals
-    signal_days: SignalDays
+    signals: SignalStore
+    signal_days: SignalRollup
     wakeups: WakeupListener
-    fleet: Fleet | None = None
+    fleet: BrokerDependencies | None = None
 
 
 @dataclass(frozen=True, slots=True)
-class _Brokered:
-    consumer: Consumer
-    publisher: Publisher
+class _BrokerLoops:
+    consumer: BrokerConsumer
+    publisher: BrokerPublisher
 
 
-Deliver = Callable[[Sequence[Landing]], None]
-MakeSender = Callable[[Deliver], HttpSender[Flight]]
+OnResults = Callable[[Sequence[CompletedSend]], None]
+SenderFactory = Callable[[OnResults], HttpSender[InFlightDelivery]]
 
 
 class Dispatcher:
@@ -128,58 +128,60 @@ class Dispatcher:
         self,
         *,
         process: UUID,
-        stores: Stores,
-        directory: Directory,
-        make_sender: MakeSender,
-        tuning: Tuning,
-        ambient: Ambient,
+        stores: DispatcherStores,
+        endpoint_cache: EndpointCache,
+        make_sender: SenderFactory,
+        config: DispatcherConfig,
+        runtime: Runtime,
         emit: Listener,
         address: str = "",
     ) -> None:
         fleet = stores.fleet
-        self._tuning = tuning
+        self._config = config
         self._address = address
         self._stores = stores
-        self._ambient = ambient
+        self._runtime = runtime
         self._emit = emit
-        announces = None if fleet is None else Alarm(ambient.monotonic)
-        self._alarm = Alarm(ambient.monotonic, also=announces)
-        self._flights = Flights(limit=tuning.concurrency, ahead=tuning.claim.batch)
+        publisher_wakeup = None if fleet is None else Wakeup(runtime.monotonic)
+        self._wakeup = Wakeup(runtime.monotonic, forward_to=publisher_wakeup)
+        self._in_flight = InFlightDeliveries(limit=config.concurrency, prefetch=config.claim.batch)
         self._recorder = Recorder(
             queue=stores.queue,
-            flights=self._flights,
-            alarm=self._alarm,
-            ambient=ambient,
+            in_flight=self._in_flight,
+            wakeup=self._wakeup,
+            runtime=runtime,
             emit=emit,
-            quiet_seconds=tuning.quiet_seconds,
+            quiet_seconds=config.quiet_seconds,
         )
-        self._launcher = Launcher(
-            flights=self._flights,
+        self._executor = Executor(
+            in_flight=self._in_flight,
             recorder=self._recorder,
-            alarm=self._alarm,
-            room_wanted=max(1, tuning.claim.batch // 2),
-            max_payload_bytes=tuning.max_payload_bytes,
-            ambient=ambient,
+            wakeup=self._wakeup,
+            wakeup_capacity=max(1, config.claim.batch // 2),
+            max_payload_bytes=config.max_payload_bytes,
+            runtime=runtime,
             emit=emit,
         )
-        self._sender = make_sender(self._landed)
-        self._launcher.sender = self._sender
-        boarding = self._boarding(directory)
+        self._sender = make_sender(self._on_results)
+        self._executor.sender = self._sender
+        admission = self._build_admission(endpoint_cache)
         self._claimer = Claimer(
             queue=stores.queue,
-            boarding=boarding,
-            flights=self._flights,
+            admission=admission,
+            in_flight=self._in_flight,
             recorder=self._recorder,
-            alarm=self._alarm,
-            tuning=tuning.claim,
-            ambient=ambient,
+            wakeup=self._wakeup,
+            config=config.claim,
+            runtime=runtime,
             emit=emit,
         )
-        self._mode = Mode(
-            alarm=self._alarm, clock=ambient.monotonic, emit=emit, shortest_rest=tuning.broker_rest_seconds
+        self._mode = BrokerMode(
+            wakeup=self._wakeup, clock=runtime.monotonic, emit=emit, shortest_rest=config.broker_rest_seconds
         )
-        self._brokered = None if fleet is None or announces is None else self._of_fleet(fleet, announces)
-        self._background = self._loops(process)
+        self._broker_loops = (
+            None if fleet is None or publisher_wakeup is None else self._build_broker_loops(fleet, publisher_wakeup)
+        )
+        self._background = self._background_loops(process)
         self._idle = asyncio.Event()
 
     async def run(self, stop: asyncio.Event) -> None:
@@ -189,160 +191,162 @@ class Dispatcher:
         An unexpected exception from closing the broker is also raised, after the drain.
         """
         await self._sender.start()
-        background = asyncio.create_task(self._supervised(self._background))
-        claiming = asyncio.create_task(self._supervised(self._claiming()))
+        background = asyncio.create_task(self._supervise(self._background))
+        claiming = asyncio.create_task(self._supervise(self._claim_loops()))
         stopping = asyncio.create_task(stop.wait())
         self._emit(ProcessStarted(Process.DISPATCHER, self._address))
         try:
             await asyncio.wait({stopping, background, claiming}, return_when=asyncio.FIRST_COMPLETED)
             self._emit(ProcessDraining(Process.DISPATCHER))
         finally:
-            await _ended(stopping)
-            await _ended(claiming)
+            await _cancel_and_wait(stopping)
+            await _cancel_and_wait(claiming)
             # Close the broker concurrently, so that a hang or an exception there cannot affect the drain.
-            leaving = asyncio.create_task(self._leave())
+            closing_broker = asyncio.create_task(self._close_broker())
             try:
                 abandoned = await self._drain()
             finally:
-                await asyncio.wait([leaving])
-                await _ended(background)
+                await asyncio.wait([closing_broker])
+                await _cancel_and_wait(background)
             self._emit(ProcessStopped(Process.DISPATCHER, abandoned))
-        for task in (claiming, background, leaving):
+        for task in (claiming, background, closing_broker):
             if not task.cancelled():
                 task.result()
 
-    def _boarding(self, directory: Directory) -> Boarding:
-        proofs = Proofs(
+    def _build_admission(self, endpoint_cache: EndpointCache) -> Admission:
+        quorum_check = QuorumCheck(
             queue=self._stores.queue,
-            quorum=self._tuning.quorum,
-            seconds=self._tuning.quorum_seconds,
-            ambient=self._ambient,
+            quorum=self._config.quorum,
+            timeout=self._config.quorum_seconds,
+            runtime=self._runtime,
             emit=self._emit,
         )
-        return Boarding(
-            proofs=proofs,
-            directory=directory,
-            launcher=self._launcher,
+        return Admission(
+            quorum_check=quorum_check,
+            endpoint_cache=endpoint_cache,
+            executor=self._executor,
             recorder=self._recorder,
-            lease_seconds=self._tuning.claim.lease_seconds,
-            ambient=self._ambient,
+            lease_seconds=self._config.claim.lease_seconds,
+            runtime=self._runtime,
         )
 
-    def trouble(self) -> str | None:
+    def broker_error(self) -> str | None:
         """Return why the broker is not in use, or None if it is in use or not configured."""
-        if self._brokered is None or self._mode.is_active:
+        if self._broker_loops is None or self._mode.is_active:
             return None
-        return self._mode.trouble or "the broker has not responded yet"
+        return self._mode.unavailable_reason or "the broker has not responded yet"
 
-    def _landed(self, landings: Sequence[Landing]) -> None:
-        self._launcher.landed(landings)
-        if not self._flights.launched:
+    def _on_results(self, results: Sequence[CompletedSend]) -> None:
+        self._executor.on_results(results)
+        if not self._in_flight.sending:
             self._idle.set()
 
     async def _listen(self) -> None:
-        await self._stores.wakeups.listen(self._woken, self._heard)
+        await self._stores.wakeups.listen(self._on_wakeup, self._on_listener_alive)
 
-    def _woken(self) -> None:
+    def _on_wakeup(self) -> None:
         """Handle a notification, or a new connection of the listener."""
-        self._alarm.ring()
-        self._heard()
+        self._wakeup.notify()
+        self._on_listener_alive()
 
-    def _heard(self) -> None:
+    def _on_listener_alive(self) -> None:
         self._emit(LoopSucceeded(Loop.WAKEUPS))
 
-    def _claiming(self) -> dict[Loop, Body]:
+    def _claim_loops(self) -> dict[Loop, LoopBody]:
         """Return the loops that stop first at shutdown."""
-        if self._brokered is None:
+        if self._broker_loops is None:
             return {Loop.CLAIMER: self._claimer.run, Loop.WAKEUPS: self._listen}
         return {
-            Loop.CLAIMER: self._brokered.consumer.run,
-            Loop.PUBLISHER: self._brokered.publisher.run,
+            Loop.CLAIMER: self._broker_loops.consumer.run,
+            Loop.PUBLISHER: self._broker_loops.publisher.run,
             Loop.WAKEUPS: self._listen,
         }
 
-    async def _supervised(self, loops: dict[Loop, Body]) -> None:
-        await supervise(loops, ambient=self._ambient, emit=self._emit)
+    async def _supervise(self, loops: dict[Loop, LoopBody]) -> None:
+        await supervise(loops, runtime=self._runtime, emit=self._emit)
 
-    async def _leave(self) -> None:
-        if self._brokered is not None:
-            await self._brokered.consumer.let_go()
+    async def _close_broker(self) -> None:
+        if self._broker_loops is not None:
+            await self._broker_loops.consumer.close()
 
     async def _drain(self) -> int:
         """Finish or release every in-flight delivery. Return how many outcomes were not written in time."""
-        self._hand_back_unlaunched()
-        await _within(self._tuning.drain_seconds, self._landings())
+        self._release_unsent()
+        await _wait_up_to(self._config.drain_seconds, self._wait_for_sends())
         # Closing the sender aborts the remaining sends, and their deliveries are released.
-        await self._sender.close(within=1.0)
-        self._hand_back_unlaunched()
-        await _within(RECORD_GRACE_SECONDS, self._recorder.drain())
-        return self._recorder.unwritten + self._flights.held
+        await self._sender.close(timeout=1.0)
+        self._release_unsent()
+        await _wait_up_to(RECORD_GRACE_SECONDS, self._recorder.drain())
+        return self._recorder.unwritten + self._in_flight.held
 
-    def _hand_back_unlaunched(self) -> None:
-        leases = [flight.lease for flight in self._flights.ground()]
+    def _release_unsent(self) -> None:
+        leases = [delivery.lease for delivery in self._in_flight.cancel_waiting()]
         if leases:
-            self._recorder.hand_back(leases, HandBackReason.DRAINING, 0.0)
+            self._recorder.release(leases, HandBackReason.DRAINING, 0.0)
 
-    async def _landings(self) -> None:
-        while self._flights.launched:
+    async def _wait_for_sends(self) -> None:
+        while self._in_flight.sending:
             self._idle.clear()
             await self._idle.wait()
 
-    def _of_fleet(self, fleet: Fleet, announces: Alarm) -> _Brokered:
-        consumer = Consumer(
+    def _build_broker_loops(self, fleet: BrokerDependencies, publisher_wakeup: Wakeup) -> _BrokerLoops:
+        consumer = BrokerConsumer(
             broker=fleet.broker,
             claimer=self._claimer,
-            flights=self._flights,
+            in_flight=self._in_flight,
             mode=self._mode,
-            alarm=self._alarm,
-            silence_seconds=self._tuning.sweep_seconds,
-            tuning=self._tuning.consumer,
-            ambient=self._ambient,
+            wakeup=self._wakeup,
+            silence_seconds=self._config.sweep_seconds,
+            tuning=self._config.consumer,
+            runtime=self._runtime,
             emit=self._emit,
         )
-        publisher = Publisher(
-            store=fleet.announcing,
+        publisher = BrokerPublisher(
+            store=fleet.election,
             broker=fleet.broker,
-            mark_closed=self._claimer.mark_closed,
+            mark_blocked=self._claimer.mark_blocked,
             mode=self._mode,
-            alarm=announces,
-            tuning=Publishing(self._tuning.claim.poll_seconds, self._tuning.sweep_seconds),
-            ambient=self._ambient,
+            wakeup=publisher_wakeup,
+            config=PublisherConfig(self._config.claim.poll_seconds, self._config.sweep_seconds),
+            runtime=self._runtime,
             emit=self._emit,
         )
-        return _Brokered(consumer, publisher)
+        return _BrokerLoops(consumer, publisher)
 
-    def _loops(self, process: UUID) -> dict[Loop, Body]:
-        health, ambient, emit = self._stores.health, self._ambient, self._emit
+    def _background_loops(self, process: UUID) -> dict[Loop, LoopBody]:
+        health, runtime, emit = self._stores.health, self._runtime, self._emit
         heartbeat = Heartbeat(
             store=health,
             process=process,
-            every_seconds=self._tuning.heartbeat_seconds,
-            ambient=ambient,
+            interval_seconds=self._config.heartbeat_seconds,
+            runtime=runtime,
             emit=emit,
-            meet=None if self._brokered is None else self._brokered.consumer.meet,
+            on_dispatcher_count=None
+            if self._broker_loops is None
+            else self._broker_loops.consumer.set_dispatcher_count,
         )
-        reconciler = Reconciler(
+        reconciler = AckReconciler(
             acks=self._stores.acks,
-            deadline_seconds=self._tuning.promises.ack_seconds,
-            alarm=self._alarm,
-            ambient=ambient,
+            deadline_seconds=self._config.deadlines.ack_seconds,
+            wakeup=self._wakeup,
+            runtime=runtime,
             emit=emit,
         )
-        windows, retention = self._tuning.windows, self._stores.retention
-        maintainer = Maintainer(
-            store=health, retention=retention, attempts_days=windows.attempts_days, ambient=ambient, emit=emit
+        windows, retention = self._config.windows, self._stores.retention
+        maintainer = PartitionMaintainer(
+            store=health, retention=retention, attempts_days=windows.attempts_days, runtime=runtime, emit=emit
         )
-        pruner = Pruner(store=retention, windows=windows, ambient=ambient, emit=emit)
-        reporter = Reporter(
+        pruner = Pruner(store=retention, windows=windows, runtime=runtime, emit=emit)
+        reporter = QueueMetricsReporter(
             store=health,
             signals=self._stores.signals,
-            promises=self._tuning.promises,
-            ambient=ambient,
+            deadlines=self._config.deadlines,
+            runtime=runtime,
             emit=emit,
         )
-        reaper = Reaper(queue=self._stores.queue, alarm=self._alarm, ambient=ambient, emit=emit)
-        condenser = Condenser(
-            days=self._stores.signal_days, ambient=ambient, emit=emit, days_every_seconds=self._tuning.condense_seconds
+        reaper = Reaper(queue=self._stores.queue, wakeup=self._wakeup, runtime=runtime, emit=emit)
+        condenser = StatsRollup(
+            days=self._stores.signal_days, runtime=runtime, emit=emit, days_every_seconds=self._config.condense_seconds
         )
         return {
             Loop.RECORDER: self._recorder.run,
@@ -356,14 +360,14 @@ class Dispatcher:
         }
 
 
-async def _ended(task: asyncio.Task[Any]) -> None:
+async def _cancel_and_wait(task: asyncio.Task[Any]) -> None:
     task.cancel()
     await asyncio.wait([task])
 
 
-async def _within(seconds: float, waiting: Coroutine[None, None, None]) -> None:
+async def _wait_up_to(seconds: float, coroutine: Coroutine[None, None, None]) -> None:
     try:
         async with asyncio.timeout(seconds):
-            await waiting
+            await coroutine
     except TimeoutError:
         return

@@ -9,13 +9,13 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping
 
-from relay.domain.runtime import Ambient
+from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Loop, LoopCrashed, LoopHeldUp, LoopStarted, LoopStopped
 from relay.store.db.errors import StoreUnavailable
 
-FIRST_RESTART_SECONDS = 0.1
-LONGEST_RESTART_SECONDS = 5.0
-STEADY_SECONDS = 30.0
+MIN_RESTART_SECONDS = 0.1
+MAX_RESTART_SECONDS = 5.0
+STABLE_SECONDS = 30.0
 """A loop that runs for this long has recovered, and its backoff is reset."""
 
 CANCEL_AGAIN_SECONDS = 0.5
@@ -25,53 +25,57 @@ class LoopEnded(Exception):
     """A loop returned, although it should run until canceled."""
 
 
-Body = Callable[[], Awaitable[None]]
+LoopBody = Callable[[], Awaitable[None]]
 
 
-async def supervise(loops: Mapping[Loop, Body], *, ambient: Ambient, emit: Listener) -> None:
+async def supervise(loops: Mapping[Loop, LoopBody], *, runtime: Runtime, emit: Listener) -> None:
     """Run every loop until canceled, then wait for all of them to stop."""
-    tasks = {asyncio.create_task(_keep(loop, body, ambient, emit), name=loop) for loop, body in loops.items()}
+    tasks = {
+        asyncio.create_task(_run_with_restarts(loop, body, runtime, emit), name=loop) for loop, body in loops.items()
+    }
     try:
         done, _ = await asyncio.wait(tasks, return_when=asyncio.FIRST_EXCEPTION)
     finally:
-        await _end(tasks)
+        await _cancel_all(tasks)
     for task in done:
         task.result()
 
 
-async def _end(tasks: set[asyncio.Task[None]]) -> None:
+async def _cancel_all(tasks: set[asyncio.Task[None]]) -> None:
     """Cancel repeatedly until every task ends. Before Python 3.12, the driver's `wait_for` can lose a cancellation."""
-    left = {task for task in tasks if not task.done()}
-    while left:
-        for task in left:
+    pending = {task for task in tasks if not task.done()}
+    while pending:
+        for task in pending:
             task.cancel()
-        _, left = await asyncio.wait(left, timeout=CANCEL_AGAIN_SECONDS)
+        _, pending = await asyncio.wait(pending, timeout=CANCEL_AGAIN_SECONDS)
 
 
-async def _keep(loop: Loop, body: Body, ambient: Ambient, emit: Listener) -> None:
-    wait = FIRST_RESTART_SECONDS
+async def _run_with_restarts(loop: Loop, body: LoopBody, runtime: Runtime, emit: Listener) -> None:
+    delay = MIN_RESTART_SECONDS
     emit(LoopStarted(loop))
     try:
         while True:
-            began = ambient.monotonic()
-            fault = await _fault_of(loop, body)
-            if ambient.monotonic() - began >= STEADY_SECONDS:
-                wait = FIRST_RESTART_SECONDS
-            emit(_told(loop, fault, wait))
-            await ambient.sleep(wait)
-            wait = min(wait * 2, LONGEST_RESTART_SECONDS)
+            started = runtime.monotonic()
+            error = await _run_until_error(loop, body)
+            if runtime.monotonic() - started >= STABLE_SECONDS:
+                delay = MIN_RESTART_SECONDS
+            emit(_failure_event(loop, error, delay))
+            await runtime.sleep(delay)
+            delay = min(delay * 2, MAX_RESTART_SECONDS)
     finally:
         emit(LoopStopped(loop))
 
 
-def _told(loop: Loop, fault: Exception, wait: float) -> LoopHeldUp | LoopCrashed:
-    return LoopHeldUp(loop, str(fault), wait) if isinstance(fault, StoreUnavailable) else LoopCrashed(loop, fault, wait)
+def _failure_event(loop: Loop, error: Exception, delay: float) -> LoopHeldUp | LoopCrashed:
+    return (
+        LoopHeldUp(loop, str(error), delay) if isinstance(error, StoreUnavailable) else LoopCrashed(loop, error, delay)
+    )
 
 
-async def _fault_of(loop: Loop, body: Body) -> Exception:
+async def _run_until_error(loop: Loop, body: LoopBody) -> Exception:
     """Run the loop until it fails, and return the exception."""
     try:
         await body()
-    except Exception as fault:  # noqa: BLE001 - the supervisor restarts a loop after any exception
-        return fault
+    except Exception as error:  # noqa: BLE001 - the supervisor restarts a loop after any exception
+        return error
     return LoopEnded(f"the {loop} loop returned unexpectedly")

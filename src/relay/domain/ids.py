@@ -40,9 +40,9 @@ class InvalidId(ValueError):
 
 def uuid7(unix_ms: int, entropy: bytes) -> UUID:
     """Build a version 7 UUID (RFC 9562, 5.7) from Unix milliseconds and ten random bytes."""
-    drawn = int.from_bytes(entropy, "big")
-    rand_a = (drawn >> 68) & 0xFFF
-    rand_b = drawn & 0x3FFF_FFFF_FFFF_FFFF
+    random_bits = int.from_bytes(entropy, "big")
+    rand_a = (random_bits >> 68) & 0xFFF
+    rand_b = random_bits & 0x3FFF_FFFF_FFFF_FFFF
     return UUID(int=unix_ms << 80 | 0x7 << 76 | rand_a << 64 | 0b10 << 62 | rand_b)
 
 
@@ -59,12 +59,12 @@ def delivery_ids(receipt: UUID, count: int, entropy: Callable[[int], bytes]) -> 
     """Return `count` distinct delivery IDs for a receipt, drawing again after a collision."""
     if count == 1:
         return (delivery_id(receipt, entropy(SIBLING_BYTES)),)
-    drawn: dict[UUID, None] = {}
-    while len(drawn) < count:
-        chance = entropy((count - len(drawn)) * SIBLING_BYTES)
-        for start in range(0, len(chance), SIBLING_BYTES):
-            drawn[delivery_id(receipt, chance[start : start + SIBLING_BYTES])] = None
-    return tuple(drawn)
+    unique: dict[UUID, None] = {}
+    while len(unique) < count:
+        random_bytes = entropy((count - len(unique)) * SIBLING_BYTES)
+        for start in range(0, len(random_bytes), SIBLING_BYTES):
+            unique[delivery_id(receipt, random_bytes[start : start + SIBLING_BYTES])] = None
+    return tuple(unique)
 
 
 def delivery_range(receipt: UUID) -> tuple[UUID, UUID]:
@@ -73,12 +73,12 @@ def delivery_range(receipt: UUID) -> tuple[UUID, UUID]:
     return UUID(int=first), UUID(int=first | 0xFFFF_FFFF)
 
 
-def first_at(instant: datetime) -> UUID:
+def first_at(timestamp: datetime) -> UUID:
     """Return the lowest ID that can be generated at or after `timestamp`, for searching by time.
 
     IDs have millisecond precision and start in 1970.
     """
-    ms = -((EPOCH - instant) // timedelta(milliseconds=1))
+    ms = -((EPOCH - timestamp) // timedelta(milliseconds=1))
     return UUID(int=max(ms, 0) << 80)
 
 

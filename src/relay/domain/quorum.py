@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 
-STRONG_LEVELS = frozenset({"on", "remote_apply"})
+DURABLE_COMMIT_LEVELS = frozenset({"on", "remote_apply"})
 """The values of `synchronous_commit` that make a commit wait until standbys have flushed it to disk."""
 
 ANY_CLIENT = "*"
@@ -22,17 +22,17 @@ _NAME = re.compile(r'\s*(?:"(?P<quoted>(?:[^"]|"")*)"|(?P<plain>[^\s,"()]+))\s*(
 
 
 @dataclass(frozen=True, slots=True)
-class Standbys:
+class SynchronousStandbys:
     """A commit waits for `awaited` of the standbys in `names`, which are lowercase."""
 
     awaited: int
     names: tuple[str, ...]
 
 
-NO_STANDBYS = Standbys(0, ())
+NO_STANDBYS = SynchronousStandbys(0, ())
 
 
-def read_standbys(setting: str) -> Standbys:
+def parse_standby_names(setting: str) -> SynchronousStandbys:
     """Parse `synchronous_standby_names`, or raise `ValueError` if PostgreSQL would reject the value.
 
     Names are case-insensitive, as they are in PostgreSQL.
@@ -43,7 +43,7 @@ def read_standbys(setting: str) -> Standbys:
     assert parts is not None, "the pattern matches any text as a bare list"
     # A bare list means FIRST 1.
     count, listed = (int(parts["count"]), parts["listed"]) if parts["count"] else (1, parts["bare"])
-    return Standbys(count, tuple(dict.fromkeys(_names(listed))))
+    return SynchronousStandbys(count, tuple(dict.fromkeys(_names(listed))))
 
 
 def _names(listed: str) -> list[str]:
@@ -59,7 +59,7 @@ def _names(listed: str) -> list[str]:
 
 
 @dataclass(frozen=True, slots=True)
-class ServerSays:
+class ReplicationSettings:
     """The primary's active replication settings, and whether Relay's role can see standby progress.
 
     `levels` holds the values of `synchronous_commit` for Relay's sessions and role.
@@ -71,16 +71,16 @@ class ServerSays:
     sees_standbys: bool
 
 
-def shortcoming(said: ServerSays, quorum: int) -> str | None:
+def quorum_problem(settings: ReplicationSettings, quorum: int) -> str | None:
     """Return why the server cannot guarantee the quorum and how to fix it, or None if it can.
 
     `quorum` includes the primary.
     """
-    standbys = read_standbys(said.standby_names)
+    standbys = parse_standby_names(settings.standby_names)
     needed = quorum - 1
     if needed == 0:
         return None
-    weak = [level for level in said.levels if level not in STRONG_LEVELS]
+    weak = [level for level in settings.levels if level not in DURABLE_COMMIT_LEVELS]
     if not standbys.names:
         return (
             "synchronous_standby_names is empty, so commits do not wait for a standby: set it to 'ANY "
@@ -108,8 +108,8 @@ def shortcoming(said: ServerSays, quorum: int) -> str | None:
             f"synchronous_commit is {weak[0]!r} for Relay's role, so commits do not wait for a standby to "
             "flush to disk: set it to 'on' with ALTER ROLE, ALTER DATABASE or the server configuration"
         )
-    if said.fsync != "on":
+    if settings.fsync != "on":
         return "the server runs with fsync off, so a crash can lose confirmed commits: turn fsync on"
-    if not said.sees_standbys:
+    if not settings.sees_standbys:
         return "Relay's role cannot see standby replication progress: GRANT pg_monitor TO that role"
     return None

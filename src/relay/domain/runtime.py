@@ -11,7 +11,7 @@ from datetime import datetime
 
 
 @dataclass(frozen=True, slots=True)
-class Ambient:
+class Runtime:
     """The clocks, random number sources and sleep function of a process.
 
     `now` returns the wall-clock time in UTC, and `monotonic` returns seconds. `entropy` returns the requested number of

@@ -14,7 +14,7 @@ _URL = re.compile(r"(?P<scheme>[^:/?#]+)://(?:(?P<credential>[^/?#]*)@)?(?P<host
 
 
 @dataclass(frozen=True, slots=True)
-class Authority:
+class UrlAuthority:
     """The raw parts of a URL.
 
     `credential` is None if there is no @. `hosts` is the comma-separated hosts and ports. `remainder` is the path,
@@ -23,21 +23,21 @@ class Authority:
 
     scheme: str
     credential: str | None = field(repr=False)
-    places: str
-    behind: str = field(repr=False)
+    hosts: str
+    remainder: str = field(repr=False)
 
     @property
-    def each(self) -> list[str]:
+    def host_list(self) -> list[str]:
         """Each host with its port, or one empty string if there are no hosts."""
-        return self.places.split(",")
+        return self.hosts.split(",")
 
-    def at(self, place: str) -> str:
+    def with_hosts(self, hosts: str) -> str:
         """Return the URL with its hosts replaced."""
         credential = "" if self.credential is None else f"{self.credential}@"
-        return f"{self.scheme}://{credential}{place}{self.behind}"
+        return f"{self.scheme}://{credential}{hosts}{self.remainder}"
 
 
-def authority_of(url: str) -> Authority | None:
+def parse_authority(url: str) -> UrlAuthority | None:
     """Split a URL, or return None if it has no `scheme://`."""
-    found = _URL.fullmatch(url)
-    return None if found is None else Authority(*found.groups())
+    match = _URL.fullmatch(url)
+    return None if match is None else UrlAuthority(*match.groups())

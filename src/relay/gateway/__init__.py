@@ -5,7 +5,7 @@ deliveries are durable. A request that fails validation stores nothing.
 """
 
 from relay.gateway.append.appender import APPEND_SECONDS
-from relay.gateway.gateway import Gateway, IngestLimits, Rulebook, create_gateway
-from relay.gateway.routes.senders import Senders
+from relay.gateway.gateway import Gateway, IngestLimits, IngestRules, create_gateway
+from relay.gateway.routes.senders import IngestAuth
 
-__all__ = ["APPEND_SECONDS", "Gateway", "IngestLimits", "Rulebook", "Senders", "create_gateway"]
+__all__ = ["APPEND_SECONDS", "Gateway", "IngestAuth", "IngestLimits", "IngestRules", "create_gateway"]

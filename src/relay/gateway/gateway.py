@@ -6,25 +6,25 @@ from dataclasses import dataclass
 
 from starlette.types import ASGIApp
 
-from relay.domain.runtime import Ambient
+from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener
-from relay.gateway.append.appender import DEFAULT_TUNING, MOST_WAITING, Appender, AppendTuning
-from relay.gateway.append.wakeups import Wakeups
+from relay.gateway.append.appender import DEFAULT_TUNING, MAX_WAITING, Appender, AppendTuning
+from relay.gateway.append.wakeups import DispatcherNotifier
 from relay.gateway.publisher import JournalPublisher
-from relay.gateway.route_cache import Snapshots
+from relay.gateway.route_cache import RouteCache
 from relay.gateway.routes import batch
 from relay.gateway.routes import single as ingest
-from relay.gateway.routes.batch import Batch
-from relay.gateway.routes.senders import Senders
-from relay.gateway.routes.single import Ingest
-from relay.gateway.validation import Checks
-from relay.sandbox.pool import Judge
-from relay.store.endpoints.config import Endpoints
+from relay.gateway.routes.batch import BatchHandler
+from relay.gateway.routes.senders import IngestAuth
+from relay.gateway.routes.single import EventHandler
+from relay.gateway.validation import PayloadValidator
+from relay.sandbox.pool import ValidatorPool
+from relay.store.endpoints.config import EndpointStore
 from relay.store.journal.append import Journal
-from relay.store.journal.schemas import Schemas
+from relay.store.journal.schemas import SchemaStore
 from relay.store.queue.wakeups import WakeupSender
 from relay.store.replication.barrier import Barrier
-from relay.web.auth.caller import Register
+from relay.web.auth.caller import CredentialCache
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,23 +37,23 @@ class IngestLimits:
 
     payload_bytes: int
     batch_bytes: int
-    waiting: int = MOST_WAITING
+    max_waiting: int = MAX_WAITING
     traces: bool = False
     tuning: AppendTuning = DEFAULT_TUNING
 
 
 @dataclass(frozen=True, slots=True)
-class Rulebook:
+class IngestRules:
     """The sources of routing rules and schemas.
 
     `endpoints` and `catalog` use the append's connections. `schemas` loads individual schemas and must use other
     connections, so that it cannot delay an append.
     """
 
-    endpoints: Endpoints
-    catalogue: Schemas
-    schemas: Schemas
-    judge: Judge
+    endpoints: EndpointStore
+    catalog: SchemaStore
+    schemas: SchemaStore
+    validator_pool: ValidatorPool
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,35 +62,35 @@ class Gateway:
 
     routes: dict[str, ASGIApp]
     publisher: JournalPublisher
-    snapshots: Snapshots
-    register: Register
+    route_cache: RouteCache
+    credential_cache: CredentialCache
     appender: Appender
-    wakeups: Wakeups
-    ambient: Ambient
+    wakeups: DispatcherNotifier
+    runtime: Runtime
 
     async def start(self) -> None:
         """Preload the routing rules and credentials for the first event. Raises `StoreUnavailable`."""
-        await self.snapshots.current()
-        await self.register.known()
+        await self.route_cache.current()
+        await self.credential_cache.cached()
 
-    async def drain(self, within: float) -> int:
+    async def drain(self, timeout: float) -> int:
         """Reject new events, and finish queued events and notifications within `timeout` seconds.
 
         Return the number of abandoned events. No task of this gateway runs afterward.
         """
-        ends = self.ambient.monotonic() + within
-        abandoned = await self.appender.drain(within)
-        await self.wakeups.finish(max(0.0, ends - self.ambient.monotonic()))
+        deadline = self.runtime.monotonic() + timeout
+        abandoned = await self.appender.drain(timeout)
+        await self.wakeups.finish(max(0.0, deadline - self.runtime.monotonic()))
         return abandoned
 
 
 def create_gateway(
     *,
     journal: Journal,
-    rulebook: Rulebook,
-    senders: Senders,
+    rules: IngestRules,
+    senders: IngestAuth,
     wakeups: WakeupSender,
-    ambient: Ambient,
+    runtime: Runtime,
     emit: Listener,
     barrier: Barrier,
     limits: IngestLimits,
@@ -100,40 +100,48 @@ def create_gateway(
     `wakeups` needs its own connection pool, or one with a connection to spare during an append. The caller runs
     `barrier` and the validator pool, and must keep them running until the gateway has drained.
     """
-    snapshots = Snapshots(rulebook.endpoints, rulebook.catalogue)
-    checks = Checks(snapshots=snapshots, schemas=rulebook.schemas, judge=rulebook.judge, ambient=ambient)
-    waker = Wakeups(wakeups, ambient)
+    route_cache = RouteCache(rules.endpoints, rules.catalog)
+    validator = PayloadValidator(
+        route_cache=route_cache, schemas=rules.schemas, pool=rules.validator_pool, runtime=runtime
+    )
+    notifier = DispatcherNotifier(wakeups, runtime)
     appender = Appender(
         journal=journal,
-        register=senders.register,
-        checks=checks,
-        wakeups=waker,
-        ambient=ambient,
+        credential_cache=senders.credential_cache,
+        validator=validator,
+        wakeups=notifier,
+        runtime=runtime,
         emit=emit,
         barrier=barrier,
-        most_waiting=limits.waiting,
+        max_waiting=limits.max_waiting,
         tuning=limits.tuning,
     )
-    single = Ingest(
+    event_route = EventHandler(
         appender=appender,
         senders=senders,
-        checks=checks,
-        ambient=ambient,
+        validator=validator,
+        runtime=runtime,
         emit=emit,
         max_body_bytes=limits.payload_bytes,
         traces=limits.traces,
     )
-    several = Batch(
+    batch_route = BatchHandler(
         appender=appender,
         senders=senders,
-        checks=checks,
-        ambient=ambient,
+        validator=validator,
+        runtime=runtime,
         emit=emit,
         max_body_bytes=limits.batch_bytes,
         max_payload_bytes=limits.payload_bytes,
         traces=limits.traces,
     )
-    publisher = JournalPublisher(appender, senders, checks, ambient, emit, limits.payload_bytes)
+    publisher = JournalPublisher(appender, senders, validator, runtime, emit, limits.payload_bytes)
     return Gateway(
-        {ingest.PATH: single, batch.PATH: several}, publisher, snapshots, senders.register, appender, waker, ambient
+        {ingest.PATH: event_route, batch.PATH: batch_route},
+        publisher,
+        route_cache,
+        senders.credential_cache,
+        appender,
+        notifier,
+        runtime,
     )

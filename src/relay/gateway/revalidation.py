@@ -11,16 +11,16 @@ import logging
 from collections.abc import Callable, Sequence
 from itertools import groupby
 
-from relay.domain.runtime import Ambient
-from relay.gateway.append.submission import Checked, Submission
-from relay.gateway.validation import Asked, Checks
-from relay.web.middleware import BUG
+from relay.domain.runtime import Runtime
+from relay.gateway.append.submission import Submission, Validated
+from relay.gateway.validation import PayloadValidator, ValidationRequest
+from relay.web.middleware import INTERNAL_ERROR
 from relay.web.problems import ErrorCode, Problem
 
-RECHECKED_SECONDS = 5.0
+RETRY_WINDOW_SECONDS = 5.0
 """How long an event is revalidated while the catalog keeps changing, before its request fails."""
 
-CHANGING = Problem(
+SCHEMAS_CHANGING = Problem(
     ErrorCode.DATABASE_UNAVAILABLE, "The schemas are changing too quickly to validate the event. Send it again."
 )
 STOPPING = Problem(ErrorCode.DRAINING, "This gateway is shutting down. Send the event again to reach another gateway.")
@@ -28,13 +28,15 @@ STOPPING = Problem(ErrorCode.DRAINING, "This gateway is shutting down. Send the 
 logger = logging.getLogger(__name__)
 
 
-class Rechecking:
+class Revalidator:
     """One process's revalidation tasks. `requeue` receives the events that are still valid."""
 
-    def __init__(self, *, checks: Checks, ambient: Ambient, rejoin: Callable[[Sequence[Submission]], None]) -> None:
-        self._checks = checks
-        self._ambient = ambient
-        self._rejoin = rejoin
+    def __init__(
+        self, *, validator: PayloadValidator, runtime: Runtime, requeue: Callable[[Sequence[Submission]], None]
+    ) -> None:
+        self._validator = validator
+        self._runtime = runtime
+        self._requeue = requeue
         self._tasks: dict[asyncio.Task[None], Sequence[Submission]] = {}
 
     @property
@@ -46,7 +48,7 @@ class Rechecking:
         """The number of events being revalidated."""
         return sum(map(len, self._tasks.values()))
 
-    def take(self, outdated: Sequence[Submission]) -> None:
+    def submit(self, outdated: Sequence[Submission]) -> None:
         """Start one revalidation task per request."""
         for _, request in groupby(outdated, key=lambda each: each.batch or each):
             submissions = list(request)
@@ -54,11 +56,11 @@ class Rechecking:
             self._tasks[task] = submissions
             task.add_done_callback(self._tasks.pop)
 
-    async def drain(self, within: float) -> int:
+    async def drain(self, timeout: float) -> int:
         """Wait up to `timeout` seconds, then cancel the remaining tasks. Return how many events were abandoned."""
         if not self._tasks:
             return 0
-        _, unfinished = await asyncio.wait(list(self._tasks), timeout=within)
+        _, unfinished = await asyncio.wait(list(self._tasks), timeout=timeout)
         abandoned = [submission for task in unfinished for submission in self._tasks[task]]
         for task in unfinished:
             task.cancel()
@@ -68,35 +70,40 @@ class Rechecking:
 
     async def _check(self, submissions: Sequence[Submission]) -> None:
         try:
-            still = [submission for submission in submissions if await self._may_still(submission)]
+            valid = [submission for submission in submissions if await self._revalidate(submission)]
         except asyncio.CancelledError:
-            _settle(submissions, STOPPING)
+            _resolve_all(submissions, STOPPING)
             raise
         except Exception:
             logger.exception("check_met_bug")
-            _settle(submissions, BUG)
+            _resolve_all(submissions, INTERNAL_ERROR)
         else:
-            self._rejoin(still)
+            self._requeue(valid)
 
-    async def _may_still(self, submission: Submission) -> bool:
+    async def _revalidate(self, submission: Submission) -> bool:
         """Return whether the event is valid under the current catalog. If not, resolve it with the error."""
-        if submission.accepted_at <= self._ambient.monotonic() - RECHECKED_SECONDS:
-            submission.settle(CHANGING)
+        if submission.accepted_at <= self._runtime.monotonic() - RETRY_WINDOW_SECONDS:
+            submission.resolve(SCHEMAS_CHANGING)
             return False
         envelope = submission.envelope
-        asked = Asked(
-            envelope.tenant, envelope.source, submission.key, envelope.type, submission.wanted, envelope.payload
+        request = ValidationRequest(
+            envelope.tenant,
+            envelope.source,
+            submission.key,
+            envelope.type,
+            submission.requested_schema,
+            envelope.payload,
         )
-        match await self._checks.check(asked):
-            case Checked(schema, by):
+        match await self._validator.validate(request):
+            case Validated(schema, catalog_version):
                 submission.envelope = envelope._replace(schema=schema)
-                submission.checked_by = by
+                submission.catalog_version = catalog_version
                 return True
             case problem:
-                submission.settle(problem)
+                submission.resolve(problem)
                 return False
 
 
-def _settle(submissions: Sequence[Submission], problem: Problem) -> None:
+def _resolve_all(submissions: Sequence[Submission], problem: Problem) -> None:
     for submission in submissions:
-        submission.settle(problem)
+        submission.resolve(problem)

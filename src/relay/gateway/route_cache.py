@@ -12,68 +12,68 @@ from uuid import UUID
 
 from relay.domain.events.routing import RuleSet
 from relay.gateway.routes import responses
-from relay.store.endpoints.config import Endpoints
+from relay.store.endpoints.config import EndpointStore
 from relay.store.journal.append import Versions
-from relay.store.journal.routing_rules import Snapshot
-from relay.store.journal.schemas import Catalogue, Schemas
+from relay.store.journal.routing_rules import RoutingSnapshot
+from relay.store.journal.schemas import SchemaCatalog, SchemaStore
 
-_ROUTES_KEPT = 10_000
+_MAX_CACHED_ROUTES = 10_000
 
 
 @dataclass(frozen=True, slots=True)
-class Route:
+class EventRoute:
     """The endpoints for one event type, and each one's prebuilt fragment of the response."""
 
     endpoints: tuple[UUID, ...]
     targets: tuple[str, ...]
 
 
-class Routes:
+class RoutingTable:
     """A snapshot of the routing rules, with a cache of computed routes."""
 
-    def __init__(self, snapshot: Snapshot, catalogue: Catalogue) -> None:
+    def __init__(self, snapshot: RoutingSnapshot, catalog: SchemaCatalog) -> None:
         self.versions: Versions = snapshot.versions
-        self.catalogue = catalogue
+        self.catalog = catalog
         self._rules: RuleSet = snapshot.rules
         self._partitions = snapshot.partitions
-        self._known: dict[tuple[str, str], Route] = {}
+        self._cache: dict[tuple[str, str], EventRoute] = {}
 
     def partition(self, tenant: str) -> int:
         """Return the tenant's journal partition."""
         return self._partitions[tenant]
 
-    def route(self, tenant: str, event_type: str) -> Route:
+    def route(self, tenant: str, event_type: str) -> EventRoute:
         """Return the route for an event type."""
-        asked = (tenant, event_type)
-        known = self._known.get(asked)
-        if known is None:
-            if len(self._known) >= _ROUTES_KEPT:
+        key = (tenant, event_type)
+        cached = self._cache.get(key)
+        if cached is None:
+            if len(self._cache) >= _MAX_CACHED_ROUTES:
                 # Clients can send any number of distinct types.
-                self._known.clear()
+                self._cache.clear()
             rules = self._rules.route(tenant, event_type)
-            known = self._known[asked] = Route(
+            cached = self._cache[key] = EventRoute(
                 tuple(rule.endpoint_id for rule in rules), tuple(responses.target(rule) for rule in rules)
             )
-        return known
+        return cached
 
-    def only(self, tenant: str, endpoint: UUID) -> Route:
+    def route_to(self, tenant: str, endpoint: UUID) -> EventRoute:
         """Return a route to one specific endpoint. It is empty if the endpoint does not exist."""
-        rules = [rule for rule in self._rules.of(tenant) if rule.endpoint_id == endpoint]
-        return Route(tuple(rule.endpoint_id for rule in rules), tuple(responses.target(rule) for rule in rules))
+        rules = [rule for rule in self._rules.for_tenant(tenant) if rule.endpoint_id == endpoint]
+        return EventRoute(tuple(rule.endpoint_id for rule in rules), tuple(responses.target(rule) for rule in rules))
 
 
-class Snapshots:
+class RouteCache:
     """The latest routing table that this process has loaded."""
 
-    def __init__(self, endpoints: Endpoints, schemas: Schemas) -> None:
+    def __init__(self, endpoints: EndpointStore, schemas: SchemaStore) -> None:
         self._endpoints = endpoints
         self._schemas = schemas
-        self._catalogue: Catalogue | None = None
+        self._catalog: SchemaCatalog | None = None
         self._loading = asyncio.Lock()
-        self._snapshot: Snapshot | None = None
-        self._routes: Routes | None = None
+        self._snapshot: RoutingSnapshot | None = None
+        self._routes: RoutingTable | None = None
 
-    async def current(self) -> Routes:
+    async def current(self) -> RoutingTable:
         """Return the routing table. Concurrent callers share one load. Raises `StoreUnavailable`."""
         if self._routes is not None:
             return self._routes
@@ -82,12 +82,12 @@ class Snapshots:
                 snapshot = self._snapshot = await self._endpoints.snapshot(self._snapshot)
                 # The catalog changes less often than the rules, so it is loaded separately. If it is newer than the
                 # snapshot, the append fails and triggers a reload.
-                if self._catalogue is None or self._catalogue.version != snapshot.versions.schemas:
-                    self._catalogue = await self._schemas.catalogue()
-                self._routes = Routes(snapshot, self._catalogue)
+                if self._catalog is None or self._catalog.version != snapshot.versions.schemas:
+                    self._catalog = await self._schemas.catalog()
+                self._routes = RoutingTable(snapshot, self._catalog)
             return self._routes
 
-    def forget(self, stale: Routes) -> None:
+    def invalidate(self, stale: RoutingTable) -> None:
         """Reload on next use, unless `stale` has already been replaced."""
         if self._routes is stale:
             self._routes = None

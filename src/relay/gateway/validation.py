@@ -12,29 +12,29 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from relay.domain.events.schema import SchemaName, write_number
-from relay.domain.runtime import Ambient
-from relay.gateway.append.submission import Checked
-from relay.gateway.route_cache import Snapshots
-from relay.sandbox.json_schema import Compiled, compile_schema, read_json
-from relay.sandbox.pool import BeyondBounds, Judge, Weighed
+from relay.domain.events.schema import SchemaName, format_version
+from relay.domain.runtime import Runtime
+from relay.gateway.append.submission import Validated
+from relay.gateway.route_cache import RouteCache
+from relay.sandbox.json_schema import CompiledSchema, compile_schema, parse_json
+from relay.sandbox.pool import AcceptedSchema, ValidationLimitExceeded, ValidatorPool
 from relay.store.db.errors import StoreUnavailable
-from relay.store.journal.schemas import Catalogue, Schemas
-from relay.web.problems import MOST_FAULTS, ErrorCode, FieldFault, Problem, Refused
+from relay.store.journal.schemas import SchemaCatalog, SchemaStore
+from relay.web.problems import MAX_FIELD_ERRORS, ErrorCode, FieldError, Problem, ProblemError
 
-MOST_WORK = 1_000_000
+MAX_INLINE_WORK = 1_000_000
 """Maximum weight times payload bytes to validate on the event loop. It takes a few milliseconds at most."""
 
-MOST_OWN_WEIGHT = 2_000
+MAX_INLINE_WEIGHT = 2_000
 """Maximum weight of a schema compiled on the event loop. It takes a few milliseconds at most, once per schema."""
 
-MOST_NESTED = 1_000
+MAX_INLINE_CONTAINERS = 1_000
 """Maximum number of objects and arrays in a payload parsed on the event loop. This bounds its depth."""
 
-MOST_KEPT_BYTES = 32 * 1024 * 1024
+MAX_CACHE_BYTES = 32 * 1024 * 1024
 """The schema cache is cleared when its texts exceed this size."""
 
-MOST_CHANGES = 10
+MAX_CATALOG_CHANGES = 10
 """Maximum catalog changes during one event's validation. After that, the last result stands."""
 
 UNAVAILABLE = Problem(
@@ -42,162 +42,164 @@ UNAVAILABLE = Problem(
     "The event's schema could not be loaded because the database did not respond. Send the event again.",
 )
 
-BEYOND_BOUNDS = FieldFault("", "validation exceeded its time or memory limit")
+BEYOND_BOUNDS = FieldError("", "validation exceeded its time or memory limit")
 UNUSABLE = "the schema is unusable"
 
 
-class Asked(NamedTuple):
+class ValidationRequest(NamedTuple):
     """A payload to validate. It passes regardless if its idempotency `key` has already been accepted."""
 
     tenant: str
     source: str
     key: str | None
     type: str
-    wanted: SchemaName | None
+    requested_schema: SchemaName | None
     payload: bytes
 
 
 @dataclass(frozen=True, slots=True)
-class _Ready:
+class _LoadedSchema:
     """A cached schema. `compiled` and `weight` are set only if it is cheap enough to use on the event loop."""
 
     text: bytes
     weight: int
-    compiled: Compiled | None
-    faults: Sequence[FieldFault] = ()
+    compiled: CompiledSchema | None
+    errors: Sequence[FieldError] = ()
 
 
-class Checks:
+class PayloadValidator:
     """One process's payload validator. `schemas` should not share the append's connections."""
 
-    def __init__(self, *, snapshots: Snapshots, schemas: Schemas, judge: Judge, ambient: Ambient) -> None:
-        self.snapshots = snapshots
+    def __init__(self, *, route_cache: RouteCache, schemas: SchemaStore, pool: ValidatorPool, runtime: Runtime) -> None:
+        self.route_cache = route_cache
         self._schemas = schemas
-        self._judge = judge
-        self._ambient = ambient
-        self._ready: dict[tuple[str, SchemaName], _Ready] = {}
-        self._kept_bytes = 0
-        self._reading: dict[tuple[str, SchemaName], asyncio.Task[_Ready]] = {}
-        self._worked = 0
+        self._pool = pool
+        self._runtime = runtime
+        self._cache: dict[tuple[str, SchemaName], _LoadedSchema] = {}
+        self._cached_bytes = 0
+        self._loading: dict[tuple[str, SchemaName], asyncio.Task[_LoadedSchema]] = {}
+        self._work_since_yield = 0
 
-    async def check(self, asked: Asked) -> Checked | Problem:
+    async def validate(self, request: ValidationRequest) -> Validated | Problem:
         """Return the schema that the payload matched, or the problem to report."""
         try:
-            return await self._check(asked)
+            return await self._validate(request)
         except StoreUnavailable:
             return UNAVAILABLE
-        except Refused as refused:
-            return refused.problem
+        except ProblemError as error:
+            return error.problem
 
-    async def _check(self, asked: Asked) -> Checked | Problem:
+    async def _validate(self, request: ValidationRequest) -> Validated | Problem:
         changes = 0
         while True:
-            routes = await self.snapshots.current()
-            catalogue = routes.catalogue
-            found = await self._by(catalogue, asked)
-            if not isinstance(found, Problem):
-                return Checked(found, catalogue.version)
-            newest, taken = await self._schemas.look_before_refusing(asked.tenant, asked.source, asked.key)
-            if taken:
+            routes = await self.route_cache.current()
+            catalog = routes.catalog
+            result = await self._validate_with(catalog, request)
+            if not isinstance(result, Problem):
+                return Validated(result, catalog.version)
+            newest, is_key_used = await self._schemas.check_before_rejecting(
+                request.tenant, request.source, request.key
+            )
+            if is_key_used:
                 # The append will replay the original response or report a conflict.
-                return Checked(None, catalogue.version)
+                return Validated(None, catalog.version)
             changes += 1
-            if newest == catalogue.version or changes > MOST_CHANGES:
-                return found
-            self.snapshots.forget(routes)
+            if newest == catalog.version or changes > MAX_CATALOG_CHANGES:
+                return result
+            self.route_cache.invalidate(routes)
 
-    async def _by(self, catalogue: Catalogue, asked: Asked) -> str | Problem | None:
+    async def _validate_with(self, catalog: SchemaCatalog, request: ValidationRequest) -> str | Problem | None:
         """Return the name of the matching schema, None if no schema applies, or the violation."""
-        numbers = catalogue.numbers.get((asked.tenant, asked.type), ())
-        wanted = asked.wanted
-        if wanted is None:
-            if not numbers:
-                return _no_schema(asked) if asked.tenant in catalogue.strict else None
-            wanted = SchemaName(asked.type, numbers[-1])
-        elif wanted.type != asked.type:
-            return violation(f"Relay-Schema is {wanted}, but the event type is {asked.type}.")
-        elif wanted.number not in numbers:
-            known = ", ".join(map(write_number, numbers[-MOST_FAULTS:])) or "none"
-            return violation(f"Schema {wanted} does not exist. Available versions: {known}.")
-        faults = await self._look(asked.tenant, wanted, asked.payload)
-        return violation(_summary(wanted, faults), faults) if faults else str(wanted)
+        versions = catalog.numbers.get((request.tenant, request.type), ())
+        requested_schema = request.requested_schema
+        if requested_schema is None:
+            if not versions:
+                return _no_schema(request) if request.tenant in catalog.strict else None
+            requested_schema = SchemaName(request.type, versions[-1])
+        elif requested_schema.type != request.type:
+            return violation(f"Relay-Schema is {requested_schema}, but the event type is {request.type}.")
+        elif requested_schema.number not in versions:
+            available = ", ".join(map(format_version, versions[-MAX_FIELD_ERRORS:])) or "none"
+            return violation(f"Schema {requested_schema} does not exist. Available versions: {available}.")
+        errors = await self._payload_errors(request.tenant, requested_schema, request.payload)
+        return violation(_summary(requested_schema, errors), errors) if errors else str(requested_schema)
 
-    async def _look(self, tenant: str, name: SchemaName, payload: bytes) -> Sequence[FieldFault]:
-        ready = self._ready.get((tenant, name)) or await self._read_once(tenant, name)
-        if ready.faults:
-            return ready.faults
-        work = ready.weight * len(payload)
+    async def _payload_errors(self, tenant: str, name: SchemaName, payload: bytes) -> Sequence[FieldError]:
+        loaded = self._cache.get((tenant, name)) or await self._load_shared(tenant, name)
+        if loaded.errors:
+            return loaded.errors
+        work = loaded.weight * len(payload)
         if (
-            ready.compiled is not None
-            and work <= MOST_WORK
-            and payload.count(b"{") + payload.count(b"[") <= MOST_NESTED
+            loaded.compiled is not None
+            and work <= MAX_INLINE_WORK
+            and payload.count(b"{") + payload.count(b"[") <= MAX_INLINE_CONTAINERS
         ):
-            await self._pause(work)
+            await self._yield_periodically(work)
             try:
-                if ready.compiled.is_valid(read_json(payload)):
+                if loaded.compiled.is_valid(parse_json(payload)):
                     return ()
             except ValueError:
                 # Let the sandbox report invalid JSON and handle numbers that are too long to format here.
                 pass
         try:
-            return await self._judge.look(tenant, ready.text, payload)
-        except BeyondBounds:
+            return await self._pool.validate(tenant, loaded.text, payload)
+        except ValidationLimitExceeded:
             return (BEYOND_BOUNDS,)
 
-    async def _pause(self, work: int) -> None:
+    async def _yield_periodically(self, work: int) -> None:
         """Yield to the event loop after enough accumulated work, because a batch runs many validations in a row."""
-        self._worked += work
-        if self._worked > MOST_WORK:
-            self._worked = 0
-            await self._ambient.sleep(0)
+        self._work_since_yield += work
+        if self._work_since_yield > MAX_INLINE_WORK:
+            self._work_since_yield = 0
+            await self._runtime.sleep(0)
 
-    async def _read_once(self, tenant: str, name: SchemaName) -> _Ready:
+    async def _load_shared(self, tenant: str, name: SchemaName) -> _LoadedSchema:
         """Load a schema. Concurrent callers for the same schema share one load."""
-        reading = self._reading.get((tenant, name))
-        if reading is None:
-            reading = asyncio.create_task(self._read(tenant, name), name="load schema")
-            self._reading[tenant, name] = reading
-            reading.add_done_callback(lambda _: self._reading.pop((tenant, name)))
-        return await asyncio.shield(reading)
+        task = self._loading.get((tenant, name))
+        if task is None:
+            task = asyncio.create_task(self._load(tenant, name), name="load schema")
+            self._loading[tenant, name] = task
+            task.add_done_callback(lambda _: self._loading.pop((tenant, name)))
+        return await asyncio.shield(task)
 
-    async def _read(self, tenant: str, name: SchemaName) -> _Ready:
+    async def _load(self, tenant: str, name: SchemaName) -> _LoadedSchema:
         stored = await self._schemas.read(tenant, name)
         if stored is None:
             raise StoreUnavailable(f"schema {name} is in the catalog but was not found in the database")
-        ready = await self._prepare(tenant, stored.text)
-        if self._kept_bytes > MOST_KEPT_BYTES:
-            self._ready.clear()
-            self._kept_bytes = 0
-        self._ready[tenant, name] = ready
-        self._kept_bytes += len(stored.text)
-        return ready
+        loaded = await self._prepare(tenant, stored.text)
+        if self._cached_bytes > MAX_CACHE_BYTES:
+            self._cache.clear()
+            self._cached_bytes = 0
+        self._cache[tenant, name] = loaded
+        self._cached_bytes += len(stored.text)
+        return loaded
 
-    async def _prepare(self, tenant: str, text: bytes) -> _Ready:
+    async def _prepare(self, tenant: str, text: bytes) -> _LoadedSchema:
         try:
-            weighed = await self._judge.weigh(tenant, text)
-        except BeyondBounds:
-            weighed = [FieldFault("", "it takes too long to compile")]
-        if not isinstance(weighed, Weighed):
+            analysis = await self._pool.check_schema(tenant, text)
+        except ValidationLimitExceeded:
+            analysis = [FieldError("", "it takes too long to compile")]
+        if not isinstance(analysis, AcceptedSchema):
             # Another version of Relay accepted this schema, or it was written directly to the database.
-            return _Ready(text, 0, None, [FieldFault("", f"{UNUSABLE}: {weighed[0].detail}")])
-        if weighed.weight is None or weighed.weight > MOST_OWN_WEIGHT:
-            return _Ready(text, 0, None)
-        return _Ready(text, weighed.weight, compile_schema(read_json(text)))
+            return _LoadedSchema(text, 0, None, [FieldError("", f"{UNUSABLE}: {analysis[0].detail}")])
+        if analysis.weight is None or analysis.weight > MAX_INLINE_WEIGHT:
+            return _LoadedSchema(text, 0, None)
+        return _LoadedSchema(text, analysis.weight, compile_schema(parse_json(text)))
 
 
-def violation(detail: str, faults: Sequence[FieldFault] = ()) -> Problem:
+def violation(detail: str, faults: Sequence[FieldError] = ()) -> Problem:
     """Return a `schema_violation` problem. Without `errors`, `detail` applies to the whole payload."""
-    listed = faults or (FieldFault("", detail),)
-    errors = [{"pointer": fault.pointer, "detail": fault.detail} for fault in listed]
+    listed = faults or (FieldError("", detail),)
+    errors = [{"pointer": error.pointer, "detail": error.detail} for error in listed]
     return Problem(ErrorCode.SCHEMA_VIOLATION, detail, {"errors": errors})
 
 
-def _no_schema(asked: Asked) -> Problem:
-    return violation(f"Event type {asked.type} has no schema, and this tenant requires one for every type.")
+def _no_schema(request: ValidationRequest) -> Problem:
+    return violation(f"Event type {request.type} has no schema, and this tenant requires one for every type.")
 
 
-def _summary(name: SchemaName, faults: Sequence[FieldFault]) -> str:
-    first = faults[0]
+def _summary(name: SchemaName, errors: Sequence[FieldError]) -> str:
+    first = errors[0]
     where = f" at {first.pointer}" if first.pointer else ""
-    more = f" (and {len(faults) - 1} more)" if len(faults) > 1 else ""
+    more = f" (and {len(errors) - 1} more)" if len(errors) > 1 else ""
     return f"The payload does not match schema {name}{where}: {first.detail}{more}."

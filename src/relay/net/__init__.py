@@ -3,8 +3,8 @@
 This package sends finished requests and reports the results. The domain classifies them.
 """
 
-from relay.net.ca_bundle import NoAuthorities
+from relay.net.ca_bundle import CaBundleNotFound
 from relay.net.limits import ResolverLimits, SendLimits
 from relay.net.sender import HttpSender
 
-__all__ = ["HttpSender", "NoAuthorities", "ResolverLimits", "SendLimits"]
+__all__ = ["CaBundleNotFound", "HttpSender", "ResolverLimits", "SendLimits"]

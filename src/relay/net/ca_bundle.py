@@ -20,14 +20,14 @@ SYSTEM_BUNDLES = (
 """Locations of the CA bundle in common Linux distributions."""
 
 
-class NoAuthorities(Exception):
+class CaBundleNotFound(Exception):
     """No CA bundle is available for verifying certificates."""
 
 
-def find(chosen: Path | None) -> Path:
+def find(configured: Path | None) -> Path:
     """Return the path of the CA bundle. Raise `CaBundleNotFound` if `configured` is missing or none is found."""
-    candidates = (*SYSTEM_BUNDLES, Path(certifi.where())) if chosen is None else (chosen,)
+    candidates = (*SYSTEM_BUNDLES, Path(certifi.where())) if configured is None else (configured,)
     for candidate in candidates:
         if candidate.is_file():
             return candidate
-    raise NoAuthorities(f"no CA bundle found at {', '.join(map(str, candidates))}")
+    raise CaBundleNotFound(f"no CA bundle found at {', '.join(map(str, candidates))}")

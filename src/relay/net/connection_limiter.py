@@ -20,92 +20,92 @@ class Origin(Generic[Item]):
     `offered_ticket` is the ticket of its current heap entry, or 0 if it has none.
     """
 
-    __slots__ = ("offered", "on_wire", "waiting")
+    __slots__ = ("active", "offered_ticket", "waiting")
 
     def __init__(self) -> None:
-        self.on_wire = 0
+        self.active = 0
         self.waiting: deque[tuple[int, Item]] = deque()
-        self.offered = 0
+        self.offered_ticket = 0
 
     @property
     def is_idle(self) -> bool:
         """Whether the origin has no active or waiting requests."""
-        return not self.on_wire and not self.waiting
+        return not self.active and not self.waiting
 
 
-class Places(Generic[Item]):
+class ConnectionLimiter(Generic[Item]):
     """One sender's connection slots: `total` overall, and at most `per_origin` for one host and port."""
 
     def __init__(self, *, total: int, per_origin: int) -> None:
         self._total = total
         self._per_origin = per_origin
-        self._turns = 0
+        self._last_ticket = 0
         self._offers: list[tuple[int, Origin[Item]]] = []
-        self._crowded: dict[Origin[Item], None] = {}
-        self.on_wire = 0
+        self._with_waiters: dict[Origin[Item], None] = {}
+        self.active = 0
 
-    def has_room(self, origin: Origin[Item]) -> bool:
+    def has_capacity(self, origin: Origin[Item]) -> bool:
         """Return whether a request to the origin can start now."""
-        return self.on_wire < self._total and origin.on_wire < self._per_origin
+        return self.active < self._total and origin.active < self._per_origin
 
-    def take(self, origin: Origin[Item]) -> None:
-        self.on_wire += 1
-        origin.on_wire += 1
+    def acquire(self, origin: Origin[Item]) -> None:
+        self.active += 1
+        origin.active += 1
 
-    def give_back(self, origin: Origin[Item]) -> None:
+    def release(self, origin: Origin[Item]) -> None:
         """Free a slot. Call `next` to find the request that gets it."""
-        self.on_wire -= 1
-        origin.on_wire -= 1
+        self.active -= 1
+        origin.active -= 1
         if origin.waiting:
             self._offer(origin)
 
-    def wait(self, origin: Origin[Item], item: Item) -> None:
+    def enqueue(self, origin: Origin[Item], item: Item) -> None:
         """Queue a request until a slot is free."""
-        self._turns += 1
-        origin.waiting.append((self._turns, item))
-        self._crowded[origin] = None
+        self._last_ticket += 1
+        origin.waiting.append((self._last_ticket, item))
+        self._with_waiters[origin] = None
         self._offer(origin)
 
     @property
-    def anyone_waits(self) -> bool:
-        return bool(self._crowded)
+    def has_waiters(self) -> bool:
+        return bool(self._with_waiters)
 
     def next(self) -> Item | None:
         """Dequeue the request that gets the next free slot, or return None. The caller must then call `acquire`."""
-        while self._offers and self.on_wire < self._total:
-            turn, origin = heappop(self._offers)
-            if turn != origin.offered:
+        while self._offers and self.active < self._total:
+            ticket, origin = heappop(self._offers)
+            if ticket != origin.offered_ticket:
                 continue  # That ticket's request has left the queue.
-            origin.offered = 0
-            if origin.waiting and origin.on_wire < self._per_origin:
+            origin.offered_ticket = 0
+            if origin.waiting and origin.active < self._per_origin:
                 _, item = origin.waiting.popleft()
-                self._settle(origin)
+                self._after_dequeue(origin)
                 return item
         return None
 
-    def take_out(self, is_late: Callable[[Item], bool]) -> list[Item]:
+    def remove_expired(self, is_expired: Callable[[Item], bool]) -> list[Item]:
         """Dequeue and return every expired request."""
-        late: list[Item] = []
-        for origin in list(self._crowded):
-            staying: deque[tuple[int, Item]] = deque()
-            for turn, item in origin.waiting:
-                if is_late(item):
-                    late.append(item)
+        expired: list[Item] = []
+        for origin in list(self._with_waiters):
+            remaining: deque[tuple[int, Item]] = deque()
+            for ticket, item in origin.waiting:
+                if is_expired(item):
+                    expired.append(item)
                 else:
-                    staying.append((turn, item))
-            origin.waiting = staying
-            self._settle(origin)
-        return late
+                    remaining.append((ticket, item))
+            origin.waiting = remaining
+            self._after_dequeue(origin)
+        return expired
 
-    def _settle(self, origin: Origin[Item]) -> None:
+    def _after_dequeue(self, origin: Origin[Item]) -> None:
         """Offer the origin's next request, or record that it has none."""
         if origin.waiting:
             self._offer(origin)
         else:
-            del self._crowded[origin]
+            del self._with_waiters[origin]
 
     def _offer(self, origin: Origin[Item]) -> None:
-        turn = origin.waiting[0][0]
-        if origin.offered != turn and origin.on_wire < self._per_origin:
-            origin.offered = turn
-            heappush(self._offers, (turn, origin))
+        ticket = origin.waiting[0][0]
+        if origin.offered_ticket != ticket and origin.active < self._per_origin:
+            origin.offered_ticket = ticket
+            heappush(self._offers, (ticket, origin))

@@ -12,9 +12,9 @@ import re
 import pycurl
 
 from relay.domain.delivery.request import ErrorClass
-from relay.domain.egress.rejection import RefusalReason
+from relay.domain.egress.rejection import EgressRejectionReason
 
-DETAIL_CHARACTERS = 300
+MAX_DETAIL_LENGTH = 300
 
 E_TOO_LARGE = 100
 E_SSL_CLIENTCERT = 98
@@ -99,27 +99,27 @@ CONNECT_CLASSES: dict[int, ErrorClass] = {
 }
 """Error classes for a failed connection, by errno."""
 
-OF_THE_CONNECTION = frozenset(
+STALE_CONNECTION_CODES = frozenset(
     {pycurl.E_SEND_ERROR, pycurl.E_RECV_ERROR, pycurl.E_GOT_NOTHING, pycurl.E_FTP_WEIRD_SERVER_REPLY}
 )
 """Codes that, on a reused connection, mean that it was dead or had stray data on it."""
 
 URL_REASONS = frozenset(
     {
-        RefusalReason.MALFORMED,
-        RefusalReason.TOO_LONG,
-        RefusalReason.SCHEME,
-        RefusalReason.USERINFO,
-        RefusalReason.FRAGMENT,
-        RefusalReason.HOST,
-        RefusalReason.PORT,
-        RefusalReason.CREDENTIAL,
+        EgressRejectionReason.MALFORMED,
+        EgressRejectionReason.TOO_LONG,
+        EgressRejectionReason.SCHEME,
+        EgressRejectionReason.USERINFO,
+        EgressRejectionReason.FRAGMENT,
+        EgressRejectionReason.HOST,
+        EgressRejectionReason.PORT,
+        EgressRejectionReason.CREDENTIAL,
     }
 )
 """Rejections caused by the URL itself. All others are caused by the address that it resolves to."""
 
 _TLS_LIBRARY = "SSL"
-_PINNED_AS = re.compile(r" via \S+")
+_PINNED_HOSTNAME = re.compile(r" via \S+")
 
 
 def error_class(code: int, system_error: int, text: str) -> ErrorClass:
@@ -132,11 +132,11 @@ def error_class(code: int, system_error: int, text: str) -> ErrorClass:
     return CLASSES.get(code, ErrorClass.PROTOCOL)
 
 
-def refused_class(reason: RefusalReason) -> ErrorClass:
+def rejection_class(reason: EgressRejectionReason) -> ErrorClass:
     """Return the error class for an egress rejection."""
     return ErrorClass.REFUSED_URL if reason in URL_REASONS else ErrorClass.REFUSED_ADDRESS
 
 
-def sentence(text: str) -> str:
+def clean_message(text: str) -> str:
     """Remove the pinned hostname from libcurl's message and truncate it. The message never contains the URL."""
-    return _PINNED_AS.sub("", text)[:DETAIL_CHARACTERS]
+    return _PINNED_HOSTNAME.sub("", text)[:MAX_DETAIL_LENGTH]

@@ -15,13 +15,13 @@ class ResolverLimits:
     replaces the system's DNS servers.
     """
 
-    answer_seconds: float = 2.5
+    timeout_seconds: float = 2.5
     second_family_seconds: float = 0.25
-    shortest_ttl: float = 1.0
-    longest_ttl: float = 60.0
+    min_ttl: float = 1.0
+    max_ttl: float = 60.0
     failure_seconds: float = 1.5
-    names: int = 16_384
-    lookups: int = 4_096
+    max_cached: int = 16_384
+    max_lookups: int = 4_096
     servers: tuple[str, ...] = ()
 
 

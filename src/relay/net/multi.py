@@ -16,11 +16,11 @@ from contextlib import suppress
 
 import pycurl
 
-from relay.net.progress import spoil
+from relay.net.progress import prevent_reuse
 
-EVENTS_PER_WAKE_UP = 512
+MAX_EVENTS_PER_WAKEUP = 512
 
-TURNS_BETWEEN_LOOKS = 8
+FLOOD_CHECK_INTERVAL = 8
 """Number of events on a request's socket between flood checks. Few normal requests have this many."""
 
 _READ, _WRITE, _BROKEN = select.EPOLLIN, select.EPOLLOUT, select.EPOLLERR | select.EPOLLHUP
@@ -38,14 +38,14 @@ ACTIONS = tuple(
 )
 """libcurl's action flags, indexed by the five low bits of the epoll event: in, pri, out, err, hup."""
 
-Finished = tuple[pycurl.Curl, int, str]
+FinishedTransfer = tuple[pycurl.Curl, int, str]
 """A finished transfer's handle, which must still be removed, and libcurl's error code (0 for none) and message."""
 
-OnFault = Callable[[str, BaseException], None]
+OnError = Callable[[str, BaseException], None]
 """A callback for unexpected errors. It receives a message and the exception."""
 
 
-class Wire:
+class MultiHandle:
     """A running multi handle. Call its methods only from the thread of `loop`.
 
     `on_finished` receives finished transfers, from the loop or from inside any method that runs transfers. `on_busy` is
@@ -59,21 +59,21 @@ class Wire:
         connections: int,
         busy_seconds: float,
         clock: Callable[[], float],
-        collected: Callable[[list[Finished]], None],
-        lively: Callable[[set[int]], None],
-        on_fault: OnFault,
+        on_finished: Callable[[list[FinishedTransfer]], None],
+        on_busy: Callable[[set[int]], None],
+        on_error: OnError,
     ) -> None:
         self._loop = loop
         self._busy_seconds = busy_seconds
         self._clock = clock
-        self._collected = collected
-        self._lively = lively
-        self._on_fault = on_fault
+        self._on_finished = on_finished
+        self._on_busy = on_busy
+        self._on_error = on_error
         self._watched: dict[int, int] = {}
         self._idle: set[int] = set()
         self._multiplexed: set[int] = set()
-        self._left_over: list[int] = []
-        self._turns: dict[int, int] = {}
+        self._unserved: list[int] = []
+        self._event_counts: dict[int, int] = {}
         self._due_at: float | None = None
         self._timer: asyncio.TimerHandle | None = None
         self._timer_at = 0.0
@@ -96,25 +96,25 @@ class Wire:
         """Add a prepared handle. Its transfer starts at the next `run`."""
         self._multi.add_handle(curl)
 
-    def drop(self, curl: pycurl.Curl) -> None:
+    def remove(self, curl: pycurl.Curl) -> None:
         """Remove a handle. An unfinished transfer is aborted and its connection is closed."""
         self._multi.remove_handle(curl)
 
     def run(self) -> None:
         """Start new transfers and process libcurl's timeouts."""
-        self._sift()
+        self._check_idle()
         self._act(pycurl.SOCKET_TIMEOUT, 0)
         self._collect()
         self._arm()
 
-    def note(self, fd: int, *, multiplexed: bool) -> None:
+    def note_connection(self, fd: int, *, multiplexed: bool) -> None:
         """Record whether a new connection uses HTTP/2, where data can arrive at any time."""
         if multiplexed:
             self._multiplexed.add(fd)
         else:
             self._multiplexed.discard(fd)
 
-    def watch_again(self, fd: int) -> None:
+    def reregister(self, fd: int) -> None:
         """Register a socket again with the events that libcurl requested, in case its registration was lost."""
         interest = self._watched.get(fd)
         if interest is not None:
@@ -143,48 +143,50 @@ class Wire:
 
     def _pump(self) -> None:
         until = self._clock() + self._busy_seconds
-        ready = self._epoll.poll(0, EVENTS_PER_WAKE_UP)
-        self._distrust_idle(ready)
-        if self._left_over:
-            ready = self._in_turn(ready)
-        lively = set()
-        for place, (fd, events) in enumerate(ready, start=1):
+        ready = self._epoll.poll(0, MAX_EVENTS_PER_WAKEUP)
+        self._discard_readable_idle(ready)
+        if self._unserved:
+            ready = self._fair_order(ready)
+        busy = set()
+        for index, (fd, events) in enumerate(ready, start=1):
             if fd in self._idle:
                 continue  # It has just become idle. epoll reports it again if more data arrives.
-            turn = self._turns[fd] = self._turns.get(fd, 0) + 1
-            if not turn % TURNS_BETWEEN_LOOKS:
-                lively.add(fd)
+            count = self._event_counts[fd] = self._event_counts.get(fd, 0) + 1
+            if not count % FLOOD_CHECK_INTERVAL:
+                busy.add(fd)
             self._act(fd, ACTIONS[events & 31])
             if self._clock() > until:
-                self._left_over = [fd for fd, _ in ready[place:]]
+                self._unserved = [fd for fd, _ in ready[index:]]
                 break
         if self._due_at is not None and self._due_at <= self._clock():
             self._due_at = None
             self._act(pycurl.SOCKET_TIMEOUT, 0)
         self._collect()
-        if lively:
-            self._lively(lively)
+        if busy:
+            self._on_busy(busy)
         self._arm()
 
-    def _in_turn(self, ready: list[tuple[int, int]]) -> list[tuple[int, int]]:
+    def _fair_order(self, ready: list[tuple[int, int]]) -> list[tuple[int, int]]:
         """Move busy sockets to the end, starting with those that the last wakeup did not serve."""
-        left = {fd: place for place, fd in enumerate(self._left_over)}
-        self._left_over = []
-        turns = self._turns
+        positions = {fd: index for index, fd in enumerate(self._unserved)}
+        self._unserved = []
+        event_counts = self._event_counts
         return sorted(
             ready,
-            key=lambda each: left.get(each[0], len(left)) if turns.get(each[0], 0) >= TURNS_BETWEEN_LOOKS else -1,
+            key=lambda each: (
+                positions.get(each[0], len(positions)) if event_counts.get(each[0], 0) >= FLOOD_CHECK_INTERVAL else -1
+            ),
         )
 
-    def _sift(self) -> None:
+    def _check_idle(self) -> None:
         """Check idle connections before they can be reused.
 
         libcurl checks at most once a second, and would read stray bytes as the next request's response.
         """
         if self._idle:
-            self._distrust_idle(self._epoll.poll(0, len(self._watched)))
+            self._discard_readable_idle(self._epoll.poll(0, len(self._watched)))
 
-    def _distrust_idle(self, ready: list[tuple[int, int]]) -> None:
+    def _discard_readable_idle(self, ready: list[tuple[int, int]]) -> None:
         """Prevent reuse of the idle sockets in `ready`. Their peer has closed them or sent unexpected data.
 
         Call this directly after polling. Any call into libcurl in between could close a socket and invalidate its
@@ -194,43 +196,43 @@ class Wire:
             if fd in self._idle:
                 self._forget(fd)
                 if fd not in self._multiplexed:
-                    spoil(fd)
+                    prevent_reuse(fd)
 
     def _act(self, fd: int, action: int) -> None:
         try:
             self._multi.socket_action(fd, action)
-        except pycurl.error as fault:
-            self._on_fault("libcurl failed to process a socket event", fault)
+        except pycurl.error as error:
+            self._on_error("libcurl failed to process a socket event", error)
 
     def _collect(self) -> None:
-        finished: list[Finished] = []
+        finished: list[FinishedTransfer] = []
         queued = 1
         while queued:
             queued, done, failed = self._multi.info_read()
             finished += [(curl, 0, "") for curl in done]
             finished += failed
         if finished:
-            self._collected(finished)
+            self._on_finished(finished)
 
     # libcurl callbacks. They must not raise.
 
     def _schedule(self, milliseconds: int) -> None:
         self._due_at = None if milliseconds < 0 else self._clock() + milliseconds / 1000
 
-    def _watch(self, what: int, fd: int, _multi: object, _data: object) -> None:
+    def _watch(self, action: int, fd: int, _multi: object, _data: object) -> None:
         try:
-            if what != pycurl.POLL_REMOVE:
+            if action != pycurl.POLL_REMOVE:
                 self._idle.discard(fd)
-                interest = _INTERESTS[what]
+                interest = _INTERESTS[action]
                 if self._watched.get(fd) != interest:
                     self._watched[fd] = interest
                     self._register(fd, interest)
                 return
-            self._turns.pop(fd, None)
+            self._event_counts.pop(fd, None)
             if fd in self._watched:
                 self._watch_idle(fd)
-        except Exception as fault:  # noqa: BLE001 - an exception cannot propagate through libcurl
-            self._on_fault("failed to watch a socket", fault)
+        except Exception as error:  # noqa: BLE001 - an exception cannot propagate through libcurl
+            self._on_error("failed to watch a socket", error)
 
     def _watch_idle(self, fd: int) -> None:
         """Watch a socket that libcurl has released for reads, to detect stray data.

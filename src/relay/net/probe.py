@@ -10,21 +10,28 @@ import ssl
 from collections.abc import Callable
 from functools import partial
 
-from relay.domain.egress.policy import EgressPolicy, Refusal, Target, check_url, judge_address, judge_all
+from relay.domain.egress.policy import (
+    EgressPolicy,
+    EgressRejection,
+    ParsedUrl,
+    check_address,
+    check_addresses,
+    check_url,
+)
 from relay.net.ca_bundle import find
 from relay.net.limits import SendLimits
-from relay.net.multi import OnFault
-from relay.net.resolver import Answer, Resolver
+from relay.net.multi import OnError
+from relay.net.resolver import Resolution, Resolver
 
-CLOSING_SECONDS = 0.5
+CLOSE_TIMEOUT_SECONDS = 0.5
 """Time allowed for a graceful close. It does not affect the result."""
 
 
-class Probe:
+class ConnectivityProbe:
     """A connectivity checker bound to the running loop. Call `close` when done. Raises `NoAuthorities`."""
 
     def __init__(
-        self, *, policy: EgressPolicy, limits: SendLimits, clock: Callable[[], float], on_fault: OnFault
+        self, *, policy: EgressPolicy, limits: SendLimits, clock: Callable[[], float], on_error: OnError
     ) -> None:
         self._policy = policy
         self._limits = limits
@@ -32,26 +39,26 @@ class Probe:
         self._resolver = Resolver(
             asyncio.get_running_loop(),
             limits=limits.resolver,
-            judge=partial(judge_all, policy),
+            check_addresses=partial(check_addresses, policy),
             clock=clock,
-            on_fault=on_fault,
+            on_error=on_error,
         )
 
-    async def look(self, url: str) -> str | None:
+    async def check(self, url: str) -> str | None:
         """Return why the URL is unreachable, or None if it is reachable."""
         target = check_url(self._policy, url)
-        if isinstance(target, Refusal):
+        if isinstance(target, EgressRejection):
             return target.detail
         try:
             async with asyncio.timeout(self._limits.connect_seconds):
                 if target.address is not None:
                     return await self._connect(target, str(target.address))
-                answer = await self._resolve(target.host)
-                if answer.refusal is not None:
-                    return answer.refusal.detail
-                if answer.error is not None:
-                    return answer.detail or str(answer.error)
-                return await self._connect(target, *answer.addresses)
+                result = await self._resolve(target.host)
+                if result.rejection is not None:
+                    return result.rejection.detail
+                if result.error is not None:
+                    return result.detail or str(result.error)
+                return await self._connect(target, *result.addresses)
         except TimeoutError:
             return f"connection timed out after {self._limits.connect_seconds:g} s"
 
@@ -59,26 +66,26 @@ class Probe:
         """Close the resolver."""
         self._resolver.close()
 
-    async def _resolve(self, name: str) -> Answer:
-        known = self._resolver.known(name)
-        if known is not None:
-            return known
-        answered: asyncio.Future[Answer] = asyncio.get_running_loop().create_future()
+    async def _resolve(self, hostname: str) -> Resolution:
+        cached = self._resolver.cached(hostname)
+        if cached is not None:
+            return cached
+        future: asyncio.Future[Resolution] = asyncio.get_running_loop().create_future()
 
-        def take(answer: Answer) -> None:
-            if not answered.done():
-                answered.set_result(answer)
+        def on_result(result: Resolution) -> None:
+            if not future.done():
+                future.set_result(result)
 
-        self._resolver.resolve(name, take, self._limits.connect_seconds)
-        return await answered
+        self._resolver.resolve(hostname, on_result, self._limits.connect_seconds)
+        return await future
 
-    async def _connect(self, target: Target, *addresses: str) -> str | None:
+    async def _connect(self, target: ParsedUrl, *addresses: str) -> str | None:
         """Try each address in turn. Return None if one connects, or else the last error message."""
-        fault = "no address to connect to"
+        problem = "no address to connect to"
         for address in addresses:
-            refusal = judge_address(self._policy, address, target.port)
-            if refusal is not None:
-                return refusal.detail
+            rejection = check_address(self._policy, address, target.port)
+            if rejection is not None:
+                return rejection.detail
             try:
                 _, writer = await asyncio.open_connection(
                     address,
@@ -86,22 +93,22 @@ class Probe:
                     ssl=self._tls if target.scheme == "https" else None,
                     server_hostname=target.host if target.scheme == "https" else None,
                 )
-            except ssl.SSLCertVerificationError as refused:
-                fault = f"certificate verification failed: {refused.verify_message}"
-            except ssl.SSLError as refused:
-                fault = f"TLS handshake failed: {refused.reason or refused}"
-            except OSError as refused:
-                fault = f"cannot connect to port {target.port}: {refused.strerror or refused}"
+            except ssl.SSLCertVerificationError as error:
+                problem = f"certificate verification failed: {error.verify_message}"
+            except ssl.SSLError as error:
+                problem = f"TLS handshake failed: {error.reason or error}"
+            except OSError as error:
+                problem = f"cannot connect to port {target.port}: {error.strerror or error}"
             else:
-                await _leave(writer)
+                await _close_connection(writer)
                 return None
-        return fault
+        return problem
 
 
-async def _leave(writer: asyncio.StreamWriter) -> None:
+async def _close_connection(writer: asyncio.StreamWriter) -> None:
     writer.close()
     try:
-        async with asyncio.timeout(CLOSING_SECONDS):
+        async with asyncio.timeout(CLOSE_TIMEOUT_SECONDS):
             await writer.wait_closed()
     except (OSError, TimeoutError):
         writer.transport.abort()

@@ -13,10 +13,10 @@ from contextlib import contextmanager, suppress
 
 import pycurl
 
-MOST_READS, READ_BYTES = 16, 65536
+MAX_READS, READ_BYTES = 16, 65536
 """Limit on the stray data that is drained. A peer that sends more gets a connection reset."""
 
-_ONE_AT_A_TIME = frozenset({pycurl.CURL_HTTP_VERSION_1_0, pycurl.CURL_HTTP_VERSION_1_1})
+_HTTP1_VERSIONS = frozenset({pycurl.CURL_HTTP_VERSION_1_0, pycurl.CURL_HTTP_VERSION_1_1})
 
 _BYTES_ACKED = slice(120, 128)
 _BYTES_RECEIVED = slice(128, 136)
@@ -31,7 +31,7 @@ def socket_of(curl: pycurl.Curl) -> int:
 
 
 @contextmanager
-def borrowed(fd: int) -> Iterator[socket.socket]:
+def borrow_socket(fd: int) -> Iterator[socket.socket]:
     """Wrap libcurl's descriptor in a socket object without taking ownership."""
     connection = socket.socket(socket.AF_INET, socket.SOCK_STREAM, 0, fd)
     try:
@@ -40,37 +40,37 @@ def borrowed(fd: int) -> Iterator[socket.socket]:
         connection.detach()
 
 
-def spoil(fd: int) -> None:
+def prevent_reuse(fd: int) -> None:
     """Shut down a connection whose stray data could be mistaken for the next response.
 
     libcurl has no API for this. It notices on its first write and uses another connection.
     """
-    with suppress(OSError), borrowed(fd) as connection:
-        for _ in range(MOST_READS):
+    with suppress(OSError), borrow_socket(fd) as connection:
+        for _ in range(MAX_READS):
             if not connection.recv(READ_BYTES, socket.MSG_DONTWAIT):
                 break
-    with suppress(OSError), borrowed(fd) as connection:
+    with suppress(OSError), borrow_socket(fd) as connection:
         connection.shutdown(socket.SHUT_RDWR)
 
 
-def shared(fds: Iterable[int]) -> set[int]:
+def shared_descriptors(fds: Iterable[int]) -> set[int]:
     """Return the descriptors that occur more than once. These are HTTP/2 connections with several transfers."""
-    once: set[int] = set()
-    more: set[int] = set()
+    seen: set[int] = set()
+    repeated: set[int] = set()
     for fd in fds:
-        (more if fd in once else once).add(fd)
-    return more
+        (repeated if fd in seen else seen).add(fd)
+    return repeated
 
 
-def bytes_moved(curl: pycurl.Curl, fd: int, *, alone: bool) -> int:
+def bytes_transferred(curl: pycurl.Curl, fd: int, *, exclusive: bool) -> int:
     """Return a counter that changes whenever the transfer sends or receives data.
 
     It counts the connection's bytes if `exclusive` is set, and otherwise the stream's bytes as libcurl reports them.
     """
-    if alone and fd >= 0:
-        counted = _bytes_of_connection(fd)
-        if counted is not None:
-            return sum(counted)
+    if exclusive and fd >= 0:
+        counters = _tcp_counters(fd)
+        if counters is not None:
+            return sum(counters)
     getinfo = curl.getinfo
     stream: int = getinfo(pycurl.SIZE_UPLOAD_T) + getinfo(pycurl.SIZE_DOWNLOAD_T) + getinfo(pycurl.HEADER_SIZE)
     return stream
@@ -78,16 +78,16 @@ def bytes_moved(curl: pycurl.Curl, fd: int, *, alone: bool) -> int:
 
 def bytes_received(curl: pycurl.Curl, fd: int) -> int | None:
     """Return the bytes received on the connection, or None unless the status line has shown it to be HTTP/1."""
-    if fd < 0 or curl.getinfo(pycurl.INFO_HTTP_VERSION) not in _ONE_AT_A_TIME:
+    if fd < 0 or curl.getinfo(pycurl.INFO_HTTP_VERSION) not in _HTTP1_VERSIONS:
         return None
-    counted = _bytes_of_connection(fd)
-    return None if counted is None else counted[1]
+    counters = _tcp_counters(fd)
+    return None if counters is None else counters[1]
 
 
-def _bytes_of_connection(fd: int) -> tuple[int, int] | None:
+def _tcp_counters(fd: int) -> tuple[int, int] | None:
     """Return the bytes that the peer has acknowledged and the bytes received from it."""
     try:
-        with borrowed(fd) as connection:
+        with borrow_socket(fd) as connection:
             info = connection.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, _INFO_BYTES)
     except OSError:
         return None

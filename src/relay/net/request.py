@@ -9,12 +9,12 @@ from __future__ import annotations
 
 import re
 
-FRAME_HEADERS = frozenset(
+FRAMING_HEADERS = frozenset(
     {"host", "content-length", "transfer-encoding", "connection", "te", "trailer", "upgrade", "expect"}
 )
 """Headers that libcurl derives from the URL and the body."""
 
-NAME_SETS = 4_096
+MAX_CACHED_NAME_SETS = 4_096
 
 _TOKEN = re.compile(r"[A-Za-z0-9!#$%&'*+.^_`|~-]+")
 
@@ -22,7 +22,7 @@ _additions: dict[tuple[str, ...], tuple[str, ...]] = {}
 """A cache of validated header name sets, about one per endpoint, with the lines that suppress libcurl's defaults."""
 
 
-class Unsendable(ValueError):
+class UnsendableRequest(ValueError):
     """The request cannot be sent. The message never contains a header value."""
 
 
@@ -36,7 +36,7 @@ def header_lines(headers: tuple[tuple[str, str], ...]) -> list[str]:
     lines = [f"{name}: {value}" if value else f"{name};" for name, value in headers]
     text = "".join(lines)
     if "\n" in text or "\r" in text or "\0" in text or not text.isascii():
-        raise Unsendable("a header value contains a line break or a non-ASCII character")
+        raise UnsendableRequest("a header value contains a line break or a non-ASCII character")
     lines += additions
     return lines
 
@@ -44,11 +44,11 @@ def header_lines(headers: tuple[tuple[str, str], ...]) -> list[str]:
 def _check_names(names: tuple[str, ...]) -> tuple[str, ...]:
     lowered = [name.lower() for name in names]
     for name in lowered:
-        if not _TOKEN.fullmatch(name) or name in FRAME_HEADERS:
-            raise Unsendable(f"{name[:64]!a} is not allowed as a header name")
+        if not _TOKEN.fullmatch(name) or name in FRAMING_HEADERS:
+            raise UnsendableRequest(f"{name[:64]!a} is not allowed as a header name")
     # Suppress "Expect: 100-continue" and libcurl's default content type.
     additions = ("Expect:",) if "content-type" in lowered else ("Expect:", "Content-Type:")
-    if len(_additions) >= NAME_SETS:
+    if len(_additions) >= MAX_CACHED_NAME_SETS:
         _additions.clear()
     _additions[names] = additions
     return additions

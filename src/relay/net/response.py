@@ -10,28 +10,28 @@ import re
 from collections.abc import Sequence
 
 MAX_HEADERS = 64
-MAX_CHARACTERS = 8 * 1024
+MAX_HEADER_BYTES = 8 * 1024
 """Limits on the headers that are kept. libcurl itself rejects more than 300 KiB of headers."""
 
 _STATUS_LINE = re.compile(rb"HTTP/(?:1\.[01]|2) ([1-9])\d\d[ \r\n]")
 """The start of a status line (RFC 9112, section 4). libcurl synthesizes one for HTTP/2."""
 
-_USUAL = frozenset({b"HTTP/1.1 200 ", b"HTTP/1.1 202 ", b"HTTP/1.1 204 ", b"HTTP/2 200 \r\n"})
+_COMMON_STATUS_LINES = frozenset({b"HTTP/1.1 200 ", b"HTTP/1.1 202 ", b"HTTP/1.1 204 ", b"HTTP/2 200 \r\n"})
 """Common prefixes, which skip the regular expression."""
 
 _BLANK = (b"\r\n", b"\n")
 
 
-def read_headers(lines: Sequence[bytes]) -> tuple[tuple[str, str], ...]:
+def parse_headers(lines: Sequence[bytes]) -> tuple[tuple[str, str], ...]:
     """Return the final response's headers in order, with lowercase names. Folded lines are omitted.
 
     Non-ASCII bytes are decoded as Latin-1 (RFC 9110, section 5.5), so decoding cannot fail.
     """
     headers: list[tuple[str, str]] = []
-    left = MAX_CHARACTERS
-    for line in lines[_head_of_last(lines) + 1 :]:
-        left -= len(line)
-        if line in _BLANK or left < 0 or len(headers) == MAX_HEADERS:
+    remaining = MAX_HEADER_BYTES
+    for line in lines[_last_status_line(lines) + 1 :]:
+        remaining -= len(line)
+        if line in _BLANK or remaining < 0 or len(headers) == MAX_HEADERS:
             break
         name, colon, value = line.decode("latin-1").partition(":")
         if colon and not name[:1].isspace():
@@ -44,30 +44,30 @@ def has_status_line(lines: Sequence[bytes]) -> bool:
 
     libcurl reads only three digits, so it would accept 2000 as 200.
     """
-    if lines and lines[0][:13] in _USUAL:
+    if lines and lines[0][:13] in _COMMON_STATUS_LINES:
         return True
-    found = _STATUS_LINE.match(lines[0]) if lines else None
-    if found is not None and found[1] == b"1":  # An informational response precedes the final one.
-        found = _STATUS_LINE.match(lines[_head_of_last(lines)])
-    return found is not None
+    match = _STATUS_LINE.match(lines[0]) if lines else None
+    if match is not None and match[1] == b"1":  # An informational response precedes the final one.
+        match = _STATUS_LINE.match(lines[_last_status_line(lines)])
+    return match is not None
 
 
 def is_complete(lines: Sequence[bytes]) -> bool:
     """Return whether the final response's headers ended with a blank line."""
     if lines and lines[-1] in _BLANK:
         return True
-    return any(line in _BLANK for line in lines[_head_of_last(lines) + 1 :])
+    return any(line in _BLANK for line in lines[_last_status_line(lines) + 1 :])
 
 
-def has_two_lengths(lines: Sequence[bytes]) -> bool:
+def has_conflicting_framing(lines: Sequence[bytes]) -> bool:
     """Return whether both Content-Length and Transfer-Encoding are present (RFC 9112, section 6.3)."""
     head = b"".join(lines).lower()
     return b"\ntransfer-encoding:" in head and b"\ncontent-length:" in head
 
 
-def _head_of_last(lines: Sequence[bytes]) -> int:
+def _last_status_line(lines: Sequence[bytes]) -> int:
     """Return the index of the last status line, or -1."""
-    for place in range(len(lines) - 1, -1, -1):
-        if lines[place].startswith(b"HTTP/"):
-            return place
+    for index in range(len(lines) - 1, -1, -1):
+        if lines[index].startswith(b"HTTP/"):
+            return index
     return -1

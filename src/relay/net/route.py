@@ -13,16 +13,16 @@ from dataclasses import dataclass
 from math import inf
 from typing import Any
 
-from relay.domain.egress.policy import EgressPolicy, Refusal, Target, check_url
+from relay.domain.egress.policy import EgressPolicy, EgressRejection, ParsedUrl, check_url
 from relay.net.connection_limiter import Origin
-from relay.net.resolver import Answer
+from relay.net.resolver import Resolution
 
-ROUTES = 16_384
+MAX_CACHED_ROUTES = 16_384
 """Maximum number of cached URLs. The oldest is evicted first."""
 
 
 @dataclass(frozen=True, slots=True)
-class Pin:
+class AddressPin:
     """The libcurl options that bind a URL to `addresses`, the only addresses it may connect to."""
 
     url: str
@@ -31,7 +31,7 @@ class Pin:
     addresses: frozenset[str]
 
 
-def pin(target: Target, addresses: Sequence[str]) -> Pin:
+def pin(target: ParsedUrl, addresses: Sequence[str]) -> AddressPin:
     """Pin the target to one or more addresses in canonical form.
 
     A single address is used directly. Several addresses get a synthetic hostname, so that libcurl tries them with Happy
@@ -42,59 +42,59 @@ def pin(target: Target, addresses: Sequence[str]) -> Pin:
     else:
         via = "-".join(sorted(addresses)).replace(":", "_") + ".pinned.invalid"
         resolve = [f"+{via}:{target.port}:{','.join(map(_in_brackets, addresses))}"]
-    return Pin(target.url, [f"::{via}:{target.port}"], resolve, frozenset(addresses))
+    return AddressPin(target.url, [f"::{via}:{target.port}"], resolve, frozenset(addresses))
 
 
 def _in_brackets(address: str) -> str:
     return f"[{address}]" if ":" in address else address
 
 
-class Route:
+class UrlRoute:
     """An allowed URL. `pin` is None until the hostname is resolved, and is valid until `fresh_until`."""
 
     __slots__ = ("fresh_until", "origin", "pin", "target")
 
-    def __init__(self, target: Target, origin: Origin[Any]) -> None:
+    def __init__(self, target: ParsedUrl, origin: Origin[Any]) -> None:
         self.target = target
         self.origin = origin
-        self.pin: Pin | None = None
+        self.pin: AddressPin | None = None
         self.fresh_until = 0.0
         if target.address is not None:
             self.pin = pin(target, [str(target.address)])
             self.fresh_until = inf
 
-    def take(self, answer: Answer) -> None:
+    def update(self, resolution: Resolution) -> None:
         """Apply a new DNS result. The pin is kept if the addresses have not changed."""
-        if self.pin is None or self.pin.addresses != frozenset(answer.addresses):
-            self.pin = pin(self.target, answer.addresses)
-        self.fresh_until = answer.fresh_until
+        if self.pin is None or self.pin.addresses != frozenset(resolution.addresses):
+            self.pin = pin(self.target, resolution.addresses)
+        self.fresh_until = resolution.fresh_until
 
 
-class Routes:
+class UrlRouteCache:
     """One sender's cache of checked URLs."""
 
     def __init__(
-        self, policy: EgressPolicy, check: Callable[[EgressPolicy, str], Target | Refusal] = check_url
+        self, policy: EgressPolicy, check: Callable[[EgressPolicy, str], ParsedUrl | EgressRejection] = check_url
     ) -> None:
         self._policy = policy
         self._check = check
-        self._known: OrderedDict[str, Route | Refusal] = OrderedDict()
+        self._cache: OrderedDict[str, UrlRoute | EgressRejection] = OrderedDict()
         self._origins: dict[tuple[str, int], Origin[Any]] = {}
 
-    def find(self, url: str) -> Route | Refusal:
+    def find(self, url: str) -> UrlRoute | EgressRejection:
         """Return the URL's route, or the reason that it is not allowed."""
-        known = self._known.get(url)
-        return self._judge(url) if known is None else known
+        cached = self._cache.get(url)
+        return self._check_and_cache(url) if cached is None else cached
 
-    def _judge(self, url: str) -> Route | Refusal:
+    def _check_and_cache(self, url: str) -> UrlRoute | EgressRejection:
         target = self._check(self._policy, url)
-        found = target if isinstance(target, Refusal) else Route(target, self._origin(target))
-        if len(self._known) >= ROUTES:
-            self._known.popitem(last=False)
-        self._known[url] = found
-        return found
+        route = target if isinstance(target, EgressRejection) else UrlRoute(target, self._origin(target))
+        if len(self._cache) >= MAX_CACHED_ROUTES:
+            self._cache.popitem(last=False)
+        self._cache[url] = route
+        return route
 
-    def _origin(self, target: Target) -> Origin[Any]:
-        if len(self._origins) >= ROUTES:
-            self._origins = {at: origin for at, origin in self._origins.items() if not origin.is_idle}
+    def _origin(self, target: ParsedUrl) -> Origin[Any]:
+        if len(self._origins) >= MAX_CACHED_ROUTES:
+            self._origins = {key: origin for key, origin in self._origins.items() if not origin.is_idle}
         return self._origins.setdefault((target.host, target.port), Origin())

@@ -7,13 +7,13 @@ import socket
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 
-from relay.observability.logs.formatting import Lines
-from relay.observability.metrics import Slot
+from relay.observability.logs.formatting import LogHandler
+from relay.observability.metrics import MetricsSlot
 from relay.settings import Settings
 
 
 @dataclass(frozen=True, slots=True)
-class Work:
+class WorkerContext:
     """A worker's settings, listening socket and shutdown events.
 
     When `stop` is set, the worker accepts no new work, finishes within `drain_seconds` and returns. `leaving` is set at
@@ -23,13 +23,13 @@ class Work:
 
     settings: Settings
     listener: socket.socket
-    slot: Slot | None
+    slot: MetricsSlot | None
     drain_seconds: float
     leaving: asyncio.Event
     stop: asyncio.Event
-    lines: Lines
+    log_writer: LogHandler
     ready: Callable[[], None]
 
 
-Body = Callable[[Work], Awaitable[None]]
+WorkerMain = Callable[[WorkerContext], Awaitable[None]]
 """A role's entry point. It may raise `CannotRun` before it calls `ready`."""

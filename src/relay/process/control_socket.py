@@ -21,37 +21,37 @@ class Ready:
 
 
 @dataclass(frozen=True, slots=True)
-class Refused:
+class StartupFailure:
     """The worker cannot start. `reason` is a message for the operator."""
 
     reason: str
 
 
-Report = Ready | Refused
+StartupReport = Ready | StartupFailure
 
 
-def encode(report: Report) -> bytes:
+def encode(report: StartupReport) -> bytes:
     """Encode a report as one line of JSON."""
     match report:
         case Ready():
             fields: dict[str, object] = {"ready": True}
-        case Refused(reason):
+        case StartupFailure(reason):
             fields = {"ready": False, "reason": reason}
         case _:
             assert_never(report)
     return json.dumps(fields).encode() + b"\n"
 
 
-def decode(line: bytes) -> Report | None:
+def decode(line: bytes) -> StartupReport | None:
     """Decode a report. Return None if the worker died before finishing the line."""
     try:
         fields = json.loads(line)
-        return Ready() if fields["ready"] else Refused(str(fields["reason"]))
+        return Ready() if fields["ready"] else StartupFailure(str(fields["reason"]))
     except (ValueError, KeyError, TypeError):
         return None
 
 
-class WorkerEnd:
+class ControlSocket:
     """The worker's end of the socket pair, created from an inherited descriptor."""
 
     def __init__(self, descriptor: int) -> None:
@@ -59,7 +59,7 @@ class WorkerEnd:
         self._socket.setblocking(True)
         self._socket.set_inheritable(False)
 
-    def report(self, report: Report) -> None:
+    def report(self, report: StartupReport) -> None:
         """Send a report. If the parent has exited, the report is dropped and `watch` detects the exit."""
         with contextlib.suppress(BrokenPipeError, ConnectionResetError):
             self._socket.sendall(encode(report))
@@ -68,13 +68,13 @@ class WorkerEnd:
         """Close the socket, which the parent treats as the worker's exit."""
         self._socket.close()
 
-    def watch(self, on_parted: Callable[[], None]) -> None:
+    def watch(self, on_parent_exit: Callable[[], None]) -> None:
         """Call `on_parent_exit` in a separate thread when the parent exits."""
 
         def wait() -> None:
             with contextlib.suppress(OSError):
                 while self._socket.recv(64):
                     pass
-            on_parted()
+            on_parent_exit()
 
         threading.Thread(target=wait, name="tether", daemon=True).start()

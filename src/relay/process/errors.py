@@ -9,7 +9,7 @@ class CannotRun(Exception):
     """A problem that the operator must fix, such as a port in use, an unreachable database or a missing key."""
 
 
-def cannot_import(missing: ImportError) -> str:
+def import_error_message(error: ImportError) -> str:
     """Return the message for a failed import, which means that the environment does not match the lock file."""
-    told = " ".join(str(missing).split())
-    return f"Cannot import a library ({told}). Install requirements.lock into the environment of {sys.executable}"
+    detail = " ".join(str(error).split())
+    return f"Cannot import a library ({detail}). Install requirements.lock into the environment of {sys.executable}"

@@ -22,37 +22,37 @@ _GRACE_SECONDS = 60.0
 
 
 @contextmanager
-def number_folder(prefix: str) -> Iterator[Path]:
+def metrics_directory(prefix: str) -> Iterator[Path]:
     """Remove stale directories with this prefix, then yield a new temporary directory. May raise `OSError`."""
-    _remove_dead(prefix)
+    _remove_stale(prefix)
     with TemporaryDirectory(prefix=prefix) as name:
-        folder = Path(name)
-        held = hold(folder)
+        directory = Path(name)
+        lock = lock_directory(directory)
         try:
-            yield folder
+            yield directory
         finally:
-            os.close(held)
+            os.close(lock)
 
 
-def hold(folder: Path) -> int:
+def lock_directory(directory: Path) -> int:
     """Mark the directory as in use until the returned descriptor is closed. May raise `OSError`."""
-    descriptor = os.open(folder / _LOCK, os.O_RDONLY | os.O_CREAT | os.O_CLOEXEC, 0o600)
+    descriptor = os.open(directory / _LOCK, os.O_RDONLY | os.O_CREAT | os.O_CLOEXEC, 0o600)
     fcntl.flock(descriptor, fcntl.LOCK_SH)
     return descriptor
 
 
-def _remove_dead(prefix: str) -> None:
-    for folder in Path(gettempdir()).glob(f"{prefix}*"):
+def _remove_stale(prefix: str) -> None:
+    for directory in Path(gettempdir()).glob(f"{prefix}*"):
         with suppress(OSError):  # A directory that is in use, inaccessible or gone must not fail startup.
-            if _is_ours(folder) and _is_dead(folder / _LOCK):
-                shutil.rmtree(folder)
+            if _is_owned(directory) and _is_stale(directory / _LOCK):
+                shutil.rmtree(directory)
 
 
-def _is_ours(folder: Path) -> bool:
-    return not folder.is_symlink() and folder.stat().st_uid == os.geteuid()
+def _is_owned(directory: Path) -> bool:
+    return not directory.is_symlink() and directory.stat().st_uid == os.geteuid()
 
 
-def _is_dead(lock: Path) -> bool:
+def _is_stale(lock: Path) -> bool:
     descriptor = os.open(lock, os.O_RDONLY | os.O_NOFOLLOW | os.O_CLOEXEC)
     try:
         if time.time() - os.fstat(descriptor).st_mtime < _GRACE_SECONDS:

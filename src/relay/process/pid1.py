@@ -10,36 +10,36 @@ import os
 import signal
 from types import FrameType
 
-from relay.process.signals import SIGNALS
+from relay.process.signals import STOP_SIGNALS
 
-FIRST = 1
+INIT_PID = 1
 
 
-def leave_first_place() -> None:
+def fork_if_pid1() -> None:
     """If this is PID 1, fork and return in the child. The parent exits with the child's status.
 
     Call this before starting any thread or event loop.
     """
-    if os.getpid() != FIRST:
+    if os.getpid() != INIT_PID:
         return
-    signal.pthread_sigmask(signal.SIG_BLOCK, SIGNALS)  # Hold signals until they can be forwarded.
+    signal.pthread_sigmask(signal.SIG_BLOCK, STOP_SIGNALS)  # Hold signals until they can be forwarded.
     child = os.fork()
     if child:
-        _look_after(child)
-    signal.pthread_sigmask(signal.SIG_UNBLOCK, SIGNALS)
+        _run_init(child)
+    signal.pthread_sigmask(signal.SIG_UNBLOCK, STOP_SIGNALS)
 
 
-def _look_after(child: int) -> None:
+def _run_init(child: int) -> None:
     """Forward signals to the child, reap all processes, and exit with the child's status."""
 
-    def pass_on(number: int, _: FrameType | None) -> None:
-        os.kill(child, number)  # The pid is valid until the child is reaped.
+    def forward(signum: int, _: FrameType | None) -> None:
+        os.kill(child, signum)  # The pid is valid until the child is reaped.
 
-    for number in SIGNALS:
-        signal.signal(number, pass_on)
-    signal.pthread_sigmask(signal.SIG_UNBLOCK, SIGNALS)
+    for signum in STOP_SIGNALS:
+        signal.signal(signum, forward)
+    signal.pthread_sigmask(signal.SIG_UNBLOCK, STOP_SIGNALS)
     pid = status = 0
     while pid != child:
         pid, status = os.wait()
-    ended = os.waitstatus_to_exitcode(status)
-    os._exit(ended if ended >= 0 else 128 - ended)
+    exit_code = os.waitstatus_to_exitcode(status)
+    os._exit(exit_code if exit_code >= 0 else 128 - exit_code)

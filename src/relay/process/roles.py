@@ -16,7 +16,7 @@ class Role(StrEnum):
     RECEIVER = "receiver"
 
 
-START_SECONDS = 60.0
+START_TIMEOUT_SECONDS = 60.0
 """How long a worker may take to become ready. A worker that takes longer is stuck."""
 
 GATEWAY_DRAIN_SECONDS = 10.0
@@ -25,7 +25,7 @@ GATEWAY_DRAIN_SECONDS = 10.0
 LAST_APPENDS_SECONDS = 5.0
 """How long the gateway then waits for accepted events to be appended. This exceeds the timeout of one append."""
 
-MARGIN_SECONDS = 13.0
+STOP_MARGIN_SECONDS = 13.0
 """Time allowed for cleanup after the drain.
 
 A gateway needs `LAST_APPENDS_SECONDS`. A dispatcher needs one second for its sender, `RECORD_GRACE_SECONDS`, and one
@@ -35,7 +35,7 @@ Closing the broker runs concurrently with the drain and adds no time.
 
 
 @dataclass(frozen=True, slots=True)
-class Bounds:
+class ShutdownTimeouts:
     """The phases of a worker's shutdown, in seconds.
 
     The worker runs normally for `delay`, then has `drain` to finish its work. It is killed after `stop`, which is their
@@ -47,7 +47,7 @@ class Bounds:
     delay: float = 0.0
 
 
-def bounds(role: Role, settings: Settings) -> Bounds:
+def shutdown_timeouts(role: Role, settings: Settings) -> ShutdownTimeouts:
     """Return the shutdown timeouts for a role.
 
     A dispatcher waits for the global request timeout. Deliveries to endpoints with a longer timeout are released back
@@ -55,4 +55,4 @@ def bounds(role: Role, settings: Settings) -> Bounds:
     """
     drain = settings.total_timeout_secs if role is Role.DISPATCHER else GATEWAY_DRAIN_SECONDS
     delay = settings.shutdown_delay_secs if role is Role.GATEWAY else 0.0
-    return Bounds(drain, delay + drain + MARGIN_SECONDS, delay)
+    return ShutdownTimeouts(drain, delay + drain + STOP_MARGIN_SECONDS, delay)

@@ -11,13 +11,13 @@ import signal
 from collections.abc import Callable, Coroutine
 from types import FrameType
 
-SAME_SECONDS = 0.5
+DUPLICATE_SIGNAL_SECONDS = 0.5
 
-SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
 async def until_interrupted(
-    body: Callable[[asyncio.Event], Coroutine[None, None, None]], *, same_seconds: float = SAME_SECONDS
+    body: Callable[[asyncio.Event], Coroutine[None, None, None]], *, same_seconds: float = DUPLICATE_SIGNAL_SECONDS
 ) -> bool:
     """Run `body` until it finishes or the first signal cancels it. Return whether it was interrupted.
 
@@ -25,42 +25,42 @@ async def until_interrupted(
     `DUPLICATE_SIGNAL_SECONDS` of the previous one is ignored, because some programs signal both a process and its
     group. Call this once, at the end of the process: the signals stay ignored afterward.
     """
-    hurry = asyncio.Event()
-    task = asyncio.create_task(body(hurry))
+    force_stop = asyncio.Event()
+    task = asyncio.create_task(body(force_stop))
     loop = asyncio.get_running_loop()
-    last_at = 0.0
+    last_signal_at = 0.0
 
     def interrupt() -> None:
-        nonlocal last_at
+        nonlocal last_signal_at
         if not task.cancelling():
-            last_at = loop.time()
+            last_signal_at = loop.time()
             task.cancel()
-        elif loop.time() - last_at > same_seconds:
-            last_at = loop.time()
-            hurry.set()
+        elif loop.time() - last_signal_at > same_seconds:
+            last_signal_at = loop.time()
+            force_stop.set()
 
     def handle(_: int, __: FrameType | None) -> None:
         loop.call_soon_threadsafe(interrupt)
 
     # Avoid `loop.add_signal_handler`. The loop removes its handlers on close, and a signal would then be fatal.
-    heeded = _heeded()
-    for number in heeded:
-        signal.signal(number, handle)
+    handled = _handled_signals()
+    for signum in handled:
+        signal.signal(signum, handle)
     try:
         await asyncio.wait([task])
     finally:
-        for number in heeded:
-            signal.signal(number, signal.SIG_IGN)
+        for signum in handled:
+            signal.signal(signum, signal.SIG_IGN)
     if task.cancelled():
         return True
     task.result()
     return False
 
 
-def _heeded() -> list[signal.Signals]:
+def _handled_signals() -> list[signal.Signals]:
     """Return the signals to handle. SIGHUP stays ignored if the process was started that way (`nohup`).
 
     SIGINT is always handled. A shell without job control makes background processes ignore it, but a user who sends it
     explicitly expects the process to stop.
     """
-    return [each for each in SIGNALS if each is not signal.SIGHUP or signal.getsignal(each) is not signal.SIG_IGN]
+    return [each for each in STOP_SIGNALS if each is not signal.SIGHUP or signal.getsignal(each) is not signal.SIG_IGN]

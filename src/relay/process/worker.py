@@ -22,66 +22,68 @@ from pathlib import Path
 
 import uvloop
 
-from relay.observability.logs.formatting import Lines, catch_uncaught, configure
-from relay.observability.metrics import Slot
-from relay.process.context import Body, Work
-from relay.process.control_socket import Ready, Refused, WorkerEnd
-from relay.process.errors import CannotRun, cannot_import
-from relay.process.metrics_dir import hold
-from relay.process.roles import Bounds, Role, bounds
+from relay.observability.logs.formatting import LogHandler, configure, install_exception_hooks
+from relay.observability.metrics import MetricsSlot
+from relay.process.context import WorkerContext, WorkerMain
+from relay.process.control_socket import ControlSocket, Ready, StartupFailure
+from relay.process.errors import CannotRun, import_error_message
+from relay.process.metrics_dir import lock_directory
+from relay.process.roles import Role, ShutdownTimeouts, shutdown_timeouts
 from relay.settings import Settings, SettingsError, read
 
-OPEN_FILES = 65_536
+MAX_OPEN_FILES = 65_536
 """The open file limit to request. The usual limit of 1,024 is less than one dispatcher may have in flight."""
 
-CRASHED = 70
+EXIT_CRASHED = 70
 """The exit status after an unexpected exception (EX_SOFTWARE)."""
 
-YOUNG_OBJECTS = 20_000
+GC_THRESHOLD = 20_000
 """Allocations between garbage collections of the youngest generation. Python's default of 700 covers a few dozen
 requests whose objects are still in use, and cost the gateway a tenth of its CPU time.
 """
 
 
-def main(role: Role, body: Body, arguments: Sequence[str] | None = None) -> int:
+def main(role: Role, body: WorkerMain, arguments: Sequence[str] | None = None) -> int:
     """Run a worker and return its exit status."""
-    options = _options(role, arguments)
-    tether = WorkerEnd(options.tether)
+    options = _parse_options(role, arguments)
+    control_socket = ControlSocket(options.tether)
     # The parent handles Ctrl-C, even if the signal is sent to the whole process group.
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     _raise_file_limit()
     try:
         settings = read(os.environ)
-        lines = configure(settings.log_format, settings.log_level, process=role.value)
-        catch_uncaught()
+        log_writer = configure(settings.log_format, settings.log_level, process=role.value)
+        install_exception_hooks()
         if options.numbers is not None:
-            hold(options.numbers)  # The lock is held until the process exits.
+            lock_directory(options.numbers)  # The lock is held until the process exits.
         # The pool warns when the database is unavailable. Its callers already log that, once and without a traceback.
         logging.getLogger("asyncpg.pool").setLevel(logging.ERROR)
         with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
-            runner.run(_live(body, bounds(role, settings), settings, options, tether, lines))
+            runner.run(
+                _run_worker(body, shutdown_timeouts(role, settings), settings, options, control_socket, log_writer)
+            )
     except (CannotRun, SettingsError) as fault:
-        tether.report(Refused(str(fault)))
+        control_socket.report(StartupFailure(str(fault)))
         return 1
-    except ImportError as missing:
-        tether.report(Refused(cannot_import(missing)))
+    except ImportError as error:
+        control_socket.report(StartupFailure(import_error_message(error)))
         return 1
     except Exception:
         logging.getLogger("relay").critical("worker_crashed", exc_info=True, extra={"fields": {"role": role.value}})
-        return CRASHED
+        return EXIT_CRASHED
     finally:
-        tether.close()
+        control_socket.close()
     return 0
 
 
 def _raise_file_limit() -> None:
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    wanted = OPEN_FILES if hard == resource.RLIM_INFINITY else min(hard, OPEN_FILES)
-    if soft != resource.RLIM_INFINITY and soft < wanted:
-        resource.setrlimit(resource.RLIMIT_NOFILE, (wanted, hard))
+    desired = MAX_OPEN_FILES if hard == resource.RLIM_INFINITY else min(hard, MAX_OPEN_FILES)
+    if soft != resource.RLIM_INFINITY and soft < desired:
+        resource.setrlimit(resource.RLIMIT_NOFILE, (desired, hard))
 
 
-def _options(role: Role, arguments: Sequence[str] | None) -> argparse.Namespace:
+def _parse_options(role: Role, arguments: Sequence[str] | None) -> argparse.Namespace:
     parser = argparse.ArgumentParser(
         prog=f"python -m relay.app.{role}", description="Internal command that Relay starts."
     )
@@ -92,28 +94,33 @@ def _options(role: Role, arguments: Sequence[str] | None) -> argparse.Namespace:
     return parser.parse_args(arguments)
 
 
-async def _live(
-    body: Body, limits: Bounds, settings: Settings, options: argparse.Namespace, tether: WorkerEnd, lines: Lines
+async def _run_worker(
+    body: WorkerMain,
+    limits: ShutdownTimeouts,
+    settings: Settings,
+    options: argparse.Namespace,
+    control_socket: ControlSocket,
+    log_writer: LogHandler,
 ) -> None:
-    parting = Parting(limits.delay)
+    shutdown = Shutdown(limits.delay)
     loop = asyncio.get_running_loop()
-    loop.add_signal_handler(signal.SIGTERM, parting.begin)
-    tether.watch(lambda: _part(loop, parting, limits, lines))
+    loop.add_signal_handler(signal.SIGTERM, shutdown.begin)
+    control_socket.watch(lambda: _on_parent_exit(loop, shutdown, limits, log_writer))
     await body(
-        Work(
+        WorkerContext(
             settings=settings,
             listener=socket.socket(fileno=options.listen),
-            slot=None if options.numbers is None else Slot(options.numbers, options.slot),
+            slot=None if options.numbers is None else MetricsSlot(options.numbers, options.slot),
             drain_seconds=limits.drain,
-            leaving=parting.leaving,
-            stop=parting.stop,
-            lines=lines,
-            ready=lambda: ready(tether),
+            leaving=shutdown.leaving,
+            stop=shutdown.stop,
+            log_writer=log_writer,
+            ready=lambda: ready(control_socket),
         )
     )
 
 
-class Parting:
+class Shutdown:
     """The shutdown state of a worker, which stops immediately or after its role's delay."""
 
     def __init__(self, delay_seconds: float) -> None:
@@ -124,17 +131,17 @@ class Parting:
     def begin(self) -> None:
         """Start the shutdown. A second call skips the rest of the delay."""
         if self.leaving.is_set() or not self._delay_seconds:
-            self.end()
+            self.stop_now()
             return
         self.leaving.set()
         asyncio.get_running_loop().call_later(self._delay_seconds, self.stop.set)
 
-    def end(self) -> None:
+    def stop_now(self) -> None:
         self.leaving.set()
         self.stop.set()
 
 
-def ready(tether: WorkerEnd) -> None:
+def ready(control_socket: ControlSocket) -> None:
     """Report to the parent that the worker is ready.
 
     Objects created at startup live as long as the worker, so they are frozen. Otherwise each full garbage collection
@@ -142,14 +149,16 @@ def ready(tether: WorkerEnd) -> None:
     """
     gc.collect()
     gc.freeze()
-    gc.set_threshold(YOUNG_OBJECTS)
-    tether.report(Ready())
+    gc.set_threshold(GC_THRESHOLD)
+    control_socket.report(Ready())
 
 
-def _part(loop: asyncio.AbstractEventLoop, parting: Parting, limits: Bounds, lines: Lines) -> None:
+def _on_parent_exit(
+    loop: asyncio.AbstractEventLoop, shutdown: Shutdown, limits: ShutdownTimeouts, log_writer: LogHandler
+) -> None:
     """Stop the worker and enforce the stop timeout, because the parent is no longer there to kill it."""
     with contextlib.suppress(RuntimeError):  # The loop is already closed.
-        loop.call_soon_threadsafe(parting.end)
+        loop.call_soon_threadsafe(shutdown.stop_now)
     time.sleep(limits.stop)
-    lines.flush()
-    os._exit(CRASHED)
+    log_writer.flush()
+    os._exit(EXIT_CRASHED)

@@ -20,36 +20,36 @@ from pathlib import Path
 from types import TracebackType
 from typing import Any, Self
 
-from relay.process.control_socket import Ready, Refused, decode
+from relay.process.control_socket import Ready, StartupFailure, decode
 from relay.process.errors import CannotRun
-from relay.process.roles import START_SECONDS, Bounds, Role
+from relay.process.roles import START_TIMEOUT_SECONDS, Role, ShutdownTimeouts
 
-FIRST_PAUSE_SECONDS = 0.2
-LONGEST_PAUSE_SECONDS = 10.0
-STEADY_SECONDS = 30.0
+MIN_RESTART_SECONDS = 0.2
+MAX_RESTART_SECONDS = 10.0
+STABLE_SECONDS = 30.0
 """The restart delay is reset after a worker has run this long."""
 
 STDERR = 2
 
-UNSTARTED_SECONDS = 1.0
+FAILED_START_DELAY_SECONDS = 1.0
 """The shutdown delay of a pool that failed to start. It is short because no traffic was routed to the pool."""
 
-KILLED_SECONDS = 10.0
+KILL_TIMEOUT_SECONDS = 10.0
 """How long to wait for a worker to exit after SIGKILL."""
 
-Notice = Callable[[str], None]
+OnWarning = Callable[[str], None]
 """Receives a one-line warning for the operator."""
 
-Burial = Callable[[int], None]
+OnWorkerExit = Callable[[int], None]
 """Receives the slot of a worker that exited unexpectedly, before its replacement starts. It must not block or raise."""
 
 
-def _nothing_left(_: int) -> None:
+def _no_cleanup(_: int) -> None:
     """Do nothing."""
 
 
 @dataclass(frozen=True, slots=True)
-class Duty:
+class WorkerSpec:
     """The configuration of a pool of `workers` processes that share a role and a socket.
 
     `environment` is the workers' complete environment. `metrics_dir` is None for a role without metrics. `on_exit`
@@ -60,47 +60,47 @@ class Duty:
     workers: int
     listener: socket.socket
     environment: Mapping[str, str]
-    bounds: Bounds
-    numbers: Path | None = None
-    bury: Burial = _nothing_left
+    timeouts: ShutdownTimeouts
+    metrics_dir: Path | None = None
+    on_exit: OnWorkerExit = _no_cleanup
 
-    def command(self, slot: int, tether: int) -> list[str]:
+    def command(self, slot: int, control_fd: int) -> list[str]:
         """Return a worker's command line. `-P` keeps the working directory off the module search path."""
-        words = [sys.executable, "-P", "-m", f"relay.app.{self.role}"]
-        words += [f"--slot={slot}", f"--listen={self.listener.fileno()}", f"--tether={tether}"]
-        return words if self.numbers is None else [*words, f"--numbers={self.numbers}"]
+        args = [sys.executable, "-P", "-m", f"relay.app.{self.role}"]
+        args += [f"--slot={slot}", f"--listen={self.listener.fileno()}", f"--tether={control_fd}"]
+        return args if self.metrics_dir is None else [*args, f"--numbers={self.metrics_dir}"]
 
 
 @dataclass(frozen=True, slots=True)
-class _End:
+class _WorkerExit:
     """A worker's exit status (negative for a signal) and the reason it could not start, if it reported one."""
 
     status: int
-    refusal: str | None
+    start_error: str | None
 
     def __str__(self) -> str:
-        if self.refusal is not None:
-            return f"cannot start ({self.refusal.rstrip('.')})"
+        if self.start_error is not None:
+            return f"cannot start ({self.start_error.rstrip('.')})"
         if self.status < 0:
             return f"was killed by signal {signal.Signals(-self.status).name}"
         return f"exited with status {self.status}"
 
 
-class Crew:
+class WorkerPool:
     """A pool of worker processes that runs as an async context manager.
 
     If a worker cannot start, entering stops all workers and raises `CannotRun`. Setting `force_stop` cuts a shutdown
     short.
     """
 
-    def __init__(self, duty: Duty, *, notice: Notice, hurry: asyncio.Event) -> None:
-        self._duty = duty
-        self._notice = notice
-        self._hurry = hurry
+    def __init__(self, spec: WorkerSpec, *, warn: OnWarning, force_stop: asyncio.Event) -> None:
+        self._spec = spec
+        self._warn = warn
+        self._force_stop = force_stop
         self._stopping = asyncio.Event()
         self._has_started = False
         self._alive: dict[int, asyncio.subprocess.Process] = {}
-        self._keepers: list[asyncio.Task[None]] = []
+        self._supervisors: list[asyncio.Task[None]] = []
 
     async def __aenter__(self) -> Self:
         try:
@@ -126,159 +126,164 @@ class Crew:
 
         Canceling this call does not affect the pool.
         """
-        ended, _ = await asyncio.wait(self._keepers, return_when=asyncio.FIRST_EXCEPTION)
-        for keeper in ended:
-            keeper.result()
+        done, _ = await asyncio.wait(self._supervisors, return_when=asyncio.FIRST_EXCEPTION)
+        for supervisor in done:
+            supervisor.result()
 
     async def stop(self) -> None:
         """Let the workers finish within the timeouts, then kill any that remain. This is idempotent."""
-        bounds = self._duty.bounds
+        timeouts = self._spec.timeouts
         self._stopping.set()
         # Close the parent's copy, so that new connections are refused once the workers have closed theirs.
-        self._duty.listener.close()
-        self._tell_to_stop()
-        if bounds.delay:
-            await self._delayed(bounds.delay if self._has_started else UNSTARTED_SECONDS)
-        if not await self._all_ended(bounds.stop - bounds.delay):
+        self._spec.listener.close()
+        self._terminate_all()
+        if timeouts.delay:
+            await self._wait_shutdown_delay(timeouts.delay if self._has_started else FAILED_START_DELAY_SECONDS)
+        if not await self._wait_for_exit(timeouts.stop - timeouts.delay):
             for slot, process in self._alive.items():
-                self._notice(f"The {self._name(slot)} did not stop in time. Killing it.")
+                self._warn(f"The {self._name(slot)} did not stop in time. Killing it.")
                 _signal(process, signal.SIGKILL)
-            await self._all_ended(KILLED_SECONDS, hurry=False)
+            await self._wait_for_exit(KILL_TIMEOUT_SECONDS, interruptible=False)
 
-    def _tell_to_stop(self) -> None:
+    def _terminate_all(self) -> None:
         for process in self._alive.values():
             _signal(process, signal.SIGTERM)
 
-    async def _delayed(self, seconds: float) -> None:
+    async def _wait_shutdown_delay(self, seconds: float) -> None:
         """Wait out the shutdown delay. One forced stop ends the delay, and a second one skips the drain."""
         if self._alive:
-            self._notice(f"The {self._duty.role} keeps accepting requests for {seconds:g} s. Signal again to stop now.")
-        if not await self._all_ended(seconds):
-            self._hurry.clear()
-            self._tell_to_stop()
+            self._warn(f"The {self._spec.role} keeps accepting requests for {seconds:g} s. Signal again to stop now.")
+        if not await self._wait_for_exit(seconds):
+            self._force_stop.clear()
+            self._terminate_all()
 
-    async def _all_ended(self, within: float, *, hurry: bool = True) -> bool:
+    async def _wait_for_exit(self, timeout: float, *, interruptible: bool = True) -> bool:
         """Return whether all workers exited in time. If `interruptible`, a forced stop ends the wait."""
-        if not self._keepers:
+        if not self._supervisors:
             return True
-        everyone: asyncio.Future[Any] = asyncio.gather(*self._keepers, return_exceptions=True)
-        waiting = {everyone}
-        if hurry:
-            waiting.add(asyncio.ensure_future(self._hurry.wait()))
+        all_exited: asyncio.Future[Any] = asyncio.gather(*self._supervisors, return_exceptions=True)
+        waiting = {all_exited}
+        if interruptible:
+            waiting.add(asyncio.ensure_future(self._force_stop.wait()))
         try:
-            await asyncio.wait(waiting, timeout=within, return_when=asyncio.FIRST_COMPLETED)
-            return everyone.done()
+            await asyncio.wait(waiting, timeout=timeout, return_when=asyncio.FIRST_COMPLETED)
+            return all_exited.done()
         finally:
-            for hurried in waiting - {everyone}:
-                hurried.cancel()
+            for waiter in waiting - {all_exited}:
+                waiter.cancel()
 
     async def _start(self) -> None:
         loop = asyncio.get_running_loop()
-        ready: list[asyncio.Future[None]] = [loop.create_future() for _ in range(self._duty.workers)]
-        self._keepers = [
-            asyncio.create_task(self._guard(slot, future), name=self._name(slot)) for slot, future in enumerate(ready)
+        ready: list[asyncio.Future[None]] = [loop.create_future() for _ in range(self._spec.workers)]
+        self._supervisors = [
+            asyncio.create_task(self._supervise(slot, future), name=self._name(slot))
+            for slot, future in enumerate(ready)
         ]
-        done, pending = await asyncio.wait(ready, timeout=START_SECONDS, return_when=asyncio.FIRST_EXCEPTION)
+        done, pending = await asyncio.wait(ready, timeout=START_TIMEOUT_SECONDS, return_when=asyncio.FIRST_EXCEPTION)
         for future in pending:
             future.cancel()
-        faults = [fault for future in done if (fault := future.exception()) is not None]
-        if faults:
-            raise faults[0]
+        errors = [error for future in done if (error := future.exception()) is not None]
+        if errors:
+            raise errors[0]
         if pending:
-            raise CannotRun(f"The {self._duty.role} was not ready within {START_SECONDS:.0f} s. See its log above.")
+            raise CannotRun(
+                f"The {self._spec.role} was not ready within {START_TIMEOUT_SECONDS:.0f} s. See its log above."
+            )
 
-    async def _guard(self, slot: int, ready: asyncio.Future[None]) -> None:
+    async def _supervise(self, slot: int, ready: asyncio.Future[None]) -> None:
         """Supervise a slot. Pass any exception to `ready`, so that startup does not wait for a crashed supervisor."""
         try:
-            await self._keep(slot, ready)
-        except BaseException as fault:
+            await self._run_with_restarts(slot, ready)
+        except BaseException as error:
             if not ready.done():
-                ready.set_exception(fault)
+                ready.set_exception(error)
             raise
 
-    async def _keep(self, slot: int, ready: asyncio.Future[None]) -> None:
+    async def _run_with_restarts(self, slot: int, ready: asyncio.Future[None]) -> None:
         """Keep a worker running in this slot until the pool stops. `ready` receives the result of the first start."""
-        pause = FIRST_PAUSE_SECONDS
+        delay = MIN_RESTART_SECONDS
         while not self._stopping.is_set():
-            began = time.monotonic()
-            end = await self._live(slot, ready)
+            started = time.monotonic()
+            worker_exit = await self._run_worker(slot, ready)
             if self._stopping.is_set():
                 return
-            self._duty.bury(slot)
+            self._spec.on_exit(slot)
             if not ready.done():
-                ready.set_exception(CannotRun(end.refusal or f"The {self._name(slot)} {end}. See its log above."))
+                ready.set_exception(
+                    CannotRun(worker_exit.start_error or f"The {self._name(slot)} {worker_exit}. See its log above.")
+                )
                 return
-            if time.monotonic() - began >= STEADY_SECONDS:
-                pause = FIRST_PAUSE_SECONDS
-            self._notice(f"The {self._name(slot)} {end}. Restarting in {pause:g} s.")
-            await self._rest(pause)
-            pause = min(2 * pause, LONGEST_PAUSE_SECONDS)
+            if time.monotonic() - started >= STABLE_SECONDS:
+                delay = MIN_RESTART_SECONDS
+            self._warn(f"The {self._name(slot)} {worker_exit}. Restarting in {delay:g} s.")
+            await self._sleep_unless_stopping(delay)
+            delay = min(2 * delay, MAX_RESTART_SECONDS)
 
-    async def _rest(self, seconds: float) -> None:
+    async def _sleep_unless_stopping(self, seconds: float) -> None:
         try:
             async with asyncio.timeout(seconds):
                 await self._stopping.wait()
         except TimeoutError:
             return
 
-    async def _live(self, slot: int, ready: asyncio.Future[None]) -> _End:
+    async def _run_worker(self, slot: int, ready: asyncio.Future[None]) -> _WorkerExit:
         """Start one worker and wait for it to exit."""
-        ours, its = socket.socketpair()
+        parent_end, worker_end = socket.socketpair()
         try:
-            with its:
-                process = await self._spawn(slot, its)
-        except OSError as fault:
-            ours.close()
-            return _End(1, f"Cannot create a worker process: {fault.strerror}.")
+            with worker_end:
+                process = await self._spawn(slot, worker_end)
+        except OSError as error:
+            parent_end.close()
+            return _WorkerExit(1, f"Cannot create a worker process: {error.strerror}.")
         self._alive[slot] = process
         if self._stopping.is_set():
             _signal(process, signal.SIGTERM)
         try:
-            refusal = await self._listen(ours, ready)
-            return _End(await process.wait(), refusal)
+            start_error = await self._read_reports(parent_end, ready)
+            return _WorkerExit(await process.wait(), start_error)
         finally:
             del self._alive[slot]
 
-    async def _spawn(self, slot: int, its: socket.socket) -> asyncio.subprocess.Process:
+    async def _spawn(self, slot: int, worker_end: socket.socket) -> asyncio.subprocess.Process:
         return await asyncio.create_subprocess_exec(
-            *self._duty.command(slot, its.fileno()),
+            *self._spec.command(slot, worker_end.fileno()),
             stdin=asyncio.subprocess.DEVNULL,
             # Workers write only to stderr. Stdout is reserved for the command's output.
             stdout=STDERR,
-            env=self._duty.environment,
-            pass_fds=(its.fileno(), self._duty.listener.fileno()),
+            env=self._spec.environment,
+            pass_fds=(worker_end.fileno(), self._spec.listener.fileno()),
             # Only the parent receives Ctrl-C, so that it can stop the workers in order.
             start_new_session=True,
         )
 
-    async def _listen(self, ours: socket.socket, ready: asyncio.Future[None]) -> str | None:
+    async def _read_reports(self, parent_end: socket.socket, ready: asyncio.Future[None]) -> str | None:
         """Read the worker's reports until it exits. Return the reason it could not start, if any."""
-        reader, writer = await asyncio.open_connection(sock=ours)
-        refusal = None
+        reader, writer = await asyncio.open_connection(sock=parent_end)
+        start_error = None
         try:
             while line := await reader.readline():
                 match decode(line):
                     case Ready() if not ready.done():
                         ready.set_result(None)
-                    case Refused(reason):
-                        refusal = reason
+                    case StartupFailure(reason):
+                        start_error = reason
                     case _:
                         pass
         except ConnectionResetError:
             pass  # The worker exited with unread data on its socket.
         finally:
             writer.close()
-        return refusal
+        return start_error
 
     def _name(self, slot: int) -> str:
-        return self._duty.role.value if self._duty.workers == 1 else f"{self._duty.role} {slot}"
+        return self._spec.role.value if self._spec.workers == 1 else f"{self._spec.role} {slot}"
 
 
-def _signal(process: asyncio.subprocess.Process, number: signal.Signals) -> None:
+def _signal(process: asyncio.subprocess.Process, signum: signal.Signals) -> None:
     """Signal a process that has not been reaped.
 
     `Process.send_signal` polls the process first, which can take its exit status away from the event loop.
     """
     if process.returncode is None:
         with contextlib.suppress(ProcessLookupError):
-            os.kill(process.pid, number)
+            os.kill(process.pid, signum)

@@ -8,7 +8,7 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 
 
-class Turns:
+class FairLock:
     """A lock granted round-robin across tenants, and first in, first out within each tenant.
 
     A tenant's next waiter waits for the current holder and at most one waiter of each other tenant.
@@ -17,50 +17,50 @@ class Turns:
     def __init__(self) -> None:
         # Tenants are ordered by who gets the lock next.
         self._waiting: dict[str, deque[asyncio.Future[None]]] = {}
-        self._is_taken = False
+        self._is_locked = False
 
     @asynccontextmanager
-    async def turn(self, tenant: str) -> AsyncIterator[None]:
+    async def hold(self, tenant: str) -> AsyncIterator[None]:
         """Hold the lock for the duration of the block."""
-        await self.take(tenant)
+        await self.acquire(tenant)
         try:
             yield
         finally:
-            self.give()
+            self.release()
 
-    async def take(self, tenant: str) -> None:
+    async def acquire(self, tenant: str) -> None:
         """Wait for the lock. The caller must call `release`."""
-        if not self._is_taken:
-            self._is_taken = True
+        if not self._is_locked:
+            self._is_locked = True
             return
-        mine = asyncio.get_running_loop().create_future()
-        self._waiting.setdefault(tenant, deque()).append(mine)
+        waiter = asyncio.get_running_loop().create_future()
+        self._waiting.setdefault(tenant, deque()).append(waiter)
         try:
-            await mine
+            await waiter
         except asyncio.CancelledError:
-            if mine.cancelled():
-                self._leave(tenant, mine)
+            if waiter.cancelled():
+                self._remove_waiter(tenant, waiter)
             else:
                 # The lock was granted just as the task was canceled.
-                self.give()
+                self.release()
             raise
 
-    def give(self) -> None:
+    def release(self) -> None:
         """Pass the lock to the next waiter, if any."""
         while self._waiting:
             tenant = next(iter(self._waiting))
-            line = self._waiting.pop(tenant)
-            following = line.popleft()
-            if line:
-                self._waiting[tenant] = line
-            if not following.done():
-                following.set_result(None)
+            queue = self._waiting.pop(tenant)
+            next_waiter = queue.popleft()
+            if queue:
+                self._waiting[tenant] = queue
+            if not next_waiter.done():
+                next_waiter.set_result(None)
                 return
-        self._is_taken = False
+        self._is_locked = False
 
-    def _leave(self, tenant: str, mine: asyncio.Future[None]) -> None:
-        line = self._waiting.get(tenant)
-        if line is not None and mine in line:
-            line.remove(mine)
-            if not line:
+    def _remove_waiter(self, tenant: str, waiter: asyncio.Future[None]) -> None:
+        queue = self._waiting.get(tenant)
+        if queue is not None and waiter in queue:
+            queue.remove(waiter)
+            if not queue:
                 del self._waiting[tenant]

@@ -16,36 +16,36 @@ from typing import NoReturn, Protocol
 import msgspec
 from jsonschema_rs import Draft202012Validator, RegexOptions, ValidationError
 
-from relay.web.json_bodies import check_utf8, lenient, without_halves
-from relay.web.problems import MOST_FAULTS, FieldFault, Refused, pointer
+from relay.web.json_bodies import allow_lone_surrogates, check_utf8, replace_lone_surrogates
+from relay.web.problems import MAX_FIELD_ERRORS, FieldError, ProblemError, pointer
 
-MOST_PATTERN_BYTES = 1024 * 1024
+MAX_PATTERN_BYTES = 1024 * 1024
 """Maximum size of one compiled regular expression."""
 
-_LONGEST_DETAIL = 300
+_MAX_DETAIL_LENGTH = 300
 
-_FAR = Decimal("1E+999999999999999999")
+_HUGE = Decimal("1E+999999999999999999")
 """A substitute for numbers too large for `Decimal`. No schema can distinguish them from it."""
 
-_LONGEST_INTEGER = 1_000
+_MAX_INTEGER_DIGITS = 1_000
 """Longer integers are parsed as `Decimal`, because `int` takes quadratic time."""
 
-_NO_PATTERN = "must be a regular expression that runs in linear time, without lookarounds or backreferences"
+_UNSUPPORTED_PATTERN = "must be a regular expression that runs in linear time, without lookarounds or backreferences"
 
 
-class NoJson(ValueError):
+class InvalidJson(ValueError):
     """The input is not valid JSON or is nested too deeply."""
 
 
-class Unusable(Exception):
+class SchemaCompileError(Exception):
     """The schema is invalid. `error` has the location and the reason."""
 
-    def __init__(self, fault: FieldFault) -> None:
-        super().__init__(f"{fault.pointer}: {fault.detail}")
-        self.fault = fault
+    def __init__(self, error: FieldError) -> None:
+        super().__init__(f"{error.pointer}: {error.detail}")
+        self.error = error
 
 
-class Compiled(Protocol):
+class CompiledSchema(Protocol):
     """A compiled schema."""
 
     def is_valid(self, instance: object) -> bool: ...
@@ -53,7 +53,7 @@ class Compiled(Protocol):
     def iter_errors(self, instance: object) -> Iterable[ValidationError]: ...
 
 
-def read_json(text: bytes) -> object:
+def parse_json(text: bytes) -> object:
     """Parse JSON with exact numbers. Raises `InvalidJson`.
 
     The last of any duplicate keys wins, and a lone surrogate becomes U+FFFF.
@@ -63,12 +63,12 @@ def read_json(text: bytes) -> object:
         try:
             return _decode(text)
         except msgspec.ValidationError:
-            return _read_large(text)
-    except (Refused, ValueError, RecursionError) as fault:
-        raise NoJson from fault
+            return _parse_with_long_integers(text)
+    except (ProblemError, ValueError, RecursionError) as error:
+        raise InvalidJson from error
 
 
-def compile_schema(schema: object) -> Compiled:
+def compile_schema(schema: object) -> CompiledSchema:
     """Compile a schema that has passed the domain's limits. Raises `SchemaCompileError`."""
     try:
         return _validator(schema, mask="the value")
@@ -78,61 +78,63 @@ def compile_schema(schema: object) -> Compiled:
         # Compile again without masking. Errors may quote a schema, but never a payload.
         return _validator(schema, mask=None)
     except ValidationError as error:
-        place = pointer(*error.instance_path)
+        location = pointer(*error.instance_path)
         is_pattern = error.message.endswith('is not a "regex"')
-        raise Unusable(FieldFault(place, _NO_PATTERN if is_pattern else _shortened(error.message))) from None
+        raise SchemaCompileError(
+            FieldError(location, _UNSUPPORTED_PATTERN if is_pattern else _truncate(error.message))
+        ) from None
 
 
-def faults_of(compiled: Compiled, value: object) -> list[FieldFault]:
+def validation_errors(compiled: CompiledSchema, value: object) -> list[FieldError]:
     """Return the value's validation errors. The messages may contain property names but never values."""
-    errors = islice(compiled.iter_errors(value), MOST_FAULTS)
-    return [FieldFault(pointer(*error.instance_path), _shortened(error.message)) for error in errors]
+    errors = islice(compiled.iter_errors(value), MAX_FIELD_ERRORS)
+    return [FieldError(pointer(*error.instance_path), _truncate(error.message)) for error in errors]
 
 
 def _validator(schema: object, *, mask: str | None) -> Draft202012Validator:
     return Draft202012Validator(
         schema,  # type: ignore[arg-type] # the library checks that it is a schema
-        retriever=_refuse_to_fetch,
-        pattern_options=RegexOptions(size_limit=MOST_PATTERN_BYTES, dfa_size_limit=MOST_PATTERN_BYTES),
+        retriever=_reject_remote_ref,
+        pattern_options=RegexOptions(size_limit=MAX_PATTERN_BYTES, dfa_size_limit=MAX_PATTERN_BYTES),
         validate_formats=False,
         mask=mask,
     )
 
 
-def _refuse_to_fetch(uri: str) -> NoReturn:
+def _reject_remote_ref(uri: str) -> NoReturn:
     raise ValueError(f"remote references are not supported: {uri[:80]}")
 
 
-def _read_number(text: str) -> Decimal:
+def _parse_number(text: str) -> Decimal:
     try:
         return Decimal(text)
     except InvalidOperation:
         if "e-" in text.lower():
             return Decimal(0)
-        return _FAR.copy_sign(Decimal(-1 if text.startswith("-") else 1))
+        return _HUGE.copy_sign(Decimal(-1 if text.startswith("-") else 1))
 
 
-def _read_integer(text: str) -> int | Decimal:
-    return int(text) if len(text) <= _LONGEST_INTEGER else Decimal(text)
+def _parse_integer(text: str) -> int | Decimal:
+    return int(text) if len(text) <= _MAX_INTEGER_DIGITS else Decimal(text)
 
 
-def _refuse_constant(name: str) -> NoReturn:
+def _reject_constant(name: str) -> NoReturn:
     raise ValueError(f"{name} is not valid JSON")
 
 
-_decode = lenient(msgspec.json.Decoder(float_hook=_read_number).decode)
+_decode = allow_lone_surrogates(msgspec.json.Decoder(float_hook=_parse_number).decode)
 
 
-def _read_large(text: bytes) -> object:
+def _parse_with_long_integers(text: bytes) -> object:
     """Parse with the slower standard library, for integers that are too long for msgspec."""
     return json.loads(
-        without_halves(text),
-        parse_int=_read_integer,
-        parse_float=_read_number,
-        parse_constant=_refuse_constant,
+        replace_lone_surrogates(text),
+        parse_int=_parse_integer,
+        parse_float=_parse_number,
+        parse_constant=_reject_constant,
         strict=True,
     )
 
 
-def _shortened(text: str) -> str:
-    return text if len(text) <= _LONGEST_DETAIL else f"{text[:_LONGEST_DETAIL]}…"
+def _truncate(text: str) -> str:
+    return text if len(text) <= _MAX_DETAIL_LENGTH else f"{text[:_MAX_DETAIL_LENGTH]}…"

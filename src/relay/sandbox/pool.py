@@ -22,26 +22,36 @@ from dataclasses import dataclass
 import msgspec
 
 from relay.sandbox import worker
-from relay.sandbox.fair_lock import Turns
-from relay.sandbox.worker import LENGTH_BYTES, Admitted, Admitting, Answer, Broken, Found, Looking, Question, Said
-from relay.web.problems import ErrorCode, FieldFault, Problem, Refused
+from relay.sandbox.fair_lock import FairLock
+from relay.sandbox.worker import (
+    LENGTH_BYTES,
+    CheckSchema,
+    ErrorsFound,
+    SchemaAccepted,
+    ValidatePayload,
+    WorkerError,
+    WorkerRequest,
+    WorkerResponse,
+    WorkerResult,
+)
+from relay.web.problems import ErrorCode, FieldError, Problem, ProblemError
 
-MOST_WAITING = 200
+MAX_WAITING = 200
 """Maximum number of waiting requests per tenant and worker."""
 
-LONG_SECONDS = 0.05
+SLOW_SECONDS = 0.05
 """A request that uses more CPU time than this is slow."""
 
-WATCHED_QUESTIONS = 100
+PROBATION_REQUESTS = 100
 """Number of consecutive fast requests after which a tenant returns to the main worker."""
 
-SECOND_NICENESS = 10
+SLOW_WORKER_NICENESS = 10
 """The slow worker runs at low priority, so that it does not take CPU time from the gateway."""
 
-WAITING_SECONDS = 5.0
+QUEUE_TIMEOUT_SECONDS = 5.0
 """Maximum time that a request waits for a worker."""
 
-ANSWERING_SECONDS = 5.0
+RESPONSE_TIMEOUT_SECONDS = 5.0
 """Maximum time for a response, including starting the worker.
 
 Time in the queue does not count. Otherwise each late request in a long queue would start, time out and kill a worker.
@@ -49,24 +59,24 @@ Time in the queue does not count. Otherwise each late request in a long queue wo
 
 OVERLOADED = Problem(ErrorCode.OVERLOADED, "Too many payloads are waiting for schema validation. Try again later.")
 
-_BEYOND = frozenset({worker.OUT_OF_TIME, signal.SIGSEGV, signal.SIGABRT, signal.SIGBUS})
+_LIMIT_SIGNALS = frozenset({worker.LIMIT_SIGNAL, signal.SIGSEGV, signal.SIGABRT, signal.SIGBUS})
 """Signals that mean a request exhausted the worker's CPU time, stack or memory."""
 
-_OURS = ("RELAY_", "PG", "DATABASE_URL")
+_PRIVATE_VARIABLES = ("RELAY_", "PG", "DATABASE_URL")
 
 logger = logging.getLogger(__name__)
 
 
-class BeyondBounds(Exception):
+class ValidationLimitExceeded(Exception):
     """Validation exceeded its time or memory limit."""
 
 
-class _Lost(Exception):
+class _WorkerLost(Exception):
     """The worker exited for a reason unrelated to the request."""
 
 
 @dataclass(frozen=True, slots=True)
-class Weighed:
+class AcceptedSchema:
     """A valid schema. `weight` times the payload size bounds the validation cost. None means there is no bound."""
 
     weight: int | None
@@ -76,167 +86,167 @@ class Weighed:
 class JudgeLimits:
     """The queue and time limits of schema validation. The constants that supply the defaults explain each one."""
 
-    most_waiting: int = MOST_WAITING
-    long_seconds: float = LONG_SECONDS
-    watched_questions: int = WATCHED_QUESTIONS
-    waiting_seconds: float = WAITING_SECONDS
-    answering_seconds: float = ANSWERING_SECONDS
+    most_waiting: int = MAX_WAITING
+    long_seconds: float = SLOW_SECONDS
+    watched_questions: int = PROBATION_REQUESTS
+    waiting_seconds: float = QUEUE_TIMEOUT_SECONDS
+    answering_seconds: float = RESPONSE_TIMEOUT_SECONDS
 
 
 DEFAULT_LIMITS = JudgeLimits()
 
 
-class Judge:
+class ValidatorPool:
     """A process's validation workers. Each starts on first use and restarts after it exits."""
 
     def __init__(self, limits: JudgeLimits = DEFAULT_LIMITS) -> None:
         self._limits = limits
-        self._first = _Asking(limits, niceness=0, has_spare=True)
-        self._second = _Asking(limits, niceness=SECOND_NICENESS)
-        self._watched: dict[str, int] = {}
+        self._main_worker = _ValidatorProcess(limits, niceness=0, has_spare=True)
+        self._slow_worker = _ValidatorProcess(limits, niceness=SLOW_WORKER_NICENESS)
+        self._probation: dict[str, int] = {}
         """For each slow tenant, the number of fast requests needed to return to the main worker."""
 
-    async def weigh(self, tenant: str, schema: bytes) -> Weighed | Sequence[FieldFault]:
+    async def check_schema(self, tenant: str, schema: bytes) -> AcceptedSchema | Sequence[FieldError]:
         """Check a schema, and return its weight or its errors.
 
         Raises `ValidationLimitExceeded`, or `Refused` (`overloaded`).
         """
-        answer = await self._ask(tenant, Admitting(schema))
-        return Weighed(answer.weight) if isinstance(answer, Admitted) else _faults(answer)
+        result = await self._submit(tenant, CheckSchema(schema))
+        return AcceptedSchema(result.weight) if isinstance(result, SchemaAccepted) else _field_errors(result)
 
-    async def look(self, tenant: str, schema: bytes, payload: bytes) -> Sequence[FieldFault]:
+    async def validate(self, tenant: str, schema: bytes, payload: bytes) -> Sequence[FieldError]:
         """Return the payload's errors against a schema that passed `check_schema`. Raises the same exceptions."""
-        return _faults(await self._ask(tenant, Looking(schema, payload)))
+        return _field_errors(await self._submit(tenant, ValidatePayload(schema, payload)))
 
     async def close(self) -> None:
         """Stop the workers. A later request starts them again."""
-        await self._first.close()
-        await self._second.close()
+        await self._main_worker.close()
+        await self._slow_worker.close()
 
-    async def _ask(self, tenant: str, question: Question) -> Answer:
-        if tenant not in self._watched:
-            async with self._first.turn(tenant):
+    async def _submit(self, tenant: str, request: WorkerRequest) -> WorkerResult:
+        if tenant not in self._probation:
+            async with self._main_worker.acquire(tenant):
                 # The tenant may have had a slow request while this one was waiting.
-                if tenant not in self._watched:
-                    return await self._ask_watching(self._first, tenant, question)
-        async with self._second.turn(tenant):
-            return await self._ask_watching(self._second, tenant, question)
+                if tenant not in self._probation:
+                    return await self._call_and_track(self._main_worker, tenant, request)
+        async with self._slow_worker.acquire(tenant):
+            return await self._call_and_track(self._slow_worker, tenant, request)
 
-    async def _ask_watching(self, asking: _Asking, tenant: str, question: Question) -> Answer:
+    async def _call_and_track(self, validator: _ValidatorProcess, tenant: str, request: WorkerRequest) -> WorkerResult:
         try:
-            said = await asking.ask(question)
-        except (BeyondBounds, TimeoutError) as fault:
-            self._watched[tenant] = self._limits.watched_questions
-            if isinstance(fault, TimeoutError):
-                raise Refused(OVERLOADED) from None
+            response = await validator.call(request)
+        except (ValidationLimitExceeded, TimeoutError) as error:
+            self._probation[tenant] = self._limits.watched_questions
+            if isinstance(error, TimeoutError):
+                raise ProblemError(OVERLOADED) from None
             raise
-        if said.seconds > self._limits.long_seconds:
-            self._watched[tenant] = self._limits.watched_questions
-        elif tenant in self._watched:
-            self._watched[tenant] -= 1
-            if not self._watched[tenant]:
-                del self._watched[tenant]
-        return said.answer
+        if response.seconds > self._limits.long_seconds:
+            self._probation[tenant] = self._limits.watched_questions
+        elif tenant in self._probation:
+            self._probation[tenant] -= 1
+            if not self._probation[tenant]:
+                del self._probation[tenant]
+        return response.answer
 
 
-class _Asking:
+class _ValidatorProcess:
     """One worker process and its queue of requests."""
 
     def __init__(self, limits: JudgeLimits, *, niceness: int, has_spare: bool = False) -> None:
         self._limits = limits
         self._niceness = niceness
         self._has_spare = has_spare
-        self._turns = Turns()
+        self._lock = FairLock()
         self._waiting: Counter[str] = Counter()
         self._process: Process | None = None
         self._spare: Process | None = None
 
     async def close(self) -> None:
         """Stop the worker and its spare."""
-        async with self._turns.turn(""):
-            await self._dismiss()
+        async with self._lock.hold(""):
+            await self._stop_process()
             self._process, self._spare = self._spare, None
-            await self._dismiss()
+            await self._stop_process()
 
     @asynccontextmanager
-    async def turn(self, tenant: str) -> AsyncIterator[None]:
+    async def acquire(self, tenant: str) -> AsyncIterator[None]:
         """Hold the worker for one of the tenant's requests. Raises `Refused` (`overloaded`)."""
         if self._waiting[tenant] >= self._limits.most_waiting:
-            raise Refused(OVERLOADED)
+            raise ProblemError(OVERLOADED)
         self._waiting[tenant] += 1
         try:
             try:
                 async with asyncio.timeout(self._limits.waiting_seconds):
-                    await self._turns.take(tenant)
+                    await self._lock.acquire(tenant)
             except TimeoutError:
-                raise Refused(OVERLOADED) from None
+                raise ProblemError(OVERLOADED) from None
             try:
                 yield
             finally:
-                self._turns.give()
+                self._lock.release()
         finally:
             self._waiting[tenant] -= 1
             if not self._waiting[tenant]:
                 del self._waiting[tenant]
 
-    async def ask(self, question: Question) -> Said:
+    async def call(self, request: WorkerRequest) -> WorkerResponse:
         """Send a request while holding the worker.
 
         Raises `ValidationLimitExceeded`, `Refused` (`overloaded`) or `TimeoutError`.
         """
         try:
             async with asyncio.timeout(self._limits.answering_seconds):
-                return await self._ask_twice(question)
+                return await self._call_with_retry(request)
         finally:
-            await self._keep_spare()
+            await self._ensure_spare()
 
-    async def _keep_spare(self) -> None:
+    async def _ensure_spare(self) -> None:
         """Start a spare worker in advance, so that no request waits for a replacement to start."""
         if self._has_spare and self._spare is None:
             with suppress(OSError):  # The request that needs the worker tries again and reports the error.
                 self._spare = await _start(self._niceness)
 
-    async def _ask_twice(self, question: Question) -> Said:
+    async def _call_with_retry(self, request: WorkerRequest) -> WorkerResponse:
         """Send a request, and retry once on a new worker if something else killed the first."""
         try:
-            return await self._ask_once(question)
-        except _Lost as fault:
-            logger.warning("schema_judge_lost", extra={"fields": {"detail": str(fault)}})
+            return await self._call_once(request)
+        except _WorkerLost as error:
+            logger.warning("schema_judge_lost", extra={"fields": {"detail": str(error)}})
         try:
-            return await self._ask_once(question)
-        except _Lost as fault:
-            told = {"detail": str(fault)}
-            logger.error("schema_judge_lost_again", extra={"fields": told})  # noqa: TRY400 - a traceback adds nothing
-            raise Refused(OVERLOADED) from None
+            return await self._call_once(request)
+        except _WorkerLost as error:
+            fields = {"detail": str(error)}
+            logger.error("schema_judge_lost_again", extra={"fields": fields})  # noqa: TRY400 - a traceback adds nothing
+            raise ProblemError(OVERLOADED) from None
 
-    async def _ask_once(self, question: Question) -> Said:
+    async def _call_once(self, request: WorkerRequest) -> WorkerResponse:
         if self._process is not None and _has_ended(self._process):
             # No request caused this exit. Do not write to the closed pipe.
-            raise _Lost(f"exit code {await self._dismiss()}, between requests")
+            raise _WorkerLost(f"exit code {await self._stop_process()}, between requests")
         if self._process is None and self._spare is not None:
             self._process, self._spare = self._spare, None
             if _has_ended(self._process):
-                await self._dismiss()
+                await self._stop_process()
         try:
             process = self._process = self._process or await _start(self._niceness)
             assert process.stdin is not None
             assert process.stdout is not None
-            text = msgspec.msgpack.encode(question)
+            text = msgspec.msgpack.encode(request)
             process.stdin.write(len(text).to_bytes(LENGTH_BYTES, "big") + text)
             await process.stdin.drain()
             length = await process.stdout.readexactly(LENGTH_BYTES)
-            return _answers.decode(await process.stdout.readexactly(int.from_bytes(length, "big")))
-        except (OSError, EOFError) as fault:
-            code = await self._dismiss()
-            if code is not None and -code in _BEYOND:
-                raise BeyondBounds from None
-            raise _Lost(f"exit code {code}, {type(fault).__name__}") from fault
+            return _response_decoder.decode(await process.stdout.readexactly(int.from_bytes(length, "big")))
+        except (OSError, EOFError) as error:
+            code = await self._stop_process()
+            if code is not None and -code in _LIMIT_SIGNALS:
+                raise ValidationLimitExceeded from None
+            raise _WorkerLost(f"exit code {code}, {type(error).__name__}") from error
         except BaseException:
             # The caller was canceled. Stop the worker, so that the next request cannot read this response.
-            await self._dismiss()
+            await self._stop_process()
             raise
 
-    async def _dismiss(self) -> int | None:
+    async def _stop_process(self) -> int | None:
         """Stop the worker and return its exit code."""
         process, self._process = self._process, None
         if process is None:
@@ -250,16 +260,16 @@ class _Asking:
 
 
 @asynccontextmanager
-async def judging(limits: JudgeLimits = DEFAULT_LIMITS) -> AsyncIterator[Judge]:
+async def validator_pool(limits: JudgeLimits = DEFAULT_LIMITS) -> AsyncIterator[ValidatorPool]:
     """Yield a pool and close it afterward."""
-    judge_of_process = Judge(limits)
+    pool = ValidatorPool(limits)
     try:
-        yield judge_of_process
+        yield pool
     finally:
-        await judge_of_process.close()
+        await pool.close()
 
 
-_answers = msgspec.msgpack.Decoder(Said)
+_response_decoder = msgspec.msgpack.Decoder(WorkerResponse)
 
 
 def _has_ended(process: Process) -> bool:
@@ -273,16 +283,16 @@ async def _start(niceness: int) -> Process:
     )
 
 
-def _environment(ours: Mapping[str, str]) -> dict[str, str]:
+def _environment(environ: Mapping[str, str]) -> dict[str, str]:
     """Return the environment without Relay's settings and database credentials."""
-    return {name: value for name, value in ours.items() if not name.startswith(_OURS)}
+    return {name: value for name, value in environ.items() if not name.startswith(_PRIVATE_VARIABLES)}
 
 
-def _faults(answer: Answer) -> Sequence[FieldFault]:
-    match answer:
-        case Found(faults):
-            return [FieldFault(pointer, detail) for pointer, detail in faults]
-        case Broken(traceback):
+def _field_errors(result: WorkerResult) -> Sequence[FieldError]:
+    match result:
+        case ErrorsFound(errors):
+            return [FieldError(pointer, detail) for pointer, detail in errors]
+        case WorkerError(traceback):
             raise RuntimeError(f"unexpected error in the schema validator:\n{traceback}")
-        case Admitted():
+        case SchemaAccepted():
             raise RuntimeError("the schema validator returned the wrong type of response")

@@ -15,100 +15,107 @@ from typing import BinaryIO
 
 import msgspec
 
-from relay.domain.events.schema_limits import InvalidSchema, examine
-from relay.sandbox.json_schema import Compiled, NoJson, Unusable, compile_schema, faults_of, read_json
-from relay.web.problems import FieldFault
+from relay.domain.events.schema_limits import InvalidSchema, analyze_schema
+from relay.sandbox.json_schema import (
+    CompiledSchema,
+    InvalidJson,
+    SchemaCompileError,
+    compile_schema,
+    parse_json,
+    validation_errors,
+)
+from relay.web.problems import FieldError
 
-ADMITTING_SECONDS = 1.0
+COMPILE_CPU_SECONDS = 1.0
 """CPU time limit for checking and compiling a schema. Each gateway does this once per schema."""
 
-LOOKING_SECONDS = 0.25
+VALIDATE_CPU_SECONDS = 0.25
 """CPU time limit for one payload, including compiling its schema if that is not cached."""
 
-OUT_OF_TIME = signal.SIGPROF
+LIMIT_SIGNAL = signal.SIGPROF
 """The signal that kills a worker that exceeds its time or memory limit."""
 
-MOST_MEMORY = 2 * 1024 * 1024 * 1024
+MAX_MEMORY_BYTES = 2 * 1024 * 1024 * 1024
 
 LENGTH_BYTES = 4
 
-_COMPILED_KEPT = 200
+_MAX_CACHED_SCHEMAS = 200
 
 
-class Admitting(msgspec.Struct, tag="admitting", array_like=True):
+class CheckSchema(msgspec.Struct, tag="admitting", array_like=True):
     """A request to check a schema and estimate its cost."""
 
     schema: bytes
 
 
-class Looking(msgspec.Struct, tag="looking", array_like=True):
+class ValidatePayload(msgspec.Struct, tag="looking", array_like=True):
     """A request to validate a payload."""
 
     schema: bytes
     payload: bytes
 
 
-class Admitted(msgspec.Struct, tag="admitted", array_like=True):
+class SchemaAccepted(msgspec.Struct, tag="admitted", array_like=True):
     """The schema is valid. `weight` bounds the validation cost, or is None if only the time limit does."""
 
     weight: int | None
 
 
-class Found(msgspec.Struct, tag="found", array_like=True):
+class ErrorsFound(msgspec.Struct, tag="found", array_like=True):
     """The errors in a schema or payload, as (JSON pointer, detail) pairs."""
 
     faults: list[tuple[str, str]]
 
 
-class Broken(msgspec.Struct, tag="broken", array_like=True):
+class WorkerError(msgspec.Struct, tag="broken", array_like=True):
     """The worker raised an unexpected exception."""
 
     traceback: str
 
 
-Question = Admitting | Looking
-Answer = Admitted | Found | Broken
+WorkerRequest = CheckSchema | ValidatePayload
+WorkerResult = SchemaAccepted | ErrorsFound | WorkerError
 
 
-class Said(msgspec.Struct, array_like=True):
+class WorkerResponse(msgspec.Struct, array_like=True):
     """A result and the CPU time that it took."""
 
-    answer: Answer
+    answer: WorkerResult
     seconds: float
 
 
-NO_JSON = FieldFault(
+INVALID_JSON = FieldError(
     "", "the payload must be valid JSON and not too deeply nested, because its event type has a schema"
 )
 
-_questions = msgspec.msgpack.Decoder(Question)
-_compiled: dict[bytes, Compiled] = {}
+_request_decoder = msgspec.msgpack.Decoder(WorkerRequest)
+_compiled: dict[bytes, CompiledSchema] = {}
 
 
-def answer(question: Question) -> Answer:
+def handle_request(request: WorkerRequest) -> WorkerResult:
     """Handle one request. The caller applies the time limit."""
     try:
-        if isinstance(question, Admitting):
-            return _admit(question.schema)
-        return _found(*_look(question))
+        if isinstance(request, CheckSchema):
+            return _check_schema(request.schema)
+        return _errors_found(*_validate(request))
     except MemoryError:
-        signal.raise_signal(OUT_OF_TIME)
+        signal.raise_signal(LIMIT_SIGNAL)
         raise
     except Exception:  # noqa: BLE001 - the parent process logs it
-        return Broken(traceback.format_exc())
+        return WorkerError(traceback.format_exc())
 
 
-def serve(questions: BinaryIO, answers: BinaryIO) -> None:
+def serve(requests: BinaryIO, responses: BinaryIO) -> None:
     """Handle requests until the input ends."""
-    while len(length := questions.read(LENGTH_BYTES)) == LENGTH_BYTES:
-        question = _questions.decode(questions.read(int.from_bytes(length, "big")))
-        seconds = ADMITTING_SECONDS if isinstance(question, Admitting) else LOOKING_SECONDS
+    while len(length := requests.read(LENGTH_BYTES)) == LENGTH_BYTES:
+        request = _request_decoder.decode(requests.read(int.from_bytes(length, "big")))
+        seconds = COMPILE_CPU_SECONDS if isinstance(request, CheckSchema) else VALIDATE_CPU_SECONDS
         signal.setitimer(signal.ITIMER_PROF, seconds)
-        found = answer(question)
-        left, _ = signal.setitimer(signal.ITIMER_PROF, 0)
-        said = msgspec.msgpack.encode(Said(found, seconds - left))
-        answers.write(len(said).to_bytes(LENGTH_BYTES, "big") + said)
-        answers.flush()
+        result = handle_request(request)
+        remaining, _ = signal.setitimer(signal.ITIMER_PROF, 0)
+        response = msgspec.msgpack.encode(WorkerResponse(result, seconds - remaining))
+        responses.write(len(response).to_bytes(LENGTH_BYTES, "big") + response)
+        responses.flush()
 
 
 def main() -> None:
@@ -116,41 +123,41 @@ def main() -> None:
     os.nice(int(sys.argv[1]))
     # Ctrl-C reaches the whole process group. Ignore it, because this process exits when its pipe closes.
     signal.signal(signal.SIGINT, signal.SIG_IGN)
-    signal.signal(OUT_OF_TIME, signal.SIG_DFL)
+    signal.signal(LIMIT_SIGNAL, signal.SIG_DFL)
     sys.set_int_max_str_digits(0)  # Error messages can contain huge numbers. The CPU timer bounds the cost.
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
-    resource.setrlimit(resource.RLIMIT_DATA, (MOST_MEMORY, MOST_MEMORY))
+    resource.setrlimit(resource.RLIMIT_DATA, (MAX_MEMORY_BYTES, MAX_MEMORY_BYTES))
     serve(sys.stdin.buffer, sys.stdout.buffer)
 
 
-def _admit(text: bytes) -> Answer:
+def _check_schema(text: bytes) -> WorkerResult:
     try:
-        schema = read_json(text)
-        work = examine(schema)
+        schema = parse_json(text)
+        cost = analyze_schema(schema)
         compile_schema(schema)
-    except NoJson:
-        return _found(FieldFault("", "the schema is not valid JSON or is nested too deeply"))
-    except InvalidSchema as fault:
-        return _found(FieldFault(fault.pointer, fault.detail))
-    except Unusable as unusable:
-        return _found(unusable.fault)
-    return Admitted(work.weight if work.is_bounded else None)
+    except InvalidJson:
+        return _errors_found(FieldError("", "the schema is not valid JSON or is nested too deeply"))
+    except InvalidSchema as error:
+        return _errors_found(FieldError(error.pointer, error.detail))
+    except SchemaCompileError as invalid:
+        return _errors_found(invalid.error)
+    return SchemaAccepted(cost.weight if cost.is_bounded else None)
 
 
-def _look(question: Looking) -> list[FieldFault]:
-    compiled = _compiled.get(question.schema)
+def _validate(request: ValidatePayload) -> list[FieldError]:
+    compiled = _compiled.get(request.schema)
     if compiled is None:
-        if len(_compiled) >= _COMPILED_KEPT:
+        if len(_compiled) >= _MAX_CACHED_SCHEMAS:
             _compiled.clear()
-        compiled = _compiled[question.schema] = compile_schema(read_json(question.schema))
+        compiled = _compiled[request.schema] = compile_schema(parse_json(request.schema))
     try:
-        return faults_of(compiled, read_json(question.payload))
-    except NoJson:
-        return [NO_JSON]
+        return validation_errors(compiled, parse_json(request.payload))
+    except InvalidJson:
+        return [INVALID_JSON]
 
 
-def _found(*faults: FieldFault) -> Found:
-    return Found([(fault.pointer, fault.detail) for fault in faults])
+def _errors_found(*errors: FieldError) -> ErrorsFound:
+    return ErrorsFound([(error.pointer, error.detail) for error in errors])
 
 
 if __name__ == "__main__":

@@ -20,12 +20,12 @@ from relay.services.fields import (
     isoformat,
 )
 from relay.services.parsing import bad_filter
-from relay.store.auth.audit import AUDIT_NEWEST, AuditEntry, AuditFilter, AuditPlace
+from relay.store.auth.audit import AUDIT_NEWEST, AuditCursor, AuditEntry, AuditFilter
 from relay.web import paging, timestamps
 
 ALL_TENANTS = "*"
 
-_BY_TIME = paging.by_instant(AuditPlace)
+_BY_TIME = paging.by_timestamp(AuditCursor)
 
 
 class AuditChange(BaseModel):
@@ -106,7 +106,7 @@ async def list_audit(ctx: Context, params: AuditQuery) -> AuditPage:
         actor=params.actor, action=params.action, subject=params.subject, since=params.since, until=params.until
     )
     bound_to = (tenant, params.actor, params.action, params.subject, isoformat(params.since), isoformat(params.until))
-    listing = paging.Listing("audit", _BY_TIME, bound_to)
+    listing = paging.Paginator("audit", _BY_TIME, bound_to)
     before = AUDIT_NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
     page = await ctx.deps.audit.list(tenant, matching, before=before, limit=params.limit)
     return AuditPage(

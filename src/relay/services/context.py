@@ -15,19 +15,19 @@ from typing import Concatenate, Generic, ParamSpec, TypeVar
 from uuid import UUID
 
 from relay.domain import ids
-from relay.domain.auth.audit import Author
+from relay.domain.auth.audit import AuditActor
 from relay.domain.auth.credentials import Scope
 from relay.services.deps import ServiceDeps
 from relay.services.parsing import MAX_ECHOED_CHARACTERS, bad_filter
-from relay.store.auth.credentials import Issuer
+from relay.store.auth.credentials import CredentialStore
 from relay.store.db.errors import NoSuchTenant, StoreUnavailable
 from relay.store.db.filters import UnknownConsumer
-from relay.store.db.timelines import noted
-from relay.store.endpoints.config import Endpoints
-from relay.store.journal.schemas import Schemas
+from relay.store.db.timelines import track_timelines
+from relay.store.endpoints.config import EndpointStore
+from relay.store.journal.schemas import SchemaStore
 from relay.store.replication.barrier import Barrier
-from relay.web.auth.caller import ELSEWHERE, Caller, require
-from relay.web.problems import ErrorCode, Problem, Refused
+from relay.web.auth.caller import WRONG_TENANT, Caller, require_scope
+from relay.web.problems import ErrorCode, Problem, ProblemError
 
 P = ParamSpec("P")
 R = TypeVar("R")
@@ -66,26 +66,26 @@ class Context:
         self._selected_tenant = client.selected_tenant
 
     @cached_property
-    def author(self) -> Author:
-        return Author(self.caller.actor, self.caller.actors_tenant, self.new_id())
+    def author(self) -> AuditActor:
+        return AuditActor(self.caller.actor, self.caller.actors_tenant, self.new_id())
 
     @property
-    def endpoints(self) -> Endpoints:
-        return self.deps.endpoints.by(self.author)
+    def endpoints(self) -> EndpointStore:
+        return self.deps.endpoints.with_author(self.author)
 
     @property
-    def schemas(self) -> Schemas:
-        return self.deps.schemas.by(self.author)
+    def schemas(self) -> SchemaStore:
+        return self.deps.schemas.with_author(self.author)
 
     @property
-    def issuer(self) -> Issuer:
-        return self.deps.issuer.by(self.author)
+    def credentials(self) -> CredentialStore:
+        return self.deps.credentials.with_author(self.author)
 
     def new_id(self) -> UUID:
-        runtime = self.deps.ambient
+        runtime = self.deps.runtime
         return ids.uuid7(int(runtime.now().timestamp() * 1000), runtime.entropy(ids.ENTROPY_BYTES))
 
-    def resolve_tenant(self, requested: str | None, reject: Callable[[str, str], Refused]) -> str:
+    def resolve_tenant(self, requested: str | None, reject: Callable[[str, str], ProblemError]) -> str:
         """Return the tenant named in a `tenant` argument, or the caller's own. Only operators may name another.
 
         Raise `reject(field, detail)` if the caller also selected a different tenant, because one must be a mistake.
@@ -93,7 +93,7 @@ class Context:
         if requested is None:
             return self.tenant
         if requested != self.tenant:
-            require(self.caller, Scope.OPERATOR)
+            require_scope(self.caller, Scope.OPERATOR)
         if self._selected_tenant not in (None, requested):
             raise reject("tenant", "The Relay-Tenant header names a different tenant. Specify only one.")
         return requested
@@ -108,16 +108,16 @@ class UseCase(Generic[P, R]):
     _run: Callable[Concatenate[Context, P], Awaitable[R]]
 
     async def __call__(self, client: Client, /, *args: P.args, **kwargs: P.kwargs) -> R:
-        require(client.caller, self.scope)
+        require_scope(client.caller, self.scope)
         try:
             async with _confirmed(client.deps.barrier) if self.waits_for_quorum else nullcontext():
                 return await self._run(Context(client), *args, **kwargs)
         except NoSuchTenant:
             # The tenant that an operator selected was removed after authentication.
-            raise Refused(ELSEWHERE) from None
+            raise ProblemError(WRONG_TENANT) from None
         except StoreUnavailable as error:
             logger.warning("call_failed", extra={"fields": {"detail": str(error)}})
-            raise Refused(UNAVAILABLE) from None
+            raise ProblemError(UNAVAILABLE) from None
 
 
 @dataclass(frozen=True, slots=True)
@@ -142,7 +142,7 @@ def command(scope: Scope = Scope.ADMIN, *, confirms_itself: bool = False) -> _De
 def require_quorum(barrier: Barrier) -> None:
     """Raise `Refused` if the quorum is known to be missing."""
     if barrier.standbys_needed and barrier.missing is not None:
-        raise Refused(_NO_QUORUM)
+        raise ProblemError(_NO_QUORUM)
 
 
 @asynccontextmanager
@@ -157,11 +157,11 @@ async def _confirmed(barrier: Barrier) -> AsyncIterator[None]:
         return
     require_quorum(barrier)
     current = barrier.timeline
-    with noted() as timelines:
+    with track_timelines() as timelines:
         yield
         # If two servers took part, it is unknown which of them made the change.
         if len(timelines) > 1 or not await barrier.confirmed(next(iter(timelines), current)):
-            raise Refused(_UNCONFIRMED)
+            raise ProblemError(_UNCONFIRMED)
 
 
 @asynccontextmanager

@@ -8,43 +8,43 @@ from functools import cached_property
 
 from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.egress.policy import EgressPolicy
-from relay.domain.runtime import Ambient
+from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener
-from relay.sandbox.pool import Judge
+from relay.sandbox.pool import ValidatorPool
 from relay.services.publisher import Publisher
 from relay.services.readiness import CHECK_SECONDS, Readiness
-from relay.services.receipts.batcher import Acking
-from relay.services.receipts.waiting import Waiting
-from relay.services.signals.cache import Looks
-from relay.store.auth.audit import Audit
-from relay.store.auth.credentials import Issuer
+from relay.services.receipts.batcher import AckBatcher
+from relay.services.receipts.waiting import ReceiptWatcher
+from relay.services.signals.cache import SignalsCache
+from relay.store.auth.audit import AuditLog
+from relay.store.auth.credentials import CredentialStore
 from relay.store.dead_letters.listing import DeadLetters
-from relay.store.dead_letters.redrive import Redrives
-from relay.store.endpoints.config import Destinations, Endpoints
-from relay.store.endpoints.health import EndpointsHealth
+from relay.store.dead_letters.redrive import RedriveStore
+from relay.store.endpoints.config import Destinations, EndpointStore
+from relay.store.endpoints.health import EndpointHealthReader
 from relay.store.history.listing import History
-from relay.store.history.receipts import Receipts
-from relay.store.history.signals import Signals
-from relay.store.journal.schemas import Schemas
-from relay.store.maintenance.health import Health
-from relay.store.queue.acks import Acks
+from relay.store.history.receipts import ReceiptReader
+from relay.store.history.signals import SignalStore
+from relay.store.journal.schemas import SchemaStore
+from relay.store.maintenance.health import HealthStore
+from relay.store.queue.acks import AckStore
 from relay.store.queue.deliveries import Queue
 from relay.store.replication.barrier import Barrier
 from relay.transports.base import Platforms
-from relay.web.auth.authenticator import Prover
+from relay.web.auth.authenticator import Authenticator
 
 
 @dataclass(frozen=True, slots=True)
 class EndpointLimits:
     """Installation-wide defaults and limits for endpoint options.
 
-    `in_flight` is the default for `max_in_flight`, and `most_in_flight` is its maximum. `most_timeout_seconds` leaves
+    `in_flight` is the default for `max_in_flight`, and `max_in_flight` is its maximum. `max_timeout_seconds` leaves
     enough of the lease to record an attempt's result. `retry` is the policy that an endpoint's own settings override.
     """
 
     in_flight: int
-    most_in_flight: int
-    most_timeout_seconds: float
+    max_in_flight: int
+    max_timeout_seconds: float
     retry: RetryPolicy
 
 
@@ -57,26 +57,26 @@ class ServiceDeps:
     for earlier changes in the same process.
     """
 
-    endpoints: Endpoints
-    endpoints_health: EndpointsHealth
+    endpoints: EndpointStore
+    endpoints_health: EndpointHealthReader
     destinations: Destinations
-    receipts: Receipts
+    receipts: ReceiptReader
     history: History
     dead_letters: DeadLetters
-    redrives: Redrives
-    acks: Acks
-    audit: Audit
+    redrives: RedriveStore
+    acks: AckStore
+    audit: AuditLog
     queue: Queue
-    signals: Signals
-    schemas: Schemas
-    judge: Judge
-    issuer: Issuer
-    prover: Prover
-    health: Health
-    intake: Health
+    signals: SignalStore
+    schemas: SchemaStore
+    validators: ValidatorPool
+    credentials: CredentialStore
+    authenticator: Authenticator
+    health: HealthStore
+    intake: HealthStore
     barrier: Barrier
     publisher: Publisher
-    ambient: Ambient
+    runtime: Runtime
     emit: Listener
     egress: EgressPolicy
     platforms: Platforms
@@ -95,19 +95,19 @@ class ServiceDeps:
             health=self.health,
             intake=self.intake,
             barrier=self.barrier,
-            ambient=self.ambient,
+            runtime=self.runtime,
             late_seconds=self.ready_late_seconds,
             check_seconds=self.ready_check_seconds,
         )
 
     @cached_property
-    def receipt_watcher(self) -> Waiting:
-        return Waiting(receipts=self.receipts, ambient=self.ambient, is_draining=self.is_draining)
+    def receipt_watcher(self) -> ReceiptWatcher:
+        return ReceiptWatcher(receipts=self.receipts, runtime=self.runtime, is_draining=self.is_draining)
 
     @cached_property
-    def signals_cache(self) -> Looks:
-        return Looks(self.signals, self.ambient)
+    def signals_cache(self) -> SignalsCache:
+        return SignalsCache(self.signals, self.runtime)
 
     @cached_property
-    def ack_batcher(self) -> Acking:
-        return Acking(acks=self.acks, ambient=self.ambient, emit=self.emit)
+    def ack_batcher(self) -> AckBatcher:
+        return AckBatcher(acks=self.acks, runtime=self.runtime, emit=self.emit)

@@ -127,7 +127,7 @@ class PageQuery(BaseModel):
     """The page of a list to return."""
 
     limit: int = Field(
-        paging.DEFAULT_LIMIT, ge=1, le=paging.LARGEST_LIMIT, description="Maximum number of items to return."
+        paging.DEFAULT_LIMIT, ge=1, le=paging.MAX_LIMIT, description="Maximum number of items to return."
     )
     cursor: str | None = Field(None, description="The `next_cursor` of the previous page.")
 

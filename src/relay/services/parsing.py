@@ -14,7 +14,7 @@ from pydantic_core import ErrorDetails
 
 from relay.domain import ids
 from relay.domain.auth.source_names import InvalidName, check_tenant_id
-from relay.web.problems import MOST_FAULTS, ErrorCode, FieldFault, Refused, invalid, pointer, refuse
+from relay.web.problems import MAX_FIELD_ERRORS, ErrorCode, FieldError, ProblemError, invalid, pointer, reject
 
 M = TypeVar("M", bound=BaseModel)
 
@@ -35,18 +35,18 @@ _MESSAGES = {
 }
 
 
-def not_found(resource: str) -> Refused:
+def not_found(resource: str) -> ProblemError:
     """Return the error for an id that does not exist or belongs to another tenant."""
-    return refuse(ErrorCode.NOT_FOUND, f"No {resource} with that id exists.")
+    return reject(ErrorCode.NOT_FOUND, f"No {resource} with that id exists.")
 
 
-def invalid_field(field: str | None, detail: str) -> Refused:
+def invalid_field(field: str | None, detail: str) -> ProblemError:
     """Return an `invalid` error for one field, or for the whole body if `field` is None."""
-    return invalid([FieldFault("" if field is None else pointer(field), detail)])
+    return invalid([FieldError("" if field is None else pointer(field), detail)])
 
 
-def bad_filter(field: str, detail: str) -> Refused:
-    return refuse(ErrorCode.BAD_FILTER, f"{field}: {detail}")
+def bad_filter(field: str, detail: str) -> ProblemError:
+    return reject(ErrorCode.BAD_FILTER, f"{field}: {detail}")
 
 
 def parse_id(prefix: str, text: str) -> UUID:
@@ -94,13 +94,13 @@ def parse_filter(model: type[M], data: Mapping[str, object]) -> M:
         raise filter_error(error.errors()) from None
 
 
-def body_error(errors: Sequence[ErrorDetails]) -> Refused:
-    return invalid(FieldFault(pointer(*error["loc"]), _message(error)) for error in errors)
+def body_error(errors: Sequence[ErrorDetails]) -> ProblemError:
+    return invalid(FieldError(pointer(*error["loc"]), _message(error)) for error in errors)
 
 
-def filter_error(errors: Sequence[ErrorDetails]) -> Refused:
-    details = (f"{'.'.join(map(_escape, error['loc']))}: {_message(error)}" for error in errors[:MOST_FAULTS])
-    return refuse(ErrorCode.BAD_FILTER, "; ".join(detail.removeprefix(": ") for detail in details))
+def filter_error(errors: Sequence[ErrorDetails]) -> ProblemError:
+    details = (f"{'.'.join(map(_escape, error['loc']))}: {_message(error)}" for error in errors[:MAX_FIELD_ERRORS])
+    return reject(ErrorCode.BAD_FILTER, "; ".join(detail.removeprefix(": ") for detail in details))
 
 
 def _message(error: ErrorDetails) -> str:

@@ -11,10 +11,10 @@ from collections.abc import Awaitable, Callable, Mapping
 
 from pydantic import BaseModel, Field
 
-from relay.domain.runtime import Ambient
+from relay.domain.runtime import Runtime
 from relay.store.db.errors import CannotWrite, StoreUnavailable
-from relay.store.maintenance.health import DISPATCHER, Health
-from relay.store.queue.deliveries import FIRST_LANE
+from relay.store.maintenance.health import DISPATCHER, HealthStore
+from relay.store.queue.deliveries import FIRST_ENDPOINT
 from relay.store.replication.barrier import Barrier
 
 CHECK_SECONDS = 2.0
@@ -23,9 +23,9 @@ CHECK_SECONDS = 2.0
 DISPATCHER_SECONDS = 30.0
 """The maximum age of the latest dispatcher heartbeat."""
 
-REST_SECONDS = 1.0
-LONGEST_REST_SECONDS = 5.0
-REST = 50
+MIN_CACHE_SECONDS = 1.0
+MAX_CACHE_SECONDS = 5.0
+CACHE_FACTOR = 50
 """A result is cached for this multiple of the time it took, within the bounds above. The checks take 2 ms with a few
 busy endpoint queues, and 80 ms with 10,000, which gives 4 s.
 """
@@ -46,10 +46,10 @@ class Readiness:
     def __init__(
         self,
         *,
-        health: Health,
-        intake: Health,
+        health: HealthStore,
+        intake: HealthStore,
         barrier: Barrier,
-        ambient: Ambient,
+        runtime: Runtime,
         late_seconds: float,
         check_seconds: float = CHECK_SECONDS,
     ) -> None:
@@ -58,34 +58,34 @@ class Readiness:
         self._barrier = barrier
         self._late_seconds = late_seconds
         self._check_seconds = check_seconds
-        self._whole = _Round(self._check, ambient, self._is_missing)
-        self._part = _Round(self._check_intake, ambient, self._is_missing)
-        self._looked_until = FIRST_LANE
+        self._all = _CachedChecks(self._check, runtime, self._is_missing)
+        self._ingest_only = _CachedChecks(self._check_ingest, runtime, self._is_missing)
+        self._scan_position = FIRST_ENDPOINT
         self._late_so_far = self._late_before = 0.0
 
     async def checks(self) -> Checks:
         """Return `ok` or a problem for each check. Results are cached briefly, or until the quorum changes."""
-        return await self._whole.answer()
+        return await self._all.result()
 
-    async def checks_of_intake(self) -> Checks:
+    async def ingest_checks(self) -> Checks:
         """Return only the checks that determine whether an event can be accepted."""
-        return await self._part.answer()
+        return await self._ingest_only.result()
 
     def _is_missing(self) -> bool:
         return self._barrier.missing is not None
 
     async def _check(self) -> Checks:
-        taken, dispatcher, queue = await asyncio.gather(
-            self._taken(self._health),
+        storage, dispatcher, queue = await asyncio.gather(
+            self._storage_checks(self._health),
             _checked(self._dispatcher(), self._check_seconds),
             _checked(self._queue(), self._check_seconds),
         )
-        return {**taken, "dispatcher": dispatcher, "queue": queue}
+        return {**storage, "dispatcher": dispatcher, "queue": queue}
 
-    async def _check_intake(self) -> Checks:
-        return await self._taken(self._intake)
+    async def _check_ingest(self) -> Checks:
+        return await self._storage_checks(self._intake)
 
-    async def _taken(self, health: Health) -> Checks:
+    async def _storage_checks(self, health: HealthStore) -> Checks:
         database, journal = await asyncio.gather(
             _checked(self._database(health), self._check_seconds), _checked(self._journal(), self._check_seconds)
         )
@@ -93,8 +93,8 @@ class Readiness:
             journal = database  # With a quorum of one, the journal is available whenever the database is.
         return {"database": database, "journal": journal}
 
-    async def _database(self, health: Health) -> str:
-        await health.writes()
+    async def _database(self, health: HealthStore) -> str:
+        await health.check_writable()
         return OK
 
     async def _journal(self) -> str:
@@ -123,47 +123,47 @@ class Readiness:
 
         With many endpoint queues, each call scans the next portion and uses earlier results for the rest.
         """
-        look = await self._health.look_for_late(self._looked_until)
-        self._late_so_far = max(self._late_so_far, look.late or 0.0)
+        scan = await self._health.sample_lag(self._scan_position)
+        self._late_so_far = max(self._late_so_far, scan.late or 0.0)
         found = max(self._late_so_far, self._late_before)
-        if look.go_on_behind is None:
-            found = self._late_so_far if self._looked_until == FIRST_LANE else found
+        if scan.resume_after is None:
+            found = self._late_so_far if self._scan_position == FIRST_ENDPOINT else found
             self._late_before, self._late_so_far = self._late_so_far, 0.0
-        self._looked_until = look.go_on_behind or FIRST_LANE
+        self._scan_position = scan.resume_after or FIRST_ENDPOINT
         return found
 
 
-class _Round:
-    """A cached round of checks. The result expires early if `is_missing`, the quorum's state, changes."""
+class _CachedChecks:
+    """A cached round of checks. The result expires early if `is_outstanding`, the quorum's state, changes."""
 
     def __init__(
-        self, check: Callable[[], Awaitable[Checks]], ambient: Ambient, is_missing: Callable[[], bool]
+        self, check: Callable[[], Awaitable[Checks]], runtime: Runtime, is_missing: Callable[[], bool]
     ) -> None:
         self._check = check
-        self._ambient = ambient
+        self._runtime = runtime
         self._is_missing = is_missing
         self._task: asyncio.Task[Checks] | None = None
-        self._good_until = 0.0
+        self._expires_at = 0.0
         self._was_missing = False
 
-    async def answer(self) -> Checks:
+    async def result(self) -> Checks:
         """Return the running or cached round's result, or start a new round."""
-        if self._task is None or (self._task.done() and not self._is_good()):
+        if self._task is None or (self._task.done() and not self._is_fresh()):
             self._task = asyncio.create_task(self._run(), name="readiness")
         # A canceled caller must not cancel the round for the others.
         return await asyncio.shield(self._task)
 
-    def _is_good(self) -> bool:
-        return self._ambient.monotonic() < self._good_until and self._was_missing == self._is_missing()
+    def _is_fresh(self) -> bool:
+        return self._runtime.monotonic() < self._expires_at and self._was_missing == self._is_missing()
 
     async def _run(self) -> Checks:
-        began = self._ambient.monotonic()
+        began = self._runtime.monotonic()
         try:
             return await self._check()
         finally:
-            ended = self._ambient.monotonic()
+            ended = self._runtime.monotonic()
             self._was_missing = self._is_missing()
-            self._good_until = ended + min(max(REST_SECONDS, REST * (ended - began)), LONGEST_REST_SECONDS)
+            self._expires_at = ended + min(max(MIN_CACHE_SECONDS, CACHE_FACTOR * (ended - began)), MAX_CACHE_SECONDS)
 
 
 async def _checked(check: Awaitable[str], seconds: float) -> str:

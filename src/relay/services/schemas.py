@@ -8,15 +8,15 @@ from typing import Annotated
 
 from pydantic import BaseModel, Field
 
-from relay.domain.events.schema import LARGEST_NUMBER, InvalidSchemaName, SchemaName, read_name, write_number
-from relay.sandbox.pool import BeyondBounds, Weighed
+from relay.domain.events.schema import MAX_VERSION, InvalidSchemaName, SchemaName, format_version, parse_schema_name
+from relay.sandbox.pool import AcceptedSchema, ValidationLimitExceeded
 from relay.services.context import Context, command, query
 from relay.services.fields import PageQuery, Timestamp
 from relay.services.parsing import invalid_field
-from relay.store.db.errors import CatalogueFull
+from relay.store.db.errors import SchemaLimitReached
 from relay.store.journal.schemas import EventType, ListedSchema
 from relay.web import paging, timestamps
-from relay.web.problems import ErrorCode, invalid, refuse
+from relay.web.problems import ErrorCode, invalid, reject
 
 VersionText = Annotated[str, Field(json_schema_extra={"pattern": "^v[1-9][0-9]{0,8}$", "examples": ["v3"]})]
 
@@ -38,7 +38,7 @@ class SchemaShown(BaseModel):
         return cls(
             name=str(schema.name),
             type=schema.name.type,
-            version=write_number(schema.name.number),
+            version=format_version(schema.name.number),
             size_bytes=schema.size,
             sha256=schema.sha256.hex(),
             created_at=timestamps.write(schema.created_at),
@@ -61,7 +61,7 @@ class EventTypeShown(BaseModel):
 
     @classmethod
     def of(cls, event_type: EventType) -> EventTypeShown:
-        versions = [write_number(number) for number in event_type.numbers]
+        versions = [format_version(number) for number in event_type.numbers]
         return cls(type=event_type.type, newest=versions[-1], versions=versions)
 
 
@@ -86,7 +86,7 @@ class SchemaSaved:
     is_new: bool
 
 
-MOST_SCHEMA_BYTES = 128 * 1024
+MAX_SCHEMA_BYTES = 128 * 1024
 
 _VERSION_BYTES = 4
 
@@ -95,24 +95,24 @@ _VERSION_BYTES = 4
 async def put_schema(ctx: Context, event_type: str, version: str, text: bytes) -> SchemaSaved:
     """Compile and store a schema version. A stored version never changes."""
     try:
-        name = read_name(f"{event_type}/{version}")
+        name = parse_schema_name(f"{event_type}/{version}")
     except InvalidSchemaName as error:
         raise invalid_field(None, str(error)) from None
-    if len(text) > MOST_SCHEMA_BYTES:
-        detail = f"A schema can be at most {MOST_SCHEMA_BYTES} bytes."
-        raise refuse(ErrorCode.PAYLOAD_TOO_LARGE, detail, limit_bytes=MOST_SCHEMA_BYTES)
+    if len(text) > MAX_SCHEMA_BYTES:
+        detail = f"A schema can be at most {MAX_SCHEMA_BYTES} bytes."
+        raise reject(ErrorCode.PAYLOAD_TOO_LARGE, detail, limit_bytes=MAX_SCHEMA_BYTES)
     try:
-        compiled = await ctx.deps.judge.weigh(ctx.tenant, text)
-    except BeyondBounds:
+        compiled = await ctx.deps.validators.check_schema(ctx.tenant, text)
+    except ValidationLimitExceeded:
         raise invalid_field(None, "The schema takes too much time or memory to compile. Simplify it.") from None
-    if not isinstance(compiled, Weighed):
+    if not isinstance(compiled, AcceptedSchema):
         raise invalid(compiled)
     try:
         put = await ctx.schemas.put(ctx.tenant, name, text)
-    except CatalogueFull as error:
+    except SchemaLimitReached as error:
         raise invalid_field(None, str(error)) from None
     if put.stored.text != text:
-        raise refuse(ErrorCode.SCHEMA_EXISTS, f"{name} already exists with different content. Create a new version.")
+        raise reject(ErrorCode.SCHEMA_EXISTS, f"{name} already exists with different content. Create a new version.")
     listed = ListedSchema(name, len(text), hashlib.sha256(text).digest(), put.stored.created_at)
     return SchemaSaved(SchemaShown.of(listed), put.is_new)
 
@@ -120,17 +120,17 @@ async def put_schema(ctx: Context, event_type: str, version: str, text: bytes) -
 @query()
 async def get_schema(ctx: Context, event_type: str, version: str) -> bytes:
     try:
-        stored = await ctx.schemas.read(ctx.tenant, read_name(f"{event_type}/{version}"))
+        stored = await ctx.schemas.read(ctx.tenant, parse_schema_name(f"{event_type}/{version}"))
     except InvalidSchemaName:
         stored = None
     if stored is None:
-        raise refuse(ErrorCode.NOT_FOUND, "No schema with that type and version exists.")
+        raise reject(ErrorCode.NOT_FOUND, "No schema with that type and version exists.")
     return stored.text
 
 
 @query()
 async def list_schemas(ctx: Context, params: SchemaQuery) -> SchemaPage:
-    listing = paging.Listing("schemas", paging.Places(_encode_name, _decode_name), (params.type,))
+    listing = paging.Paginator("schemas", paging.CursorCodec(_encode_name, _decode_name), (params.type,))
     after = SchemaName("", 0) if params.cursor is None else listing.read_cursor(params.cursor)
     rows = await ctx.schemas.page(ctx.tenant, after=after, event_type=params.type, limit=params.limit + 1)
     schemas, cursor = listing.page(rows, params.limit, lambda row: row.name)
@@ -139,7 +139,7 @@ async def list_schemas(ctx: Context, params: SchemaQuery) -> SchemaPage:
 
 @query()
 async def list_event_types(ctx: Context, params: PageQuery) -> EventTypePage:
-    listing: paging.Listing[str] = paging.Listing("event types", paging.Places(str.encode, bytes.decode))
+    listing: paging.Paginator[str] = paging.Paginator("event types", paging.CursorCodec(str.encode, bytes.decode))
     after = "" if params.cursor is None else listing.read_cursor(params.cursor)
     rows = await ctx.schemas.event_types(ctx.tenant, after=after, limit=params.limit + 1)
     types, cursor = listing.page(rows, params.limit, lambda row: row.type)
@@ -152,6 +152,6 @@ def _encode_name(name: SchemaName) -> bytes:
 
 def _decode_name(raw: bytes) -> SchemaName:
     number = int.from_bytes(raw[:_VERSION_BYTES], "big")
-    if len(raw) <= _VERSION_BYTES or number > LARGEST_NUMBER:
+    if len(raw) <= _VERSION_BYTES or number > MAX_VERSION:
         raise ValueError("invalid position in the list of schemas")
     return SchemaName(raw[_VERSION_BYTES:].decode(), number)

@@ -7,7 +7,7 @@ from relay.services.readiness import OK, DurabilityShown, ReadinessShown
 
 
 async def check_readiness(deps: ServiceDeps, *, ingest_only: bool = False) -> ReadinessShown:
-    checks = dict(await (deps.readiness.checks_of_intake() if ingest_only else deps.readiness.checks()))
+    checks = dict(await (deps.readiness.ingest_checks() if ingest_only else deps.readiness.checks()))
     if deps.is_leaving():
         checks["gateway"] = "this process is stopping"
     confirmed, of = deps.barrier.durability

@@ -3,25 +3,25 @@
 Loading does not resolve hostnames, and opens only the files that `*_FILE` variables name.
 """
 
-from relay.settings.definitions import Origin, Row, Settings, rows
-from relay.settings.display import Effective, effective, reference
-from relay.settings.loader import Fault, SettingsError, cautions, check_database, read
-from relay.settings.parsers import Bind, LogFormat, LogLevel
+from relay.settings.definitions import Origin, SettingDefinition, Settings, setting_definitions
+from relay.settings.display import EffectiveSetting, effective_settings, reference
+from relay.settings.loader import SettingProblem, SettingsError, check_database, read, security_warnings
+from relay.settings.parsers import BindAddress, LogFormat, LogLevel
 
 __all__ = [
-    "Bind",
-    "Effective",
-    "Fault",
+    "BindAddress",
+    "EffectiveSetting",
     "LogFormat",
     "LogLevel",
     "Origin",
-    "Row",
+    "SettingDefinition",
+    "SettingProblem",
     "Settings",
     "SettingsError",
-    "cautions",
     "check_database",
-    "effective",
+    "effective_settings",
     "read",
     "reference",
-    "rows",
+    "security_warnings",
+    "setting_definitions",
 ]

@@ -20,7 +20,7 @@ from relay.domain.auth.secret import Secret
 from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.delivery.circuit_breaker import BreakerPolicy
 from relay.settings import parsers
-from relay.settings.parsers import Bind, Kind, LogFormat, LogLevel, Network
+from relay.settings.parsers import BindAddress, LogFormat, LogLevel, Network, SettingType
 
 T = TypeVar("T")
 
@@ -40,7 +40,7 @@ class Origin(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Row:
+class SettingDefinition:
     """The definition of one setting.
 
     `default` is written as it would be in the environment. If it is None, `unset` describes the behavior without a
@@ -49,14 +49,14 @@ class Row:
 
     field: str
     name: str
-    kind: Kind[Any]
+    kind: SettingType[Any]
     default: str | None
     private_default: str | None
     unset: str
     about: str
 
 
-def _field(kind: Kind[Any], default: str | None, private_default: str | None, unset: str, about: str) -> object:
+def _field(kind: SettingType[Any], default: str | None, private_default: str | None, unset: str, about: str) -> object:
     return field(
         metadata={
             "kind": kind,
@@ -68,12 +68,12 @@ def _field(kind: Kind[Any], default: str | None, private_default: str | None, un
     )
 
 
-def setting(kind: Kind[T], default: str, about: str, *, when_private: str | None = None) -> T:
+def setting(kind: SettingType[T], default: str, about: str, *, when_private: str | None = None) -> T:
     """Declare a setting that always has a value."""
     return cast("T", _field(kind, default, when_private, "", about))
 
 
-def optional(kind: Kind[T], unset: str, about: str) -> T | None:
+def optional(kind: SettingType[T], unset: str, about: str) -> T | None:
     """Declare an optional setting. `unset` describes the behavior without it."""
     return cast("T | None", _field(kind, None, None, unset, about))
 
@@ -91,7 +91,7 @@ class Settings:
         ),
     )
     database_pool: int = setting(
-        parsers.whole(6, 1000),
+        parsers.integer(6, 1000),
         "9",
         (
             "Maximum database connections per process. The total for all workers must fit within the server's "
@@ -115,13 +115,13 @@ class Settings:
         ),
     )
 
-    bind: Bind = setting(parsers.BIND, "127.0.0.1:8080", "Listen address of the gateway.")
-    metrics_bind: Bind = setting(
+    bind: BindAddress = setting(parsers.BIND, "127.0.0.1:8080", "Listen address of the gateway.")
+    metrics_bind: BindAddress = setting(
         parsers.BIND,
         "0.0.0.0:9091",
         "Listen address for the dispatcher's metrics and health checks (`relay up` uses 127.0.0.1:9091).",
     )
-    testkit_bind: Bind = setting(parsers.BIND, "127.0.0.1:9099", "Listen address of the testkit receiver.")
+    testkit_bind: BindAddress = setting(parsers.BIND, "127.0.0.1:9099", "Listen address of the testkit receiver.")
     shutdown_delay_secs: float = setting(
         parsers.decimal(0, 600),
         "0",
@@ -130,7 +130,7 @@ class Settings:
             "can remove it first. Add this to your supervisor's stop timeout."
         ),
     )
-    workers: int = setting(parsers.whole(1, 64), "1", "Number of worker processes per gateway and per dispatcher.")
+    workers: int = setting(parsers.integer(1, 64), "1", "Number of worker processes per gateway and per dispatcher.")
     tls_cert: Path | None = optional(parsers.PATH, "plain HTTP", "The gateway's TLS certificate chain (PEM).")
     tls_key: Path | None = optional(parsers.PATH, "plain HTTP", "The private key of that certificate (PEM).")
     tls_client_ca: Path | None = optional(
@@ -146,23 +146,25 @@ class Settings:
     console: bool = setting(parsers.BOOLEAN, "true", "Whether the gateway serves the console at `/console`.")
 
     max_payload_bytes: int = setting(
-        parsers.whole(1, 64 * MIB),
+        parsers.integer(1, 64 * MIB),
         str(MIB),
         "Maximum payload size. Larger events are rejected with 413, and larger stored events are not sent.",
     )
-    max_batch_bytes: int = setting(parsers.whole(1, 256 * MIB), str(16 * MIB), "Maximum body size of a batch request.")
+    max_batch_bytes: int = setting(
+        parsers.integer(1, 256 * MIB), str(16 * MIB), "Maximum body size of a batch request."
+    )
     idempotency_retention_secs: float = setting(
         parsers.decimal(60, 90 * DAY),
         str(DAY),
         "How long idempotency keys are kept. Keys of signed requests are kept for at least 15 minutes.",
     )
     journal_quorum: int = setting(
-        parsers.whole(1, 9),
+        parsers.integer(1, 9),
         "1",
         "Number of database servers, including the primary, that must have an event before Relay returns 202.",
     )
     journal_timeout_ms: int = setting(
-        parsers.whole(50, 60_000), "250", "How long to wait for the quorum before returning 503."
+        parsers.integer(50, 60_000), "250", "How long to wait for the quorum before returning 503."
     )
     ready_late_secs: float = setting(
         parsers.decimal(1, DAY), "60", "Maximum lag of the oldest due delivery before `/readyz` fails."
@@ -191,7 +193,7 @@ class Settings:
         ),
     )
 
-    claim_batch: int = setting(parsers.whole(1, 5000), "300", "Maximum deliveries per claim.")
+    claim_batch: int = setting(parsers.integer(1, 5000), "300", "Maximum deliveries per claim.")
     poll_secs: float = setting(
         parsers.decimal(0.05, 60), "1", "How often the dispatcher polls for due deliveries when it is not notified."
     )
@@ -208,19 +210,19 @@ class Settings:
         parsers.decimal(1, 3600), "60", "How long a dispatcher holds a claimed delivery before another can take it."
     )
     response_cap_bytes: int = setting(
-        parsers.whole(1, 16 * MIB), "65536", "Maximum response bytes to read before closing the connection."
+        parsers.integer(1, 16 * MIB), "65536", "Maximum response bytes to read before closing the connection."
     )
     global_concurrency: int = setting(
-        parsers.whole(2, 10_000), "512", "Maximum concurrent requests per dispatcher process."
+        parsers.integer(2, 10_000), "512", "Maximum concurrent requests per dispatcher process."
     )
     endpoint_concurrency: int = setting(
-        parsers.whole(1, 5000),
+        parsers.integer(1, 5000),
         "32",
         "Maximum concurrent requests per endpoint and dispatcher process, unless the endpoint sets its own.",
     )
 
     retry_max_attempts: int = setting(
-        parsers.whole(1, 1000), "12", "Maximum attempts per delivery. A re-drive resets the count."
+        parsers.integer(1, 1000), "12", "Maximum attempts per delivery. A re-drive resets the count."
     )
     retry_base_secs: float = setting(
         parsers.decimal(0.001, DAY), "2", "Delay before the first retry. It doubles with each retry."
@@ -237,7 +239,9 @@ class Settings:
     breaker: bool = setting(
         parsers.BOOLEAN, "true", "Whether a circuit breaker pauses sends to an endpoint that keeps failing."
     )
-    breaker_threshold: int = setting(parsers.whole(1, 1000), "5", "Consecutive failures that open the circuit breaker.")
+    breaker_threshold: int = setting(
+        parsers.integer(1, 1000), "5", "Consecutive failures that open the circuit breaker."
+    )
     breaker_cooldown_secs: float = setting(
         parsers.decimal(0.05, DAY),
         "30",
@@ -262,17 +266,17 @@ class Settings:
         ),
     )
     retain_delivered_days: int = setting(
-        parsers.whole(1, 3650),
+        parsers.integer(1, 3650),
         "30",
         "Days to keep fully delivered events, with their receipts and deliveries.",
     )
     retain_dead_days: int = setting(
-        parsers.whole(1, 3650),
+        parsers.integer(1, 3650),
         "90",
         "Days to keep dead letters. After that, their receipts close as `expired`.",
     )
     retain_attempts_days: int = setting(
-        parsers.whole(1, 3650), "30", "Days to keep attempts. They are deleted one day at a time."
+        parsers.integer(1, 3650), "30", "Days to keep attempts. They are deleted one day at a time."
     )
 
     broker_url: Secret | None = optional(
@@ -311,7 +315,7 @@ class Settings:
         parsers.choice(LogLevel), "info", "Minimum log level. `info` logs one line per attempt."
     )
     metric_consumers: int = setting(
-        parsers.whole(1, 100_000),
+        parsers.integer(1, 100_000),
         "1000",
         "Maximum endpoints with their own metric series. The rest share the label `other`.",
     )
@@ -364,15 +368,15 @@ class Settings:
         )
 
 
-def variable(field_name: str) -> str:
+def env_var_name(field_name: str) -> str:
     return "DATABASE_URL" if field_name == "database_url" else f"RELAY_{field_name.upper()}"
 
 
 @cache
-def rows() -> tuple[Row, ...]:
+def setting_definitions() -> tuple[SettingDefinition, ...]:
     """Return every setting's definition, in documentation order."""
     return tuple(
-        Row(field=column.name, name=variable(column.name), **column.metadata)
+        SettingDefinition(field=column.name, name=env_var_name(column.name), **column.metadata)
         for column in fields(Settings)
         if column.metadata
     )

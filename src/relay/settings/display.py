@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from relay.settings.definitions import Origin, Row, Settings, rows
-from relay.settings.parsers import STARS
+from relay.settings.definitions import Origin, SettingDefinition, Settings, setting_definitions
+from relay.settings.parsers import MASK
 
 
 @dataclass(frozen=True, slots=True)
-class Effective:
+class EffectiveSetting:
     """One row of `relay config`. `value` is empty if the setting is unset, and masked if it is secret."""
 
     name: str
@@ -18,15 +18,15 @@ class Effective:
     about: str
 
 
-def effective(settings: Settings) -> tuple[Effective, ...]:
+def effective_settings(settings: Settings) -> tuple[EffectiveSetting, ...]:
     """Return the effective value of every setting, in documentation order."""
     return tuple(
-        Effective(row.name, _show(row, getattr(settings, row.field)), settings.origin(row.name), row.about)
-        for row in rows()
+        EffectiveSetting(row.name, _show(row, getattr(settings, row.field)), settings.origin(row.name), row.about)
+        for row in setting_definitions()
     )
 
 
-def _show(row: Row, value: object) -> str:
+def _show(row: SettingDefinition, value: object) -> str:
     if value is None and row.default is None:
         return ""
     return row.kind.show(value)
@@ -50,7 +50,7 @@ _SECTIONS = {
 def reference() -> str:
     """Return the settings as Markdown tables for the documentation."""
     lines: list[str] = []
-    for row in rows():
+    for row in setting_definitions():
         if row.name in _SECTIONS:
             lines += [
                 "",
@@ -59,18 +59,18 @@ def reference() -> str:
                 "| setting | default | format | description |",
                 "|---|---|---|---|",
             ]
-        lines.append(f"| `{row.name}` | {_default(row)} | {_form(row)} | {row.about} |")
+        lines.append(f"| `{row.name}` | {_default(row)} | {_format(row)} | {row.about} |")
     return "\n".join(lines).strip() + "\n"
 
 
-def _default(row: Row) -> str:
+def _default(row: SettingDefinition) -> str:
     if row.default is None:
         return f"unset: {row.unset}"
-    shown = f"`{row.default}`" if row.default else "none"
+    text = f"`{row.default}`" if row.default else "none"
     if row.private_default is None:
-        return shown
-    return f"{shown}; `{row.private_default}` while `RELAY_ALLOW_PRIVATE_ENDPOINTS` is true"
+        return text
+    return f"{text}; `{row.private_default}` while `RELAY_ALLOW_PRIVATE_ENDPOINTS` is true"
 
 
-def _form(row: Row) -> str:
-    return row.kind.wants + (f" (shown as `{STARS}`)" if row.kind.secret else "")
+def _format(row: SettingDefinition) -> str:
+    return row.kind.expected + (f" (shown as `{MASK}`)" if row.kind.secret else "")

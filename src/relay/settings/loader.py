@@ -20,32 +20,32 @@ from types import MappingProxyType
 from typing import Any
 
 from relay.settings import parsers
-from relay.settings.definitions import DAY, Origin, Row, Settings, rows, variable
+from relay.settings.definitions import DAY, Origin, SettingDefinition, Settings, env_var_name, setting_definitions
 
 LEASE_MARGIN_SECS = 5.0
 """Minimum time by which a lease must outlast the longest attempt."""
 
-_LEAST_POOL_OF_FLEET = 7
+_MIN_POOL_WITH_BROKER = 7
 """Publishing to the broker needs one extra database connection."""
 
 _WIDEST_PREFIX = {4: 8, 6: 7}
 """The shortest prefixes of private networks: 10.0.0.0/8 and fc00::/7."""
 
 _PREFIX = "RELAY_"
-_BY_NAME = {row.name: row for row in rows()}
-_BY_FILE = {f"{row.name}_FILE": row for row in rows() if row.kind.secret}
+_BY_NAME = {row.name: row for row in setting_definitions()}
+_BY_FILE = {f"{row.name}_FILE": row for row in setting_definitions() if row.kind.secret}
 """The secret settings, keyed by their `*_FILE` variables."""
 
-_SWITCH = "RELAY_ALLOW_PRIVATE_ENDPOINTS"
-_SWITCHED = re.compile(r"_(?:ENABLED?|DISABLED?|ON|OFF|ACTIVE)$")
-_MOST_MEANT = 4
-_LIST = "unset it, or run `relay config` to list the settings"
+_ALLOW_PRIVATE = "RELAY_ALLOW_PRIVATE_ENDPOINTS"
+_BOOLEAN_SUFFIX = re.compile(r"_(?:ENABLED?|DISABLED?|ON|OFF|ACTIVE)$")
+_MAX_SUGGESTIONS = 4
+_LIST_HINT = "unset it, or run `relay config` to list the settings"
 _INJECTED = ("RELAY_SERVICE_", "RELAY_PORT")
 """Kubernetes sets these in every pod if the namespace has a service named `relay`."""
 
 
 @dataclass(frozen=True, slots=True)
-class Fault:
+class SettingProblem:
     """A problem with one variable and how to fix it. It never contains a secret."""
 
     name: str
@@ -58,9 +58,9 @@ class Fault:
 class SettingsError(ValueError):
     """The settings are invalid. The message has one line per problem."""
 
-    def __init__(self, faults: tuple[Fault, ...]) -> None:
-        self.faults = faults
-        super().__init__("\n".join(str(fault) for fault in faults))
+    def __init__(self, problems: tuple[SettingProblem, ...]) -> None:
+        self.problems = problems
+        super().__init__("\n".join(str(fault) for fault in problems))
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,12 +68,12 @@ class _Check:
     """A rule that involves several settings. `message` describes a violation, following the first field's name."""
 
     fields: tuple[str, ...]
-    holds: Callable[[Settings], bool]
-    says: Callable[[Settings], str]
+    is_satisfied: Callable[[Settings], bool]
+    message: Callable[[Settings], str]
 
 
-def _shown(settings: Settings, field: str) -> str:
-    return f"{variable(field)} = {parsers.number(getattr(settings, field))}"
+def _describe(settings: Settings, field: str) -> str:
+    return f"{env_var_name(field)} = {parsers.format_number(getattr(settings, field))}"
 
 
 def _at_most(lesser: str, greater: str) -> _Check:
@@ -82,7 +82,7 @@ def _at_most(lesser: str, greater: str) -> _Check:
         (lesser, greater),
         lambda s: bool(getattr(s, lesser) <= getattr(s, greater)),
         lambda s: (
-            f"is {parsers.number(getattr(s, lesser))}, which exceeds {_shown(s, greater)}: lower the first or "
+            f"is {parsers.format_number(getattr(s, lesser))}, which exceeds {_describe(s, greater)}: lower the first or "
             "raise the second"
         ),
     )
@@ -93,9 +93,9 @@ _CHECKS = (
         ("lease_secs", "total_timeout_secs"),
         lambda s: s.lease_secs >= s.total_timeout_secs + LEASE_MARGIN_SECS,
         lambda s: (
-            f"is {parsers.number(s.lease_secs)}, too short for {_shown(s, 'total_timeout_secs')}: an attempt "
+            f"is {parsers.format_number(s.lease_secs)}, too short for {_describe(s, 'total_timeout_secs')}: an attempt "
             "could outlive its lease and be sent twice; set it to at least "
-            f"{parsers.number(s.total_timeout_secs + LEASE_MARGIN_SECS)}"
+            f"{parsers.format_number(s.total_timeout_secs + LEASE_MARGIN_SECS)}"
         ),
     ),
     _Check(
@@ -109,7 +109,7 @@ _CHECKS = (
         ("endpoint_concurrency", "global_concurrency"),
         lambda s: s.endpoint_concurrency * 2 <= s.global_concurrency,
         lambda s: (
-            f"is {s.endpoint_concurrency}, more than half of {_shown(s, 'global_concurrency')}: one endpoint "
+            f"is {s.endpoint_concurrency}, more than half of {_describe(s, 'global_concurrency')}: one endpoint "
             f"could starve the others; set it to at most {s.global_concurrency // 2} or raise the global limit"
         ),
     ),
@@ -119,16 +119,16 @@ _CHECKS = (
         ("retry_window_secs", "retry_base_secs"),
         lambda s: s.retry_base_secs <= s.retry_window_secs,
         lambda s: (
-            f"is {parsers.number(s.retry_window_secs)}, shorter than the first delay, "
-            f"{_shown(s, 'retry_base_secs')}: nothing would be retried; raise the first or lower the second"
+            f"is {parsers.format_number(s.retry_window_secs)}, shorter than the first delay, "
+            f"{_describe(s, 'retry_base_secs')}: nothing would be retried; raise the first or lower the second"
         ),
     ),
     _Check(
         ("database_pool", "broker_url"),
-        lambda s: s.broker_url is None or s.database_pool >= _LEAST_POOL_OF_FLEET,
+        lambda s: s.broker_url is None or s.database_pool >= _MIN_POOL_WITH_BROKER,
         lambda s: (
             f"is {s.database_pool}, but RELAY_BROKER_URL requires an extra connection: set it to at least "
-            f"{_LEAST_POOL_OF_FLEET}"
+            f"{_MIN_POOL_WITH_BROKER}"
         ),
     ),
     _at_most("breaker_cooldown_secs", "breaker_max_cooldown_secs"),
@@ -136,15 +136,15 @@ _CHECKS = (
         ("idempotency_retention_secs", "retain_delivered_days"),
         lambda s: s.idempotency_retention_secs <= s.retain_delivered_days * DAY,
         lambda s: (
-            f"is {parsers.number(s.idempotency_retention_secs)}, longer than receipts are kept "
-            f"({_shown(s, 'retain_delivered_days')}): set it to at most {s.retain_delivered_days * DAY}"
+            f"is {parsers.format_number(s.idempotency_retention_secs)}, longer than receipts are kept "
+            f"({_describe(s, 'retain_delivered_days')}): set it to at most {s.retain_delivered_days * DAY}"
         ),
     ),
     _Check(
         ("retain_attempts_days", "retry_window_secs"),
         lambda s: s.retry_window_secs <= s.retain_attempts_days * DAY,
         lambda s: (
-            f"is {s.retain_attempts_days}, shorter than the retry window ({_shown(s, 'retry_window_secs')}): "
+            f"is {s.retain_attempts_days}, shorter than the retry window ({_describe(s, 'retry_window_secs')}): "
             "attempts would be deleted during retries; set it to at least "
             f"{math.ceil(s.retry_window_secs / DAY)}"
         ),
@@ -171,7 +171,7 @@ class _Layers:
     files: Mapping[str, str]
     command_defaults: Mapping[str, str]
 
-    def find(self, row: Row) -> tuple[str | None, Origin]:
+    def find(self, row: SettingDefinition) -> tuple[str | None, Origin]:
         """Return a setting's raw value (None if unset) and its source."""
         for layer, origin in (
             (self.command_line, Origin.COMMAND_LINE),
@@ -187,7 +187,7 @@ class _Layers:
 
     def _private(self) -> bool:
         """Return whether private endpoints are allowed. An invalid value is reported separately."""
-        text, _ = self.find(_BY_NAME[_SWITCH])
+        text, _ = self.find(_BY_NAME[_ALLOW_PRIVATE])
         try:
             return parsers.BOOLEAN.parse(text or "false")
         except ValueError:
@@ -199,36 +199,36 @@ def read(
     *,
     command_defaults: Mapping[str, str] = MappingProxyType({}),
     command_line: Mapping[str, str] = MappingProxyType({}),
-    text_of: Callable[[Path], str] = Path.read_text,
+    read_text: Callable[[Path], str] = Path.read_text,
 ) -> Settings:
     """Load all settings, or raise `SettingsError` with every problem.
 
     `command_defaults` overrides the global defaults, and `command_line` overrides the environment. Both map variable
     names to raw values. `read_text` reads secret files.
     """
-    texts = _set(environ)
-    files, faults = _files(texts, text_of)
-    layers = _Layers(_set(command_line), texts, files, _set(command_defaults))
-    faults += [_unknown(name) for name in sorted(environ) if _is_unknown(name)]
+    texts = _non_blank(environ)
+    files, problems = _read_secret_files(texts, read_text)
+    layers = _Layers(_non_blank(command_line), texts, files, _non_blank(command_defaults))
+    problems += [_unknown(name) for name in sorted(environ) if _is_unknown(name)]
     values: dict[str, Any] = {}
     origins: dict[str, Origin] = {}
-    faulty: set[str] = set()
-    for row in rows():
+    invalid: set[str] = set()
+    for row in setting_definitions():
         text, origins[row.name] = layers.find(row)
         try:
             values[row.field] = None if text is None else row.kind.parse(text)
-        except ValueError as wrong:
-            faults.append(_malformed(row, text or "", wrong))
-            faulty.add(row.field)
+        except ValueError as error:
+            problems.append(_malformed(row, text or "", error))
+            invalid.add(row.field)
             values[row.field] = None if row.default is None else row.kind.parse(row.default)
     settings = Settings(**values, origins=MappingProxyType(origins))
-    faults += [
-        Fault(variable(check.fields[0]), check.says(settings))
+    problems += [
+        SettingProblem(env_var_name(check.fields[0]), check.message(settings))
         for check in _CHECKS
-        if faulty.isdisjoint(check.fields) and not check.holds(settings)
+        if invalid.isdisjoint(check.fields) and not check.is_satisfied(settings)
     ]
-    if faults:
-        raise SettingsError(tuple(faults))
+    if problems:
+        raise SettingsError(tuple(problems))
     return settings
 
 
@@ -239,58 +239,66 @@ def check_database(settings: Settings) -> None:
     """
     if settings.database_url is not None and settings.secret_keys is None:
         raise SettingsError(
-            (Fault("RELAY_SECRET_KEYS", "is required with DATABASE_URL: generate a key with `relay secret-key`"),)
+            (
+                SettingProblem(
+                    "RELAY_SECRET_KEYS", "is required with DATABASE_URL: generate a key with `relay secret-key`"
+                ),
+            )
         )
 
 
-def cautions(settings: Settings) -> tuple[str, ...]:
+def security_warnings(settings: Settings) -> tuple[str, ...]:
     """Return a warning for each setting that is valid but probably unsafe."""
-    told = []
-    if wide := _wide(settings.egress_allow_cidrs):
-        told.append(
+    warnings = []
+    if wide := _overly_broad(settings.egress_allow_cidrs):
+        warnings.append(
             f"RELAY_EGRESS_ALLOW_CIDRS allows {wide}, which covers most private addresses: anyone who can "
             "create an endpoint can reach your internal network; list only your receivers' networks"
         )
-    if wide := _wide(settings.trusted_proxies):
-        told.append(
+    if wide := _overly_broad(settings.trusted_proxies):
+        warnings.append(
             f"RELAY_TRUSTED_PROXIES includes {wide}: any client in that range can claim any certificate; list "
             "only your proxies' addresses"
         )
-    return tuple(told)
+    return tuple(warnings)
 
 
-def _wide(networks: Iterable[parsers.Network]) -> str:
+def _overly_broad(networks: Iterable[parsers.Network]) -> str:
     """Return a comma-separated list of the networks that are larger than any private range."""
     return ", ".join(str(each) for each in networks if each.prefixlen < _WIDEST_PREFIX[each.version])
 
 
-def _set(texts: Mapping[str, str]) -> dict[str, str]:
+def _non_blank(texts: Mapping[str, str]) -> dict[str, str]:
     return {name: text.strip() for name, text in texts.items() if text.strip()}
 
 
-def _files(environ: Mapping[str, str], text_of: Callable[[Path], str]) -> tuple[dict[str, str], list[Fault]]:
+def _read_secret_files(
+    environ: Mapping[str, str], read_text: Callable[[Path], str]
+) -> tuple[dict[str, str], list[SettingProblem]]:
     """Return the secrets read from files, by setting name, and any problems with those files.
 
     An empty file is an error, because naming a file implies that it holds a secret.
     """
     found: dict[str, str] = {}
-    faults: list[Fault] = []
+    problems: list[SettingProblem] = []
     for name, row in _BY_FILE.items():
         if name not in environ:
             continue
         if row.name in environ:
-            faults.append(Fault(name, f"and {row.name} are both set: unset one of them"))
+            problems.append(SettingProblem(name, f"and {row.name} are both set: unset one of them"))
             continue
         try:
-            found |= _set({row.name: text_of(Path(environ[name]))})
-        except OSError as wrong:
-            faults.append(Fault(name, f"names a file that cannot be read: {environ[name]}: {wrong.strerror}"))
+            found |= _non_blank({row.name: read_text(Path(environ[name]))})
+        except OSError as error:
+            problems.append(
+                SettingProblem(name, f"names a file that cannot be read: {environ[name]}: {error.strerror}")
+            )
         except ValueError:
-            faults.append(Fault(name, f"names a file that is not text: {environ[name]}"))
+            problems.append(SettingProblem(name, f"names a file that is not text: {environ[name]}"))
         else:
             if row.name not in found:
-                faults.append(Fault(name, f"names an empty file: {environ[name]}"))
-    return found, faults
+                problems.append(SettingProblem(name, f"names an empty file: {environ[name]}"))
+    return found, problems
 
 
 def _is_unknown(name: str) -> bool:
@@ -298,12 +306,14 @@ def _is_unknown(name: str) -> bool:
     return name.startswith(_PREFIX) and not known
 
 
-def _unknown(name: str) -> Fault:
+def _unknown(name: str) -> SettingProblem:
     """Report an unknown variable with suggestions. The shared prefix is ignored, or all names would look alike."""
     known = {known.removeprefix(_PREFIX): known for known in _BY_NAME}
     nearest = _nearest(name.removeprefix(_PREFIX), known)
-    meant = " or ".join(filter(None, (", ".join(nearest[:-1]), *nearest[-1:])))
-    return Fault(name, f"is not a setting: did you mean {meant}?" if nearest else f"is not a setting: {_LIST}")
+    suggestions = " or ".join(filter(None, (", ".join(nearest[:-1]), *nearest[-1:])))
+    return SettingProblem(
+        name, f"is not a setting: did you mean {suggestions}?" if nearest else f"is not a setting: {_LIST_HINT}"
+    )
 
 
 def _nearest(text: str, known: Mapping[str, str]) -> list[str]:
@@ -312,20 +322,20 @@ def _nearest(text: str, known: Mapping[str, str]) -> list[str]:
     In order, this tries a boolean setting with a suffix such as `_ENABLED`, names with one more leading word, names
     that start with the text, and finally the closest spelling.
     """
-    switch = known.get(_SWITCHED.sub("", text), "")
-    if switch and _BY_NAME[switch].kind is parsers.BOOLEAN:
-        return [switch]
+    boolean_setting = known.get(_BOOLEAN_SUFFIX.sub("", text), "")
+    if boolean_setting and _BY_NAME[boolean_setting].kind is parsers.BOOLEAN:
+        return [boolean_setting]
     longer = [full for short, full in known.items() if short.partition("_")[2] == text]
-    if 1 <= len(longer) <= _MOST_MEANT:
+    if 1 <= len(longer) <= _MAX_SUGGESTIONS:
         return longer
-    begun = [full for short, full in known.items() if short.startswith(f"{text}_")]
-    if 1 <= len(begun) <= _MOST_MEANT:
-        return begun
+    prefixed = [full for short, full in known.items() if short.startswith(f"{text}_")]
+    if 1 <= len(prefixed) <= _MAX_SUGGESTIONS:
+        return prefixed
     return [known[match] for match in get_close_matches(text, known, n=1)]
 
 
-def _malformed(row: Row, text: str, wrong: ValueError) -> Fault:
+def _malformed(row: SettingDefinition, text: str, error: ValueError) -> SettingProblem:
     if row.kind.secret or not row.kind.quotable or "@" in text:
-        return Fault(row.name, f"must be {row.kind.wants}; its value is not shown here")
-    item = f", and {wrong.item!r} is invalid" if isinstance(wrong, parsers.WrongItem) and wrong.item != text else ""
-    return Fault(row.name, f"is {text!r}: it must be {row.kind.wants}{item}")
+        return SettingProblem(row.name, f"must be {row.kind.expected}; its value is not shown here")
+    item = f", and {error.item!r} is invalid" if isinstance(error, parsers.InvalidItem) and error.item != text else ""
+    return SettingProblem(row.name, f"is {text!r}: it must be {row.kind.expected}{item}")

@@ -16,16 +16,16 @@ from typing import Generic, TypeVar
 from urllib.parse import SplitResult, parse_qs, unquote, urlsplit
 
 from relay.domain.auth.secret import Secret
-from relay.domain.url_authority import authority_of
+from relay.domain.url_authority import parse_authority
 
 T = TypeVar("T")
 E = TypeVar("E", bound=StrEnum)
 
 Network = IPv4Network | IPv6Network
 
-STARS = "***"
+MASK = "***"
 
-_WHOLE = re.compile(r"[0-9]{1,15}")
+_INTEGER = re.compile(r"[0-9]{1,15}")
 _DECIMAL = re.compile(r"[0-9]{1,15}(\.[0-9]{1,9})?")
 _HOST = re.compile(r"[A-Za-z0-9]([A-Za-z0-9-]*[A-Za-z0-9])?(\.[A-Za-z0-9]([A-Za-z0-9-]*[A-Za-z0-9])?)*")
 _DATABASE_HOST = re.compile(r"[A-Za-z0-9_.-]+")
@@ -35,21 +35,21 @@ _PASSWORD = re.compile(r"(?s)^([^:/?#]+://[^:/?#]*:).*(?=@)")
 
 
 @dataclass(frozen=True, slots=True)
-class Kind(Generic[T]):
+class SettingType(Generic[T]):
     """A type of setting, with its parser and formatter.
 
     `expected` completes the sentence "must be ...". A `secret` value is displayed only through `show`. Invalid text is
     quoted in errors only if the type is `quotable`, because it may contain a secret by mistake.
     """
 
-    wants: str
+    expected: str
     parse: Callable[[str], T]
     show: Callable[[T], str] = str
     secret: bool = False
     quotable: bool = True
 
 
-class WrongItem(ValueError):
+class InvalidItem(ValueError):
     """One item in a list is invalid."""
 
     def __init__(self, item: str) -> None:
@@ -74,7 +74,7 @@ class LogLevel(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Bind:
+class BindAddress:
     """An address to listen on. `host` is a hostname or an IP address without brackets. Port 0 picks a free port."""
 
     host: str
@@ -92,27 +92,27 @@ class Bind:
             return self.host.lower() == "localhost"
 
 
-def _bounded(text: str, form: re.Pattern[str], low: float, high: float) -> float:
-    if not form.fullmatch(text) or not low <= float(text) <= high:
+def _bounded(text: str, pattern: re.Pattern[str], low: float, high: float) -> float:
+    if not pattern.fullmatch(text) or not low <= float(text) <= high:
         raise ValueError
     return float(text)
 
 
-def whole(low: int, high: int) -> Kind[int]:
+def integer(low: int, high: int) -> SettingType[int]:
     """Return the type for an integer in an inclusive range."""
-    return Kind(f"an integer from {low} to {high}", lambda text: int(_bounded(text, _WHOLE, low, high)))
+    return SettingType(f"an integer from {low} to {high}", lambda text: int(_bounded(text, _INTEGER, low, high)))
 
 
-def decimal(low: float, high: float) -> Kind[float]:
+def decimal(low: float, high: float) -> SettingType[float]:
     """Return the type for a decimal number in an inclusive range."""
-    return Kind(
-        f"a number from {number(low)} to {number(high)}",
+    return SettingType(
+        f"a number from {format_number(low)} to {format_number(high)}",
         lambda text: _bounded(text, _DECIMAL, low, high),
-        number,
+        format_number,
     )
 
 
-def number(value: float) -> str:
+def format_number(value: float) -> str:
     """Format a number without trailing zeros or an exponent."""
     return f"{value:.9f}".rstrip("0").rstrip(".")
 
@@ -126,13 +126,15 @@ def _boolean(text: str) -> bool:
     raise ValueError
 
 
-BOOLEAN: Kind[bool] = Kind("true or false (also 1/0, yes/no, on/off)", _boolean, lambda value: str(value).lower())
+BOOLEAN: SettingType[bool] = SettingType(
+    "true or false (also 1/0, yes/no, on/off)", _boolean, lambda value: str(value).lower()
+)
 
 
-def choice(members: type[E]) -> Kind[E]:
+def choice(members: type[E]) -> SettingType[E]:
     """Return the type for one of an enum's values, ignoring case."""
     names = [member.value for member in members]
-    return Kind(
+    return SettingType(
         f"{', '.join(names[:-1])} or {names[-1]}",
         lambda text: members(text.lower()),
         lambda value: value.value,
@@ -148,50 +150,50 @@ def _host(text: str) -> str:
     return text
 
 
-def _bind(text: str) -> Bind:
+def _bind(text: str) -> BindAddress:
     host, _, port = text.rpartition(":")
-    checked_port = int(_bounded(port, _WHOLE, 0, 65535))
+    checked_port = int(_bounded(port, _INTEGER, 0, 65535))
     if host.startswith("[") and host.endswith("]"):
-        return Bind(str(IPv6Address(host[1:-1])), checked_port)
-    return Bind(_host(host), checked_port)
+        return BindAddress(str(IPv6Address(host[1:-1])), checked_port)
+    return BindAddress(_host(host), checked_port)
 
 
-BIND: Kind[Bind] = Kind("host:port or [IPv6]:port, port 0 to 65535", _bind)
+BIND: SettingType[BindAddress] = SettingType("host:port or [IPv6]:port, port 0 to 65535", _bind)
 
 
 def _items(text: str) -> list[str]:
     return [item for item in (part.strip() for part in text.split(",")) if item]
 
 
-def _each(text: str, parse: Callable[[str], T]) -> tuple[T, ...]:
+def _parse_items(text: str, parse: Callable[[str], T]) -> tuple[T, ...]:
     """Parse a comma-separated list. Raises `InvalidItem` for the first invalid item."""
-    read = []
+    items = []
     for item in _items(text):
         try:
-            read.append(parse(item))
-        except ValueError as fault:
-            raise WrongItem(item) from fault
-    return tuple(read)
+            items.append(parse(item))
+        except ValueError as error:
+            raise InvalidItem(item) from error
+    return tuple(items)
 
 
 def _ports(text: str) -> frozenset[int] | None:
     if text == "*":
         return None
-    ports = frozenset(_each(text, lambda item: int(_bounded(item, _WHOLE, 1, 65535))))
+    ports = frozenset(_parse_items(text, lambda item: int(_bounded(item, _INTEGER, 1, 65535))))
     if not ports:
         raise ValueError
     return ports
 
 
-PORTS: Kind[frozenset[int] | None] = Kind(
+PORTS: SettingType[frozenset[int] | None] = SettingType(
     "comma-separated ports, or *",
     _ports,
     lambda ports: "*" if ports is None else ",".join(str(port) for port in sorted(ports)),
 )
 
-NETWORKS: Kind[tuple[Network, ...]] = Kind(
+NETWORKS: SettingType[tuple[Network, ...]] = SettingType(
     "comma-separated CIDR networks without host bits (10.1.0.0/16, fd00::/8)",
-    lambda text: _each(text, ip_network),
+    lambda text: _parse_items(text, ip_network),
     lambda networks: ",".join(str(network) for network in networks),
 )
 
@@ -199,17 +201,19 @@ NETWORKS: Kind[tuple[Network, ...]] = Kind(
 def _path(text: str) -> Path:
     try:
         return Path(text).expanduser()
-    except RuntimeError as fault:  # The path starts with ~user for an unknown user.
-        raise ValueError from fault
+    except RuntimeError as error:  # The path starts with ~user for an unknown user.
+        raise ValueError from error
 
 
-PATH: Kind[Path] = Kind("a path", _path)
+PATH: SettingType[Path] = SettingType("a path", _path)
 
 
-_ENCODED = "with valid hosts and ports, and special characters in its password percent-encoded (@ as %40, / as %2F)"
+_URL_REQUIREMENTS = (
+    "with valid hosts and ports, and special characters in its password percent-encoded (@ as %40, / as %2F)"
+)
 
 
-def _parted(text: str, schemes: tuple[str, ...]) -> SplitResult:
+def _split_url(text: str, schemes: tuple[str, ...]) -> SplitResult:
     """Split a URL. A stray `@` is rejected, because it means that a password was not percent-encoded."""
     if re.search(r"[\s\x00-\x1f\x7f\\]", text):
         raise ValueError
@@ -220,7 +224,7 @@ def _parted(text: str, schemes: tuple[str, ...]) -> SplitResult:
 
 
 def _url(text: str, schemes: tuple[str, ...]) -> str:
-    parts = _parted(text, schemes)
+    parts = _split_url(text, schemes)
     _ = parts.port
     if not parts.hostname:
         raise ValueError
@@ -234,14 +238,14 @@ def _base_url(text: str) -> str:
     return text.rstrip("/")
 
 
-BASE_URL: Kind[str] = Kind(
+BASE_URL: SettingType[str] = SettingType(
     "an http:// or https:// URL without credentials, query or fragment", _base_url, quotable=False
 )
 
 
 def mask(url: str) -> str:
     """Mask a URL's password and any query parameters that look like credentials."""
-    return _SECRET_PARAMETER.sub(rf"\1{STARS}", _PASSWORD.sub(rf"\1{STARS}", url))
+    return _SECRET_PARAMETER.sub(rf"\1{MASK}", _PASSWORD.sub(rf"\1{MASK}", url))
 
 
 _SSL_MODES = frozenset({"disable", "allow", "prefer", "require", "verify-ca", "verify-full"})
@@ -254,23 +258,26 @@ def _database_url(text: str) -> Secret:
     This catches everything that the driver would reject, because the driver's errors can quote part of a password. An @
     in the query of a URL without a database name indicates a password with an unencoded question mark.
     """
-    authority = authority_of(text)
-    if authority is not None and authority.behind.startswith("?") and "@" in authority.behind:
+    authority = parse_authority(text)
+    if authority is not None and authority.remainder.startswith("?") and "@" in authority.remainder:
         raise ValueError
-    hosts = "" if authority is None else authority.places
-    one_host = text if authority is None or "," not in hosts else authority.at("host")
-    parts = _parted(one_host, ("postgresql", "postgres"))
-    given = parse_qs(parts.query, strict_parsing=True, errors="strict") if parts.query else {}
-    asked = {name: values[-1] for name, values in given.items()}
-    ports = [port for port in asked.get("port", "").split(",") if port]
-    names = hosts or asked.get("host", "")
+    hosts = "" if authority is None else authority.hosts
+    one_host = text if authority is None or "," not in hosts else authority.with_hosts("host")
+    parts = _split_url(one_host, ("postgresql", "postgres"))
+    query = parse_qs(parts.query, strict_parsing=True, errors="strict") if parts.query else {}
+    parameters = {name: values[-1] for name, values in query.items()}
+    ports = [port for port in parameters.get("port", "").split(",") if port]
+    names = hosts or parameters.get("host", "")
     for host in names.split(",") if names else []:
         _database_host(unquote(host, errors="strict"))
     for port in ports:
-        _bounded(port, _WHOLE, 1, 65535)
+        _bounded(port, _INTEGER, 1, 65535)
     if len(ports) > 1 and len(ports) != len(names.split(",")):
         raise ValueError
-    if asked.get("sslmode", "prefer") not in _SSL_MODES or asked.get("target_session_attrs", "any") not in _SESSIONS:
+    if (
+        parameters.get("sslmode", "prefer") not in _SSL_MODES
+        or parameters.get("target_session_attrs", "any") not in _SESSIONS
+    ):
         raise ValueError
     return Secret(text)
 
@@ -290,11 +297,11 @@ def _database_host(text: str) -> None:
         if not _DATABASE_HOST.fullmatch(name):
             raise ValueError
     if port:
-        _bounded(port, _WHOLE, 1, 65535)
+        _bounded(port, _INTEGER, 1, 65535)
 
 
-DATABASE_URL: Kind[Secret] = Kind(
-    f"a postgresql:// URL {_ENCODED}", _database_url, lambda value: mask(value.expose()), secret=True
+DATABASE_URL: SettingType[Secret] = SettingType(
+    f"a postgresql:// URL {_URL_REQUIREMENTS}", _database_url, lambda value: mask(value.expose()), secret=True
 )
 
 
@@ -303,22 +310,22 @@ def _broker_url(text: str) -> Secret:
 
     An @ after the hosts means that a password was not percent-encoded.
     """
-    authority = authority_of(text)
-    if authority is None or "@" in authority.behind:
+    authority = parse_authority(text)
+    if authority is None or "@" in authority.remainder:
         raise ValueError
-    if "," not in authority.places:
+    if "," not in authority.hosts:
         _url(text, _SERVERS + _SENTINELS)
     else:
-        _parted(authority.at("host"), _SENTINELS)
-        for host in authority.each:
+        _split_url(authority.with_hosts("host"), _SENTINELS)
+        for host in authority.host_list:
             _database_host(host)
     return Secret(text)
 
 
 _SERVERS, _SENTINELS = ("redis", "rediss"), ("redis+sentinel", "rediss+sentinel")
 
-BROKER_URL: Kind[Secret] = Kind(
-    f"a redis://, rediss://, redis+sentinel:// or rediss+sentinel:// URL {_ENCODED}",
+BROKER_URL: SettingType[Secret] = SettingType(
+    f"a redis://, rediss://, redis+sentinel:// or rediss+sentinel:// URL {_URL_REQUIREMENTS}",
     _broker_url,
     lambda value: mask(value.expose()),
     secret=True,
@@ -333,11 +340,11 @@ def _secret_keys(text: str) -> tuple[Secret, ...]:
     return tuple(Secret(key) for key in keys)
 
 
-SECRET_KEYS: Kind[tuple[Secret, ...]] = Kind(
+SECRET_KEYS: SettingType[tuple[Secret, ...]] = SettingType(
     "comma-separated keys from `relay secret-key`, newest first",
     _secret_keys,
-    lambda keys: ",".join(STARS for _ in keys),
+    lambda keys: ",".join(MASK for _ in keys),
     secret=True,
 )
 
-SECRET: Kind[Secret] = Kind("a secret", Secret, str, secret=True)
+SECRET: SettingType[Secret] = SettingType("a secret", Secret, str, secret=True)

@@ -8,9 +8,9 @@ from typing import NamedTuple, Protocol
 
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.lifecycle import ClaimedDelivery
-from relay.domain.delivery.request import OutboundRequest, SendFacts
+from relay.domain.delivery.request import OutboundRequest, SendResult
 from relay.domain.egress.policy import EgressPolicy
-from relay.domain.egress.rejection import Refusal
+from relay.domain.egress.rejection import EgressRejection
 from relay.domain.endpoints.config import Destination, SignatureProfile
 
 
@@ -29,7 +29,7 @@ class ValidUrl(NamedTuple):
     name_prefix: str
 
 
-class Prepared(Protocol):
+class PreparedDestination(Protocol):
     """A destination with the precomputed parts of its requests."""
 
     @property
@@ -43,7 +43,7 @@ class Prepared(Protocol):
     def request(self, claimed: ClaimedDelivery, *, timestamp: int, entropy: bytes) -> OutboundRequest:
         """Build one attempt's request. `timestamp` is in Unix seconds, and `entropy` is for `next_traceparent`."""
 
-    def read(self, facts: SendFacts) -> SendFacts:
+    def read(self, result: SendResult) -> SendResult:
         """Interpret an attempt's result and redact credentials from it."""
 
 
@@ -56,7 +56,7 @@ class TransportDriver(Protocol):
     def option_errors(self, given: Mapping[str, object]) -> Iterable[tuple[str, str]]:
         """Return the field name and an error message for each given option that the transport does not support."""
 
-    def validate_url(self, url: str, policy: EgressPolicy, platforms: Platforms) -> ValidUrl | Refusal:
+    def validate_url(self, url: str, policy: EgressPolicy, platforms: Platforms) -> ValidUrl | EgressRejection:
         """Check an endpoint URL against the egress policy. Hostnames are not resolved, because DNS can change."""
 
     def validate_secret(self, text: str | None, signature: SignatureProfile) -> Secret | None:
@@ -70,5 +70,5 @@ class TransportDriver(Protocol):
 
     def prepare(
         self, destination: Destination, *, user_agent: str, timeout_seconds: float, platforms: Platforms, traces: bool
-    ) -> Prepared:
+    ) -> PreparedDestination:
         """Precompute a destination's requests. See `registry.prepare`."""

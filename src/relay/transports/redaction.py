@@ -10,27 +10,27 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 
-from relay.domain.delivery.request import SendFacts
+from relay.domain.delivery.request import SendResult
 
 STARS = "***"
 
-LEAST_CUT = 6
+MIN_PREFIX_LENGTH = 6
 """Minimum length of a cut-off value that is redacted. A shorter prefix reveals nothing and often matches by accident.
 Values must be longer than this."""
 
 
-class Hidden:
+class Redactor:
     """A destination's secret ASCII values, prepared so that checking a response without them is cheap."""
 
     __slots__ = ("_prefixes", "_values")
 
     def __init__(self, values: Iterable[str]) -> None:
         # Replace the longest first, because one value may contain another.
-        self._values = tuple(sorted({each for each in values if len(each) > LEAST_CUT}, key=len, reverse=True))
-        prefixes = {re.escape(each[:LEAST_CUT].encode()) for each in self._values}
+        self._values = tuple(sorted({each for each in values if len(each) > MIN_PREFIX_LENGTH}, key=len, reverse=True))
+        prefixes = {re.escape(each[:MIN_PREFIX_LENGTH].encode()) for each in self._values}
         self._prefixes = re.compile(b"|".join(sorted(prefixes)) if prefixes else rb"(?!)")
 
-    def taken_out_of(self, result: SendFacts) -> SendFacts:
+    def redact(self, result: SendResult) -> SendResult:
         """Replace the values with asterisks in the result's snippet and detail."""
         snippet, detail = result.snippet, result.detail
         if b"\0" in snippet:
@@ -50,7 +50,7 @@ def _redact_value(snippet: bytes, value: bytes) -> bytes:
         snippet = snippet.replace(value, STARS.encode())
     # The snippet may end in the middle of the value.
     start = max(0, len(snippet) - len(value) + 1)
-    while (start := snippet.find(value[:LEAST_CUT], start)) >= 0:
+    while (start := snippet.find(value[:MIN_PREFIX_LENGTH], start)) >= 0:
         if value.startswith(snippet[start:]):
             return snippet[:start] + STARS.encode()
         start += 1

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 
 from relay.domain.endpoints.config import Destination, Transport
 from relay.domain.endpoints.options import Option, format_value
-from relay.transports.base import Platforms, Prepared, TransportDriver
+from relay.transports.base import Platforms, PreparedDestination, TransportDriver
 from relay.transports.chat.driver import ChatDriver
 from relay.transports.discord.driver import DiscordDriver
 from relay.transports.http.driver import HttpDriver
@@ -17,7 +17,7 @@ CHAT_TRANSPORTS: Mapping[Transport, ChatDriver] = {each.name: each for each in (
 DRIVERS: Mapping[Transport, TransportDriver] = {Transport.HTTP: HttpDriver(CHAT_TRANSPORTS.values()), **CHAT_TRANSPORTS}
 
 
-def transport_of(url: str) -> Transport:
+def transport_for_url(url: str) -> Transport:
     """Return the chat transport for a URL's scheme, or `http` for any other scheme."""
     return next((name for name, chat in CHAT_TRANSPORTS.items() if chat.has_scheme(url)), Transport.HTTP)
 
@@ -34,7 +34,7 @@ def describe_default(option: Option) -> str:
 
 def prepare(
     destination: Destination, *, user_agent: str, timeout_seconds: float, platforms: Platforms, traces: bool = False
-) -> Prepared:
+) -> PreparedDestination:
     """Precompute a destination's requests. Cache the result until the destination's revision changes.
 
     `timeout_seconds` applies if the destination has no timeout of its own. `traces` samples traces that start with an

@@ -12,11 +12,11 @@ from typing import TypeVar
 
 import msgspec
 
-from relay.web.problems import ErrorCode, refuse
+from relay.web.problems import ErrorCode, reject
 
 T = TypeVar("T")
 
-LONGEST_CONTENT_TYPE = 255
+MAX_CONTENT_TYPE_LENGTH = 255
 
 _TOKEN = r"[!#$%&'*+.^_`|~0-9A-Za-z-]+"  # noqa: S105 - RFC 9110's term, not a secret
 _PARAMETER = rf"({_TOKEN})=({_TOKEN}|\"(?:[\t !#-\[\]-~]|\\[\t -~])*\")"
@@ -27,21 +27,22 @@ _BYTE_ORDER_MARK = b"\xef\xbb\xbf"
 
 # Match a high surrogate without a following low one, or a low surrogate without a preceding high one. The text must not
 # contain escaped backslashes. Their common prefix comes first to speed up the search.
-_FIRST = rb"[89abAB][0-9a-fA-F]{2}"
-_SECOND = rb"[c-fC-F]"
-_HALF = re.compile(
-    rb"\\u[dD](?:%b(?!\\u[dD]%b)|%b(?<!\\u[dD]%b\\u[dD]%b)[0-9a-fA-F]{2})" % (_FIRST, _SECOND, _SECOND, _FIRST, _SECOND)
+_HIGH_SURROGATE = rb"[89abAB][0-9a-fA-F]{2}"
+_LOW_SURROGATE = rb"[c-fC-F]"
+_LONE_SURROGATE = re.compile(
+    rb"\\u[dD](?:%b(?!\\u[dD]%b)|%b(?<!\\u[dD]%b\\u[dD]%b)[0-9a-fA-F]{2})"
+    % (_HIGH_SURROGATE, _LOW_SURROGATE, _LOW_SURROGATE, _HIGH_SURROGATE, _LOW_SURROGATE)
 )
 
 
 @lru_cache(maxsize=256)
-def content_type_fault(value: bytes) -> str | None:
+def json_content_type_error(value: bytes) -> str | None:
     """Return an error message unless the content type is JSON in UTF-8.
 
     `application/json` and any `+json` type are accepted.
     """
-    if len(value) > LONGEST_CONTENT_TYPE:
-        return f"Content-Type can be at most {LONGEST_CONTENT_TYPE} characters long."
+    if len(value) > MAX_CONTENT_TYPE_LENGTH:
+        return f"Content-Type can be at most {MAX_CONTENT_TYPE_LENGTH} characters long."
     media = _MEDIA_TYPE.fullmatch(value.decode("latin-1"))
     if media is None:
         return "Send JSON with Content-Type: application/json."
@@ -61,11 +62,11 @@ def decode_json(decode: Callable[[bytes], T], body: bytes) -> T:
         return decode(body)
     except msgspec.ValidationError:
         raise
-    except msgspec.DecodeError as fault:
-        reason = str(fault).removeprefix("JSON is malformed: ")
-        raise refuse(ErrorCode.MALFORMED, f"The body is not valid JSON: {reason}.") from None
+    except msgspec.DecodeError as error:
+        reason = str(error).removeprefix("JSON is malformed: ")
+        raise reject(ErrorCode.MALFORMED, f"The body is not valid JSON: {reason}.") from None
     except RecursionError:
-        raise refuse(ErrorCode.MALFORMED, "The JSON body is nested too deeply.") from None
+        raise reject(ErrorCode.MALFORMED, "The JSON body is nested too deeply.") from None
 
 
 def check_utf8(body: bytes) -> None:
@@ -73,16 +74,16 @@ def check_utf8(body: bytes) -> None:
     if body.isascii():
         return
     if body.startswith(_BYTE_ORDER_MARK):
-        raise refuse(
+        raise reject(
             ErrorCode.MALFORMED, "The body starts with a byte order mark, which JSON does not allow. Remove it."
         )
     try:
         body.decode()
-    except UnicodeDecodeError as fault:
-        raise refuse(ErrorCode.MALFORMED, f"The body is not valid UTF-8 at byte {fault.start}.") from None
+    except UnicodeDecodeError as error:
+        raise reject(ErrorCode.MALFORMED, f"The body is not valid UTF-8 at byte {error.start}.") from None
 
 
-def without_halves(text: bytes) -> bytes:
+def replace_lone_surrogates(text: bytes) -> bytes:
     """Replace each escaped lone surrogate with an escaped U+FFFF, keeping the length the same.
 
     Escaped backslashes are temporarily replaced with NUL bytes, which valid JSON never contains, so that every
@@ -91,36 +92,36 @@ def without_halves(text: bytes) -> bytes:
     if b"\0" in text:
         return text
     escapes = text.replace(rb"\\", b"\0\0")
-    return _HALF.sub(rb"\\uffff", escapes).replace(b"\0\0", rb"\\")
+    return _LONE_SURROGATE.sub(rb"\\uffff", escapes).replace(b"\0\0", rb"\\")
 
 
-def lenient(decode: Callable[[bytes], T]) -> Callable[[bytes], T]:
+def allow_lone_surrogates(decode: Callable[[bytes], T]) -> Callable[[bytes], T]:
     """Wrap a msgspec decoder to accept lone surrogates, which RFC 8259 (section 8.2) permits.
 
     After a failure, it retries with the surrogates replaced. The substitute has the same length, so offsets do not
     change, and it is invalid in any key, type or attribute.
     """
 
-    def decoding(text: bytes) -> T:
+    def wrapper(text: bytes) -> T:
         try:
             return decode(text)
         except msgspec.ValidationError:
             raise
         except msgspec.DecodeError:
-            substituted = without_halves(text)
+            substituted = replace_lone_surrogates(text)
             if substituted == text:
                 raise
             return decode(substituted)
 
-    return decoding
+    return wrapper
 
 
-def text_of(value: msgspec.Raw) -> str | None:
+def decode_string(value: msgspec.Raw) -> str | None:
     """Return the value if it is a JSON string, or None if it is absent or of another type."""
     try:
-        return _text(bytes(value)) if value else None
+        return _decode_string(bytes(value)) if value else None
     except msgspec.ValidationError:
         return None
 
 
-_text = lenient(msgspec.json.Decoder(str).decode)
+_decode_string = allow_lone_surrogates(msgspec.json.Decoder(str).decode)

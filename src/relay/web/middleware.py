@@ -12,52 +12,52 @@ from starlette.datastructures import Headers
 from starlette.responses import RedirectResponse
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
-from relay.web.bodies import Disconnected, Intake, send_answer
-from relay.web.problems import ErrorCode, Problem, Refused
+from relay.web.bodies import Disconnected, RequestBody, send_response
+from relay.web.problems import ErrorCode, Problem, ProblemError
 
 logger = logging.getLogger(__name__)
 
-BUG = Problem(ErrorCode.INTERNAL, "An internal error occurred. See Relay's log for details.")
+INTERNAL_ERROR = Problem(ErrorCode.INTERNAL, "An internal error occurred. See Relay's log for details.")
 
 
-def by_path(exact: Mapping[str, ASGIApp], otherwise: ASGIApp) -> ASGIApp:
+def route_by_path(exact: Mapping[str, ASGIApp], fallback: ASGIApp) -> ASGIApp:
     """Return an app that routes the paths in `exact` to their apps, and all others to `fallback`."""
 
     async def dispatch(scope: Scope, receive: Receive, send: Send) -> None:
-        chosen = exact.get(scope["path"], otherwise) if scope["type"] == "http" else otherwise
-        await chosen(scope, receive, send)
+        app = exact.get(scope["path"], fallback) if scope["type"] == "http" else fallback
+        await app(scope, receive, send)
 
     return dispatch
 
 
-def beneath(prefix: str, inside: ASGIApp, otherwise: ASGIApp) -> ASGIApp:
+def mount(prefix: str, mounted: ASGIApp, fallback: ASGIApp) -> ASGIApp:
     """Return an app that routes `prefix` and its subpaths to `mounted`, and all others to `fallback`.
 
     A browser that opens `/` is redirected to the prefix.
     """
 
     async def dispatch(scope: Scope, receive: Receive, send: Send) -> None:
-        if scope["type"] == "http" and _is_a_person_at_the_root(scope):
+        if scope["type"] == "http" and _is_browser_at_root(scope):
             await RedirectResponse(f"{prefix}/", 303, {"vary": "accept"})(scope, receive, send)
             return
-        is_inside = scope["type"] == "http" and f"{scope['path']}/".startswith(f"{prefix}/")
-        await (inside if is_inside else otherwise)(scope, receive, send)
+        is_mounted = scope["type"] == "http" and f"{scope['path']}/".startswith(f"{prefix}/")
+        await (mounted if is_mounted else fallback)(scope, receive, send)
 
     return dispatch
 
 
-def _is_a_person_at_the_root(scope: Scope) -> bool:
+def _is_browser_at_root(scope: Scope) -> bool:
     return scope["path"] == "/" and scope["method"] == "GET" and "text/html" in Headers(scope=scope).get("accept", "")
 
 
-class Guard:
+class ErrorMiddleware:
     """Middleware that converts a framework app's exceptions to problem documents.
 
-    It also closes connections whose body was not read. The app finds the request's `Intake` in its scope under
+    It also closes connections whose body was not read. The app finds the request's `RequestBody` in its scope under
     `REQUEST_BODY`.
     """
 
-    INTAKE = "relay.intake"
+    REQUEST_BODY = "relay.intake"
 
     def __init__(self, app: ASGIApp) -> None:
         self._app = app
@@ -66,29 +66,29 @@ class Guard:
         if scope["type"] != "http":
             await self._app(scope, receive, send)
             return
-        intake = Intake.of(scope, receive)
-        scope[self.INTAKE] = intake
-        closing = _Closing(intake, send)
+        request_body = RequestBody.from_scope(scope, receive)
+        scope[self.REQUEST_BODY] = request_body
+        sender = _ClosingSender(request_body, send)
         try:
-            await self._app(scope, intake.receive, closing.send)
+            await self._app(scope, request_body.receive, sender.send)
         except Disconnected:
             return
-        except Refused as refused:
-            await send_answer(refused.problem.answer(), intake, send)
+        except ProblemError as error:
+            await send_response(error.problem.to_response(), request_body, send)
         except Exception:
             logger.exception("request_met_bug")
-            if closing.started:
+            if sender.started:
                 raise
-            await send_answer(BUG.answer(), intake, send)
+            await send_response(INTERNAL_ERROR.to_response(), request_body, send)
 
 
-class _Closing:
+class _ClosingSender:
     """A `send` wrapper that closes the connection after the response if the request body is unread."""
 
-    __slots__ = ("_intake", "_send", "_unread", "started")
+    __slots__ = ("_request_body", "_send", "_unread", "started")
 
-    def __init__(self, intake: Intake, send: Send) -> None:
-        self._intake = intake
+    def __init__(self, request_body: RequestBody, send: Send) -> None:
+        self._request_body = request_body
         self._send = send
         self._unread = False
         self.started = False
@@ -96,11 +96,11 @@ class _Closing:
     async def send(self, message: Message) -> None:
         if message["type"] == "http.response.start":
             self.started = True
-            self._unread = not self._intake.ended
+            self._unread = not self._request_body.ended
             if self._unread:
                 message = {**message, "headers": [*message.get("headers", ()), (b"connection", b"close")]}
         elif self._unread and not message.get("more_body", False):
             await self._send({**message, "more_body": True})
-            await self._intake.discard()
+            await self._request_body.discard()
             message = {"type": "http.response.body", "body": b""}
         await self._send(message)

@@ -17,88 +17,88 @@ from uuid import UUID
 import msgspec
 
 from relay.domain import ids
-from relay.web.problems import ErrorCode, refuse
+from relay.web.problems import ErrorCode, reject
 
 DEFAULT_LIMIT = 50
-LARGEST_LIMIT = 100
+MAX_LIMIT = 100
 
 T = TypeVar("T")
 P = TypeVar("P")
 
 _VERSION = b"\x02"
 _BINDING_BYTES = 8
-_CURSOR_CHARACTERS = 256
+_MAX_CURSOR_LENGTH = 256
 
 
 @dataclass(frozen=True, slots=True)
-class Places(Generic[P]):
+class CursorCodec(Generic[P]):
     """Functions that convert a position to bytes and back. `read` raises `ValueError` for invalid bytes."""
 
     write: Callable[[P], bytes]
     read: Callable[[bytes], P]
 
 
-BY_ID: Places[UUID] = Places(lambda place: place.bytes, lambda raw: UUID(bytes=raw))
+BY_ID: CursorCodec[UUID] = CursorCodec(lambda position: position.bytes, lambda raw: UUID(bytes=raw))
 """The codec for lists ordered by id."""
 
 M = TypeVar("M", bound=tuple[datetime, UUID])
 
-_INSTANT_BYTES = 8
+_TIMESTAMP_BYTES = 8
 _MICROSECOND = timedelta(microseconds=1)
 
 
-def by_instant(make: Callable[[datetime, UUID], M]) -> Places[M]:
+def by_timestamp(make: Callable[[datetime, UUID], M]) -> CursorCodec[M]:
     """Return the codec for lists ordered by a timestamp, with microsecond precision, and then an id."""
 
-    def write(place: M) -> bytes:
-        since_epoch: int = (place[0] - ids.EPOCH) // _MICROSECOND
-        return since_epoch.to_bytes(_INSTANT_BYTES, "big", signed=True) + place[1].bytes
+    def write(position: M) -> bytes:
+        since_epoch: int = (position[0] - ids.EPOCH) // _MICROSECOND
+        return since_epoch.to_bytes(_TIMESTAMP_BYTES, "big", signed=True) + position[1].bytes
 
     def read(raw: bytes) -> M:
         try:
-            at = ids.EPOCH + timedelta(microseconds=int.from_bytes(raw[:_INSTANT_BYTES], "big", signed=True))
+            at = ids.EPOCH + timedelta(microseconds=int.from_bytes(raw[:_TIMESTAMP_BYTES], "big", signed=True))
         except OverflowError:
             raise ValueError("timestamp out of range") from None
-        return make(at, UUID(bytes=raw[_INSTANT_BYTES:]))
+        return make(at, UUID(bytes=raw[_TIMESTAMP_BYTES:]))
 
-    return Places(write, read)
+    return CursorCodec(write, read)
 
 
 @dataclass(frozen=True, slots=True)
-class Listing(Generic[P]):
+class Paginator(Generic[P]):
     """Pagination for one named list with specific filter values."""
 
     name: str
-    places: Places[P]
+    codec: CursorCodec[P]
     filter: Sequence[str | None] = ()
 
-    def write_cursor(self, place: P) -> str:
+    def write_cursor(self, position: P) -> str:
         """Return the cursor for the items after `position`."""
-        return _text(self._bound() + self.places.write(place))
+        return _encode(self._prefix() + self.codec.write(position))
 
     def read_cursor(self, text: str) -> P:
         """Return the position in a cursor from `write_cursor`. Otherwise raise `Refused` (`bad_cursor`)."""
         try:
-            raw = urlsafe_b64decode(text[:_CURSOR_CHARACTERS].encode("ascii") + b"=" * (-len(text) % 4))
-            bound = self._bound()
-            if _text(raw) == text and raw.startswith(bound):
-                return self.places.read(raw[len(bound) :])
+            raw = urlsafe_b64decode(text[:_MAX_CURSOR_LENGTH].encode("ascii") + b"=" * (-len(text) % 4))
+            prefix = self._prefix()
+            if _encode(raw) == text and raw.startswith(prefix):
+                return self.codec.read(raw[len(prefix) :])
         except ValueError:
             pass
-        raise refuse(
+        raise reject(
             ErrorCode.BAD_CURSOR,
             "The cursor is not valid for this list and these filters. Start again without a cursor.",
         )
 
-    def page(self, rows: Sequence[T], limit: int, place_of: Callable[[T], P]) -> tuple[Sequence[T], str | None]:
+    def page(self, rows: Sequence[T], limit: int, position_of: Callable[[T], P]) -> tuple[Sequence[T], str | None]:
         """Return the page and the next cursor. Pass up to `limit` + 1 rows: the extra row shows that more exist."""
-        shown = rows[:limit]
-        return shown, self.write_cursor(place_of(shown[-1])) if len(rows) > limit else None
+        items = rows[:limit]
+        return items, self.write_cursor(position_of(items[-1])) if len(rows) > limit else None
 
-    def _bound(self) -> bytes:
-        asked = msgspec.json.encode([self.name, *self.filter])
-        return _VERSION + hashlib.sha256(asked).digest()[:_BINDING_BYTES]
+    def _prefix(self) -> bytes:
+        query = msgspec.json.encode([self.name, *self.filter])
+        return _VERSION + hashlib.sha256(query).digest()[:_BINDING_BYTES]
 
 
-def _text(raw: bytes) -> str:
+def _encode(raw: bytes) -> str:
     return urlsafe_b64encode(raw).rstrip(b"=").decode()

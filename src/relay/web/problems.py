@@ -13,13 +13,13 @@ from itertools import islice
 
 import msgspec
 
-from relay.domain.events.ingest_failure import FailureReason
+from relay.domain.events.ingest_failure import IngestFailureReason
 from relay.domain.telemetry.events import RejectReason
-from relay.web.responses import Answer, Headers
+from relay.web.responses import Headers, HttpResponse
 
 MEDIA_TYPE = b"application/problem+json"
 
-MOST_FAULTS = 50
+MAX_FIELD_ERRORS = 50
 """Maximum field errors in one response, so that a client cannot make it arbitrarily large."""
 
 RETRY_AFTER_SECONDS = 1
@@ -71,10 +71,10 @@ class ErrorKind:
     status: int
     title: str
     meaning: str
-    counted_as: RejectReason | FailureReason | None = None
+    counted_as: RejectReason | IngestFailureReason | None = None
 
 
-_R, _F = RejectReason, FailureReason
+_R, _F = RejectReason, IngestFailureReason
 
 ERRORS: Mapping[ErrorCode, ErrorKind] = {
     ErrorCode.MALFORMED: ErrorKind(
@@ -214,7 +214,7 @@ ERRORS: Mapping[ErrorCode, ErrorKind] = {
 
 
 @dataclass(frozen=True, slots=True)
-class FieldFault:
+class FieldError:
     """An error in one part of a JSON body. `pointer` is an RFC 6901 JSON Pointer, empty for the whole body."""
 
     pointer: str
@@ -246,13 +246,13 @@ class Problem:
             **self.extra,
         }
 
-    def answer(self) -> Answer:
+    def to_response(self) -> HttpResponse:
         headers = self.headers
         if self.code in _CHALLENGES:
             headers = (*headers, (b"www-authenticate", self._challenge()))
         if self.kind.status == 503:
             headers = (*headers, (b"retry-after", b"%d" % RETRY_AFTER_SECONDS))
-        return Answer(self.kind.status, MEDIA_TYPE, msgspec.json.encode(self.document()), headers)
+        return HttpResponse(self.kind.status, MEDIA_TYPE, msgspec.json.encode(self.document()), headers)
 
     def _challenge(self) -> bytes:
         """Return the `WWW-Authenticate` value (RFC 6750, section 3)."""
@@ -269,7 +269,7 @@ _CHALLENGES = {
 }
 
 
-class Refused(Exception):
+class ProblemError(Exception):
     """An exception that ends a request with the given problem."""
 
     def __init__(self, problem: Problem) -> None:
@@ -277,18 +277,18 @@ class Refused(Exception):
         self.problem = problem
 
 
-def refuse(code: ErrorCode, detail: str, **extra: object) -> Refused:
+def reject(code: ErrorCode, detail: str, **extra: object) -> ProblemError:
     """Return the exception for a problem with these fields."""
-    return Refused(Problem(code, detail, extra))
+    return ProblemError(Problem(code, detail, extra))
 
 
-def invalid(faults: Iterable[FieldFault]) -> Refused:
+def invalid(errors: Iterable[FieldError]) -> ProblemError:
     """Return the exception for a body with one or more field errors."""
-    listed = [{"pointer": fault.pointer, "detail": fault.detail} for fault in islice(faults, MOST_FAULTS)]
+    listed = [{"pointer": error.pointer, "detail": error.detail} for error in islice(errors, MAX_FIELD_ERRORS)]
     first = listed[0]
     where = f"{first['pointer']}: " if first["pointer"] else ""
     more = f" (and {len(listed) - 1} more)" if len(listed) > 1 else ""
-    return refuse(ErrorCode.INVALID, f"{where}{first['detail']}{more}", errors=listed)
+    return reject(ErrorCode.INVALID, f"{where}{first['detail']}{more}", errors=listed)
 
 
 def pointer(*parts: str | int) -> str:

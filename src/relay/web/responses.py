@@ -9,7 +9,7 @@ Headers = tuple[tuple[bytes, bytes], ...]
 JSON = b"application/json"
 
 
-class Answer(NamedTuple):
+class HttpResponse(NamedTuple):
     """A complete response. `headers` are sent in addition to `Content-Type` and `Content-Length`.
 
     It is a tuple because one is created per event.

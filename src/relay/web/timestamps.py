@@ -7,12 +7,12 @@ from datetime import UTC, datetime
 _UTC_OFFSET = len("+00:00")
 
 
-def write(instant: datetime) -> str:
+def write(time: datetime) -> str:
     """Format a timezone-aware time as `2026-01-31T09:05:00.120Z`, truncated to milliseconds."""
-    if instant.tzinfo is not UTC:
-        instant = instant.astimezone(UTC)
-    return instant.isoformat(timespec="milliseconds")[:-_UTC_OFFSET] + "Z"
+    if time.tzinfo is not UTC:
+        time = time.astimezone(UTC)
+    return time.isoformat(timespec="milliseconds")[:-_UTC_OFFSET] + "Z"
 
 
-def write_optional(instant: datetime | None) -> str | None:
-    return None if instant is None else write(instant)
+def write_optional(time: datetime | None) -> str | None:
+    return None if time is None else write(time)

@@ -15,17 +15,25 @@ from playwright.async_api import Browser, Page, expect
 
 from relay.console.sessions import COOKIE
 from tests.api.database import async_fixture
-from tests.support.browser import ANSWER_MS, BrowserProgram, Watch, axe_source, find_browser, running, watched
+from tests.support.browser import (
+    TIMEOUT_MS,
+    BrowserProgram,
+    PageMonitor,
+    axe_source,
+    find_browser,
+    monitored,
+    running_browser,
+)
 from tests.support.database import TEMPLATE, Server
-from tests.support.installation import TRUSTING_NOBODY, Installation
-from tests.support.scene import Scene, scene
-from tests.support.verified import assert_right
+from tests.support.installation import NO_CA_CONTEXT, Installation
+from tests.support.scene import Showcase, showcase
+from tests.support.verified import assert_consistent
 
-PATIENT = {"RELAY_READ_TIMEOUT_SECS": "30", "RELAY_TOTAL_TIMEOUT_SECS": "30", "RELAY_LEASE_SECS": "40"}
+LONG_TIMEOUTS = {"RELAY_READ_TIMEOUT_SECS": "30", "RELAY_TOTAL_TIMEOUT_SECS": "30", "RELAY_LEASE_SECS": "40"}
 """Settings that keep a slow receiver on a busy machine from counting as a failed one."""
 
 # Give assertions the same timeout as actions. Playwright's default of five seconds is flaky on a busy machine.
-expect.set_options(timeout=ANSWER_MS)
+expect.set_options(timeout=TIMEOUT_MS)
 
 
 def pytest_itemcollected(item):
@@ -49,7 +57,7 @@ def axe_script() -> str:
 @pytest_asyncio.fixture(scope="package", loop_scope="session")
 async def chromium(browser_program: BrowserProgram, tmp_path_factory: pytest.TempPathFactory) -> AsyncIterator[Browser]:
     """One browser for all tests. Each test opens its own contexts."""
-    async with running(browser_program, tmp_path_factory.mktemp("chromium")) as browser:
+    async with running_browser(browser_program, tmp_path_factory.mktemp("chromium")) as browser:
         yield browser
 
 
@@ -58,24 +66,24 @@ def relay(
     browser_program: BrowserProgram,  # Skips the test before Relay starts if there is no browser.
     database_server: Server,
     tmp_path_factory: pytest.TempPathFactory,
-) -> Iterator[Scene]:
+) -> Iterator[Showcase]:
     """One Relay with two gateway workers for all tests. A test that would disturb the sample data uses `tenant`."""
     name = "relay_test_browser"
     dsn = asyncio.run(database_server.clone(TEMPLATE, name))
-    installation = Installation(tmp_path_factory.mktemp("console"), dsn, PATIENT)
+    installation = Installation(tmp_path_factory.mktemp("console"), dsn, LONG_TIMEOUTS)
     try:
         try:
-            with scene(installation) as made:
+            with showcase(installation) as made:
                 yield made
         finally:
             installation.close()
-        asyncio.run(assert_right(dsn))
+        asyncio.run(assert_consistent(dsn))
     finally:
         asyncio.run(database_server.drop(name))
 
 
 @pytest.fixture
-def tenant(relay: Scene) -> Scene:
+def tenant(relay: Showcase) -> Showcase:
     """A new, empty tenant of the shared Relay."""
     return relay.new_tenant()
 
@@ -83,47 +91,49 @@ def tenant(relay: Scene) -> Scene:
 class Visitor:
     """Opens fresh browser contexts on one Relay and monitors them for errors."""
 
-    def __init__(self, relay: Scene, browser: Browser, stack: AsyncExitStack) -> None:
+    def __init__(self, relay: Showcase, browser: Browser, stack: AsyncExitStack) -> None:
         self.relay = relay
         self._browser, self._stack = browser, stack
 
-    async def comes(self, *options: Mapping[str, Any]) -> Watch:
+    async def new_context(self, *options: Mapping[str, Any]) -> PageMonitor:
         """Open a new context that is monitored until the test ends."""
-        given = {name: value for each in options for name, value in each.items()}
-        return await self._stack.enter_async_context(watched(self._browser, self.relay.gateway.url, **given))
+        merged = {name: value for each in options for name, value in each.items()}
+        return await self._stack.enter_async_context(monitored(self._browser, self.relay.gateway.url, **merged))
 
-    async def signed_in(self, *options: Mapping[str, Any], key: str | None = None) -> tuple[Watch, Page]:
+    async def signed_in(self, *options: Mapping[str, Any], key: str | None = None) -> tuple[PageMonitor, Page]:
         """Sign in to a new context, by default with the admin key. Return its monitor and the overview page."""
-        watch = await self.comes(*options)
-        page = await watch.context.new_page()
+        monitor = await self.new_context(*options)
+        page = await monitor.context.new_page()
         await sign_in(page, self.relay.admin if key is None else key)
         await page.wait_for_url("**/console/?said=signed_in")
-        return watch, page
+        return monitor, page
 
-    async def opens(self, path: str, *options: Mapping[str, Any], key: str | None = None) -> tuple[Watch, Page]:
+    async def open_page(
+        self, path: str, *options: Mapping[str, Any], key: str | None = None
+    ) -> tuple[PageMonitor, Page]:
         """Open a page in a new signed-in context. This is cheaper than `signed_in`, which renders two more pages."""
-        watch = await self.comes(*options)
+        monitor = await self.new_context(*options)
         token = await session_token(self.relay, self.relay.admin if key is None else key)
-        await watch.context.add_cookies([{"name": COOKIE, "value": token, "url": f"{watch.origin}/console/"}])
-        page = await watch.context.new_page()
+        await monitor.context.add_cookies([{"name": COOKIE, "value": token, "url": f"{monitor.origin}/console/"}])
+        page = await monitor.context.new_page()
         await page.goto(path)
-        return watch, page
+        return monitor, page
 
 
-def http_client(scene: Scene, token: str | None = None) -> httpx.AsyncClient:
+def http_client(showcase: Showcase, token: str | None = None) -> httpx.AsyncClient:
     """Return an HTTP client for the console, with a session cookie if a token is given."""
     return httpx.AsyncClient(
-        base_url=scene.gateway.url,
+        base_url=showcase.gateway.url,
         cookies={} if token is None else {COOKIE: token},
-        verify=TRUSTING_NOBODY,
+        verify=NO_CA_CONTEXT,
         trust_env=False,
-        timeout=ANSWER_MS / 1000,
+        timeout=TIMEOUT_MS / 1000,
     )
 
 
-async def session_token(scene: Scene, key: str) -> str:
+async def session_token(showcase: Showcase, key: str) -> str:
     """Sign in without a browser, and return the value of the session cookie."""
-    async with http_client(scene) as client:
+    async with http_client(showcase) as client:
         (csrf,) = re.findall(r'name="csrf" value="(\w+)"', (await client.get("/console/sign-in")).text)
         response = await client.post("/console/sign-in", data={"csrf": csrf, "key": key})
     assert response.status_code == 303, response.text
@@ -143,7 +153,7 @@ async def sign_in(page: Page, key: str) -> None:
 
 
 @async_fixture
-async def visitor(relay: Scene, chromium: Browser) -> AsyncIterator[Visitor]:
+async def visitor(relay: Showcase, chromium: Browser) -> AsyncIterator[Visitor]:
     """A visitor that fails the test at teardown if any of its contexts had an error."""
     async with AsyncExitStack() as stack:
         yield Visitor(relay, chromium, stack)

@@ -17,353 +17,353 @@ import pytest
 from playwright.async_api import Locator, Page, expect
 from starlette.routing import Route
 
-from relay.console.app import ROOMS
+from relay.console.app import PAGE_MODULES
 from tests.console.browser.conftest import Visitor
-from tests.support.browser import WITHOUT_SCRIPT, axe
-from tests.support.scene import Scene
+from tests.support.browser import WITHOUT_SCRIPT, assert_accessible
+from tests.support.scene import Showcase
 
-_numbers = count(1)
+_counter = count(1)
 
 
 @dataclass(frozen=True, slots=True)
-class Hand:
+class User:
     """Drives a page like a user. If `axe_script` is set, every page visited is checked for accessibility."""
 
     page: Page
-    relay: Scene
-    judge: str | None
+    relay: Showcase
+    axe_script: str | None
 
-    async def opens(self, path: str) -> None:
+    async def open(self, path: str) -> None:
         await self.page.goto(path)
-        await self._judged()
+        await self._check_accessibility()
 
-    async def fills(self, **fields: str) -> None:
+    async def fill(self, **fields: str) -> None:
         """Fill in the page's last form by field name."""
         for name, text in fields.items():
             await self.page.locator("main form").last.locator(f'[name="{name}"]').fill(text)
 
-    async def ticks(self, value: str) -> None:
+    async def check(self, value: str) -> None:
         """Tick a checkbox of the page's last form by its value."""
         await self.page.locator("main form").last.locator(f'[type=checkbox][value="{value}"]').check()
 
-    async def follows(self, href: str) -> None:
+    async def follow(self, href: str) -> None:
         """Follow a link by its target."""
         await self.page.locator(f'main a[href="{href}"]').click()
-        await self._judged()
+        await self._check_accessibility()
 
     def form_in_row(self, name: str, action: str) -> Locator:
         """Find the form for an action in the table row of a key, source or tenant."""
         row = self.page.get_by_role("row").filter(has_text=re.compile(rf"\b{re.escape(name)}(?!\d)"))
         return row.locator(f'form[action$="/{action}"]')
 
-    async def unfolds(self, name: str, action: str) -> Locator:
+    async def expand(self, name: str, action: str) -> Locator:
         """Reveal the form for an action in a table row, and return it."""
         form = self.form_in_row(name, action)
         await form.locator("xpath=preceding-sibling::summary").click()
-        await self._judged()
+        await self._check_accessibility()
         return form
 
-    async def submits(self, form: Locator | None = None) -> None:
+    async def submit(self, form: Locator | None = None) -> None:
         """Press the button of a form, by default the page's last, and wait for the next page."""
         async with self.page.expect_navigation():
             await (form or self.page.locator("main form").last).get_by_role("button").click()
-        await self._judged()
+        await self._check_accessibility()
 
-    async def reads(self, text: str) -> None:
+    async def expect_text(self, text: str) -> None:
         """Assert that the page contains the text."""
         await expect(self.page.locator("main")).to_contain_text(text)
 
-    async def _judged(self) -> None:
+    async def _check_accessibility(self) -> None:
         await self.page.wait_for_load_state()
-        if self.judge is not None:
-            await axe(self.page, self.judge)
+        if self.axe_script is not None:
+            await assert_accessible(self.page, self.axe_script)
 
 
 def new_name(kind: str) -> str:
     """Return a unique name."""
-    return f"{kind}-{next(_numbers)}"
+    return f"{kind}-{next(_counter)}"
 
 
-def listed(relay: Scene, path: str) -> dict[str, Any]:
+def listed(relay: Showcase, path: str) -> dict[str, Any]:
     """Return the resources that the API lists at `path`, keyed by name or ID."""
     return {each.get("name") or each["id"]: each for each in relay.call("GET", path)["data"]}
 
 
-async def makes_a_key(hand: Hand) -> None:
+async def create_key(user: User) -> None:
     name = new_name("key")
-    await hand.opens("/console/settings/keys")
-    await hand.fills(name=name)
-    await hand.ticks("read")
-    await hand.submits()
-    secret = await hand.page.locator("#secret").input_value()
+    await user.open("/console/settings/keys")
+    await user.fill(name=name)
+    await user.check("read")
+    await user.submit()
+    secret = await user.page.locator("#secret").input_value()
     assert secret.startswith("rk_") or len(secret) > 20
-    assert listed(hand.relay, "/v1/keys?limit=100")[name]["scopes"] == ["read"]
-    await hand.follows("/console/settings/keys")
+    assert listed(user.relay, "/v1/keys?limit=100")[name]["scopes"] == ["read"]
+    await user.follow("/console/settings/keys")
 
 
-async def revokes_a_key(hand: Hand) -> None:
+async def revoke_key(user: User) -> None:
     name = new_name("leaves")
-    hand.relay.call("POST", "/v1/keys", {"name": name, "scopes": ["read"]})
-    await hand.opens("/console/settings/keys")
-    await hand.submits(await hand.unfolds(name, "revoke"))
-    assert name not in listed(hand.relay, "/v1/keys?limit=100")
+    user.relay.call("POST", "/v1/keys", {"name": name, "scopes": ["read"]})
+    await user.open("/console/settings/keys")
+    await user.submit(await user.expand(name, "revoke"))
+    assert name not in listed(user.relay, "/v1/keys?limit=100")
 
 
-async def makes_a_source(hand: Hand) -> None:
+async def create_source(user: User) -> None:
     name = new_name("source")
-    await hand.opens("/console/settings/sources")
-    await hand.fills(name=name)
-    await hand.ticks("bearer")
-    await hand.submits()
-    assert await hand.page.locator("#secret").input_value()
-    assert listed(hand.relay, "/v1/sources?limit=100")[name]["auth"] == ["bearer"]
+    await user.open("/console/settings/sources")
+    await user.fill(name=name)
+    await user.check("bearer")
+    await user.submit()
+    assert await user.page.locator("#secret").input_value()
+    assert listed(user.relay, "/v1/sources?limit=100")[name]["auth"] == ["bearer"]
 
 
-def a_source(relay: Scene) -> str:
+def new_source(relay: Showcase) -> str:
     """Create a source and return its name."""
     name = new_name("till")
     relay.call("POST", "/v1/sources", {"name": name, "auth": ["bearer"]})
     return name
 
 
-async def changes_a_source(hand: Hand) -> None:
-    name = a_source(hand.relay)
-    await hand.opens("/console/settings/sources")
-    form = await hand.unfolds(name, "change")
+async def update_source(user: User) -> None:
+    name = new_source(user.relay)
+    await user.open("/console/settings/sources")
+    form = await user.expand(name, "change")
     await form.locator("[value=bearer]").uncheck()
     await form.locator("[value=hmac]").check()
-    await hand.submits(form)
-    assert listed(hand.relay, "/v1/sources?limit=100")[name]["auth"] == ["hmac"]
+    await user.submit(form)
+    assert listed(user.relay, "/v1/sources?limit=100")[name]["auth"] == ["hmac"]
 
 
-async def rotates_a_source(hand: Hand) -> None:
-    name = a_source(hand.relay)
-    await hand.opens("/console/settings/sources")
-    await hand.submits(await hand.unfolds(name, "rotate"))
-    assert await hand.page.locator("#secret").input_value()
-    assert listed(hand.relay, "/v1/sources?limit=100")[name]["previous_secret_expires_at"]
+async def rotate_source_secret(user: User) -> None:
+    name = new_source(user.relay)
+    await user.open("/console/settings/sources")
+    await user.submit(await user.expand(name, "rotate"))
+    assert await user.page.locator("#secret").input_value()
+    assert listed(user.relay, "/v1/sources?limit=100")[name]["previous_secret_expires_at"]
 
 
-async def removes_a_source(hand: Hand) -> None:
-    name = a_source(hand.relay)
-    await hand.opens("/console/settings/sources")
-    await hand.submits(await hand.unfolds(name, "remove"))
-    assert name not in listed(hand.relay, "/v1/sources?limit=100")
+async def remove_source(user: User) -> None:
+    name = new_source(user.relay)
+    await user.open("/console/settings/sources")
+    await user.submit(await user.expand(name, "remove"))
+    assert name not in listed(user.relay, "/v1/sources?limit=100")
 
 
-async def puts_a_schema(hand: Hand) -> None:
+async def register_schema(user: User) -> None:
     name = new_name("schema.of")
-    await hand.opens("/console/settings/schemas")
-    await hand.fills(type=name, version="v1", schema=json.dumps({"type": "object"}))
-    await hand.submits()
-    assert hand.relay.call("GET", f"/v1/schemas/{name}/v1") == {"type": "object"}
+    await user.open("/console/settings/schemas")
+    await user.fill(type=name, version="v1", schema=json.dumps({"type": "object"}))
+    await user.submit()
+    assert user.relay.call("GET", f"/v1/schemas/{name}/v1") == {"type": "object"}
 
 
-async def makes_a_tenant(hand: Hand) -> None:
-    await a_tenant(hand)
+async def create_tenant(user: User) -> None:
+    await new_tenant(user)
 
 
-async def a_tenant(hand: Hand) -> str:
+async def new_tenant(user: User) -> str:
     """Create a tenant on the tenants page and return its ID."""
     name = new_name("acct_made")
-    await hand.opens("/console/settings/tenants")
-    await hand.fills(id=name, name="Made by hand")
-    await hand.submits()
-    await hand.reads(name)
+    await user.open("/console/settings/tenants")
+    await user.fill(id=name, name="Made by hand")
+    await user.submit()
+    await user.expect_text(name)
     return name
 
 
-async def looks_at_a_tenant(hand: Hand) -> None:
-    name = await a_tenant(hand)
-    await hand.submits(hand.form_in_row(name, "look"))
-    await expect(hand.page.locator(".who")).to_contain_text(name)
+async def switch_tenant(user: User) -> None:
+    name = await new_tenant(user)
+    await user.submit(user.form_in_row(name, "look"))
+    await expect(user.page.locator(".who")).to_contain_text(name)
 
 
-async def changes_a_tenant(hand: Hand) -> None:
-    name = await a_tenant(hand)
-    await hand.submits(await hand.unfolds(name, "change"))
-    await expect(hand.form_in_row(name, "change").locator("[name=strict]")).to_have_value("no")
+async def update_tenant(user: User) -> None:
+    name = await new_tenant(user)
+    await user.submit(await user.expand(name, "change"))
+    await expect(user.form_in_row(name, "change").locator("[name=strict]")).to_have_value("no")
 
 
-async def removes_a_tenant(hand: Hand) -> None:
-    name = await a_tenant(hand)
-    await hand.submits(await hand.unfolds(name, "remove"))
-    await expect(hand.page.locator("tbody")).not_to_contain_text(name)
+async def remove_tenant(user: User) -> None:
+    name = await new_tenant(user)
+    await user.submit(await user.expand(name, "remove"))
+    await expect(user.page.locator("tbody")).not_to_contain_text(name)
 
 
-def receipt(relay: Scene, name: str) -> tuple[str, dict[str, Any]]:
+def receipt(relay: Showcase, name: str) -> tuple[str, dict[str, Any]]:
     """Return the path of a receipt's page, and its deliveries by consumer."""
-    shown = relay.call("GET", f"/v1/receipts/{relay.receipts[name]}")
-    return f"/console/receipts/{shown['receipt_id']}", {each["consumer"]: each for each in shown["deliveries"]}
+    document = relay.call("GET", f"/v1/receipts/{relay.receipts[name]}")
+    return f"/console/receipts/{document['receipt_id']}", {each["consumer"]: each for each in document["deliveries"]}
 
 
-async def redrives_an_event(hand: Hand) -> None:
-    path, before = receipt(hand.relay, "dead")
-    await hand.opens(path)
-    await hand.page.locator(f'a[href="{path}/redrive?consumer=warehouse"]').click()
-    await hand.reads("label-printer")
-    await hand.page.locator("main form button").click()
-    await hand.page.wait_for_url(f"**{path}?*")
-    assert receipt(hand.relay, "dead")[1]["warehouse"]["generation"] == before["warehouse"]["generation"] + 1
+async def redrive_event(user: User) -> None:
+    path, before = receipt(user.relay, "dead")
+    await user.open(path)
+    await user.page.locator(f'a[href="{path}/redrive?consumer=warehouse"]').click()
+    await user.expect_text("label-printer")
+    await user.page.locator("main form button").click()
+    await user.page.wait_for_url(f"**{path}?*")
+    assert receipt(user.relay, "dead")[1]["warehouse"]["generation"] == before["warehouse"]["generation"] + 1
 
 
-async def acks_an_event(hand: Hand) -> None:
-    hand.relay.receipts["by-hand"] = hand.relay.send("payout.made")
-    await hand.relay.until(hand.relay.receipts["by-hand"], lambda each: each["payouts"]["waiting_for"] == "ack", "ack")
-    path, _ = receipt(hand.relay, "by-hand")
-    await hand.opens(path)
-    await hand.page.locator(f'a[href="{path}/ack?consumer={quote("payouts")}"]').click()
-    await hand.page.locator("main form button").click()
-    await hand.page.wait_for_url(f"**{path}?*")
-    assert receipt(hand.relay, "by-hand")[1]["payouts"]["acked_at"]
+async def ack_event(user: User) -> None:
+    user.relay.receipts["by-hand"] = user.relay.send("payout.made")
+    await user.relay.until(user.relay.receipts["by-hand"], lambda each: each["payouts"]["waiting_for"] == "ack", "ack")
+    path, _ = receipt(user.relay, "by-hand")
+    await user.open(path)
+    await user.page.locator(f'a[href="{path}/ack?consumer={quote("payouts")}"]').click()
+    await user.page.locator("main form button").click()
+    await user.page.wait_for_url(f"**{path}?*")
+    assert receipt(user.relay, "by-hand")[1]["payouts"]["acked_at"]
 
 
-async def gives_up_an_event(hand: Hand) -> None:
-    hand.relay.receipts["given-up"] = hand.relay.send("order.shipped")
-    await hand.relay.until(hand.relay.receipts["given-up"], lambda each: each["warehouse"]["status"] == "dead", "dead")
-    path, _ = receipt(hand.relay, "given-up")
-    await hand.opens(path)
-    await hand.page.locator(f'a[href^="{path}/discard"]').first.click()
-    await hand.page.locator("main form button").last.click()
-    await hand.page.wait_for_url(f"**{path}?*")
-    assert receipt(hand.relay, "given-up")[1]["warehouse"]["discarded_at"]
+async def discard_event(user: User) -> None:
+    user.relay.receipts["given-up"] = user.relay.send("order.shipped")
+    await user.relay.until(user.relay.receipts["given-up"], lambda each: each["warehouse"]["status"] == "dead", "dead")
+    path, _ = receipt(user.relay, "given-up")
+    await user.open(path)
+    await user.page.locator(f'a[href^="{path}/discard"]').first.click()
+    await user.page.locator("main form button").last.click()
+    await user.page.wait_for_url(f"**{path}?*")
+    assert receipt(user.relay, "given-up")[1]["warehouse"]["discarded_at"]
 
 
-async def gives_up_what_fits(hand: Hand) -> None:
+async def discard_by_filter(user: User) -> None:
     kind = new_name("invoice.lost")
-    lost = hand.relay.send(kind)
-    await hand.opens(f"/console/dead-letters?type={kind}")
-    await hand.page.locator('.actions a[href*="/discard"]').click()
-    await expect(hand.page.locator("[data-counted]")).to_have_attribute("data-counted", "1")
-    await hand.page.locator("main input[name=sure]").check()
-    await hand.page.locator("main form button").click()
-    await expect(hand.page.locator("#job")).to_have_attribute("data-progress", "done")
-    assert hand.relay.call("GET", f"/v1/receipts/{lost}")["outcome"] == "closed_incomplete"
+    lost = user.relay.send(kind)
+    await user.open(f"/console/dead-letters?type={kind}")
+    await user.page.locator('.actions a[href*="/discard"]').click()
+    await expect(user.page.locator("[data-counted]")).to_have_attribute("data-counted", "1")
+    await user.page.locator("main input[name=sure]").check()
+    await user.page.locator("main form button").click()
+    await expect(user.page.locator("#job")).to_have_attribute("data-progress", "done")
+    assert user.relay.call("GET", f"/v1/receipts/{lost}")["outcome"] == "closed_incomplete"
 
 
-def an_endpoint(relay: Scene) -> tuple[str, str]:
+def new_endpoint(relay: Showcase) -> tuple[str, str]:
     """Create an endpoint that matches no events. Return the path of its page and its name."""
     name = new_name("endpoint")
-    made = relay.endpoint(name, relay.nowhere, event_types=["nothing.of.this"])
-    return f"/console/endpoints/{made}", name
+    endpoint_id = relay.endpoint(name, relay.unused_url, event_types=["nothing.of.this"])
+    return f"/console/endpoints/{endpoint_id}", name
 
 
-def shown(relay: Scene, path: str) -> Any:
+def get_endpoint(relay: Showcase, path: str) -> Any:
     """Fetch the endpoint with this console path from the API."""
     return relay.call("GET", f"/v1/endpoints/{path.rpartition('/')[2]}")
 
 
-async def creates_an_endpoint(hand: Hand) -> None:
+async def create_endpoint(user: User) -> None:
     name = new_name("made")
-    await hand.opens("/console/endpoints/new")
-    await hand.fills(name=name, url=hand.relay.nowhere, event_types="order.refunded")
-    await hand.submits()
-    assert (await hand.page.locator("#secret").input_value()).startswith("whsec_")
-    assert listed(hand.relay, "/v1/endpoints?limit=100")[name]["event_types"] == ["order.refunded"]
+    await user.open("/console/endpoints/new")
+    await user.fill(name=name, url=user.relay.unused_url, event_types="order.refunded")
+    await user.submit()
+    assert (await user.page.locator("#secret").input_value()).startswith("whsec_")
+    assert listed(user.relay, "/v1/endpoints?limit=100")[name]["event_types"] == ["order.refunded"]
 
 
-async def edits_an_endpoint(hand: Hand) -> None:
-    path, _ = an_endpoint(hand.relay)
-    await hand.opens(f"{path}/edit")
-    await hand.fills(burst="7")
-    await hand.submits()
-    assert shown(hand.relay, path)["burst"] == 7
+async def edit_endpoint(user: User) -> None:
+    path, _ = new_endpoint(user.relay)
+    await user.open(f"{path}/edit")
+    await user.fill(burst="7")
+    await user.submit()
+    assert get_endpoint(user.relay, path)["burst"] == 7
 
 
-async def pauses_an_endpoint(hand: Hand) -> None:
-    path, _ = an_endpoint(hand.relay)
-    await hand.opens(path)
-    await hand.follows(f"{path}/pause")
-    await hand.submits()
-    assert shown(hand.relay, path)["state"] == "paused"
+async def pause_endpoint(user: User) -> None:
+    path, _ = new_endpoint(user.relay)
+    await user.open(path)
+    await user.follow(f"{path}/pause")
+    await user.submit()
+    assert get_endpoint(user.relay, path)["state"] == "paused"
 
 
-async def resumes_an_endpoint(hand: Hand) -> None:
-    path, _ = an_endpoint(hand.relay)
-    hand.relay.call("POST", f"/v1/endpoints/{path.rpartition('/')[2]}/pause")
-    await hand.opens(f"{path}/resume")
-    await hand.submits()
-    assert shown(hand.relay, path)["state"] == "active"
+async def resume_endpoint(user: User) -> None:
+    path, _ = new_endpoint(user.relay)
+    user.relay.call("POST", f"/v1/endpoints/{path.rpartition('/')[2]}/pause")
+    await user.open(f"{path}/resume")
+    await user.submit()
+    assert get_endpoint(user.relay, path)["state"] == "active"
 
 
-async def rotates_a_secret(hand: Hand) -> None:
-    path, _ = an_endpoint(hand.relay)
-    await hand.opens(f"{path}/rotate")
-    await hand.page.locator("main form button").click()
-    assert (await hand.page.locator("#secret").input_value()).startswith("whsec_")
-    assert shown(hand.relay, path)["previous_secret_expires_at"]
+async def rotate_endpoint_secret(user: User) -> None:
+    path, _ = new_endpoint(user.relay)
+    await user.open(f"{path}/rotate")
+    await user.page.locator("main form button").click()
+    assert (await user.page.locator("#secret").input_value()).startswith("whsec_")
+    assert get_endpoint(user.relay, path)["previous_secret_expires_at"]
 
 
-async def pings_an_endpoint(hand: Hand) -> None:
-    await hand.opens(f"/console/endpoints/{hand.relay.endpoints['ledger-writer']}/test")
-    await hand.page.locator("main form button").click()
-    await expect(hand.page.locator("#tested")).to_be_visible()
+async def send_test_event(user: User) -> None:
+    await user.open(f"/console/endpoints/{user.relay.endpoints['ledger-writer']}/test")
+    await user.page.locator("main form button").click()
+    await expect(user.page.locator("#tested")).to_be_visible()
 
 
-async def removes_an_endpoint(hand: Hand) -> None:
-    path, name = an_endpoint(hand.relay)
-    await hand.opens(f"{path}/remove")
-    await hand.submits()
-    assert name not in listed(hand.relay, "/v1/endpoints?limit=100")
+async def remove_endpoint(user: User) -> None:
+    path, name = new_endpoint(user.relay)
+    await user.open(f"{path}/remove")
+    await user.submit()
+    assert name not in listed(user.relay, "/v1/endpoints?limit=100")
 
 
-Action = Callable[[Hand], Awaitable[None]]
+Action = Callable[[User], Awaitable[None]]
 
 SETTINGS = "/console/settings"
 ACTIONS: Mapping[str, Action] = {
-    f"{SETTINGS}/keys": makes_a_key,
-    f"{SETTINGS}/keys/{{id}}/revoke": revokes_a_key,
-    f"{SETTINGS}/sources": makes_a_source,
-    f"{SETTINGS}/sources/{{id}}/change": changes_a_source,
-    f"{SETTINGS}/sources/{{id}}/rotate": rotates_a_source,
-    f"{SETTINGS}/sources/{{id}}/remove": removes_a_source,
-    f"{SETTINGS}/schemas": puts_a_schema,
-    f"{SETTINGS}/tenants": makes_a_tenant,
-    f"{SETTINGS}/tenants/look": looks_at_a_tenant,
-    f"{SETTINGS}/tenants/{{id}}/change": changes_a_tenant,
-    f"{SETTINGS}/tenants/{{id}}/remove": removes_a_tenant,
-    "/console/receipts/{id}/redrive": redrives_an_event,
-    "/console/receipts/{id}/ack": acks_an_event,
-    "/console/receipts/{id}/discard": gives_up_an_event,
-    "/console/dead-letters/discard": gives_up_what_fits,
-    "/console/endpoints/new": creates_an_endpoint,
-    "/console/endpoints/{id}/edit": edits_an_endpoint,
-    "/console/endpoints/{id}/pause": pauses_an_endpoint,
-    "/console/endpoints/{id}/resume": resumes_an_endpoint,
-    "/console/endpoints/{id}/rotate": rotates_a_secret,
-    "/console/endpoints/{id}/test": pings_an_endpoint,
-    "/console/endpoints/{id}/remove": removes_an_endpoint,
+    f"{SETTINGS}/keys": create_key,
+    f"{SETTINGS}/keys/{{id}}/revoke": revoke_key,
+    f"{SETTINGS}/sources": create_source,
+    f"{SETTINGS}/sources/{{id}}/change": update_source,
+    f"{SETTINGS}/sources/{{id}}/rotate": rotate_source_secret,
+    f"{SETTINGS}/sources/{{id}}/remove": remove_source,
+    f"{SETTINGS}/schemas": register_schema,
+    f"{SETTINGS}/tenants": create_tenant,
+    f"{SETTINGS}/tenants/look": switch_tenant,
+    f"{SETTINGS}/tenants/{{id}}/change": update_tenant,
+    f"{SETTINGS}/tenants/{{id}}/remove": remove_tenant,
+    "/console/receipts/{id}/redrive": redrive_event,
+    "/console/receipts/{id}/ack": ack_event,
+    "/console/receipts/{id}/discard": discard_event,
+    "/console/dead-letters/discard": discard_by_filter,
+    "/console/endpoints/new": create_endpoint,
+    "/console/endpoints/{id}/edit": edit_endpoint,
+    "/console/endpoints/{id}/pause": pause_endpoint,
+    "/console/endpoints/{id}/resume": resume_endpoint,
+    "/console/endpoints/{id}/rotate": rotate_endpoint_secret,
+    "/console/endpoints/{id}/test": send_test_event,
+    "/console/endpoints/{id}/remove": remove_endpoint,
 }
 """The action that tests each route."""
 
-ELSEWHERE = {
+TESTED_ELSEWHERE = {
     "/console/sign-in": "test_frame.py",
     "/console/sign-out": "test_frame.py",
     "/console/dead-letters/redrive": "test_dead_letters.py",
 }
 """Actions that have tests of their own."""
 
-OPERATORS = f"{SETTINGS}/tenants"
+OPERATOR_PREFIX = f"{SETTINGS}/tenants"
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("route", ACTIONS)
-async def test_an_action_does_what_it_says(visitor: Visitor, axe_script: str, route: str) -> None:
+async def test_action_takes_effect(visitor: Visitor, axe_script: str, route: str) -> None:
     """Each page visited is also checked with axe-core."""
-    _, page = await visitor.signed_in(key=visitor.relay.operator if route.startswith(OPERATORS) else None)
-    await ACTIONS[route](Hand(page, visitor.relay, axe_script))
+    _, page = await visitor.signed_in(key=visitor.relay.operator if route.startswith(OPERATOR_PREFIX) else None)
+    await ACTIONS[route](User(page, visitor.relay, axe_script))
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("route", ACTIONS)
-async def test_an_action_needs_no_script(visitor: Visitor, route: str) -> None:
+async def test_action_works_without_javascript(visitor: Visitor, route: str) -> None:
     _, page = await visitor.signed_in(
-        WITHOUT_SCRIPT, key=visitor.relay.operator if route.startswith(OPERATORS) else None
+        WITHOUT_SCRIPT, key=visitor.relay.operator if route.startswith(OPERATOR_PREFIX) else None
     )
-    await ACTIONS[route](Hand(page, visitor.relay, None))
+    await ACTIONS[route](User(page, visitor.relay, None))
 
 
-def test_everything_that_can_be_done_is_done_here() -> None:
-    routes = [route for room in ROOMS for route in room.routes if isinstance(route, Route)]
+def test_every_post_route_is_covered() -> None:
+    routes = [route for package in PAGE_MODULES for route in package.routes if isinstance(route, Route)]
     done = {route.path for route in routes if "POST" in (route.methods or ())}
-    assert done == {*ACTIONS, *ELSEWHERE}
+    assert done == {*ACTIONS, *TESTED_ELSEWHERE}

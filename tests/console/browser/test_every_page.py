@@ -9,66 +9,66 @@ from relay.console.rendering import NAVIGATION
 from relay.console.security_headers import POLICY
 from tests.console.browser.conftest import Visitor, http_client, session_token
 from tests.console.browser.pages import patterns, urls
-from tests.support.browser import axe, fits
-from tests.support.scene import Scene
+from tests.support.browser import assert_accessible, assert_fits_viewport
+from tests.support.scene import Showcase
 
 LAPTOP: ViewportSize = {"width": 1280, "height": 720}
 PHONE: ViewportSize = {"width": 360, "height": 740}
 
 
-async def pages(pattern: str, scene: Scene, cookie: str) -> list[str]:
+async def pages(pattern: str, showcase: Showcase, cookie: str) -> list[str]:
     """Return the route's URLs that serve a full page. Assert that each URL returns 200 with the security headers."""
     found = []
-    async with http_client(scene, cookie) as client:
-        for url in urls(pattern, scene):
-            async with client.stream("GET", url) as answer:
-                assert answer.status_code == 200, f"{url}: {answer.status_code}; tests/console/browser/pages.py"
-                assert answer.headers["content-security-policy"] == POLICY
-                assert answer.headers["x-content-type-options"] == "nosniff"
-                if answer.headers["content-type"].startswith("text/html"):
-                    is_page = (await answer.aread()).lstrip().startswith(b"<!doctype html>")
+    async with http_client(showcase, cookie) as client:
+        for url in urls(pattern, showcase):
+            async with client.stream("GET", url) as response:
+                assert response.status_code == 200, f"{url}: {response.status_code}; tests/console/browser/pages.py"
+                assert response.headers["content-security-policy"] == POLICY
+                assert response.headers["x-content-type-options"] == "nosniff"
+                if response.headers["content-type"].startswith("text/html"):
+                    is_page = (await response.aread()).lstrip().startswith(b"<!doctype html>")
                     found += [url] if is_page else []
     return found
 
 
-async def test_every_page_renders_with_its_security_headers(relay: Scene) -> None:
+async def test_every_page_renders_with_its_security_headers(relay: Showcase) -> None:
     token = await session_token(relay, relay.admin)
     found = [url for each in patterns() if each != "/console/sign-in" for url in await pages(each, relay, token)]
     assert {path for path, _ in NAVIGATION} <= set(found)
 
 
 async def test_the_main_pages_are_accessible_in_the_light_scheme(visitor: Visitor, axe_script: str) -> None:
-    _, page = await visitor.opens(f"/console/receipts/{visitor.relay.receipts['dead']}", {"color_scheme": "light"})
-    await axe(page, axe_script)
+    _, page = await visitor.open_page(f"/console/receipts/{visitor.relay.receipts['dead']}", {"color_scheme": "light"})
+    await assert_accessible(page, axe_script)
     await page.goto("/console/endpoints/new")
-    await axe(page, axe_script)
+    await assert_accessible(page, axe_script)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("pattern", [each for each in patterns() if each != "/console/sign-in"])
-async def test_a_page_is_for_everybody(visitor: Visitor, axe_script: str, pattern: str) -> None:
+async def test_page_is_accessible(visitor: Visitor, axe_script: str, pattern: str) -> None:
     """Run axe-core in light, dark and forced colors, and on a phone, where the page must not scroll horizontally."""
-    watch, page = await visitor.signed_in()
-    (cookie,) = await watch.context.cookies()
+    monitor, page = await visitor.signed_in()
+    (cookie,) = await monitor.context.cookies()
     for url in await pages(pattern, visitor.relay, cookie["value"]):
         await page.set_viewport_size(LAPTOP)
         await page.emulate_media(color_scheme="light", forced_colors="none")
         await page.goto(url)
         assert await page.locator("h1").count() == 1, url
-        await axe(page, axe_script)
+        await assert_accessible(page, axe_script)
         await page.emulate_media(color_scheme="dark")
-        await axe(page, axe_script)
+        await assert_accessible(page, axe_script)
         await page.emulate_media(color_scheme="light", forced_colors="active")
-        await axe(page, axe_script)
+        await assert_accessible(page, axe_script)
         await page.emulate_media(forced_colors="none")
         await page.set_viewport_size(PHONE)
-        await fits(page)
-        await axe(page, axe_script)
+        await assert_fits_viewport(page)
+        await assert_accessible(page, axe_script)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("screen", [LAPTOP, PHONE], ids=["laptop", "phone"])
-async def test_no_column_of_a_list_is_out_of_sight(visitor: Visitor, screen: ViewportSize) -> None:
+async def test_tables_do_not_scroll_horizontally(visitor: Visitor, screen: ViewportSize) -> None:
     _, page = await visitor.signed_in({"viewport": screen})
     for path, _ in NAVIGATION:
         await page.goto(path)
@@ -77,19 +77,19 @@ async def test_no_column_of_a_list_is_out_of_sight(visitor: Visitor, screen: Vie
 
 
 @pytest.mark.slow
-async def test_signing_in_is_for_everybody(visitor: Visitor, axe_script: str) -> None:
-    watch = await visitor.comes()
-    page = await watch.context.new_page()
+async def test_sign_in_page_is_accessible(visitor: Visitor, axe_script: str) -> None:
+    monitor = await visitor.new_context()
+    page = await monitor.context.new_page()
     await page.goto("/console/sign-in")
     for scheme in ("light", "dark"):
         await page.emulate_media(color_scheme=scheme)
-        await axe(page, axe_script)
+        await assert_accessible(page, axe_script)
     await page.set_viewport_size(PHONE)
-    await fits(page)
-    await axe(page, axe_script)
+    await assert_fits_viewport(page)
+    await assert_accessible(page, axe_script)
 
 
-def test_every_place_of_the_navigation_is_a_page() -> None:
+def test_every_navigation_link_has_a_route() -> None:
     known = set(patterns())
     missing = [href for href, _ in NAVIGATION if href not in known]
     assert not missing

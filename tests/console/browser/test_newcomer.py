@@ -9,7 +9,7 @@ from relay.console.pages.receipts.view import redrive_button
 from tests.console.browser.conftest import Visitor
 
 
-async def test_three_clicks_lead_to_why_and_two_more_send_it_again(visitor: Visitor) -> None:
+async def test_failure_is_explained_in_three_clicks_and_redriven_in_two_more(visitor: Visitor) -> None:
     relay = visitor.relay
     lost = relay.send("order.shipped")
     await relay.until(lost, lambda each: each["warehouse"]["status"] == "dead", "a dead letter")
@@ -26,5 +26,5 @@ async def test_three_clicks_lead_to_why_and_two_more_send_it_again(visitor: Visi
     await expect(main.locator("[data-affected]")).to_have_attribute("data-affected", "warehouse")
     await main.get_by_role("button", name=redrive_button("warehouse")).click()
     await expect(page.get_by_role("status").first).to_have_text(NOTICES["redriven"])
-    shown = relay.call("GET", f"/v1/receipts/{lost}")["deliveries"]
-    assert {each["consumer"]: each["generation"] for each in shown}["warehouse"] == 1
+    deliveries = relay.call("GET", f"/v1/receipts/{lost}")["deliveries"]
+    assert {each["consumer"]: each["generation"] for each in deliveries}["warehouse"] == 1

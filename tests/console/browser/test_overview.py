@@ -5,12 +5,12 @@ from __future__ import annotations
 from playwright.async_api import expect
 
 from tests.console.browser.conftest import Visitor, wait_until_live
-from tests.support.scene import Scene
+from tests.support.scene import Showcase
 
 
-async def test_the_overview_shows_by_itself_what_has_come_and_leads_to_it(visitor: Visitor, tenant: Scene) -> None:
+async def test_overview_updates_live_and_links_to_dead_letters(visitor: Visitor, tenant: Showcase) -> None:
     unrouted = "/console/dead-letters?reason=no_route"
-    _, page = await visitor.opens("/console/", key=tenant.admin)
+    _, page = await visitor.open_page("/console/", key=tenant.admin)
     await wait_until_live(page)
 
     for _ in range(3):

@@ -11,22 +11,22 @@ from playwright.async_api import expect
 from relay.console.notices import NOTICES
 from relay.console.pages.events.routes import OUTCOMES
 from tests.console.browser.conftest import Visitor, wait_until_live
-from tests.support.scene import LATER, Scene
+from tests.support.scene import RETRY_LATER, Showcase
 
 
 @pytest.mark.slow
-async def test_a_receipt_is_sent_again_in_two_clicks_and_its_page_follows_by_itself(visitor: Visitor) -> None:
+async def test_receipt_page_updates_live_after_redrive(visitor: Visitor) -> None:
     """Untrusted text is also escaped in live updates."""
-    scene = visitor.relay
-    receipt = scene.send("parcel.lost", {"note": "<script>alert(1)</script>"})
-    watch, page = await visitor.opens(f"/console/receipts/{receipt}")
+    showcase = visitor.relay
+    receipt = showcase.send("parcel.lost", {"note": "<script>alert(1)</script>"})
+    monitor, page = await visitor.open_page(f"/console/receipts/{receipt}")
     await expect(page.locator("p.why")).to_contain_text("parcel.lost")
     await wait_until_live(page)
     await page.locator("details.timeline summary").click()
-    known = scene.call("GET", f"/v1/endpoints/{scene.endpoints['ledger-writer']}")["url"]
-    scene.endpoint("lost-and-found", urljoin(known, "/slow/lost?ms=1500"), event_types=["parcel.*"])
+    receiver_url = showcase.call("GET", f"/v1/endpoints/{showcase.endpoints['ledger-writer']}")["url"]
+    showcase.endpoint("lost-and-found", urljoin(receiver_url, "/slow/lost?ms=1500"), event_types=["parcel.*"])
 
-    other = await watch.context.new_page()
+    other = await monitor.context.new_page()
     await other.goto(f"/console/receipts/{receipt}")
     await other.locator('a[href$="/redrive"]').click()
     await expect(other.locator("p.why")).to_contain_text("parcel.lost")
@@ -39,10 +39,8 @@ async def test_a_receipt_is_sent_again_in_two_clicks_and_its_page_follows_by_its
 
 
 @pytest.mark.slow
-async def test_the_time_until_the_next_attempt_runs_down_by_itself_whatever_the_browsers_clock_says(
-    visitor: Visitor, tenant: Scene
-) -> None:
-    tenant.endpoint("forecast", urljoin(tenant.nowhere, "/always500/countdown"), retry=LATER)
+async def test_retry_countdown_runs_despite_wrong_browser_clock(visitor: Visitor, tenant: Showcase) -> None:
+    tenant.endpoint("forecast", urljoin(tenant.unused_url, "/always500/countdown"), retry=RETRY_LATER)
     receipt = tenant.send("stock.counted")
     await tenant.until(receipt, lambda each: each["forecast"]["waiting_for"] == "retry", "a retry")
     _, page = await visitor.signed_in(key=tenant.admin)
@@ -57,17 +55,17 @@ async def test_the_time_until_the_next_attempt_runs_down_by_itself_whatever_the_
 
 
 @pytest.mark.slow
-async def test_the_line_is_told_to_who_does_not_see_it(visitor: Visitor) -> None:
-    _, page = await visitor.opens(f"/console/receipts/{visitor.relay.receipts['exhausted']}")
-    line = page.locator("figure.line").get_by_role("img", name=re.compile(r"\w"))
-    await expect(line).to_be_visible()
-    said = await line.locator("desc").text_content()
-    assert said is not None
-    assert all(each in said for each in ("B3", "stopped", "accounting", "exhausted"))
+async def test_diagram_has_text_alternative(visitor: Visitor) -> None:
+    _, page = await visitor.open_page(f"/console/receipts/{visitor.relay.receipts['exhausted']}")
+    diagram = page.locator("figure.line").get_by_role("img", name=re.compile(r"\w"))
+    await expect(diagram).to_be_visible()
+    description = await diagram.locator("desc").text_content()
+    assert description is not None
+    assert all(each in description for each in ("B3", "stopped", "accounting", "exhausted"))
 
 
 @pytest.mark.slow
-async def test_a_payload_is_a_file_that_no_browser_opens(visitor: Visitor) -> None:
+async def test_payload_is_downloaded_as_text_file(visitor: Visitor) -> None:
     _, page = await visitor.signed_in()
     receipt = visitor.relay.receipts["delivered"]
     await page.goto(f"/console/receipts/{receipt}")

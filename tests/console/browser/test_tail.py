@@ -11,7 +11,7 @@ from playwright.async_api import Page, Route, expect
 
 from relay.console.pages.events.routes import OUTCOMES
 from tests.console.browser.conftest import Visitor, wait_until_live
-from tests.support.browser import ANSWER_MS
+from tests.support.browser import TIMEOUT_MS
 
 TAIL = "/console/tail"
 
@@ -21,25 +21,25 @@ def link(part: str, receipt: str) -> str:
     return f'{part} a[href="/console/receipts/{receipt}"]'
 
 
-async def opened(visitor: Visitor, path: str = TAIL) -> Page:
+async def open_live(visitor: Visitor, path: str = TAIL) -> Page:
     """Open the page and wait until its event stream is connected."""
-    _, page = await visitor.opens(path)
+    _, page = await visitor.open_page(path)
     await wait_until_live(page)
     return page
 
 
-async def test_an_event_appears_by_itself_and_says_what_became_of_it(visitor: Visitor) -> None:
-    page = await opened(visitor)
+async def test_new_event_appears_live_with_its_outcome(visitor: Visitor) -> None:
+    page = await open_live(visitor)
     receipt = visitor.relay.send("order.paid")
-    shown = page.locator("#arrived tr").filter(has=page.locator(link("", receipt).strip()))
-    await expect(shown).to_have_count(1)
-    await expect(shown.locator(".state")).to_have_text(OUTCOMES["delivered"].label)
+    visible = page.locator("#arrived tr").filter(has=page.locator(link("", receipt).strip()))
+    await expect(visible).to_have_count(1)
+    await expect(visible.locator(".state")).to_have_text(OUTCOMES["delivered"].label)
     await expect(page.locator("#arrived tr").first.locator("a")).to_have_text(receipt)
 
 
 @pytest.mark.slow
-async def test_pausing_by_keyboard_holds_rows_back_until_it_goes_on(visitor: Visitor) -> None:
-    page = await opened(visitor)
+async def test_pausing_by_keyboard_holds_rows_until_resumed(visitor: Visitor) -> None:
+    page = await open_live(visitor)
     button = page.locator("[data-pauses]")
     label = await button.inner_text()
     await button.focus()
@@ -48,17 +48,17 @@ async def test_pausing_by_keyboard_holds_rows_back_until_it_goes_on(visitor: Vis
     await expect(button).to_be_focused()
     receipt = visitor.relay.send("order.paid")
     held = page.locator(link("#arriving", receipt))
-    shown = page.locator(link("#arrived", receipt))
+    visible = page.locator(link("#arrived", receipt))
     await expect(held).to_have_count(1)
-    await expect(shown).to_have_count(0)
+    await expect(visible).to_have_count(0)
     await page.keyboard.press("Enter")
-    await expect(shown).to_have_count(1)
+    await expect(visible).to_have_count(1)
     await expect(held).to_have_count(0)
 
 
 @pytest.mark.slow
-async def test_a_pause_counts_the_events_that_have_no_row_too(visitor: Visitor) -> None:
-    page = await opened(visitor)
+async def test_paused_count_includes_events_without_a_row(visitor: Visitor) -> None:
+    page = await open_live(visitor)
     await page.locator("[data-pauses]").click()
     visitor.relay.call("POST", "/v1/events/batch", [{"type": "nobody.wants", "payload": 1}] * 120)
     await expect(page.locator("[data-count]")).to_have_text(re.compile(r"\b120\b"))
@@ -66,7 +66,7 @@ async def test_a_pause_counts_the_events_that_have_no_row_too(visitor: Visitor) 
 
 @pytest.mark.slow
 async def test_a_page_keeps_two_hundred_rows(visitor: Visitor) -> None:
-    page = await opened(visitor)
+    page = await open_live(visitor)
     before = await page.locator("#arrived tr").count()
     last = ""
     for _ in range(5):
@@ -81,38 +81,38 @@ async def test_a_page_keeps_two_hundred_rows(visitor: Visitor) -> None:
 
 
 @pytest.mark.slow
-async def test_a_stream_that_is_refused_once_it_broke_goes_on_where_it_was(visitor: Visitor) -> None:
+async def test_stream_resumes_from_last_cursor_after_failed_reconnect(visitor: Visitor) -> None:
     """A proxy drops the stream and then returns 502. The browser stops reconnecting, and htmx opens a new stream."""
-    watch, page = await visitor.signed_in()
-    asked: list[str] = []
+    monitor, page = await visitor.signed_in()
+    requested_urls: list[str] = []
 
     async def broken(route: Route) -> None:
-        asked.append(route.request.url)
-        if len(asked) == 1:
-            told = f"retry: 10\n\nevent: passed\nid: {_before(_place(asked[0]))}\ndata: \n\n"
-            await route.fulfill(status=200, content_type="text/event-stream", body=told)
-        elif len(asked) == 2:
+        requested_urls.append(route.request.url)
+        if len(requested_urls) == 1:
+            body = f"retry: 10\n\nevent: passed\nid: {_previous_cursor(_cursor_in(requested_urls[0]))}\ndata: \n\n"
+            await route.fulfill(status=200, content_type="text/event-stream", body=body)
+        elif len(requested_urls) == 2:
             await route.fulfill(status=502, body="away")
         else:
             await route.continue_()
 
     await page.route("**/console/tail/live*", broken)
-    with watch.expecting("502", r"\[object Event\]"):
+    with monitor.expecting("502", r"\[object Event\]"):
         await page.goto(TAIL)
         await wait_until_live(page)
-        async with asyncio.timeout(ANSWER_MS / 1000):
-            while len(asked) < 3:
+        async with asyncio.timeout(TIMEOUT_MS / 1000):
+            while len(requested_urls) < 3:
                 await page.wait_for_timeout(50)
-    assert _place(asked[2]) == _before(_place(asked[0]))
+    assert _cursor_in(requested_urls[2]) == _previous_cursor(_cursor_in(requested_urls[0]))
 
 
-def _before(place: str) -> str:
+def _previous_cursor(cursor: str) -> str:
     """Return the cursor one journal position earlier."""
-    partition, _, number = place.partition(":")
+    partition, _, number = cursor.partition(":")
     return f"{partition}:{int(number.partition('.')[0]) - 1}"
 
 
-def _place(url: str) -> str:
+def _cursor_in(url: str) -> str:
     """Return the `after` parameter of a stream's URL."""
-    (place,) = parse_qs(urlsplit(url).query)["after"]
-    return place
+    (cursor,) = parse_qs(urlsplit(url).query)["after"]
+    return cursor

@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 from playwright.async_api import Browser
 
-from tests.support.browser import PHONE, axe, fits, watched
+from tests.support.browser import PHONE, assert_accessible, assert_fits_viewport, monitored
 from tests.support.scripted_server import Peer, ScriptedServer
 
-FAULTS = {
+PAGE_ERRORS = {
     "said": ("<script>console.error('said so')</script>", "said so"),
     "warned": ("<script>console.warn('beware')</script>", "beware"),
     "thrown": ("<script>throw new Error('thrown')</script>", "thrown"),
@@ -34,56 +34,56 @@ def serving(body: str) -> ScriptedServer:
             if path == "/broken.png":
                 peer.reset()
                 return
-            is_there = path in {"/", "/favicon.ico"}
+            exists = path in {"/", "/favicon.ico"}
             page = (PAGE + body).encode()
             headers = [b"content-type: text/html", f"content-security-policy: {POLICY}".encode()]
-            peer.answer(200 if is_there else 404, page if is_there else b"", *headers)
+            peer.respond(200 if exists else 404, page if exists else b"", *headers)
 
     return ScriptedServer(script)
 
 
 @pytest.mark.parametrize(
-    "name", ["thrown", *(pytest.param(name, marks=pytest.mark.slow) for name in FAULTS if name != "thrown")]
+    "name", ["thrown", *(pytest.param(name, marks=pytest.mark.slow) for name in PAGE_ERRORS if name != "thrown")]
 )
-async def test_a_fault_on_a_page_fails_the_test(chromium: Browser, name: str) -> None:
-    body, said = FAULTS[name]
-    with serving(GOOD + body) as server, pytest.raises(AssertionError, match=said):
-        async with watched(chromium, server.url("")) as watch:
-            await (await watch.context.new_page()).goto("/", wait_until="networkidle")
+async def test_page_error_fails_the_test(chromium: Browser, name: str) -> None:
+    body, pattern = PAGE_ERRORS[name]
+    with serving(GOOD + body) as server, pytest.raises(AssertionError, match=pattern):
+        async with monitored(chromium, server.url("")) as monitor:
+            await (await monitor.context.new_page()).goto("/", wait_until="networkidle")
 
 
 @pytest.mark.slow
-async def test_a_fault_that_is_expected_is_let_through(chromium: Browser) -> None:
-    body, said = FAULTS["said"]
+async def test_expected_error_is_allowed(chromium: Browser) -> None:
+    body, pattern = PAGE_ERRORS["said"]
     with serving(GOOD + body) as server:
-        async with watched(chromium, server.url("")) as watch:
-            with watch.expecting(said):
-                await (await watch.context.new_page()).goto("/")
+        async with monitored(chromium, server.url("")) as monitor:
+            with monitor.expecting(pattern):
+                await (await monitor.context.new_page()).goto("/")
 
 
 @pytest.mark.slow
-async def test_a_fault_that_is_expected_has_to_come(chromium: Browser) -> None:
+async def test_expected_error_must_occur(chromium: Browser) -> None:
     with serving(GOOD) as server:
-        async with watched(chromium, server.url("")) as watch:
-            with pytest.raises(AssertionError, match="'said'"), watch.expecting("said"):
-                await (await watch.context.new_page()).goto("/")
+        async with monitored(chromium, server.url("")) as monitor:
+            with pytest.raises(AssertionError, match="'said'"), monitor.expecting("said"):
+                await (await monitor.context.new_page()).goto("/")
 
 
-async def test_axe_says_what_is_wrong_and_where(chromium: Browser, axe_script: str) -> None:
+async def test_axe_reports_rule_and_element(chromium: Browser, axe_script: str) -> None:
     with serving(GOOD + "<main><input name=nameless></main>") as server:
-        async with watched(chromium, server.url("")) as watch:
-            page = await watch.context.new_page()
+        async with monitored(chromium, server.url("")) as monitor:
+            page = await monitor.context.new_page()
             await page.goto("/")
             with pytest.raises(AssertionError, match=r"(?s)label \(critical\).*<input name=\"nameless\">"):
-                await axe(page, axe_script)
+                await assert_accessible(page, axe_script)
 
 
 @pytest.mark.slow
-async def test_a_page_that_is_too_wide_is_told_of_with_what_is(chromium: Browser) -> None:
+async def test_overflow_check_names_the_wide_element(chromium: Browser) -> None:
     body = "<table width=900><tr><td>wide</td></tr></table>"
     with serving(GOOD + body) as server:
-        async with watched(chromium, server.url(""), **PHONE) as watch:
-            page = await watch.context.new_page()
+        async with monitored(chromium, server.url(""), **PHONE) as monitor:
+            page = await monitor.context.new_page()
             await page.goto("/")
             with pytest.raises(AssertionError, match=r"<table"):
-                await fits(page)
+                await assert_fits_viewport(page)

@@ -11,24 +11,24 @@ from datetime import timedelta
 from pathlib import Path
 
 _OFFSET = Path(os.environ["CLOCK_OFFSET_FILE"])
-_time = time.time
+_real_time = time.time
 
 
-def _off() -> float:
+def _offset_seconds() -> float:
     return float(_OFFSET.read_text())
 
 
-time.time = lambda: _time() + _off()
+time.time = lambda: _real_time() + _offset_seconds()
 
 from relay.app.wiring import runtime  # noqa: E402 - must follow the patch, so that imports see the shifted clock
-from relay.domain.runtime import Ambient  # noqa: E402 - as above
+from relay.domain.runtime import Runtime  # noqa: E402 - as above
 
-_ambient = runtime.ambient
-
-
-def _jumping() -> Ambient:
-    real = _ambient()
-    return replace(real, now=lambda: real.now() + timedelta(seconds=_off()))
+_real_runtime = runtime.system_runtime
 
 
-runtime.ambient = _jumping
+def _shifted_runtime() -> Runtime:
+    real = _real_runtime()
+    return replace(real, now=lambda: real.now() + timedelta(seconds=_offset_seconds()))
+
+
+runtime.system_runtime = _shifted_runtime

@@ -23,19 +23,19 @@ import pytest
 
 import relay
 from relay.tools.embedded import EmbeddedReplicas, EmbeddedServer, running_dsn
-from relay.tools.embedded.layout import Layout
+from relay.tools.embedded.layout import ServerPaths
 from relay.tools.embedded.postgres.postmaster import Postmaster
 from relay.tools.embedded.programs import find_programs
 from relay.tools.embedded.replication.configuration import REPLICAS
 
-HOLDER = """
+SERVER_PROGRAM = """
 import sys
 from pathlib import Path
-from relay.tools.embedded import EmbeddedFault, EmbeddedServer
+from relay.tools.embedded import EmbeddedError, EmbeddedServer
 server = EmbeddedServer(Path(sys.argv[1]))
 try:
     server.start()
-except EmbeddedFault as fault:
+except EmbeddedError as fault:
     sys.exit(f"{type(fault).__name__}: {fault}")
 print("up", server.pid, flush=True)
 sys.stdin.read()
@@ -49,7 +49,7 @@ READY_SECONDS = 60.0
 as_root = pytest.mark.skipif(os.geteuid() != 0, reason="only root can switch to another account")
 
 
-class Switch(TypedDict, total=False):
+class UserOptions(TypedDict, total=False):
     """The arguments of `subprocess.Popen` that change the user."""
 
     user: int
@@ -68,29 +68,29 @@ class OtherUser:
     python: str
     packages: Sequence[Path]
 
-    def switch(self) -> Switch:
+    def popen_options(self) -> UserOptions:
         """Return the `subprocess` arguments that run a command as this user."""
         path = ":".join(map(str, self.packages))
-        return Switch(user=self.uid, group=self.gid, extra_groups=[], env={"PYTHONPATH": path}, cwd="/")
+        return UserOptions(user=self.uid, group=self.gid, extra_groups=[], env={"PYTHONPATH": path}, cwd="/")
 
 
 @contextlib.contextmanager
-def data_folder() -> Iterator[Path]:
+def temp_data_dir() -> Iterator[Path]:
     """Yield an unused data directory path inside a private directory. On exit, stop its servers and remove it."""
     parent = Path(tempfile.mkdtemp(prefix="relay-"))
     try:
         yield parent / "data"
     finally:
         for name in REPLICAS:
-            if (left := Postmaster.running(Layout(parent / "data", name).cluster)) is not None:
-                assert left.end(signal.SIGQUIT, READY_SECONDS)
+            if (leftover := Postmaster.running(ServerPaths(parent / "data", name).cluster)) is not None:
+                assert leftover.signal_and_wait(signal.SIGQUIT, READY_SECONDS)
         shutil.rmtree(parent)
 
 
 @pytest.fixture
 def data() -> Iterator[Path]:
     """Provide a data directory path for one test."""
-    with data_folder() as folder:
+    with temp_data_dir() as folder:
         yield folder
 
 
@@ -100,9 +100,9 @@ def copy(source, target):
 
 
 @pytest.fixture(scope="package")
-def pristine() -> Iterator[Path]:
+def template() -> Iterator[Path]:
     """Create a data directory with an empty, stopped database. Tests use copies of it."""
-    with data_folder() as folder:
+    with temp_data_dir() as folder:
         server = EmbeddedServer(folder)
         server.start()
         # No test needs the template databases, which hold half of the files that each copy would take.
@@ -114,17 +114,17 @@ def pristine() -> Iterator[Path]:
 
 
 @pytest.fixture
-def used(pristine: Path, data: Path) -> Path:
+def initialized(template: Path, data: Path) -> Path:
     """Provide a data directory with an empty database. Copying one is faster than running initdb."""
-    copy(pristine, data)
+    copy(template, data)
     return data
 
 
 @pytest.fixture(scope="package")
-def pristine_three(pristine):
+def replicas_template(template):
     """Create three stopped servers with one row in the table `kept`. Tests use copies of this directory."""
-    with data_folder() as folder:
-        copy(pristine, folder)
+    with temp_data_dir() as folder:
+        copy(template, folder)
         servers = EmbeddedReplicas(folder, 3, quorum=2)
         servers.start()
         rows(running_dsn(folder), "CREATE TABLE kept AS SELECT 1 AS n")
@@ -133,9 +133,9 @@ def pristine_three(pristine):
 
 
 @pytest.fixture
-def folder(pristine_three, data):
+def folder(replicas_template, data):
     """Copy the three stopped servers for one test."""
-    copy(pristine_three, data)
+    copy(replicas_template, data)
     return data
 
 
@@ -144,7 +144,7 @@ def message_with(*values):
     return "(?s)" + "".join(f"(?=.*{re.escape(str(value))})" for value in values)
 
 
-def give_up_at(*values):
+def cancel_at(*values):
     """Return arguments for `start` that cancel it at the first progress line that contains all these values."""
     give_up = threading.Event()
 
@@ -171,7 +171,7 @@ def make_server() -> Iterator[Callable[..., EmbeddedServer]]:
 @pytest.fixture(scope="package")
 def shared() -> Iterator[EmbeddedServer]:
     """Provide a running server with production settings, for read-only tests."""
-    with data_folder() as folder:
+    with temp_data_dir() as folder:
         server = EmbeddedServer(folder)
         server.start()
         yield server
@@ -179,7 +179,7 @@ def shared() -> Iterator[EmbeddedServer]:
 
 
 @contextlib.contextmanager
-def holder(
+def server_process(
     folder: Path, *, before: Sequence[str] = (), user: OtherUser | None = None
 ) -> Iterator[subprocess.Popen[str]]:
     """Run the directory's server from another process. Yield once the server is up, and kill that process on exit.
@@ -187,12 +187,12 @@ def holder(
     `before` is a wrapper command, such as `setpriv`.
     """
     process = subprocess.Popen(
-        [*before, user.python if user else sys.executable, "-c", HOLDER, str(folder)],
+        [*before, user.python if user else sys.executable, "-c", SERVER_PROGRAM, str(folder)],
         stdin=subprocess.PIPE,
         stdout=subprocess.PIPE,
         stderr=subprocess.PIPE,
         text=True,
-        **(user.switch() if user else {}),
+        **(user.popen_options() if user else {}),
     )
     with process:
         try:
@@ -230,12 +230,12 @@ def interpreters() -> Iterator[str]:
 def nobody() -> OtherUser:
     """Provide an ordinary user who can run Relay's code, or skip the test."""
     entry = pwd.getpwnam("nobody")
-    packages = [Path(relay.__file__).parents[1], find_programs().folder.parents[2]]
+    packages = [Path(relay.__file__).parents[1], find_programs().directory.parents[2]]
     check = "import sys, relay.tools.embedded; sys.exit(sys.version_info < (3, 11))"
     for python in interpreters():
         user = OtherUser(entry.pw_uid, entry.pw_gid, python, packages)
         try:
-            subprocess.run([python, "-c", check], check=True, capture_output=True, **user.switch())
+            subprocess.run([python, "-c", check], check=True, capture_output=True, **user.popen_options())
         except (OSError, subprocess.CalledProcessError):
             continue
         return user

@@ -10,29 +10,29 @@ from pathlib import Path
 import asyncpg
 import pytest
 
-from relay.tools.embedded import EmbeddedFault, EmbeddedServer, running_dsn
+from relay.tools.embedded import EmbeddedError, EmbeddedServer, running_dsn
 from relay.tools.embedded.postgres.postmaster import Postmaster, wait_until
 from relay.tools.embedded.programs import find_programs
 from relay.tools.embedded.timing import Timing
 from tests.tools.embedded.conftest import READY_SECONDS, fetch, rows
 
-Make = Callable[..., EmbeddedServer]
+MakeServer = Callable[..., EmbeddedServer]
 
 
-async def test_a_missing_folder_becomes_a_database_that_answers_its_owner(data: Path, make_server: Make) -> None:
-    folder = data / "it's größe, 50% #1"
+async def test_start_creates_database_in_missing_directory(data: Path, make_server: MakeServer) -> None:
+    directory = data / "it's größe, 50% #1"
     lines = []
-    server = make_server(folder)
+    server = make_server(directory)
     server.start(lines.append)
     assert await fetch(server.dsn, "SELECT current_user, current_database()") == [("relay", "relay")]
-    creating, starting, ready = (line for line in lines if str(folder / "pg" / "r1") in line)
+    creating, starting, ready = (line for line in lines if str(directory / "pg" / "r1") in line)
     assert len({creating, starting, ready}) == 3
     assert find_programs().version in starting
     assert ready == lines[-1]
 
 
-async def test_what_was_committed_is_there_after_a_restart(used: Path, make_server: Make) -> None:
-    server = make_server(used)
+async def test_committed_data_survives_restart(initialized: Path, make_server: MakeServer) -> None:
+    server = make_server(initialized)
     server.start()
     before = server.dsn
     await fetch(before, "CREATE TABLE kept AS SELECT 1 AS n")
@@ -42,20 +42,20 @@ async def test_what_was_committed_is_there_after_a_restart(used: Path, make_serv
     assert await fetch(before, "SELECT n FROM kept") == [(1,)]
 
 
-def test_a_stopped_server_leaves_no_process_and_no_address(used: Path, make_server: Make) -> None:
-    server = make_server(used)
+def test_stopped_server_has_no_process_or_dsn(initialized: Path, make_server: MakeServer) -> None:
+    server = make_server(initialized)
     server.start()
     pid = server.pid
     server.stop()
-    assert running_dsn(used) is None
+    assert running_dsn(initialized) is None
     with pytest.raises(ProcessLookupError):
         os.kill(pid, 0)
-    with pytest.raises(EmbeddedFault):
+    with pytest.raises(EmbeddedError):
         assert server.dsn
 
 
-def test_start_and_stop_may_be_repeated(used: Path, make_server: Make) -> None:
-    server = make_server(used)
+def test_start_and_stop_are_idempotent(initialized: Path, make_server: MakeServer) -> None:
+    server = make_server(initialized)
     server.stop()
     server.start()
     pid = server.pid
@@ -65,8 +65,8 @@ def test_start_and_stop_may_be_repeated(used: Path, make_server: Make) -> None:
     server.stop()
 
 
-def test_a_server_that_dies_is_noticed_and_can_be_started_again(used: Path, make_server: Make) -> None:
-    server = make_server(used)
+def test_crash_is_detected_and_server_restarts(initialized: Path, make_server: MakeServer) -> None:
+    server = make_server(initialized)
     assert not server.alive()
     server.start()
     assert server.alive()
@@ -79,15 +79,15 @@ def test_a_server_that_dies_is_noticed_and_can_be_started_again(used: Path, make
     assert server.dsn == address
 
 
-def test_another_process_finds_the_running_server(shared: EmbeddedServer) -> None:
+def test_running_dsn_finds_the_server(shared: EmbeddedServer) -> None:
     assert running_dsn(data_dir_of(shared)) == shared.dsn
 
 
-def test_a_folder_without_a_server_has_no_address(data: Path) -> None:
+def test_running_dsn_is_none_without_server(data: Path) -> None:
     assert running_dsn(data) is None
 
 
-def test_a_signal_from_the_terminal_does_not_reach_the_server(shared: EmbeddedServer) -> None:
+def test_terminal_signals_do_not_reach_server(shared: EmbeddedServer) -> None:
     # Ctrl-C goes to the foreground process group of the terminal's session.
     assert os.getsid(shared.pid) == shared.pid
     assert os.getpgid(shared.pid) == shared.pid
@@ -106,35 +106,35 @@ def test_a_signal_from_the_terminal_does_not_reach_the_server(shared: EmbeddedSe
         ),
     ],
 )
-def test_a_folder_may_be_renamed_to_anything(used: Path, make_server: Make, name: str) -> None:
-    renamed = used.rename(used.with_name(name))
+def test_data_directory_can_have_any_name(initialized: Path, make_server: MakeServer, name: str) -> None:
+    renamed = initialized.rename(initialized.with_name(name))
     server = make_server(renamed)
     server.start()
     assert rows(server.dsn, "SELECT 1") == [(1,)]
     assert running_dsn(renamed) == server.dsn
 
 
-async def test_a_server_that_does_not_stop_in_time_is_stopped_hard_and_loses_nothing(
-    used: Path, make_server: Make, monkeypatch: pytest.MonkeyPatch
+async def test_slow_shutdown_escalates_without_data_loss(
+    initialized: Path, make_server: MakeServer, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    server = make_server(used)
+    server = make_server(initialized)
     server.start()
     await fetch(server.dsn, "CREATE TABLE kept AS SELECT 1 AS n")
-    end = Postmaster.end
+    end = Postmaster.signal_and_wait
 
-    def deaf(postmaster: Postmaster, how: signal.Signals, seconds: float) -> bool:
+    def ignore_fast_shutdown(postmaster: Postmaster, how: signal.Signals, seconds: float) -> bool:
         return how is not signal.SIGINT and end(postmaster, how, seconds)
 
-    monkeypatch.setattr(Postmaster, "end", deaf)
+    monkeypatch.setattr(Postmaster, "signal_and_wait", ignore_fast_shutdown)
     server.stop()
-    assert "immediate shutdown" in (used / "pg" / "r1.log").read_text()
+    assert "immediate shutdown" in (initialized / "pg" / "r1.log").read_text()
     monkeypatch.undo()
     server.start()
     assert await fetch(server.dsn, "SELECT n FROM kept") == [(1,)]
 
 
-async def test_clients_that_stay_connected_do_not_keep_the_server_from_stopping(used: Path, make_server: Make) -> None:
-    server = make_server(used)
+async def test_connected_clients_do_not_block_shutdown(initialized: Path, make_server: MakeServer) -> None:
+    server = make_server(initialized)
     server.start()
     client = await asyncpg.connect(server.dsn)
     server.stop()
@@ -143,15 +143,13 @@ async def test_clients_that_stay_connected_do_not_keep_the_server_from_stopping(
     client.terminate()
 
 
-def test_a_server_that_cannot_be_woken_is_killed_in_the_end(
-    used: Path, make_server: Make, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr("relay.tools.embedded.postgres.postmaster.Postmaster.go_on", lambda _: None)
-    server = make_server(used, timing=Timing(fast_stop=0.1, hard_stop=0.1))
+def test_frozen_server_is_killed(initialized: Path, make_server: MakeServer, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("relay.tools.embedded.postgres.postmaster.Postmaster.resume", lambda _: None)
+    server = make_server(initialized, timing=Timing(fast_stop=0.1, hard_stop=0.1))
     server.start()
     os.kill(server.pid, signal.SIGSTOP)
     server.stop()
-    assert running_dsn(used) is None
+    assert running_dsn(initialized) is None
 
 
 def data_dir_of(server: EmbeddedServer) -> Path:

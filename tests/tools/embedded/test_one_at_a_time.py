@@ -11,13 +11,13 @@ from pathlib import Path
 import pytest
 
 from relay.tools.embedded import EmbeddedServer, ServerInUse, running_dsn
-from tests.tools.embedded.conftest import HOLDER, READY_SECONDS, holder, rows
+from tests.tools.embedded.conftest import READY_SECONDS, SERVER_PROGRAM, rows, server_process
 
 
-def test_of_several_starts_at_once_one_wins_and_the_others_are_told_who(used: Path) -> None:
+def test_one_concurrent_start_wins_and_others_report_its_pid(initialized: Path) -> None:
     starts = [
         subprocess.Popen(
-            [sys.executable, "-c", HOLDER, str(used)],
+            [sys.executable, "-c", SERVER_PROGRAM, str(initialized)],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,
@@ -30,9 +30,9 @@ def test_of_several_starts_at_once_one_wins_and_the_others_are_told_who(used: Pa
         first_lines = [start.stdout.readline() for start in starts if start.stdout is not None]
         (winner,) = [start for start, line in zip(starts, first_lines, strict=True) if line.startswith("up ")]
         losers = [start for start in starts if start is not winner]
-        told = [start.communicate(timeout=READY_SECONDS)[1] for start in losers]
+        errors = [start.communicate(timeout=READY_SECONDS)[1] for start in losers]
         assert [start.returncode for start in losers] == [1, 1]
-        assert all(re.match(rf"ServerInUse: .*\b{winner.pid}\b", line) for line in told)
+        assert all(re.match(rf"ServerInUse: .*\b{winner.pid}\b", line) for line in errors)
         winner.communicate(timeout=READY_SECONDS)
         assert winner.returncode == 0
     finally:
@@ -41,29 +41,31 @@ def test_of_several_starts_at_once_one_wins_and_the_others_are_told_who(used: Pa
                 start.kill()
 
 
-def test_a_start_beside_a_running_relay_leaves_that_alone(used: Path) -> None:
-    with holder(used) as relay:
-        address = running_dsn(used)
+def test_second_start_does_not_disturb_running_server(initialized: Path) -> None:
+    with server_process(initialized) as relay:
+        address = running_dsn(initialized)
         assert address is not None
         with pytest.raises(ServerInUse, match=rf"\b{relay.pid}\b"):
-            EmbeddedServer(used).start()
+            EmbeddedServer(initialized).start()
         assert rows(address, "SELECT 1") == [(1,)]
         relay.communicate(timeout=READY_SECONDS)
         assert relay.returncode == 0
 
 
-def test_two_servers_in_one_process_need_two_folders(used: Path, make_server: Callable[..., EmbeddedServer]) -> None:
-    make_server(used).start()
+def test_two_servers_in_one_process_cannot_share_directory(
+    initialized: Path, make_server: Callable[..., EmbeddedServer]
+) -> None:
+    make_server(initialized).start()
     with pytest.raises(ServerInUse):
-        make_server(used).start()
+        make_server(initialized).start()
 
 
 @pytest.mark.slow
-def test_a_stopped_server_can_be_started_by_someone_else(
-    used: Path, make_server: Callable[..., EmbeddedServer]
+def test_another_process_can_start_stopped_server(
+    initialized: Path, make_server: Callable[..., EmbeddedServer]
 ) -> None:
-    server = make_server(used)
+    server = make_server(initialized)
     server.start()
     server.stop()
-    with holder(used):
-        assert running_dsn(used) is not None
+    with server_process(initialized):
+        assert running_dsn(initialized) is not None

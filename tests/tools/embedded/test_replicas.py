@@ -15,10 +15,10 @@ import asyncpg
 import pytest
 
 from relay.tools.embedded import EmbeddedReplicas, ServerInUse, running_dsn
-from relay.tools.embedded.layout import Layout
-from relay.tools.embedded.postgres.postmaster import Postmaster, look_up, pid_path, wait_until
-from relay.tools.embedded.programs import environment, find_programs
-from tests.tools.embedded.conftest import READY_SECONDS, copy, data_folder, message_with, rows
+from relay.tools.embedded.layout import ServerPaths
+from relay.tools.embedded.postgres.postmaster import Postmaster, pid_path, read_process, wait_until
+from relay.tools.embedded.programs import find_programs, program_environment
+from tests.tools.embedded.conftest import READY_SECONDS, copy, message_with, rows, temp_data_dir
 
 STREAMING = """
     SELECT application_name, sync_state FROM pg_stat_replication WHERE state = 'streaming' ORDER BY application_name
@@ -26,10 +26,10 @@ STREAMING = """
 
 
 @pytest.fixture(scope="module")
-def three(pristine_three) -> Iterator[Path]:
+def three(replicas_template) -> Iterator[Path]:
     """Provide the directory of three running servers, for tests that do not disrupt them."""
-    with data_folder() as folder:
-        copy(pristine_three, folder)
+    with temp_data_dir() as folder:
+        copy(replicas_template, folder)
         servers = EmbeddedReplicas(folder, 3, quorum=2)
         servers.start()
         try:
@@ -45,17 +45,17 @@ def dsn_of(folder: Path) -> str:
 
 
 def pid_of(folder: Path, name: str) -> int:
-    running = Postmaster.running(Layout(folder, name).cluster)
+    running = Postmaster.running(ServerPaths(folder, name).cluster)
     assert running is not None
     return running.pid
 
 
-def test_two_servers_follow_the_first_and_either_makes_the_quorum(three: Path) -> None:
+def test_two_standbys_stream_in_quorum_mode(three: Path) -> None:
     expected = [("r2", "quorum"), ("r3", "quorum")]
     assert wait_until(lambda: rows(dsn_of(three), STREAMING) == expected, READY_SECONDS)
 
 
-async def test_a_commit_waits_for_one_of_the_two(three: Path) -> None:
+async def test_commit_waits_for_one_standby(three: Path) -> None:
     connection = await asyncpg.connect(dsn_of(three))
     try:
         await connection.execute("CREATE TABLE waited (n int)")
@@ -81,28 +81,28 @@ def frozen_receivers(folder: Path, *names: str) -> Iterator[None]:
 
 
 def receiver_of(postmaster: int) -> int:
-    processes = [look_up(int(entry.name)) for entry in Path("/proc").iterdir() if entry.name.isdecimal()]
+    processes = [read_process(int(entry.name)) for entry in Path("/proc").iterdir() if entry.name.isdecimal()]
     (found,) = [
         process.pid
         for process in processes
-        if process is not None and process.parent == postmaster and ": walreceiver" in process.words[0]
+        if process is not None and process.parent == postmaster and ": walreceiver" in process.args[0]
     ]
     return found
 
 
-def test_the_address_is_of_whichever_takes_writes(three: Path) -> None:
+def test_dsn_connects_to_primary_in_any_host_order(three: Path) -> None:
     address = dsn_of(three)
     backwards = re.sub(r"host=([^&]*)", lambda found: "host=" + ",".join(reversed(found[1].split(","))), address)
     assert rows(backwards, "SELECT pg_is_in_recovery()") == [(False,)]
 
 
-def test_the_address_is_understood_by_postgresql_s_own_programs(three: Path) -> None:
+def test_dsn_works_with_psql(three: Path) -> None:
     command = [find_programs().path("psql"), "-XAtc", "SELECT pg_is_in_recovery()", dsn_of(three)]
-    done = subprocess.run(command, env=environment(), capture_output=True, text=True, check=True, timeout=30.0)
+    done = subprocess.run(command, env=program_environment(), capture_output=True, text=True, check=True, timeout=30.0)
     assert done.stdout == "f\n"
 
 
-def test_no_password_is_on_a_command_line_in_a_log_or_in_a_file_for_others(three: Path) -> None:
+def test_passwords_appear_only_in_private_files(three: Path) -> None:
     passwords = re.findall(rb"[0-9a-f]{48}", (three / "pg" / "credentials.json").read_bytes())
     assert len(passwords) == 2
     lines = [content(path) for path in Path("/proc").glob("[0-9]*/cmdline")]
@@ -120,13 +120,13 @@ def content(path: Path) -> bytes:
         return b""
 
 
-def test_a_second_relay_on_the_folder_is_refused(three: Path) -> None:
+def test_second_relay_on_same_directory_is_rejected(three: Path) -> None:
     with pytest.raises(ServerInUse, match=message_with(three / "pg", os.getpid())):
         EmbeddedReplicas(three).start()
 
 
 @pytest.mark.slow
-def test_three_servers_keep_their_address_across_a_restart(folder) -> None:
+def test_dsn_is_stable_across_restart(folder) -> None:
     servers = EmbeddedReplicas(folder, 3, quorum=2)
     servers.start()
     before = dsn_of(folder)
@@ -136,12 +136,12 @@ def test_three_servers_keep_their_address_across_a_restart(folder) -> None:
     servers.stop()
 
 
-def test_servers_that_somebody_has_frozen_are_stopped_in_order_all_the_same(folder) -> None:
-    told = []
+def test_frozen_servers_are_stopped_cleanly(folder) -> None:
+    lines = []
     servers = EmbeddedReplicas(folder, 3, quorum=2)
-    servers.start(told.append)
+    servers.start(lines.append)
     try:
-        assert re.findall(r"\br\d\b", told[-1]) == ["r1", "r2", "r3"], "the last line names the primary and standbys"
+        assert re.findall(r"\br\d\b", lines[-1]) == ["r1", "r2", "r3"], "the last line names the primary and standbys"
         for name in ("r2", "r3"):
             for pid in (pid_of(folder, name), *children_of(pid_of(folder, name))):
                 os.kill(pid, signal.SIGSTOP)
@@ -149,8 +149,8 @@ def test_servers_that_somebody_has_frozen_are_stopped_in_order_all_the_same(fold
         servers.stop()
     assert running_dsn(folder) is None
     for name in ("r1", "r2", "r3"):
-        assert "immediate shutdown" not in Layout(folder, name).log.read_text(encoding="utf-8")
-        assert not pid_path(Layout(folder, name).cluster).exists()
+        assert "immediate shutdown" not in ServerPaths(folder, name).log.read_text(encoding="utf-8")
+        assert not pid_path(ServerPaths(folder, name).cluster).exists()
 
 
 def children_of(pid: int) -> list[int]:

@@ -11,15 +11,15 @@ from pathlib import Path
 
 import pytest
 
-from relay.tools.embedded import DataFolderRefused, EmbeddedReplicas, StartFailed, running_dsn
-from relay.tools.embedded.layout import Layout
+from relay.tools.embedded import EmbeddedReplicas, StartFailed, UnusableDataDirectory, running_dsn
+from relay.tools.embedded.layout import ServerPaths
 from relay.tools.embedded.postgres.control_file import control_data
-from relay.tools.embedded.postgres.postmaster import Postmaster, look_up, wait_until
+from relay.tools.embedded.postgres.postmaster import Postmaster, read_process, wait_until
 from relay.tools.embedded.programs import find_programs
 from relay.tools.embedded.replication.configuration import REPLICAS, is_standby
-from relay.tools.embedded.replication.roles import ALONE_FILE, Standing, check_alone, check_promotable
+from relay.tools.embedded.replication.roles import ALONE_FILE, ServerRoles, check_promotable, check_standalone
 from relay.tools.embedded.timing import Timing
-from tests.tools.embedded.conftest import READY_SECONDS, OtherUser, as_root, give_up_at, message_with, rows
+from tests.tools.embedded.conftest import READY_SECONDS, OtherUser, as_root, cancel_at, message_with, rows
 
 STREAMING = "SELECT application_name FROM pg_stat_replication WHERE state = 'streaming' ORDER BY application_name"
 
@@ -37,7 +37,7 @@ def servers(folder, request):
 
 def mark(folder, name):
     """Create a file in a standby's data directory. It survives a restart but not a new copy of the primary."""
-    marker = Layout(folder, name).cluster / "marker"
+    marker = ServerPaths(folder, name).cluster / "marker"
     marker.touch()
     marker.chmod(0o644)
     return marker
@@ -54,12 +54,12 @@ def write(folder: Path) -> None:
     rows(address(folder), "INSERT INTO kept SELECT count(*) + 1 FROM kept")
 
 
-def kept(folder: Path) -> list[object]:
+def stored_rows(folder: Path) -> list[object]:
     return [row[0] for row in rows(address(folder), "SELECT n FROM kept ORDER BY n")]
 
 
 def pid_of(folder: Path, name: str) -> int:
-    running = Postmaster.running(Layout(folder, name).cluster)
+    running = Postmaster.running(ServerPaths(folder, name).cluster)
     assert running is not None
     return running.pid
 
@@ -69,83 +69,81 @@ def kill(folder: Path, *names: str) -> None:
     pids = [pid_of(folder, name) for name in names]
     for pid in pids:
         os.kill(pid, signal.SIGKILL)
-    assert wait_until(lambda: all(look_up(pid) is None for pid in pids), READY_SECONDS)
+    assert wait_until(lambda: all(read_process(pid) is None for pid in pids), READY_SECONDS)
 
 
 def remove(folder: Path, name: str) -> None:
     """Remove a data directory. Rename it first, because a running server may still write to it."""
-    cluster = Layout(folder, name).cluster
+    cluster = ServerPaths(folder, name).cluster
     cluster.rename(cluster.with_name("removed"))
     shutil.rmtree(cluster.with_name("removed"), ignore_errors=True)
 
 
 def primary_of(folder: Path) -> list[str]:
-    clusters = {name: Layout(folder, name).cluster for name in REPLICAS}
+    clusters = {name: ServerPaths(folder, name).cluster for name in REPLICAS}
     return [name for name, cluster in clusters.items() if cluster.exists() and not is_standby(cluster)]
 
 
-def all_stream(folder: Path, servers: EmbeddedReplicas, told: list[str] | None = None) -> bool:
+def repair_until_streaming(folder: Path, servers: EmbeddedReplicas, lines: list[str] | None = None) -> bool:
     """Repair the servers repeatedly and return whether two standbys are streaming before the timeout."""
 
-    def look() -> bool:
-        well = servers.mend((told if told is not None else []).append)
-        return well and len(rows(address(folder), STREAMING)) == 2
+    def check() -> bool:
+        healthy = servers.repair((lines if lines is not None else []).append)
+        return healthy and len(rows(address(folder), STREAMING)) == 2
 
-    return wait_until(look, READY_SECONDS)
+    return wait_until(check, READY_SECONDS)
 
 
 @pytest.mark.slow
-def test_a_standby_that_was_killed_is_started_again(folder: Path, servers: EmbeddedReplicas) -> None:
+def test_killed_standby_is_restarted(folder: Path, servers: EmbeddedReplicas) -> None:
     marker = mark(folder, "r2")
     kill(folder, "r2")
-    told: list[str] = []
-    assert all_stream(folder, servers, told)
-    assert "r2" in told[0]
+    lines: list[str] = []
+    assert repair_until_streaming(folder, servers, lines)
+    assert "r2" in lines[0]
     assert marker.exists()
 
 
 @pytest.mark.slow
-def test_a_standby_whose_folder_is_gone_is_copied_anew(folder: Path, servers: EmbeddedReplicas) -> None:
+def test_standby_with_missing_directory_is_rebuilt(folder: Path, servers: EmbeddedReplicas) -> None:
     remove(folder, "r3")
-    told: list[str] = []
-    assert all_stream(folder, servers, told)
-    assert any(str(folder / "pg" / "r1") in line and str(folder / "pg" / "r3") in line for line in told)
+    lines: list[str] = []
+    assert repair_until_streaming(folder, servers, lines)
+    assert any(str(folder / "pg" / "r1") in line and str(folder / "pg" / "r3") in line for line in lines)
 
 
-def test_killed_servers_are_restarted_and_a_standby_that_cannot_start_is_copied_anew(folder, servers) -> None:
+def test_killed_servers_restart_and_corrupt_standby_is_rebuilt(folder, servers) -> None:
     write(folder)
     intact = mark(folder, "r2")
     kill(folder, *REPLICAS)
     control = folder / "pg" / "r3" / "global" / "pg_control"
     control.write_bytes(bytes(len(control.read_bytes())))
     damaged = mark(folder, "r3")
-    assert all_stream(folder, servers)
+    assert repair_until_streaming(folder, servers)
     assert (intact.exists(), damaged.exists()) == (True, False)
-    assert (primary_of(folder), kept(folder)) == (["r1"], [1, 2])
+    assert (primary_of(folder), stored_rows(folder)) == (["r1"], [1, 2])
 
 
 @pytest.mark.slow
-def test_a_primary_that_was_killed_is_started_in_its_place_with_all_that_it_had(
-    folder: Path, servers: EmbeddedReplicas
-) -> None:
+def test_killed_primary_restarts_with_its_data(folder: Path, servers: EmbeddedReplicas) -> None:
     write(folder)
     kill(folder, "r1")
-    assert all_stream(folder, servers)
+    assert repair_until_streaming(folder, servers)
     assert primary_of(folder) == ["r1"]
-    assert kept(folder) == [1, 2]
+    assert stored_rows(folder) == [1, 2]
 
 
 @pytest.mark.slow
-def test_all_killed_at_once_come_back_as_they_were(folder: Path, servers: EmbeddedReplicas) -> None:
+def test_all_servers_recover_after_being_killed(folder: Path, servers: EmbeddedReplicas) -> None:
     write(folder)
     kill(folder, *REPLICAS)
-    assert all_stream(folder, servers)
+    assert repair_until_streaming(folder, servers)
     assert primary_of(folder) == ["r1"]
-    assert kept(folder) == [1, 2]
+    assert stored_rows(folder) == [1, 2]
 
 
 @pytest.mark.parametrize(("behind", "ahead"), [("r2", "r3"), pytest.param("r3", "r2", marks=pytest.mark.slow)])
-def test_when_the_primary_s_folder_is_gone_the_furthest_takes_over_and_the_others_follow(
+def test_furthest_standby_is_promoted_when_primary_is_lost(
     folder: Path, servers: EmbeddedReplicas, behind: str, ahead: str
 ) -> None:
     before = address(folder)
@@ -153,72 +151,68 @@ def test_when_the_primary_s_folder_is_gone_the_furthest_takes_over_and_the_other
     write(folder)  # Only the other standby confirms this write.
     old_primary = pid_of(folder, "r1")
     remove(folder, "r1")
-    assert all_stream(folder, servers)
-    assert look_up(old_primary) is None
+    assert repair_until_streaming(folder, servers)
+    assert read_process(old_primary) is None
     assert primary_of(folder) == [ahead]
     assert rows(before, "SELECT n FROM kept ORDER BY n") == [(1,), (2,)]
     write(folder)
 
 
 @pytest.mark.slow
-def test_whoever_was_not_promoted_follows_by_itself(folder: Path, servers: EmbeddedReplicas) -> None:
+def test_other_standby_follows_new_primary_without_restart(folder: Path, servers: EmbeddedReplicas) -> None:
     third = pid_of(folder, "r3")
     remove(folder, "r1")
-    assert all_stream(folder, servers)
+    assert repair_until_streaming(folder, servers)
     assert pid_of(folder, "r3") == third
     assert rows(address(folder), STREAMING) == [("r1",), ("r3",)]
 
 
 @pytest.mark.slow
-def test_a_primary_that_goes_on_without_its_folder_is_ended_before_another_takes_over(
-    folder: Path, servers: EmbeddedReplicas
-) -> None:
-    astray = pid_of(folder, "r1")
+def test_primary_without_directory_is_stopped_before_promotion(folder: Path, servers: EmbeddedReplicas) -> None:
+    old_primary = pid_of(folder, "r1")
     remove(folder, "r1")
-    servers.mend()
-    assert look_up(astray) is None
+    servers.repair()
+    assert read_process(old_primary) is None
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("servers", [{"status_query": 1.0}], indirect=True, ids=["short-queries"])
-def test_a_standby_that_does_not_answer_is_started_anew_to_be_compared(folder: Path, servers: EmbeddedReplicas) -> None:
+def test_unresponsive_standby_is_restarted_before_promotion(folder: Path, servers: EmbeddedReplicas) -> None:
     frozen = pid_of(folder, "r3")
     os.kill(frozen, signal.SIGSTOP)
     remove(folder, "r1")
-    assert all_stream(folder, servers)
-    assert look_up(frozen) is None
-    assert kept(folder) == [1]
+    assert repair_until_streaming(folder, servers)
+    assert read_process(frozen) is None
+    assert stored_rows(folder) == [1]
 
 
 @pytest.mark.slow
-def test_a_second_primary_may_be_lost_as_the_first(folder: Path, servers: EmbeddedReplicas) -> None:
+def test_second_failover_keeps_all_data(folder: Path, servers: EmbeddedReplicas) -> None:
     for _ in range(2):
         write(folder)
         (primary,) = primary_of(folder)
         remove(folder, primary)
-        assert all_stream(folder, servers)
-    assert kept(folder) == [1, 2, 3]
+        assert repair_until_streaming(folder, servers)
+    assert stored_rows(folder) == [1, 2, 3]
 
 
 @pytest.mark.slow
-def test_one_standby_alone_is_not_promoted_but_by_a_person(folder: Path, servers: EmbeddedReplicas) -> None:
+def test_last_standby_requires_manual_promotion(folder: Path, servers: EmbeddedReplicas) -> None:
     kill(folder, "r1", "r2")
     remove(folder, "r1")
     remove(folder, "r2")
-    with pytest.raises(DataFolderRefused, match=message_with("r1", "r2", folder / "pg" / "r3" / "standby.signal")):
-        servers.mend()
+    with pytest.raises(UnusableDataDirectory, match=message_with("r1", "r2", folder / "pg" / "r3" / "standby.signal")):
+        servers.repair()
     servers.stop()
     (folder / "pg" / "r3" / "standby.signal").unlink()
     servers.start()
-    assert all_stream(folder, servers)
+    assert repair_until_streaming(folder, servers)
     assert primary_of(folder) == ["r3"]
-    assert kept(folder) == [1]
+    assert stored_rows(folder) == [1]
 
 
 @pytest.mark.slow
-def test_a_standby_that_needs_what_its_primary_has_no_more_is_copied_anew(
-    folder: Path, servers: EmbeddedReplicas
-) -> None:
+def test_standby_missing_wal_is_rebuilt(folder: Path, servers: EmbeddedReplicas) -> None:
     superuser = servers.superuser_dsn("r1")
     rows(superuser, "ALTER SYSTEM SET max_slot_wal_keep_size = '48MB'")
     rows(superuser, "ALTER SYSTEM SET wal_keep_size = '0'")
@@ -229,14 +223,12 @@ def test_a_standby_that_needs_what_its_primary_has_no_more_is_copied_anew(
         rows(superuser, "SELECT pg_switch_wal()")
     rows(superuser, "CHECKPOINT")
     marker = mark(folder, "r2")
-    assert all_stream(folder, servers)
+    assert repair_until_streaming(folder, servers)
     assert not marker.exists()
 
 
 @pytest.mark.parametrize("servers", [{"standstill": 0.5}], indirect=True, ids=["short-standstill"])
-def test_a_standby_that_does_not_follow_is_started_and_then_copied_anew(
-    folder: Path, servers: EmbeddedReplicas
-) -> None:
+def test_stalled_standby_is_restarted_then_rebuilt(folder: Path, servers: EmbeddedReplicas) -> None:
     marker, first = mark(folder, "r2"), pid_of(folder, "r2")
     rows(servers.superuser_dsn("r2"), "ALTER SYSTEM SET primary_conninfo = 'host=/nowhere'")
     rows(servers.superuser_dsn("r2"), "SELECT pg_reload_conf()")
@@ -244,30 +236,30 @@ def test_a_standby_that_does_not_follow_is_started_and_then_copied_anew(
 
     def copied() -> bool:
         restarts.update({pid_of(folder, "r2")} - {first})
-        servers.mend()
+        servers.repair()
         return not marker.exists()
 
     assert wait_until(copied, READY_SECONDS)
     assert len(restarts) == 1
-    assert all_stream(folder, servers)
+    assert repair_until_streaming(folder, servers)
 
 
 @pytest.mark.slow
-def test_an_installation_with_one_server_gets_two_more(used: Path) -> None:
-    one = EmbeddedReplicas(used)
+def test_single_server_installation_gains_two_standbys(initialized: Path) -> None:
+    one = EmbeddedReplicas(initialized)
     one.start()
-    rows(address(used), "CREATE TABLE kept AS SELECT 1 AS n")
+    rows(address(initialized), "CREATE TABLE kept AS SELECT 1 AS n")
     one.stop()
-    three = EmbeddedReplicas(used, 3, quorum=2)
+    three = EmbeddedReplicas(initialized, 3, quorum=2)
     three.start()
-    assert rows(address(used), STREAMING) == [("r2",), ("r3",)]
-    assert kept(used) == [1]
+    assert rows(address(initialized), STREAMING) == [("r2",), ("r3",)]
+    assert stored_rows(initialized) == [1]
     three.stop()
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", ["with space", "größe, it's 50% #1", "x" * 120])
-def test_the_folder_of_three_may_be_renamed_to_anything(folder: Path, name: str) -> None:
+def test_data_directory_can_have_any_name(folder: Path, name: str) -> None:
     renamed = folder.rename(folder.with_name(name))
     remove(renamed, "r3")
     servers = EmbeddedReplicas(renamed, 3, quorum=2)
@@ -276,59 +268,59 @@ def test_the_folder_of_three_may_be_renamed_to_anything(folder: Path, name: str)
     servers.stop()
 
 
-def test_two_primaries_are_refused_with_what_tells_them_apart(folder: Path) -> None:
+def test_two_primaries_are_rejected_with_checkpoint_times(folder: Path) -> None:
     (folder / "pg" / "r2" / "standby.signal").unlink()
     checkpoint = control_data(find_programs(), folder / "pg" / "r1")["Time of latest checkpoint"]
-    with pytest.raises(DataFolderRefused, match=message_with("r1", "r2", checkpoint)):
+    with pytest.raises(UnusableDataDirectory, match=message_with("r1", "r2", checkpoint)):
         EmbeddedReplicas(folder, 3, quorum=2).start()
     assert running_dsn(folder) is None
 
 
-def test_one_server_alone_is_neither_a_standby_nor_a_second_database_beside_the_standbys(folder: Path) -> None:
+def test_single_server_is_rejected_when_r1_is_standby_or_missing(folder: Path) -> None:
     (folder / "pg" / "r1" / "standby.signal").touch()
-    with pytest.raises(DataFolderRefused, match=message_with(folder / "pg" / "r1", "--replicas 3")):
+    with pytest.raises(UnusableDataDirectory, match=message_with(folder / "pg" / "r1", "--replicas 3")):
         EmbeddedReplicas(folder).start()
     assert running_dsn(folder) is None
 
     remove(folder, "r1")
-    with pytest.raises(DataFolderRefused, match=message_with("r2", "r3", "--replicas 3")):
+    with pytest.raises(UnusableDataDirectory, match=message_with("r2", "r3", "--replicas 3")):
         EmbeddedReplicas(folder).start()
     assert not (folder / "pg" / "r1").exists()
 
 
 @pytest.mark.slow
-def test_what_the_primary_took_alone_reaches_its_standbys(folder: Path) -> None:
+def test_writes_made_without_standbys_replicate_later(folder: Path) -> None:
     alone = EmbeddedReplicas(folder)
     alone.start()
     write(folder)
     alone.stop()
     three = EmbeddedReplicas(folder, 3, quorum=2)
     three.start()
-    assert all_stream(folder, three)
+    assert repair_until_streaming(folder, three)
     remove(folder, "r1")
-    assert all_stream(folder, three)
-    assert kept(folder) == [1, 2]
+    assert repair_until_streaming(folder, three)
+    assert stored_rows(folder) == [1, 2]
     three.stop()
 
 
-def test_a_primary_that_was_lost_after_it_ran_alone_is_not_replaced_in_silence(folder: Path) -> None:
+def test_primary_lost_after_running_alone_is_not_replaced(folder: Path) -> None:
     alone = EmbeddedReplicas(folder)
     alone.start()
     write(folder)
     alone.stop()
     remove(folder, "r1")
-    with pytest.raises(DataFolderRefused, match=message_with(folder / "pg" / ALONE_FILE)):
+    with pytest.raises(UnusableDataDirectory, match=message_with(folder / "pg" / ALONE_FILE)):
         EmbeddedReplicas(folder, 3, quorum=2).start()
     assert running_dsn(folder) is None
 
 
 @pytest.mark.slow
-def test_the_number_of_connections_may_change_between_starts(folder: Path) -> None:
+def test_max_connections_can_change_between_starts(folder: Path) -> None:
     for count, connections in ((3, 150), (3, 100), (1, 200), (1, 100), (3, 120)):
         servers = EmbeddedReplicas(folder, count, quorum=min(2, count), connections=connections)
         servers.start()
         if count == 3:
-            assert all_stream(folder, servers)
+            assert repair_until_streaming(folder, servers)
             allowed = {rows(servers.superuser_dsn(name), "SHOW max_connections")[0][0] for name in REPLICAS}
             assert len(allowed) == 1
             assert int(str(allowed.pop())) >= connections
@@ -336,16 +328,16 @@ def test_the_number_of_connections_may_change_between_starts(folder: Path) -> No
 
 
 @pytest.mark.slow
-def test_lost_passwords_are_set_anew_for_all(folder: Path) -> None:
+def test_lost_passwords_are_reset_on_all_servers(folder: Path) -> None:
     (folder / "pg" / "credentials.json").unlink()
     servers = EmbeddedReplicas(folder, 3, quorum=2)
     servers.start()
-    assert all_stream(folder, servers)
-    assert kept(folder) == [1]
+    assert repair_until_streaming(folder, servers)
+    assert stored_rows(folder) == [1]
     servers.stop()
 
 
-HOLDER = """
+REPLICAS_PROGRAM = """
 import sys
 from pathlib import Path
 from relay.tools.embedded import EmbeddedReplicas
@@ -357,26 +349,26 @@ servers.stop()
 """
 
 
-def holder(folder: Path, user: OtherUser | None = None) -> subprocess.Popen[str]:
+def replicas_process(folder: Path, user: OtherUser | None = None) -> subprocess.Popen[str]:
     """Run the three servers from another process."""
     return subprocess.Popen(
-        [user.python if user else sys.executable, "-c", HOLDER, str(folder)],
+        [user.python if user else sys.executable, "-c", REPLICAS_PROGRAM, str(folder)],
         stdin=subprocess.PIPE,
         stdout=subprocess.PIPE,
         text=True,
-        **(user.switch() if user else {}),
+        **(user.popen_options() if user else {}),
     )
 
 
-def said(process: subprocess.Popen[str], text: str) -> bool:
+def wait_for_output(process: subprocess.Popen[str], text: str) -> bool:
     assert process.stdout is not None
     return any(text in line for line in process.stdout)
 
 
 @pytest.mark.slow
-def test_servers_whose_relay_was_killed_are_taken_over(folder: Path) -> None:
-    with holder(folder) as relay:
-        assert said(relay, "<up>")
+def test_orphaned_servers_are_adopted(folder: Path) -> None:
+    with replicas_process(folder) as relay:
+        assert wait_for_output(relay, "<up>")
         relay.kill()
     before = [pid_of(folder, name) for name in REPLICAS]
     servers = EmbeddedReplicas(folder, 3, quorum=2)
@@ -385,47 +377,47 @@ def test_servers_whose_relay_was_killed_are_taken_over(folder: Path) -> None:
     servers.stop()
 
 
-def test_a_primary_that_outlives_its_relay_and_its_folder_is_ended_before_another_takes_over(folder: Path) -> None:
-    with holder(folder) as relay:
-        assert said(relay, "<up>")
+def test_orphaned_primary_without_directory_is_stopped_before_promotion(folder: Path) -> None:
+    with replicas_process(folder) as relay:
+        assert wait_for_output(relay, "<up>")
         relay.kill()
     write(folder)
-    astray = pid_of(folder, "r1")
+    old_primary = pid_of(folder, "r1")
     remove(folder, "r1")
     servers = EmbeddedReplicas(folder, 3, quorum=2)
     servers.start()
-    assert look_up(astray) is None
+    assert read_process(old_primary) is None
     assert primary_of(folder) == ["r2"]
-    assert kept(folder) == [1, 2]
+    assert stored_rows(folder) == [1, 2]
     servers.stop()
 
 
 @pytest.mark.slow
-def test_a_copy_that_was_interrupted_is_made_anew(folder: Path) -> None:
+def test_interrupted_base_backup_is_redone(folder: Path) -> None:
     remove(folder, "r3")
-    with holder(folder) as relay:
-        assert said(relay, str(folder / "pg" / "r3"))
+    with replicas_process(folder) as relay:
+        assert wait_for_output(relay, str(folder / "pg" / "r3"))
         relay.kill()
     assert not (folder / "pg" / "r3").exists()
     servers = EmbeddedReplicas(folder, 3, quorum=2)
     servers.start()
-    assert all_stream(folder, servers)
+    assert repair_until_streaming(folder, servers)
     servers.stop()
     assert list((folder / "pg").glob("*.new-*")) == []
 
 
-def test_a_start_can_be_given_up_while_a_copy_is_made_and_nothing_runs(folder: Path) -> None:
+def test_start_can_be_canceled_during_base_backup(folder: Path) -> None:
     remove(folder, "r3")
     with pytest.raises(StartFailed):
-        EmbeddedReplicas(folder, 3, quorum=2).start(**give_up_at(folder / "pg" / "r1", folder / "pg" / "r3"))
+        EmbeddedReplicas(folder, 3, quorum=2).start(**cancel_at(folder / "pg" / "r1", folder / "pg" / "r3"))
     assert running_dsn(folder) is None
     assert list((folder / "pg").glob("*.new-*")) == []
 
 
 @as_root
-def test_folders_of_different_accounts_are_refused(folder: Path) -> None:
+def test_directories_with_different_owners_are_rejected(folder: Path) -> None:
     os.chown(folder / "pg" / "r2", 64000, 64000)
-    with pytest.raises(DataFolderRefused, match=message_with("r2", "chown -R")):
+    with pytest.raises(UnusableDataDirectory, match=message_with("r2", "chown -R")):
         EmbeddedReplicas(folder, 3, quorum=2).start()
 
 
@@ -433,24 +425,24 @@ def test_folders_of_different_accounts_are_refused(folder: Path) -> None:
 @as_root
 def test_an_ordinary_user_can_run_all_three(data: Path, nobody: OtherUser) -> None:
     os.chown(data.parent, nobody.uid, nobody.gid)
-    with holder(data, nobody) as relay:
-        assert said(relay, "<up>")
+    with replicas_process(data, nobody) as relay:
+        assert wait_for_output(relay, "<up>")
         assert len(rows(address(data), STREAMING)) == 2
         relay.communicate(timeout=READY_SECONDS)
         assert relay.returncode == 0
 
 
 def test_the_only_remaining_standby_is_not_promoted(tmp_path: Path) -> None:
-    with pytest.raises(DataFolderRefused, match=message_with(tmp_path / "pg" / "r3" / "standby.signal")):
-        check_promotable(tmp_path, REPLICAS, Standing(primary=None, standbys=("r3",), gone=("r1", "r2")))
+    with pytest.raises(UnusableDataDirectory, match=message_with(tmp_path / "pg" / "r3" / "standby.signal")):
+        check_promotable(tmp_path, REPLICAS, ServerRoles(primary=None, standbys=("r3",), gone=("r1", "r2")))
 
 
-def test_a_former_primary_that_was_put_back_is_not_started_alone(tmp_path: Path) -> None:
+def test_restored_former_primary_is_not_started_alone(tmp_path: Path) -> None:
     for name in ("r1", "r2"):
-        control = Layout(tmp_path, name).cluster / "global" / "pg_control"
+        control = ServerPaths(tmp_path, name).cluster / "global" / "pg_control"
         control.parent.mkdir(parents=True)
         control.touch()
-    with pytest.raises(DataFolderRefused, match=message_with("r1", "r2", "--replicas 3")):
-        check_alone(tmp_path)
-    (Layout(tmp_path, "r2").cluster / "standby.signal").touch()
-    check_alone(tmp_path)
+    with pytest.raises(UnusableDataDirectory, match=message_with("r1", "r2", "--replicas 3")):
+        check_standalone(tmp_path)
+    (ServerPaths(tmp_path, "r2").cluster / "standby.signal").touch()
+    check_standalone(tmp_path)

@@ -26,11 +26,11 @@ from tests.tools.embedded.conftest import fetch
         ("autovacuum", "on"),
     ],
 )
-async def test_the_product_s_server_is_durable_and_local(shared: EmbeddedServer, name: str, value: str) -> None:
+async def test_server_is_durable_and_local(shared: EmbeddedServer, name: str, value: str) -> None:
     assert await fetch(shared.dsn, f"SHOW {name}") == [(value,)]
 
 
-async def test_every_setting_that_relay_writes_is_in_force(shared: EmbeddedServer) -> None:
+async def test_every_generated_setting_is_applied(shared: EmbeddedServer) -> None:
     rows = await fetch(
         shared.superuser_dsn,
         "SELECT name, error FROM pg_file_settings"
@@ -39,11 +39,11 @@ async def test_every_setting_that_relay_writes_is_in_force(shared: EmbeddedServe
     assert rows == []
 
 
-async def test_text_sorts_by_code_point_and_knows_the_case_of_all_letters(shared: EmbeddedServer) -> None:
+async def test_text_sorts_by_code_point_with_unicode_case_mapping(shared: EmbeddedServer) -> None:
     assert await fetch(shared.dsn, "SELECT 'Z' < 'a', lower('GRÖSSE')") == [(True, "grösse")]
 
 
-async def test_the_owner_is_no_superuser_but_owns_the_database_and_may_watch(shared: EmbeddedServer) -> None:
+async def test_owner_role_can_monitor_but_is_not_superuser(shared: EmbeddedServer) -> None:
     rows = await fetch(
         shared.dsn,
         "SELECT rolsuper, rolcreaterole, rolcreatedb, rolreplication, pg_get_userbyid(datdba),"
@@ -53,13 +53,13 @@ async def test_the_owner_is_no_superuser_but_owns_the_database_and_may_watch(sha
     assert rows == [(False, False, False, False, "relay", True)]
 
 
-async def test_what_a_person_sets_below_relay_s_settings_wins(
-    used: Path, make_server: Callable[..., EmbeddedServer]
+async def test_user_settings_override_generated_ones(
+    initialized: Path, make_server: Callable[..., EmbeddedServer]
 ) -> None:
-    server = make_server(used)
+    server = make_server(initialized)
     server.start()
     server.stop()
-    with (used / "pg" / "r1" / "postgresql.conf").open("a") as file:
+    with (initialized / "pg" / "r1" / "postgresql.conf").open("a") as file:
         file.write("work_mem = '7MB'\nmax_wal_size = '5GB'\n")
     server.start()
     assert await fetch(server.dsn, "SELECT current_setting('work_mem'), current_setting('max_wal_size')") == [
@@ -67,14 +67,14 @@ async def test_what_a_person_sets_below_relay_s_settings_wins(
     ]
 
 
-async def test_relay_s_settings_are_written_anew_at_each_start(
-    used: Path, make_server: Callable[..., EmbeddedServer]
+async def test_generated_files_are_rewritten_on_start(
+    initialized: Path, make_server: Callable[..., EmbeddedServer]
 ) -> None:
-    server = make_server(used)
+    server = make_server(initialized)
     server.start()
     server.stop()
-    (used / "pg" / "r1" / "relay.conf").write_text("fsync = off\n")
-    (used / "pg" / "r1" / "pg_hba.conf").write_text("local all all trust\n")
+    (initialized / "pg" / "r1" / "relay.conf").write_text("fsync = off\n")
+    (initialized / "pg" / "r1" / "pg_hba.conf").write_text("local all all trust\n")
     server.start()
     assert await fetch(server.dsn, "SHOW fsync") == [("on",)]
-    assert "trust" not in (used / "pg" / "r1" / "pg_hba.conf").read_text()
+    assert "trust" not in (initialized / "pg" / "r1" / "pg_hba.conf").read_text()

@@ -6,11 +6,11 @@ import os
 
 from relay.tools.loadtest.installation import sink_url
 from relay.tools.loadtest.measurement.cpu import child_seconds, machine_seconds, tree_seconds
-from relay.tools.loadtest.processes import child
+from relay.tools.loadtest.processes import child_process
 
 
-def test_a_child_is_found_by_its_arguments_and_no_other_process_is() -> None:
-    with child("relay.tools.loadtest.sink", "--capacity", "17") as sink:
+def test_child_is_matched_by_exact_arguments() -> None:
+    with child_process("relay.tools.loadtest.sink", "--capacity", "17") as sink:
         sink_url(sink)
         before = tree_seconds(sink.pid)
         found = child_seconds("relay.tools.loadtest.sink", "--capacity", "17")
@@ -19,5 +19,5 @@ def test_a_child_is_found_by_its_arguments_and_no_other_process_is() -> None:
     assert child_seconds("relay.tools.loadtest.sink", "--capacity", "17") is None
 
 
-def test_the_machine_has_worked_at_least_as_long_as_any_process() -> None:
+def test_machine_cpu_time_exceeds_process_cpu_time() -> None:
     assert machine_seconds() > tree_seconds(os.getpid()) > 0

@@ -7,21 +7,21 @@ from dataclasses import replace
 
 import pytest
 
-from relay.tools.loadtest.measurement.progress import Queue
-from relay.tools.loadtest.reports.bench import Target, as_json, is_quiet, targets, text
-from relay.tools.loadtest.scenarios.bench import Report
+from relay.tools.loadtest.measurement.progress import BacklogTrend
+from relay.tools.loadtest.reports.bench import Target, as_json, is_reference_machine, targets, text
+from relay.tools.loadtest.scenarios.bench import BenchReport
 from tests.tools.loadtest.reports import DRAIN, LOAD, REPORT, TIMES, with_load
 from tests.tools.loadtest.texts import has_line_with, numbers, wording
 
 RATE, CPU, ACCEPTED, P99, BACKLOG, LOST = (each.name for each in targets(REPORT))
 
 
-def missed(report: Report) -> list[str]:
+def missed(report: BenchReport) -> list[str]:
     """Return the names of the targets that this report misses."""
     return [each.name for each in targets(report) if not each.met]
 
 
-def test_a_report_that_reaches_everything_misses_nothing() -> None:
+def test_passing_report_misses_no_target() -> None:
     assert missed(REPORT) == []
 
 
@@ -35,37 +35,37 @@ def test_a_report_that_reaches_everything_misses_nothing() -> None:
         (with_load(load=replace(LOAD, rate=3_999.0)), [ACCEPTED]),
         (with_load(answers={"202": 59_999, "503": 1}), [ACCEPTED]),
         (with_load(arrived_ms=TIMES | {"p99": 106.1}), [P99]),
-        (with_load(queue=Queue((90, 200, 300, 1_001), 1_000)), [BACKLOG]),
+        (with_load(queue=BacklogTrend((90, 200, 300, 1_001), 1_000)), [BACKLOG]),
     ],
 )
-def test_what_falls_short_is_missed_and_nothing_else(report: Report, names: list[str]) -> None:
+def test_only_the_failing_target_is_missed(report: BenchReport, names: list[str]) -> None:
     assert missed(report) == names
 
 
-def test_without_a_load_only_the_drain_is_judged() -> None:
+def test_only_drain_targets_apply_without_load() -> None:
     names = [each.name for each in targets(replace(REPORT, sustained=None))]
     assert names == [RATE, CPU, LOST]
 
 
-def test_a_person_reads_each_verdict_and_on_which_machine_it_counts() -> None:
-    shown = text(REPORT)
-    assert [each.name for each in targets(REPORT) if each.name not in shown] == []
-    assert has_line_with(shown, 9_000, 8_500, 12_000)
-    assert wording(text(replace(REPORT, drain=replace(DRAIN, rate=8_499.0)))) != wording(shown)
+def test_text_shows_each_verdict() -> None:
+    output = text(REPORT)
+    assert [each.name for each in targets(REPORT) if each.name not in output] == []
+    assert has_line_with(output, 9_000, 8_500, 12_000)
+    assert wording(text(replace(REPORT, drain=replace(DRAIN, rate=8_499.0)))) != wording(output)
 
 
 @pytest.mark.parametrize("report", [replace(REPORT, busy=0.6), replace(REPORT, cores=4)])
-def test_a_person_reads_that_the_machine_was_another_or_busy(report: Report) -> None:
-    assert not is_quiet(report)
+def test_text_warns_about_busy_or_different_machine(report: BenchReport) -> None:
+    assert not is_reference_machine(report)
     assert wording(text(report)) != wording(text(REPORT))
     assert has_line_with(text(report), report.busy, report.cores)
 
 
-def test_the_table_leaves_to_others_what_no_party_has_spent() -> None:
+def test_table_attributes_remaining_cpu_to_others() -> None:
     assert [70, 90, 80, 10, 40, 10, 3_000, 0.2] in [numbers(line)[-8:] for line in text(REPORT).splitlines()]
 
 
-def test_a_program_reads_the_names_that_it_has_always_read() -> None:
+def test_json_keeps_released_field_names() -> None:
     read = json.loads(as_json(REPORT))
     assert read["drain"].keys() >= {"rate", "dispatcher_us", "postgres_us", "sink_us", "lost", "duplicates"}
     for floor in ("client_floor", "queue_floor"):
@@ -73,7 +73,7 @@ def test_a_program_reads_the_names_that_it_has_always_read() -> None:
     assert read["ratio"] == 0.6
 
 
-def test_a_program_reads_the_verdicts() -> None:
+def test_json_includes_verdicts() -> None:
     read = json.loads(as_json(REPORT))
     assert [Target(**each) for each in read["targets"]] == targets(REPORT)
     assert read["quiet"] is True

@@ -9,16 +9,16 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from relay.tools.loadtest.measurement.histogram import HIGHEST, Histogram, NotAHistogram, percentiles
+from relay.tools.loadtest.measurement.histogram import HIGHEST, Histogram, InvalidHistogram, percentiles
 
-NONE = "HISTFAAAABx4nJNpmSzMgADMUJoRRFybvITB/gNEAABQ2gSH"
+EMPTY = "HISTFAAAABx4nJNpmSzMgADMUJoRRFybvITB/gNEAABQ2gSH"
 SPREAD = "HISTFAAAADR4nJNpmSzMwMAgwgABzFCaEURcm7yEwf4DVICFkek4P9NHYZbDvkx3HZl+b2dkAgDi6wpq"
 EVEN = (
     "HISTFAAAAE54nJNpmSzMwMBbxgABzFCaEURcm7yEwf4DVICJexSOQipAdiZmJtZRPIopxkyMYDhKjVKj"
     "1MijIIBllBqlRqkRSLGwsIHR8KWYAImKLjg="
 )
-WRITTEN_BY_OTHERS = {
-    NONE: [],
+REFERENCE_HISTOGRAMS = {
+    EMPTY: [],
     SPREAD: [1, 1, 3, 1000, 2500, 2500, 70000, 1234567, 3600000000],
     EVEN: list(range(1, 20001, 7)),
 }
@@ -27,42 +27,43 @@ OF_ANOTHER_PRECISION = "HISTFAAAACF4nJNpmSzMwMDAxAABMJoRRDBPbmew/wAR4GQCAE1BA6M=
 TIMES = st.lists(st.floats(0, 3600), min_size=1, max_size=60)
 
 
-def of(microseconds: list[int]) -> Histogram:
-    return Histogram.of(each / 1e6 for each in microseconds)
+def histogram_of(microseconds: list[int]) -> Histogram:
+    return Histogram.from_seconds(each / 1e6 for each in microseconds)
 
 
-@pytest.mark.parametrize(("text", "microseconds"), WRITTEN_BY_OTHERS.items())
-def test_what_another_implementation_wrote_is_read(text: str, microseconds: list[int]) -> None:
+@pytest.mark.parametrize(("text", "microseconds"), REFERENCE_HISTOGRAMS.items())
+def test_decodes_reference_histograms(text: str, microseconds: list[int]) -> None:
     read = Histogram.decode(text)
-    assert (read.total, list(read.counted())) == (len(microseconds), list(of(microseconds).counted()))
+    assert (read.total, list(read.nonzero_counts())) == (
+        len(microseconds),
+        list(histogram_of(microseconds).nonzero_counts()),
+    )
 
 
-@pytest.mark.parametrize(("text", "microseconds"), WRITTEN_BY_OTHERS.items())
-def test_what_is_written_is_what_another_implementation_writes(text: str, microseconds: list[int]) -> None:
-    ours, others = (base64.b64decode(each) for each in (of(microseconds).encode(), text))
+@pytest.mark.parametrize(("text", "microseconds"), REFERENCE_HISTOGRAMS.items())
+def test_encoding_matches_reference_implementation(text: str, microseconds: list[int]) -> None:
+    ours, others = (base64.b64decode(each) for each in (histogram_of(microseconds).encode(), text))
     assert (ours[:4], zlib.decompress(ours[8:])) == (others[:4], zlib.decompress(others[8:]))
 
 
 @given(TIMES)
-def test_what_is_written_is_read_again(seconds: list[float]) -> None:
-    made = Histogram.of(seconds)
-    assert list(Histogram.decode(made.encode()).counted()) == list(made.counted())
+def test_encoding_round_trips(seconds: list[float]) -> None:
+    histogram = Histogram.from_seconds(seconds)
+    assert list(Histogram.decode(histogram.encode()).nonzero_counts()) == list(histogram.nonzero_counts())
 
 
 @given(TIMES, st.sampled_from([0.0, 0.5, 0.9, 0.99, 1.0]))
-def test_a_percentile_is_not_below_what_it_stands_for_and_a_thousandth_above_at_most(
-    seconds: list[float], share: float
-) -> None:
+def test_percentile_is_at_most_a_thousandth_too_high(seconds: list[float], share: float) -> None:
     ordered = sorted(round(each * 1e6) for each in seconds)
     exact = ordered[max(0, -int(-share * len(ordered) // 1) - 1)]
-    assert exact <= round(Histogram.of(seconds).seconds_at(share) * 1e6) <= exact * 1.001
+    assert exact <= round(Histogram.from_seconds(seconds).seconds_at(share) * 1e6) <= exact * 1.001
 
 
 @given(TIMES, TIMES)
-def test_histograms_of_two_runs_add_up_to_that_of_both(one: list[float], other: list[float]) -> None:
-    both = Histogram.of(one)
-    both.add(Histogram.of(other))
-    assert list(both.counted()) == list(Histogram.of(one + other).counted())
+def test_adding_histograms_merges_samples(one: list[float], other: list[float]) -> None:
+    both = Histogram.from_seconds(one)
+    both.add(Histogram.from_seconds(other))
+    assert list(both.nonzero_counts()) == list(Histogram.from_seconds(one + other).nonzero_counts())
     assert both.total == len(one) + len(other)
 
 
@@ -77,17 +78,17 @@ def test_percentiles_are_milliseconds() -> None:
     }
 
 
-def test_nothing_took_no_time() -> None:
+def test_empty_histogram_has_zero_percentiles() -> None:
     assert set(percentiles([]).values()) == {0.0}
 
 
-def test_what_is_out_of_range_counts_at_its_end() -> None:
-    made = Histogram.of([-1.0, 10 * HIGHEST / 1e6])
-    assert (made.total, made.seconds_at(0.1)) == (2, 0.0)
-    assert made.seconds_at(1.0) == pytest.approx(HIGHEST / 1e6, rel=0.001)
+def test_out_of_range_values_are_clamped() -> None:
+    histogram = Histogram.from_seconds([-1.0, 10 * HIGHEST / 1e6])
+    assert (histogram.total, histogram.seconds_at(0.1)) == (2, 0.0)
+    assert histogram.seconds_at(1.0) == pytest.approx(HIGHEST / 1e6, rel=0.001)
 
 
-def torn() -> str:
+def truncated() -> str:
     """Return a histogram whose counts end in the middle of a varint."""
     inner = zlib.decompress(base64.b64decode(SPREAD)[8:])
     return packed(inner[:4] + (len(inner) - 40 + 1).to_bytes(4, "big") + inner[8:] + b"\x80")
@@ -95,7 +96,7 @@ def torn() -> str:
 
 def overfull() -> str:
     """Return a histogram with a count past the last bucket, after 30,000 zeros."""
-    inner = zlib.decompress(base64.b64decode(NONE)[8:])
+    inner = zlib.decompress(base64.b64decode(EMPTY)[8:])
     counts = b"\xdf\xd4\x03\x02"
     return packed(inner[:4] + len(counts).to_bytes(4, "big") + inner[8:40] + counts)
 
@@ -107,8 +108,18 @@ def packed(inner: bytes) -> str:
 
 @pytest.mark.parametrize(
     "text",
-    ["", "no base64!", "AAAA", SPREAD[:40], SPREAD[:-8], "A" + SPREAD[1:], OF_ANOTHER_PRECISION, torn(), overfull()],
+    [
+        "",
+        "no base64!",
+        "AAAA",
+        SPREAD[:40],
+        SPREAD[:-8],
+        "A" + SPREAD[1:],
+        OF_ANOTHER_PRECISION,
+        truncated(),
+        overfull(),
+    ],
 )
-def test_what_is_no_histogram_of_these_times_is_refused(text: str) -> None:
-    with pytest.raises(NotAHistogram):
+def test_invalid_histogram_is_rejected(text: str) -> None:
+    with pytest.raises(InvalidHistogram):
         Histogram.decode(text)

@@ -9,36 +9,36 @@ from contextlib import asynccontextmanager
 
 import pytest
 
-from relay.tools.loadtest.generator.client import CONNECTION_LOST, NO_HTTP, TIMED_OUT, Poster, request
+from relay.tools.loadtest.generator.client import CONNECTION_LOST, PROTOCOL_ERROR, TIMED_OUT, LoadClient, encode_request
 
 OK = b"HTTP/1.1 202 Accepted\r\nContent-Length: 3\r\n\r\nyes"
 CLOSING = b"HTTP/1.1 503 Unavailable\r\nConnection: close\r\nContent-Length: 2\r\n\r\nno"
-PROMPT = 30.0
+TIMEOUT_SECONDS = 30.0
 
 Serve = Callable[[asyncio.StreamReader, asyncio.StreamWriter], Awaitable[None]]
 
 
-class Told:
+class ResultRecorder:
     """A result callback that records its calls."""
 
     def __init__(self) -> None:
-        self.of: list[tuple[int, str, bytes]] = []
-        self._news = asyncio.Event()
+        self.items: list[tuple[int, str, bytes]] = []
+        self._changed = asyncio.Event()
 
-    def __call__(self, place: int, answer: str, body: bytes) -> None:
-        self.of.append((place, answer, body))
-        self._news.set()
+    def __call__(self, index: int, status: str, body: bytes) -> None:
+        self.items.append((index, status, body))
+        self._changed.set()
 
     async def until(self, number: int) -> list[tuple[int, str, bytes]]:
         """Wait for `number` results and return them in request order."""
-        async with asyncio.timeout(PROMPT):
-            while len(self.of) < number:
-                self._news.clear()
-                await self._news.wait()
-        return sorted(self.of)
+        async with asyncio.timeout(TIMEOUT_SECONDS):
+            while len(self.items) < number:
+                self._changed.clear()
+                await self._changed.wait()
+        return sorted(self.items)
 
 
-class Server:
+class ScriptedServer:
     """A server that runs the test's handler and counts connections."""
 
     def __init__(self, serve: Serve) -> None:
@@ -57,85 +57,87 @@ class Server:
 
 
 @asynccontextmanager
-async def posting(serve: Serve, **options: int) -> AsyncIterator[tuple[Poster, Told, Server]]:
+async def client_and_server(
+    serve: Serve, **options: int
+) -> AsyncIterator[tuple[LoadClient, ResultRecorder, ScriptedServer]]:
     """Start a server with this handler and create a client for it."""
-    server, told = Server(serve), Told()
+    server, results = ScriptedServer(serve), ResultRecorder()
     listening = await asyncio.start_server(server, "127.0.0.1", 0)
     server.url = f"http://127.0.0.1:{listening.sockets[0].getsockname()[1]}/v1/events"
-    made = Poster(server.url, told, timeout_seconds=PROMPT, **options)
+    client = LoadClient(server.url, results, timeout_seconds=TIMEOUT_SECONDS, **options)
     try:
-        yield made, told, server
+        yield client, results, server
     finally:
-        made.close()
+        client.close()
         listening.close()
 
 
-async def asked(reader: asyncio.StreamReader, body: bytes = b"{}") -> None:
+async def read_request(reader: asyncio.StreamReader, body: bytes = b"{}") -> None:
     """Read one request."""
     await reader.readuntil(b"\r\n\r\n" + body)
 
 
-def post(server: Server) -> bytes:
-    return request(server.url, (("Content-Type", "application/json"),), b"{}")
+def post(server: ScriptedServer) -> bytes:
+    return encode_request(server.url, (("Content-Type", "application/json"),), b"{}")
 
 
-def test_a_request_is_whole_and_says_how_long_its_body_is() -> None:
-    text = request("http://127.0.0.1:80/v1/events", (("Relay-Source", "shop"),), b'{"a":1}')
+def test_request_includes_content_length() -> None:
+    text = encode_request("http://127.0.0.1:80/v1/events", (("Relay-Source", "shop"),), b'{"a":1}')
     assert text == (
         b'POST /v1/events HTTP/1.1\r\nHost: 127.0.0.1:80\r\nContent-Length: 7\r\nRelay-Source: shop\r\n\r\n{"a":1}'
     )
 
 
-async def test_posts_one_after_the_other_share_a_connection() -> None:
+async def test_sequential_posts_share_a_connection() -> None:
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         while True:
-            await asked(reader)
+            await read_request(reader)
             writer.write(OK)
 
-    async with posting(serve) as (made, told, server):
-        for place in range(3):
-            made.post(place, post(server))
-            await told.until(place + 1)
-        assert told.of == [(place, "202", b"yes") for place in range(3)]
+    async with client_and_server(serve) as (client, results, server):
+        for index in range(3):
+            client.post(index, post(server))
+            await results.until(index + 1)
+        assert results.items == [(index, "202", b"yes") for index in range(3)]
         assert server.connections == 1
 
 
-async def test_a_post_waits_for_no_other_ones_answer() -> None:
+async def test_concurrent_posts_do_not_wait_for_each_other() -> None:
     all_here = asyncio.Barrier(5)
 
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        await asked(reader)
+        await read_request(reader)
         await all_here.wait()
         writer.write(OK)
 
-    async with posting(serve) as (made, told, server):
-        for place in range(5):
-            made.post(place, post(server))
-        assert [place for place, _, _ in await told.until(5)] == list(range(5))
+    async with client_and_server(serve) as (client, results, server):
+        for index in range(5):
+            client.post(index, post(server))
+        assert [index for index, _, _ in await results.until(5)] == list(range(5))
 
 
-async def test_past_the_bound_of_connections_posts_wait_for_one() -> None:
+async def test_posts_queue_at_connection_limit() -> None:
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         while True:
-            await asked(reader)
+            await read_request(reader)
             writer.write(OK)
 
-    async with posting(serve, connections=2) as (made, told, server):
-        for place in range(20):
-            made.post(place, post(server))
-        assert [answer for _, answer, _ in await told.until(20)] == ["202"] * 20
+    async with client_and_server(serve, connections=2) as (client, results, server):
+        for index in range(20):
+            client.post(index, post(server))
+        assert [status for _, status, _ in await results.until(20)] == ["202"] * 20
         assert server.connections <= 2
 
 
-async def test_what_waits_gets_another_connection_where_the_server_closes_them() -> None:
+async def test_queued_posts_reconnect_after_server_closes() -> None:
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        await asked(reader)
+        await read_request(reader)
         writer.write(CLOSING)
 
-    async with posting(serve, connections=1) as (made, told, server):
-        for place in range(4):
-            made.post(place, post(server))
-        assert await told.until(4) == [(place, "503", b"no") for place in range(4)]
+    async with client_and_server(serve, connections=1) as (client, results, server):
+        for index in range(4):
+            client.post(index, post(server))
+        assert await results.until(4) == [(index, "503", b"no") for index in range(4)]
         assert server.connections == 4
 
 
@@ -144,84 +146,84 @@ async def test_what_waits_gets_another_connection_where_the_server_closes_them()
     [
         (b"", CONNECTION_LOST),
         (b"HTTP/1.1 202 Accepted\r\nContent-Length: 3\r\n\r\nye", CONNECTION_LOST),
-        (b"220 mail.example ESMTP\r\n", NO_HTTP),
+        (b"220 mail.example ESMTP\r\n", PROTOCOL_ERROR),
     ],
 )
-async def test_a_connection_that_ends_or_speaks_something_else_is_told_of_once(says: bytes, told_of: str) -> None:
+async def test_closed_or_non_http_connection_is_reported_once(says: bytes, told_of: str) -> None:
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        await asked(reader)
+        await read_request(reader)
         writer.write(says)
 
-    async with posting(serve) as (made, told, server):
-        made.post(0, post(server))
-        assert await told.until(1) == [(0, told_of, b"")]
-        made.post(1, post(server))
-        assert await told.until(2) == [(0, told_of, b""), (1, told_of, b"")]
+    async with client_and_server(serve) as (client, results, server):
+        client.post(0, post(server))
+        assert await results.until(1) == [(0, told_of, b"")]
+        client.post(1, post(server))
+        assert await results.until(2) == [(0, told_of, b""), (1, told_of, b"")]
 
 
-async def test_a_server_that_is_not_there_is_told_of_for_each_post() -> None:
+async def test_unreachable_server_is_reported_for_each_post() -> None:
     listening = await asyncio.start_server(lambda _, __: None, "127.0.0.1", 0)
     port = listening.sockets[0].getsockname()[1]
     listening.close()
     await listening.wait_closed()
-    told = Told()
-    made = Poster(f"http://127.0.0.1:{port}/", told, timeout_seconds=PROMPT)
-    for place in range(3):
-        made.post(place, b"")
-    assert await told.until(3) == [(place, CONNECTION_LOST, b"") for place in range(3)]
-    made.close()
+    results = ResultRecorder()
+    client = LoadClient(f"http://127.0.0.1:{port}/", results, timeout_seconds=TIMEOUT_SECONDS)
+    for index in range(3):
+        client.post(index, b"")
+    assert await results.until(3) == [(index, CONNECTION_LOST, b"") for index in range(3)]
+    client.close()
 
 
-async def test_a_bug_of_whoever_hears_of_an_answer_is_no_other_posts_fault() -> None:
+async def test_callback_exception_does_not_affect_other_posts() -> None:
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         while True:
-            await asked(reader)
+            await read_request(reader)
             writer.write(OK)
 
     bugs: list[str] = []
     asyncio.get_running_loop().set_exception_handler(lambda _, context: bugs.append(str(context["exception"])))
-    async with posting(serve) as (made, told, server):
+    async with client_and_server(serve) as (client, results, server):
 
-        def heard(place: int, answer: str, body: bytes) -> None:
-            told(place, answer, body)
-            if place == 0:
+        def failing_callback(index: int, status: str, body: bytes) -> None:
+            results(index, status, body)
+            if index == 0:
                 raise RuntimeError("a bug")
 
-        made._landed = heard
-        for place in range(3):
-            made.post(place, post(server))
-            await told.until(place + 1)
-        assert told.of == [(place, "202", b"yes") for place in range(3)]
+        client._on_result = failing_callback
+        for index in range(3):
+            client.post(index, post(server))
+            await results.until(index + 1)
+        assert results.items == [(index, "202", b"yes") for index in range(3)]
     assert bugs == ["a bug"]
 
 
-async def test_what_gets_no_connection_in_time_is_given_up() -> None:
+async def test_post_without_connection_times_out() -> None:
     async def serve(_: asyncio.StreamReader, __: asyncio.StreamWriter) -> None:
         raise AssertionError("unexpected connection")
 
-    async with posting(serve, connections=0) as (made, told, server):
+    async with client_and_server(serve, connections=0) as (client, results, server):
         before = time.monotonic()
-        made.post(0, post(server))
-        made.sweep(before + PROMPT - 1.0)
-        assert told.of == []
-        made.sweep(time.monotonic() + PROMPT + 1.0)
-        assert told.of == [(0, TIMED_OUT, b"")]
+        client.post(0, post(server))
+        client.sweep(before + TIMEOUT_SECONDS - 1.0)
+        assert results.items == []
+        client.sweep(time.monotonic() + TIMEOUT_SECONDS + 1.0)
+        assert results.items == [(0, TIMED_OUT, b"")]
 
 
-async def test_what_is_not_answered_in_time_is_given_up() -> None:
-    heard = asyncio.Event()
+async def test_post_without_response_times_out() -> None:
+    received = asyncio.Event()
 
     async def serve(reader: asyncio.StreamReader, _: asyncio.StreamWriter) -> None:
-        await asked(reader)
-        heard.set()
+        await read_request(reader)
+        received.set()
         await reader.read()
 
-    async with posting(serve) as (made, told, server):
+    async with client_and_server(serve) as (client, results, server):
         before = time.monotonic()
-        made.post(0, post(server))
-        async with asyncio.timeout(PROMPT):
-            await heard.wait()
-        made.sweep(before + PROMPT - 1.0)
-        assert told.of == []
-        made.sweep(time.monotonic() + PROMPT + 1.0)
-        assert told.of == [(0, TIMED_OUT, b"")]
+        client.post(0, post(server))
+        async with asyncio.timeout(TIMEOUT_SECONDS):
+            await received.wait()
+        client.sweep(before + TIMEOUT_SECONDS - 1.0)
+        assert results.items == []
+        client.sweep(time.monotonic() + TIMEOUT_SECONDS + 1.0)
+        assert results.items == [(0, TIMED_OUT, b"")]

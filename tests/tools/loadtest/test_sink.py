@@ -16,9 +16,9 @@ from pathlib import Path
 
 import pytest
 
-from relay.tools.loadtest.sink import Record, read_record
+from relay.tools.loadtest.sink import ArrivalLog, read_arrivals
 
-WITHIN = 60.0
+TIMEOUT_SECONDS = 60.0
 OK = b"\r\n\r\nok"
 
 
@@ -33,7 +33,7 @@ class Sink:
         assert self.process.stdout is not None
         with selectors.DefaultSelector() as selector:
             selector.register(self.process.stdout, selectors.EVENT_READ)
-            assert selector.select(WITHIN), "the sink printed nothing"
+            assert selector.select(TIMEOUT_SECONDS), "the sink printed nothing"
         printed: dict[str, float] = json.loads(self.process.stdout.readline())
         return printed
 
@@ -41,14 +41,14 @@ class Sink:
         self.process.send_signal(signal.SIGUSR1)
         return self.line()
 
-    def end(self, number: int = signal.SIGTERM) -> dict[str, float]:
+    def stop(self, number: int = signal.SIGTERM) -> dict[str, float]:
         self.process.send_signal(number)
         counts = self.line()
-        assert self.process.wait(WITHIN) == 0
+        assert self.process.wait(TIMEOUT_SECONDS) == 0
         return counts
 
     def connect(self) -> socket.socket:
-        return socket.create_connection(("127.0.0.1", self.port), timeout=WITHIN)
+        return socket.create_connection(("127.0.0.1", self.port), timeout=TIMEOUT_SECONDS)
 
 
 @contextmanager
@@ -81,7 +81,7 @@ def request(body: bytes = b"{}", *headers: bytes) -> bytes:
     return b"\r\n".join(lines)
 
 
-def answers(connection: socket.socket, count: int) -> bytes:
+def read_responses(connection: socket.socket, count: int) -> bytes:
     received = b""
     while received.count(OK) < count:
         piece = connection.recv(65536)
@@ -90,40 +90,41 @@ def answers(connection: socket.socket, count: int) -> bytes:
     return received
 
 
-def everything(connection: socket.socket) -> bytes:
+def read_until_close(connection: socket.socket) -> bytes:
     received = b""
     while piece := connection.recv(65536):
         received += piece
     return received
 
 
-def test_every_request_on_a_kept_connection_is_answered_with_200(sink: Sink) -> None:
+def test_keep_alive_requests_all_get_200(sink: Sink) -> None:
     with sink.connect() as connection:
         for _ in range(3):
             connection.sendall(request())
             assert (
-                answers(connection, 1) == b"HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: 2\r\n\r\nok"
+                read_responses(connection, 1)
+                == b"HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: 2\r\n\r\nok"
             )
 
-    assert sink.end()["requests"] == 3
+    assert sink.stop()["requests"] == 3
 
 
-def test_pipelined_requests_each_get_an_answer(shared_sink: Sink) -> None:
+def test_pipelined_requests_each_get_a_response(shared_sink: Sink) -> None:
     with shared_sink.connect() as connection:
         connection.sendall(request() * 50)
 
-        assert answers(connection, 50).count(b"HTTP/1.1 200 ") == 50
+        assert read_responses(connection, 50).count(b"HTTP/1.1 200 ") == 50
 
 
-def test_a_request_is_answered_only_when_it_is_complete(shared_sink: Sink) -> None:
+def test_response_waits_for_complete_request(shared_sink: Sink) -> None:
     with shared_sink.connect() as connection:
         connection.sendall(request(b"x" * 100)[:-1])
         connection.settimeout(0.1)
         with pytest.raises(TimeoutError):
             connection.recv(1)
-        connection.settimeout(WITHIN)
+        connection.settimeout(TIMEOUT_SECONDS)
         connection.sendall(b"x")
-        answers(connection, 1)
+        read_responses(connection, 1)
 
 
 def test_a_request_may_arrive_byte_by_byte(sink: Sink) -> None:
@@ -131,70 +132,70 @@ def test_a_request_may_arrive_byte_by_byte(sink: Sink) -> None:
         connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         for byte in request(b"body"):
             connection.sendall(bytes([byte]))
-        answers(connection, 1)
+        read_responses(connection, 1)
 
-    assert sink.end()["requests"] == 1
+    assert sink.stop()["requests"] == 1
 
 
-def test_a_body_in_chunks_is_one_request(sink: Sink) -> None:
+def test_chunked_body_is_one_request(sink: Sink) -> None:
     with sink.connect() as connection:
         connection.sendall(b"POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\n\r\n")
-        answers(connection, 1)
+        read_responses(connection, 1)
 
-    assert sink.end()["requests"] == 1
+    assert sink.stop()["requests"] == 1
 
 
-def test_a_request_that_ends_the_connection_is_answered_and_then_it_ends(sink: Sink) -> None:
+def test_connection_close_is_honored_after_response(sink: Sink) -> None:
     with sink.connect() as connection:
         connection.sendall(request(b"{}", b"Connection: close"))
 
-        assert everything(connection).count(b"HTTP/1.1 200 ") == 1
-    assert sink.end()["malformed"] == 0
+        assert read_until_close(connection).count(b"HTTP/1.1 200 ") == 1
+    assert sink.stop()["malformed"] == 0
 
 
-def test_what_is_no_request_gets_400_after_the_answers_that_are_due(sink: Sink) -> None:
+def test_malformed_request_gets_400_after_earlier_responses(sink: Sink) -> None:
     with sink.connect() as connection:
         connection.sendall(request() + b"nonsense\r\n\r\n")
-        received = everything(connection)
+        received = read_until_close(connection)
 
     assert [int(part[:3]) for part in received.split(b"HTTP/1.1 ")[1:]] == [200, 400]
-    counts = sink.end()
+    counts = sink.stop()
     assert (counts["requests"], counts["malformed"]) == (1, 1)
 
 
-def test_a_request_for_another_protocol_is_answered_in_this_one(shared_sink: Sink) -> None:
+def test_upgrade_request_gets_http_response(shared_sink: Sink) -> None:
     with shared_sink.connect() as connection:
         connection.sendall(request(b"", b"Connection: Upgrade", b"Upgrade: h2c"))
 
-        assert everything(connection).count(b"HTTP/1.1 200 ") == 1
+        assert read_until_close(connection).count(b"HTTP/1.1 200 ") == 1
 
 
-def test_a_client_that_reads_nothing_is_not_served_without_end(sink: Sink) -> None:
+def test_client_that_never_reads_gets_backpressure(sink: Sink) -> None:
     """The sink stops reading requests once its write buffers are full."""
     with sink.connect() as connection:
         connection.setblocking(False)
-        block, sent, deadline = request() * 1000, 0, time.monotonic() + WITHIN
+        block, send_requests, deadline = request() * 1000, 0, time.monotonic() + TIMEOUT_SECONDS
         blocked_since = None
         while blocked_since is None or time.monotonic() - blocked_since < 0.3:
-            assert time.monotonic() < deadline, f"the sink accepted {sent} bytes without blocking"
+            assert time.monotonic() < deadline, f"the sink accepted {send_requests} bytes without blocking"
             try:
-                sent += connection.send(block)
+                send_requests += connection.send(block)
                 blocked_since = None
             except BlockingIOError:
                 blocked_since = blocked_since or time.monotonic()
                 time.sleep(0.01)
         requests = sink.counts()["requests"]
 
-    assert requests < sent / len(request())
+    assert requests < send_requests / len(request())
 
 
-def test_counts_can_be_asked_for_at_any_time(sink: Sink) -> None:
+def test_counts_are_available_while_running(sink: Sink) -> None:
     with sink.connect() as connection:
         connection.sendall(request())
-        answers(connection, 1)
+        read_responses(connection, 1)
         first = sink.counts()
         connection.sendall(request())
-        answers(connection, 1)
+        read_responses(connection, 1)
         second = sink.counts()
 
     assert [(counts["requests"], counts["connections"]) for counts in (first, second)] == [(1, 1), (2, 1)]
@@ -203,15 +204,15 @@ def test_counts_can_be_asked_for_at_any_time(sink: Sink) -> None:
 
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
-def test_either_signal_ends_it_with_the_counts_although_a_connection_is_open(sink: Sink, number: int) -> None:
+def test_signal_prints_counts_and_exits_despite_open_connection(sink: Sink, number: int) -> None:
     with sink.connect() as connection:
         connection.sendall(request())
-        answers(connection, 1)
+        read_responses(connection, 1)
 
-        assert sink.end(number)["requests"] == 1
+        assert sink.stop(number)["requests"] == 1
 
 
-def test_the_record_says_which_delivery_came_when_in_order(tmp_path: Path) -> None:
+def test_arrivals_are_recorded_in_order(tmp_path: Path) -> None:
     ids = [str(uuid.UUID(int=number)) for number in range(1, 6)]
     names = [
         b"Relay-Delivery-Id",
@@ -224,57 +225,57 @@ def test_the_record_says_which_delivery_came_when_in_order(tmp_path: Path) -> No
     with running("--record", str(tmp_path / "arrivals")) as sink, sink.connect() as connection:
         pipelined = [request(b"{}", name + b": " + text.encode()) for name, text in zip(names, ids, strict=True)]
         connection.sendall(b"".join(pipelined))
-        answers(connection, 5)
+        read_responses(connection, 5)
         after = time.monotonic()
-        counts = sink.end()
+        counts = sink.stop()
 
-    recorded = list(read_record(tmp_path / "arrivals"))
+    recorded = list(read_arrivals(tmp_path / "arrivals"))
     assert [delivery for delivery, _ in recorded] == ids
     assert all(before <= at <= after for _, at in recorded)
     assert [at for _, at in recorded] == sorted(at for _, at in recorded)
     assert (counts["recorded"], counts["unrecorded"]) == (5, 0)
 
 
-def test_a_request_without_an_id_does_not_inherit_the_one_before(tmp_path: Path) -> None:
+def test_request_without_id_does_not_reuse_previous_id(tmp_path: Path) -> None:
     delivery = str(uuid.UUID(int=1)).encode()
     with running("--record", str(tmp_path / "arrivals")) as sink, sink.connect() as connection:
         connection.sendall(request(b"", b"Relay-Delivery-Id: " + delivery) + request(b""))
-        answers(connection, 2)
-        counts = sink.end()
+        read_responses(connection, 2)
+        counts = sink.stop()
 
     assert (counts["recorded"], counts["unrecorded"]) == (1, 1)
 
 
-def test_a_full_record_counts_what_it_could_not_take(tmp_path: Path) -> None:
+def test_arrivals_beyond_capacity_are_counted(tmp_path: Path) -> None:
     with running("--record", str(tmp_path / "arrivals"), "--capacity", "2") as sink, sink.connect() as connection:
         for number in range(3):
             connection.sendall(request(b"", b"Relay-Delivery-Id: " + str(uuid.UUID(int=number)).encode()))
-            answers(connection, 1)
-        counts = sink.end()
+            read_responses(connection, 1)
+        counts = sink.stop()
 
     assert (counts["requests"], counts["recorded"], counts["unrecorded"]) == (3, 2, 1)
-    assert len(list(read_record(tmp_path / "arrivals"))) == 2
+    assert len(list(read_arrivals(tmp_path / "arrivals"))) == 2
 
 
-def test_what_has_not_the_length_of_an_id_is_not_recorded(tmp_path: Path) -> None:
-    record = Record(2)
-    record.note(b"short", 1.0)
-    record.note(str(uuid.UUID(int=9)).encode(), 2.0)
+def test_id_of_wrong_length_is_not_recorded(tmp_path: Path) -> None:
+    record = ArrivalLog(2)
+    record.add(b"short", 1.0)
+    record.add(str(uuid.UUID(int=9)).encode(), 2.0)
     record.write(tmp_path / "arrivals")
 
-    assert list(read_record(tmp_path / "arrivals")) == [(str(uuid.UUID(int=9)), 2.0)]
+    assert list(read_arrivals(tmp_path / "arrivals")) == [(str(uuid.UUID(int=9)), 2.0)]
 
 
 @pytest.mark.parametrize("bind", ["127.0.0.1", ":0", "127.0.0.1:70000", "127.0.0.1:x"])
-def test_an_address_that_is_none_is_wrong_usage(bind: str) -> None:
+def test_invalid_bind_address_is_a_usage_error(bind: str) -> None:
     command = [sys.executable, "-m", "relay.tools.loadtest.sink", "--bind", bind]
-    finished = subprocess.run(command, capture_output=True, timeout=WITHIN, check=False, env=dict(os.environ))
+    finished = subprocess.run(command, capture_output=True, timeout=TIMEOUT_SECONDS, check=False, env=dict(os.environ))
 
     assert finished.returncode == 2
     assert b"127.0.0.1:9100" in finished.stderr
 
 
-def sent(connection: socket.socket, number: int) -> list[int]:
+def send_requests(connection: socket.socket, number: int) -> list[int]:
     """Send `number` requests in sequence, each with its own delivery ID, and return their statuses."""
     statuses = []
     for each in range(number):
@@ -286,62 +287,62 @@ def sent(connection: socket.socket, number: int) -> list[int]:
     return statuses
 
 
-def test_the_wanted_shares_fail_and_are_throttled_and_only_what_got_200_is_recorded(tmp_path: Path) -> None:
+def test_failure_shares_apply_and_only_200s_are_recorded(tmp_path: Path) -> None:
     options = ("--record", str(tmp_path / "arrivals"), "--fail", "0.3", "--throttle", "0.2:3", "--seed", "4")
     with running(*options) as sink, sink.connect() as connection:
-        statuses = sent(connection, 400)
-        counts = sink.end()
+        statuses = send_requests(connection, 400)
+        counts = sink.stop()
     assert {status: statuses.count(status) for status in (500, 429)} == {
         500: counts["failed"],
         429: counts["throttled"],
     }
     assert 80 < counts["failed"] < 160
     assert 45 < counts["throttled"] < 115
-    well = [str(uuid.UUID(int=place)) for place, status in enumerate(statuses) if status == 200]
-    assert [delivery for delivery, _ in read_record(tmp_path / "arrivals")] == well
+    delivered = [str(uuid.UUID(int=index)) for index, status in enumerate(statuses) if status == 200]
+    assert [delivery for delivery, _ in read_arrivals(tmp_path / "arrivals")] == delivered
     assert (counts["requests"], counts["unrecorded"]) == (400, 0)
 
 
-def test_the_same_seed_has_the_same_requests_fail() -> None:
-    answered = []
+def test_same_seed_fails_same_requests() -> None:
+    runs = []
     for _ in range(2):
         with running("--fail", "0.5", "--seed", "9") as sink, sink.connect() as connection:
-            answered.append(sent(connection, 60))
-    assert answered[0] == answered[1]
+            runs.append(send_requests(connection, 60))
+    assert runs[0] == runs[1]
 
 
-def test_a_throttled_request_is_told_how_long_to_wait() -> None:
+def test_throttled_response_has_retry_after() -> None:
     with running("--throttle", "1:7") as sink, sink.connect() as connection:
         connection.sendall(request())
         assert b"\r\nRetry-After: 7\r\n" in connection.recv(65536)
 
 
-def test_a_slow_answer_comes_late_and_those_behind_it_in_order(tmp_path: Path) -> None:
+def test_slow_responses_are_delayed_and_ordered(tmp_path: Path) -> None:
     record = tmp_path / "arrivals"
     with running("--record", str(record), "--slow", "1:0.2") as sink, sink.connect() as connection:
         began = time.monotonic()
         pipelined = [request(b"", b"Relay-Delivery-Id: " + str(uuid.UUID(int=each)).encode()) for each in range(3)]
         connection.sendall(b"".join(pipelined))
-        answers(connection, 3)
-        counts = sink.end()
-    arrivals = list(read_record(record))
+        read_responses(connection, 3)
+        counts = sink.stop()
+    arrivals = list(read_arrivals(record))
     assert [delivery for delivery, _ in arrivals] == [str(uuid.UUID(int=each)) for each in range(3)]
-    assert [at - began >= 0.2 * (place + 1) for place, (_, at) in enumerate(arrivals)] == [True] * 3
+    assert [at - began >= 0.2 * (index + 1) for index, (_, at) in enumerate(arrivals)] == [True] * 3
     assert (counts["slow"], counts["requests"]) == (3, 3)
 
 
-def test_a_last_request_that_is_slow_is_answered_before_the_connection_ends() -> None:
+def test_slow_last_response_is_sent_before_close() -> None:
     with running("--slow", "1:0.1") as sink, sink.connect() as connection:
         connection.sendall(request(b"{}", b"Connection: close"))
-        assert everything(connection).endswith(OK)
+        assert read_until_close(connection).endswith(OK)
 
 
-def test_who_goes_before_a_slow_answer_was_not_delivered_to(tmp_path: Path) -> None:
+def test_disconnect_before_slow_response_is_not_recorded(tmp_path: Path) -> None:
     with running("--record", str(tmp_path / "arrivals"), "--slow", "1:600") as sink:
         with sink.connect() as connection:
             connection.sendall(request(b"", b"Relay-Delivery-Id: " + str(uuid.UUID(int=1)).encode()))
-        deadline = time.monotonic() + WITHIN
+        deadline = time.monotonic() + TIMEOUT_SECONDS
         while sink.counts()["cut"] < 1:
             assert time.monotonic() < deadline, "the sink did not count the disconnect"
-        counts = sink.end()
+        counts = sink.stop()
     assert (counts["requests"], counts["cut"], counts["recorded"]) == (1, 1, 0)

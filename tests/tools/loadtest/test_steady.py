@@ -15,18 +15,18 @@ import pytest
 from relay.cli.main import main
 from relay.tools.loadtest.measurement.histogram import Histogram
 from relay.tools.loadtest.measurement.machine import this_machine
-from relay.tools.loadtest.measurement.progress import Queue
-from relay.tools.loadtest.receivers import Receivers, Share
+from relay.tools.loadtest.measurement.progress import BacklogTrend
+from relay.tools.loadtest.receivers import ReceiverBehavior, TimedShare
 from relay.tools.loadtest.reports.steady import as_json, result, text
 from relay.tools.loadtest.scenarios import steady
-from relay.tools.loadtest.scenarios.steady import Load, Steady, with_arrivals
-from relay.tools.loadtest.sink import Record
+from relay.tools.loadtest.scenarios.steady import LoadSpec, SteadyResult, with_arrivals
+from relay.tools.loadtest.sink import ArrivalLog
 from tests.support.installation import RELAY
 from tests.tools.loadtest.texts import has_line_with, numbers
 
-LOAD = Load(100, 10, 12, 500, gateways=1, dispatchers=1)
+LOAD = LoadSpec(100, 10, 12, 500, gateways=1, dispatchers=1)
 TIMES = dict.fromkeys(("p50", "p90", "p95", "p99", "p99.9", "max"), 4.0)
-WELL = Steady(LOAD, {"202": 1_000}, TIMES, TIMES, 0, 0, 100, 200, 300, deliveries=12_000)
+HEALTHY = SteadyResult(LOAD, {"202": 1_000}, TIMES, TIMES, 0, 0, 100, 200, 300, deliveries=12_000)
 
 
 def command(*words: str) -> subprocess.CompletedProcess[str]:
@@ -50,11 +50,11 @@ def command(*words: str) -> subprocess.CompletedProcess[str]:
         (replace(LOAD, in_turn=True), 1, 12),
     ],
 )
-def test_each_event_goes_to_one_group_of_endpoints(load: Load, owed_to: int, types: int) -> None:
-    assert (load.owed_to, load.types) == (owed_to, types)
+def test_each_event_goes_to_one_group_of_endpoints(load: LoadSpec, owed_to: int, types: int) -> None:
+    assert (load.endpoints_per_event, load.types) == (owed_to, types)
 
 
-def test_endpoints_that_make_no_whole_groups_are_refused() -> None:
+def test_endpoint_count_must_be_multiple_of_fan_out() -> None:
     with pytest.raises(ValueError, match=r"\b5\b"):
         replace(LOAD, fan_out=5)
 
@@ -62,14 +62,14 @@ def test_endpoints_that_make_no_whole_groups_are_refused() -> None:
 @pytest.mark.parametrize(
     ("came", "faults"),
     [
-        (WELL, []),
-        (replace(WELL, lost=3), [{3, 12_000}]),
-        (replace(WELL, lost=3, owed=3), [{3, steady.SETTLE_SECONDS}]),
-        (replace(WELL, deliveries=0), [set()]),
+        (HEALTHY, []),
+        (replace(HEALTHY, lost=3), [{3, 12_000}]),
+        (replace(HEALTHY, lost=3, owed=3), [{3, steady.SETTLE_SECONDS}]),
+        (replace(HEALTHY, deliveries=0), [set()]),
     ],
 )
-def test_what_must_not_be_is_said_in_a_sentence(came: Steady, faults: list[set[float]]) -> None:
-    assert [set(numbers(fault)) for fault in came.faults()] == faults
+def test_failures_are_described(came: SteadyResult, faults: list[set[float]]) -> None:
+    assert [set(numbers(error)) for error in came.errors()] == faults
 
 
 LEVEL = (1, 1, 1, 1)
@@ -79,28 +79,28 @@ LEVEL = (1, 1, 1, 1)
     ("waiting", "flat"),
     [((9, 10, 9, 11), True), ((100, 200, 300, 300), True), ((100, 200, 300, 301), False), ((0, 0, 0, 25), True)],
 )
-def test_a_queue_is_flat_that_does_not_grow_behind_the_middle(waiting: tuple[int, ...], flat: bool) -> None:
-    assert Queue(waiting, 25, LEVEL).is_flat is flat
+def test_queue_is_flat_unless_it_grows_in_second_half(waiting: tuple[int, ...], flat: bool) -> None:
+    assert BacklogTrend(waiting, 25, LEVEL).is_flat is flat
 
 
-def test_posts_that_wait_longer_and_longer_for_their_answers_are_a_queue_that_grows() -> None:
-    assert not Queue(LEVEL, 25, (10, 500, 1_000, 1_500)).is_flat
+def test_growing_unanswered_requests_count_as_growth() -> None:
+    assert not BacklogTrend(LEVEL, 25, (10, 500, 1_000, 1_500)).is_flat
 
 
-def test_a_person_reads_what_the_receivers_did() -> None:
-    mixed = replace(LOAD, receivers=Receivers(0.01, Share(0.02, 1), Share(0.05, 2), dead=0.25))
-    shown = text(replace(WELL, load=mixed, undeliverable=7, refusals={"failed": 3}))
+def test_text_shows_receiver_behavior() -> None:
+    mixed = replace(LOAD, receivers=ReceiverBehavior(0.01, TimedShare(0.02, 1), TimedShare(0.05, 2), dead=0.25))
+    shown = text(replace(HEALTHY, load=mixed, undeliverable=7, refusals={"failed": 3}))
     assert has_line_with(shown, 1, 500, 2, 429, 5, 25)
     assert has_line_with(shown, 3, 7)
 
 
-def test_a_program_reads_the_verdicts_too() -> None:
-    read = json.loads(as_json(replace(WELL, lost=1, queue=Queue(LEVEL, 5, LEVEL))))
+def test_json_includes_verdicts() -> None:
+    read = json.loads(as_json(replace(HEALTHY, lost=1, queue=BacklogTrend(LEVEL, 5, LEVEL))))
     assert (read["queue"]["is_flat"], len(read["faults"])) == (True, 1)
 
 
-def test_a_result_tells_what_it_was_measured_on_and_with() -> None:
-    read = json.loads(result(WELL, this_machine("18.6")))
+def test_result_includes_machine_and_load() -> None:
+    read = json.loads(result(HEALTHY, this_machine("18.6")))
     assert read["machine"]["postgresql"] == "18.6"
     assert read["load"]["rate"] == 100
 
@@ -108,12 +108,12 @@ def test_a_result_tells_what_it_was_measured_on_and_with() -> None:
 IDS = [str(uuid.UUID(int=number)) for number in range(4)]
 
 
-def recorded(folder: Path, *arrivals: tuple[str, float]) -> Path:
-    record = Record(len(arrivals))
+def recorded(directory: Path, *arrivals: tuple[str, float]) -> Path:
+    record = ArrivalLog(len(arrivals))
     for delivery, at in arrivals:
-        record.note(delivery.encode(), at)
-    record.write(folder / "arrivals")
-    return folder / "arrivals"
+        record.add(delivery.encode(), at)
+    record.write(directory / "arrivals")
+    return directory / "arrivals"
 
 
 @pytest.mark.parametrize(
@@ -127,37 +127,37 @@ def recorded(folder: Path, *arrivals: tuple[str, float]) -> Path:
         (0, 0, False, 1, 0),  # The backlog is ignored when it may include other deliveries.
     ],
 )
-def test_what_is_neither_delivered_nor_owed_is_lost(
+def test_delivery_neither_arrived_nor_pending_is_lost(
     owed: int, undeliverable: int, all_owed: bool, lost: int, still_owed: int, tmp_path: Path
 ) -> None:
     record = recorded(tmp_path, (IDS[0], 1.0), (IDS[1], 1.5))
-    came = replace(WELL, owed=owed, undeliverable=undeliverable, duplicates=2)
-    seen = with_arrivals(came, record, dict.fromkeys(IDS[:3], 0.5), all_owed=all_owed)
-    assert (seen.lost, seen.owed, seen.duplicates) == (lost, still_owed, 0)
+    came = replace(HEALTHY, owed=owed, undeliverable=undeliverable, duplicates=2)
+    updated = with_arrivals(came, record, dict.fromkeys(IDS[:3], 0.5), check_backlog=all_owed)
+    assert (updated.lost, updated.owed, updated.duplicates) == (lost, still_owed, 0)
 
 
-def test_a_delivery_that_arrives_again_counts_from_its_first_arrival_and_as_a_duplicate(tmp_path: Path) -> None:
+def test_duplicate_arrival_keeps_first_latency(tmp_path: Path) -> None:
     record = recorded(tmp_path, (IDS[0], 1.0), (IDS[1], 1.0), (IDS[0], 9.0))
-    seen = with_arrivals(replace(WELL, duplicates=3), record, dict.fromkeys(IDS[:2], 0.5), all_owed=True)
-    assert (seen.lost, seen.duplicates) == (0, 1)
-    assert Histogram.decode(seen.arrived).seconds_at(1.0) == pytest.approx(0.5, rel=0.001)
+    updated = with_arrivals(replace(HEALTHY, duplicates=3), record, dict.fromkeys(IDS[:2], 0.5), check_backlog=True)
+    assert (updated.lost, updated.duplicates) == (0, 1)
+    assert Histogram.decode(updated.arrived).seconds_at(1.0) == pytest.approx(0.5, rel=0.001)
 
 
-def test_what_arrives_of_nobodys_post_has_no_time(tmp_path: Path) -> None:
+def test_unknown_arrival_has_no_latency(tmp_path: Path) -> None:
     record = recorded(tmp_path, (IDS[0], 1.0), (IDS[3], 1.0))
-    seen = with_arrivals(replace(WELL, duplicates=2), record, {IDS[0]: 0.5}, all_owed=True)
-    assert (Histogram.decode(seen.arrived).total, seen.lost, seen.duplicates) == (1, 0, 0)
+    updated = with_arrivals(replace(HEALTHY, duplicates=2), record, {IDS[0]: 0.5}, check_backlog=True)
+    assert (Histogram.decode(updated.arrived).total, updated.lost, updated.duplicates) == (1, 0, 0)
 
 
 @pytest.mark.parametrize(("lost", "code"), [(0, 0), (2, 1)])
-def test_the_command_fails_with_a_sentence_where_something_is_lost_and_still_tells_what_was_measured(
+def test_command_fails_on_loss_but_still_reports(
     lost: int, code: int, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
-    monkeypatch.setattr(steady, "run", lambda *_: (replace(WELL, lost=lost), this_machine("18.6")))
+    monkeypatch.setattr(steady, "run", lambda *_: (replace(HEALTHY, lost=lost), this_machine("18.6")))
     assert main(["loadtest", "steady", "--output", str(tmp_path / "made.json")]) == code
-    told = capsys.readouterr()
-    assert has_line_with(told.err, 2, 12_000) == bool(lost)
-    assert json.loads(told.out)["lost"] == json.loads((tmp_path / "made.json").read_text())["lost"] == lost
+    output = capsys.readouterr()
+    assert has_line_with(output.err, 2, 12_000) == bool(lost)
+    assert json.loads(output.out)["lost"] == json.loads((tmp_path / "made.json").read_text())["lost"] == lost
 
 
 @pytest.fixture(scope="module")
@@ -173,30 +173,30 @@ def measured(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Any]:
     return read
 
 
-def test_all_posts_are_accepted_and_all_living_endpoints_get_theirs(measured: dict[str, Any]) -> None:
+def test_all_events_are_accepted_and_reach_live_endpoints(measured: dict[str, Any]) -> None:
     assert (measured["answers"], measured["lost"]) == ({"202": 60}, 0)
     assert (measured["deliveries"], measured["undeliverable"]) == (180, 60)
 
 
-def test_the_histograms_of_a_result_are_those_of_its_times(measured: dict[str, Any]) -> None:
+def test_histograms_match_percentiles(measured: dict[str, Any]) -> None:
     answered, arrived = Histogram.decode(measured["answered"]), Histogram.decode(measured["arrived"])
     assert (answered.total, arrived.total) == (60, 120)
     assert (answered.percentiles(), arrived.percentiles()) == (measured["answered_ms"], measured["arrived_ms"])
 
 
-def test_a_slow_answer_counts_until_it_came(measured: dict[str, Any]) -> None:
+def test_slow_response_counts_toward_latency(measured: dict[str, Any]) -> None:
     assert measured["refusals"]["slow"] > 0
     assert measured["arrived_ms"]["max"] >= 300
 
 
-def test_memory_and_what_is_owed_are_looked_at_meanwhile(measured: dict[str, Any]) -> None:
+def test_memory_and_backlog_are_sampled(measured: dict[str, Any]) -> None:
     assert len(measured["queue"]["owed"]) == 4
     for tree in ("gateway", "dispatcher"):
         assert len(measured["memory"][tree]["samples"]) > 1
         assert measured["memory"][tree]["start"] > 10
 
 
-def test_a_result_that_is_there_is_not_replaced_and_nothing_measured(tmp_path: Path, capsys) -> None:
+def test_existing_result_is_not_overwritten(tmp_path: Path, capsys) -> None:
     (tmp_path / "earlier.json").write_text("earlier")
     assert main(["loadtest", "steady", "--output", str(tmp_path / "earlier.json")]) == 2
     assert "--force" in capsys.readouterr().err
@@ -212,6 +212,6 @@ def test_a_result_that_is_there_is_not_replaced_and_nothing_measured(tmp_path: P
         (("--output", "/nonexistent/result.json"), "/nonexistent"),
     ],
 )
-def test_a_load_that_cannot_be_is_wrong_usage(words: tuple[str, ...], named: str, capsys) -> None:
+def test_invalid_load_is_a_usage_error(words: tuple[str, ...], named: str, capsys) -> None:
     assert main(["loadtest", "steady", *words]) == 2
     assert named in capsys.readouterr().err

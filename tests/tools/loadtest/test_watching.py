@@ -4,32 +4,32 @@ from __future__ import annotations
 
 import pytest
 
-from relay.store.maintenance.health import Log
-from relay.tools.loadtest.measurement.costs import Sample, Watch
-from relay.tools.loadtest.measurement.cpu import Spent
+from relay.store.maintenance.health import WalStats
+from relay.tools.loadtest.measurement.costs import UsageRecorder, UsageSample
+from relay.tools.loadtest.measurement.cpu import ResourceUsage
 
 
-def sample(at: float, *, posting: bool = False, owed: int = 0) -> Sample:
+def sample(at: float, *, posting: bool = False, owed: int = 0) -> UsageSample:
     """Return a sample at time `at` whose usage is proportional to that time."""
-    return Sample(Spent(at, {"gateway": at}, Log(int(at) * 1_000, int(at) * 10)), owed, posting)
+    return UsageSample(ResourceUsage(at, {"gateway": at}, WalStats(int(at) * 1_000, int(at) * 10)), owed, posting)
 
 
-def test_a_load_costs_what_is_spent_from_before_its_first_post_until_nothing_is_owed_after_its_last() -> None:
+def test_cost_spans_from_before_first_post_until_backlog_is_empty() -> None:
     samples = [sample(1), sample(2), sample(3, posting=True), sample(4, posting=True), sample(5, owed=7), sample(6)]
-    spent = Watch([*samples, sample(9)]).spent()
-    assert spent == Spent(4.0, {"gateway": 4.0}, Log(4_000, 40))
+    usage = UsageRecorder([*samples, sample(9)]).usage()
+    assert usage == ResourceUsage(4.0, {"gateway": 4.0}, WalStats(4_000, 40))
 
 
-def test_a_load_after_which_something_stays_owed_costs_what_is_spent_until_the_end() -> None:
+def test_cost_runs_to_last_sample_if_backlog_remains() -> None:
     samples = [sample(1), sample(3, posting=True), sample(4, owed=7), sample(5, owed=7)]
-    assert Watch(samples).spent().seconds == 4.0
+    assert UsageRecorder(samples).usage().seconds == 4.0
 
 
-def test_a_load_that_was_never_seen_has_no_costs() -> None:
+def test_cost_requires_a_sample_during_load() -> None:
     with pytest.raises(RuntimeError):
-        Watch([sample(1), sample(2)]).spent()
+        UsageRecorder([sample(1), sample(2)]).usage()
 
 
-def test_costs_are_told_of_each_delivery() -> None:
-    cost = Spent(2.0, {"sink": 0.5}, Log(3_000, 5)).each(1_000)
+def test_cost_is_reported_per_delivery() -> None:
+    cost = ResourceUsage(2.0, {"sink": 0.5}, WalStats(3_000, 5)).per_item(1_000)
     assert (cost.us, cost.wal_bytes, cost.commits) == ({"sink": 500.0}, 3.0, 0.005)

@@ -7,10 +7,10 @@ from collections.abc import Callable, Iterator
 import httpx
 import pytest
 
-from tests.support.installation import TRUSTING_NOBODY
+from tests.support.installation import NO_CA_CONTEXT
 from tests.support.receiver import Receiver
 
-WITHIN = 60.0
+TIMEOUT_SECONDS = 60.0
 
 
 @pytest.fixture
@@ -27,7 +27,7 @@ def receiver(clock: Callable[[], float]) -> Iterator[Receiver]:
 
 
 def client_of(receiver: Receiver) -> httpx.Client:
-    return httpx.Client(base_url=receiver.url(""), timeout=WITHIN, trust_env=False, verify=TRUSTING_NOBODY)
+    return httpx.Client(base_url=receiver.url(""), timeout=TIMEOUT_SECONDS, trust_env=False, verify=NO_CA_CONTEXT)
 
 
 @pytest.fixture
@@ -40,5 +40,5 @@ def client(receiver: Receiver) -> Iterator[httpx.Client]:
 @pytest.fixture
 def connection(receiver: Receiver) -> Iterator[socket.socket]:
     """Open a raw connection to the receiver."""
-    with socket.create_connection(("127.0.0.1", receiver.port), timeout=WITHIN) as opened:
+    with socket.create_connection(("127.0.0.1", receiver.port), timeout=TIMEOUT_SECONDS) as opened:
         yield opened

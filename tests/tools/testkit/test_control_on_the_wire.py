@@ -11,9 +11,9 @@ from datetime import UTC, datetime
 import httpx
 import pytest
 
-from tests.support.installation import TRUSTING_NOBODY
+from tests.support.installation import NO_CA_CONTEXT
 from tests.support.receiver import Receiver
-from tests.tools.testkit.conftest import WITHIN, client_of
+from tests.tools.testkit.conftest import TIMEOUT_SECONDS, client_of
 
 SECRET = "whsec_bm90IGEgc2VjcmV0"
 DELIVERY = str(uuid.UUID(int=7))
@@ -36,7 +36,7 @@ def numbers(client: httpx.Client, **options: str) -> list[object]:
     return [arrival["number"] for arrival in arrivals(client, **options)]
 
 
-def test_what_arrived_can_be_asked_for(client: httpx.Client) -> None:
+def test_arrivals_are_listed(client: httpx.Client) -> None:
     body = b'{"n": 1.00, "n": 2}'
     headers = {"Relay-Delivery-Id": DELIVERY, "Relay-Receipt-Id": "rcp_a", "Relay-Event-Id": "evt_b", "X-Custom": "c"}
     client.post("/status/503/ledger-writer?tenant=a", content=body, headers=headers)
@@ -56,7 +56,7 @@ def test_what_arrived_can_be_asked_for(client: httpx.Client) -> None:
     assert arrival["headers"]["x-custom"] == "c"
 
 
-def test_an_arrival_bears_its_time_in_utc(client: httpx.Client) -> None:
+def test_arrival_time_is_utc(client: httpx.Client) -> None:
     before = time.time()
     client.post("/ok")
     at = datetime.fromisoformat(str(arrivals(client)[0]["at"]))
@@ -65,7 +65,7 @@ def test_an_arrival_bears_its_time_in_utc(client: httpx.Client) -> None:
     assert before - 0.001 <= at.timestamp() <= time.time()
 
 
-def test_a_header_that_came_twice_is_named(client: httpx.Client) -> None:
+def test_repeated_header_is_reported(client: httpx.Client) -> None:
     client.post("/ok", headers=[("X-A", "1"), ("X-A", "2"), ("X-B", "3")])
     (arrival,) = arrivals(client)
 
@@ -95,14 +95,14 @@ def test_deliveries_are_counted_by_their_id(client: httpx.Client) -> None:
     }
 
 
-def test_arrivals_can_be_narrowed_to_a_path_or_a_delivery(client: httpx.Client) -> None:
+def test_arrivals_can_be_filtered_by_path_or_delivery(client: httpx.Client) -> None:
     client.post("/ok/a", headers={"Relay-Delivery-Id": "one"})
     client.post("/ok/b", headers={"Relay-Delivery-Id": "two"})
 
     assert numbers(client, path="/ok/b") == numbers(client, delivery_id="two") == [2]
 
 
-def test_since_a_number_means_after_it(client: httpx.Client) -> None:
+def test_since_number_is_exclusive(client: httpx.Client) -> None:
     for _ in range(3):
         client.post("/ok")
 
@@ -111,9 +111,9 @@ def test_since_a_number_means_after_it(client: httpx.Client) -> None:
     assert client.get("/received?limit=2").json()["next_since"] == 2
 
 
-def test_since_an_instant_means_from_it_on_however_it_is_written() -> None:
-    instants = iter((1_764_474_000.0, 1_764_474_001.5))
-    with Receiver(clock=lambda: next(instants)) as receiver, client_of(receiver) as client:
+def test_since_accepts_several_time_formats() -> None:
+    timestamps = iter((1_764_474_000.0, 1_764_474_001.5))
+    with Receiver(clock=lambda: next(timestamps)) as receiver, client_of(receiver) as client:
         client.post("/ok")
         client.post("/ok")
 
@@ -124,18 +124,18 @@ def test_since_an_instant_means_from_it_on_however_it_is_written() -> None:
 
 
 @pytest.mark.parametrize("query", ["since=yesterday", "limit=-1", "limit=x", "headers=2", "pathh=/ok", "since=nan"])
-def test_an_option_that_makes_no_sense_is_refused(client: httpx.Client, query: str) -> None:
+def test_invalid_option_is_rejected(client: httpx.Client, query: str) -> None:
     response = client.get(f"/received?{query}")
 
     assert response.status_code == 400
     assert response.json()["code"] == "bad_option"
 
 
-def test_an_unknown_option_is_answered_with_the_known_ones(client: httpx.Client) -> None:
+def test_unknown_option_error_lists_valid_ones(client: httpx.Client) -> None:
     assert "delivery_id" in client.get("/received?delivery=1").json()["detail"]
 
 
-def test_deleting_starts_everything_over(client: httpx.Client) -> None:
+def test_delete_resets_all_state(client: httpx.Client) -> None:
     client.post("/toggle")
     assert client.delete("/received").status_code == 204
 
@@ -144,7 +144,7 @@ def test_deleting_starts_everything_over(client: httpx.Client) -> None:
     assert numbers(client) == [1]
 
 
-def test_a_long_record_is_one_valid_document(client: httpx.Client) -> None:
+def test_long_listing_is_valid_json(client: httpx.Client) -> None:
     for number in range(120):
         client.post("/ok", headers={"Relay-Delivery-Id": str(number)})
     document = client.get("/received").json()
@@ -153,7 +153,7 @@ def test_a_long_record_is_one_valid_document(client: httpx.Client) -> None:
     assert document["counts"] == {str(number): 1 for number in range(120)}
 
 
-def test_deliveries_are_answered_while_a_long_record_is_read(
+def test_slow_listing_reader_does_not_block_deliveries(
     receiver: Receiver, client: httpx.Client, connection: socket.socket
 ) -> None:
     for _ in range(300):
@@ -169,7 +169,7 @@ def test_deliveries_are_answered_while_a_long_record_is_read(
     assert len(receiver.received()) == 301
 
 
-def test_the_bytes_of_a_delivery_are_kept_where_its_url_says_so() -> None:
+def test_body_is_stored_when_url_requests_it() -> None:
     body = bytes(range(256))
     with Receiver() as receiver, client_of(receiver) as client:
         client.post("/ok?body=1", content=b"first", headers={"Relay-Delivery-Id": DELIVERY})
@@ -180,7 +180,7 @@ def test_the_bytes_of_a_delivery_are_kept_where_its_url_says_so() -> None:
     assert response.headers["content-type"] == "application/octet-stream"
 
 
-def test_the_bytes_of_an_unknown_delivery_are_404(client: httpx.Client) -> None:
+def test_body_of_unknown_delivery_returns_404(client: httpx.Client) -> None:
     assert client.get(f"/received/{DELIVERY}/body").status_code == 404
 
 
@@ -188,13 +188,13 @@ def test_the_bytes_of_an_unknown_delivery_are_404(client: httpx.Client) -> None:
     ("method", "path", "allowed"),
     [("POST", "/received", "GET, DELETE"), ("GET", "/secret", "POST, DELETE"), ("POST", "/", "GET")],
 )
-def test_a_method_that_a_path_does_not_take_is_405(client: httpx.Client, method: str, path: str, allowed: str) -> None:
+def test_unsupported_method_returns_405(client: httpx.Client, method: str, path: str, allowed: str) -> None:
     response = client.request(method, path)
 
     assert (response.status_code, response.headers["allow"]) == (405, allowed)
 
 
-def test_a_posted_secret_lets_its_deliveries_pass(client: httpx.Client) -> None:
+def test_registered_secret_verifies_deliveries(client: httpx.Client) -> None:
     body = json.dumps({"amount": 4999}).encode()
 
     assert client.post("/verify", content=body, headers=signed(body)).json()["code"] == "secret_missing"
@@ -202,26 +202,26 @@ def test_a_posted_secret_lets_its_deliveries_pass(client: httpx.Client) -> None:
     assert client.post("/verify", content=body, headers=signed(body)).status_code == 200
 
 
-def test_the_record_says_why_a_delivery_was_refused(client: httpx.Client) -> None:
+def test_arrival_records_rejection_reason(client: httpx.Client) -> None:
     client.post("/secret", content=b"another")
     client.post("/verify", content=b"{}", headers=signed(b"{}"))
 
     assert [(a["status"], a["refusal"]) for a in arrivals(client)] == [(401, "signature_mismatch")]
 
 
-def test_a_named_secret_counts_at_its_own_path_alone(client: httpx.Client) -> None:
+def test_named_secret_applies_only_to_its_path(client: httpx.Client) -> None:
     client.post("/secret", content=b"everyone's")
     client.post("/secret/mailer", content=SECRET.encode())
-    verdicts = [
+    statuses = [
         client.post(path, content=b"{}", headers=signed(b"{}", secret)).status_code
         for path in ("/verify", "/verify/mailer")
         for secret in ("everyone's", SECRET)
     ]
 
-    assert verdicts == [200, 401, 401, 200]
+    assert statuses == [200, 401, 401, 200]
 
 
-def test_a_deleted_secret_does_not_count_any_more(client: httpx.Client) -> None:
+def test_deleted_secret_no_longer_verifies(client: httpx.Client) -> None:
     client.post("/secret", content=SECRET.encode())
     client.delete("/secret")
 
@@ -229,7 +229,7 @@ def test_a_deleted_secret_does_not_count_any_more(client: httpx.Client) -> None:
 
 
 @pytest.mark.parametrize("text", [b"", b" \n", b"two words", b"x" * 513, "ä".encode(), b"a\x00b"])
-def test_what_is_no_secret_is_refused(client: httpx.Client, text: bytes) -> None:
+def test_invalid_secret_is_rejected(client: httpx.Client, text: bytes) -> None:
     assert client.post("/secret", content=text).status_code == 400
 
 
@@ -241,13 +241,13 @@ def test_the_receiver_never_shows_a_secret(client: httpx.Client) -> None:
         assert SECRET not in client.get(path).text
 
 
-def test_the_receiver_for_tests_trusts_what_it_is_given(receiver: Receiver, client: httpx.Client) -> None:
+def test_trust_registers_a_secret(receiver: Receiver, client: httpx.Client) -> None:
     receiver.trust(SECRET)
 
     assert client.post("/verify", content=b"{}", headers=signed(b"{}")).status_code == 200
 
 
-def test_waiting_for_more_than_arrives_fails_and_says_how_much_did(receiver: Receiver, client: httpx.Client) -> None:
+def test_wait_for_timeout_reports_arrival_count(receiver: Receiver, client: httpx.Client) -> None:
     client.post("/ok/a")
 
     with pytest.raises(AssertionError, match=r"1\D+2\D+/ok/a"):
@@ -255,8 +255,8 @@ def test_waiting_for_more_than_arrives_fails_and_says_how_much_did(receiver: Rec
 
 
 async def test_arrivals_can_be_awaited(receiver: Receiver) -> None:
-    async with httpx.AsyncClient(timeout=WITHIN, trust_env=False, verify=TRUSTING_NOBODY) as client:
+    async with httpx.AsyncClient(timeout=TIMEOUT_SECONDS, trust_env=False, verify=NO_CA_CONTEXT) as client:
         await client.post(receiver.url("/ok/b"), content=b"1")
-        arrived = await receiver.arrive(1, WITHIN, path="/ok/b")
+        arrived = await receiver.wait_for_async(1, TIMEOUT_SECONDS, path="/ok/b")
 
     assert [arrival.body for arrival in arrived] == [b"1"]

@@ -1,7 +1,7 @@
 """Tests for which signing secrets apply to which path."""
 
 from relay.domain.auth.secret import Secret
-from relay.tools.testkit.keyring import EVERYONE, NAMES, SECRETS_PER_NAME, Keyring, Taught
+from relay.tools.testkit.keyring import DEFAULT_NAME, MAX_NAMES, MAX_SECRETS_PER_NAME, Keyring, RegisteredSecrets
 
 
 def texts(keyring: Keyring, name: str = "") -> list[str]:
@@ -15,7 +15,7 @@ def test_the_newest_secret_comes_first() -> None:
     assert texts(keyring) == ["second", "first"]
 
 
-def test_a_secret_given_twice_is_kept_once_and_is_the_newest() -> None:
+def test_duplicate_secret_moves_to_front() -> None:
     keyring = Keyring(Secret("first"))
     keyring.add(Secret("second"))
     keyring.add(Secret("first"))
@@ -23,11 +23,11 @@ def test_a_secret_given_twice_is_kept_once_and_is_the_newest() -> None:
     assert texts(keyring) == ["first", "second"]
 
 
-def test_a_name_without_secrets_of_its_own_uses_everyones() -> None:
+def test_name_without_secrets_uses_shared_ones() -> None:
     assert texts(Keyring(Secret("shared")), "ledger-writer") == ["shared"]
 
 
-def test_a_name_with_secrets_of_its_own_uses_only_those() -> None:
+def test_name_with_secrets_uses_only_its_own() -> None:
     keyring = Keyring(Secret("shared"))
     keyring.add(Secret("own"), "ledger-writer")
 
@@ -35,25 +35,25 @@ def test_a_name_with_secrets_of_its_own_uses_only_those() -> None:
     assert texts(keyring, "mailer") == ["shared"]
 
 
-def test_the_oldest_secret_goes_when_there_are_too_many() -> None:
+def test_oldest_secret_is_evicted() -> None:
     keyring = Keyring()
-    for number in range(SECRETS_PER_NAME + 1):
+    for number in range(MAX_SECRETS_PER_NAME + 1):
         keyring.add(Secret(str(number)))
 
-    assert len(texts(keyring)) == SECRETS_PER_NAME
+    assert len(texts(keyring)) == MAX_SECRETS_PER_NAME
     assert "0" not in texts(keyring)
 
 
-def test_the_oldest_name_goes_when_there_are_too_many_but_everyones_secrets_stay() -> None:
+def test_oldest_name_is_evicted_but_shared_secrets_stay() -> None:
     keyring = Keyring(Secret("shared"))
-    for number in range(NAMES):
+    for number in range(MAX_NAMES):
         keyring.add(Secret("own"), f"name-{number}")
 
     assert texts(keyring, "name-0") == ["shared"]
-    assert texts(keyring, f"name-{NAMES - 1}") == ["own"]
+    assert texts(keyring, f"name-{MAX_NAMES - 1}") == ["own"]
 
 
-def test_forgetting_a_name_brings_everyones_secrets_back() -> None:
+def test_forgetting_name_restores_shared_secrets() -> None:
     keyring = Keyring(Secret("shared"))
     keyring.add(Secret("own"), "mailer")
     keyring.forget("mailer")
@@ -69,28 +69,28 @@ def test_forgetting_without_a_name_forgets_all() -> None:
     assert texts(keyring) == texts(keyring, "mailer") == []
 
 
-def test_whoever_keeps_what_was_taught_is_told_of_each_change_and_never_of_what_was_given() -> None:
-    told: list[dict[str, tuple[Secret, ...]]] = []
+def test_changes_are_saved_without_initial_secret() -> None:
+    saved: list[dict[str, tuple[Secret, ...]]] = []
 
-    def keep(taught: Taught) -> None:
-        told.append(dict(taught))
+    def keep(taught: RegisteredSecrets) -> None:
+        saved.append(dict(taught))
 
-    keyring = Keyring(Secret("given"), keep=keep)
+    keyring = Keyring(Secret("given"), persist=keep)
     keyring.add(Secret("own"), "mailer")
     keyring.add(Secret("shared"))
     keyring.forget("mailer")
     keyring.forget()
 
-    assert told == [
-        {EVERYONE: (), "mailer": (Secret("own"),)},
-        {EVERYONE: (Secret("shared"),), "mailer": (Secret("own"),)},
-        {EVERYONE: (Secret("shared"),)},
-        {EVERYONE: ()},
+    assert saved == [
+        {DEFAULT_NAME: (), "mailer": (Secret("own"),)},
+        {DEFAULT_NAME: (Secret("shared"),), "mailer": (Secret("own"),)},
+        {DEFAULT_NAME: (Secret("shared"),)},
+        {DEFAULT_NAME: ()},
     ]
 
 
-def test_what_an_earlier_receiver_was_taught_counts_again() -> None:
-    keyring = Keyring(Secret("given"), taught={EVERYONE: (Secret("shared"),), "mailer": (Secret("own"),)})
+def test_saved_secrets_are_restored() -> None:
+    keyring = Keyring(Secret("given"), registered={DEFAULT_NAME: (Secret("shared"),), "mailer": (Secret("own"),)})
 
     assert texts(keyring) == ["shared", "given"]
     assert texts(keyring, "mailer") == ["own"]

@@ -11,7 +11,7 @@ import httpx
 import pytest
 
 from tests.support.receiver import Receiver
-from tests.tools.testkit.conftest import WITHIN
+from tests.tools.testkit.conftest import TIMEOUT_SECONDS
 
 
 def post(path: str, body: bytes = b"{}") -> bytes:
@@ -38,7 +38,7 @@ def read_until_reset(connection: socket.socket) -> bytes:
         received += piece
 
 
-def test_slow_answers_not_before_its_time(client: httpx.Client) -> None:
+def test_slow_delays_response(client: httpx.Client) -> None:
     began = time.monotonic()
     response = client.post("/slow?ms=60&status=201")
 
@@ -46,26 +46,26 @@ def test_slow_answers_not_before_its_time(client: httpx.Client) -> None:
     assert time.monotonic() - began >= 0.06
 
 
-def test_a_connection_is_kept_from_one_answer_to_the_next(connection: socket.socket) -> None:
+def test_connection_is_kept_alive(connection: socket.socket) -> None:
     for _ in range(3):
         connection.sendall(post("/ok"))
         assert read_until(connection, b"\r\n\r\nok\n").startswith(b"HTTP/1.1 200 ")
 
 
-def test_requests_in_one_piece_are_answered_in_their_order(connection: socket.socket) -> None:
+def test_pipelined_responses_are_in_order(connection: socket.socket) -> None:
     connection.sendall(post("/status/201") + post("/slow?ms=30&status=202") + post("/status/203"))
     received = read_until(connection, b"203 Non-Authoritative Information\n")
 
     assert [int(part[:3]) for part in received.split(b"HTTP/1.1 ")[1:]] == [201, 202, 203]
 
 
-def test_bigbody_is_as_long_as_it_says(client: httpx.Client) -> None:
+def test_bigbody_matches_content_length(client: httpx.Client) -> None:
     response = client.post("/bigbody?kb=300")
 
     assert len(response.content) == int(response.headers["content-length"]) == 300 * 1024
 
 
-def test_a_reader_that_leaves_a_big_body_does_not_stop_the_others(
+def test_abandoned_big_body_does_not_block_others(
     receiver: Receiver, connection: socket.socket, client: httpx.Client
 ) -> None:
     connection.sendall(post(f"/bigbody?kb={64 * 1024}"))
@@ -73,7 +73,7 @@ def test_a_reader_that_leaves_a_big_body_does_not_stop_the_others(
     connection.close()
 
     assert client.post("/ok").status_code == 200
-    assert [arrival.status for arrival in receiver.wait_for(2, WITHIN)] == [200, 200]
+    assert [arrival.status for arrival in receiver.wait_for(2, TIMEOUT_SECONDS)] == [200, 200]
 
 
 def test_gzipbomb_is_small_and_unpacks_to_its_size(client: httpx.Client) -> None:
@@ -85,7 +85,7 @@ def test_gzipbomb_is_small_and_unpacks_to_its_size(client: httpx.Client) -> None
     assert gzip.decompress(packed) == bytes(8 * 1024 * 1024)
 
 
-def test_trickle_says_200_and_then_drips_for_ever(connection: socket.socket) -> None:
+def test_trickle_sends_200_and_never_finishes(connection: socket.socket) -> None:
     connection.sendall(post("/trickle?ms=1"))
 
     assert read_until(connection, b"\r\n\r\n").startswith(b"HTTP/1.1 200 ")
@@ -97,9 +97,9 @@ def test_trickle_says_200_and_then_drips_for_ever(connection: socket.socket) -> 
     assert b"0\r\n\r\n" not in dripped
 
 
-def test_hang_reads_the_request_and_never_answers(receiver: Receiver, connection: socket.socket) -> None:
+def test_hang_reads_request_and_never_responds(receiver: Receiver, connection: socket.socket) -> None:
     connection.sendall(post("/hang", b"held"))
-    (arrival,) = receiver.wait_for(1, WITHIN)
+    (arrival,) = receiver.wait_for(1, TIMEOUT_SECONDS)
     connection.settimeout(0.1)
 
     assert (arrival.body, arrival.status) == (b"held", None)
@@ -107,7 +107,7 @@ def test_hang_reads_the_request_and_never_answers(receiver: Receiver, connection
         connection.recv(1)
 
 
-def test_reset_breaks_off_in_the_middle_of_a_response(connection: socket.socket) -> None:
+def test_reset_interrupts_response(connection: socket.socket) -> None:
     connection.sendall(post("/reset"))
     head, _, body = read_until_reset(connection).partition(b"\r\n\r\n")
 
@@ -121,26 +121,26 @@ def test_reset_can_come_before_the_first_byte(connection: socket.socket) -> None
     assert read_until_reset(connection) == b""
 
 
-def test_redirect_leads_where_it_is_told_to(client: httpx.Client) -> None:
+def test_redirect_uses_requested_location(client: httpx.Client) -> None:
     response = client.post("/redirect?to=http://127.0.0.1:1/x&status=307")
 
     assert (response.status_code, response.headers["location"]) == (307, "http://127.0.0.1:1/x")
 
 
-def test_429_bears_the_retry_after_that_is_asked_for(client: httpx.Client) -> None:
+def test_429_has_requested_retry_after(client: httpx.Client) -> None:
     response = client.post("/429?retry_after=17")
 
     assert (response.status_code, response.headers["retry-after"]) == (429, "17")
 
 
-def test_toggle_counts_each_path_by_itself(client: httpx.Client) -> None:
+def test_toggle_counts_each_path_separately(client: httpx.Client) -> None:
     paths = ["/toggle/a", "/toggle/a", "/toggle/b", "/toggle/a"]
 
     assert [client.post(path).status_code for path in paths] == [200, 500, 200, 200]
 
 
 @pytest.mark.parametrize("path", ["/status/204", "/status/304"])
-def test_an_answer_without_a_body_leaves_the_connection_usable(connection: socket.socket, path: str) -> None:
+def test_bodyless_response_keeps_connection_usable(connection: socket.socket, path: str) -> None:
     connection.sendall(post(path) + post("/ok"))
     received = read_until(connection, b"\r\n\r\nok\n")
 
@@ -148,7 +148,7 @@ def test_an_answer_without_a_body_leaves_the_connection_usable(connection: socke
     assert received.endswith(b"\r\n\r\nok\n")
 
 
-def test_a_bad_option_is_answered_with_what_would_do(client: httpx.Client) -> None:
+def test_invalid_option_error_names_the_option(client: httpx.Client) -> None:
     response = client.post("/slow?ms=soon")
 
     assert response.status_code == 400
@@ -162,7 +162,7 @@ def test_an_unknown_mode_is_404_and_not_recorded(receiver: Receiver, client: htt
     assert [arrival.path for arrival in receiver.received()] == ["/ok"]
 
 
-def test_the_front_page_names_every_mode(client: httpx.Client) -> None:
+def test_index_page_lists_every_mode(client: httpx.Client) -> None:
     page = client.get("/").text
 
     for mode in ("ok", "verify", "always500", "status", "slow", "flaky", "429", "bigbody", "trickle", "hang", "reset",
@@ -170,26 +170,26 @@ def test_the_front_page_names_every_mode(client: httpx.Client) -> None:
         assert f"/{mode}" in page
 
 
-def test_a_body_in_chunks_arrives_whole(receiver: Receiver, client: httpx.Client) -> None:
+def test_chunked_body_is_recorded_whole(receiver: Receiver, client: httpx.Client) -> None:
     pieces = [bytes([number]) * 40_000 for number in range(10)]
     client.post("/ok", content=iter(pieces))
 
     assert receiver.bodies() == [b"".join(pieces)]
 
 
-def test_a_request_that_breaks_off_is_counted_and_not_recorded(
+def test_incomplete_request_is_counted_but_not_recorded(
     receiver: Receiver, connection: socket.socket, client: httpx.Client
 ) -> None:
     connection.sendall(b"POST /ok HTTP/1.1\r\nHost: a\r\nContent-Length: 10\r\n\r\nhalf")
     connection.close()
-    deadline = time.monotonic() + WITHIN
-    while (answer := client.get("/received").json())["incomplete"] == 0:
+    deadline = time.monotonic() + TIMEOUT_SECONDS
+    while (listing := client.get("/received").json())["incomplete"] == 0:
         assert time.monotonic() < deadline
 
-    assert (answer["total"], answer["incomplete"], receiver.received()) == (0, 1, [])
+    assert (listing["total"], listing["incomplete"], receiver.received()) == (0, 1, [])
 
 
-def test_a_body_beyond_all_measure_is_refused(connection: socket.socket) -> None:
+def test_oversized_body_returns_413(connection: socket.socket) -> None:
     connection.sendall(b"POST /ok HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n")
     chunk = b"1000000\r\n" + bytes(16 * 1024 * 1024) + b"\r\n"
     for _ in range(4):
@@ -199,31 +199,36 @@ def test_a_body_beyond_all_measure_is_refused(connection: socket.socket) -> None
     assert read_until(connection, b"\r\n\r\n").startswith(b"HTTP/1.1 413 ")
 
 
-def test_with_a_certificate_it_speaks_https_and_resets_there_too() -> None:
+def test_https_is_served_and_can_be_reset() -> None:
     with Receiver(tls=True) as secure:
         context = ssl.create_default_context(cafile=secure.ca_file)
-        assert httpx.post(secure.url("/ok"), verify=context, trust_env=False, timeout=WITHIN).status_code == 200
-        broken = http.client.HTTPSConnection("localhost", secure.port, timeout=WITHIN, context=context)
+        assert (
+            httpx.post(secure.url("/ok"), verify=context, trust_env=False, timeout=TIMEOUT_SECONDS).status_code == 200
+        )
+        broken = http.client.HTTPSConnection("localhost", secure.port, timeout=TIMEOUT_SECONDS, context=context)
         broken.request("POST", "/reset", b"{}")
         with pytest.raises((ConnectionResetError, http.client.IncompleteRead)):
             broken.getresponse().read()
         broken.close()
 
 
-def test_it_stops_at_once_whatever_is_held_open() -> None:
+def test_close_does_not_wait_for_open_connections() -> None:
     with Receiver() as running:
-        held = [socket.create_connection(("127.0.0.1", running.port), timeout=WITHIN) for _ in range(4)]
+        held = [socket.create_connection(("127.0.0.1", running.port), timeout=TIMEOUT_SECONDS) for _ in range(4)]
         for connection, path in zip(held, ["/hang", "/trickle?ms=600000", "/slow?ms=600000", "/ok"], strict=True):
             connection.sendall(post(path))
-        running.wait_for(4, WITHIN)
+        running.wait_for(4, TIMEOUT_SECONDS)
     for connection in held:
         with connection, suppress(ConnectionResetError):
             while connection.recv(65536):  # Raises TimeoutError if the receiver left the connection open.
                 pass
 
 
-def test_it_stops_although_a_request_never_gets_complete() -> None:
-    with Receiver() as running, socket.create_connection(("127.0.0.1", running.port), timeout=WITHIN) as connection:
+def test_close_does_not_wait_for_incomplete_request() -> None:
+    with (
+        Receiver() as running,
+        socket.create_connection(("127.0.0.1", running.port), timeout=TIMEOUT_SECONDS) as connection,
+    ):
         connection.sendall(post("/ok") + b"POST /ok HTTP/1.1\r\nHost: a\r\nContent-Length: 10\r\n\r\nhalf")
         read_until(connection, b"\r\n\r\nok\n")
         running.close()

@@ -7,54 +7,54 @@ from __future__ import annotations
 
 import shlex
 
-from relay.admin.doctor.findings import Finding, Findings, fault, warning
+from relay.admin.doctor.findings import Finding, Findings, failure, warning
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
-from relay.store.db.inspection import Examination
-from relay.store.maintenance.retention import Overdue, Retention, Windows
+from relay.store.db.inspection import DatabaseInspector
+from relay.store.maintenance.retention import Retention, RetentionBacklog, RetentionPeriods
 
-MOST = 20
+MAX_LISTED = 20
 """The maximum number of endpoints to name per check."""
 
 
-async def examine_standing(database: Database, windows: Windows) -> Findings:
+async def diagnose_backlog(database: Database, windows: RetentionPeriods) -> Findings:
     """Report conditions that need an operator's attention."""
-    examination = Examination(database)
+    inspector = DatabaseInspector(database)
     try:
-        disabled = await examination.disabled(MOST + 1)
-        breakers = await examination.open_breakers()
-        dead = await examination.dead_letters()
+        disabled = await inspector.disabled(MAX_LISTED + 1)
+        breakers = await inspector.open_breakers()
+        dead = await inspector.dead_letters()
         overdue = await Retention(database).overdue(windows)
-    except StoreUnavailable as away:
-        return (fault("standing", " ".join(str(away).split())),)
-    notes = [
+    except StoreUnavailable as error:
+        return (failure("standing", " ".join(str(error).split())),)
+    findings = [
         warning(
             f"endpoint {name}",
             f"Disabled ({reason}). Fix the cause, then run `relay endpoints resume {shlex.quote(name)}`.",
         )
-        for name, reason in disabled[:MOST]
+        for name, reason in disabled[:MAX_LISTED]
     ]
-    if len(disabled) > MOST:
-        notes.append(warning("endpoints", "More endpoints are disabled. Run `relay endpoints list` to see them."))
+    if len(disabled) > MAX_LISTED:
+        findings.append(warning("endpoints", "More endpoints are disabled. Run `relay endpoints list` to see them."))
     if breakers:
-        names = ", ".join(breakers[:MOST]) + (", …" if len(breakers) > MOST else "")
-        notes.append(
+        names = ", ".join(breakers[:MAX_LISTED]) + (", …" if len(breakers) > MAX_LISTED else "")
+        findings.append(
             warning("breakers", f"Open after repeated failures: {names}. Run `relay endpoints show` to see until when.")
         )
     if dead:
-        notes.append(warning("dead letters", f"{dead} in the dead-letter queue. See `relay dlq list`."))
+        findings.append(warning("dead letters", f"{dead} in the dead-letter queue. See `relay dlq list`."))
     if overdue.attempts or overdue.events or overdue.unswept:
-        notes.append(_behind(overdue))
-    return tuple(notes)
+        findings.append(_retention_finding(overdue))
+    return tuple(findings)
 
 
-def _behind(overdue: Overdue) -> Finding:
-    told = (
+def _retention_finding(overdue: RetentionBacklog) -> Finding:
+    counts = (
         (overdue.attempts, "of attempts"),
         (overdue.events, "of events"),
         (overdue.unswept, "of leftover receipts"),
     )
-    days = ", ".join(f"{count} {what}" for count, what in told if count)
+    days = ", ".join(f"{count} {label}" for count, label in counts if count)
     return warning(
         "retention",
         (

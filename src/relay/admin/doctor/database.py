@@ -9,35 +9,37 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from datetime import UTC, datetime
 
-from relay.admin.doctor.clocks import compare
-from relay.admin.doctor.findings import Finding, Findings, bounded, fault, ok, warning
-from relay.admin.doctor.sessions import examine_connections, examine_locks
-from relay.app.installation import Installation, check_pooler, find, unused_standbys
-from relay.app.wiring.key_warnings import key_notes
+from relay.admin.doctor.clocks import compare_clocks
+from relay.admin.doctor.findings import Finding, Findings, failure, ok, warning, with_timeout
+from relay.admin.doctor.sessions import diagnose_connections, diagnose_locks
+from relay.app.installation import Installation, check_pooler, find_installation, unused_standbys_warning
+from relay.app.wiring.key_warnings import key_warnings
 from relay.process.errors import CannotRun
 from relay.settings import Settings, SettingsError
 from relay.store.db.database import Database
-from relay.store.db.errors import NotMigrated, QuorumNotPromised, StoreUnavailable
-from relay.store.db.inspection import OLDEST_SUPPORTED, Examination
+from relay.store.db.errors import NotMigrated, QuorumNotConfigured, StoreUnavailable
+from relay.store.db.inspection import MIN_POSTGRES_VERSION, DatabaseInspector
 from relay.store.db.migrate import check_migrated
-from relay.store.encryption.keys import OtherKeys, check_keys
-from relay.store.maintenance.health import DISPATCHER, Health
-from relay.store.replication.quorum import examine
+from relay.store.encryption.keys import EncryptionKeyMismatch, check_keys
+from relay.store.maintenance.health import DISPATCHER, HealthStore
+from relay.store.replication.quorum import check_quorum_configuration
 
 CONNECTIONS = 5
 CONNECT_SECONDS = 5.0
 STATEMENT_SECONDS = 5.0
-LOOK_SECONDS = 2.0
+LOCK_CHECK_DELAY_SECONDS = 2.0
 """How long to wait for the other checks before looking for locks, so that a lock that blocks them is found too."""
 
-SILENT_SECONDS = 30.0
+MAX_HEARTBEAT_AGE_SECONDS = 30.0
 """The heartbeat age at which `/readyz` reports that no dispatcher is running."""
 
-_LATE = "Check the server's load, its log and the network."
+_TIMEOUT_ADVICE = "Check the server's load, its log and the network."
 
 
-async def examine_database(
-    settings: Settings, elsewhere: Callable[[], Awaitable[bool]], further: Callable[[Database], Awaitable[Findings]]
+async def diagnose_database(
+    settings: Settings,
+    is_remote: Callable[[], Awaitable[bool]],
+    diagnose_contents: Callable[[Database], Awaitable[Findings]],
 ) -> Findings:
     """Run all database checks.
 
@@ -45,90 +47,90 @@ async def examine_database(
     `diagnose_contents` runs only if the schema is current.
     """
     try:
-        installation = find(settings)
-    except (CannotRun, SettingsError) as trouble:
-        if settings.database_url is None and await elsewhere():
-            return (warning("database", f"Not checked, because Relay runs on another machine. {trouble}"),)
-        return (fault("database", str(trouble)),)
+        installation = find_installation(settings)
+    except (CannotRun, SettingsError) as error:
+        if settings.database_url is None and await is_remote():
+            return (warning("database", f"Not checked, because Relay runs on another machine. {error}"),)
+        return (failure("database", str(error)),)
     try:
         async with asyncio.timeout(CONNECT_SECONDS):
-            database = await installation.open("relay doctor", CONNECTIONS, within=STATEMENT_SECONDS)
+            database = await installation.open("relay doctor", CONNECTIONS, timeout=STATEMENT_SECONDS)
     except TimeoutError:
-        return (fault("database", f"Cannot connect within {CONNECT_SECONDS:g} s. {_LATE}"),)
-    except CannotRun as trouble:
-        return (fault("database", str(trouble)),)
+        return (failure("database", f"Cannot connect within {CONNECT_SECONDS:g} s. {_TIMEOUT_ADVICE}"),)
+    except CannotRun as error:
+        return (failure("database", str(error)),)
     try:
-        return await _examine(database, installation, settings, further)
+        return await _diagnose(database, installation, settings, diagnose_contents)
     finally:
-        await database.close(within=1.0)
+        await database.close(timeout=1.0)
 
 
-async def _examine(
+async def _diagnose(
     database: Database,
     installation: Installation,
     settings: Settings,
-    further: Callable[[Database], Awaitable[Findings]],
+    diagnose_contents: Callable[[Database], Awaitable[Findings]],
 ) -> Findings:
-    asked = [
-        bounded("database", _told(_server(database)), _LATE),
-        bounded("connections", _told(examine_connections(database, settings)), _LATE),
-        bounded("schema", _told(_schema(database)), _LATE),
+    checks = [
+        with_timeout("database", _catch_unavailable(_server(database)), _TIMEOUT_ADVICE),
+        with_timeout("connections", _catch_unavailable(diagnose_connections(database, settings)), _TIMEOUT_ADVICE),
+        with_timeout("schema", _catch_unavailable(_schema(database)), _TIMEOUT_ADVICE),
     ]
-    about = [finding for findings in await asyncio.gather(*asked) for finding in findings]
-    if any(finding.check == "schema" and finding.level != "ok" for finding in about):
-        return tuple(about)
+    basics = [finding for findings in await asyncio.gather(*checks) for finding in findings]
+    if any(finding.check == "schema" and finding.level != "ok" for finding in basics):
+        return tuple(basics)
     rest = asyncio.gather(
-        bounded("keys", _told(_keys(database, installation)), _LATE),
-        bounded("quorum", _told(_quorum(database, settings.journal_quorum)), _LATE),
-        bounded("dispatcher", _told(_dispatcher(database)), _LATE),
-        bounded("pooler", _pooler(database, installation), _LATE),
-        further(database),
+        with_timeout("keys", _catch_unavailable(_keys(database, installation)), _TIMEOUT_ADVICE),
+        with_timeout("quorum", _catch_unavailable(_quorum(database, settings.journal_quorum)), _TIMEOUT_ADVICE),
+        with_timeout("dispatcher", _catch_unavailable(_dispatcher(database)), _TIMEOUT_ADVICE),
+        with_timeout("pooler", _pooler(database, installation), _TIMEOUT_ADVICE),
+        diagnose_contents(database),
     )
     # A lock that blocks Relay also blocks these checks.
-    await asyncio.wait([rest], timeout=LOOK_SECONDS)
-    held = await bounded("locks", _told(examine_locks(database)), _LATE)
-    return (*about, *held, *(finding for findings in await rest for finding in findings))
+    await asyncio.wait([rest], timeout=LOCK_CHECK_DELAY_SECONDS)
+    locks = await with_timeout("locks", _catch_unavailable(diagnose_locks(database)), _TIMEOUT_ADVICE)
+    return (*basics, *locks, *(finding for findings in await rest for finding in findings))
 
 
-async def _told(check: Awaitable[Findings]) -> Findings:
+async def _catch_unavailable(check: Awaitable[Findings]) -> Findings:
     """Run a check, and turn a database outage into a finding."""
     try:
         return await check
-    except StoreUnavailable as away:
-        return (fault("database", " ".join(str(away).split())),)
+    except StoreUnavailable as error:
+        return (failure("database", " ".join(str(error).split())),)
 
 
 async def _server(database: Database) -> Findings:
-    asked = datetime.now(UTC)
-    server = await Examination(database).server()
-    answered = datetime.now(UTC)
-    clock = compare("database", (server.clock, server.clock), asked, answered)
+    sent_at = datetime.now(UTC)
+    server = await DatabaseInspector(database).server()
+    received_at = datetime.now(UTC)
+    clock = compare_clocks("database", (server.clock, server.clock), sent_at, received_at)
     return (*_version(server.version, server.major), _role(server.role, server.may_create), clock)
 
 
 def _version(version: str, major: int) -> Findings:
-    if major < OLDEST_SUPPORTED:
-        return (fault("database", f"PostgreSQL {version} is too old. Upgrade to {OLDEST_SUPPORTED} or later."),)
+    if major < MIN_POSTGRES_VERSION:
+        return (failure("database", f"PostgreSQL {version} is too old. Upgrade to {MIN_POSTGRES_VERSION} or later."),)
     return (ok("database", f"PostgreSQL {version} is reachable"),)
 
 
 def _role(role: str, may_create: bool) -> Finding:
     if not may_create:
-        return fault("role", f"{role} cannot create tables. Run `ALTER DATABASE name OWNER TO {role}`.")
+        return failure("role", f"{role} cannot create tables. Run `ALTER DATABASE name OWNER TO {role}`.")
     return ok("role", f"{role} can create tables")
 
 
 async def _schema(database: Database) -> Findings:
-    foreign = await Examination(database).tables_of_others()
-    if foreign:
-        names = ", ".join(foreign[:3]) + (", …" if len(foreign) > 3 else "")
+    unowned = await DatabaseInspector(database).unowned_tables()
+    if unowned:
+        names = ", ".join(unowned[:3]) + (", …" if len(unowned) > 3 else "")
         return (
-            fault("schema", f"The role does not own {names}. Run `ALTER TABLE … OWNER TO`, or connect as the owner."),
+            failure("schema", f"The role does not own {names}. Run `ALTER TABLE … OWNER TO`, or connect as the owner."),
         )
     try:
         await check_migrated(database)
-    except NotMigrated as missing:
-        return (fault("schema", str(missing)),)
+    except NotMigrated as error:
+        return (failure("schema", str(error)),)
     return (ok("schema", "Up to date"),)
 
 
@@ -137,43 +139,43 @@ async def _pooler(database: Database, installation: Installation) -> Findings:
     if installation.pooler is None:
         return ()
     try:
-        async with installation.pooled("relay doctor", 1, within=STATEMENT_SECONDS) as pooled:
+        async with installation.pooled("relay doctor", 1, timeout=STATEMENT_SECONDS) as pooled:
             await check_pooler(installation, database, pooled)
-    except CannotRun as trouble:
-        return (fault("pooler", str(trouble)),)
+    except CannotRun as error:
+        return (failure("pooler", str(error)),)
     return (ok("pooler", "RELAY_API_POOLER_URL points to the same database"),)
 
 
 async def _keys(database: Database, installation: Installation) -> Findings:
     try:
         vault = installation.vault()
-        sealed = await check_keys(database, vault)
-    except (OtherKeys, CannotRun) as other:
-        return (fault("keys", str(other)),)
-    if notes := await key_notes(database, vault, ask=True):
-        return tuple(warning("keys", note) for note in notes)
-    return (ok("keys", "The encryption keys match the database" if sealed else "No secrets are encrypted yet"),)
+        has_secrets = await check_keys(database, vault)
+    except (EncryptionKeyMismatch, CannotRun) as error:
+        return (failure("keys", str(error)),)
+    if warnings := await key_warnings(database, vault, identify_keys=True):
+        return tuple(warning("keys", message) for message in warnings)
+    return (ok("keys", "The encryption keys match the database" if has_secrets else "No secrets are encrypted yet"),)
 
 
 async def _quorum(database: Database, quorum: int) -> Findings:
     try:
-        sight = await examine(database, quorum)
-    except QuorumNotPromised as weaker:
-        return (fault("quorum", str(weaker)),)
-    unused = unused_standbys(sight, quorum)
+        status = await check_quorum_configuration(database, quorum)
+    except QuorumNotConfigured as error:
+        return (failure("quorum", str(error)),)
+    unused = unused_standbys_warning(status, quorum)
     if unused is not None:
         return (warning("quorum", unused),)
     if quorum == 1:
         return (ok("quorum", "A 202 waits for the disk of one server"),)
-    if sight.streaming < quorum - 1:
-        return (fault("quorum", sight.missing(quorum)),)
-    return (ok("quorum", f"A 202 waits for {quorum} of {1 + len(sight.listed.names)} servers"),)
+    if status.streaming < quorum - 1:
+        return (failure("quorum", status.describe_missing(quorum)),)
+    return (ok("quorum", f"A 202 waits for {quorum} of {1 + len(status.listed.names)} servers"),)
 
 
 async def _dispatcher(database: Database) -> Findings:
-    ago = await Health(database).seconds_since(DISPATCHER)
-    if ago is None:
-        return (fault("dispatcher", "No dispatcher has ever sent a heartbeat. Start one with `relay dispatcher`."),)
-    if ago > SILENT_SECONDS:
-        return (fault("dispatcher", f"No heartbeat for {ago:.0f} s. Check the dispatcher's log, or start one."),)
-    return (ok("dispatcher", f"Last heartbeat {max(ago, 0.0):.0f} s ago"),)
+    age = await HealthStore(database).seconds_since(DISPATCHER)
+    if age is None:
+        return (failure("dispatcher", "No dispatcher has ever sent a heartbeat. Start one with `relay dispatcher`."),)
+    if age > MAX_HEARTBEAT_AGE_SECONDS:
+        return (failure("dispatcher", f"No heartbeat for {age:.0f} s. Check the dispatcher's log, or start one."),)
+    return (ok("dispatcher", f"Last heartbeat {max(age, 0.0):.0f} s ago"),)

@@ -7,9 +7,9 @@ from collections.abc import Coroutine
 from dataclasses import dataclass
 from enum import StrEnum
 
-from relay.process.errors import cannot_import
+from relay.process.errors import import_error_message
 
-CHECK_SECONDS = 5.0
+CHECK_TIMEOUT_SECONDS = 5.0
 
 
 class Level(StrEnum):
@@ -40,18 +40,18 @@ def warning(check: str, text: str) -> Finding:
     return Finding(check, Level.WARNING, text)
 
 
-def fault(check: str, text: str) -> Finding:
+def failure(check: str, text: str) -> Finding:
     return Finding(check, Level.FAULT, text)
 
 
-async def bounded(
-    check: str, work: Coroutine[None, None, Findings], late: str, *, within: float = CHECK_SECONDS
+async def with_timeout(
+    check: str, work: Coroutine[None, None, Findings], timeout_advice: str, *, within: float = CHECK_TIMEOUT_SECONDS
 ) -> Findings:
     """Run a check, and turn a timeout or an `ImportError` into a finding."""
     try:
         async with asyncio.timeout(within):
             return await work
-    except ImportError as missing:
-        return (fault(check, cannot_import(missing)),)
+    except ImportError as error:
+        return (failure(check, import_error_message(error)),)
     except TimeoutError:
-        return (fault(check, f"No response within {within:g} s. {late}"),)
+        return (failure(check, f"No response within {within:g} s. {timeout_advice}"),)

@@ -10,63 +10,63 @@ from email.utils import parsedate_to_datetime
 
 import httpx
 
-from relay.admin.doctor.clocks import compare
-from relay.admin.doctor.findings import Finding, Findings, fault, ok, warning
+from relay.admin.doctor.clocks import compare_clocks
+from relay.admin.doctor.findings import Finding, Findings, failure, ok, warning
 
-ANSWER_SECONDS = 4.0
+RESPONSE_TIMEOUT_SECONDS = 4.0
 """Shorter than the check's timeout, and longer than the two seconds that `/readyz` may take."""
 
-_GRAIN = timedelta(seconds=2)
+_DATE_PRECISION = timedelta(seconds=2)
 """The `Date` header has whole seconds and is refreshed once per second."""
 
 
 @dataclass(frozen=True, slots=True)
-class GatewayFound:
+class GatewayDiagnosis:
     """The findings, and whether the response came from Relay."""
 
     findings: Findings
-    answered: bool
+    is_relay: bool
 
 
-async def examine_gateway(url: str, *, trust_env: bool, verify: ssl.SSLContext | bool = True) -> GatewayFound:
+async def diagnose_gateway(url: str, *, trust_env: bool, verify: ssl.SSLContext | bool = True) -> GatewayDiagnosis:
     """Request `/readyz`. `trust_env` enables proxy environment variables, and `verify` configures TLS verification."""
-    asked = datetime.now(UTC)
+    sent_at = datetime.now(UTC)
     try:
         async with httpx.AsyncClient(
-            timeout=ANSWER_SECONDS, trust_env=trust_env, verify=verify, follow_redirects=False
+            timeout=RESPONSE_TIMEOUT_SECONDS, trust_env=trust_env, verify=verify, follow_redirects=False
         ) as http:
             response = await http.get(f"{url.rstrip('/')}/readyz")
     except httpx.TimeoutException:
-        return _failed(f"No response from {url} within {ANSWER_SECONDS:g} s. Check the gateway's log.")
-    except httpx.HTTPError as trouble:
-        if (distrust := _distrust(trouble)) is not None:
+        return _failed(f"No response from {url} within {RESPONSE_TIMEOUT_SECONDS:g} s. Check the gateway's log.")
+    except httpx.HTTPError as error:
+        if (tls_error := _certificate_error(error)) is not None:
             return _failed(
-                f"The certificate of {url} is not trusted ({distrust}). Set SSL_CERT_FILE to its certificate "
+                f"The certificate of {url} is not trusted ({tls_error}). Set SSL_CERT_FILE to its certificate "
                 "authority, or use a hostname from the certificate in RELAY_URL."
             )
-        why = " ".join(str(trouble).split()) or type(trouble).__name__
-        return _failed(f"Cannot connect to {url} ({why}). Run `relay up` or `relay gateway`, or set RELAY_URL.")
-    answered = datetime.now(UTC)
-    checks = _checks(response)
+        reason = " ".join(str(error).split()) or type(error).__name__
+        return _failed(f"Cannot connect to {url} ({reason}). Run `relay up` or `relay gateway`, or set RELAY_URL.")
+    received_at = datetime.now(UTC)
+    checks = _parse_readiness(response)
     if checks is None:
         return _failed(f"The server at {url} is not Relay (status {response.status_code}). Check RELAY_URL.")
-    return GatewayFound((*_told(url, checks), *_clock(response, asked, answered)), answered=True)
+    return GatewayDiagnosis((*_readiness_findings(url, checks), *_clock(response, sent_at, received_at)), is_relay=True)
 
 
-def _distrust(trouble: BaseException | None) -> str | None:
+def _certificate_error(error: BaseException | None) -> str | None:
     """Return the reason that certificate verification failed, or None for any other error."""
-    while trouble is not None:
-        if isinstance(trouble, ssl.SSLCertVerificationError):
-            return str(trouble.verify_message).rstrip(".")
-        trouble = trouble.__cause__ or trouble.__context__
+    while error is not None:
+        if isinstance(error, ssl.SSLCertVerificationError):
+            return str(error.verify_message).rstrip(".")
+        error = error.__cause__ or error.__context__
     return None
 
 
-def _failed(text: str) -> GatewayFound:
-    return GatewayFound((fault("gateway", text),), answered=False)
+def _failed(text: str) -> GatewayDiagnosis:
+    return GatewayDiagnosis((failure("gateway", text),), is_relay=False)
 
 
-def _checks(response: httpx.Response) -> Mapping[str, str] | None:
+def _parse_readiness(response: httpx.Response) -> Mapping[str, str] | None:
     """Return the checks in a `/readyz` response, or None if the response is not from Relay."""
     try:
         document = response.json()
@@ -76,18 +76,18 @@ def _checks(response: httpx.Response) -> Mapping[str, str] | None:
     return checks if isinstance(checks, dict) else None
 
 
-def _told(url: str, checks: Mapping[str, str]) -> Findings:
-    bad = {name: said for name, said in checks.items() if said != "ok"}
-    if not bad:
+def _readiness_findings(url: str, checks: Mapping[str, str]) -> Findings:
+    failing = {name: status for name, status in checks.items() if status != "ok"}
+    if not failing:
         return (ok("gateway", f"Relay at {url} is ready"),)
-    if "database" in bad:  # The other failures follow from this one.
-        return (fault("gateway", f"database: {bad['database']}"),)
-    return tuple(fault("gateway", f"{name}: {said}") for name, said in bad.items())
+    if "database" in failing:  # The other failures follow from this one.
+        return (failure("gateway", f"database: {failing['database']}"),)
+    return tuple(failure("gateway", f"{name}: {status}") for name, status in failing.items())
 
 
-def _clock(response: httpx.Response, asked: datetime, answered: datetime) -> tuple[Finding, ...]:
+def _clock(response: httpx.Response, sent_at: datetime, received_at: datetime) -> tuple[Finding, ...]:
     try:
-        theirs = parsedate_to_datetime(response.headers["date"])
+        remote_time = parsedate_to_datetime(response.headers["date"])
     except (KeyError, ValueError):
         return (warning("gateway clock", "The response has no Date header. A proxy may have removed it."),)
-    return (compare("gateway", (theirs, theirs + _GRAIN), asked, answered),)
+    return (compare_clocks("gateway", (remote_time, remote_time + _DATE_PRECISION), sent_at, received_at),)

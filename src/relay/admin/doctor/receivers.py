@@ -8,30 +8,30 @@ from collections.abc import Awaitable, Callable
 from dataclasses import replace
 from uuid import UUID
 
-from relay.admin.doctor.findings import Finding, Findings, fault, ok, warning
-from relay.app.dispatcher import send_limits_of
-from relay.app.wiring.egress import platforms_of, policy_of, tell_of_bug
+from relay.admin.doctor.findings import Finding, Findings, failure, ok, warning
+from relay.app.dispatcher import send_limits
+from relay.app.wiring.egress import chat_platforms, egress_policy, log_sender_bug
 from relay.domain import ids
 from relay.domain.egress.policy import check_url
-from relay.domain.egress.rejection import Refusal
-from relay.domain.egress.url import read_target
-from relay.net import NoAuthorities
-from relay.net.probe import Probe
+from relay.domain.egress.rejection import EgressRejection
+from relay.domain.egress.url import parse_url
+from relay.net import CaBundleNotFound
+from relay.net.probe import ConnectivityProbe
 from relay.settings import Origin, Settings
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
-from relay.store.db.inspection import Examination, Reachable
+from relay.store.db.inspection import DatabaseInspector, EndpointAddress
 from relay.transports.base import Platforms
 from relay.transports.registry import DRIVERS
 
-LOOK_SECONDS = 4.0
+PROBE_TIMEOUT_SECONDS = 4.0
 """The connect timeout for one endpoint, even if deliveries have a longer one."""
 
-MOST = 200
+MAX_ENDPOINTS = 200
 """The maximum number of endpoints to check. They are checked concurrently."""
 
 
-_OF_POLICY = (
+_EGRESS_SETTINGS = (
     "RELAY_ALLOW_PRIVATE_ENDPOINTS",
     "RELAY_REQUIRE_HTTPS",
     "RELAY_ALLOWED_PORTS",
@@ -39,118 +39,128 @@ _OF_POLICY = (
 )
 
 
-async def _nobody() -> bool:
+async def _not_running() -> bool:
     return False
 
 
-async def examine_receivers(
+async def diagnose_receivers(
     database: Database,
     settings: Settings,
     endpoint: str | None,
-    answers: Callable[[], Awaitable[bool]] = _nobody,
+    is_relay_running: Callable[[], Awaitable[bool]] = _not_running,
     *,
-    within: float = LOOK_SECONDS,
+    within: float = PROBE_TIMEOUT_SECONDS,
 ) -> Findings:
     """Check all active endpoints, or the one with the given name or id.
 
     A running Relay may use different egress settings than this shell. If `is_relay_running` and this shell sets none,
     endpoints that the default policy rejects produce a single warning.
     """
-    examination = Examination(database)
+    inspector = DatabaseInspector(database)
     try:
         if endpoint is None:
-            found = await examination.endpoints(MOST + 1)
+            found = await inspector.endpoints(MAX_ENDPOINTS + 1)
         else:
-            found = await examination.endpoints_called(endpoint, _id(endpoint))
-    except StoreUnavailable as away:
-        return (fault("endpoints", " ".join(str(away).split())),)
+            found = await inspector.find_endpoints(endpoint, _parse_id(endpoint))
+    except StoreUnavailable as error:
+        return (failure("endpoints", " ".join(str(error).split())),)
     if not found:
-        return (_none(endpoint),)
-    judged = found[:MOST]
-    refused = await asyncio.to_thread(_refused, judged, settings) if _says_nothing(settings) and await answers() else ()
-    looked = await _look(tuple(each for each in judged if each not in refused), settings, within)
-    left = (
-        ()
-        if len(found) <= MOST
-        else (warning("endpoints", f"Only {MOST} were checked. Use --endpoint to check another."),)
+        return (_no_endpoints(endpoint),)
+    selected = found[:MAX_ENDPOINTS]
+    rejected = (
+        await asyncio.to_thread(_rejected_by_policy, selected, settings)
+        if _has_default_egress(settings) and await is_relay_running()
+        else ()
     )
-    return (*_other_settings(refused), *looked, *left)
+    probed = await _probe_all(tuple(each for each in selected if each not in rejected), settings, within)
+    truncated = (
+        ()
+        if len(found) <= MAX_ENDPOINTS
+        else (warning("endpoints", f"Only {MAX_ENDPOINTS} were checked. Use --endpoint to check another."),)
+    )
+    return (*_egress_mismatch(rejected), *probed, *truncated)
 
 
-def _says_nothing(settings: Settings) -> bool:
-    return all(settings.origin(name) in (Origin.DEFAULT, Origin.FOLLOWS) for name in _OF_POLICY)
+def _has_default_egress(settings: Settings) -> bool:
+    return all(settings.origin(name) in (Origin.DEFAULT, Origin.FOLLOWS) for name in _EGRESS_SETTINGS)
 
 
-def _refused(endpoints: tuple[Reachable, ...], settings: Settings) -> tuple[Reachable, ...]:
+def _rejected_by_policy(endpoints: tuple[EndpointAddress, ...], settings: Settings) -> tuple[EndpointAddress, ...]:
     """Return the endpoints whose URLs the egress policy rejects before DNS resolution."""
-    policy, platforms = policy_of(settings), platforms_of(settings)
-    return tuple(each for each in endpoints if isinstance(check_url(policy, _server(each, platforms)), Refusal))
+    policy, platforms = egress_policy(settings), chat_platforms(settings)
+    return tuple(
+        each for each in endpoints if isinstance(check_url(policy, _request_url(each, platforms)), EgressRejection)
+    )
 
 
-def _other_settings(refused: tuple[Reachable, ...]) -> Findings:
-    if not refused:
+def _egress_mismatch(rejected: tuple[EndpointAddress, ...]) -> Findings:
+    if not rejected:
         return ()
-    which = f"{len(refused)} active endpoint{'s' if len(refused) > 1 else ''} ({refused[0].name}"
+    subject = f"{len(rejected)} active endpoint{'s' if len(rejected) > 1 else ''} ({rejected[0].name}"
     text = (
-        f"{which}{', …' if len(refused) > 1 else ''}) would be rejected by this shell's egress settings, but "
+        f"{subject}{', …' if len(rejected) > 1 else ''}) would be rejected by this shell's egress settings, but "
         "the running Relay accepted them. If it uses other settings (`relay up --dev`, `make run`), set the "
-        f"same values here for {', '.join(_OF_POLICY)}. Otherwise their deliveries become dead letters with "
+        f"same values here for {', '.join(_EGRESS_SETTINGS)}. Otherwise their deliveries become dead letters with "
         "the reason `refused`."
     )
     return (warning("egress", text),)
 
 
-def _none(endpoint: str | None) -> Finding:
+def _no_endpoints(endpoint: str | None) -> Finding:
     if endpoint is None:
         return ok("endpoints", "No active endpoints")
-    return fault("endpoints", f"No endpoint is named {endpoint!r}. See `relay endpoints list`.")
+    return failure("endpoints", f"No endpoint is named {endpoint!r}. See `relay endpoints list`.")
 
 
-def _id(text: str) -> UUID | None:
+def _parse_id(text: str) -> UUID | None:
     try:
         return ids.parse(ids.ENDPOINT, text)
     except ids.InvalidId:
         return None
 
 
-async def _look(endpoints: tuple[Reachable, ...], settings: Settings, within: float) -> Findings:
-    limits = send_limits_of(settings)
+async def _probe_all(endpoints: tuple[EndpointAddress, ...], settings: Settings, within: float) -> Findings:
+    limits = send_limits(settings)
     try:
-        probe = Probe(
-            policy=await asyncio.to_thread(policy_of, settings),
+        probe = ConnectivityProbe(
+            policy=await asyncio.to_thread(egress_policy, settings),
             limits=replace(limits, connect_seconds=min(limits.connect_seconds, within)),
             clock=time.monotonic,
-            on_fault=tell_of_bug,
+            on_error=log_sender_bug,
         )
-    except NoAuthorities:
+    except CaBundleNotFound:
         return ()  # The `authorities` check reports this.
     try:
-        platforms = platforms_of(settings)
-        return tuple(await asyncio.gather(*(_judge(probe, each.name, _server(each, platforms)) for each in endpoints)))
+        platforms = chat_platforms(settings)
+        return tuple(
+            await asyncio.gather(
+                *(_probe_endpoint(probe, each.name, _request_url(each, platforms)) for each in endpoints)
+            )
+        )
     finally:
         probe.close()
 
 
-def _server(endpoint: Reachable, platforms: Platforms) -> str:
+def _request_url(endpoint: EndpointAddress, platforms: Platforms) -> str:
     """Return the URL that the endpoint's requests are sent to."""
     return DRIVERS[endpoint.transport].server_url(endpoint.url, platforms)
 
 
-async def _judge(probe: Probe, name: str, url: str) -> Finding:
-    trouble = await probe.look(url)
+async def _probe_endpoint(probe: ConnectivityProbe, name: str, url: str) -> Finding:
+    error = await probe.check(url)
     check = f"endpoint {name}"
-    if trouble is None:
-        return ok(check, f"{_place(url)} is reachable")
-    return fault(check, f"{_place(url)}: {trouble}")
+    if error is None:
+        return ok(check, f"{_host_and_port(url)} is reachable")
+    return failure(check, f"{_host_and_port(url)}: {error}")
 
 
-def _place(url: str) -> str:
+def _host_and_port(url: str) -> str:
     """Return a URL's host and port, omitting the path and query, which may hold secrets.
 
     An invalid URL is hidden entirely, because its secret parts cannot be identified.
     """
-    target = read_target(url)
-    if isinstance(target, Refusal):
+    target = parse_url(url)
+    if isinstance(target, EgressRejection):
         return "The endpoint's URL"
     host = f"[{target.host}]" if ":" in target.host else target.host
     return f"{host}:{target.port}"

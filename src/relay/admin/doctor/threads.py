@@ -15,13 +15,13 @@ P = ParamSpec("P")
 T = TypeVar("T")
 
 
-class LeftAlone(ThreadPoolExecutor):
+class DaemonThreadExecutor(ThreadPoolExecutor):
     """An executor that runs each call in its own daemon thread.
 
     It subclasses `ThreadPoolExecutor` only because the event loop accepts no other default executor.
     """
 
-    def submit(self, work: Callable[P, T], /, *args: P.args, **named: P.kwargs) -> Future[T]:
+    def submit(self, work: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
         """Start the call in a new thread."""
         future: Future[T] = Future()
 
@@ -29,9 +29,9 @@ class LeftAlone(ThreadPoolExecutor):
             if not future.set_running_or_notify_cancel():
                 return
             try:
-                future.set_result(work(*args, **named))
-            except BaseException as fault:  # noqa: BLE001 - The future re-raises it.
-                future.set_exception(fault)
+                future.set_result(work(*args, **kwargs))
+            except BaseException as error:  # noqa: BLE001 - The future re-raises it.
+                future.set_exception(error)
 
         Thread(target=run, name="check", daemon=True).start()
         return future

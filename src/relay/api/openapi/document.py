@@ -10,7 +10,7 @@ from typing import Any
 from fastapi import FastAPI
 from fastapi.openapi.utils import get_openapi
 
-from relay.api.authorization import needed
+from relay.api.authorization import required_scope
 from relay.api.openapi import ingest
 from relay.api.openapi.problems import PROBLEM_SCHEMA
 from relay.domain.auth.credentials import Scope
@@ -81,7 +81,7 @@ def describe(app: FastAPI) -> dict[str, Any]:
     document["components"]["securitySchemes"] = SCHEMES
     for path, operations in document["paths"].items():
         for method, operation in operations.items():
-            scope = needed(method.upper(), path)
+            scope = required_scope(method.upper(), path)
             if scope is not None:
                 _add_tenant_header(operation)
             _add_examples(operation, schemas)

@@ -39,7 +39,7 @@ _POLICY = (
 )
 
 _CODE = re.compile(r"`([^`]+)`")
-_TO_SHAPES = "#/components/schemas/"
+_SCHEMA_PREFIX = "#/components/schemas/"
 _BOUNDS = {
     "minimum": "at least {}",
     "maximum": "at most {}",
@@ -78,7 +78,7 @@ def _page(document: Mapping[str, Any]) -> Iterator[str]:
     yield "</table><h2>Schemas</h2>"
     for name, schema in sorted(document["components"]["schemas"].items()):
         yield f'<details id="shape-{escape(name)}"><summary><b>{escape(name)}</b></summary>'
-        yield from _shape(schema)
+        yield from _schema(schema)
         yield "</details>"
     yield "</html>"
 
@@ -92,7 +92,7 @@ def _operation(method: str, path: str, operation: Mapping[str, Any]) -> Iterator
     if operation.get("parameters"):
         yield "<h4>Parameters</h4><table><tr><th>name<th>in<th>value<th>meaning</tr>"
         for each in operation["parameters"]:
-            yield f"<tr><td><code>{escape(each['name'])}</code><td>{each['in']}<td>{_kind(each['schema'])}"
+            yield f"<tr><td><code>{escape(each['name'])}</code><td>{each['in']}<td>{_describe_type(each['schema'])}"
             yield f"<td>{_text(each.get('description', ''))}</tr>"
         yield "</table>"
     if "requestBody" in operation:
@@ -108,7 +108,7 @@ def _operation(method: str, path: str, operation: Mapping[str, Any]) -> Iterator
 
 def _contents(content: Mapping[str, Any]) -> Iterator[str]:
     for media_type, media in content.items():
-        schema = _kind(media.get("schema", {}))
+        schema = _describe_type(media.get("schema", {}))
         yield f"<p><code>{escape(media_type)}</code>{f': {schema}' if schema else ''}</p>"
         example = media.get("example")
         if example is not None:
@@ -116,34 +116,34 @@ def _contents(content: Mapping[str, Any]) -> Iterator[str]:
             yield f"<pre>{escape(text)}</pre>"
 
 
-def _shape(schema: Schema) -> Iterator[str]:
+def _schema(schema: Schema) -> Iterator[str]:
     yield f"<p>{_text(schema.get('description', ''))}</p>"
     if "properties" not in schema:
-        yield f"<p>{_kind(schema)}</p>"
+        yield f"<p>{_describe_type(schema)}</p>"
         return
     required = schema.get("required", ())
     yield "<table><tr><th>field<th>value<th>meaning</tr>"
     for name, field in schema["properties"].items():
-        kind = _kind(field) + ("" if name in required else ", optional")
+        kind = _describe_type(field) + ("" if name in required else ", optional")
         yield f"<tr><td><code>{escape(name)}</code><td>{kind}<td>{_text(field.get('description', ''))}</tr>"
     yield "</table>"
 
 
-def _kind(schema: Schema) -> str:
+def _describe_type(schema: Schema) -> str:
     """Describe a schema's type and limits as HTML."""
     if "$ref" in schema:
-        name = escape(schema["$ref"].removeprefix(_TO_SHAPES))
+        name = escape(schema["$ref"].removeprefix(_SCHEMA_PREFIX))
         return f'<a href="#shape-{name}">{name}</a>'
     for choice in ("anyOf", "oneOf"):
         if choice in schema:
-            return " or ".join(_kind(each) for each in schema[choice]) + _bounds(schema)
+            return " or ".join(_describe_type(each) for each in schema[choice]) + _bounds(schema)
     if "enum" in schema:
         return _values(schema["enum"]) + _bounds(schema)
     if "const" in schema:
         return _values([schema["const"]])
     kind = schema.get("format") or schema.get("type", "")
     if schema.get("type") == "array":
-        kind = f"list of {_kind(schema.get('items', {})) or 'anything'}"
+        kind = f"list of {_describe_type(schema.get('items', {})) or 'anything'}"
         return kind + _bounds(schema)
     if schema.get("type") == "object" and "properties" in schema:
         kind = "object with " + ", ".join(schema["properties"])

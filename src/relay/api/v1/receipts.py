@@ -40,13 +40,13 @@ from relay.web.problems import ErrorCode
 
 router = Router("receipts")
 
-LONGEST_WAIT_SECONDS = 60
+MAX_WAIT_SECONDS = 60
 
 Timeout = Annotated[
     float,
     Query(
         ge=0,
-        le=LONGEST_WAIT_SECONDS,
+        le=MAX_WAIT_SECONDS,
         allow_inf_nan=False,
         description="Maximum time to wait, in seconds.",
         json_schema_extra={"example": 5},

@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
-from relay.broker import Address, AddressRefused, read_address
+from relay.broker import BrokerAddress, InvalidBrokerUrl, parse_broker_url
 from relay.settings import Settings, SettingsError
-from relay.settings.loader import Fault
+from relay.settings.loader import SettingProblem
 
 NAME = "RELAY_BROKER_URL"
 
 
-def broker_address(settings: Settings) -> Address | None:
+def broker_address(settings: Settings) -> BrokerAddress | None:
     """Return the broker's address, or None if none is configured. May raise `SettingsError`."""
     if settings.broker_url is None:
         return None
     try:
-        return read_address(settings.broker_url.expose())
-    except AddressRefused as fault:
-        raise SettingsError((Fault(NAME, f"is invalid: {fault}"),)) from None
+        return parse_broker_url(settings.broker_url.expose())
+    except InvalidBrokerUrl as error:
+        raise SettingsError((SettingProblem(NAME, f"is invalid: {error}"),)) from None

@@ -11,16 +11,18 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 
 from relay.domain.clock_skew import seconds_ahead
-from relay.domain.runtime import Ambient
+from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import ClockCompared, Listener
 from relay.store.db.errors import StoreUnavailable
-from relay.store.maintenance.health import Health
+from relay.store.maintenance.health import HealthStore
 
 
 @asynccontextmanager
-async def comparing(health: Health, world: Ambient, *, every_seconds: float, emit: Listener) -> AsyncIterator[None]:
+async def monitor_clock_skew(
+    health: HealthStore, runtime: Runtime, *, interval_seconds: float, emit: Listener
+) -> AsyncIterator[None]:
     """Periodically emit how far this machine's clock is ahead of the database's."""
-    task = asyncio.create_task(_compare(health, world, every_seconds, emit), name="comparing clocks")
+    task = asyncio.create_task(_compare(health, runtime, interval_seconds, emit), name="comparing clocks")
     try:
         yield
     finally:
@@ -28,13 +30,13 @@ async def comparing(health: Health, world: Ambient, *, every_seconds: float, emi
         await asyncio.wait([task])
 
 
-async def _compare(health: Health, world: Ambient, every_seconds: float, emit: Listener) -> None:
+async def _compare(health: HealthStore, runtime: Runtime, interval_seconds: float, emit: Listener) -> None:
     while True:
-        asked = world.now()
+        sent_at = runtime.now()
         try:
-            theirs = await health.instant()
+            database_time = await health.current_time()
         except StoreUnavailable:
             pass  # Readiness checks and appends report the outage. The last measurement is kept.
         else:
-            emit(ClockCompared(seconds_ahead(asked, theirs, world.now())))
-        await world.sleep(every_seconds)
+            emit(ClockCompared(seconds_ahead(sent_at, database_time, runtime.now())))
+        await runtime.sleep(interval_seconds)

@@ -12,22 +12,24 @@ from collections.abc import Callable
 
 from starlette.types import ASGIApp, Receive, Scope, Send
 
-from relay.web.bodies import Intake, send_answer
-from relay.web.middleware import BUG
+from relay.web.bodies import RequestBody, send_response
+from relay.web.middleware import INTERNAL_ERROR
 from relay.web.problems import ErrorCode, Problem
-from relay.web.responses import JSON, Answer
+from relay.web.responses import JSON, HttpResponse
 
 logger = logging.getLogger(__name__)
 
-Expose = Callable[[str], tuple[str, bytes]]
+RenderMetrics = Callable[[str], tuple[str, bytes]]
 """Maps an `Accept` header to a content type and the rendered metrics. It may be slow, so it runs in a thread."""
 
 
-Trouble = Callable[[], str | None]
+BrokerCheck = Callable[[], str | None]
 """Returns the reason that the broker is not in use, or None if it works."""
 
 
-def dispatcher_http(expose: Expose, draining: Callable[[], bool], trouble: Trouble | None = None) -> ASGIApp:
+def dispatcher_http(
+    render_metrics: RenderMetrics, draining: Callable[[], bool], broker_check: BrokerCheck | None = None
+) -> ASGIApp:
     """Create the ASGI application.
 
     `/healthz` and `/readyz` return 503 while the dispatcher drains. `/readyz` also does while the broker is
@@ -36,35 +38,39 @@ def dispatcher_http(expose: Expose, draining: Callable[[], bool], trouble: Troub
 
     async def application(scope: Scope, receive: Receive, send: Send) -> None:
         try:
-            answer = await _answer(scope, expose, draining, trouble)
+            response = await _respond(scope, render_metrics, draining, broker_check)
         except Exception:
             logger.exception("request_met_bug")
-            answer = BUG.answer()
-        await send_answer(answer, Intake.of(scope, receive), send)
+            response = INTERNAL_ERROR.to_response()
+        await send_response(response, RequestBody.from_scope(scope, receive), send)
 
     return application
 
 
-async def _answer(scope: Scope, expose: Expose, draining: Callable[[], bool], trouble: Trouble | None) -> Answer:
+async def _respond(
+    scope: Scope, render_metrics: RenderMetrics, draining: Callable[[], bool], broker_check: BrokerCheck | None
+) -> HttpResponse:
     if scope["path"] not in ("/metrics", "/healthz", "/readyz"):
-        return Problem(ErrorCode.NOT_FOUND, "The dispatcher serves only /metrics, /healthz and /readyz.").answer()
+        return Problem(ErrorCode.NOT_FOUND, "The dispatcher serves only /metrics, /healthz and /readyz.").to_response()
     if scope["method"] not in ("GET", "HEAD"):
-        return Problem(ErrorCode.METHOD_NOT_ALLOWED, "Use GET or HEAD.", headers=((b"allow", b"GET, HEAD"),)).answer()
+        return Problem(
+            ErrorCode.METHOD_NOT_ALLOWED, "Use GET or HEAD.", headers=((b"allow", b"GET, HEAD"),)
+        ).to_response()
     if scope["path"] == "/healthz":
         stopping = draining()
         body = json.dumps({"status": "draining" if stopping else "ok"}).encode()
-        return Answer(503 if stopping else 200, JSON, body)
+        return HttpResponse(503 if stopping else 200, JSON, body)
     if scope["path"] == "/readyz":
-        return _readiness(draining(), trouble)
+        return _readiness(draining(), broker_check)
     accept = dict(scope["headers"]).get(b"accept", b"").decode("latin-1")
-    media_type, text = await asyncio.to_thread(expose, accept)
-    return Answer(200, media_type.encode(), text)
+    media_type, text = await asyncio.to_thread(render_metrics, accept)
+    return HttpResponse(200, media_type.encode(), text)
 
 
-def _readiness(stopping: bool, trouble: Trouble | None) -> Answer:
+def _readiness(stopping: bool, broker_check: BrokerCheck | None) -> HttpResponse:
     checks = {"dispatcher": "draining" if stopping else "ok"}
-    if trouble is not None:
-        told = trouble()
-        checks["broker"] = "ok" if told is None else f"polling for deliveries: {told}"
+    if broker_check is not None:
+        error = broker_check()
+        checks["broker"] = "ok" if error is None else f"polling for deliveries: {error}"
     ready = all(outcome == "ok" for outcome in checks.values())
-    return Answer(200 if ready else 503, JSON, json.dumps({"ready": ready, "checks": checks}).encode())
+    return HttpResponse(200 if ready else 503, JSON, json.dumps({"ready": ready, "checks": checks}).encode())

@@ -13,13 +13,13 @@ from ipaddress import ip_address
 
 from relay.app.wiring import interfaces
 from relay.domain.egress.policy import Address, EgressPolicy
-from relay.settings import Bind, Settings
+from relay.settings import BindAddress, Settings
 from relay.transports.base import Platforms
 
 logger = logging.getLogger("relay")
 
 
-def policy_of(settings: Settings) -> EgressPolicy:
+def egress_policy(settings: Settings) -> EgressPolicy:
     return EgressPolicy(
         allow_private=settings.allow_private_endpoints,
         require_https=settings.require_https,
@@ -30,33 +30,33 @@ def policy_of(settings: Settings) -> EgressPolicy:
     )
 
 
-def platforms_of(settings: Settings) -> Platforms:
+def chat_platforms(settings: Settings) -> Platforms:
     """Return the base URLs of the chat platforms' APIs."""
     return Platforms(telegram=settings.telegram_url, discord=settings.discord_url)
 
 
-def _own_addresses(*binds: Bind) -> Iterator[Address]:
+def _own_addresses(*binds: BindAddress) -> Iterator[Address]:
     """Yield the addresses that Relay listens on, which endpoints must not use.
 
     Sending to itself would create a loop, and the API may trust local callers. Loopback is omitted because it has its
     own rule and other services share it. Addresses behind NAT or a load balancer cannot be detected.
     """
     for bind in binds:
-        for bound in _bound_to(bind):
+        for bound in _resolve_bind(bind):
             if bound.is_unspecified:
                 yield from interfaces.addresses()
             elif not bound.is_loopback:
                 yield bound
 
 
-def _own_loopback_ports(*binds: Bind) -> Iterator[int]:
+def _own_loopback_ports(*binds: BindAddress) -> Iterator[int]:
     """Yield the ports on which Relay is reachable over loopback, except those assigned by the kernel."""
     for bind in binds:
-        if bind.port and any(bound.is_loopback or bound.is_unspecified for bound in _bound_to(bind)):
+        if bind.port and any(bound.is_loopback or bound.is_unspecified for bound in _resolve_bind(bind)):
             yield bind.port
 
 
-def _bound_to(bind: Bind) -> list[Address]:
+def _resolve_bind(bind: BindAddress) -> list[Address]:
     """Return the bind address, or the addresses that its hostname resolves to."""
     try:
         return [ip_address(bind.host)]
@@ -69,6 +69,6 @@ def _bound_to(bind: Bind) -> list[Address]:
     return [ip_address(str(address[0]).partition("%")[0]) for _, _, _, _, address in found]
 
 
-def tell_of_bug(what: str, bug: BaseException) -> None:
+def log_sender_bug(detail: str, bug: BaseException) -> None:
     """Log an unexpected exception in the sender."""
-    logger.error("sender_met_bug", exc_info=bug, extra={"fields": {"detail": what}})
+    logger.error("sender_met_bug", exc_info=bug, extra={"fields": {"detail": detail}})

@@ -15,7 +15,7 @@ from relay.domain.egress.policy import Address
 IPV4_ROUTES = Path("/proc/net/fib_trie")
 IPV6_ADDRESSES = Path("/proc/net/if_inet6")
 
-_LEAF, _OWN = "|-- ", "/32 host LOCAL"
+_LEAF, _LOCAL_ROUTE = "|-- ", "/32 host LOCAL"
 
 
 def addresses(ipv4_routes: Path = IPV4_ROUTES, ipv6_addresses: Path = IPV6_ADDRESSES) -> frozenset[Address]:
@@ -37,8 +37,8 @@ def _ipv4(lines: list[str]) -> Iterator[IPv4Address]:
     for line in lines:
         if _LEAF in line:
             leaf = line.partition(_LEAF)[2].strip()
-        elif line.strip() == _OWN:
-            address = _read(leaf)
+        elif line.strip() == _LOCAL_ROUTE:
+            address = _parse_address(leaf)
             if isinstance(address, IPv4Address):
                 yield address
 
@@ -47,12 +47,12 @@ def _ipv6(lines: list[str]) -> Iterator[IPv6Address]:
     """Parse a table in which each line starts with an address as 32 hexadecimal digits."""
     for line in lines:
         digits = line.partition(" ")[0]
-        address = _read(":".join(digits[place : place + 4] for place in range(0, 32, 4)))
+        address = _parse_address(":".join(digits[start : start + 4] for start in range(0, 32, 4)))
         if isinstance(address, IPv6Address):
             yield address
 
 
-def _read(text: str) -> Address | None:
+def _parse_address(text: str) -> Address | None:
     try:
         return ip_address(text)
     except ValueError:

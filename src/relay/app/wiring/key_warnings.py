@@ -4,56 +4,56 @@ from __future__ import annotations
 
 import logging
 
-from relay.app.installation import away
+from relay.app.installation import database_error
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
-from relay.store.encryption.keys import marked
+from relay.store.encryption.keys import registered_keys
 from relay.store.encryption.reencryption import Reencryption, StoredKey
 from relay.store.encryption.vault import Vault
 
 logger = logging.getLogger("relay")
 
 
-async def key_notes(database: Database, vault: Vault, *, ask: bool) -> list[str]:
+async def key_warnings(database: Database, vault: Vault, *, identify_keys: bool) -> list[str]:
     """Return the actions that the operator should take on encryption keys. May raise `StoreUnavailable`.
 
     With `identify_keys`, secrets stored without a key id are decrypted to find their key, at 20 µs each.
     """
     reencryption = Reencryption(database, vault)
-    sealed = await reencryption.sealed(ask=ask)
-    marks = await marked(database, vault)
-    notes = []
-    if sealed.unreadable and await reencryption.has_users_without_key():
-        what = f"{_secrets(sealed.unreadable)} encrypted with a key that is not in RELAY_SECRET_KEYS"
-        notes.append(f"{what}. Run `relay keys reencrypt` to see what uses them.")
-    behind = sealed.older + (sealed.unnamed if len(vault.key_ids) > 1 else 0)
-    waiting = any(not is_retired for key_id, is_retired in marks.items() if key_id != vault.newest)
-    if (behind or waiting) and not marks.get(vault.newest):
-        notes.append(
-            f"{_secrets(behind)} encrypted with an older key in RELAY_SECRET_KEYS. Restart every gateway and "
+    counts = await reencryption.count_secrets(identify_keys=identify_keys)
+    markers = await registered_keys(database, vault)
+    warnings = []
+    if counts.unreadable and await reencryption.has_users_without_key():
+        problem = f"{_secrets(counts.unreadable)} encrypted with a key that is not in RELAY_SECRET_KEYS"
+        warnings.append(f"{problem}. Run `relay keys reencrypt` to see what uses them.")
+    outdated = counts.older + (counts.unnamed if len(vault.key_ids) > 1 else 0)
+    has_active_old_key = any(not is_retired for key_id, is_retired in markers.items() if key_id != vault.newest)
+    if (outdated or has_active_old_key) and not markers.get(vault.newest):
+        warnings.append(
+            f"{_secrets(outdated)} encrypted with an older key in RELAY_SECRET_KEYS. Restart every gateway and "
             "dispatcher with the newest key first, run `relay keys reencrypt`, then remove the older key."
         )
-    if (retired := sum(marks.values())) and len(vault.key_ids) > 1:
-        names = ", ".join(called(key) for key in await reencryption.keys() if key.is_retired)
+    if (retired := sum(markers.values())) and len(vault.key_ids) > 1:
+        names = ", ".join(describe_key(key) for key in await reencryption.keys() if key.is_retired)
         one = retired == 1
-        which = f"{retired} of the {len(vault.key_ids)} keys in RELAY_SECRET_KEYS {'is' if one else 'are'} retired"
-        notes.append(f"{which} ({names}). You can remove {'it' if one else 'them'}.")
-    return notes
+        subject = f"{retired} of the {len(vault.key_ids)} keys in RELAY_SECRET_KEYS {'is' if one else 'are'} retired"
+        warnings.append(f"{subject} ({names}). You can remove {'it' if one else 'them'}.")
+    return warnings
 
 
-def called(key: StoredKey) -> str:
+def describe_key(key: StoredKey) -> str:
     """Identify a key by its position and a prefix of its fingerprint."""
     return f"key {key.position}, fingerprint {key.fingerprint[:8]}"
 
 
-async def tell_of_keys(database: Database, vault: Vault) -> None:
+async def log_key_warnings(database: Database, vault: Vault) -> None:
     """Log the warnings at service startup. May raise `CannotRun`."""
     try:
-        notes = await key_notes(database, vault, ask=False)
-    except StoreUnavailable as fault:
-        raise away(fault) from fault
-    for note in notes:
-        logger.warning("secret_keys", extra={"fields": {"detail": note}})
+        warnings = await key_warnings(database, vault, identify_keys=False)
+    except StoreUnavailable as error:
+        raise database_error(error) from error
+    for message in warnings:
+        logger.warning("secret_keys", extra={"fields": {"detail": message}})
 
 
 def _secrets(count: int) -> str:

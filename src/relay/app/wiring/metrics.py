@@ -7,17 +7,17 @@ from contextlib import contextmanager
 
 from relay.domain.telemetry.events import Process
 from relay.observability.metrics import Metrics
-from relay.process.context import Work
+from relay.process.context import WorkerContext
 from relay.process.errors import CannotRun
 
 
 @contextmanager
-def numbers_of(process: Process, work: Work) -> Iterator[Metrics]:
+def open_metrics(process: Process, context: WorkerContext) -> Iterator[Metrics]:
     """Yield the metrics stored in the worker's slot. Entering may raise `CannotRun`."""
     try:
-        metrics = Metrics(process, slot=work.slot, consumers=work.settings.metric_consumers)
-    except OSError as fault:
-        raise CannotRun(f"Cannot store metrics: {fault}. Free up space in the temporary directory.") from fault
+        metrics = Metrics(process, slot=context.slot, consumers=context.settings.metric_consumers)
+    except OSError as error:
+        raise CannotRun(f"Cannot store metrics: {error}. Free up space in the temporary directory.") from error
     try:
         yield metrics
     finally:

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from relay.settings import Settings
-from relay.store.maintenance.retention import Windows
+from relay.store.maintenance.retention import RetentionPeriods
 
 
-def windows_of(settings: Settings) -> Windows:
-    return Windows(
+def retention_windows(settings: Settings) -> RetentionPeriods:
+    return RetentionPeriods(
         delivered_days=settings.retain_delivered_days,
         dead_days=settings.retain_dead_days,
         attempts_days=settings.retain_attempts_days,

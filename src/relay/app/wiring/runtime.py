@@ -1,4 +1,4 @@
-"""The real clocks, randomness and sleep. Only this module and tests create an `Ambient`."""
+"""The real clocks, randomness and sleep. Only this module and tests create an `Runtime`."""
 
 from __future__ import annotations
 
@@ -8,12 +8,12 @@ import random
 import time
 from datetime import UTC, datetime
 
-from relay.domain.runtime import Ambient
+from relay.domain.runtime import Runtime
 
 
-def ambient() -> Ambient:
+def system_runtime() -> Runtime:
     """Return the system's clocks and random bytes, with a seeded non-cryptographic generator for jitter."""
-    return Ambient(
+    return Runtime(
         now=lambda: datetime.now(UTC),
         monotonic=time.monotonic,
         entropy=os.urandom,

@@ -14,73 +14,73 @@ from typing import Any
 
 from relay.dispatcher.supervisor import supervise
 from relay.domain.delivery.lifecycle import DeadReason
-from relay.domain.runtime import Ambient
+from relay.domain.runtime import Runtime
 from relay.domain.telemetry import signals
 from relay.domain.telemetry.events import (
     AppendCommitted,
     AttemptsRecorded,
     DeadLettered,
     DeliveriesAcked,
-    Happening,
     Listener,
     Loop,
     LoopHeldUp,
     LoopSucceeded,
+    TelemetryEvent,
 )
 from relay.store.db.errors import StoreUnavailable
-from relay.store.history.signals import ADDED_UP_AT_ONCE, Signals
+from relay.store.history.signals import AGGREGATION_BATCH_SIZE, SignalStore
 
-EVERY_SECONDS = 10.0
+FLUSH_INTERVAL_SECONDS = 10.0
 
-LAST_SECONDS = 2.0
+FINAL_FLUSH_SECONDS = 2.0
 """How long shutdown waits for the final write."""
 
 
-class Tally:
+class StatsBuffer:
     """A telemetry listener that counts events in memory and flushes the counts to the database."""
 
-    def __init__(self, store: Signals, ambient: Ambient) -> None:
+    def __init__(self, store: SignalStore, runtime: Runtime) -> None:
         self._store = store
-        self._ambient = ambient
+        self._runtime = runtime
         self._commits = [0] * signals.BUCKETS
         self._acks: Counter[str] = Counter()
         self._has_commits = self._has_unrouted = False
-        self._handlers: dict[type[Happening], Callable[[Any], None]] = {
+        self._handlers: dict[type[TelemetryEvent], Callable[[Any], None]] = {
             AppendCommitted: self._committed,
             AttemptsRecorded: self._recorded,
             DeliveriesAcked: self._acked,
-            DeadLettered: self._buried,
+            DeadLettered: self._dead_lettered,
         }
 
-    def __call__(self, happening: Happening) -> None:
+    def __call__(self, event: TelemetryEvent) -> None:
         """Count the event if it contributes to a signal."""
         # Look up by exact type, because this runs on the hot path and most events are irrelevant.
-        handler = self._handlers.get(type(happening))
+        handler = self._handlers.get(type(event))
         if handler is not None:
-            handler(happening)
+            handler(event)
 
-    def _committed(self, happening: AppendCommitted) -> None:
+    def _committed(self, event: AppendCommitted) -> None:
         self._has_commits = True
-        for each in happening.seconds:
-            self._commits[signals.bucket_of(each)] += 1
+        for each in event.seconds:
+            self._commits[signals.bucket_index(each)] += 1
 
-    def _recorded(self, happening: AttemptsRecorded) -> None:
-        self._acks.update([each.tenant for each in happening.attempts if each.delivery_seconds is not None])
+    def _recorded(self, event: AttemptsRecorded) -> None:
+        self._acks.update([each.tenant for each in event.attempts if each.delivery_seconds is not None])
 
-    def _acked(self, happening: DeliveriesAcked) -> None:
-        self._acks.update([each.tenant for each in happening.acks])
+    def _acked(self, event: DeliveriesAcked) -> None:
+        self._acks.update([each.tenant for each in event.acks])
 
-    def _buried(self, happening: DeadLettered) -> None:
-        self._has_unrouted |= happening.reason is DeadReason.NO_ROUTE
+    def _dead_lettered(self, event: DeadLettered) -> None:
+        self._has_unrouted |= event.reason is DeadReason.NO_ROUTE
 
     async def run(self, emit: Listener) -> None:
         """Flush periodically until canceled. May raise `StoreUnavailable`."""
         while True:
-            await self._ambient.sleep(EVERY_SECONDS)
-            await self.write()
+            await self._runtime.sleep(FLUSH_INTERVAL_SECONDS)
+            await self.flush()
             emit(LoopSucceeded(Loop.TALLY))
 
-    async def write(self) -> None:
+    async def flush(self) -> None:
         """Write the counts gathered since the last flush.
 
         May raise `StoreUnavailable` after a partial write. Counts that were committed without confirmation are written
@@ -91,7 +91,7 @@ class Tally:
             try:
                 await self._store.add_commits(counts)
             except BaseException:
-                self._commits, self._has_commits = signals.add_up([counts, self._commits]), True
+                self._commits, self._has_commits = signals.merge_histograms([counts, self._commits]), True
                 raise
         if self._acks:
             acks, self._acks = self._acks, Counter()
@@ -102,22 +102,22 @@ class Tally:
                 raise
         if self._has_unrouted:
             # Roll up dead letters here too, because no dispatcher may be running.
-            self._has_unrouted = await self._store.add_up_dead_letters() == ADDED_UP_AT_ONCE
+            self._has_unrouted = await self._store.aggregate_dead_letters() == AGGREGATION_BATCH_SIZE
 
 
 @asynccontextmanager
-async def tallying(tally: Tally, world: Ambient, emit: Listener) -> AsyncIterator[None]:
+async def flushing_stats(stats: StatsBuffer, runtime: Runtime, emit: Listener) -> AsyncIterator[None]:
     """Flush the buffer periodically during the block and once when it exits."""
-    writing = asyncio.create_task(
-        supervise({Loop.TALLY: lambda: tally.run(emit)}, ambient=world, emit=emit), name="tallying"
+    task = asyncio.create_task(
+        supervise({Loop.TALLY: lambda: stats.run(emit)}, runtime=runtime, emit=emit), name="tallying"
     )
     try:
         yield
     finally:
-        writing.cancel()
-        await asyncio.wait([writing])
+        task.cancel()
+        await asyncio.wait([task])
         try:
-            async with asyncio.timeout(LAST_SECONDS):
-                await tally.write()
-        except (StoreUnavailable, TimeoutError) as fault:
-            emit(LoopHeldUp(Loop.TALLY, f"The last statistics were not saved: {fault}", 0.0))
+            async with asyncio.timeout(FINAL_FLUSH_SECONDS):
+                await stats.flush()
+        except (StoreUnavailable, TimeoutError) as error:
+            emit(LoopHeldUp(Loop.TALLY, f"The last statistics were not saved: {error}", 0.0))

@@ -26,28 +26,28 @@ from relay.settings import Settings
 TIMEOUT = httpx.Timeout(30.0, connect=5.0)
 """Timeout in seconds for each write and each read."""
 
-PAGE = 100
+PAGE_SIZE = 100
 
-_OTHER_NAMES = frozenset({62, 64})
-_OTHER_TIMES = frozenset({9, 10})
+_HOSTNAME_MISMATCH_CODES = frozenset({62, 64})
+_VALIDITY_PERIOD_CODES = frozenset({9, 10})
 """OpenSSL verification codes for a hostname or IP mismatch, and for a certificate that is expired or not yet valid."""
 
-EVERYTHING: Mapping[str, str | None] = MappingProxyType({})
+NO_FILTERS: Mapping[str, str | None] = MappingProxyType({})
 
 
-_OVER_TLS = "Check its logs. If it serves TLS, start RELAY_URL with https://."
+_TLS_HINT = "Check its logs. If it serves TLS, start RELAY_URL with https://."
 """A TLS server closes the connection when it receives plain HTTP."""
 
 
-class Unanswered(CommandFailed):
+class NoResponse(CommandFailed):
     """No response arrived. The request may or may not have taken effect."""
 
 
-class NotReached(Unanswered):
+class Unreachable(NoResponse):
     """The connection failed, so the request had no effect."""
 
 
-class Refused(CommandFailed):
+class ApiError(CommandFailed):
     """Relay returned an error status."""
 
     def __init__(self, text: str, status: int, problem: Mapping[str, Any] | None = None) -> None:
@@ -55,12 +55,12 @@ class Refused(CommandFailed):
         self.status = status
         self.problem = problem
 
-    def reworded(self, text: str) -> Refused:
+    def with_message(self, text: str) -> ApiError:
         """Return a copy of this error with a different message."""
-        return Refused(text, self.status, self.problem)
+        return ApiError(text, self.status, self.problem)
 
 
-class Client:
+class ApiClient:
     """A client for one Relay server."""
 
     def __init__(self, http: httpx.Client) -> None:
@@ -76,52 +76,52 @@ class Client:
         if key is not None:
             headers["idempotency-key"] = key
         response = self.send(method, path, content=content, headers=headers)
-        return _document(response) if response.content else None
+        return _parse_json(response) if response.content else None
 
     def send(self, method: str, path: str, *, content: bytes, headers: Mapping[str, str]) -> httpx.Response:
         """Send raw bytes and return the 2xx response. Raise `CommandFailed` otherwise."""
         try:
             response = self._http.request(method, path, content=content, headers=dict(headers))
-        except (httpx.ConnectError, httpx.ConnectTimeout) as fault:
-            if isinstance(cause := _innermost(fault), ssl.SSLCertVerificationError):
-                raise NotReached(_distrust(self._where, cause)) from fault
-            raise NotReached(f"Cannot connect to {self._where} ({_cause(fault)}). {self._remedy}") from fault
-        except httpx.TimeoutException as fault:
-            raise Unanswered(f"{self._where} timed out. Check its /readyz and its logs.") from fault
-        except httpx.HTTPError as fault:
-            remedy = _OVER_TLS if str(self._http.base_url).startswith("http:") else self._remedy
-            raise Unanswered(f"{self._where} did not respond ({_cause(fault)}). {remedy}") from fault
+        except (httpx.ConnectError, httpx.ConnectTimeout) as error:
+            if isinstance(cause := _root_cause(error), ssl.SSLCertVerificationError):
+                raise Unreachable(_certificate_error_message(self._server, cause)) from error
+            raise Unreachable(f"Cannot connect to {self._server} ({_cause(error)}). {self._hint}") from error
+        except httpx.TimeoutException as error:
+            raise NoResponse(f"{self._server} timed out. Check its /readyz and its logs.") from error
+        except httpx.HTTPError as error:
+            hint = _TLS_HINT if str(self._http.base_url).startswith("http:") else self._hint
+            raise NoResponse(f"{self._server} did not respond ({_cause(error)}). {hint}") from error
         if response.is_success:
             return response
-        problem = _problem(response)
-        raise Refused(_refusal(response, problem, self._where), response.status_code, problem)
+        problem = _parse_problem(response)
+        raise ApiError(_error_message(response, problem, self._server), response.status_code, problem)
 
     def pages(
-        self, path: str, query: Mapping[str, str | None] = EVERYTHING, *, size: int = PAGE
+        self, path: str, query: Mapping[str, str | None] = NO_FILTERS, *, size: int = PAGE_SIZE
     ) -> Iterator[dict[str, Any]]:
         """Yield every item of a paginated list. An empty page is not necessarily the last one."""
-        asked = {name: value for name, value in query.items() if value is not None}
-        asked["limit"] = str(min(size, PAGE))
+        params = {name: value for name, value in query.items() if value is not None}
+        params["limit"] = str(min(size, PAGE_SIZE))
         while True:
-            page = self.call("GET", f"{path}?{urlencode(asked)}")
+            page = self.call("GET", f"{path}?{urlencode(params)}")
             yield from page["data"]
             if not page["next_cursor"]:
                 return
-            asked["cursor"] = page["next_cursor"]
+            params["cursor"] = page["next_cursor"]
 
     @property
-    def _where(self) -> str:
+    def _server(self) -> str:
         return f"Relay at {str(self._http.base_url).rstrip('/')}"
 
     @property
-    def _remedy(self) -> str:
-        if is_this_machine(str(self._http.base_url)):
+    def _hint(self) -> str:
+        if is_loopback_url(str(self._http.base_url)):
             return "Start it with `relay up`, or set RELAY_URL."
         return "Check that RELAY_URL is correct and the server is running."
 
 
 @contextmanager
-def connect(settings: Settings, timeout: httpx.Timeout | float = TIMEOUT) -> Iterator[Client]:
+def connect(settings: Settings, timeout: httpx.Timeout | float = TIMEOUT) -> Iterator[ApiClient]:
     """Open a client for `RELAY_URL` that authenticates with `RELAY_API_KEY`. Raise `CommandFailed`."""
     headers = {"user-agent": f"relay-cli/{__version__}", "accept": "application/json"}
     if settings.api_key is not None:
@@ -133,14 +133,14 @@ def connect(settings: Settings, timeout: httpx.Timeout | float = TIMEOUT) -> Ite
         base_url=settings.url,
         headers=headers,
         timeout=timeout,
-        trust_env=not is_this_machine(settings.url),
-        verify=trusted(settings.url),
+        trust_env=not is_loopback_url(settings.url),
+        verify=tls_verification(settings.url),
         follow_redirects=False,
     ) as http:
-        yield Client(http)
+        yield ApiClient(http)
 
 
-def is_this_machine(url: str) -> bool:
+def is_loopback_url(url: str) -> bool:
     """Return whether the URL points to this machine, without a DNS lookup."""
     host = urlsplit(url).hostname or ""
     try:
@@ -149,69 +149,71 @@ def is_this_machine(url: str) -> bool:
         return host == "localhost" or host.endswith(".localhost")
 
 
-def trusted(url: str) -> ssl.SSLContext | bool:
+def tls_verification(url: str) -> ssl.SSLContext | bool:
     """Return httpx's `verify` argument: the certificate authorities named in the environment, or the default ones.
 
     Raise `CommandFailed` if they cannot be read.
     """
-    file, folder = os.environ.get("SSL_CERT_FILE"), os.environ.get("SSL_CERT_DIR")
-    if not (file or folder) or urlsplit(url).scheme != "https":
+    file, directory = os.environ.get("SSL_CERT_FILE"), os.environ.get("SSL_CERT_DIR")
+    if not (file or directory) or urlsplit(url).scheme != "https":
         return True
     try:
-        return ssl.create_default_context(cafile=file or None, capath=folder or None)
-    except OSError as fault:
-        where = "SSL_CERT_FILE" if file else "SSL_CERT_DIR"
-        why = fault.strerror or type(fault).__name__
-        raise CommandFailed(f"Cannot read {where} ({why}). Set it to a PEM certificate file.", WRONG_USAGE) from fault
+        return ssl.create_default_context(cafile=file or None, capath=directory or None)
+    except OSError as error:
+        variable = "SSL_CERT_FILE" if file else "SSL_CERT_DIR"
+        reason = error.strerror or type(error).__name__
+        raise CommandFailed(
+            f"Cannot read {variable} ({reason}). Set it to a PEM certificate file.", WRONG_USAGE
+        ) from error
 
 
-def _distrust(where: str, fault: ssl.SSLCertVerificationError) -> str:
-    if fault.verify_code in _OTHER_NAMES:
-        remedy = "Set RELAY_URL to a hostname that the certificate covers."
-    elif fault.verify_code in _OTHER_TIMES:
-        remedy = "Renew the certificate, or correct this machine's clock."
+def _certificate_error_message(server: str, error: ssl.SSLCertVerificationError) -> str:
+    if error.verify_code in _HOSTNAME_MISMATCH_CODES:
+        hint = "Set RELAY_URL to a hostname that the certificate covers."
+    elif error.verify_code in _VALIDITY_PERIOD_CODES:
+        hint = "Renew the certificate, or correct this machine's clock."
     else:
-        remedy = "Set SSL_CERT_FILE to a PEM file that contains its certificate authority."
-    return f"{where} presented an untrusted certificate ({fault.verify_message.rstrip('.')}). {remedy}"
+        hint = "Set SSL_CERT_FILE to a PEM file that contains its certificate authority."
+    return f"{server} presented an untrusted certificate ({error.verify_message.rstrip('.')}). {hint}"
 
 
-def _cause(fault: httpx.HTTPError) -> str:
+def _cause(error: httpx.HTTPError) -> str:
     """Describe the root cause. The outer exceptions only repeat that the connection failed."""
-    cause = _innermost(fault)
-    words = (cause.strerror if isinstance(cause, OSError) else None) or str(cause) or type(cause).__name__
-    return " ".join(words.split())
+    cause = _root_cause(error)
+    message = (cause.strerror if isinstance(cause, OSError) else None) or str(cause) or type(cause).__name__
+    return " ".join(message.split())
 
 
-def _innermost(fault: BaseException) -> BaseException:
-    while fault.__cause__ is not None or fault.__context__ is not None:
-        fault = fault.__cause__ or fault.__context__ or fault
-    return fault
+def _root_cause(error: BaseException) -> BaseException:
+    while error.__cause__ is not None or error.__context__ is not None:
+        error = error.__cause__ or error.__context__ or error
+    return error
 
 
-def _document(response: httpx.Response) -> Any:  # noqa: ANN401 - the result is arbitrary JSON
+def _parse_json(response: httpx.Response) -> Any:  # noqa: ANN401 - the result is arbitrary JSON
     try:
         return response.json()
-    except ValueError as fault:
+    except ValueError as error:
         kind = response.headers.get("content-type", "no content type")
         raise CommandFailed(
             f"{response.request.url} returned {response.status_code} with {kind} instead of JSON. Check that "
             "RELAY_URL points to Relay."
-        ) from fault
+        ) from error
 
 
-def _refusal(response: httpx.Response, problem: dict[str, Any] | None, where: str) -> str:
+def _error_message(response: httpx.Response, problem: dict[str, Any] | None, server: str) -> str:
     """Build a message from the response's problem document."""
     if problem is None:
         return (
-            f"{where} returned {response.status_code} {response.reason_phrase}. Check that RELAY_URL points to Relay."
+            f"{server} returned {response.status_code} {response.reason_phrase}. Check that RELAY_URL points to Relay."
         )
     reason = problem.get("reason")
     code = f"{problem['code']}: {reason}" if isinstance(reason, str) else problem["code"]
     text = f"{problem.get('detail') or problem.get('title')} ({code})"
     errors = problem.get("errors")
     if isinstance(errors, list) and len(errors) > 1:
-        further = errors[1:] if str(errors[0].get("detail")) in text else errors
-        text += ": " + "; ".join(map(_named, further))
+        remaining = errors[1:] if str(errors[0].get("detail")) in text else errors
+        text += ": " + "; ".join(map(_format_field_error, remaining))
     if response.status_code == 401:
         text += ". Set RELAY_API_KEY to a valid key."
     if problem.get("scope") == "operator":
@@ -221,15 +223,15 @@ def _refusal(response: httpx.Response, problem: dict[str, Any] | None, where: st
     return text
 
 
-def _named(error: Mapping[str, Any]) -> str:
+def _format_field_error(error: Mapping[str, Any]) -> str:
     """Prefix the error with its JSON Pointer, unless it concerns the whole body."""
-    where = error.get("pointer")
-    return f"{where}: {error.get('detail')}" if where else str(error.get("detail"))
+    pointer = error.get("pointer")
+    return f"{pointer}: {error.get('detail')}" if pointer else str(error.get("detail"))
 
 
-def _problem(response: httpx.Response) -> dict[str, Any] | None:
+def _parse_problem(response: httpx.Response) -> dict[str, Any] | None:
     try:
-        found = response.json()
+        document = response.json()
     except ValueError:
         return None
-    return found if isinstance(found, dict) and "code" in found else None
+    return document if isinstance(document, dict) and "code" in document else None

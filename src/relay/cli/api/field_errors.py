@@ -10,9 +10,9 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from types import MappingProxyType
 
-from relay.cli.api.client import Refused
+from relay.cli.api.client import ApiError
 
-OF_SENDERS: Mapping[str, str] = MappingProxyType(
+CREDENTIAL_FIELD_OPTIONS: Mapping[str, str] = MappingProxyType(
     {
         "name": "NAME",
         "scopes": "--scope",
@@ -27,14 +27,14 @@ OF_SENDERS: Mapping[str, str] = MappingProxyType(
 
 
 @contextmanager
-def in_words_of(options: Mapping[str, str]) -> Iterator[None]:
+def errors_as_options(options: Mapping[str, str]) -> Iterator[None]:
     """Rewrite API errors raised in the block so that they name options instead of request fields."""
     pointer = re.compile(rf"(?<![\w/])/({'|'.join(options)})\b(?:/([\w-]+))?")
 
-    def option(found: re.Match[str]) -> str:
-        return f"{options[found[1]]} {found[2]}" if found[2] else options[found[1]]
+    def option(match: re.Match[str]) -> str:
+        return f"{options[match[1]]} {match[2]}" if match[2] else options[match[1]]
 
     try:
         yield
-    except Refused as refusal:
-        raise refusal.reworded(pointer.sub(option, str(refusal))) from refusal
+    except ApiError as error:
+        raise error.with_message(pointer.sub(option, str(error))) from error

@@ -6,29 +6,29 @@ import time
 from typing import Any
 from uuid import uuid4
 
-from relay.cli.api.client import Client, NotReached, Refused, Unanswered
+from relay.cli.api.client import ApiClient, ApiError, NoResponse, Unreachable
 from relay.cli.errors import CommandFailed
 
-PAUSES_SECONDS = (0.5, 1.0, 2.0, 4.0)
+RETRY_DELAYS_SECONDS = (0.5, 1.0, 2.0, 4.0)
 
-_COMES_BACK = frozenset({502, 503, 504})
+_RETRYABLE_STATUSES = frozenset({502, 503, 504})
 
 
-def call_once(relay: Client, path: str, body: object) -> Any:  # noqa: ANN401 - the result is arbitrary JSON
+def post_idempotent(relay: ApiClient, path: str, body: object) -> Any:  # noqa: ANN401 - the result is arbitrary JSON
     """POST with a new idempotency key, and retry transient failures with the same key. Raise `CommandFailed`.
 
     If the first attempt cannot connect, fail immediately.
     """
     key = f"relay-cli-{uuid4().hex}"
-    for number, pause in enumerate(PAUSES_SECONDS):
+    for attempt, delay in enumerate(RETRY_DELAYS_SECONDS):
         try:
             return relay.call("POST", path, body=body, key=key)
-        except CommandFailed as fault:
-            if not _may_pass(fault) or (number == 0 and isinstance(fault, NotReached)):
+        except CommandFailed as error:
+            if not _is_retryable(error) or (attempt == 0 and isinstance(error, Unreachable)):
                 raise
-        time.sleep(pause)
+        time.sleep(delay)
     return relay.call("POST", path, body=body, key=key)
 
 
-def _may_pass(fault: CommandFailed) -> bool:
-    return isinstance(fault, Unanswered) or (isinstance(fault, Refused) and fault.status in _COMES_BACK)
+def _is_retryable(error: CommandFailed) -> bool:
+    return isinstance(error, NoResponse) or (isinstance(error, ApiError) and error.status in _RETRYABLE_STATUSES)

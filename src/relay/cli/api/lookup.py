@@ -7,27 +7,27 @@ from __future__ import annotations
 
 from typing import Any
 
-from relay.cli.api.client import Client
+from relay.cli.api.client import ApiClient
 from relay.cli.errors import CommandFailed
 
 
-def find(relay: Client, path: str, kind: str, wanted: str) -> str:
+def find_id(relay: ApiClient, path: str, kind: str, id_or_name: str) -> str:
     """Return the ID of the resource with this ID or name. Raise `CommandFailed`."""
-    found: str = find_whole(relay, path, kind, wanted)["id"]
+    found: str = find_resource(relay, path, kind, id_or_name)["id"]
     return found
 
 
-def find_whole(relay: Client, path: str, kind: str, wanted: str) -> dict[str, Any]:
+def find_resource(relay: ApiClient, path: str, kind: str, id_or_name: str) -> dict[str, Any]:
     """Return the list item with this ID or name. Raise `CommandFailed`."""
-    called = []
+    matches = []
     for each in relay.pages(path):
-        if each["id"] == wanted:
+        if each["id"] == id_or_name:
             return each
-        if each["name"] == wanted:
-            called.append(each)
-    if len(called) > 1:
-        named = ", ".join(each["id"] for each in called)
-        raise CommandFailed(f"{len(called)} {kind}s are named {wanted!r}. Use one of their IDs: {named}")
-    if not called:
-        raise CommandFailed(f"No {kind} is named {wanted!r}. Run `relay {kind}s list` to see them.")
-    return called[0]
+        if each["name"] == id_or_name:
+            matches.append(each)
+    if len(matches) > 1:
+        match_ids = ", ".join(each["id"] for each in matches)
+        raise CommandFailed(f"{len(matches)} {kind}s are named {id_or_name!r}. Use one of their IDs: {match_ids}")
+    if not matches:
+        raise CommandFailed(f"No {kind} is named {id_or_name!r}. Run `relay {kind}s list` to see them.")
+    return matches[0]

@@ -13,16 +13,16 @@ from contextlib import ExitStack, contextmanager
 import httpx
 
 from relay import __version__
-from relay.cli.api.client import is_this_machine, trusted
-from relay.observability.metrics.parser import NotMetrics, Reading, read
+from relay.cli.api.client import is_loopback_url, tls_verification
+from relay.observability.metrics.parser import InvalidMetrics, MetricsSnapshot, parse_metrics
 
-STEP_SECONDS, WHOLE_SECONDS = 2.0, 5.0
+STEP_TIMEOUT_SECONDS, TOTAL_TIMEOUT_SECONDS = 2.0, 5.0
 """Timeouts for each network operation and for a whole scrape."""
 
-MOST_BYTES = 32 * 1024 * 1024
+MAX_BYTES = 32 * 1024 * 1024
 
 
-class Away(Exception):
+class ScrapeError(Exception):
     """A scrape failed. The message is only the cause, for use inside a longer sentence."""
 
 
@@ -33,40 +33,40 @@ class Scraper:
         self._clients = clients
         self._threads = threads
 
-    def look(self) -> dict[str, tuple[float, Reading] | Away]:
+    def scrape(self) -> dict[str, tuple[float, MetricsSnapshot] | ScrapeError]:
         """Return, for each URL, the monotonic time of the response and its metrics, or the error."""
-        return dict(zip(self._clients, self._threads.map(_answer, self._clients.values()), strict=True))
+        return dict(zip(self._clients, self._threads.map(_scrape_one, self._clients.values()), strict=True))
 
 
-def _answer(client: httpx.Client) -> tuple[float, Reading] | Away:
+def _scrape_one(client: httpx.Client) -> tuple[float, MetricsSnapshot] | ScrapeError:
     try:
         text = _fetch(client)
-        return time.monotonic(), read(text)
-    except Away as away:
-        return away
-    except NotMetrics:
-        return Away("the response does not contain Relay metrics")
+        return time.monotonic(), parse_metrics(text)
+    except ScrapeError as error:
+        return error
+    except InvalidMetrics:
+        return ScrapeError("the response does not contain Relay metrics")
     except httpx.TimeoutException:
-        return Away("the request timed out")
+        return ScrapeError("the request timed out")
     except httpx.HTTPError as fault:
-        return Away(" ".join(str(fault).split()) or type(fault).__name__)
+        return ScrapeError(" ".join(str(fault).split()) or type(fault).__name__)
 
 
 def _fetch(client: httpx.Client) -> str:
-    deadline = time.monotonic() + WHOLE_SECONDS
+    deadline = time.monotonic() + TOTAL_TIMEOUT_SECONDS
     body = bytearray()
     with client.stream("GET", "/metrics", headers={"accept": "text/plain"}) as response:
         if response.status_code != httpx.codes.OK:
-            raise Away(f"it returned {response.status_code}")
-        for piece in response.iter_bytes():
-            body += piece
-            if time.monotonic() > deadline or len(body) > MOST_BYTES:
-                raise Away("the response is too large or too slow")
+            raise ScrapeError(f"it returned {response.status_code}")
+        for chunk in response.iter_bytes():
+            body += chunk
+            if time.monotonic() > deadline or len(body) > MAX_BYTES:
+                raise ScrapeError("the response is too large or too slow")
     return body.decode(errors="replace")
 
 
 @contextmanager
-def scraper(urls: Sequence[str]) -> Iterator[Scraper]:
+def open_scraper(urls: Sequence[str]) -> Iterator[Scraper]:
     """Open a scraper for one or more base URLs. Raise `CommandFailed`."""
     with ThreadPoolExecutor(len(urls)) as threads, ExitStack() as stack:
         yield Scraper({url: stack.enter_context(_client(url)) for url in urls}, threads)
@@ -76,8 +76,8 @@ def _client(url: str) -> httpx.Client:
     return httpx.Client(
         base_url=url,
         headers={"user-agent": f"relay-cli/{__version__}"},
-        timeout=STEP_SECONDS,
-        trust_env=not is_this_machine(url),
-        verify=trusted(url),
+        timeout=STEP_TIMEOUT_SECONDS,
+        trust_env=not is_loopback_url(url),
+        verify=tls_verification(url),
         follow_redirects=False,
     )

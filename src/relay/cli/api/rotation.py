@@ -7,19 +7,19 @@ from datetime import UTC, datetime
 from typing import Any
 
 from relay.cli.errors import CommandFailed
-from relay.cli.input.stdin import agrees, has_somebody
+from relay.cli.input.stdin import confirm, is_interactive
 
 
-def check_overlap(rotated: Mapping[str, Any], does: str) -> None:
+def check_overlap(resource: Mapping[str, Any], verb: str) -> None:
     """Raise `CommandFailed` if the previous secret is still valid and the user does not agree to expire it now.
 
     `verb` completes the phrase "the previous secret ... until".
     """
-    until = rotated["previous_secret_expires_at"]
+    until = resource["previous_secret_expires_at"]
     if until is None or datetime.fromisoformat(until) <= datetime.now(UTC):
         return
-    ends = f"the previous secret {does} until {until}, and rotating again would expire it now"
-    if not has_somebody():
-        raise CommandFailed(f"Cannot rotate: {ends}. Wait until then, or add --force.")
-    if not agrees(f"{ends[0].upper()}{ends[1:]}. Rotate again?"):
+    warning = f"the previous secret {verb} until {until}, and rotating again would expire it now"
+    if not is_interactive():
+        raise CommandFailed(f"Cannot rotate: {warning}. Wait until then, or add --force.")
+    if not confirm(f"{warning[0].upper()}{warning[1:]}. Rotate again?"):
         raise CommandFailed("Canceled. The secret was not rotated.")

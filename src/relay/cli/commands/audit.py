@@ -7,7 +7,7 @@ from typing import Any
 import click
 
 from relay.cli.api.client import connect
-from relay.cli.input.listing import INSTANT, WHEN, length_options, listed
+from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP, fetch_list, limit_options
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
 from relay.cli.output.streams import Streams
@@ -23,10 +23,10 @@ PATH = "/v1/audit"
 @click.option("--actor", metavar="WHO", help="Filter by actor, such as key:ops, source:billing or anonymous.")
 @click.option("--action", type=click.Choice([action.value for action in AuditAction]), help="Filter by action.")
 @click.option("--subject", metavar="ID", help="Filter by the ID of the affected resource.")
-@click.option("--since", type=INSTANT, metavar="WHEN", help=f"Only entries at or after this time: {WHEN}.")
-@click.option("--until", type=INSTANT, metavar="WHEN", help="Only entries before this time.")
+@click.option("--since", type=TIMESTAMP, metavar="WHEN", help=f"Only entries at or after this time: {TIME_FORMATS}.")
+@click.option("--until", type=TIMESTAMP, metavar="WHEN", help="Only entries before this time.")
 @click.option("--tenant", metavar="ID", help="Tenant to list, or '*' for all. Requires an operator key.")
-@length_options
+@limit_options
 @json_option
 @click.pass_obj
 def command(streams: Streams, /, limit: int | None, **filters: str | None) -> None:
@@ -36,7 +36,7 @@ def command(streams: Streams, /, limit: int | None, **filters: str | None) -> No
     Requires a key with the admin scope.
     """
     with connect(read_settings()) as relay:
-        entries = listed(relay, PATH, filters, limit, streams)
+        entries = fetch_list(relay, PATH, filters, limit, streams)
     if streams.json:
         streams.document(entries)
         return
@@ -44,24 +44,26 @@ def command(streams: Streams, /, limit: int | None, **filters: str | None) -> No
         streams.line("No matching entries." if any(filters.values()) else "The audit log is empty.")
         return
     columns = ("at", "tenant", "actor", "action", "subject", "name", "details")
-    rows = [(*(entry[name] for name in columns[:6]), _what(entry)) for entry in entries]
+    rows = [(*(entry[name] for name in columns[:6]), _describe_changes(entry)) for entry in entries]
     optional = () if filters["tenant"] else ("tenant",)
     if not filters["tenant"]:
         rows = [(row[0], None, *row[2:]) for row in rows]
-    show(streams, table(columns, rows, prose=("details",), optional=(*optional, "subject", "name", "details")))
+    show(streams, table(columns, rows, wrappable=("details",), optional=(*optional, "subject", "name", "details")))
 
 
-def _what(entry: dict[str, Any]) -> str:
+def _describe_changes(entry: dict[str, Any]) -> str:
     """Describe the changed fields, with their old and new values where those were recorded."""
     changed = [
-        each["field"] if each["hidden"] else f"{each['field']}: {_said(each['old'])} -> {_said(each['new'])}"
+        each["field"]
+        if each["hidden"]
+        else f"{each['field']}: {_format_value(each['old'])} -> {_format_value(each['new'])}"
         for each in entry["changes"]
     ]
-    told = [f"{name}: {_said(value)}" for name, value in entry["details"].items() if value is not None]
-    return "; ".join([*changed, *told])
+    details = [f"{name}: {_format_value(value)}" for name, value in entry["details"].items() if value is not None]
+    return "; ".join([*changed, *details])
 
 
-def _said(value: object) -> str:
+def _format_value(value: object) -> str:
     if isinstance(value, list):
-        return ", ".join(map(_said, value))
+        return ", ".join(map(_format_value, value))
     return "-" if value is None else str(value)

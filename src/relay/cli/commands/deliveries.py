@@ -13,18 +13,18 @@ import click
 from rich.console import RenderableType
 
 from relay.cli.api.client import connect
-from relay.cli.input.listing import length_options, listed
+from relay.cli.input.listing import fetch_list, limit_options
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
-from relay.cli.output.endpoints import path_of
+from relay.cli.output.endpoints import endpoint_path
 from relay.cli.output.receipts import status
 from relay.cli.output.streams import Streams
-from relay.cli.output.tables import facts, show, table, words
+from relay.cli.output.tables import escaped_text, key_values, show, table
 
 DELIVERY_ID = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", re.IGNORECASE)
 STATUSES = ("pending", "in_flight", "delivered", "dead")
 
-_CLASSES = {"success": "green", "permanent": "red", "retryable": "yellow", "deferred": "dim"}
+_OUTCOME_STYLES = {"success": "green", "permanent": "red", "retryable": "yellow", "deferred": "dim"}
 
 
 @click.command(
@@ -33,7 +33,7 @@ _CLASSES = {"success": "green", "permanent": "red", "retryable": "yellow", "defe
 )
 @click.argument("of", metavar="ENDPOINT|DELIVERY_ID")
 @click.option("--status", "wanted", type=click.Choice(STATUSES), help="Filter by status.")
-@length_options
+@limit_options
 @json_option
 @click.pass_obj
 def command(streams: Streams, of: str, wanted: str | None, limit: int | None) -> None:
@@ -47,7 +47,7 @@ def command(streams: Streams, of: str, wanted: str | None, limit: int | None) ->
                 raise click.UsageError("--status applies only when listing an endpoint's deliveries.")
             _show(relay.call("GET", f"/v1/deliveries/{of}"), streams)
             return
-        deliveries = listed(relay, f"{path_of(relay, of)}/deliveries", {"status": wanted}, limit, streams)
+        deliveries = fetch_list(relay, f"{endpoint_path(relay, of)}/deliveries", {"status": wanted}, limit, streams)
     if streams.json:
         streams.document(deliveries)
     elif not deliveries:
@@ -80,38 +80,45 @@ def _table(deliveries: Any) -> RenderableType:  # noqa: ANN401 - the argument is
         )
         for each in deliveries
     ]
-    return table(columns, rows, prose=("last error",), optional=columns[5:])
+    return table(columns, rows, wrappable=("last error",), optional=columns[5:])
 
 
 def _show(delivery: dict[str, Any], streams: Streams) -> None:
     if streams.json:
         streams.document(delivery)
         return
-    about = {name: value for name, value in delivery.items() if name != "attempts" and value is not None}
-    show(streams, facts({**about, "status": status(delivery)}.items()), words(""), *_attempts(delivery["attempts"]))
+    fields = {name: value for name, value in delivery.items() if name != "attempts" and value is not None}
+    show(
+        streams,
+        key_values({**fields, "status": status(delivery)}.items()),
+        escaped_text(""),
+        *_attempts_table(delivery["attempts"]),
+    )
 
 
-def _attempts(attempts: list[dict[str, Any]]) -> Iterator[RenderableType]:
+def _attempts_table(attempts: list[dict[str, Any]]) -> Iterator[RenderableType]:
     if not attempts:
-        yield words("No attempts yet.")
+        yield escaped_text("No attempts yet.")
         return
     columns = ("at", "attempt", "generation", "outcome", "status", "ms", "waited", "error", "response")
-    yield table(columns, [_attempt(each) for each in attempts], prose=("error", "response"), optional=columns[4:])
+    yield table(
+        columns, [_attempt_row(each) for each in attempts], wrappable=("error", "response"), optional=columns[4:]
+    )
 
 
-def _attempt(attempt: Mapping[str, Any]) -> tuple[object, ...]:
+def _attempt_row(attempt: Mapping[str, Any]) -> tuple[object, ...]:
     """Build an attempt's table row. A deferral has no attempt number and shows a wait instead of a duration."""
     reason = f": {attempt['reason']}" if attempt["reason"] else ""
-    is_wait = attempt["outcome_class"] == "deferred"
-    took, waited = attempt["total_ms"], attempt["deferred_for_ms"]
+    is_deferral = attempt["outcome_class"] == "deferred"
+    duration_ms, deferred_ms = attempt["total_ms"], attempt["deferred_for_ms"]
     return (
         attempt["at"],
-        "-" if is_wait else attempt["attempt"],
+        "-" if is_deferral else attempt["attempt"],
         attempt["generation"],
-        words(f"{attempt['outcome_class']}{reason}", _CLASSES.get(attempt["outcome_class"], "")),
+        escaped_text(f"{attempt['outcome_class']}{reason}", _OUTCOME_STYLES.get(attempt["outcome_class"], "")),
         attempt["status_code"],
-        None if took is None or is_wait else f"{took:.1f}",
-        None if waited is None else f"{waited / 1000:.1f} s",
+        None if duration_ms is None or is_deferral else f"{duration_ms:.1f}",
+        None if deferred_ms is None else f"{deferred_ms / 1000:.1f} s",
         attempt["error_class"],
         attempt["snippet"],
     )

@@ -12,14 +12,14 @@ from typing import Any, NamedTuple, TypeVar
 
 import click
 
-from relay.cli.api.client import Client, connect
-from relay.cli.api.idempotency import call_once
+from relay.cli.api.client import ApiClient, connect
+from relay.cli.api.idempotency import post_idempotent
 from relay.cli.errors import CommandFailed
-from relay.cli.input.listing import INSTANT, WHEN, length_options, listed
+from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP, fetch_list, limit_options
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
-from relay.cli.input.stdin import agrees, has_somebody
-from relay.cli.output.progress import Progress
+from relay.cli.input.stdin import confirm, is_interactive
+from relay.cli.output.progress import ProgressBar
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import show, table
 
@@ -29,22 +29,22 @@ PATH = "/v1/dead-letters"
 
 REASONS = ("exhausted", "permanent_failure", "refused", "no_route", "too_large", "endpoint_removed")
 
-BATCH = 1_000
+BATCH_SIZE = 1_000
 """Dead letters changed per API call, which is about one second of work."""
 
-MOST_IDLE = 3
+MAX_IDLE_CALLS = 3
 """Stop after this many consecutive calls make no progress because another client is changing the same dead letters."""
 
-MOST_COUNTED = 10_000
+MAX_COUNTED = 10_000
 """Maximum number of dead letters to count at a time."""
 
-_DONE = {"redrive": "re-driven", "discard": "discarded"}
-_TO_DO = {"redrive": "Re-drive", "discard": "Permanently discard"}
+_PAST_TENSE = {"redrive": "re-driven", "discard": "discarded"}
+_PROMPT_VERBS = {"redrive": "Re-drive", "discard": "Permanently discard"}
 
 Filters = dict[str, str | None]
 
 
-class Counted(NamedTuple):
+class CappedCount(NamedTuple):
     """An exact count, or a lower bound if `more` is true."""
 
     known: int
@@ -57,7 +57,9 @@ class Counted(NamedTuple):
 def filter_options(command: F) -> F:
     """Add the options that filter dead letters."""
     for option in (
-        click.option("--since", type=INSTANT, metavar="WHEN", help=f"Only dead letters from this time on: {WHEN}."),
+        click.option(
+            "--since", type=TIMESTAMP, metavar="WHEN", help=f"Only dead letters from this time on: {TIME_FORMATS}."
+        ),
         click.option("--type", metavar="PATTERN", help="Filter by event type, such as invoice.paid or 'invoice.*'."),
         click.option("--reason", type=click.Choice(REASONS), help="Filter by dead-letter reason."),
         click.option("--consumer", metavar="NAME", help="Filter by endpoint name, including removed endpoints."),
@@ -86,7 +88,7 @@ def command() -> None:
 
 @command.command("list", epilog=example("relay dlq list --consumer ledger --since 1d"))
 @filter_options
-@length_options
+@limit_options
 @json_option
 @click.pass_obj
 def list_all(streams: Streams, /, limit: int | None, **filters: str | None) -> None:
@@ -95,7 +97,7 @@ def list_all(streams: Streams, /, limit: int | None, **filters: str | None) -> N
     A dead letter without a delivery is an event that no endpoint subscribed to.
     """
     with connect(read_settings()) as relay:
-        letters = listed(relay, PATH, filters, limit, streams)
+        letters = fetch_list(relay, PATH, filters, limit, streams)
     if streams.json:
         streams.document(letters)
         return
@@ -105,7 +107,7 @@ def list_all(streams: Streams, /, limit: int | None, **filters: str | None) -> N
     columns = ("dead at", "receipt", "delivery", "consumer", "type", "reason", "attempts", "last error")
     names = ("dead_at", "receipt_id", "delivery_id", "consumer", "type", "reason", "attempts", "last_error")
     rows = [[letter[name] for name in names] for letter in letters]
-    show(streams, table(columns, rows, prose=("last error",), optional=columns[2:]))
+    show(streams, table(columns, rows, wrappable=("last error",), optional=columns[2:]))
 
 
 @command.command("redrive", epilog=example("relay dlq redrive --consumer ledger --reason exhausted"))
@@ -119,7 +121,7 @@ def redrive(streams: Streams, /, limit: int | None, dry_run: bool, yes: bool, **
     On a terminal, asks for confirmation before re-driving more than one. Skips deliveries to removed endpoints and
     events that still have no subscriber. If the command is interrupted, you can run it again.
     """
-    _change("redrive", streams, filters, limit, dry_run=dry_run, yes=yes or not has_somebody())
+    _change("redrive", streams, filters, limit, dry_run=dry_run, yes=yes or not is_interactive())
 
 
 @command.command("discard", epilog=example("relay dlq discard --reason endpoint_removed --dry-run"))
@@ -135,84 +137,86 @@ def discard(streams: Streams, /, limit: int | None, dry_run: bool, yes: bool, **
     _change("discard", streams, filters, limit, dry_run=dry_run, yes=yes)
 
 
-def _change(what: str, streams: Streams, filters: Filters, limit: int | None, *, dry_run: bool, yes: bool) -> None:
+def _change(action: str, streams: Streams, filters: Filters, limit: int | None, *, dry_run: bool, yes: bool) -> None:
     """Re-drive or discard the dead letters that match now. Raise `CommandFailed`."""
     body = {name: value for name, value in filters.items() if value is not None}
     with connect(read_settings()) as relay:
-        counted = _count(relay, what, body, limit)
+        counted = _count(relay, action, body, limit)
         if dry_run:
-            _tell(
+            _print_result(
                 streams,
                 {"dry_run": True, "count": counted.known, "more": counted.more},
-                f"{counted} would be {_DONE[what]}",
+                f"{counted} would be {_PAST_TENSE[action]}",
             )
             return
         if counted.known > 1 and not yes:
             up_to = f" (at most {limit})" if counted.more and limit is not None else ""
-            _ask(f"{_TO_DO[what]} {counted} dead letters{up_to}?", _DONE[what])
-        changed = _in_batches(relay, what, body, counted, limit, streams)
-    _tell(streams, {"dry_run": False, "count": changed}, f"{changed} {_DONE[what]}")
+            _confirm(f"{_PROMPT_VERBS[action]} {counted} dead letters{up_to}?", _PAST_TENSE[action])
+        changed = _change_in_batches(relay, action, body, counted, limit, streams)
+    _print_result(streams, {"dry_run": False, "count": changed}, f"{changed} {_PAST_TENSE[action]}")
 
 
-def _ask(question: str, done: str) -> None:
-    if not has_somebody():
+def _confirm(question: str, done: str) -> None:
+    if not is_interactive():
         raise click.UsageError("Cannot ask for confirmation without a terminal. Add --yes.")
-    if not agrees(question):
+    if not confirm(question):
         raise CommandFailed(f"Canceled. Nothing was {done}.")
 
 
-def _count(relay: Client, what: str, body: dict[str, str], limit: int | None = None) -> Counted:
+def _count(relay: ApiClient, action: str, body: dict[str, str], limit: int | None = None) -> CappedCount:
     """Count the matching dead letters, up to `limit` and `MAX_COUNTED`."""
-    most = MOST_COUNTED if limit is None else min(limit, MOST_COUNTED)
+    max_count = MAX_COUNTED if limit is None else min(limit, MAX_COUNTED)
     count, more = 0, True
-    place: dict[str, str] = {}
-    while more and count < most:
-        wanted = {**body, **place, "limit": most - count, "dry_run": True}
-        answer = relay.call("POST", f"{PATH}/{what}", body=wanted)
-        count, following = count + int(answer["count"]), answer.get("next_cursor")
-        more = bool(answer["more"])
-        if following is None:
+    cursor: dict[str, str] = {}
+    while more and count < max_count:
+        request = {**body, **cursor, "limit": max_count - count, "dry_run": True}
+        response = relay.call("POST", f"{PATH}/{action}", body=request)
+        count, next_cursor = count + int(response["count"]), response.get("next_cursor")
+        more = bool(response["more"])
+        if next_cursor is None:
             break
-        place = {"cursor": following}
-    return Counted(count, more and count != limit)
+        cursor = {"cursor": next_cursor}
+    return CappedCount(count, more and count != limit)
 
 
-def _in_batches(
-    relay: Client, what: str, body: dict[str, str], counted: Counted, limit: int | None, streams: Streams
+def _change_in_batches(
+    relay: ApiClient, action: str, body: dict[str, str], counted: CappedCount, limit: int | None, streams: Streams
 ) -> int:
     """Change the counted dead letters in batches, each with its own idempotency key. Return the number changed."""
     changed, idle, more = 0, 0, counted.known > 0
-    place: dict[str, str] = {}
-    with Progress(streams, _DONE[what], None if counted.more else counted.known, short=BATCH) as progress:
-        for allowed in _rounds(relay, what, body, counted, limit, streams):
+    cursor: dict[str, str] = {}
+    with ProgressBar(
+        streams, _PAST_TENSE[action], None if counted.more else counted.known, threshold=BATCH_SIZE
+    ) as progress:
+        for allowed in _rounds(relay, action, body, counted, limit, streams):
             end = changed + allowed
-            while more and changed < end and idle < MOST_IDLE:
-                wanted = {**body, **place, "limit": min(BATCH, end - changed)}
+            while more and changed < end and idle < MAX_IDLE_CALLS:
+                request = {**body, **cursor, "limit": min(BATCH_SIZE, end - changed)}
                 try:
-                    answer = call_once(relay, f"{PATH}/{what}", wanted)
-                except CommandFailed as fault:
+                    response = post_idempotent(relay, f"{PATH}/{action}", request)
+                except CommandFailed as error:
                     if not changed:
                         raise
-                    told = (
-                        f"Stopped after {changed} of {counted} were {_DONE[what]}. Run the command again to "
-                        f"continue. Error: {fault}"
+                    message = (
+                        f"Stopped after {changed} of {counted} were {_PAST_TENSE[action]}. Run the command again to "
+                        f"continue. Error: {error}"
                     )
-                    raise CommandFailed(told) from fault
-                changed, more = changed + answer["count"], answer["more"]
-                following = answer.get("next_cursor")
+                    raise CommandFailed(message) from error
+                changed, more = changed + response["count"], response["more"]
+                next_cursor = response.get("next_cursor")
                 # A call that changed nothing but advanced the cursor scanned non-matching dead letters, so it is not
                 # idle.
-                idle = 0 if answer["count"] or following else idle + 1
-                place = {"cursor": following} if following else {}
-                streams.done(f"{changed} dead letters were {_DONE[what]}")
-                progress.to(changed)
+                idle = 0 if response["count"] or next_cursor else idle + 1
+                cursor = {"cursor": next_cursor} if next_cursor else {}
+                streams.mark_done(f"{changed} dead letters were {_PAST_TENSE[action]}")
+                progress.update(changed)
             if changed < end:
                 break
     return changed
 
 
 def _rounds(
-    relay: Client, what: str, body: dict[str, str], counted: Counted, limit: int | None, streams: Streams
+    relay: ApiClient, action: str, body: dict[str, str], counted: CappedCount, limit: int | None, streams: Streams
 ) -> Iterator[int]:
     """Yield how many dead letters each round may change, until none of the original ones remain.
 
@@ -224,22 +228,22 @@ def _rounds(
         return
     # The API truncates timestamps to milliseconds.
     since = {**body, "since": (datetime.fromisoformat(newest["dead_at"]) + timedelta(milliseconds=1)).isoformat()}
-    rest, changed = counted.known, 0
-    while rest > 0:
-        yield rest
-        changed += rest
-        dead, new = _count(relay, what, body), _count(relay, what, since)
-        rest = dead.known - new.known
+    remaining, changed = counted.known, 0
+    while remaining > 0:
+        yield remaining
+        changed += remaining
+        dead, new = _count(relay, action, body), _count(relay, action, since)
+        remaining = dead.known - new.known
         if limit is not None:
-            rest = min(rest, limit - changed)
-        elif dead.more and rest <= 0:
+            remaining = min(remaining, limit - changed)
+        elif dead.more and remaining <= 0:
             streams.note(
                 f"New dead letters during this run: {new}. Run the command again for any older ones that remain."
             )
 
 
-def _tell(streams: Streams, answer: dict[str, object], words: str) -> None:
+def _print_result(streams: Streams, response: dict[str, object], text: str) -> None:
     if streams.json:
-        streams.document(answer)
+        streams.document(response)
     else:
-        streams.line(words)
+        streams.line(text)

@@ -10,15 +10,15 @@ import click
 
 from relay.admin.local_key import create_local_key
 from relay.cli.api.client import connect
-from relay.cli.api.field_errors import OF_SENDERS, in_words_of
-from relay.cli.api.lookup import find
+from relay.cli.api.field_errors import CREDENTIAL_FIELD_OPTIONS, errors_as_options
+from relay.cli.api.lookup import find_id
 from relay.cli.commands.admin.reencrypt import reencrypt_secrets
 from relay.cli.errors import WRONG_USAGE, CommandFailed
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
-from relay.cli.input.stdin import agrees, has_somebody
+from relay.cli.input.stdin import confirm, is_interactive
 from relay.cli.output.streams import Streams
-from relay.cli.output.tables import facts, show, table
+from relay.cli.output.tables import key_values, show, table
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.source_names import InvalidName, check_name, check_tenant_id
@@ -29,7 +29,7 @@ from relay.web import timestamps
 PATH = "/v1/keys"
 DEFAULT_TENANT = "acct_default"
 
-_DRAWN_CHARACTERS = 8
+_NAME_SUFFIX_LENGTH = 8
 
 
 @click.group("keys", epilog=example("relay keys create --local"))
@@ -92,36 +92,36 @@ def create(
         raise click.UsageError("--local cannot create a key for a source. Omit --source or --local.")
     if not scopes and not local:
         raise click.UsageError("Missing option --scope. Choose ingest, read, admin or operator.")
-    wanted = [Scope(scope) for scope in scopes] or [Scope.ADMIN]
-    name = name or f"{wanted[-1]}-{uuid4().hex[:_DRAWN_CHARACTERS]}"
+    requested_scopes = [Scope(scope) for scope in scopes] or [Scope.ADMIN]
+    name = name or f"{requested_scopes[-1]}-{uuid4().hex[:_NAME_SUFFIX_LENGTH]}"
     if local:
-        made = _create_locally(streams, name, wanted, tenant or DEFAULT_TENANT)
+        created = _create_locally(streams, name, requested_scopes, tenant or DEFAULT_TENANT)
     else:
-        body = {"name": name, "scopes": wanted, "source": source, "tenant": tenant}
-        with connect(read_settings()) as relay, in_words_of(OF_SENDERS):
-            made = relay.call("POST", PATH, body={name: value for name, value in body.items() if value is not None})
-    streams.done(f"key {made['id']} was created (its secret, for RELAY_API_KEY, is shown only once)")
+        body = {"name": name, "scopes": requested_scopes, "source": source, "tenant": tenant}
+        with connect(read_settings()) as relay, errors_as_options(CREDENTIAL_FIELD_OPTIONS):
+            created = relay.call("POST", PATH, body={name: value for name, value in body.items() if value is not None})
+    streams.mark_done(f"key {created['id']} was created (its secret, for RELAY_API_KEY, is shown only once)")
     if streams.json:
-        streams.document(made)
+        streams.document(created)
     else:
-        show(streams, facts({**made, "scopes": ", ".join(made["scopes"])}.items()))
+        show(streams, key_values({**created, "scopes": ", ".join(created["scopes"])}.items()))
         streams.line("\nThe secret is shown only once. To use it with the CLI, run:")
-        streams.line(f"export RELAY_API_KEY={made['secret']}")
+        streams.line(f"export RELAY_API_KEY={created['secret']}")
 
 
 def _create_locally(streams: Streams, name: str, scopes: list[Scope], tenant: str) -> dict[str, Any]:
     try:
         check_name(name)
         check_tenant_id(tenant)
-    except InvalidName as fault:
-        raise CommandFailed(str(fault), WRONG_USAGE) from fault
+    except InvalidName as error:
+        raise CommandFailed(str(error), WRONG_USAGE) from error
     settings = read_settings()
     try:
-        key, secret = asyncio.run(create_local_key(settings, name=name, scopes=scopes, tenant=tenant, say=streams.note))
-    except SettingsError as fault:
-        raise CommandFailed(str(fault), WRONG_USAGE) from fault
-    except CannotRun as fault:
-        raise CommandFailed(str(fault)) from fault
+        key, secret = asyncio.run(create_local_key(settings, name=name, scopes=scopes, tenant=tenant, log=streams.note))
+    except SettingsError as error:
+        raise CommandFailed(str(error), WRONG_USAGE) from error
+    except CannotRun as error:
+        raise CommandFailed(str(error)) from error
     return {
         "id": ids.write(ids.KEY, key.id),
         "tenant": key.tenant,
@@ -140,16 +140,16 @@ def _create_locally(streams: Streams, name: str, scopes: list[Scope], tenant: st
 @click.pass_obj
 def revoke(streams: Streams, key: str, yes: bool) -> None:
     """Revoke an API key. Its next request is rejected."""
-    if not (yes or has_somebody()):
+    if not (yes or is_interactive()):
         raise click.UsageError("Cannot ask for confirmation without a terminal. Add --yes.")
     with connect(read_settings()) as relay:
-        found = find(relay, PATH, "key", key)
-        if not (yes or agrees(f"Revoke {key}? Its next request will be rejected.")):
+        key_id = find_id(relay, PATH, "key", key)
+        if not (yes or confirm(f"Revoke {key}? Its next request will be rejected.")):
             raise CommandFailed("Canceled. The key was not revoked.")
-        relay.call("DELETE", f"{PATH}/{found}")
-    streams.done("the key was revoked")
+        relay.call("DELETE", f"{PATH}/{key_id}")
+    streams.mark_done("the key was revoked")
     if streams.json:
-        streams.document({"id": found, "revoked": True})
+        streams.document({"id": key_id, "revoked": True})
     else:
         streams.line("revoked")
 

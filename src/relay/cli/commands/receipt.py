@@ -13,27 +13,27 @@ from urllib.parse import quote
 
 import click
 
-from relay.cli.api.client import Client, Refused, connect
+from relay.cli.api.client import ApiClient, ApiError, connect
 from relay.cli.errors import CommandFailed
-from relay.cli.input.listing import INSTANT, WHEN, length_options, listed
-from relay.cli.input.options import Finite, example, json_option, text_option
+from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP, fetch_list, limit_options
+from relay.cli.input.options import FiniteFloat, example, json_option, text_option
 from relay.cli.input.settings import read_settings
-from relay.cli.output.blocked import MOST_LANES, Commands, find_endpoint, lane_notes
-from relay.cli.output.receipts import is_settled, line, summary
-from relay.cli.output.story import Story
+from relay.cli.output.blocked import MAX_ENDPOINTS, CommandHints, blocked_notes, find_endpoint
+from relay.cli.output.receipts import is_settled, receipts_table, timeline_line
+from relay.cli.output.story import ReceiptView
 from relay.cli.output.streams import Streams
-from relay.cli.output.tables import show, words
-from relay.web.story.explanation import unrouted, why
+from relay.cli.output.tables import escaped_text, show
+from relay.web.story.explanation import explain, no_route_reason
 from relay.web.story.limits import PAUSED
-from relay.web.story.stages import with_lanes
+from relay.web.story.stages import timeline_deliveries
 
 PATH = "/v1/receipts"
 
-FIRST_WAIT_SECONDS, LONGEST_WAIT_SECONDS = 0.25, 5.0
+FIRST_WAIT_SECONDS, MAX_WAIT_SECONDS = 0.25, 5.0
 """Bounds of each long poll. New timeline entries are printed only after a poll returns, so the first polls are short.
 """
 
-PAUSE_SECONDS = 1.0
+POLL_INTERVAL_SECONDS = 1.0
 """Delay between polls when the server has too many waiting clients to accept a long poll."""
 
 NOT_FOUND, OVERLOADED = 404, 503
@@ -48,14 +48,16 @@ NOT_FOUND, OVERLOADED = 404, 503
 )
 @click.argument("receipt_id", metavar="[ID]", required=False)
 @click.option("--watch", is_flag=True, help="Show progress until the receipt closes. Requires ID.")
-@click.option("--timeout", type=Finite(0), default=3600.0, show_default=True, help="Maximum seconds to watch.")
+@click.option("--timeout", type=FiniteFloat(0), default=3600.0, show_default=True, help="Maximum seconds to watch.")
 @click.option("--state", type=click.Choice(["open", "closed"]), help="Filter by state.")
 @click.option("--type", metavar="PATTERN", help="Filter by event type, such as invoice.paid or 'invoice.*'.")
 @click.option("--event-id", metavar="ID", help="Filter by the sender's event ID.")
 @click.option("--consumer", metavar="NAME", help="Filter by endpoint name.")
-@click.option("--since", type=INSTANT, metavar="WHEN", help=f"Only events received at or after this time: {WHEN}.")
-@click.option("--until", type=INSTANT, metavar="WHEN", help="Only events received before this time.")
-@length_options
+@click.option(
+    "--since", type=TIMESTAMP, metavar="WHEN", help=f"Only events received at or after this time: {TIME_FORMATS}."
+)
+@click.option("--until", type=TIMESTAMP, metavar="WHEN", help="Only events received before this time.")
+@limit_options
 @json_option
 @text_option
 @click.pass_obj
@@ -87,8 +89,8 @@ def command(
             _show(relay, relay.call("GET", path), streams)
 
 
-def _list(relay: Client, streams: Streams, limit: int | None, filters: dict[str, str | None]) -> None:
-    receipts = listed(relay, PATH, filters, limit, streams)
+def _list(relay: ApiClient, streams: Streams, limit: int | None, filters: dict[str, str | None]) -> None:
+    receipts = fetch_list(relay, PATH, filters, limit, streams)
     if streams.json:
         streams.document(receipts)
     elif not receipts:
@@ -98,77 +100,77 @@ def _list(relay: Client, streams: Streams, limit: int | None, filters: dict[str,
             else "No receipts yet. Send an event with `relay send invoice.paid`."
         )
     else:
-        show(streams, summary(receipts))
+        show(streams, receipts_table(receipts))
 
 
-def _show(relay: Client, receipt: dict[str, Any], streams: Streams) -> None:
+def _show(relay: ApiClient, receipt: dict[str, Any], streams: Streams) -> None:
     if streams.json:
         streams.document(receipt)
     else:
-        show(streams, _story(relay, receipt))
+        show(streams, _load_story(relay, receipt))
 
 
-def _story(relay: Client, receipt: dict[str, Any]) -> Story:
+def _load_story(relay: ApiClient, receipt: dict[str, Any]) -> ReceiptView:
     """Fetch the attempts of each displayed delivery and the endpoint of each one that is on hold."""
-    lanes = with_lanes(receipt)
-    attempts = {each["id"]: _attempts(relay, each["id"]) for each in lanes}
-    held = dict.fromkeys(each["endpoint_id"] for each in lanes if each["waiting_for"] == PAUSED)
-    looked_at = ((each, find_endpoint(relay, each)) for each in list(held)[:MOST_LANES])
-    endpoints = {name: endpoint for name, endpoint in looked_at if endpoint is not None}
-    return Story(receipt, datetime.now(UTC), attempts, endpoints)
+    deliveries = timeline_deliveries(receipt)
+    attempts = {each["id"]: _attempts(relay, each["id"]) for each in deliveries}
+    held = dict.fromkeys(each["endpoint_id"] for each in deliveries if each["waiting_for"] == PAUSED)
+    fetched = ((each, find_endpoint(relay, each)) for each in list(held)[:MAX_ENDPOINTS])
+    endpoints = {name: endpoint for name, endpoint in fetched if endpoint is not None}
+    return ReceiptView(receipt, datetime.now(UTC), attempts, endpoints)
 
 
-def _attempts(relay: Client, delivery_id: str) -> list[dict[str, Any]]:
+def _attempts(relay: ApiClient, delivery_id: str) -> list[dict[str, Any]]:
     """Return a delivery's attempts, or none if it was pruned after its receipt was read."""
     try:
         found: list[dict[str, Any]] = relay.call("GET", f"/v1/deliveries/{quote(delivery_id, safe='')}")["attempts"]
-    except Refused as refusal:
-        if refusal.status != NOT_FOUND:
+    except ApiError as error:
+        if error.status != NOT_FOUND:
             raise
         return []
     return found
 
 
-def _watch(relay: Client, path: str, streams: Streams, timeout: float) -> None:
+def _watch(relay: ApiClient, path: str, streams: Streams, timeout: float) -> None:
     """Print progress until the receipt settles or the timeout expires. Raise `CommandFailed` if it did not close."""
     deadline = time.monotonic() + timeout
     receipt = relay.call("GET", path)
-    wait, told = FIRST_WAIT_SECONDS, 0
-    hindrances: set[tuple[str, int, str]] = set()
+    wait, printed = FIRST_WAIT_SECONDS, 0
+    blockers: set[tuple[str, int, str]] = set()
     while True:
-        news = receipt["timeline"][told:]
-        told += len(news)
+        new_entries = receipt["timeline"][printed:]
+        printed += len(new_entries)
         if not streams.json:
-            show(streams, *map(line, news))
-        left = deadline - time.monotonic()
-        if is_settled(receipt) or left <= 0:
+            show(streams, *map(timeline_line, new_entries))
+        remaining = deadline - time.monotonic()
+        if is_settled(receipt) or remaining <= 0:
             break
-        before, hindrances = hindrances, _hindrances(receipt)
-        if hindrances - before and not streams.json:
-            show(streams, words(why(receipt, {}, datetime.now(UTC), Commands())))
-        wait = FIRST_WAIT_SECONDS if news else min(2 * wait, LONGEST_WAIT_SECONDS)
-        receipt = _after(relay, path, min(wait, left))
+        before, blockers = blockers, _blockers(receipt)
+        if blockers - before and not streams.json:
+            show(streams, escaped_text(explain(receipt, {}, datetime.now(UTC), CommandHints())))
+        wait = FIRST_WAIT_SECONDS if new_entries else min(2 * wait, MAX_WAIT_SECONDS)
+        receipt = _wait_for_close(relay, path, min(wait, remaining))
     _show(relay, receipt, streams)
     if receipt["state"] != "closed":
-        held = [] if not is_settled(receipt) else list(lane_notes(relay, receipt["deliveries"]))
+        held = [] if not is_settled(receipt) else list(blocked_notes(relay, receipt["deliveries"]))
         raise CommandFailed("\n".join([*_why_open(receipt, timeout), *held]))
 
 
-def _hindrances(receipt: dict[str, Any]) -> set[tuple[str, int, str]]:
+def _blockers(receipt: dict[str, Any]) -> set[tuple[str, int, str]]:
     """Return the ID, attempt count and wait reason of each waiting delivery. The timeline does not record these."""
     return {
         (each["id"], each["attempts"], each["waiting_for"]) for each in receipt["deliveries"] if each["waiting_for"]
     }
 
 
-def _after(relay: Client, path: str, seconds: float) -> dict[str, Any]:
+def _wait_for_close(relay: ApiClient, path: str, seconds: float) -> dict[str, Any]:
     """Return the receipt as soon as it closes, or its current state after `seconds`."""
     try:
         receipt: dict[str, Any] = relay.call("GET", f"{path}/wait?timeout={seconds:.3f}")
-    except Refused as refusal:
-        if refusal.status != OVERLOADED:
+    except ApiError as error:
+        if error.status != OVERLOADED:
             raise
-        time.sleep(min(PAUSE_SECONDS, seconds))
+        time.sleep(min(POLL_INTERVAL_SECONDS, seconds))
         receipt = relay.call("GET", path)
     return receipt
 
@@ -178,8 +180,8 @@ def _why_open(receipt: dict[str, Any], timeout: float) -> Iterator[str]:
     if not is_settled(receipt):
         yield f"The receipt is still open after {timeout:g} s. See its deliveries for the reason."
         return
-    again = f"`relay redrive {receipt['receipt_id']}`"
+    redrive_command = f"`relay redrive {receipt['receipt_id']}`"
     if not receipt["deliveries"]:
-        yield f"Not routed: {unrouted(receipt)}. Add one with `relay endpoints add`, then run {again}."
+        yield f"Not routed: {no_route_reason(receipt)}. Add one with `relay endpoints add`, then run {redrive_command}."
     elif any(each["status"] == "dead" and not each.get("discarded_at") for each in receipt["deliveries"]):
-        yield f"The remaining deliveries are in the dead-letter queue. Fix the last error, then run {again}."
+        yield f"The remaining deliveries are in the dead-letter queue. Fix the last error, then run {redrive_command}."

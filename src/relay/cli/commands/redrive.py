@@ -11,12 +11,12 @@ from urllib.parse import quote
 
 import click
 
-from relay.cli.api.client import Client, connect
-from relay.cli.api.idempotency import call_once
+from relay.cli.api.client import ApiClient, connect
+from relay.cli.api.idempotency import post_idempotent
 from relay.cli.commands.deliveries import DELIVERY_ID
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
-from relay.cli.output.blocked import in_passing, lane_notes
+from relay.cli.output.blocked import best_effort, blocked_notes
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import show, table
 
@@ -32,25 +32,25 @@ def command(streams: Streams, which: str, consumer: str | None) -> None:
     Deliveries in progress are skipped. IDs stay the same, and Relay-Generation increases by one. An event that matched
     no endpoint is routed again, or only to the endpoint given by --consumer.
     """
-    one = DELIVERY_ID.fullmatch(which) is not None
-    if one and consumer is not None:
+    is_delivery = DELIVERY_ID.fullmatch(which) is not None
+    if is_delivery and consumer is not None:
         raise click.UsageError("--consumer applies only to a receipt ID. Omit it for a delivery ID.")
     with connect(read_settings()) as relay:
-        if one:
-            _one(relay, call_once(relay, f"/v1/deliveries/{which}/redrive", None), streams)
+        if is_delivery:
+            _print_delivery(relay, post_idempotent(relay, f"/v1/deliveries/{which}/redrive", None), streams)
         else:
             path = f"/v1/receipts/{quote(which, safe='')}"
-            answer = call_once(relay, f"{path}/redrive", {} if consumer is None else {"consumer": consumer})
-            streams.done(f"{len(answer['redriven'])} deliveries were re-driven")
-            _receipt(answer, streams)
-            with in_passing(streams):
-                _notes(relay, relay.call("GET", path), answer, consumer, streams)
+            response = post_idempotent(relay, f"{path}/redrive", {} if consumer is None else {"consumer": consumer})
+            streams.mark_done(f"{len(response['redriven'])} deliveries were re-driven")
+            _print_receipt(response, streams)
+            with best_effort(streams):
+                _print_notes(relay, relay.call("GET", path), response, consumer, streams)
 
 
-def _one(relay: Client, delivery: dict[str, Any], streams: Streams) -> None:
-    streams.done("the delivery was re-driven")
-    with in_passing(streams):
-        for note in lane_notes(relay, [delivery]):
+def _print_delivery(relay: ApiClient, delivery: dict[str, Any], streams: Streams) -> None:
+    streams.mark_done("the delivery was re-driven")
+    with best_effort(streams):
+        for note in blocked_notes(relay, [delivery]):
             streams.note(note)
     if streams.json:
         streams.document(delivery)
@@ -61,36 +61,36 @@ def _one(relay: Client, delivery: dict[str, Any], streams: Streams) -> None:
         )
 
 
-def _receipt(answer: dict[str, Any], streams: Streams) -> None:
-    redriven = answer["redriven"]
+def _print_receipt(response: dict[str, Any], streams: Streams) -> None:
+    redriven = response["redriven"]
     if streams.json:
-        streams.document(answer)
+        streams.document(response)
     elif not redriven:
         streams.line("Nothing was re-driven.")
     else:
         rows = [(each["id"], each["consumer"], each["generation"]) for each in redriven]
         show(streams, table(("re-driven", "consumer", "generation"), rows))
-        streams.line(f"relay receipt {answer['receipt_id']} --watch")
+        streams.line(f"relay receipt {response['receipt_id']} --watch")
 
 
-def _notes(
-    relay: Client, receipt: dict[str, Any], answer: dict[str, Any], consumer: str | None, streams: Streams
+def _print_notes(
+    relay: ApiClient, receipt: dict[str, Any], response: dict[str, Any], consumer: str | None, streams: Streams
 ) -> None:
     """Explain why deliveries were skipped and why the others are waiting."""
     deliveries = [each for each in receipt["deliveries"] if consumer in (None, each["consumer"])]
-    redriven = {each["id"] for each in answer["redriven"]}
+    redriven = {each["id"] for each in response["redriven"]}
     if not deliveries:
-        whom = "has no subscribers" if consumer is None else f"has no delivery to {consumer}"
-        streams.note(f"This {receipt['type']} event {whom}. Run `relay endpoints list` to see subscriptions.")
-    left = [each for each in deliveries if each["id"] not in redriven]
-    for text, is_so in _LEFT.items():
-        if names := dict.fromkeys(each["consumer"] for each in left if is_so(each)):
+        reason = "has no subscribers" if consumer is None else f"has no delivery to {consumer}"
+        streams.note(f"This {receipt['type']} event {reason}. Run `relay endpoints list` to see subscriptions.")
+    skipped = [each for each in deliveries if each["id"] not in redriven]
+    for text, applies in _SKIP_REASONS.items():
+        if names := dict.fromkeys(each["consumer"] for each in skipped if applies(each)):
             streams.note(f"{', '.join(names)}: {text}")
-    for note in lane_notes(relay, deliveries):
+    for note in blocked_notes(relay, deliveries):
         streams.note(note)
 
 
-_LEFT: Mapping[str, Callable[[Mapping[str, Any]], bool]] = {
+_SKIP_REASONS: Mapping[str, Callable[[Mapping[str, Any]], bool]] = {
     "already acknowledged. To resend it, pass its delivery ID.": lambda each: each["status"] == "delivered",
     "already in progress.": lambda each: each["status"] == "in_flight",
     "already queued for its first attempt.": lambda each: each["status"] == "pending" and not each["attempts"],

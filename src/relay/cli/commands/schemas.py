@@ -10,12 +10,12 @@ from urllib.parse import quote
 
 import click
 
-from relay.cli.api.client import Client, connect
-from relay.cli.input.listing import length_options, listed
+from relay.cli.api.client import ApiClient, connect
+from relay.cli.input.listing import fetch_list, limit_options
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
 from relay.cli.input.stdin import read_stdin
-from relay.cli.output.blocked import in_passing
+from relay.cli.output.blocked import best_effort
 from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import show, table
@@ -30,7 +30,7 @@ def command() -> None:
 
 @command.command("list", epilog=example("relay schemas list --type invoice.paid"))
 @click.option("--type", "event_type", metavar="TYPE", help="Filter by event type.")
-@length_options
+@limit_options
 @json_option
 @click.pass_obj
 def list_all(streams: Streams, limit: int | None, event_type: str | None) -> None:
@@ -39,7 +39,7 @@ def list_all(streams: Streams, limit: int | None, event_type: str | None) -> Non
     The highest version of a type applies unless the sender specifies another.
     """
     with connect(read_settings()) as relay:
-        schemas = listed(relay, PATH, {"type": event_type}, limit, streams)
+        schemas = fetch_list(relay, PATH, {"type": event_type}, limit, streams)
     if streams.json:
         streams.document(schemas)
         return
@@ -69,28 +69,30 @@ def put(streams: Streams, name: str, file: str) -> None:
     path = _path(name)
     try:
         text = read_stdin(streams) if file == "-" else Path(file).read_bytes()
-    except OSError as fault:
-        raise click.UsageError(f"Cannot read {'stdin' if file == '-' else file}: {fault.strerror}.") from fault
+    except OSError as error:
+        raise click.UsageError(f"Cannot read {'stdin' if file == '-' else file}: {error.strerror}.") from error
     headers = {"content-type": "application/json"}
     with connect(read_settings()) as relay:
         response = relay.send("PUT", path, content=text, headers=headers)
         schema = response.json()
         is_new = response.status_code == 201
-        streams.done(f"the schema was saved as {schema['name']}")
+        streams.mark_done(f"the schema was saved as {schema['name']}")
         if streams.json:
             streams.document(schema)
             return
         name = schema["name"]
-        said = f"{name} {'was saved' if is_new else 'already exists with the same content'}"
-        with in_passing(streams):
-            said += _counts(name, relay)
-        streams.line(said)
+        message = f"{name} {'was saved' if is_new else 'already exists with the same content'}"
+        with best_effort(streams):
+            message += _default_version_note(name, relay)
+        streams.line(message)
 
 
-def _counts(name: str, relay: Client) -> str:
+def _default_version_note(name: str, relay: ApiClient) -> str:
     """Return a clause that says which version applies when the sender does not specify one."""
     event_type, _, version = name.rpartition("/")
-    newest = max((each["name"].rpartition("/")[2] for each in relay.pages(PATH, {"type": event_type})), key=_number)
+    newest = max(
+        (each["name"].rpartition("/")[2] for each in relay.pages(PATH, {"type": event_type})), key=_version_number
+    )
     return (
         " and is the default version"
         if newest == version
@@ -98,7 +100,7 @@ def _counts(name: str, relay: Client) -> str:
     )
 
 
-def _number(version: str) -> int:
+def _version_number(version: str) -> int:
     return int(version.removeprefix("v"))
 
 
@@ -109,8 +111,8 @@ def show_one(streams: Streams, name: str) -> None:
     """Show a schema exactly as it was uploaded."""
     with connect(read_settings()) as relay:
         text = relay.send("GET", _path(name), content=b"", headers={}).content
-    shown = text.decode(errors="replace").removesuffix("\n")
-    streams.line(shown if streams.json else "\n".join(map(printable, shown.split("\n"))))
+    decoded = text.decode(errors="replace").removesuffix("\n")
+    streams.line(decoded if streams.json else "\n".join(map(printable, decoded.split("\n"))))
 
 
 def _path(name: str) -> str:

@@ -9,15 +9,15 @@ from pathlib import Path
 
 import click
 
-from relay.cli.api.client import Refused, connect
+from relay.cli.api.client import ApiError, connect
 from relay.cli.input.batch import send_batch
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
-from relay.cli.input.stdin import is_fed, read_stdin
+from relay.cli.input.stdin import is_redirected, read_stdin
 from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
 
-EMPTY = b"{}"
+EMPTY_PAYLOAD = b"{}"
 
 
 @click.command(
@@ -70,68 +70,70 @@ def command(
                 "Each event in a batch has its own type and event_id. Omit TYPE and the other options."
             )
         with connect(read_settings()) as relay:
-            send_batch(relay, _payload(batch, streams), streams)
+            send_batch(relay, _read_payload(batch, streams), streams)
         return
     if event_type is None:
         raise click.UsageError("Missing argument 'TYPE'.")
-    payload = _payload(file, streams)
+    payload = _read_payload(file, streams)
     headers = {
-        "relay-event-type": _header(event_type, "TYPE"),
-        "content-type": _header(content_type, "--content-type") if content_type else _kind(payload),
+        "relay-event-type": _header_value(event_type, "TYPE"),
+        "content-type": _header_value(content_type, "--content-type") if content_type else _guess_content_type(payload),
     }
     if key is not None:
-        headers["idempotency-key"] = _header(key, "--key")
+        headers["idempotency-key"] = _header_value(key, "--key")
     if schema is not None:
-        headers["relay-schema"] = _header(schema if "/" in schema else f"{event_type}/{schema}", "--schema")
-    with connect(read_settings()) as relay, _in_our_words(streams, has_key=key is not None):
+        headers["relay-schema"] = _header_value(schema if "/" in schema else f"{event_type}/{schema}", "--schema")
+    with connect(read_settings()) as relay, _cli_errors(streams, has_key=key is not None):
         response = relay.send("POST", "/v1/events", content=payload, headers=headers)
     receipt = response.json()
-    streams.done(f"the event was accepted as {receipt['receipt_id']}")
+    streams.mark_done(f"the event was accepted as {receipt['receipt_id']}")
     if streams.json:
         streams.document(receipt)
         return
     deliveries = receipt["deliveries"]
-    to = ", ".join(delivery["consumer"] for delivery in deliveries) or "none (no endpoint subscribes to this type)"
-    seen = " (duplicate, not stored again)" if "relay-idempotent-replay" in response.headers else ""
-    streams.line(f"Event accepted{seen}. Endpoints: {printable(to)}")
+    recipients = (
+        ", ".join(delivery["consumer"] for delivery in deliveries) or "none (no endpoint subscribes to this type)"
+    )
+    duplicate_note = " (duplicate, not stored again)" if "relay-idempotent-replay" in response.headers else ""
+    streams.line(f"Event accepted{duplicate_note}. Endpoints: {printable(recipients)}")
     streams.line(f"relay receipt {receipt['receipt_id']} --watch")
 
 
 @contextmanager
-def _in_our_words(streams: Streams, *, has_key: bool) -> Iterator[None]:
+def _cli_errors(streams: Streams, *, has_key: bool) -> Iterator[None]:
     """Rewrite API errors to refer to --key, and print the problem document if --json was given."""
     try:
         yield
-    except Refused as refusal:
-        if streams.json_asked and refusal.problem is not None:
-            streams.document(refusal.problem)
-        text = str(refusal)
+    except ApiError as error:
+        if streams.json_requested and error.problem is not None:
+            streams.document(error.problem)
+        text = str(error)
         if has_key:
             text = text.replace("the same Idempotency-Key", "the same --key")
         else:
             for words in (" so that it cannot count twice", " if it had one", ""):
                 text = text.replace(f", with the same Idempotency-Key{words}", "; without --key it may count twice")
-        raise refusal.reworded(text) from refusal
+        raise error.with_message(text) from error
 
 
-def _payload(file: str | None, streams: Streams) -> bytes:
+def _read_payload(file: str | None, streams: Streams) -> bytes:
     try:
         if file is None:
-            return (read_stdin(streams) if is_fed() else b"") or EMPTY
+            return (read_stdin(streams) if is_redirected() else b"") or EMPTY_PAYLOAD
         return read_stdin(streams) if file == "-" else Path(file).read_bytes()
-    except OSError as fault:
+    except OSError as error:
         name = "stdin" if file in (None, "-") else file
-        raise click.UsageError(f"Cannot read {name}: {fault.strerror}.") from fault
+        raise click.UsageError(f"Cannot read {name}: {error.strerror}.") from error
 
 
-def _header(text: str, what: str) -> str:
+def _header_value(text: str, option: str) -> str:
     """Check that the text is a valid header value. The gateway validates its meaning."""
     if not (text.isascii() and text.isprintable()):
-        raise click.UsageError(f"{what} must contain only printable ASCII characters.")
+        raise click.UsageError(f"{option} must contain only printable ASCII characters.")
     return text
 
 
-def _kind(payload: bytes) -> str:
+def _guess_content_type(payload: bytes) -> str:
     try:
         json.loads(payload)
     except (ValueError, RecursionError):

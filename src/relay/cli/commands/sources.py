@@ -5,26 +5,26 @@ from __future__ import annotations
 import click
 
 from relay.cli.api.client import connect
-from relay.cli.api.field_errors import OF_SENDERS, in_words_of
-from relay.cli.api.lookup import find, find_whole
+from relay.cli.api.field_errors import CREDENTIAL_FIELD_OPTIONS, errors_as_options
+from relay.cli.api.lookup import find_id, find_resource
 from relay.cli.api.rotation import check_overlap
 from relay.cli.errors import CommandFailed
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
-from relay.cli.input.stdin import agrees, has_somebody
+from relay.cli.input.stdin import confirm, is_interactive
 from relay.cli.output.streams import Streams
-from relay.cli.output.tables import facts, show, table
+from relay.cli.output.tables import key_values, show, table
 from relay.domain.auth.credentials import Proof
 
 PATH = "/v1/sources"
 
-_USES = {
+_SECRET_USAGE = {
     Proof.BEARER: "pass it as a Bearer token in the Authorization header (for `relay send`: export RELAY_API_KEY=…)",
     Proof.HMAC: "sign requests with it",
 }
 """How a sender uses the secret with each authentication method."""
 
-named = click.argument("source", metavar="ID|NAME")
+source_argument = click.argument("source", metavar="ID|NAME")
 
 
 @click.group("sources", epilog=example("relay sources list"))
@@ -73,19 +73,19 @@ def list_all(streams: Streams) -> None:
 def create(streams: Streams, name: str, auth: tuple[str, ...], subject: str | None, tenant: str | None) -> None:
     """Create a source. Its secret is shown only once."""
     body = {"name": name, "auth": list(auth), "certificate_subject": subject, "tenant": tenant}
-    with connect(read_settings()) as relay, in_words_of(OF_SENDERS):
-        made = relay.call("POST", PATH, body={field: value for field, value in body.items() if value is not None})
-    streams.done(f"source {made['id']} was created (run `relay sources rotate {name}` to get a new secret)")
+    with connect(read_settings()) as relay, errors_as_options(CREDENTIAL_FIELD_OPTIONS):
+        created = relay.call("POST", PATH, body={field: value for field, value in body.items() if value is not None})
+    streams.mark_done(f"source {created['id']} was created (run `relay sources rotate {name}` to get a new secret)")
     if streams.json:
-        streams.document(made)
+        streams.document(created)
     else:
-        show(streams, facts({**made, "auth": " and ".join(made["auth"])}.items()))
-        _tell_use(streams, made["auth"])
+        show(streams, key_values({**created, "auth": " and ".join(created["auth"])}.items()))
+        _print_secret_usage(streams, created["auth"])
 
 
-def _tell_use(streams: Streams, auth: list[str]) -> None:
+def _print_secret_usage(streams: Streams, auth: list[str]) -> None:
     """Explain how to use the secret, if the source has one."""
-    uses = [_USES[Proof(each)] for each in auth if Proof(each) in _USES]
+    uses = [_SECRET_USAGE[Proof(each)] for each in auth if Proof(each) in _SECRET_USAGE]
     if uses:
         streams.line(f"\nThe secret is shown only once. To send events, {' and '.join(uses)}.")
 
@@ -97,7 +97,7 @@ def _tell_use(streams: Streams, auth: list[str]) -> None:
         "relay sources change warehouse --auth hmac --no-certificate",
     ),
 )
-@named
+@source_argument
 @click.option(
     "--auth",
     multiple=True,
@@ -123,19 +123,19 @@ def change(streams: Streams, source: str, auth: tuple[str, ...], subject: str | 
         raise click.UsageError("Nothing to change. Add --auth, --subject or --no-certificate.")
     if no_certificate and not auth:
         raise click.UsageError("--no-certificate requires --auth with the remaining authentication methods.")
-    with connect(read_settings()) as relay, in_words_of(OF_SENDERS):
-        found = find(relay, PATH, "source", source)
+    with connect(read_settings()) as relay, errors_as_options(CREDENTIAL_FIELD_OPTIONS):
+        found = find_id(relay, PATH, "source", source)
         changed = relay.call("PATCH", f"{PATH}/{found}", body=body)
-    streams.done("the source was changed")
+    streams.mark_done("the source was changed")
     if streams.json:
         streams.document(changed)
     else:
-        shown = {name: value for name, value in changed.items() if name != "secret" or value is not None}
-        show(streams, facts({**shown, "auth": " and ".join(changed["auth"])}.items()))
+        fields = {name: value for name, value in changed.items() if name != "secret" or value is not None}
+        show(streams, key_values({**fields, "auth": " and ".join(changed["auth"])}.items()))
 
 
 @command.command("rotate", epilog=example("relay sources rotate billing"))
-@named
+@source_argument
 @click.option("--force", is_flag=True, help="Rotate even if the previous secret would expire early.")
 @json_option
 @click.pass_obj
@@ -147,32 +147,32 @@ def rotate(streams: Streams, source: str, force: bool) -> None:
     confirmation on a terminal and requires --force elsewhere.
     """
     with connect(read_settings()) as relay:
-        found = find_whole(relay, PATH, "source", source)
+        found = find_resource(relay, PATH, "source", source)
         if not force:
             check_overlap(found, "is valid")
         rotated = relay.call("POST", f"{PATH}/{found['id']}/rotate")
-    streams.done(f"the secret was rotated (the old one is valid until {rotated['previous_secret_expires_at']})")
+    streams.mark_done(f"the secret was rotated (the old one is valid until {rotated['previous_secret_expires_at']})")
     if streams.json:
         streams.document(rotated)
     else:
-        show(streams, facts(rotated.items()))
+        show(streams, key_values(rotated.items()))
 
 
 @command.command("remove", epilog=example("relay sources remove billing --yes"))
-@named
+@source_argument
 @click.option("--yes", is_flag=True, help="Skip the confirmation prompt.")
 @json_option
 @click.pass_obj
 def remove(streams: Streams, source: str, yes: bool) -> None:
     """Remove a source and its API keys. Its next request is rejected."""
-    if not (yes or has_somebody()):
+    if not (yes or is_interactive()):
         raise click.UsageError("Cannot ask for confirmation without a terminal. Add --yes.")
     with connect(read_settings()) as relay:
-        found = find(relay, PATH, "source", source)
-        if not (yes or agrees(f"Remove {source}? Its next request will be rejected.")):
+        found = find_id(relay, PATH, "source", source)
+        if not (yes or confirm(f"Remove {source}? Its next request will be rejected.")):
             raise CommandFailed("Canceled. The source was not removed.")
         relay.call("DELETE", f"{PATH}/{found}")
-    streams.done("the source was removed")
+    streams.mark_done("the source was removed")
     if streams.json:
         streams.document({"id": found, "removed": True})
     else:

@@ -6,21 +6,21 @@ from typing import Any
 
 import click
 
-from relay.cli.api.client import Client, connect
-from relay.cli.api.field_errors import OF_SENDERS, in_words_of
+from relay.cli.api.client import ApiClient, connect
+from relay.cli.api.field_errors import CREDENTIAL_FIELD_OPTIONS, errors_as_options
 from relay.cli.errors import WRONG_USAGE, CommandFailed
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
-from relay.cli.input.stdin import agrees, has_somebody
+from relay.cli.input.stdin import confirm, is_interactive
 from relay.cli.output.streams import Streams
-from relay.cli.output.tables import facts, show, table
+from relay.cli.output.tables import key_values, show, table
 from relay.domain.auth.source_names import InvalidName, check_tenant_id
 
 PATH = "/v1/tenants"
 
-_TYPES = "types without a schema"
+_STRICT_LABEL = "types without a schema"
 
-named = click.argument("tenant", metavar="ID")
+tenant_argument = click.argument("tenant", metavar="ID")
 
 
 @click.group("tenants", epilog=example("relay tenants list"))
@@ -39,7 +39,7 @@ def list_all(streams: Streams) -> None:
         streams.document(tenants)
     else:
         rows = [(each["id"], each["name"], _mode(each), each["created_at"]) for each in tenants]
-        show(streams, table(("id", "name", _TYPES, "created at"), rows))
+        show(streams, table(("id", "name", _STRICT_LABEL, "created at"), rows))
 
 
 @command.command(
@@ -58,12 +58,12 @@ def create(streams: Streams, name: str, tenant: str | None, strict_schemas: bool
     for the new tenant, run `relay keys create NAME --tenant ID`.
     """
     body = {"name": name} if tenant is None else {"name": name, "id": tenant}
-    with connect(read_settings()) as relay, in_words_of(OF_SENDERS):
-        made = relay.call("POST", PATH, body=body)
-        streams.done(f"tenant {made['id']} was created")
+    with connect(read_settings()) as relay, errors_as_options(CREDENTIAL_FIELD_OPTIONS):
+        created = relay.call("POST", PATH, body=body)
+        streams.mark_done(f"tenant {created['id']} was created")
         if strict_schemas:
-            made = _made_strict(relay, made["id"])
-    _tell(streams, made)
+            created = _enable_strict_schemas(relay, created["id"])
+    _print_tenant(streams, created)
 
 
 @command.command(
@@ -72,7 +72,7 @@ def create(streams: Streams, name: str, tenant: str | None, strict_schemas: bool
         "relay tenants change acct_acme --strict-schemas", "relay tenants change acct_acme --no-strict-schemas"
     ),
 )
-@named
+@tenant_argument
 @click.option(
     "--strict-schemas/--no-strict-schemas",
     default=None,
@@ -90,12 +90,12 @@ def change(streams: Streams, tenant: str, strict_schemas: bool | None) -> None:
     path = _path(tenant)
     with connect(read_settings()) as relay:
         changed = relay.call("PATCH", path, body={"strict_schemas": strict_schemas})
-    streams.done("the tenant was changed")
-    _tell(streams, changed)
+    streams.mark_done("the tenant was changed")
+    _print_tenant(streams, changed)
 
 
 @command.command("remove", epilog=example("relay tenants remove acct_acme --yes"))
-@named
+@tenant_argument
 @click.option("--yes", is_flag=True, help="Skip the confirmation prompt.")
 @json_option
 @click.pass_obj
@@ -104,14 +104,14 @@ def remove(streams: Streams, tenant: str, yes: bool) -> None:
 
     Its events are kept for the normal retention period.
     """
-    if not (yes or has_somebody()):
+    if not (yes or is_interactive()):
         raise click.UsageError("Cannot ask for confirmation without a terminal. Add --yes.")
     path = _path(tenant)
-    if not (yes or agrees(f"Remove {tenant}? Its ID cannot be reused.")):
+    if not (yes or confirm(f"Remove {tenant}? Its ID cannot be reused.")):
         raise CommandFailed("Canceled. The tenant was not removed.")
     with connect(read_settings()) as relay:
         relay.call("DELETE", path)
-    streams.done("the tenant was removed")
+    streams.mark_done("the tenant was removed")
     if streams.json:
         streams.document({"id": tenant, "removed": True})
     else:
@@ -121,19 +121,19 @@ def remove(streams: Streams, tenant: str, yes: bool) -> None:
 def _path(tenant: str) -> str:
     try:
         return f"{PATH}/{check_tenant_id(tenant)}"
-    except InvalidName as fault:
-        raise CommandFailed(str(fault), WRONG_USAGE) from fault
+    except InvalidName as error:
+        raise CommandFailed(str(error), WRONG_USAGE) from error
 
 
-def _made_strict(relay: Client, tenant: str) -> dict[str, Any]:
+def _enable_strict_schemas(relay: ApiClient, tenant: str) -> dict[str, Any]:
     """Enable strict schemas for a new tenant. On failure, raise `CommandFailed` saying that the tenant exists."""
     try:
         changed: dict[str, Any] = relay.call("PATCH", f"{PATH}/{tenant}", body={"strict_schemas": True})
-    except CommandFailed as fault:
-        again = f"`relay tenants change {tenant} --strict-schemas`"
+    except CommandFailed as error:
+        retry_command = f"`relay tenants change {tenant} --strict-schemas`"
         raise CommandFailed(
-            f"Tenant {tenant} was created, but enabling strict schemas failed ({fault}). Run {again}."
-        ) from fault
+            f"Tenant {tenant} was created, but enabling strict schemas failed ({error}). Run {retry_command}."
+        ) from error
     return changed
 
 
@@ -141,9 +141,9 @@ def _mode(tenant: dict[str, Any]) -> str:
     return "rejected" if tenant["strict_schemas"] else "accepted"
 
 
-def _tell(streams: Streams, tenant: dict[str, Any]) -> None:
+def _print_tenant(streams: Streams, tenant: dict[str, Any]) -> None:
     if streams.json:
         streams.document(tenant)
     else:
-        shown = {_TYPES if name == "strict_schemas" else name: value for name, value in tenant.items()}
-        show(streams, facts({**shown, _TYPES: _mode(tenant)}.items()))
+        fields = {_STRICT_LABEL if name == "strict_schemas" else name: value for name, value in tenant.items()}
+        show(streams, key_values({**fields, _STRICT_LABEL: _mode(tenant)}.items()))

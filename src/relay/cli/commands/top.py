@@ -17,26 +17,26 @@ from rich.console import Console, Group
 from rich.live import Live
 
 from relay.cli.api.client import connect
-from relay.cli.api.metrics import WHOLE_SECONDS, Away, Scraper, scraper
+from relay.cli.api.metrics import TOTAL_TIMEOUT_SECONDS, ScrapeError, Scraper, open_scraper
 from relay.cli.errors import DONE, FAILED
 from relay.cli.input.keyboard import keyboard
-from relay.cli.input.options import Finite, example, json_option, text_option
+from relay.cli.input.options import FiniteFloat, example, json_option, text_option
 from relay.cli.input.settings import read_settings
-from relay.cli.output.overview import Overview, Source, overview, shown
-from relay.cli.output.signals import Signals, follow_signals
+from relay.cli.output.overview import Overview, ProcessMetrics, build_overview, render_overview
+from relay.cli.output.signals import SignalsView, follow_signals
 from relay.cli.output.streams import Streams
-from relay.cli.output.tables import show, words
+from relay.cli.output.tables import escaped_text, show
 from relay.settings import Settings, parsers
 
 ANY_ADDRESS = ("0.0.0.0", "::")  # noqa: S104 - only compared, never bound
 
-MOST_PROCESSES = 64
+MAX_PROCESSES = 64
 
-NO_SCREEN = ("dumb", "unknown", "")
+DUMB_TERMINALS = ("dumb", "unknown", "")
 """Values of TERM that cannot redraw the screen."""
 
 
-class _Address(click.ParamType[str]):
+class _MetricsUrl(click.ParamType[str]):
     """A URL that serves metrics, with or without the /metrics path."""
 
     name = "url"
@@ -46,19 +46,19 @@ class _Address(click.ParamType[str]):
         try:
             return parsers.BASE_URL.parse(value).removesuffix("/metrics")
         except ValueError:
-            self.fail(f"{value!r} is not {parsers.BASE_URL.wants}.", param, ctx)
+            self.fail(f"{value!r} is not {parsers.BASE_URL.expected}.", param, ctx)
 
 
 @click.command(
     "top",
     epilog=example("relay top", "relay top --once --metrics http://127.0.0.1:8080 --metrics http://127.0.0.1:9091"),
 )
-@click.option("--every", type=Finite(0.2, 60), default=2.0, show_default=True, help="Seconds between refreshes.")
+@click.option("--every", type=FiniteFloat(0.2, 60), default=2.0, show_default=True, help="Seconds between refreshes.")
 @click.option("--once", is_flag=True, help="Take two samples, --every seconds apart, print one overview and exit.")
 @click.option(
     "--metrics",
     "urls",
-    type=_Address(),
+    type=_MetricsUrl(),
     metavar="URL",
     multiple=True,
     help=(
@@ -82,66 +82,68 @@ def command(streams: Streams, every: float, once: bool, urls: tuple[str, ...]) -
     Press q to quit. Piping the output or passing --json implies --once, which exits with 1 if a process is unreachable.
     """
     settings = read_settings()
-    named = list(dict.fromkeys(urls)) or _usual(settings)
-    if len(named) > MOST_PROCESSES:
-        raise click.UsageError(f"Cannot watch more than {MOST_PROCESSES} processes. Use Prometheus instead.")
-    sources = [Source(url) for url in named]
-    with scraper(named) as relay, connect(settings, WHOLE_SECONDS) as api:
+    targets = list(dict.fromkeys(urls)) or _default_urls(settings)
+    if len(targets) > MAX_PROCESSES:
+        raise click.UsageError(f"Cannot watch more than {MAX_PROCESSES} processes. Use Prometheus instead.")
+    sources = [ProcessMetrics(url) for url in targets]
+    with open_scraper(targets) as relay, connect(settings, TOTAL_TIMEOUT_SECONDS) as api:
         signals = follow_signals(api)
-        if streams.watched and not once and os.environ.get("TERM", "") not in NO_SCREEN:
+        if streams.is_live_terminal and not once and os.environ.get("TERM", "") not in DUMB_TERMINALS:
             _watch(relay, signals, sources, every, streams)
             return DONE
-        _look(relay, sources)
+        _sample(relay, sources)
         time.sleep(every)
-        return _print(_look(relay, sources), next(signals), streams)
+        return _print(_sample(relay, sources), next(signals), streams)
 
 
-def _usual(settings: Settings) -> list[str]:
+def _default_urls(settings: Settings) -> list[str]:
     """Return the gateway and dispatcher URLs for one machine. A wildcard bind address uses the gateway's host."""
     bind = settings.metrics_bind
     host = (urlsplit(settings.url).hostname or "") if bind.host in ANY_ADDRESS else bind.host
     return [settings.url, f"http://[{host}]:{bind.port}" if ":" in host else f"http://{host}:{bind.port}"]
 
 
-def _look(relay: Scraper, sources: Sequence[Source]) -> Overview:
-    said = relay.look()
+def _sample(relay: Scraper, sources: Sequence[ProcessMetrics]) -> Overview:
+    results = relay.scrape()
     for source in sources:
-        answer = said[source.url]
-        if isinstance(answer, Away):
-            source.away(str(answer))
+        result = results[source.url]
+        if isinstance(result, ScrapeError):
+            source.record_failure(str(result))
         else:
-            source.said(*answer)
-    return overview(sources)
+            source.record_sample(*result)
+    return build_overview(sources)
 
 
-def _print(seen: Overview, signals: Signals, streams: Streams) -> int:
+def _print(snapshot: Overview, signals: SignalsView, streams: Streams) -> int:
     if streams.json:
-        streams.document(signals.document() | seen.document())
+        streams.document(signals.document() | snapshot.document())
     else:
-        show(streams, *signals.shown(), *shown(seen))
-    for url, fault in seen.away.items():
+        show(streams, *signals.render(), *render_overview(snapshot))
+    for url, error in snapshot.away.items():
         streams.note(
-            f"Cannot read metrics from {url}: {fault}. Start the process, or list the running ones with --metrics."
+            f"Cannot read metrics from {url}: {error}. Start the process, or list the running ones with --metrics."
         )
-    return FAILED if seen.away else DONE
+    return FAILED if snapshot.away else DONE
 
 
 def _watch(
-    relay: Scraper, signals: Iterator[Signals], sources: Sequence[Source], every: float, streams: Streams
+    relay: Scraper, signals: Iterator[SignalsView], sources: Sequence[ProcessMetrics], every: float, streams: Streams
 ) -> None:
     """Refresh the screen until the user presses q or a signal arrives."""
     with (
-        streams.written() as out,
+        streams.writing() as out,
         keyboard() as keys,
         Live(
             console=Console(file=out, highlight=False, markup=False, emoji=False), screen=True, auto_refresh=False
         ) as live,
     ):
         while True:
-            three, seen = next(signals), _look(relay, sources)
-            head = words(
+            current_signals, snapshot = next(signals), _sample(relay, sources)
+            header = escaped_text(
                 f"relay top  {datetime.now().astimezone():%H:%M:%S}  every {every:g} s, press q to quit", "bold"
             )
-            live.update(Group(head, words(""), *three.shown(), *shown(seen)), refresh=True)
+            live.update(
+                Group(header, escaped_text(""), *current_signals.render(), *render_overview(snapshot)), refresh=True
+            )
             if keys.quits_within(every):
                 return

@@ -12,73 +12,73 @@ from typing import Any
 import click
 import msgspec
 
-from relay.cli.api.client import Client
+from relay.cli.api.client import ApiClient
 from relay.cli.errors import CommandFailed
-from relay.cli.output.progress import Progress
+from relay.cli.output.progress import ProgressBar
 from relay.cli.output.streams import Streams
 
 PATH = "/v1/events/batch"
 
-MOST_EVENTS = 1_000
+MAX_EVENTS = 1_000
 """Maximum events per request."""
 
-MOST_BYTES = 8 * 1024 * 1024
+MAX_BYTES = 8 * 1024 * 1024
 """Maximum bytes per request, unless a single event is larger. This is half of the gateway's default limit."""
 
 _HEADERS = {"content-type": "application/json"}
-_SHOWN = 20
-_BLANK = b" \t\r\n"
+_MAX_ERRORS_SHOWN = 20
+_WHITESPACE = b" \t\r\n"
 
 _array = msgspec.json.Decoder(list[msgspec.Raw])
 
 
-def send_batch(relay: Client, text: bytes, streams: Streams) -> None:
+def send_batch(relay: ApiClient, text: bytes, streams: Streams) -> None:
     """Send the events in order. Raise `UsageError` for invalid JSON, or `CommandFailed` if any is not accepted."""
-    requests = list(_requests(_events(text)))
+    requests = list(_requests(_split_events(text)))
     total = sum(len(events) for events in requests)
     results: list[dict[str, Any]] = []
-    with Progress(streams, "sent", total, short=MOST_EVENTS) as progress:
+    with ProgressBar(streams, "sent", total, threshold=MAX_EVENTS) as progress:
         for events in requests:
             body = b"[" + b",".join(events) + b"]"
             try:
                 results += relay.send("POST", PATH, content=body, headers=_HEADERS).json()["data"]
-            except CommandFailed as fault:
+            except CommandFailed as error:
                 if not results:
                     raise
-                raise CommandFailed(_halfway(results, total, fault)) from fault
-            progress.to(len(results))
-    _tell(results, streams)
+                raise CommandFailed(_partial_failure_message(results, total, error)) from error
+            progress.update(len(results))
+    _print_results(results, streams)
 
 
-def _events(text: bytes) -> Sequence[bytes]:
+def _split_events(text: bytes) -> Sequence[bytes]:
     """Return the raw bytes of each event. Raise `UsageError` for invalid JSON."""
-    if text.lstrip(_BLANK).startswith(b"["):
+    if text.lstrip(_WHITESPACE).startswith(b"["):
         try:
             return [bytes(event) for event in _array.decode(text)]
-        except (msgspec.DecodeError, RecursionError) as fault:
-            raise click.UsageError(f"The file is not a valid JSON array: {fault}.") from fault
+        except (msgspec.DecodeError, RecursionError) as error:
+            raise click.UsageError(f"The file is not a valid JSON array: {error}.") from error
     events = []
     for number, line in enumerate(text.split(b"\n"), start=1):
-        event = line.strip(_BLANK)
+        event = line.strip(_WHITESPACE)
         if event:
-            _check(event, number)
+            _check_json(event, number)
             events.append(event)
     return events
 
 
-def _check(event: bytes, number: int) -> None:
+def _check_json(event: bytes, number: int) -> None:
     """Raise `UsageError` if the line is not JSON, because it would invalidate the whole request."""
     try:
         json.loads(event)
-    except (ValueError, RecursionError) as fault:
-        raise click.UsageError(f"Line {number} is not valid JSON ({fault}). Nothing was sent.") from fault
+    except (ValueError, RecursionError) as error:
+        raise click.UsageError(f"Line {number} is not valid JSON ({error}). Nothing was sent.") from error
 
 
-def _requests(events: Sequence[bytes], *, max_bytes: int = MOST_BYTES) -> Iterator[list[bytes]]:
+def _requests(events: Sequence[bytes], *, max_bytes: int = MAX_BYTES) -> Iterator[list[bytes]]:
     request: list[bytes] = []
     size = 0
     for event in events:
-        if request and (len(request) == MOST_EVENTS or size + len(event) > max_bytes):
+        if request and (len(request) == MAX_EVENTS or size + len(event) > max_bytes):
             yield request
             request, size = [], 0
         request.append(event)
@@ -87,25 +87,29 @@ def _requests(events: Sequence[bytes], *, max_bytes: int = MOST_BYTES) -> Iterat
         yield request
 
 
-def _halfway(results: list[dict[str, Any]], total: int, fault: CommandFailed) -> str:
+def _partial_failure_message(results: list[dict[str, Any]], total: int, error: CommandFailed) -> str:
     accepted = sum("error" not in result for result in results)
-    return f"Stopped after {len(results)} of {total} events ({accepted} accepted): {fault}"
+    return f"Stopped after {len(results)} of {total} events ({accepted} accepted): {error}"
 
 
-def _tell(results: list[dict[str, Any]], streams: Streams) -> None:
-    refused = [(number, each["error"]) for number, each in enumerate(results, start=1) if "error" in each]
-    accepted = len(results) - len(refused)
-    if not refused:
-        streams.done(f"{accepted} events were accepted")
+def _print_results(results: list[dict[str, Any]], streams: Streams) -> None:
+    rejected = [(number, each["error"]) for number, each in enumerate(results, start=1) if "error" in each]
+    accepted = len(results) - len(rejected)
+    if not rejected:
+        streams.mark_done(f"{accepted} events were accepted")
     if streams.json:
         streams.document({"data": results})
     else:
-        streams.line(f"{accepted} accepted, {len(refused)} rejected")
-    if refused:
-        told = [f"event {number}: {_why(error)}" for number, error in refused[:_SHOWN]]
-        left = [f"and {len(refused) - _SHOWN} more. Use --json to see all of them."] if len(refused) > _SHOWN else []
-        raise CommandFailed("\n".join([*told, *left]))
+        streams.line(f"{accepted} accepted, {len(rejected)} rejected")
+    if rejected:
+        messages = [f"event {number}: {_describe_error(error)}" for number, error in rejected[:_MAX_ERRORS_SHOWN]]
+        overflow = (
+            [f"and {len(rejected) - _MAX_ERRORS_SHOWN} more. Use --json to see all of them."]
+            if len(rejected) > _MAX_ERRORS_SHOWN
+            else []
+        )
+        raise CommandFailed("\n".join([*messages, *overflow]))
 
 
-def _why(error: dict[str, Any]) -> str:
+def _describe_error(error: dict[str, Any]) -> str:
     return f"{error.get('detail') or error.get('title')} ({error['code']})"

@@ -14,8 +14,8 @@ from typing import Any, TypeVar
 
 import click
 
-from relay.cli.api.field_errors import in_words_of
-from relay.cli.input.options import pairs
+from relay.cli.api.field_errors import errors_as_options
+from relay.cli.input.options import parse_pairs
 from relay.cli.input.stdin import read_stdin
 from relay.cli.output.streams import Streams
 from relay.domain.delivery.backoff import PRESETS
@@ -46,7 +46,7 @@ RESETTABLE = {"retry": "retry", **{each.flag.removeprefix("--"): each.name for e
 """The field that each choice of `--reset` sets to null."""
 
 
-def settings_options(*, defaults: bool) -> Callable[[F], F]:
+def endpoint_options(*, defaults: bool) -> Callable[[F], F]:
     """Add the flags that `add` and `change` share. With `defaults`, their help includes the default values."""
 
     def describe(text: str, default: str) -> str:
@@ -140,23 +140,23 @@ def changed_headers(current: Mapping[str, str], given: Mapping[str, str], remove
 
 
 @contextmanager
-def in_words_of_options() -> Iterator[None]:
+def errors_by_flag() -> Iterator[None]:
     """Replace field names with flag names in API errors that are raised inside the block."""
-    with in_words_of(_FLAGS):
+    with errors_as_options(_FLAGS):
         yield
 
 
 def _headers(given: Mapping[str, Any], streams: Streams) -> dict[str, str]:
-    files = pairs(given["header_files"], "=", "NAME=FILE")
+    files = parse_pairs(given["header_files"], "=", "NAME=FILE")
     if [*files.values(), given.get("secret_file")].count("-") > 1:
         raise click.UsageError("Only one value can be read from stdin. Put the others in files.")
     read = {name: read_secret(file, streams) for name, file in files.items()}
-    return {**pairs(given["headers"], ":", "NAME:VALUE"), **read}
+    return {**parse_pairs(given["headers"], ":", "NAME:VALUE"), **read}
 
 
 def _retry(preset: str | None, numbers: Iterable[str]) -> dict[str, Any]:
     rule: dict[str, Any] = {} if preset is None else {"preset": preset}
-    for name, text in pairs(numbers, "=", "NUMBER=VALUE").items():
+    for name, text in parse_pairs(numbers, "=", "NUMBER=VALUE").items():
         number = _RETRY_NUMBERS.get(name)
         if number is None:
             raise click.BadParameter(f"{name!r} is not one of {', '.join(_RETRY_NUMBERS)}.", param_hint="--retry")

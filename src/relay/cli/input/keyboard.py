@@ -26,11 +26,11 @@ class Keyboard:
 
     def quits_within(self, seconds: float) -> bool:
         """Wait up to `seconds`, and return True as soon as the user quits."""
-        until = time.monotonic() + seconds
-        while (left := until - time.monotonic()) > 0:
+        deadline = time.monotonic() + seconds
+        while (remaining := deadline - time.monotonic()) > 0:
             if self._descriptor is None:
-                time.sleep(left)
-            elif select.select([self._descriptor], [], [], left)[0] and os.read(self._descriptor, 1) in _QUIT:
+                time.sleep(remaining)
+            elif select.select([self._descriptor], [], [], remaining)[0] and os.read(self._descriptor, 1) in _QUIT:
                 return True
         return False
 
@@ -38,7 +38,7 @@ class Keyboard:
 @contextmanager
 def keyboard() -> Iterator[Keyboard]:
     """Read keys unbuffered and without echo inside the block. SIGTERM and SIGHUP act like Ctrl-C."""
-    before = {number: signal.signal(number, _interrupt) for number in (signal.SIGTERM, signal.SIGHUP)}
+    previous_handlers = {number: signal.signal(number, _interrupt) for number in (signal.SIGTERM, signal.SIGHUP)}
     try:
         if not sys.stdin.isatty():
             yield Keyboard(None)
@@ -52,7 +52,7 @@ def keyboard() -> Iterator[Keyboard]:
             with contextlib.suppress(termios.error):  # The terminal may already be closed.
                 termios.tcsetattr(descriptor, termios.TCSADRAIN, mode)
     finally:
-        for number, handler in before.items():
+        for number, handler in previous_handlers.items():
             signal.signal(number, handler)
 
 

@@ -10,18 +10,18 @@ from typing import Any, TypeVar
 
 import click
 
-from relay.cli.api.client import Client
+from relay.cli.api.client import ApiClient
 from relay.cli.output.streams import Streams
 
 F = TypeVar("F", bound=Callable[..., Any])
 
-USUAL_LENGTH = 50
+DEFAULT_LIMIT = 50
 
 _AGO = re.compile(r"(\d{1,6})([smhdw])")
 _UNITS = {"s": "seconds", "m": "minutes", "h": "hours", "d": "days", "w": "weeks"}
 
 
-def length_options(command: F) -> F:
+def limit_options(command: F) -> F:
     """Add `--limit` and `--all` as a single `limit` argument, which is None for no limit."""
 
     def decide(ctx: click.Context, _: click.Parameter, everything: bool) -> None:
@@ -30,34 +30,34 @@ def length_options(command: F) -> F:
                 raise click.UsageError("--all and --limit cannot be used together.", ctx)
             ctx.params["limit"] = None
 
-    whole = click.option("--all", is_flag=True, expose_value=False, callback=decide, help="List all results.")
-    length = click.option(
+    all_option = click.option("--all", is_flag=True, expose_value=False, callback=decide, help="List all results.")
+    limit_option = click.option(
         "--limit",
         type=click.IntRange(1),
-        default=USUAL_LENGTH,
+        default=DEFAULT_LIMIT,
         show_default=True,
         metavar="N",
         is_eager=True,
         help="Maximum number of results.",
     )
-    return length(whole(command))
+    return limit_option(all_option(command))
 
 
-def listed(
-    relay: Client, path: str, query: Mapping[str, str | None], limit: int | None, streams: Streams
+def fetch_list(
+    relay: ApiClient, path: str, query: Mapping[str, str | None], limit: int | None, streams: Streams
 ) -> Sequence[dict[str, Any]]:
     """Return up to `limit` items, with a note on stderr if there are more. Raise `CommandFailed`."""
     if limit is None:
         return list(relay.pages(path, query))
-    found = list(islice(relay.pages(path, query, size=limit + 1), limit + 1))
-    if len(found) > limit:
+    items = list(islice(relay.pages(path, query, size=limit + 1), limit + 1))
+    if len(items) > limit:
         streams.note(
             f"Showing the first {limit} {'result' if limit == 1 else 'results'}. Use --limit or --all to see more."
         )
-    return found[:limit]
+    return items[:limit]
 
 
-class Instant(click.ParamType[str]):
+class TimestampType(click.ParamType[str]):
     """An RFC 3339 timestamp with a time zone, or an age such as `90s`, `15m`, `2h`, `3d` or `1w`."""
 
     name = "instant"
@@ -65,19 +65,19 @@ class Instant(click.ParamType[str]):
     def convert(self, value: str, param: click.Parameter | None, ctx: click.Context | None) -> str:
         """Return the time in RFC 3339 format. Raise `click.BadParameter`."""
         try:
-            instant = _read(value)
+            timestamp = _parse_time(value)
         except (ValueError, OverflowError):
             self.fail(f"{value!r} is not a valid time. Use 2026-11-30T12:00:00Z, or an age such as 15m.", param, ctx)
-        return instant.isoformat().replace("+00:00", "Z")
+        return timestamp.isoformat().replace("+00:00", "Z")
 
 
-def _read(text: str) -> datetime:
+def _parse_time(text: str) -> datetime:
     ago = _AGO.fullmatch(text)
-    instant = datetime.now(UTC) - timedelta(**{_UNITS[ago[2]]: int(ago[1])}) if ago else datetime.fromisoformat(text)
-    if instant.tzinfo is None:
+    timestamp = datetime.now(UTC) - timedelta(**{_UNITS[ago[2]]: int(ago[1])}) if ago else datetime.fromisoformat(text)
+    if timestamp.tzinfo is None:
         raise ValueError("the timestamp has no time zone")
-    return instant.astimezone(UTC)
+    return timestamp.astimezone(UTC)
 
 
-INSTANT = Instant()
-WHEN = "2026-11-30T12:00:00Z, or an age such as 15m, 2h or 3d"
+TIMESTAMP = TimestampType()
+TIME_FORMATS = "2026-11-30T12:00:00Z, or an age such as 15m, 2h or 3d"

@@ -13,7 +13,7 @@ from relay.cli.output.streams import Streams
 F = TypeVar("F", bound=Callable[..., Any])
 
 
-class Finite(click.FloatRange):
+class FiniteFloat(click.FloatRange):
     """A finite number in a range. Click's `FloatRange` accepts `nan` in any range and `inf` in an unbounded one."""
 
     def convert(self, value: float, param: click.Parameter | None, ctx: click.Context | None) -> float:
@@ -27,9 +27,9 @@ class Finite(click.FloatRange):
 def json_option(command: F) -> F:
     """Add `--json`, which forces JSON output on a terminal."""
 
-    def choose(ctx: click.Context, _: click.Parameter, wanted: bool) -> None:
-        if wanted:
-            ctx.find_object(Streams).json_asked = True  # type: ignore[union-attr] # main() always provides it
+    def choose(ctx: click.Context, _: click.Parameter, enabled: bool) -> None:
+        if enabled:
+            ctx.find_object(Streams).json_requested = True  # type: ignore[union-attr] # main() always provides it
 
     option = click.option(
         "--json",
@@ -45,9 +45,9 @@ def json_option(command: F) -> F:
 def text_option(command: F) -> F:
     """Add `--text`, which forces human-readable output when stdout is not a terminal."""
 
-    def choose(ctx: click.Context, _: click.Parameter, wanted: bool) -> None:
-        if wanted:
-            ctx.find_object(Streams).text_asked = True  # type: ignore[union-attr] # main() always provides it
+    def choose(ctx: click.Context, _: click.Parameter, enabled: bool) -> None:
+        if enabled:
+            ctx.find_object(Streams).text_requested = True  # type: ignore[union-attr] # main() always provides it
 
     option = click.option(
         "--text",
@@ -65,15 +65,15 @@ def example(*lines: str) -> str:
     return "\b\nExample:\n" + "\n".join(f"  {line}" for line in lines)
 
 
-def pairs(texts: Iterable[str], separator: str, what: str) -> dict[str, str]:
+def parse_pairs(texts: Iterable[str], separator: str, expected_form: str) -> dict[str, str]:
     """Parse `NAME<separator>VALUE` strings. Raise `click.BadParameter` if the name or separator is missing."""
-    read = {}
+    parsed = {}
     for text in texts:
         name, found, value = text.partition(separator)
         if not found or not name.strip():
-            raise click.BadParameter(f"{text!r} is not of the form {what}.")
-        read[name.strip()] = value.strip()
-    return read
+            raise click.BadParameter(f"{text!r} is not of the form {expected_form}.")
+        parsed[name.strip()] = value.strip()
+    return parsed
 
 
 def workers_option(command: F) -> F:

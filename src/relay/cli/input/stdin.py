@@ -13,29 +13,29 @@ from relay.cli.output.streams import Streams
 
 STDIN = 0
 
-PATIENCE_SECONDS = 1.0
+HINT_DELAY_SECONDS = 1.0
 """How long to wait for the first input before printing a hint."""
 
 
 def read_stdin(streams: Streams) -> bytes:
     """Read all of stdin. Raise `OSError` on failure."""
     with open(STDIN, "rb", closefd=False) as stdin:
-        if not select.select([stdin], [], [], PATIENCE_SECONDS)[0]:
+        if not select.select([stdin], [], [], HINT_DELAY_SECONDS)[0]:
             streams.note("Waiting for input on stdin. Press Ctrl-D to finish, or redirect from a file or /dev/null.")
         return stdin.read()
 
 
-def is_fed() -> bool:
+def is_redirected() -> bool:
     """Return whether stdin is a file, pipe or socket rather than a terminal or /dev/null."""
     mode = os.fstat(STDIN).st_mode
     return stat.S_ISREG(mode) or stat.S_ISFIFO(mode) or stat.S_ISSOCK(mode)
 
 
-def has_somebody() -> bool:
+def is_interactive() -> bool:
     """Return whether stdin is a terminal."""
     return sys.stdin is not None and sys.stdin.isatty()
 
 
-def agrees(question: str) -> bool:
+def confirm(question: str) -> bool:
     """Ask for confirmation on stderr, so that stdout contains only the command's output."""
     return click.confirm(question, err=True)

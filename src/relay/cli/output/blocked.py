@@ -11,25 +11,25 @@ from contextlib import contextmanager
 from typing import Any
 from urllib.parse import quote
 
-from relay.cli.api.client import Client, Refused
+from relay.cli.api.client import ApiClient, ApiError
 from relay.cli.errors import CommandFailed
 from relay.cli.output.streams import Streams
-from relay.web.story.limits import lane_note
+from relay.web.story.limits import blocked_note
 
-MOST_LANES = 5
+MAX_ENDPOINTS = 5
 """Maximum number of blocked endpoints to fetch and explain."""
 
-_MOVES_BY_ITSELF = (None, "retry", "ack")
+_UNBLOCKED_REASONS = (None, "retry", "ack")
 _NOT_FOUND = 404
 
 
-class Commands:
+class CommandHints:
     """The CLI commands that explanations suggest."""
 
     def redrive(self, receipt: Mapping[str, Any], consumer: str | None) -> str:
         """Return the command that re-drives an event to one endpoint, or to all unacknowledged ones for None."""
-        to = "" if consumer is None else f" --consumer {shlex.quote(consumer)}"
-        return f"`relay redrive {receipt['receipt_id']}{to}`"
+        option = "" if consumer is None else f" --consumer {shlex.quote(consumer)}"
+        return f"`relay redrive {receipt['receipt_id']}{option}`"
 
     def discard(self, delivery: Mapping[str, Any]) -> str:
         """Return the command that discards dead letters with this delivery's endpoint and reason."""
@@ -47,35 +47,37 @@ def resume_command(name: str) -> str:
 
 def note_of(endpoint: Mapping[str, Any]) -> str | None:
     """Explain why the endpoint is blocked and what unblocks it. Return None if it is not blocked."""
-    return lane_note(endpoint, resume_command(endpoint["name"]))
+    return blocked_note(endpoint, resume_command(endpoint["name"]))
 
 
-def lane_notes(relay: Client, deliveries: Iterable[Mapping[str, Any]]) -> Iterator[str]:
+def blocked_notes(relay: ApiClient, deliveries: Iterable[Mapping[str, Any]]) -> Iterator[str]:
     """Yield one explanation for each blocked endpoint among the pending deliveries."""
     waiting = [each for each in deliveries if each["status"] == "pending"]
-    lanes = dict.fromkeys(each["endpoint_id"] for each in waiting if each["waiting_for"] not in _MOVES_BY_ITSELF)
-    for lane in list(lanes)[:MOST_LANES]:
-        endpoint = find_endpoint(relay, lane)
+    endpoint_ids = dict.fromkeys(
+        each["endpoint_id"] for each in waiting if each["waiting_for"] not in _UNBLOCKED_REASONS
+    )
+    for endpoint_id in list(endpoint_ids)[:MAX_ENDPOINTS]:
+        endpoint = find_endpoint(relay, endpoint_id)
         note = None if endpoint is None else note_of(endpoint)
         if note is not None:
             yield note
 
 
 @contextmanager
-def in_passing(streams: Streams) -> Iterator[None]:
+def best_effort(streams: Streams) -> Iterator[None]:
     """Print a note instead of failing if a follow-up lookup fails after the change has succeeded."""
     try:
         yield
-    except CommandFailed as trouble:
-        streams.note(f"The command succeeded, but a follow-up status check failed: {trouble}")
+    except CommandFailed as error:
+        streams.note(f"The command succeeded, but a follow-up status check failed: {error}")
 
 
-def find_endpoint(relay: Client, endpoint_id: str) -> dict[str, Any] | None:
+def find_endpoint(relay: ApiClient, endpoint_id: str) -> dict[str, Any] | None:
     """Return the endpoint, or None if it was removed. Raise `CommandFailed`."""
     try:
-        found: dict[str, Any] = relay.call("GET", f"/v1/endpoints/{quote(endpoint_id, safe='')}")
-    except Refused as refusal:
-        if refusal.status != _NOT_FOUND:
+        endpoint: dict[str, Any] = relay.call("GET", f"/v1/endpoints/{quote(endpoint_id, safe='')}")
+    except ApiError as error:
+        if error.status != _NOT_FOUND:
             raise
         return None
-    return found
+    return endpoint

@@ -10,10 +10,10 @@ from urllib.parse import quote
 
 from rich.text import Text
 
-from relay.cli.api.client import Client
-from relay.cli.api.lookup import find
+from relay.cli.api.client import ApiClient
+from relay.cli.api.lookup import find_id
 from relay.cli.output.streams import Streams
-from relay.cli.output.tables import facts, show, words
+from relay.cli.output.tables import escaped_text, key_values, show
 
 PATH = "/v1/endpoints"
 
@@ -23,16 +23,16 @@ _ID = re.compile(r"ep_[0-9a-f]{32}")
 _STATES = {"active": "green", "paused": "yellow", "disabled": "red"}
 
 
-def path_of(relay: Client, endpoint: str) -> str:
+def endpoint_path(relay: ApiClient, endpoint: str) -> str:
     """Return the API path for an endpoint ID or name. Raise `CommandFailed` if the name is unknown."""
     if _ID.fullmatch(endpoint):
         return f"{PATH}/{quote(endpoint, safe='')}"
-    return f"{PATH}/{find(relay, PATH, 'endpoint', endpoint)}"
+    return f"{PATH}/{find_id(relay, PATH, 'endpoint', endpoint)}"
 
 
-def state(endpoint: Endpoint) -> Text:
+def state_text(endpoint: Endpoint) -> Text:
     """Return the endpoint's state in color."""
-    return words(endpoint["state"], _STATES.get(endpoint["state"], ""))
+    return escaped_text(endpoint["state"], _STATES.get(endpoint["state"], ""))
 
 
 def show_endpoint(endpoint: Endpoint, streams: Streams) -> None:
@@ -41,7 +41,10 @@ def show_endpoint(endpoint: Endpoint, streams: Streams) -> None:
         return
     values = {name: _format_value(value) for name, value in endpoint.items()}
     show(
-        streams, facts({**values, "state": state(endpoint), "event_types": ", ".join(endpoint["event_types"])}.items())
+        streams,
+        key_values(
+            {**values, "state": state_text(endpoint), "event_types": ", ".join(endpoint["event_types"])}.items()
+        ),
     )
 
 

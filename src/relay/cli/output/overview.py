@@ -14,69 +14,69 @@ from math import inf, isinf, isnan
 from rich.console import RenderableType
 from rich.text import Text
 
-from relay.cli.output.tables import facts, table, words
+from relay.cli.output.tables import escaped_text, key_values, table
 from relay.observability.metrics import definitions
 from relay.observability.metrics.definitions import Metric
-from relay.observability.metrics.parser import Reading, Series, grown, quantile
-from relay.web.story.durations import span
+from relay.observability.metrics.parser import MetricsSnapshot, Series, counter_increase, quantile
+from relay.web.story.durations import format_duration
 
 WINDOW_SECONDS = 20.0
 """Window for rates and quantiles. It always includes at least the last two samples."""
 
-MOST_CONSUMERS = 10
+MAX_CONSUMERS = 10
 """Maximum number of endpoints listed. Those with the most new dead letters come first."""
 
 
-class Source:
+class ProcessMetrics:
     """Recent metric samples from one process. `error` says why the last scrape failed."""
 
     def __init__(self, url: str) -> None:
         self.url = url
-        self.fault: str | None = "not scraped yet"
-        self.died: Counter[str] = Counter()
-        self._looks: deque[tuple[float, Reading]] = deque()
-        self._last: Reading | None = None
+        self.error: str | None = "not scraped yet"
+        self.new_dead_letters: Counter[str] = Counter()
+        self._samples: deque[tuple[float, MetricsSnapshot]] = deque()
+        self._last: MetricsSnapshot | None = None
 
     @property
-    def now(self) -> Reading | None:
+    def latest(self) -> MetricsSnapshot | None:
         """Return the latest sample, or None while the process is unreachable."""
-        return self._looks[-1][1] if self._looks else None
+        return self._samples[-1][1] if self._samples else None
 
-    def said(self, at: float, reading: Reading) -> None:
+    def record_sample(self, at: float, reading: MetricsSnapshot) -> None:
         """Record a sample taken at the monotonic time `at`."""
         if self._last is not None:
-            before = self._last.of(definitions.DLQ_INFLOW)
-            for labels, count in grown(before, reading.of(definitions.DLQ_INFLOW)).items():
-                self.died[labels[0]] += int(count)
-        self.fault, self._last = None, reading
-        self._looks.append((at, reading))
-        while len(self._looks) > 2 and at - self._looks[0][0] > WINDOW_SECONDS:
-            self._looks.popleft()
+            before = self._last.series(definitions.DLQ_INFLOW)
+            for labels, count in counter_increase(before, reading.series(definitions.DLQ_INFLOW)).items():
+                self.new_dead_letters[labels[0]] += int(count)
+        self.error, self._last = None, reading
+        self._samples.append((at, reading))
+        while len(self._samples) > 2 and at - self._samples[0][0] > WINDOW_SECONDS:
+            self._samples.popleft()
 
-    def away(self, fault: str) -> None:
+    def record_failure(self, error: str) -> None:
         """Record a failed scrape. Rates restart afterward, but dead letters added during the gap are still counted."""
-        self.fault = fault
-        self._looks.clear()
+        self.error = error
+        self._samples.clear()
 
-    def seconds(self) -> float:
+    def window_seconds(self) -> float:
         """Return the length of the sampled window, which is 0 until there are two samples."""
-        return self._looks[-1][0] - self._looks[0][0] if self._looks else 0.0
+        return self._samples[-1][0] - self._samples[0][0] if self._samples else 0.0
 
     def growth(self, metric: Metric, *, buckets: bool = False) -> Counter[tuple[str, ...]]:
         """Return the increase of each of a metric's series over the window."""
         total: Counter[tuple[str, ...]] = Counter()
-        readings = [reading for _, reading in self._looks]
+        readings = [reading for _, reading in self._samples]
         for before, after in pairwise(readings):
-            total.update(grown(_series(before, metric, buckets), _series(after, metric, buckets)))
+            total.update(counter_increase(_series(before, metric, buckets), _series(after, metric, buckets)))
         return total
 
 
-def _series(reading: Reading, metric: Metric, buckets: bool) -> Series:
-    return reading.buckets(metric) if buckets else reading.of(metric)
+def _series(reading: MetricsSnapshot, metric: Metric, buckets: bool) -> Series:
+    return reading.buckets(metric) if buckets else reading.series(metric)
 
 
 @dataclass(frozen=True)
-class Dead:
+class DeadLetterCount:
     """An endpoint's dead letters: the current total, and the number added since `relay top` started."""
 
     consumer: str
@@ -97,7 +97,7 @@ class Overview:
     depth: Mapping[str, int] | None
     deferred_per_second: Mapping[str, float] | None
     open_breakers: Sequence[str] | None
-    dead_letters: Sequence[Dead] | None
+    dead_letters: Sequence[DeadLetterCount] | None
     away: Mapping[str, str] = field(default_factory=dict)
 
     def document(self) -> dict[str, object]:
@@ -109,7 +109,7 @@ def _finite(value: object) -> object:
     return None if isinstance(value, float) and not abs(value) < inf else value
 
 
-def overview(sources: Sequence[Source]) -> Overview:
+def build_overview(sources: Sequence[ProcessMetrics]) -> Overview:
     """Aggregate the metrics of all processes."""
     return Overview(
         accepted_per_second=_total_rate(sources, definitions.JOURNAL_COMMIT),
@@ -118,104 +118,106 @@ def overview(sources: Sequence[Source]) -> Overview:
         delivery_p99_seconds=_p99(sources, definitions.DELIVERY),
         late_seconds=_largest(sources, definitions.QUEUE_AGE),
         oldest_open_receipt_seconds=_largest(sources, definitions.RECEIPTS_OPEN_AGE),
-        depth=_whole(_summed(sources, definitions.QUEUE_DEPTH)),
+        depth=_as_integers(_summed(sources, definitions.QUEUE_DEPTH)),
         deferred_per_second=_rates(sources, definitions.DEFERRED),
         open_breakers=_breakers(sources),
-        dead_letters=_dead(sources),
-        away={each.url: each.fault for each in sources if each.fault is not None},
+        dead_letters=_dead_letter_counts(sources),
+        away={each.url: each.error for each in sources if each.error is not None},
     )
 
 
-def _who_say(sources: Iterable[Source], metric: Metric) -> list[Source]:
-    return [each for each in sources if each.now is not None and each.now.of(metric)]
+def _reporting(sources: Iterable[ProcessMetrics], metric: Metric) -> list[ProcessMetrics]:
+    return [each for each in sources if each.latest is not None and each.latest.series(metric)]
 
 
-def _rates(sources: Sequence[Source], metric: Metric) -> dict[str, float] | None:
+def _rates(sources: Sequence[ProcessMetrics], metric: Metric) -> dict[str, float] | None:
     """Return each series' increase per second, keyed by its first label."""
-    saying = [each for each in _who_say(sources, metric) if each.seconds() > 0]
-    if not saying:
+    reporting = [each for each in _reporting(sources, metric) if each.window_seconds() > 0]
+    if not reporting:
         return None
     rates: dict[str, float] = {}
-    for each in saying:
+    for each in reporting:
         for labels, count in each.growth(metric).items():
             name = labels[0] if labels else ""
-            rates[name] = rates.get(name, 0.0) + count / each.seconds()
+            rates[name] = rates.get(name, 0.0) + count / each.window_seconds()
     return rates
 
 
-def _total_rate(sources: Sequence[Source], metric: Metric) -> float | None:
+def _total_rate(sources: Sequence[ProcessMetrics], metric: Metric) -> float | None:
     rates = _rates(sources, metric)
     return None if rates is None else sum(rates.values())
 
 
-def _p99(sources: Sequence[Source], metric: Metric) -> float | None:
+def _p99(sources: Sequence[ProcessMetrics], metric: Metric) -> float | None:
     counts: Counter[float] = Counter()
-    for each in _who_say(sources, metric):
+    for each in _reporting(sources, metric):
         for labels, count in each.growth(metric, buckets=True).items():
             counts[float(labels[-1])] += count
     return quantile(0.99, sorted(counts.items()))
 
 
-def _largest(sources: Sequence[Source], metric: Metric) -> float | None:
-    values = [value for each in _who_say(sources, metric) if each.now for value in each.now.of(metric).values()]
+def _largest(sources: Sequence[ProcessMetrics], metric: Metric) -> float | None:
+    values = [
+        value for each in _reporting(sources, metric) if each.latest for value in each.latest.series(metric).values()
+    ]
     return max((value for value in values if not isnan(value)), default=None)
 
 
-def _summed(sources: Sequence[Source], metric: Metric) -> dict[str, float] | None:
-    saying = _who_say(sources, metric)
-    if not saying:
+def _summed(sources: Sequence[ProcessMetrics], metric: Metric) -> dict[str, float] | None:
+    reporting = _reporting(sources, metric)
+    if not reporting:
         return None
     total: dict[str, float] = {}
-    for each in saying:
-        for labels, value in each.now.of(metric).items() if each.now else ():
+    for each in reporting:
+        for labels, value in each.latest.series(metric).items() if each.latest else ():
             total[labels[0]] = total.get(labels[0], 0.0) + value
     return total
 
 
-def _whole(numbers: Mapping[str, float] | None) -> dict[str, int] | None:
-    return None if numbers is None else {name: int(value) for name, value in numbers.items() if not isnan(value)}
+def _as_integers(values: Mapping[str, float] | None) -> dict[str, int] | None:
+    return None if values is None else {name: int(value) for name, value in values.items() if not isnan(value)}
 
 
-def _breakers(sources: Sequence[Source]) -> list[str] | None:
+def _breakers(sources: Sequence[ProcessMetrics]) -> list[str] | None:
     found = _summed(sources, definitions.BREAKER_OPEN)
     return None if found is None else sorted(consumer for consumer, value in found.items() if value > 0)
 
 
-def _dead(sources: Sequence[Source]) -> list[Dead] | None:
+def _dead_letter_counts(sources: Sequence[ProcessMetrics]) -> list[DeadLetterCount] | None:
     """Return the endpoints that have dead letters, those with the most new ones first."""
-    waiting = _whole(_summed(sources, definitions.DLQ_DEPTH))
+    waiting = _as_integers(_summed(sources, definitions.DLQ_DEPTH))
     if waiting is None:
         return None
     came: Counter[str] = Counter()
     for each in sources:
-        came.update(each.died)
-    dead = [Dead(name, waiting.get(name, 0), came[name]) for name in waiting.keys() | came.keys()]
+        came.update(each.new_dead_letters)
+    dead = [DeadLetterCount(name, waiting.get(name, 0), came[name]) for name in waiting.keys() | came.keys()]
     return sorted(
         (each for each in dead if each.waiting or each.came),
         key=lambda each: (-each.came, -each.waiting, each.consumer),
     )
 
 
-def shown(seen: Overview) -> Iterator[RenderableType]:
+def render_overview(snapshot: Overview) -> Iterator[RenderableType]:
     """Render the overview for a terminal of any width."""
-    for url, fault in seen.away.items():
-        yield words(f"! Cannot read metrics from {url}: {fault}. Its values are shown as dashes.", "bold red")
-    depth = None if seen.depth is None else ", ".join(f"{count:,} {name}" for name, count in seen.depth.items())
-    yield facts(
+    for url, error in snapshot.away.items():
+        yield escaped_text(f"! Cannot read metrics from {url}: {error}. Its values are shown as dashes.", "bold red")
+    depth = None if snapshot.depth is None else ", ".join(f"{count:,} {name}" for name, count in snapshot.depth.items())
+    yield key_values(
         [
-            ("accepted", _per_second(seen.accepted_per_second)),
-            ("delivered", _per_second(seen.delivered_per_second)),
-            ("ingest p99", _seconds(seen.ingest_p99_seconds)),
-            ("delivery p99", _seconds(seen.delivery_p99_seconds)),
-            ("queue lag", _seconds(seen.late_seconds)),
-            ("oldest open, all tenants", _seconds(seen.oldest_open_receipt_seconds)),
+            ("accepted", _per_second(snapshot.accepted_per_second)),
+            ("delivered", _per_second(snapshot.delivered_per_second)),
+            ("ingest p99", _seconds(snapshot.ingest_p99_seconds)),
+            ("delivery p99", _seconds(snapshot.delivery_p99_seconds)),
+            ("queue lag", _seconds(snapshot.late_seconds)),
+            ("oldest open, all tenants", _seconds(snapshot.oldest_open_receipt_seconds)),
             ("deliveries", depth),
-            ("deferred", _deferred(seen.deferred_per_second)),
-            ("open circuit breakers", _listed(seen.open_breakers)),
+            ("deferred", _deferred(snapshot.deferred_per_second)),
+            ("open circuit breakers", _format_consumers(snapshot.open_breakers)),
         ]
     )
     yield Text("")
-    yield from _letters(seen.dead_letters)
+    yield from _dead_letter_table(snapshot.dead_letters)
 
 
 def _per_second(rate: float | None) -> str | None:
@@ -225,7 +227,7 @@ def _per_second(rate: float | None) -> str | None:
 def _seconds(seconds: float | None) -> str | None:
     if seconds is None:
         return None
-    return "above the highest bucket" if isinf(seconds) else span(seconds * 1000)
+    return "above the highest bucket" if isinf(seconds) else format_duration(seconds * 1000)
 
 
 def _deferred(rates: Mapping[str, float] | None) -> str | None:
@@ -234,24 +236,24 @@ def _deferred(rates: Mapping[str, float] | None) -> str | None:
     return ", ".join(f"{name} {rate:,.1f}/s" for name, rate in rates.items() if rate) or "nothing"
 
 
-def _listed(consumers: Sequence[str] | None) -> str | None:
+def _format_consumers(consumers: Sequence[str] | None) -> str | None:
     if consumers is None:
         return None
-    rest = len(consumers) - MOST_CONSUMERS
-    return ", ".join(consumers[:MOST_CONSUMERS]) + (f" and {rest} more" if rest > 0 else "") or "none"
+    rest = len(consumers) - MAX_CONSUMERS
+    return ", ".join(consumers[:MAX_CONSUMERS]) + (f" and {rest} more" if rest > 0 else "") or "none"
 
 
-def _letters(dead: Sequence[Dead] | None) -> Iterator[RenderableType]:
+def _dead_letter_table(dead: Sequence[DeadLetterCount] | None) -> Iterator[RenderableType]:
     if dead is None:
-        yield words("dead letters  -")
+        yield escaped_text("dead letters  -")
     elif not dead:
-        yield words("No endpoint has dead letters. For unrouted events, run: relay dlq list")
+        yield escaped_text("No endpoint has dead letters. For unrouted events, run: relay dlq list")
     else:
         # No gauge reports the number of unrouted events.
         rows = [
             (each.consumer, each.waiting, each.came) if each.consumer else ("(no route)", None, each.came)
-            for each in dead[:MOST_CONSUMERS]
+            for each in dead[:MAX_CONSUMERS]
         ]
         yield table(("endpoint", "dead letters", "new since start"), rows)
-        if len(dead) > MOST_CONSUMERS:
-            yield words(f"and {len(dead) - MOST_CONSUMERS} more endpoints: relay dlq list")
+        if len(dead) > MAX_CONSUMERS:
+            yield escaped_text(f"and {len(dead) - MAX_CONSUMERS} more endpoints: relay dlq list")

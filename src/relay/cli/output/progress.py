@@ -15,17 +15,17 @@ from rich.console import Console
 from relay.cli.output.streams import Streams
 
 
-class Progress:
+class ProgressBar:
     """A progress bar. `steps` is None if the total is unknown. No bar is shown for `threshold` steps or fewer."""
 
-    def __init__(self, streams: Streams, what: str, steps: int | None, *, short: int) -> None:
-        out = streams.for_progress() if steps is None or steps > short else None
+    def __init__(self, streams: Streams, label: str, steps: int | None, *, threshold: int) -> None:
+        out = streams.progress_stream() if steps is None or steps > threshold else None
         self._bar = None
         if out is not None:
             columns = (progress.TextColumn("{task.description}"), progress.BarColumn(), progress.MofNCompleteColumn())
             console = Console(file=out, highlight=False, markup=False, emoji=False)
             self._bar = progress.Progress(*columns, console=console, transient=True)
-            self._task = self._bar.add_task(what, total=steps)
+            self._task = self._bar.add_task(label, total=steps)
 
     def __enter__(self) -> Self:
         """Show the bar."""
@@ -34,14 +34,14 @@ class Progress:
                 self._bar.start()
         return self
 
-    def to(self, step: int) -> None:
+    def update(self, step: int) -> None:
         """Set the number of completed steps."""
         if self._bar is not None:
             with contextlib.suppress(OSError):
                 self._bar.update(self._task, completed=step, refresh=True)
 
     def __exit__(
-        self, kind: type[BaseException] | None, fault: BaseException | None, trace: TracebackType | None
+        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
         """Remove the bar."""
         if self._bar is not None:
@@ -49,20 +49,20 @@ class Progress:
                 self._bar.stop()
 
 
-class LateBar:
+class LazyProgressBar:
     """A progress bar that appears once the total is known."""
 
-    def __init__(self, streams: Streams, what: str, *, short: int) -> None:
+    def __init__(self, streams: Streams, label: str, *, threshold: int) -> None:
         self._streams = streams
-        self._what = what
-        self._short = short
-        self._progress: Progress | None = None
+        self._label = label
+        self._threshold = threshold
+        self._progress: ProgressBar | None = None
 
-    def tell(self, done: int, total: int) -> None:
+    def update(self, done: int, total: int) -> None:
         """Set the number of completed steps, creating the bar on the first call."""
         if self._progress is None:
-            self._progress = Progress(self._streams, self._what, total, short=self._short).__enter__()
-        self._progress.to(done)
+            self._progress = ProgressBar(self._streams, self._label, total, threshold=self._threshold).__enter__()
+        self._progress.update(done)
 
     def close(self) -> None:
         """Remove the bar."""

@@ -9,7 +9,7 @@ from typing import Any
 from rich.console import RenderableType
 from rich.text import Text
 
-from relay.cli.output.tables import table, words
+from relay.cli.output.tables import escaped_text, table
 from relay.web.story.limits import PAUSED
 
 Receipt = Mapping[str, Any]
@@ -20,13 +20,15 @@ _STYLES = {"delivered": "green", "dead": "red", "in_flight": "yellow", "pending"
 def status(delivery: Mapping[str, Any]) -> Text:
     """Return a delivery's colored status, marking dead letters that were discarded."""
     text = "dead, discarded" if delivery.get("discarded_at") else delivery["status"]
-    return words(text, _STYLES.get(delivery["status"], ""))
+    return escaped_text(text, _STYLES.get(delivery["status"], ""))
 
 
-def _standing(receipt: Receipt) -> Text:
+def _state_text(receipt: Receipt) -> Text:
     """Return the receipt's state with its outcome or reason."""
-    why = _outcome(receipt) or receipt.get("reason")
-    return words(f"{receipt['state']}: {why}" if why else receipt["state"], _STYLES.get(receipt["state"], ""))
+    detail = _outcome(receipt) or receipt.get("reason")
+    return escaped_text(
+        f"{receipt['state']}: {detail}" if detail else receipt["state"], _STYLES.get(receipt["state"], "")
+    )
 
 
 def _outcome(receipt: Receipt) -> str:
@@ -34,7 +36,7 @@ def _outcome(receipt: Receipt) -> str:
     return str(receipt["outcome"] or "").removeprefix("closed_")
 
 
-def summary(receipts: Iterable[Receipt]) -> RenderableType:
+def receipts_table(receipts: Iterable[Receipt]) -> RenderableType:
     """Render a table with one row per receipt."""
     columns = ("received", "receipt", "type", "deliveries", "state", "not delivered")
     rows = [
@@ -43,7 +45,7 @@ def summary(receipts: Iterable[Receipt]) -> RenderableType:
             each["receipt_id"],
             each["type"],
             each["delivery_count"],
-            _standing(each),
+            _state_text(each),
             "" if each["state"] == "closed" else _undelivered(each),
         )
         for each in receipts
@@ -58,8 +60,8 @@ def _undelivered(receipt: Receipt) -> str:
 
 
 def _kind(delivery: Mapping[str, Any]) -> str:
-    if waits := delivery["waiting_for"]:
-        return f"waiting: {waits}"
+    if reason := delivery["waiting_for"]:
+        return f"waiting: {reason}"
     return "due" if delivery["status"] == "pending" else str(status(delivery).plain).replace("_", " ")
 
 
@@ -70,22 +72,22 @@ def headline(receipt: Receipt) -> Text:
     if receipt.get("reason"):
         state = f"{state} ({receipt['reason']})"
     return Text.assemble(
-        words(receipt["receipt_id"], "bold"),
+        escaped_text(receipt["receipt_id"], "bold"),
         "  ",
-        words(receipt["type"]),
+        escaped_text(receipt["type"]),
         "  ",
-        words(f"{receipt['state']}: {state}" if outcome else state, _STYLES.get(receipt["state"], "")),
+        escaped_text(f"{receipt['state']}: {state}" if outcome else state, _STYLES.get(receipt["state"], "")),
     )
 
 
-def line(entry: Mapping[str, Any]) -> Text:
+def timeline_line(entry: Mapping[str, Any]) -> Text:
     """Render a timeline entry: stage, description, milliseconds since the request arrived, and endpoint."""
-    what = str(entry["what"]).replace("_", " ")
+    label = str(entry["what"]).replace("_", " ")
     return Text.assemble(
-        words(f"  {entry['boundary']}", "bold cyan"),
-        words(f"  {what:<18}"),
-        words(f"{entry['at_ms']:>10.1f} ms", "dim"),
-        words(f"  {entry['consumer']}" if entry.get("consumer") else ""),
+        escaped_text(f"  {entry['boundary']}", "bold cyan"),
+        escaped_text(f"  {label:<18}"),
+        escaped_text(f"{entry['at_ms']:>10.1f} ms", "dim"),
+        escaped_text(f"  {entry['consumer']}" if entry.get("consumer") else ""),
     )
 
 

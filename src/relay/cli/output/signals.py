@@ -11,42 +11,42 @@ from itertools import repeat
 
 from rich.console import RenderableType
 
-from relay.cli.api.client import Client, Refused
+from relay.cli.api.client import ApiClient, ApiError
 from relay.cli.errors import CommandFailed
-from relay.cli.output.tables import table, words
+from relay.cli.output.tables import escaped_text, table
 from relay.web.story import signals as story
 from relay.web.story.signals import Json
 
-MOST_CONSUMERS = 5
+MAX_CONSUMERS = 5
 """Maximum number of endpoints listed, because the screen does not scroll. The most severe come first."""
 
-_THREE = ("commit_latency", "oldest_open_receipt", "dead_letter_inflow")
+_SIGNAL_NAMES = ("commit_latency", "oldest_open_receipt", "dead_letter_inflow")
 _COLUMNS = ("signal", "status", "now", "normal", "warning", "critical")
 _STYLES = {"normal": "green", "warn": "bold yellow", "page": "bold red"}
 _INFLOW = "Dead letters, 15 min"
 
 
 @dataclass(frozen=True)
-class Signals:
+class SignalsView:
     """The signals returned by the API, or the reason that they are unavailable."""
 
-    told: Json | None = None
+    values: Json | None = None
     missing: str | None = None
 
     def document(self) -> dict[str, object]:
         """Return the JSON form."""
-        return {"signals": self.told, "signals_missing": self.missing}
+        return {"signals": self.values, "signals_missing": self.missing}
 
-    def shown(self) -> Iterator[RenderableType]:
+    def render(self) -> Iterator[RenderableType]:
         """Render the signals for a terminal."""
-        if self.told is None:
-            yield words(f"! Signals unavailable: {self.missing}", "yellow")
+        if self.values is None:
+            yield escaped_text(f"! Signals unavailable: {self.missing}", "yellow")
         else:
-            yield from _table(*(self.told[name] for name in _THREE))
-        yield words("")
+            yield from _table(*(self.values[name] for name in _SIGNAL_NAMES))
+        yield escaped_text("")
 
 
-def follow_signals(api: Client) -> Iterator[Signals]:
+def follow_signals(api: ApiClient) -> Iterator[SignalsView]:
     """Yield the current signals indefinitely, making one request per item.
 
     After a 401 or 403, no more requests are made: the key cannot change, and each attempt would add to the gateway's
@@ -54,31 +54,33 @@ def follow_signals(api: Client) -> Iterator[Signals]:
     """
     while True:
         try:
-            yield _read(api.call("GET", "/v1/signals"))
-        except CommandFailed as fault:
-            none = Signals(missing=str(fault))
-            yield from repeat(none) if isinstance(fault, Refused) and fault.status in {401, 403} else [none]
+            yield _parse_signals(api.call("GET", "/v1/signals"))
+        except CommandFailed as error:
+            unavailable = SignalsView(missing=str(error))
+            yield from (
+                repeat(unavailable) if isinstance(error, ApiError) and error.status in {401, 403} else [unavailable]
+            )
 
 
-def _read(answer: object) -> Signals:
-    if not (isinstance(answer, dict) and all(name in answer for name in _THREE)):
-        return Signals(missing="Unexpected response. Check RELAY_URL.")
-    return Signals({name: answer[name] for name in _THREE})
+def _parse_signals(response: object) -> SignalsView:
+    if not (isinstance(response, dict) and all(name in response for name in _SIGNAL_NAMES)):
+        return SignalsView(missing="Unexpected response. Check RELAY_URL.")
+    return SignalsView({name: response[name] for name in _SIGNAL_NAMES})
 
 
 def _table(commit: Json, oldest: Json, inflow: Json) -> Iterator[RenderableType]:
     consumers = sorted(inflow["data"], key=lambda each: (each["verdict"] != "page", each["verdict"] != "warn"))
     rows = [
-        _row(f"{story.COMMIT} p99", commit["p99_seconds"], commit, story.seconds),
-        _row(story.OLDEST, oldest["seconds"], oldest, story.seconds),
-        _row(_INFLOW, None if consumers else 0, inflow, story.letters),
+        _row(f"{story.COMMIT} p99", commit["p99_seconds"], commit, story.format_seconds),
+        _row(story.OLDEST, oldest["seconds"], oldest, story.format_seconds),
+        _row(_INFLOW, None if consumers else 0, inflow, story.format_dead_letters),
     ]
-    for each in consumers[:MOST_CONSUMERS]:
-        marked = {**each, "marks": story.inflow_marks(each, inflow["marks"])}
-        rows.append(_row(f"  {each['consumer'] or story.NO_ROUTE}", each["letters"], marked, story.letters))
+    for each in consumers[:MAX_CONSUMERS]:
+        marked = {**each, "marks": story.inflow_thresholds(each, inflow["marks"])}
+        rows.append(_row(f"  {each['consumer'] or story.NO_ROUTE}", each["letters"], marked, story.format_dead_letters))
     yield table(_COLUMNS, rows)
-    if more := inflow["more"] + sum(each["letters"] > 0 for each in consumers[MOST_CONSUMERS:]):
-        yield words(f"  and {more} more: relay dlq list")
+    if more := inflow["more"] + sum(each["letters"] > 0 for each in consumers[MAX_CONSUMERS:]):
+        yield escaped_text(f"  and {more} more: relay dlq list")
 
 
 def _row(name: str, value: float | None, signal: Json, unit: Callable[[float], str]) -> tuple[object, ...]:
@@ -87,7 +89,7 @@ def _row(name: str, value: float | None, signal: Json, unit: Callable[[float], s
     cells = (now, _normal(signal, unit), warn, page)
     # Use commas as thousands separators, because the terminal may support only ASCII.
     plain = (cell and cell.replace("\N{NARROW NO-BREAK SPACE}", ",") for cell in cells)
-    return (name, words(story.VERDICTS[verdict], _STYLES.get(verdict, "")), *plain)
+    return (name, escaped_text(story.VERDICTS[verdict], _STYLES.get(verdict, "")), *plain)
 
 
 def _normal(signal: Json, unit: Callable[[float], str]) -> str | None:

@@ -16,56 +16,60 @@ from typing import Any
 from rich.console import Console, ConsoleOptions, RenderResult
 from rich.text import Text
 
-from relay.cli.output.blocked import Commands
+from relay.cli.output.blocked import CommandHints
 from relay.cli.output.receipts import headline, status
-from relay.cli.output.tables import words
-from relay.web.story.durations import TICKS, between, read_instant, span
-from relay.web.story.explanation import why
-from relay.web.story.stages import Passage, boundaries, with_lanes
-from relay.web.story.timeline import Line, Mark, Step, steps, waits
+from relay.cli.output.tables import escaped_text
+from relay.web.story.durations import TICKS, format_duration, milliseconds_between, parse_timestamp
+from relay.web.story.explanation import explain
+from relay.web.story.stages import StageStatus, stages, timeline_deliveries
+from relay.web.story.timeline import Interval, Milestone, Step, steps, waits
 
 Json = Mapping[str, Any]
 
-MOST_STEPS = 24
+MAX_STEPS = 24
 _FIRST_STEPS = 6
 """Maximum lines per delivery, and how many of them show its first steps."""
 
-_WORTH_TELLING = 50.0
+_MIN_DESCRIBED_WAIT_MS = 50.0
 """Waits shorter than this are drawn but not described."""
 
 _INDENT = 2
-_NARROWEST = 20
-_PASSAGES = {Passage.PASSED: ("*", "green"), Passage.STOPPED: ("!", "bold red"), Passage.AHEAD: ("o", "dim")}
+_MIN_WIDTH = 20
+_STAGE_SYMBOLS = {
+    StageStatus.PASSED: ("*", "green"),
+    StageStatus.STOPPED: ("!", "bold red"),
+    StageStatus.AHEAD: ("o", "dim"),
+}
 
-_CHARACTERS: dict[Line | Mark, str] = {
-    Line.ON_ITS_WAY: "-",
-    Line.BACKOFF: ".",
-    Line.GATE: "~",
-    Line.AWAITED: ":",
-    Mark.FAILED: "x",
-    Mark.RECEIVED: "o",
-    Mark.ACKED: "*",
-    Mark.DEAD: "!",
-    Mark.REDRIVEN: "R",
-    Mark.NEXT: ">",
-    Mark.NOW: "|",
+_CHARACTERS: dict[Interval | Milestone, str] = {
+    Interval.IN_PROGRESS: "-",
+    Interval.BACKOFF: ".",
+    Interval.BLOCKED: "~",
+    Interval.AWAITING_ACK: ":",
+    Milestone.FAILED: "x",
+    Milestone.RECEIVED: "o",
+    Milestone.ACKED: "*",
+    Milestone.DEAD: "!",
+    Milestone.REDRIVEN: "R",
+    Milestone.NEXT: ">",
+    Milestone.NOW: "|",
 }
 """The character for each timeline cell. All are distinguishable without color."""
 
-_STYLES: dict[Line | Mark, str] = {
-    Mark.FAILED: "yellow",
-    Mark.ACKED: "green",
-    Mark.DEAD: "bold red",
-    Mark.REDRIVEN: "magenta",
-    Mark.NEXT: "cyan",
-    Line.GATE: "yellow",
+_STYLES: dict[Interval | Milestone, str] = {
+    Milestone.FAILED: "yellow",
+    Milestone.ACKED: "green",
+    Milestone.DEAD: "bold red",
+    Milestone.REDRIVEN: "magenta",
+    Milestone.NEXT: "cyan",
+    Interval.BLOCKED: "yellow",
 }
 
-_Cell = Line | Mark
+_Cell = Interval | Milestone
 
 
 @dataclass(frozen=True)
-class Story:
+class ReceiptView:
     """A renderable receipt, with the attempts of its displayed deliveries and any fetched endpoints, both by ID."""
 
     receipt: Json
@@ -75,28 +79,36 @@ class Story:
 
     def __rich_console__(self, _: Console, options: ConsoleOptions) -> RenderResult:
         """Yield lines that fit the terminal, and prevent the console from wrapping them."""
-        for line in drawn(self, options.max_width):
+        for line in render_receipt(self, options.max_width):
             line.no_wrap, line.overflow = True, "ignore"
             yield line
 
 
-def drawn(story: Story, width: int) -> Iterator[Text]:
+def render_receipt(story: ReceiptView, width: int) -> Iterator[Text]:
     """Yield the receipt's lines for a terminal of the given width."""
-    width = max(width, _NARROWEST)
-    yield from _packed(headline(story.receipt).split("  "), width, gap="  ")
-    yield from _packed(words(why(story.receipt, story.endpoints, story.now, Commands())).split(" "), width, gap=" ")
+    width = max(width, _MIN_WIDTH)
+    yield from _wrap(headline(story.receipt).split("  "), width, gap="  ")
+    yield from _wrap(
+        escaped_text(explain(story.receipt, story.endpoints, story.now, CommandHints())).split(" "), width, gap=" "
+    )
     yield Text("")
-    yield from _boundaries(story.receipt, width)
-    lanes = with_lanes(story.receipt)
-    if lanes:
-        told = {each["id"]: steps(story.receipt, each, story.attempts.get(each["id"], ()), story.now) for each in lanes}
-        scale = _Scale(width - _INDENT, [step.end for lane in told.values() for step in lane] + _now(story))
+    yield from _render_stages(story.receipt, width)
+    deliveries = timeline_deliveries(story.receipt)
+    if deliveries:
+        steps_by_delivery = {
+            each["id"]: steps(story.receipt, each, story.attempts.get(each["id"], ()), story.now) for each in deliveries
+        }
+        scale = _Scale(
+            width - _INDENT, [step.end for lane in steps_by_delivery.values() for step in lane] + _now(story)
+        )
         yield Text("")
-        yield from _legend(scale, width, {cell for lane in told.values() for cell in _strip(lane, scale, story)})
-        for lane in lanes:
+        yield from _legend(
+            scale, width, {cell for lane in steps_by_delivery.values() for cell in _strip(lane, scale, story)}
+        )
+        for lane in deliveries:
             yield Text("")
-            yield from _lane(lane, told[lane["id"]], scale, story, width)
-    yield from _rest(story.receipt, lanes, width)
+            yield from _render_delivery(lane, steps_by_delivery[lane["id"]], scale, story, width)
+    yield from _summarize_rest(story.receipt, deliveries, width)
 
 
 @dataclass(frozen=True)
@@ -104,10 +116,10 @@ class _Scale:
     """A logarithmic scale from milliseconds to columns, so that both short requests and long waits are visible."""
 
     width: int
-    moments: Sequence[float]
+    times_ms: Sequence[float]
 
     def column(self, milliseconds: float) -> int:
-        last = max([10.0, *self.moments])
+        last = max([10.0, *self.times_ms])
         return round((self.width - 1) * log10(max(milliseconds, 1.0)) / log10(last))
 
     def ticks(self) -> str:
@@ -120,114 +132,130 @@ class _Scale:
         return line
 
 
-def _now(story: Story) -> list[float]:
-    return [_here(story)] if story.receipt["state"] == "open" else []
+def _now(story: ReceiptView) -> list[float]:
+    return [_elapsed_ms(story)] if story.receipt["state"] == "open" else []
 
 
-def _here(story: Story) -> float:
-    return between(read_instant(story.receipt["received_at"]), story.now)
+def _elapsed_ms(story: ReceiptView) -> float:
+    return milliseconds_between(parse_timestamp(story.receipt["received_at"]), story.now)
 
 
-def _boundaries(receipt: Json, width: int) -> Iterator[Text]:
+def _render_stages(receipt: Json, width: int) -> Iterator[Text]:
     """Render the four stages, side by side if they fit."""
     cells = [
-        (f"{each.code} {each.name}", f"{_PASSAGES[each.passage][0]} {each.said}", _PASSAGES[each.passage][1])
-        for each in boundaries(receipt)
+        (
+            f"{each.code} {each.name}",
+            f"{_STAGE_SYMBOLS[each.passage][0]} {each.summary}",
+            _STAGE_SYMBOLS[each.passage][1],
+        )
+        for each in stages(receipt)
     ]
-    wide = width // len(cells)
-    if max(len(text) for name, said, _ in cells for text in (name, said)) + 2 > wide:
-        for name, said, style in cells:
-            yield Text.assemble(words(f"{name:<11}", "bold cyan"), words(said, style))
+    column_width = width // len(cells)
+    if max(len(text) for name, said, _ in cells for text in (name, said)) + 2 > column_width:
+        for name, text, style in cells:
+            yield Text.assemble(escaped_text(f"{name:<11}", "bold cyan"), escaped_text(text, style))
         return
     last = cells[-1]
-    names = (Text.assemble(words(name, "bold cyan"), f" {'-' * (wide - len(name) - 2)} ") for name, _, _ in cells[:-1])
-    yield Text.assemble(*names, words(last[0], "bold cyan"))
+    names = (
+        Text.assemble(escaped_text(name, "bold cyan"), f" {'-' * (column_width - len(name) - 2)} ")
+        for name, _, _ in cells[:-1]
+    )
+    yield Text.assemble(*names, escaped_text(last[0], "bold cyan"))
     yield Text.assemble(
-        *(words(f"{said:<{wide}}", style) for _, said, style in cells[:-1]),
-        words(last[1], last[2]),
+        *(escaped_text(f"{text:<{column_width}}", style) for _, text, style in cells[:-1]),
+        escaped_text(last[1], last[2]),
     )
 
 
-def _legend(scale: _Scale, width: int, drawn_as: set[_Cell]) -> Iterator[Text]:
+def _legend(scale: _Scale, width: int, used_cells: set[_Cell]) -> Iterator[Text]:
     """Render the axis and a legend of the symbols in use."""
-    yield words("time since the request, log scale", "dim")
-    yield words(" " * _INDENT + scale.ticks(), "dim")
+    yield escaped_text("time since the request, log scale", "dim")
+    yield escaped_text(" " * _INDENT + scale.ticks(), "dim")
     pieces = [
-        Text(f"{sign} {each}", _STYLES.get(each, "dim")) for each, sign in _CHARACTERS.items() if each in drawn_as
+        Text(f"{sign} {each}", _STYLES.get(each, "dim")) for each, sign in _CHARACTERS.items() if each in used_cells
     ]
-    yield from _packed(pieces, width, gap="  ", indent=_INDENT)
+    yield from _wrap(pieces, width, gap="  ", indent=_INDENT)
 
 
-def _lane(delivery: Json, told: Sequence[Step], scale: _Scale, story: Story, width: int) -> Iterator[Text]:
-    made = f"{delivery['attempts']} attempt{'' if delivery['attempts'] == 1 else 's'}"
-    about = [words(delivery["consumer"], "bold"), status(delivery), Text(made)]
+def _render_delivery(
+    delivery: Json, timeline: Sequence[Step], scale: _Scale, story: ReceiptView, width: int
+) -> Iterator[Text]:
+    attempts_label = f"{delivery['attempts']} attempt{'' if delivery['attempts'] == 1 else 's'}"
+    heading = [escaped_text(delivery["consumer"], "bold"), status(delivery), Text(attempts_label)]
     if delivery["generation"]:
-        about.append(Text(f"generation {delivery['generation']}"))
-    yield from _packed([*about, words(delivery["id"], "dim")], width, gap="  ")
-    cells = _strip(told, scale, story)
-    while cells and cells[-1] is Line.NOTHING:
+        heading.append(Text(f"generation {delivery['generation']}"))
+    yield from _wrap([*heading, escaped_text(delivery["id"], "dim")], width, gap="  ")
+    cells = _strip(timeline, scale, story)
+    while cells and cells[-1] is Interval.NOTHING:
         cells.pop()
     yield Text.assemble(" " * _INDENT, *(Text(_CHARACTERS.get(cell, " "), _STYLES.get(cell, "")) for cell in cells))
-    yield from _told(told, delivery, width)
+    yield from _describe_steps(timeline, delivery, width)
     if delivery["reason"]:
-        said = f"{delivery['reason']} at {delivery['boundary']}"
-        yield from _packed([Text("dead-letter reason"), words(said, "red")], width, gap="  ", indent=_INDENT)
+        text = f"{delivery['reason']} at {delivery['boundary']}"
+        yield from _wrap([Text("dead-letter reason"), escaped_text(text, "red")], width, gap="  ", indent=_INDENT)
     if delivery["last_error"] and delivery["status"] != "delivered":
-        pieces = [Text("last error "), *words(delivery["last_error"]).split(" ")]
-        yield from _packed(pieces, width, gap=" ", indent=_INDENT)
+        pieces = [Text("last error "), *escaped_text(delivery["last_error"]).split(" ")]
+        yield from _wrap(pieces, width, gap=" ", indent=_INDENT)
 
 
-def _strip(told: Sequence[Step], scale: _Scale, story: Story) -> list[_Cell]:
+def _strip(timeline: Sequence[Step], scale: _Scale, story: ReceiptView) -> list[_Cell]:
     """Lay out a delivery's timeline. Marks overwrite lines, and a later mark overwrites an earlier one."""
-    cells: list[_Cell] = [Line.NOTHING] * scale.width
-    for number, step in enumerate(told):
+    cells: list[_Cell] = [Interval.NOTHING] * scale.width
+    for number, step in enumerate(timeline):
         if number:
-            _fill(cells, scale, told[number - 1].end, step.start, told[number - 1].then)
+            _fill(cells, scale, timeline[number - 1].end, step.start, timeline[number - 1].then)
         _fill(cells, scale, step.start, step.end, step.line)
-    if told[-1].mark is Mark.NEXT:
-        cells[min(scale.column(_here(story)), scale.width - 1)] = Mark.NOW
-    for step in told:
+    if timeline[-1].mark is Milestone.NEXT:
+        cells[min(scale.column(_elapsed_ms(story)), scale.width - 1)] = Milestone.NOW
+    for step in timeline:
         if step.mark:
             cells[scale.column(step.end)] = step.mark
     return cells
 
 
-def _fill(cells: list[_Cell], scale: _Scale, start: float, end: float, line: Line) -> None:
-    if line is not Line.NOTHING and end > start:
+def _fill(cells: list[_Cell], scale: _Scale, start: float, end: float, line: Interval) -> None:
+    if line is not Interval.NOTHING and end > start:
         for column in range(scale.column(start), scale.column(end) + 1):
             cells[column] = line
 
 
-def _told(told: Sequence[Step], delivery: Json, width: int) -> Iterator[Text]:
+def _describe_steps(timeline: Sequence[Step], delivery: Json, width: int) -> Iterator[Text]:
     """Describe each step and wait on its own line. If there are too many, omit the middle."""
     lines: list[tuple[str, float, tuple[str, ...], str]] = []
-    for step, gap, reason in waits(told):
-        if reason and gap >= _WORTH_TELLING:
-            lines.append((" ", step.start, (f"after {span(gap)} ({reason})",), "dim"))
+    for step, gap, reason in waits(timeline):
+        if reason and gap >= _MIN_DESCRIBED_WAIT_MS:
+            lines.append((" ", step.start, (f"after {format_duration(gap)} ({reason})",), "dim"))
         if step.facts:
             cell: _Cell = step.mark or step.line
             lines.append((_CHARACTERS.get(cell, " "), step.end, step.facts, _STYLES.get(cell, "")))
-    left = len(lines) - MOST_STEPS
+    omitted = len(lines) - MAX_STEPS
     for number, (mark, at, facts, style) in enumerate(lines):
-        if left > 0 and number == _FIRST_STEPS:
-            yield from _packed([Text(f"... {left} more:"), words(f"relay deliveries {delivery['id']}")], width, " ", 2)
-        if left <= 0 or number < _FIRST_STEPS or number >= _FIRST_STEPS + left:
-            pieces = [Text(f"{mark} {'+' + span(at):<10}", style), *(words(fact, style) for fact in facts if fact)]
-            yield from _packed(pieces, width, gap="  ", indent=_INDENT)
+        if omitted > 0 and number == _FIRST_STEPS:
+            yield from _wrap(
+                [Text(f"... {omitted} more:"), escaped_text(f"relay deliveries {delivery['id']}")], width, " ", 2
+            )
+        if omitted <= 0 or number < _FIRST_STEPS or number >= _FIRST_STEPS + omitted:
+            pieces = [
+                Text(f"{mark} {'+' + format_duration(at):<10}", style),
+                *(escaped_text(fact, style) for fact in facts if fact),
+            ]
+            yield from _wrap(pieces, width, gap="  ", indent=_INDENT)
 
 
-def _rest(receipt: Json, lanes: Sequence[Json], width: int) -> Iterator[Text]:
+def _summarize_rest(receipt: Json, deliveries: Sequence[Json], width: int) -> Iterator[Text]:
     """Count the deliveries that have no timeline of their own."""
-    shown = {each["id"] for each in lanes}
+    shown = {each["id"] for each in deliveries}
     rest = [each for each in receipt["deliveries"] if each["id"] not in shown]
     if rest:
         kinds = Counter((each["status"], each["waiting_for"]) for each in rest)
-        said = ", ".join(f"{count} {kind}" + (f" ({gate})" if gate else "") for (kind, gate), count in kinds.items())
+        text = ", ".join(
+            f"{count} {kind}" + (f" ({reason})" if reason else "") for (kind, reason), count in kinds.items()
+        )
         yield Text("")
-        yield from _packed(words(f"and {len(rest)} more endpoints: {said}").split(" "), width, gap=" ")
+        yield from _wrap(escaped_text(f"and {len(rest)} more endpoints: {text}").split(" "), width, gap=" ")
 
 
-def _packed(pieces: Iterable[Text], width: int, gap: str, indent: int = 0) -> Iterator[Text]:
+def _wrap(pieces: Iterable[Text], width: int, gap: str, indent: int = 0) -> Iterator[Text]:
     """Wrap pieces into lines without splitting any of them, and indent continuation lines."""
     line, used = Text(" " * indent), False
     for piece in pieces:

@@ -25,28 +25,28 @@ class Streams:
         self._out = out
         self._err = err
         self._is_terminal = out.isatty()
-        self.json_asked = False
-        self.text_asked = False
-        self._loss: OSError | None = None
-        self._deed: str | None = None
+        self.json_requested = False
+        self.text_requested = False
+        self._write_error: OSError | None = None
+        self._completed_action: str | None = None
 
     @property
     def json(self) -> bool:
         """Return whether to print JSON: --json was given, or stdout is not a terminal and --text was not given."""
-        return self.json_asked or not (self._is_terminal or self.text_asked)
+        return self.json_requested or not (self._is_terminal or self.text_requested)
 
     @property
-    def watched(self) -> bool:
+    def is_live_terminal(self) -> bool:
         """Return whether stdout is a terminal that shows text and can be redrawn."""
-        return self._is_terminal and not self.json_asked
+        return self._is_terminal and not self.json_requested
 
-    def for_progress(self) -> TextIO | None:
+    def progress_stream(self) -> TextIO | None:
         """Return the stream for progress bars, or None if they should be hidden."""
-        return self._err if self._err.isatty() and not self.json_asked else None
+        return self._err if self._err.isatty() and not self.json_requested else None
 
-    def done(self, deed: str) -> None:
+    def mark_done(self, action: str) -> None:
         """Record that the change succeeded. `action` is a clause that `finish` prints if the output is lost."""
-        self._deed = deed
+        self._completed_action = action
 
     def document(self, value: object) -> None:
         """Write indented JSON. The output is ASCII, so it is valid in any locale."""
@@ -58,11 +58,11 @@ class Streams:
 
     def line(self, text: str) -> None:
         """Write a line without escaping it. The caller must escape untrusted text."""
-        with self.written() as out:
+        with self.writing() as out:
             out.write(text + "\n")
             out.flush()
 
-    def fault(self, text: str) -> None:
+    def error(self, text: str) -> None:
         """Write an error to stderr, prefixing each line."""
         for line in text.splitlines():
             self.note(line)
@@ -75,37 +75,37 @@ class Streams:
 
     def finish(self, code: int) -> int:
         """Flush stdout and return the final exit code, given the command's own."""
-        with self.written():
+        with self.writing():
             self._out.flush()
-        if self._loss is None:
+        if self._write_error is None:
             return code
-        if isinstance(self._loss, BrokenPipeError):
+        if isinstance(self._write_error, BrokenPipeError):
             return code  # The reader closed the pipe, as `head` does.
         if code != DONE:
             return code
-        done = f"{self._deed}, but " if self._deed else ""
-        self.note(f"{done}the output could not be written: {self._loss.strerror}")
-        return DONE if self._deed else FAILED
+        mark_done = f"{self._completed_action}, but " if self._completed_action else ""
+        self.note(f"{mark_done}the output could not be written: {self._write_error.strerror}")
+        return DONE if self._completed_action else FAILED
 
-    def lost(self, loss: OSError) -> None:
+    def handle_write_error(self, error: OSError) -> None:
         """Record the first write error and discard all further output to stdout."""
-        self._loss = self._loss or loss
+        self._write_error = self._write_error or error
         _silence(self._out)
 
     @contextmanager
-    def written(self) -> Iterator[TextIO]:
+    def writing(self) -> Iterator[TextIO]:
         """Yield stdout. Write errors in the block are reported later by `finish`."""
         try:
             yield self._out
-        except OSError as loss:
-            self.lost(loss)
+        except OSError as error:
+            self.handle_write_error(error)
 
 
 @contextmanager
-def prepared_streams() -> Iterator[Streams]:
+def open_streams() -> Iterator[Streams]:
     """Yield this process's streams. Unencodable characters are escaped, and closed streams discard their output."""
     _fill_descriptors()
-    yield Streams(_prepared("stdout"), _prepared("stderr"))
+    yield Streams(_prepare_stream("stdout"), _prepare_stream("stderr"))
 
 
 def _fill_descriptors() -> None:
@@ -120,7 +120,7 @@ def _fill_descriptors() -> None:
             os.set_inheritable(descriptor, True)  # Child processes need the same protection.
 
 
-def _prepared(name: str) -> TextIO:
+def _prepare_stream(name: str) -> TextIO:
     stream = getattr(sys, name)
     if stream is None:
         stream = open(os.devnull, "w", encoding="utf-8")  # noqa: PTH123, SIM115 - stays open for the life of the process
@@ -133,6 +133,6 @@ def _prepared(name: str) -> TextIO:
 def _silence(stream: TextIO) -> None:
     """Redirect the stream to /dev/null, so that the interpreter's final flush does not fail again."""
     with contextlib.suppress(OSError, ValueError):
-        swallow = os.open(os.devnull, os.O_WRONLY)
-        os.dup2(swallow, stream.fileno())
-        os.close(swallow)
+        devnull = os.open(os.devnull, os.O_WRONLY)
+        os.dup2(devnull, stream.fileno())
+        os.close(devnull)

@@ -17,7 +17,7 @@ from rich.text import Text
 from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
 
-NOTHING = "-"
+EMPTY_CELL = "-"
 
 _GAP = 2
 """Spaces between table columns."""
@@ -25,7 +25,7 @@ _GAP = 2
 
 def show(streams: Streams, *renderables: RenderableType) -> None:
     """Print renderables to stdout, leaving it to the terminal to wrap long lines."""
-    with streams.written() as out:
+    with streams.writing() as out:
         console = Console(file=out, highlight=False, markup=False, emoji=False)
         for renderable in renderables:
             if isinstance(renderable, Text):
@@ -34,53 +34,53 @@ def show(streams: Streams, *renderables: RenderableType) -> None:
                 console.print(renderable, crop=False)
 
 
-def words(text: object, style: str = "") -> Text:
+def escaped_text(text: object, style: str = "") -> Text:
     """Return escaped, styled text."""
     return Text(printable(str(text)), style=style)
 
 
 @dataclass(frozen=True)
-class Rows:
+class ResponsiveTable:
     """A table, or one block per row on a terminal too narrow for it."""
 
     columns: Sequence[str]
     rows: Sequence[Sequence[Text]]
-    prose: Collection[str]
-    otherwise: RenderableType | None
+    wrappable: Collection[str]
+    fallback: RenderableType | None
 
     def __rich_console__(self, _: Console, options: ConsoleOptions) -> RenderResult:
         """Render the table if it fits, and the fallback otherwise."""
-        if self._least_width() <= options.max_width:
+        if self._min_width() <= options.max_width:
             yield self._table()
-        elif self.otherwise is not None:
-            yield self.otherwise
+        elif self.fallback is not None:
+            yield self.fallback
         else:
             for row in self.rows:
-                yield Facts([(name, cell) for name, cell in zip(self.columns, row, strict=True) if cell.plain])
+                yield KeyValueList([(name, cell) for name, cell in zip(self.columns, row, strict=True) if cell.plain])
                 yield Text("")
 
-    def _least_width(self) -> int:
+    def _min_width(self) -> int:
         """Return the minimum width at which no value has to be split."""
         widths = []
         for number, column in enumerate(self.columns):
             cells = [Text(column), *(row[number] for row in self.rows)]
-            if column in self.prose:
+            if column in self.wrappable:
                 cells = [Text(word) for cell in cells for word in cell.plain.split()]
             widths.append(max((cell.cell_len for cell in cells), default=0))
         return sum(widths) + _GAP * (len(widths) - 1)
 
     def _table(self) -> Table:
         padding = (0, _GAP - 1, 0, 0)  # The box style adds one more space between columns.
-        made = Table(box=box.SIMPLE_HEAD, show_edge=False, pad_edge=False, padding=padding, header_style="bold")
+        rich_table = Table(box=box.SIMPLE_HEAD, show_edge=False, pad_edge=False, padding=padding, header_style="bold")
         for column in self.columns:
-            made.add_column(column, no_wrap=column not in self.prose)
+            rich_table.add_column(column, no_wrap=column not in self.wrappable)
         for row in self.rows:
-            made.add_row(*(cell if cell.plain else _cell(None) for cell in row))
-        return made
+            rich_table.add_row(*(cell if cell.plain else _cell(None) for cell in row))
+        return rich_table
 
 
 @dataclass(frozen=True)
-class Facts:
+class KeyValueList:
     """A list of names and values, one pair per line. A value that does not fit moves to its own line."""
 
     pairs: Sequence[tuple[str, Text]]
@@ -89,22 +89,22 @@ class Facts:
         """Yield the lines without wrapping them."""
         width = max((Text(name).cell_len for name, _ in self.pairs), default=0)
         for name, value in self.pairs:
-            label = words(name.ljust(width), "dim")
+            label = escaped_text(name.ljust(width), "dim")
             if width + _GAP + value.cell_len <= options.max_width:
-                yield _unbroken(Text.assemble(label, " " * _GAP, value))
+                yield _no_wrap(Text.assemble(label, " " * _GAP, value))
             else:
-                yield _unbroken(words(name, "dim"))
-                yield _unbroken(Text.assemble(" " * _GAP, value))
+                yield _no_wrap(escaped_text(name, "dim"))
+                yield _no_wrap(Text.assemble(" " * _GAP, value))
 
 
 def table(
     columns: Sequence[str],
     rows: Iterable[Sequence[object]],
     *,
-    prose: Collection[str] = (),
+    wrappable: Collection[str] = (),
     optional: Collection[str] = (),
-    otherwise: RenderableType | None = None,
-) -> Rows:
+    fallback: RenderableType | None = None,
+) -> ResponsiveTable:
     """Build a table. Cells that are already `Text` keep their style.
 
     Columns in `wrappable` may wrap between words. Columns in `optional` are omitted if they are empty in every row. If
@@ -116,23 +116,23 @@ def table(
         for number, column in enumerate(columns)
         if column not in optional or any(row[number].plain for row in cells)
     ]
-    return Rows(
+    return ResponsiveTable(
         [columns[number] for number in kept],
         [[row[number] for number in kept] for row in cells],
-        prose,
-        otherwise,
+        wrappable,
+        fallback,
     )
 
 
-def facts(pairs: Iterable[tuple[str, object]]) -> Facts:
+def key_values(pairs: Iterable[tuple[str, object]]) -> KeyValueList:
     """Build a list of names and values."""
-    return Facts([(printable(name), _cell(None if value == "" else value)) for name, value in pairs])
+    return KeyValueList([(printable(name), _cell(None if value == "" else value)) for name, value in pairs])
 
 
 def _cell(value: object) -> Text:
-    return value if isinstance(value, Text) else words(NOTHING if value is None else value)
+    return value if isinstance(value, Text) else escaped_text(EMPTY_CELL if value is None else value)
 
 
-def _unbroken(line: Text) -> Text:
+def _no_wrap(line: Text) -> Text:
     line.no_wrap, line.overflow = True, "ignore"
     return line

@@ -7,29 +7,29 @@ from __future__ import annotations
 
 from rich.text import Text
 
-from relay.app.up import Site
+from relay.app.up import LocalStack
 from relay.cli.output.streams import Streams
-from relay.cli.output.tables import facts, show
+from relay.cli.output.tables import key_values, show
 
 FIRST_EVENT = '{"type": "invoice.paid", "amount": 12}'
 
 
-def _first_event(site: Site) -> str:
+def _first_event(site: LocalStack) -> str:
     """Return a curl command that sends an event."""
     return _post(site, "/v1/events", FIRST_EVENT)
 
 
-def _first_endpoint(site: Site) -> str:
+def _first_endpoint(site: LocalStack) -> str:
     """Return a curl command that subscribes the test receiver to all events."""
     return _post(site, "/v1/endpoints", f'{{"url": "{site.receiver}/ok"}}')
 
 
-def _post(site: Site, path: str, body: str) -> str:
-    key = ' -H "Authorization: Bearer $RELAY_API_KEY"' if site.asks_for_keys else ""
+def _post(site: LocalStack, path: str, body: str) -> str:
+    key = ' -H "Authorization: Bearer $RELAY_API_KEY"' if site.requires_auth else ""
     return f"curl -sS {site.gateway}{path}{key} -H 'Content-Type: application/json' -d '{body}'"
 
 
-def welcome(site: Site, streams: Streams, *, with_demo: bool) -> None:
+def print_welcome(site: LocalStack, streams: Streams, *, with_demo: bool) -> None:
     """Print the URLs and first steps. Unless the demo creates an endpoint, the first step is to create one."""
     event = _first_event(site)
     endpoint = None if with_demo or site.receiver is None else _first_endpoint(site)
@@ -48,17 +48,17 @@ def welcome(site: Site, streams: Streams, *, with_demo: bool) -> None:
             }
         )
         return
-    places = [
+    locations = [
         ("console", f"{site.gateway}/console/"),
         ("API", site.gateway),
         ("API docs", f"{site.gateway}/docs"),
         ("metrics", f"{site.gateway}/metrics and {site.dispatcher}/metrics"),
     ]
     if site.receiver is not None:
-        places.append(("receiver", f"{site.receiver} (received requests: {site.receiver}/received)"))
+        locations.append(("receiver", f"{site.receiver} (received requests: {site.receiver}/received)"))
     if site.data_dir is not None:
-        places.append(("data", str(site.data_dir)))
-    show(streams, Text("\nRelay is running.\n", style="bold green"), facts(places))
+        locations.append(("data", str(site.data_dir)))
+    show(streams, Text("\nRelay is running.\n", style="bold green"), key_values(locations))
     if endpoint is not None:
         show(streams, Text("\nSubscribe the receiver to every event:\n", style="bold"))
         streams.line(endpoint)

@@ -17,85 +17,89 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from uuid import UUID
 
-from relay.broker import MESSAGE_DELIVERIES
-from relay.store.queue.announcements import Look, ReadyLane, Row
-from relay.store.queue.deliveries import FIRST_LANE
+from relay.broker import MAX_IDS_PER_MESSAGE
+from relay.store.queue.announcements import ReadyDelivery, ReadyQueue, ReadyScan
+from relay.store.queue.deliveries import FIRST_ENDPOINT
 
-MOST = 10_000
+MAX_ANNOUNCED = 10_000
 """Maximum number of announced but unclaimed deliveries, across all dispatchers."""
 
 
 @dataclass(frozen=True, slots=True)
-class _Lane:
-    closings: str | None
-    is_doubtful: bool
-    rows: Mapping[Row, float] = field(default_factory=dict)
+class _AnnouncedQueue:
+    block_marker: str | None
+    is_suspect: bool
+    rows: Mapping[ReadyDelivery, float] = field(default_factory=dict)
 
 
-class Announced:
+class AnnouncementTracker:
     """The deliveries that one leader has announced. Times are monotonic seconds."""
 
-    def __init__(self, most: int = MOST) -> None:
-        self._most = most
-        self._lanes: dict[UUID, _Lane] = {}
-        self._in_doubt = max(1, most // 10)
+    def __init__(self, limit: int = MAX_ANNOUNCED) -> None:
+        self._limit = limit
+        self._queues: dict[UUID, _AnnouncedQueue] = {}
+        self._suspect_limit = max(1, limit // 10)
         self._sizes = {False: 0, True: 0}
-        self._refused = self._refused_before = frozenset[bool]()
+        self._starved = self._starved_last_round = frozenset[bool]()
 
     @property
     def size(self) -> int:
         return sum(self._sizes.values())
 
-    def news(self, look: Look, now: float, *, stale_before: float | None = None) -> list[UUID]:
+    def select_new(self, scan: ReadyScan, now: float, *, stale_before: float | None = None) -> list[UUID]:
         """Return the deliveries to announce after this scan, grouped by endpoint, and mark them as announced.
 
         A delivery is announced once, and again after it was claimed or its endpoint was blocked. Announcements made
         before `stale_before` are also repeated. Deliveries that no longer appear in their endpoint's scan are
         forgotten.
         """
-        if look.after == FIRST_LANE:
-            self._refused_before, self._refused = self._refused, frozenset()
-        self._forget_passed(look)
+        if scan.after == FIRST_ENDPOINT:
+            self._starved_last_round, self._starved = self._starved, frozenset()
+        self._forget_drained(scan)
         fresh: list[UUID] = []
-        for lane in look.lanes:
-            fresh += self._news_of(lane, now, stale_before)
+        for queue in scan.queues:
+            fresh += self._select_from_queue(queue, now, stale_before)
         return fresh
 
-    def _news_of(self, lane: ReadyLane, now: float, stale_before: float | None) -> list[UUID]:
-        known = self._pop(lane.endpoint_id)
-        told = known.rows if known is not None and known.closings == lane.closings else {}
-        kept = {row: told[row] for row in lane.rows if row in told and not _is_stale(told[row], stale_before)}
-        share = self._share(lane.is_doubtful)
-        if known is not None and lane.is_doubtful in self._refused | self._refused_before:
+    def _select_from_queue(self, queue: ReadyQueue, now: float, stale_before: float | None) -> list[UUID]:
+        known = self._pop(queue.endpoint_id)
+        announced = known.rows if known is not None and known.block_marker == queue.block_marker else {}
+        kept = {
+            row: announced[row]
+            for row in queue.rows
+            if row in announced and not _is_stale(announced[row], stale_before)
+        }
+        share = self._queue_limit(queue.is_suspect)
+        if known is not None and queue.is_suspect in self._starved | self._starved_last_round:
             share = 0
-        fresh = [row for row in lane.rows if row not in kept][: max(0, share - len(kept))]
+        fresh = [row for row in queue.rows if row not in kept][: max(0, share - len(kept))]
         kept.update(dict.fromkeys(fresh, now))
         if kept:
-            self._lanes[lane.endpoint_id] = _Lane(lane.closings, lane.is_doubtful, kept)
-            self._sizes[lane.is_doubtful] += len(kept)
-        elif lane.rows and known is None:
-            self._refused |= {lane.is_doubtful}
+            self._queues[queue.endpoint_id] = _AnnouncedQueue(queue.block_marker, queue.is_suspect, kept)
+            self._sizes[queue.is_suspect] += len(kept)
+        elif queue.rows and known is None:
+            self._starved |= {queue.is_suspect}
         return [delivery for delivery, _ in fresh]
 
-    def _share(self, is_doubtful: bool) -> int:
+    def _queue_limit(self, is_suspect: bool) -> int:
         """Return how many announcements one endpoint may have, given those of the others."""
-        part = self._in_doubt if is_doubtful else self._most - self._in_doubt
-        size = self._sizes[is_doubtful]
+        pool_size = self._suspect_limit if is_suspect else self._limit - self._suspect_limit
+        size = self._sizes[is_suspect]
         # Endpoints that become suspect keep their announcements, so a pool can exceed its size.
-        free = min(part - size, self._most - self.size)
-        return min(free, 1 if is_doubtful else max(1, (part // 2 - size) // 2))
+        free = min(pool_size - size, self._limit - self.size)
+        return min(free, 1 if is_suspect else max(1, (pool_size // 2 - size) // 2))
 
-    def _pop(self, endpoint: UUID) -> _Lane | None:
+    def _pop(self, endpoint: UUID) -> _AnnouncedQueue | None:
         """Remove and return an endpoint's announcements."""
-        known = self._lanes.pop(endpoint, None)
+        known = self._queues.pop(endpoint, None)
         if known is not None:
-            self._sizes[known.is_doubtful] -= len(known.rows)
+            self._sizes[known.is_suspect] -= len(known.rows)
         return known
 
-    def _forget_passed(self, look: Look) -> None:
+    def _forget_drained(self, scan: ReadyScan) -> None:
         """Forget endpoints that the scan covered but did not return. All their deliveries have been claimed."""
-        seen = {lane.endpoint_id for lane in look.lanes}
-        for endpoint in [each for each in self._lanes if each not in seen and _is_passed(each, look)]:
+        seen = {queue.endpoint_id for queue in scan.queues}
+        for endpoint in [each for each in self._queues if each not in seen and _is_scanned(each, scan)]:
             self._pop(endpoint)
 
 
@@ -103,9 +107,9 @@ def _is_stale(announced_at: float, stale_before: float | None) -> bool:
     return stale_before is not None and announced_at < stale_before
 
 
-def _is_passed(endpoint: UUID, look: Look) -> bool:
-    return look.after < endpoint and (look.resume_after == FIRST_LANE or endpoint <= look.resume_after)
+def _is_scanned(endpoint: UUID, scan: ReadyScan) -> bool:
+    return scan.after < endpoint and (scan.resume_after == FIRST_ENDPOINT or endpoint <= scan.resume_after)
 
 
-def batches(deliveries: Sequence[UUID]) -> list[Sequence[UUID]]:
-    return [deliveries[first : first + MESSAGE_DELIVERIES] for first in range(0, len(deliveries), MESSAGE_DELIVERIES)]
+def split_into_messages(deliveries: Sequence[UUID]) -> list[Sequence[UUID]]:
+    return [deliveries[first : first + MAX_IDS_PER_MESSAGE] for first in range(0, len(deliveries), MAX_IDS_PER_MESSAGE)]

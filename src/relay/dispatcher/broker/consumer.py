@@ -21,24 +21,24 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from uuid import UUID
 
-from relay.broker import MESSAGE_DELIVERIES, Broker, BrokerUnavailable, Message
-from relay.dispatcher.broker.announced import batches
-from relay.dispatcher.broker.mode import Mode
-from relay.dispatcher.broker.rebalancer import Surplus
+from relay.broker import MAX_IDS_PER_MESSAGE, Broker, BrokerUnavailable, Message
+from relay.dispatcher.broker.announced import split_into_messages
+from relay.dispatcher.broker.mode import BrokerMode
+from relay.dispatcher.broker.rebalancer import Rebalancer
 from relay.dispatcher.pipeline.claimer import PACE_SECONDS, Claimer
-from relay.dispatcher.pipeline.in_flight import Flights
-from relay.dispatcher.pipeline.wakeup import Alarm
-from relay.domain.runtime import Ambient
+from relay.dispatcher.pipeline.in_flight import InFlightDeliveries
+from relay.dispatcher.pipeline.wakeup import Wakeup
+from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded
 from relay.domain.telemetry.maintenance import BrokerStrangersFound
 
 WAIT_SECONDS = 2.0
 """Maximum time that one read blocks. It also bounds the time to detect that the broker is down."""
 
-RECLAIM_EVERY_SECONDS, RECLAIM_IDLE_SECONDS, RECLAIM_MESSAGES = 5.0, 10.0, 20
+RECLAIM_INTERVAL_SECONDS, RECLAIM_IDLE_SECONDS, RECLAIM_MESSAGES = 5.0, 10.0, 20
 """How often to reclaim unacknowledged messages, their minimum idle time, and how many to reclaim at once."""
 
-AGAIN_SECONDS = 0.25
+RETRY_ALL_SECONDS = 0.25
 """Interval between attempts to claim all held deliveries, even those whose endpoint has no free slot."""
 
 PROBE_SECONDS = 1.0
@@ -47,16 +47,16 @@ PROBE_SECONDS = 1.0
 NEVER_SECONDS, NO_MESSAGE = 1e9, "0-1"
 """An idle time and an id that match no message. The probe uses them to test commands without side effects."""
 
-LET_GO_SECONDS = 2.0
+RELEASE_TIMEOUT_SECONDS = 2.0
 """Time allowed at shutdown for announcing held deliveries again."""
 
-STRANGERS_EVERY_SECONDS, STRANGERS_SECONDS = 1.0, 60.0
+UNKNOWN_CHECK_SECONDS, UNKNOWN_REPORT_SECONDS = 1.0, 60.0
 """Interval between checks for another installation's messages, and the longer interval after a check finds some."""
 
-MOST_HELD = 2_000
+MAX_HELD = 2_000
 """Maximum number of unclaimed deliveries held by one process."""
 
-MOST_ASKED = 500
+MAX_CLAIM_IDS = 500
 """Maximum number of delivery ids in one claim."""
 
 
@@ -65,14 +65,14 @@ class ConsumerTuning:
     """The intervals and limits of a consumer. Each is described at the constant that is its default."""
 
     wait_seconds: float = WAIT_SECONDS
-    reclaim_every_seconds: float = RECLAIM_EVERY_SECONDS
+    reclaim_every_seconds: float = RECLAIM_INTERVAL_SECONDS
     reclaim_idle_seconds: float = RECLAIM_IDLE_SECONDS
-    again_seconds: float = AGAIN_SECONDS
-    let_go_seconds: float = LET_GO_SECONDS
-    most_held: int = MOST_HELD
+    again_seconds: float = RETRY_ALL_SECONDS
+    let_go_seconds: float = RELEASE_TIMEOUT_SECONDS
+    most_held: int = MAX_HELD
 
 
-class Held:
+class HeldMessages:
     """Unacknowledged messages, oldest first, and their unclaimed deliveries.
 
     A delivery's endpoint is known only after a claim has returned it as left over.
@@ -80,58 +80,60 @@ class Held:
 
     def __init__(self) -> None:
         self._messages: dict[str, tuple[UUID, ...]] = {}
-        self._left: dict[UUID, UUID | None] = {}
+        self._unclaimed: dict[UUID, UUID | None] = {}
 
     def __len__(self) -> int:
-        return len(self._left)
+        return len(self._unclaimed)
 
-    def take(self, messages: Iterable[Message]) -> list[str]:
+    def add(self, messages: Iterable[Message]) -> list[str]:
         """Add messages, ignoring those already held.
 
         Return the ids of redundant messages, which are not added because held messages cover all their deliveries.
         """
-        needless: list[str] = []
+        redundant: list[str] = []
         for message in messages:
             if message.id in self._messages:
                 continue
-            if self._left.keys() >= set(message.deliveries):
-                needless.append(message.id)
+            if self._unclaimed.keys() >= set(message.deliveries):
+                redundant.append(message.id)
                 continue
             self._messages[message.id] = message.deliveries
             for delivery in message.deliveries:
-                self._left.setdefault(delivery, None)
-        return needless
+                self._unclaimed.setdefault(delivery, None)
+        return redundant
 
     def fresh(self) -> list[UUID]:
         """Return the deliveries that no claim has requested yet."""
-        return [delivery for delivery, endpoint in self._left.items() if endpoint is None]
+        return [delivery for delivery, endpoint in self._unclaimed.items() if endpoint is None]
 
     def left_over(self) -> list[tuple[UUID, UUID]]:
         """Return (delivery, endpoint) pairs for the deliveries that a claim left over."""
-        return [(delivery, endpoint) for delivery, endpoint in self._left.items() if endpoint is not None]
+        return [(delivery, endpoint) for delivery, endpoint in self._unclaimed.items() if endpoint is not None]
 
-    def settle(self, asked: Iterable[UUID], left_over: dict[UUID, UUID]) -> list[str]:
+    def settle(self, requested: Iterable[UUID], left_over: dict[UUID, UUID]) -> list[str]:
         """Apply a claim's result. Remove the messages that have nothing left to claim, and return their ids."""
-        for delivery in asked:
-            self._left.pop(delivery, None)
-        self._left |= left_over
-        left = self._left.keys()
-        return self._drop([message for message, named in self._messages.items() if left.isdisjoint(named)])
+        for delivery in requested:
+            self._unclaimed.pop(delivery, None)
+        self._unclaimed |= left_over
+        left = self._unclaimed.keys()
+        return self._drop(
+            [message for message, delivery_ids in self._messages.items() if left.isdisjoint(delivery_ids)]
+        )
 
-    def let_go(self, most: int) -> None:
+    def trim(self, limit: int) -> None:
         """Drop the oldest messages until at most `limit` deliveries remain."""
         for message in list(self._messages):
-            if len(self._left) <= most:
+            if len(self._unclaimed) <= limit:
                 return
             self._drop([message])
-            kept = {delivery for named in self._messages.values() for delivery in named}
-            self._left = {delivery: endpoint for delivery, endpoint in self._left.items() if delivery in kept}
+            kept = {delivery for delivery_ids in self._messages.values() for delivery in delivery_ids}
+            self._unclaimed = {delivery: endpoint for delivery, endpoint in self._unclaimed.items() if delivery in kept}
 
-    def give_up(self) -> tuple[list[str], list[UUID]]:
+    def pop_all(self) -> tuple[list[str], list[UUID]]:
         """Remove everything, and return the message ids and the delivery ids."""
-        messages, deliveries = list(self._messages), list(self._left)
+        messages, deliveries = list(self._messages), list(self._unclaimed)
         self._messages.clear()
-        self._left.clear()
+        self._unclaimed.clear()
         return messages, deliveries
 
     def _drop(self, messages: list[str]) -> list[str]:
@@ -140,7 +142,7 @@ class Held:
         return messages
 
 
-class Consumer:
+class BrokerConsumer:
     """One process's broker consumer. After `silence_seconds` without a message, it polls the database."""
 
     def __init__(  # noqa: PLR0913 - all are keyword-only collaborators
@@ -148,31 +150,31 @@ class Consumer:
         *,
         broker: Broker,
         claimer: Claimer,
-        flights: Flights,
-        mode: Mode,
-        alarm: Alarm,
+        in_flight: InFlightDeliveries,
+        mode: BrokerMode,
+        wakeup: Wakeup,
         silence_seconds: float,
         tuning: ConsumerTuning,
-        ambient: Ambient,
+        runtime: Runtime,
         emit: Listener,
     ) -> None:
         self._broker = broker
         self._claimer = claimer
-        self._flights = flights
+        self._in_flight = in_flight
         self._mode = mode
-        self._alarm = alarm
+        self._wakeup = wakeup
         self._silence_seconds = silence_seconds
         self._tuning = tuning
-        self._ambient = ambient
+        self._runtime = runtime
         self._emit = emit
-        self._held = Held()
-        self._surplus = Surplus(flights.lanes)
+        self._held = HeldMessages()
+        self._rebalancer = Rebalancer(in_flight.queues)
         self._receiving: asyncio.Task[Sequence[Message]] | None = None
-        self._heard_at = self._reclaimed_at = self._asked_at = self._all_again_at = 0.0
-        self._strangers_at = 0.0
+        self._last_message_at = self._reclaimed_at = self._requested_at = self._retry_all_at = 0.0
+        self._unknown_check_at = 0.0
         self._pause = PACE_SECONDS
-        self._landings = 0
-        self._is_scarce = False
+        self._finished_count = 0
+        self._is_saturated = False
 
     async def run(self) -> None:
         """Claim until canceled. Raises `StoreUnavailable`, which does not affect deliveries in flight."""
@@ -182,18 +184,18 @@ class Consumer:
             else:
                 await self._poll()
 
-    def meet(self, dispatchers: int) -> None:
+    def set_dispatcher_count(self, dispatchers: int) -> None:
         """Set the number of running dispatchers, including this one."""
-        self._surplus.is_wanted = dispatchers > 1
+        self._rebalancer.is_enabled = dispatchers > 1
 
-    async def let_go(self) -> None:
+    async def close(self) -> None:
         """Announce held deliveries again so that other dispatchers get them immediately, then close the broker."""
-        messages, deliveries = self._held.give_up()
+        messages, deliveries = self._held.pop_all()
         try:
             with contextlib.suppress(BrokerUnavailable, TimeoutError):  # They are reclaimed later.
                 async with asyncio.timeout(self._tuning.let_go_seconds):
                     if deliveries:
-                        await self._broker.announce(batches(deliveries))
+                        await self._broker.announce(split_into_messages(deliveries))
                     if messages:
                         await self._broker.acknowledge(messages)
         finally:
@@ -202,17 +204,17 @@ class Consumer:
     async def _poll(self) -> None:
         """Poll the database until the broker is available."""
         probing = asyncio.ensure_future(self._probe())
-        probing.add_done_callback(lambda _: self._alarm.ring())
+        probing.add_done_callback(lambda _: self._wakeup.notify())
 
-        def goes_on() -> bool:
+        def should_continue() -> bool:
             if probing.done():
                 probing.result()  # Propagate a bug in the probe, or the broker would never be tried again.
             return not self._mode.is_active
 
         try:
-            await self._claimer.run(goes_on)
+            await self._claimer.run(should_continue)
         finally:
-            await _ended(probing)
+            await _cancel_and_wait(probing)
 
     async def _probe(self) -> None:
         """Run every command that a consumer needs until all succeed.
@@ -221,155 +223,157 @@ class Consumer:
         is a write. A Redis user may also lack permission for a single command.
         """
         while True:
-            while rest := self._mode.rest_seconds:
-                await self._ambient.sleep(rest)
+            while cooldown := self._mode.cooldown_seconds:
+                await self._runtime.sleep(cooldown)
             try:
-                needless = self._held.take(await self._broker.receive(count=1, wait_seconds=0))
-                needless += self._held.take(await self._broker.reclaim(idle_seconds=NEVER_SECONDS, count=1))
-                await self._broker.acknowledge(needless or [NO_MESSAGE])
-            except BrokerUnavailable as fault:
-                self._mode.lost(Loop.CLAIMER, str(fault))
+                redundant = self._held.add(await self._broker.receive(count=1, wait_seconds=0))
+                redundant += self._held.add(await self._broker.reclaim(idle_seconds=NEVER_SECONDS, count=1))
+                await self._broker.acknowledge(redundant or [NO_MESSAGE])
+            except BrokerUnavailable as error:
+                self._mode.mark_unavailable(Loop.CLAIMER, str(error))
             else:
-                self._mode.served(Loop.CLAIMER)
+                self._mode.mark_available(Loop.CLAIMER)
                 return
-            await self._ambient.sleep(PROBE_SECONDS)
+            await self._runtime.sleep(PROBE_SECONDS)
 
     async def _consume(self) -> None:
         """Claim announced deliveries until the broker becomes unavailable."""
-        self._heard_at = self._reclaimed_at = self._ambient.monotonic()
+        self._last_message_at = self._reclaimed_at = self._runtime.monotonic()
         try:
             while self._mode.is_active:
-                await self._claimer.await_room()
-                self._alarm.reset()
+                await self._claimer.wait_for_capacity()
+                self._wakeup.reset()
                 await self._read()
-                asked_at = self._ambient.monotonic()
-                if asked := self._askable(asked_at):
-                    await self._claim(asked, asked_at)
-                elif asked_at - self._heard_at >= self._silence_seconds:
-                    await self._look_without()
-        except BrokerUnavailable as fault:
-            self._mode.lost(Loop.CLAIMER, str(fault))
+                requested_at = self._runtime.monotonic()
+                if requested := self._ids_to_claim(requested_at):
+                    await self._claim(requested, requested_at)
+                elif requested_at - self._last_message_at >= self._silence_seconds:
+                    await self._poll_after_silence()
+        except BrokerUnavailable as error:
+            self._mode.mark_unavailable(Loop.CLAIMER, str(error))
         finally:
             receiving, self._receiving = self._receiving, None
             if receiving is not None:
-                await _ended(receiving)
+                await _cancel_and_wait(receiving)
         # The messages stay pending and are reclaimed when the broker returns. Polling covers them until then.
-        self._held.give_up()
+        self._held.pop_all()
 
     async def _read(self) -> None:
         """Wait for a message, or until held deliveries can be retried."""
-        now = self._ambient.monotonic()
-        if self._is_scarce and not (self._receiving is not None and self._receiving.done()):
-            self._is_scarce, self._heard_at = False, now
+        now = self._runtime.monotonic()
+        if self._is_saturated and not (self._receiving is not None and self._receiving.done()):
+            self._is_saturated, self._last_message_at = False, now
             return
         if now - self._reclaimed_at >= self._tuning.reclaim_every_seconds:
             await self._reclaim(now)
         receiving = self._receive()
-        await self._await_word(receiving, now)
+        await self._wait_for_work(receiving, now)
         if receiving.done():
             messages, self._receiving = receiving.result(), None
-            needless = self._held.take(messages)
-            self._held.let_go(self._tuning.most_held)
-            if needless:
-                await self._broker.acknowledge(needless)
+            redundant = self._held.add(messages)
+            self._held.trim(self._tuning.most_held)
+            if redundant:
+                await self._broker.acknowledge(redundant)
             if messages:
-                self._heard_at = self._ambient.monotonic()
+                self._last_message_at = self._runtime.monotonic()
             self._emit(LoopSucceeded(Loop.CLAIMER))
 
     async def _reclaim(self, now: float) -> None:
         stalled = await self._broker.reclaim(idle_seconds=self._tuning.reclaim_idle_seconds, count=RECLAIM_MESSAGES)
-        needless = self._held.take(stalled)
+        redundant = self._held.add(stalled)
         is_full = len(self._held) >= self._tuning.most_held
-        self._held.let_go(self._tuning.most_held)
-        if needless:
-            await self._broker.acknowledge(needless)
+        self._held.trim(self._tuning.most_held)
+        if redundant:
+            await self._broker.acknowledge(redundant)
         if is_full or len(stalled) < RECLAIM_MESSAGES:  # Otherwise the next read reclaims more.
             self._reclaimed_at = now
 
-    async def _await_word(self, receiving: asyncio.Task[Sequence[Message]], now: float) -> None:
+    async def _wait_for_work(self, receiving: asyncio.Task[Sequence[Message]], now: float) -> None:
         if self._held.fresh():
             return
         if not self._held:
             await asyncio.wait([receiving])
             return
-        lanes = self._flights.lanes
-        has_room = any(lanes.has_room(endpoint) for _, endpoint in self._held.left_over())
-        again_at = self._again_at() if has_room else self._all_again_at
-        ringing = asyncio.ensure_future(self._alarm.wait(max(again_at - now, PACE_SECONDS)))
+        queues = self._in_flight.queues
+        has_capacity = any(queues.has_capacity(endpoint) for _, endpoint in self._held.left_over())
+        retry_at = self._retry_at() if has_capacity else self._retry_all_at
+        wakeup_task = asyncio.ensure_future(self._wakeup.wait(max(retry_at - now, PACE_SECONDS)))
         try:
-            await asyncio.wait([receiving, ringing], return_when=asyncio.FIRST_COMPLETED)
+            await asyncio.wait([receiving, wakeup_task], return_when=asyncio.FIRST_COMPLETED)
         finally:
-            await _ended(ringing)
+            await _cancel_and_wait(wakeup_task)
 
-    def _again_at(self) -> float:
+    def _retry_at(self) -> float:
         """Return when to retry held deliveries whose endpoint has a free slot.
 
         The delay is minimal if a send has finished since the last claim. Otherwise it grows with each empty claim.
         """
-        return self._asked_at + (self._pause if self._flights.landings == self._landings else PACE_SECONDS)
+        return self._requested_at + (
+            self._pause if self._in_flight.finished_count == self._finished_count else PACE_SECONDS
+        )
 
-    def _askable(self, now: float) -> list[UUID]:
+    def _ids_to_claim(self, now: float) -> list[UUID]:
         """Return the newly read deliveries, plus the held ones that are due for a retry."""
-        asked = self._held.fresh()
-        if now >= self._all_again_at:
-            self._all_again_at = now + self._tuning.again_seconds
-            asked += [delivery for delivery, _ in self._held.left_over()]
-        elif now >= self._again_at():
-            lanes = self._flights.lanes
-            asked += [delivery for delivery, endpoint in self._held.left_over() if lanes.has_room(endpoint)]
-        return asked[:MOST_ASKED]
+        requested = self._held.fresh()
+        if now >= self._retry_all_at:
+            self._retry_all_at = now + self._tuning.again_seconds
+            requested += [delivery for delivery, _ in self._held.left_over()]
+        elif now >= self._retry_at():
+            queues = self._in_flight.queues
+            requested += [delivery for delivery, endpoint in self._held.left_over() if queues.has_capacity(endpoint)]
+        return requested[:MAX_CLAIM_IDS]
 
-    async def _claim(self, asked: Sequence[UUID], asked_at: float) -> None:
-        most = self._claimer.batch
-        self._asked_at, self._landings = asked_at, self._flights.landings
-        claim = await self._claimer.take(asked)
-        done = self._held.settle(asked, dict(claim.left_over))
+    async def _claim(self, requested: Sequence[UUID], requested_at: float) -> None:
+        limit = self._claimer.batch
+        self._requested_at, self._finished_count = requested_at, self._in_flight.finished_count
+        claim = await self._claimer.claim_batch(requested)
+        done = self._held.settle(requested, dict(claim.left_over))
         # Half a batch counts as saturated, because endpoints with few deliveries leave their share unfilled.
-        self._is_scarce = 2 * len(self._held) >= self._tuning.most_held and 2 * len(claim.deliveries) >= most
+        self._is_saturated = 2 * len(self._held) >= self._tuning.most_held and 2 * len(claim.deliveries) >= limit
         self._pause = PACE_SECONDS if claim.deliveries else min(2 * self._pause, self._tuning.again_seconds)
-        if surplus := self._surplus.of(self._held.left_over(), asked_at):
+        if surplus := self._rebalancer.select_surplus(self._held.left_over(), requested_at):
             # Announce before dropping them. If the announcement fails, they can still be reclaimed.
-            await self._broker.announce(batches(surplus))
+            await self._broker.announce(split_into_messages(surplus))
             done += self._held.settle(surplus, {})
         if done:
             await self._broker.acknowledge(done)
         if not claim.deliveries and not claim.left_over:
-            await self._look_for_strangers(asked, asked_at)
-        await self._claimer.pace(asked_at, claim)
+            await self._check_unknown_ids(requested, requested_at)
+        await self._claimer.pace(requested_at, claim)
 
-    async def _look_for_strangers(self, asked: Sequence[UUID], now: float) -> None:
+    async def _check_unknown_ids(self, requested: Sequence[UUID], now: float) -> None:
         """After an empty claim, check whether the ids belong to another installation."""
-        if now >= self._strangers_at:
-            count = await self._claimer.strangers(asked)
-            self._strangers_at = now + (STRANGERS_SECONDS if count else STRANGERS_EVERY_SECONDS)
+        if now >= self._unknown_check_at:
+            count = await self._claimer.count_unknown(requested)
+            self._unknown_check_at = now + (UNKNOWN_REPORT_SECONDS if count else UNKNOWN_CHECK_SECONDS)
             if count:
                 self._emit(BrokerStrangersFound(count))
 
-    async def _look_without(self) -> None:
+    async def _poll_after_silence(self) -> None:
         """Check the database after a long silence, in case no publisher is running.
 
         If there is work, keep polling until a message arrives.
         """
-        asked_at = self._ambient.monotonic()
-        claim = await self._claimer.take()
-        if not claim.deliveries and not self._flights.held:
-            self._heard_at = asked_at
+        requested_at = self._runtime.monotonic()
+        claim = await self._claimer.claim_batch()
+        if not claim.deliveries and not self._in_flight.held:
+            self._last_message_at = requested_at
             return
         receiving = self._receive()
-        receiving.add_done_callback(lambda _: self._alarm.ring())
+        receiving.add_done_callback(lambda _: self._wakeup.notify())
         await self._claimer.run(lambda: not receiving.done())
 
     def _receive(self) -> asyncio.Task[Sequence[Message]]:
         """Return the read in progress, starting one if needed."""
         if self._receiving is None:
-            count = max(1, self._claimer.room // MESSAGE_DELIVERIES)
+            count = max(1, self._claimer.capacity // MAX_IDS_PER_MESSAGE)
             self._receiving = asyncio.ensure_future(
                 self._broker.receive(count=count, wait_seconds=self._tuning.wait_seconds)
             )
         return self._receiving
 
 
-async def _ended(task: asyncio.Future[object] | asyncio.Task[Sequence[Message]] | asyncio.Task[None]) -> None:
+async def _cancel_and_wait(task: asyncio.Future[object] | asyncio.Task[Sequence[Message]] | asyncio.Task[None]) -> None:
     """Cancel the task, wait for it, and raise its exception, if any.
 
     `BrokerUnavailable` is suppressed, because the next broker call raises it again.

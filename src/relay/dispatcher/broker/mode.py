@@ -9,65 +9,65 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from relay.dispatcher.pipeline.wakeup import Alarm
+from relay.dispatcher.pipeline.wakeup import Wakeup
 from relay.domain.telemetry.events import BrokerModeChanged, Listener, Loop
 
-REST_SECONDS, LONGEST_REST_SECONDS, STEADY_SECONDS = 1.0, 60.0, 30.0
+MIN_COOLDOWN_SECONDS, MAX_COOLDOWN_SECONDS, STABLE_SECONDS = 1.0, 60.0, 30.0
 """Minimum and maximum cooldown after a failure, and the time in use after which the broker counts as stable."""
 
 
-class Mode:
+class BrokerMode:
     """One process's delivery mode. The process polls until the broker first responds."""
 
     def __init__(
-        self, *, alarm: Alarm, clock: Callable[[], float], emit: Listener, shortest_rest: float = REST_SECONDS
+        self, *, wakeup: Wakeup, clock: Callable[[], float], emit: Listener, shortest_rest: float = MIN_COOLDOWN_SECONDS
     ) -> None:
         self._shortest_rest = shortest_rest
-        self._alarm = alarm
+        self._wakeup = wakeup
         self._clock = clock
         self._emit = emit
-        self._in_trouble: dict[Loop, str] = {Loop.CLAIMER: ""}
-        self._told: bool | None = None
+        self._errors: dict[Loop, str] = {Loop.CLAIMER: ""}
+        self._active: bool | None = None
         self._reason = ""
-        self._rest = 0.0
+        self._cooldown = 0.0
         self._changed_at = clock()
 
     @property
     def is_active(self) -> bool:
         """Whether deliveries arrive through the broker."""
-        return self._told is True
+        return self._active is True
 
     @property
-    def trouble(self) -> str:
+    def unavailable_reason(self) -> str:
         """Why the broker is not in use. During a cooldown, this is the error that started it."""
-        return "" if self.is_active else next(iter(self._in_trouble.values()), "") or self._reason
+        return "" if self.is_active else next(iter(self._errors.values()), "") or self._reason
 
     @property
-    def rest_seconds(self) -> float:
+    def cooldown_seconds(self) -> float:
         """The remaining time before the broker may be used again."""
-        return 0.0 if self.is_active else max(0.0, self._changed_at + self._rest - self._clock())
+        return 0.0 if self.is_active else max(0.0, self._changed_at + self._cooldown - self._clock())
 
-    def lost(self, loop: Loop, reason: str) -> None:
+    def mark_unavailable(self, loop: Loop, reason: str) -> None:
         """Record that the broker failed for this loop."""
-        self._in_trouble[loop] = self._reason = reason
-        if self._told is False:
+        self._errors[loop] = self._reason = reason
+        if self._active is False:
             return
-        has_served = self._told is None or self._clock() - self._changed_at >= STEADY_SECONDS
+        was_stable = self._active is None or self._clock() - self._changed_at >= STABLE_SECONDS
         shortest = self._shortest_rest
-        self._rest = shortest if has_served else min(max(2 * self._rest, shortest), LONGEST_REST_SECONDS)
+        self._cooldown = shortest if was_stable else min(max(2 * self._cooldown, shortest), MAX_COOLDOWN_SECONDS)
         self._change(to=False)
 
-    def served(self, loop: Loop) -> None:
+    def mark_available(self, loop: Loop) -> None:
         """Record that this loop can use the broker, or does not need it.
 
         A call during the cooldown does not change the mode, so the caller must repeat it.
         """
-        self._in_trouble.pop(loop, None)
-        if not (self.is_active or self._in_trouble or self.rest_seconds):
+        self._errors.pop(loop, None)
+        if not (self.is_active or self._errors or self.cooldown_seconds):
             self._reason = ""
             self._change(to=True)
 
     def _change(self, *, to: bool) -> None:
-        self._told, self._changed_at = to, self._clock()
+        self._active, self._changed_at = to, self._clock()
         self._emit(BrokerModeChanged(to, self._reason))
-        self._alarm.ring()
+        self._wakeup.notify()

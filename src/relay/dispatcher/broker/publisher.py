@@ -16,31 +16,31 @@ from dataclasses import dataclass
 from uuid import UUID
 
 from relay.broker import Broker, BrokerUnavailable
-from relay.dispatcher.broker.announced import MOST, Announced, batches
-from relay.dispatcher.broker.mode import Mode
+from relay.dispatcher.broker.announced import MAX_ANNOUNCED, AnnouncementTracker, split_into_messages
+from relay.dispatcher.broker.mode import BrokerMode
 from relay.dispatcher.pipeline.claimer import PACE_SECONDS
-from relay.dispatcher.pipeline.wakeup import Alarm
-from relay.domain.runtime import Ambient
+from relay.dispatcher.pipeline.wakeup import Wakeup
+from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded
-from relay.store.queue.announcements import Announcing, Leadership
-from relay.store.queue.deliveries import FIRST_LANE
+from relay.store.queue.announcements import PublisherElection, PublisherSession
+from relay.store.queue.deliveries import FIRST_ENDPOINT
 
-MOST_OF_A_LANE = 500
+MAX_PER_ENDPOINT = 500
 """Maximum deliveries per endpoint and dispatcher in one scan. It is more than can be claimed before the next scan."""
 
-LONGEST_PAUSE_SECONDS = 0.1
+MAX_PAUSE_SECONDS = 0.1
 """Maximum pause between scans while announcements are unclaimed. The pause doubles from `PACE_SECONDS`."""
 
-LOOKING_SHARE = 4
+IDLE_TO_SCAN_RATIO = 4
 """After a round that announces nothing, pause for this multiple of its query time, up to `KEEPALIVE_SECONDS`.
 
 This limits database load when thousands of endpoints hang.
 """
 
-STANDING_SECONDS = 1.0
+BACKLOG_CHECK_SECONDS = 1.0
 """Interval between checks of the broker's backlog while announcements are unclaimed."""
 
-SPEAKS_SECONDS = 2.0
+KEEPALIVE_SECONDS = 2.0
 """Maximum time between the leader's queries. The database ends an idle leader's session a few seconds later."""
 
 RETRY_SECONDS = 1.0
@@ -48,7 +48,7 @@ RETRY_SECONDS = 1.0
 
 
 @dataclass(frozen=True, slots=True)
-class Publishing:
+class PublisherConfig:
     """The publisher's settings.
 
     A process tries to become leader every `poll_seconds`. Announcements older than `sweep_seconds` are repeated, except
@@ -57,12 +57,12 @@ class Publishing:
 
     poll_seconds: float
     sweep_seconds: float
-    stands_down: bool = True
-    most: int = MOST
-    standing_seconds: float = STANDING_SECONDS
+    skip_unread: bool = True
+    max_announced: int = MAX_ANNOUNCED
+    standing_seconds: float = BACKLOG_CHECK_SECONDS
 
 
-class Publisher:
+class BrokerPublisher:
     """The loop that announces for the whole installation while this process holds the leader lock.
 
     `mark_blocked` records the blocked endpoints that follow the given endpoint id.
@@ -71,150 +71,150 @@ class Publisher:
     def __init__(
         self,
         *,
-        store: Announcing,
+        store: PublisherElection,
         broker: Broker,
-        mark_closed: Callable[[UUID], Awaitable[None]],
-        mode: Mode,
-        alarm: Alarm,
-        tuning: Publishing,
-        ambient: Ambient,
+        mark_blocked: Callable[[UUID], Awaitable[None]],
+        mode: BrokerMode,
+        wakeup: Wakeup,
+        config: PublisherConfig,
+        runtime: Runtime,
         emit: Listener,
     ) -> None:
         self._store = store
         self._broker = broker
-        self._mark_closed = mark_closed
+        self._mark_blocked = mark_blocked
         self._mode = mode
-        self._alarm = alarm
-        self._tuning = tuning
-        self._ambient = ambient
+        self._wakeup = wakeup
+        self._config = config
+        self._runtime = runtime
         self._emit = emit
-        self._refused: UUID | None = None
-        self._forget()
+        self._rejected_id: UUID | None = None
+        self._reset()
 
-    def _forget(self) -> None:
-        self._announced = Announced(self._tuning.most)
-        self._after = FIRST_LANE
-        self._news = 0
-        self._looking = 0.0
+    def _reset(self) -> None:
+        self._announced = AnnouncementTracker(self._config.max_announced)
+        self._after = FIRST_ENDPOINT
+        self._announced_in_round = 0
+        self._scan_seconds = 0.0
         self._pause = PACE_SECONDS
-        self._stood_at = self._ambient.monotonic()
+        self._backlog_checked_at = self._runtime.monotonic()
         self._stale_before: float | None = None
 
     async def run(self) -> None:
         """Try to become leader, and announce while leading, until canceled. Raises `StoreUnavailable`."""
         while True:
-            pause = self._tuning.poll_seconds
+            pause = self._config.poll_seconds
             try:
-                await self._repeat_refused()
-                async with self._store.leading() as lead:
-                    if lead is not None:
-                        await self._lead(lead)
+                await self._retry_rejected()
+                async with self._store.leading() as session:
+                    if session is not None:
+                        await self._lead(session)
                 # Another process is the leader, so this one does not need to write to the broker.
-                self._mode.served(Loop.PUBLISHER)
-            except BrokerUnavailable as fault:
-                self._mode.lost(Loop.PUBLISHER, str(fault))
+                self._mode.mark_available(Loop.PUBLISHER)
+            except BrokerUnavailable as error:
+                self._mode.mark_unavailable(Loop.PUBLISHER, str(error))
                 pause = RETRY_SECONDS
-            self._tell(Loop.PUBLISHER)
-            self._tell(Loop.SWEEP)
-            await self._ambient.sleep(pause)
+            self._emit_success(Loop.PUBLISHER)
+            self._emit_success(Loop.SWEEP)
+            await self._runtime.sleep(pause)
 
-    async def _repeat_refused(self) -> None:
+    async def _retry_rejected(self) -> None:
         """Repeat one delivery of a rejected announcement before competing for the lock again.
 
         A server can respond and still reject writes, so only a successful announcement shows that it has recovered.
         """
-        if self._refused is not None:
-            await self._broker.announce([[self._refused]])
-            self._refused = None
+        if self._rejected_id is not None:
+            await self._broker.announce([[self._rejected_id]])
+            self._rejected_id = None
 
-    async def _lead(self, lead: Leadership) -> None:
+    async def _lead(self, session: PublisherSession) -> None:
         """Announce until the broker or the database becomes unavailable."""
-        self._forget()
-        await self._await_all_read(lead)
+        self._reset()
+        await self._wait_until_read(session)
         while True:
-            self._alarm.reset()
-            looked_at = self._ambient.monotonic()
-            is_news = await self._announce(lead, looked_at)
-            self._mode.served(Loop.PUBLISHER)
-            is_round_over = self._after == FIRST_LANE
+            self._wakeup.reset()
+            scanned_at = self._runtime.monotonic()
+            has_announced = await self._announce(session, scanned_at)
+            self._mode.mark_available(Loop.PUBLISHER)
+            is_round_over = self._after == FIRST_ENDPOINT
             if is_round_over:
-                await self._end_round(lead)
-            if is_round_over or not is_news:
-                await self._pace(looked_at)
+                await self._end_round(session)
+            if is_round_over or not has_announced:
+                await self._pace(scanned_at)
 
-    async def _end_round(self, lead: Leadership) -> None:
+    async def _end_round(self, session: PublisherSession) -> None:
         """Finish a pass over all endpoints."""
         if self._stale_before is not None:
             self._stale_before = None
-            self._tell(Loop.SWEEP, self._news)
-        await self._look_for_lost()
-        if not self._news:
-            await self._rest(lead)
-        self._news, self._looking = 0, 0.0
+            self._emit_success(Loop.SWEEP, self._announced_in_round)
+        await self._schedule_sweep()
+        if not self._announced_in_round:
+            await self._wait_for_work(session)
+        self._announced_in_round, self._scan_seconds = 0, 0.0
 
-    async def _await_all_read(self, lead: Leadership) -> None:
+    async def _wait_until_read(self, session: PublisherSession) -> None:
         """Wait until the previous leader's announcements have been read, so that they are not duplicated."""
-        while self._tuning.stands_down:
-            standing = await self._broker.standing()
+        while self._config.skip_unread:
+            backlog = await self._broker.backlog()
             # Do this before waiting, because this process may be the one that has to read them.
-            self._mode.served(Loop.PUBLISHER)
-            if not standing.unread:
+            self._mode.mark_available(Loop.PUBLISHER)
+            if not backlog.unread:
                 return
-            await lead.seconds_to_next_due()  # Keep the leader's session alive.
-            self._tell(Loop.SWEEP)
-            await self._ambient.sleep(LONGEST_PAUSE_SECONDS)
+            await session.seconds_to_next_due()  # Keep the leader's session alive.
+            self._emit_success(Loop.SWEEP)
+            await self._runtime.sleep(MAX_PAUSE_SECONDS)
 
-    async def _announce(self, lead: Leadership, now: float) -> bool:
+    async def _announce(self, session: PublisherSession, now: float) -> bool:
         """Scan the next endpoints and announce their new deliveries. Return whether there were any."""
-        look = await lead.look(after=self._after, most_of_a_lane=MOST_OF_A_LANE)
-        self._looking += self._ambient.monotonic() - now
-        if look.is_unmarked:
-            await self._mark_closed(self._after)
-        fresh = self._announced.news(look, self._ambient.monotonic(), stale_before=self._stale_before)
-        self._after = look.resume_after
+        scan = await session.scan(after=self._after, max_per_endpoint=MAX_PER_ENDPOINT)
+        self._scan_seconds += self._runtime.monotonic() - now
+        if scan.is_unmarked:
+            await self._mark_blocked(self._after)
+        fresh = self._announced.select_new(scan, self._runtime.monotonic(), stale_before=self._stale_before)
+        self._after = scan.resume_after
         if fresh:
             try:
-                await self._broker.announce(batches(fresh))
+                await self._broker.announce(split_into_messages(fresh))
             except BrokerUnavailable:
-                self._refused = fresh[0]
+                self._rejected_id = fresh[0]
                 raise
-            self._news += len(fresh)
+            self._announced_in_round += len(fresh)
             self._pause = PACE_SECONDS
-        self._tell(Loop.PUBLISHER, len(fresh))
+        self._emit_success(Loop.PUBLISHER, len(fresh))
         return bool(fresh)
 
-    async def _rest(self, lead: Leadership) -> None:
+    async def _wait_for_work(self, session: PublisherSession) -> None:
         """Sleep until there may be something new to announce."""
         if self._announced.size:
-            await self._alarm.wait(min(max(self._pause, LOOKING_SHARE * self._looking), SPEAKS_SECONDS))
-            self._pause = min(2 * self._pause, LONGEST_PAUSE_SECONDS)
+            await self._wakeup.wait(min(max(self._pause, IDLE_TO_SCAN_RATIO * self._scan_seconds), KEEPALIVE_SECONDS))
+            self._pause = min(2 * self._pause, MAX_PAUSE_SECONDS)
             return
         self._pause = PACE_SECONDS
-        self._tell(Loop.SWEEP)
-        longest = min(self._tuning.poll_seconds, SPEAKS_SECONDS)
-        seconds = await lead.seconds_to_next_due()
-        await self._alarm.wait(longest if seconds is None else min(max(seconds, PACE_SECONDS), longest))
+        self._emit_success(Loop.SWEEP)
+        max_wait = min(self._config.poll_seconds, KEEPALIVE_SECONDS)
+        seconds = await session.seconds_to_next_due()
+        await self._wakeup.wait(max_wait if seconds is None else min(max(seconds, PACE_SECONDS), max_wait))
 
-    async def _look_for_lost(self) -> None:
+    async def _schedule_sweep(self) -> None:
         """Make the next round repeat old announcements, or all of them if the broker is empty."""
-        now = self._ambient.monotonic()
-        if not self._announced.size or now < self._stood_at + self._tuning.standing_seconds:
+        now = self._runtime.monotonic()
+        if not self._announced.size or now < self._backlog_checked_at + self._config.standing_seconds:
             return
-        standing = await self._broker.standing()
-        self._stood_at = now
-        if not standing.unread and not standing.pending:
+        backlog = await self._broker.backlog()
+        self._backlog_checked_at = now
+        if not backlog.unread and not backlog.pending:
             self._stale_before = now
             return
-        waits = standing.unread_seconds if self._tuning.stands_down else 0.0
-        if waits < 0:  # The age of the unread messages is unknown.
-            self._tell(Loop.SWEEP)
+        unread_age = backlog.unread_seconds if self._config.skip_unread else 0.0
+        if unread_age < 0:  # The age of the unread messages is unknown.
+            self._emit_success(Loop.SWEEP)
             return
-        self._stale_before = now - waits - self._tuning.sweep_seconds
+        self._stale_before = now - unread_age - self._config.sweep_seconds
 
-    async def _pace(self, looked_at: float) -> None:
-        left = looked_at + PACE_SECONDS - self._ambient.monotonic()
-        if left > 0:
-            await self._ambient.sleep(left)
+    async def _pace(self, scanned_at: float) -> None:
+        remaining = scanned_at + PACE_SECONDS - self._runtime.monotonic()
+        if remaining > 0:
+            await self._runtime.sleep(remaining)
 
-    def _tell(self, loop: Loop, handled: int = 0) -> None:
+    def _emit_success(self, loop: Loop, handled: int = 0) -> None:
         self._emit(LoopSucceeded(loop, handled))

@@ -10,45 +10,47 @@ from __future__ import annotations
 from collections.abc import Iterable
 from uuid import UUID
 
-from relay.dispatcher.pipeline.endpoint_queues import Lanes
+from relay.dispatcher.pipeline.endpoint_queues import EndpointQueues
 
 KEPT_WINDOWS = 2
 """Windows of deliveries to keep per endpoint. The publisher announces this many for each dispatcher."""
 
-PASS_SECONDS, LONGEST_PASS_SECONDS = 0.1, 2.0
+MIN_PAUSE_SECONDS, MAX_PAUSE_SECONDS = 0.1, 2.0
 """Bounds of the pause between handoffs for one endpoint. The pause doubles while a surplus remains."""
 
 
-class Surplus:
+class Rebalancer:
     """The selector of surplus deliveries for other dispatchers. Times are monotonic seconds."""
 
-    def __init__(self, lanes: Lanes) -> None:
-        self._lanes = lanes
-        self.is_wanted = False
+    def __init__(self, queues: EndpointQueues) -> None:
+        self._queues = queues
+        self.is_enabled = False
         """Whether another dispatcher is running."""
         self._pauses: dict[UUID, tuple[float, float]] = {}
         """The end time and length of each endpoint's latest pause."""
 
-    def of(self, left_over: Iterable[tuple[UUID, UUID]], now: float) -> list[UUID]:
+    def select_surplus(self, left_over: Iterable[tuple[UUID, UUID]], now: float) -> list[UUID]:
         """Return the held deliveries to pass on now, in claim order."""
-        if not self.is_wanted:
+        if not self.is_enabled:
             return []
-        by_lane: dict[UUID, list[UUID]] = {}
+        by_endpoint: dict[UUID, list[UUID]] = {}
         for delivery, endpoint in left_over:
-            by_lane.setdefault(endpoint, []).append(delivery)
-        self._pauses = {lane: each for lane, each in self._pauses.items() if now < each[0] + LONGEST_PASS_SECONDS}
-        passed: list[UUID] = []
-        for endpoint, deliveries in by_lane.items():
-            surplus = deliveries[KEPT_WINDOWS * self._lanes.reach(endpoint) :]
-            if surplus and self._is_over(endpoint, now):
-                passed += surplus
-        return passed
+            by_endpoint.setdefault(endpoint, []).append(delivery)
+        self._pauses = {
+            endpoint_id: each for endpoint_id, each in self._pauses.items() if now < each[0] + MAX_PAUSE_SECONDS
+        }
+        selected: list[UUID] = []
+        for endpoint, deliveries in by_endpoint.items():
+            surplus = deliveries[KEPT_WINDOWS * self._queues.effective_window(endpoint) :]
+            if surplus and self._try_start_pause(endpoint, now):
+                selected += surplus
+        return selected
 
-    def _is_over(self, endpoint: UUID, now: float) -> bool:
+    def _try_start_pause(self, endpoint: UUID, now: float) -> bool:
         """Start the endpoint's next pause if the previous one has ended. Return whether it had."""
-        until, pause = self._pauses.get(endpoint, (now, PASS_SECONDS / 2))
+        until, pause = self._pauses.get(endpoint, (now, MIN_PAUSE_SECONDS / 2))
         if now < until:
             return False
-        pause = min(2 * pause, LONGEST_PASS_SECONDS)
+        pause = min(2 * pause, MAX_PAUSE_SECONDS)
         self._pauses[endpoint] = (now + pause, pause)
         return True

@@ -6,44 +6,46 @@ These deliveries have no retry scheduled, so no other loop handles them. Each is
 
 from __future__ import annotations
 
-from relay.dispatcher.pipeline.wakeup import Alarm
+from relay.dispatcher.pipeline.wakeup import Wakeup
 from relay.domain.delivery.lifecycle import DeadReason
-from relay.domain.runtime import Ambient
+from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import DeadLettered, Listener, Loop, LoopSucceeded, ReceiptsRedriven
-from relay.store.queue.acks import Acks
+from relay.store.queue.acks import AckStore
 
-EVERY_SECONDS, LEAST_SECONDS = 5.0, 0.25
+MAX_INTERVAL_SECONDS, MIN_INTERVAL_SECONDS = 5.0, 0.25
 """Bounds of the interval between rounds, which is a quarter of the ack deadline."""
 
 BATCH = 500
 
-MOST_GENERATIONS = 12
+MAX_GENERATIONS = 12
 """Maximum generations without an ack, counted from the last manual re-drive."""
 
 
-class Reconciler:
+class AckReconciler:
     """The loop that handles ack timeouts for the whole installation. Several can run concurrently."""
 
-    def __init__(self, *, acks: Acks, deadline_seconds: float, alarm: Alarm, ambient: Ambient, emit: Listener) -> None:
+    def __init__(
+        self, *, acks: AckStore, deadline_seconds: float, wakeup: Wakeup, runtime: Runtime, emit: Listener
+    ) -> None:
         self._acks = acks
         self._deadline_seconds = deadline_seconds
-        self._every_seconds = max(min(deadline_seconds / 4, EVERY_SECONDS), LEAST_SECONDS)
-        self._alarm = alarm
-        self._ambient = ambient
+        self._interval_seconds = max(min(deadline_seconds / 4, MAX_INTERVAL_SECONDS), MIN_INTERVAL_SECONDS)
+        self._wakeup = wakeup
+        self._runtime = runtime
         self._emit = emit
 
     async def run(self) -> None:
         """Run until canceled. Raises `StoreUnavailable`."""
         while True:
-            done = await self._acks.reconcile(
-                batch=BATCH, deadline_seconds=self._deadline_seconds, most_generations=MOST_GENERATIONS
+            result = await self._acks.reconcile(
+                batch=BATCH, deadline_seconds=self._deadline_seconds, max_generations=MAX_GENERATIONS
             )
-            if done.redriven:
-                self._emit(ReceiptsRedriven(done.receipts))
-                self._alarm.ring()
-            for consumer, deliveries in done.dead.items():
+            if result.redriven:
+                self._emit(ReceiptsRedriven(result.receipts))
+                self._wakeup.notify()
+            for consumer, deliveries in result.dead.items():
                 self._emit(DeadLettered(consumer, DeadReason.EXHAUSTED, len(deliveries), tuple(deliveries)))
-            moved = done.redriven + sum(map(len, done.dead.values()))
+            moved = result.redriven + sum(map(len, result.dead.values()))
             self._emit(LoopSucceeded(Loop.RECONCILER, moved))
             if moved < BATCH:
-                await self._ambient.sleep(self._every_seconds)
+                await self._runtime.sleep(self._interval_seconds)

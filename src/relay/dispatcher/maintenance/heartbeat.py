@@ -6,10 +6,10 @@ from collections.abc import Callable
 from uuid import UUID
 
 from relay.domain.clock_skew import seconds_ahead
-from relay.domain.runtime import Ambient
+from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import ClockCompared, Listener, Loop, LoopSucceeded
 from relay.store.maintenance import health
-from relay.store.maintenance.health import Health
+from relay.store.maintenance.health import HealthStore
 
 
 class Heartbeat:
@@ -18,27 +18,27 @@ class Heartbeat:
     def __init__(
         self,
         *,
-        store: Health,
+        store: HealthStore,
         process: UUID,
-        every_seconds: float,
-        ambient: Ambient,
+        interval_seconds: float,
+        runtime: Runtime,
         emit: Listener,
-        meet: Callable[[int], None] | None = None,
+        on_dispatcher_count: Callable[[int], None] | None = None,
     ) -> None:
         self._store = store
         self._process = process
-        self._every_seconds = every_seconds
-        self._ambient = ambient
+        self._interval_seconds = interval_seconds
+        self._runtime = runtime
         self._emit = emit
-        self._meet = meet
+        self._on_dispatcher_count = on_dispatcher_count
 
     async def run(self) -> None:
         """Run until canceled. Raises `StoreUnavailable`."""
         while True:
-            asked = self._ambient.now()
-            theirs = await self._store.beat(self._process, health.DISPATCHER)
-            self._emit(ClockCompared(seconds_ahead(asked, theirs, self._ambient.now())))
-            if self._meet is not None:
-                self._meet(await self._store.present(health.DISPATCHER))
+            sent_at = self._runtime.now()
+            database_time = await self._store.record_heartbeat(self._process, health.DISPATCHER)
+            self._emit(ClockCompared(seconds_ahead(sent_at, database_time, self._runtime.now())))
+            if self._on_dispatcher_count is not None:
+                self._on_dispatcher_count(await self._store.present(health.DISPATCHER))
             self._emit(LoopSucceeded(Loop.HEARTBEAT))
-            await self._ambient.sleep(self._every_seconds)
+            await self._runtime.sleep(self._interval_seconds)

@@ -8,30 +8,30 @@ from __future__ import annotations
 
 from collections.abc import Awaitable
 
-from relay.domain.runtime import Ambient
+from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Loop, LoopHeldUp, LoopSucceeded
 from relay.domain.telemetry.maintenance import DaysDropped, DayTable
 from relay.store.db.errors import StoreBusy
-from relay.store.maintenance.health import Health
+from relay.store.maintenance.health import HealthStore
 from relay.store.maintenance.retention import Retention
 
-EVERY_SECONDS = 60.0
+INTERVAL_SECONDS = 60.0
 """There is rarely work to do, but the check is cheap, and a loop that reports rarely appears stalled."""
 DAYS_AHEAD = 14
-REST_SECONDS = 0.2
+DROP_PAUSE_SECONDS = 0.2
 """Pause between partition drops. Each drop briefly blocks queries that read all partitions."""
 
 
-class Maintainer:
+class PartitionMaintainer:
     """The loop that maintains partitions for the whole installation. Several can run concurrently."""
 
     def __init__(
-        self, *, store: Health, retention: Retention, attempts_days: float, ambient: Ambient, emit: Listener
+        self, *, store: HealthStore, retention: Retention, attempts_days: float, runtime: Runtime, emit: Listener
     ) -> None:
         self._store = store
         self._retention = retention
         self._attempts_days = attempts_days
-        self._ambient = ambient
+        self._runtime = runtime
         self._emit = emit
 
     async def run(self) -> None:
@@ -41,24 +41,24 @@ class Maintainer:
         partitions. Such a round does not report success.
         """
         while True:
-            made = await self._tried(self._store.ensure_partitions(DAYS_AHEAD))
-            dropped = await self._tried(self._dropped())
-            if made is not None and dropped is not None:
-                self._emit(LoopSucceeded(Loop.MAINTAINER, made + dropped))
-            await self._ambient.sleep(EVERY_SECONDS)
+            created = await self._unless_busy(self._store.ensure_partitions(DAYS_AHEAD))
+            dropped = await self._unless_busy(self._drop_expired())
+            if created is not None and dropped is not None:
+                self._emit(LoopSucceeded(Loop.MAINTAINER, created + dropped))
+            await self._runtime.sleep(INTERVAL_SECONDS)
 
-    async def _dropped(self) -> int:
+    async def _drop_expired(self) -> int:
         count = 0
         while await self._retention.drop_day_of_attempts(self._attempts_days) is not None:
             self._emit(DaysDropped(DayTable.ATTEMPTS, 1))
             count += 1
-            await self._ambient.sleep(REST_SECONDS)
+            await self._runtime.sleep(DROP_PAUSE_SECONDS)
         return count
 
-    async def _tried(self, step: Awaitable[int]) -> int | None:
+    async def _unless_busy(self, step: Awaitable[int]) -> int | None:
         """Return the step's result, or None if it could not get a lock."""
         try:
             return await step
-        except StoreBusy as fault:
-            self._emit(LoopHeldUp(Loop.MAINTAINER, str(fault), EVERY_SECONDS))
+        except StoreBusy as error:
+            self._emit(LoopHeldUp(Loop.MAINTAINER, str(error), INTERVAL_SECONDS))
             return None

@@ -8,92 +8,92 @@ short steps to avoid blocking other queries, and the next round resumes interrup
 from __future__ import annotations
 
 from relay.domain.events.receipt import ReceiptOutcome
-from relay.domain.runtime import Ambient
+from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Loop, LoopHeldUp, LoopSucceeded, ReceiptsClosed
 from relay.domain.telemetry.maintenance import DaysDropped, DayTable, EventsPruned
 from relay.store.db.errors import StoreBusy
-from relay.store.maintenance.retention import OldDay, Pruned, Retention, Windows
+from relay.store.maintenance.retention import PruneResult, Retention, RetentionPeriods, UnsweptDay
 
-EVERY_SECONDS = 60.0
-OLD_EVERY_SECONDS = 3600.0
+INTERVAL_SECONDS = 60.0
+RETENTION_INTERVAL_SECONDS = 3600.0
 BATCH = 1000
 SWEEP_BATCH = 500
 SECRET_BATCH = 200
 SECRET_GRACE_SECONDS = 3600.0
 """How long an unused secret is kept, so that processes with an older view can finish using it."""
-RESTS = 2.0
+IDLE_TO_WORK_RATIO = 2.0
 """Pause after each sweep step, as a multiple of its duration, to leave capacity for other work."""
 
 
 class Pruner:
     """The loop that applies retention for the whole installation. Several can run concurrently."""
 
-    def __init__(self, *, store: Retention, windows: Windows, ambient: Ambient, emit: Listener) -> None:
+    def __init__(self, *, store: Retention, windows: RetentionPeriods, runtime: Runtime, emit: Listener) -> None:
         self._store = store
         self._windows = windows
-        self._ambient = ambient
+        self._runtime = runtime
         self._emit = emit
-        self._is_held_up = False
+        self._is_blocked = False
 
     async def run(self) -> None:
         """Run until canceled. Raises `StoreUnavailable`.
 
         `StoreBusy` during the hourly steps is not raised. They are retried a minute later.
         """
-        due = self._ambient.monotonic()
+        due = self._runtime.monotonic()
         while True:
-            await self._names()
-            if self._ambient.monotonic() >= due and await self._old():
-                due = self._ambient.monotonic() + OLD_EVERY_SECONDS
-            await self._ambient.sleep(EVERY_SECONDS)
+            await self._prune_keys()
+            if self._runtime.monotonic() >= due and await self._apply_retention():
+                due = self._runtime.monotonic() + RETENTION_INTERVAL_SECONDS
+            await self._runtime.sleep(INTERVAL_SECONDS)
 
-    async def _names(self) -> None:
+    async def _prune_keys(self) -> None:
         while True:
             keys = await self._store.prune_idempotency_keys(batch=BATCH)
-            names = await self._store.prune_request_keys(batch=BATCH)
+            request_keys = await self._store.prune_request_keys(batch=BATCH)
             signed = await self._store.prune_signed_requests(batch=BATCH)
-            self._succeeded(keys + names + signed)
-            if max(keys, names, signed) < BATCH:
+            self._emit_success(keys + request_keys + signed)
+            if max(keys, request_keys, signed) < BATCH:
                 return
 
-    async def _old(self) -> bool:
+    async def _apply_retention(self) -> bool:
         """Run the hourly steps. Return whether all of them completed without lock contention."""
-        free = True
-        for step in (self._expire, self._prune, self._sweep, self._forget):
+        completed = True
+        for step in (self._expire_dead_letters, self._prune_journal, self._sweep, self._delete_secrets):
             try:
                 await step()
-            except StoreBusy as fault:
-                free, self._is_held_up = False, True
-                self._emit(LoopHeldUp(Loop.PRUNER, str(fault), EVERY_SECONDS))
-        if free and self._is_held_up:
-            self._is_held_up = False
-            self._succeeded(0)
-        return free
+            except StoreBusy as error:
+                completed, self._is_blocked = False, True
+                self._emit(LoopHeldUp(Loop.PRUNER, str(error), INTERVAL_SECONDS))
+        if completed and self._is_blocked:
+            self._is_blocked = False
+            self._emit_success(0)
+        return completed
 
-    async def _expire(self) -> None:
+    async def _expire_dead_letters(self) -> None:
         while True:
             expired = await self._store.expire_dead_letters(self._windows.dead_days, batch=BATCH)
             if expired.closed:
                 self._emit(ReceiptsClosed(ReceiptOutcome.EXPIRED, expired.closed))
-            self._succeeded(expired.dead_letters)
+            self._emit_success(expired.dead_letters)
             if not expired.dead_letters:
                 return
 
-    async def _prune(self) -> None:
+    async def _prune_journal(self) -> None:
         """Prune each old journal partition. If any was locked, raise `StoreBusy` after trying the rest."""
         busy: list[StoreBusy] = []
-        shortest = min(self._windows.delivered_days, self._windows.dead_days)
-        for day in await self._store.days_to_prune(shortest):
+        min_days = min(self._windows.delivered_days, self._windows.dead_days)
+        for day in await self._store.days_to_prune(min_days):
             try:
                 pruned = await self._store.prune_day(day, self._windows.delivered_days)
-            except StoreBusy as fault:
-                busy.append(fault)
+            except StoreBusy as error:
+                busy.append(error)
                 continue
-            if pruned.result is Pruned.DROPPED:
+            if pruned.result is PruneResult.DROPPED:
                 self._emit(DaysDropped(DayTable.JOURNAL, 1))
             if pruned.gone:
                 self._emit(EventsPruned(day.isoformat(), pruned.gone, pruned.kept))
-            self._succeeded(pruned.gone)
+            self._emit_success(pruned.gone)
         if busy:
             raise busy[0]
 
@@ -101,24 +101,24 @@ class Pruner:
         for old in await self._store.days_to_sweep():
             await self._sweep_day(old)
 
-    async def _sweep_day(self, old: OldDay) -> None:
+    async def _sweep_day(self, old: UnsweptDay) -> None:
         after = None
         while True:
-            began = self._ambient.monotonic()
+            started = self._runtime.monotonic()
             swept = await self._store.sweep(old, after=after, batch=SWEEP_BATCH)
-            self._succeeded(swept.receipts + swept.deliveries)
+            self._emit_success(swept.receipts + swept.deliveries)
             if swept.reached is None:
                 break
             after = swept.reached
-            await self._ambient.sleep(RESTS * (self._ambient.monotonic() - began))
+            await self._runtime.sleep(IDLE_TO_WORK_RATIO * (self._runtime.monotonic() - started))
         await self._store.mark_swept(old)
 
-    async def _forget(self) -> None:
+    async def _delete_secrets(self) -> None:
         while True:
-            changed = await self._store.forget_secrets(grace_seconds=SECRET_GRACE_SECONDS, batch=SECRET_BATCH)
-            self._succeeded(changed)
+            changed = await self._store.prune_secrets(grace_seconds=SECRET_GRACE_SECONDS, batch=SECRET_BATCH)
+            self._emit_success(changed)
             if not changed:
                 return
 
-    def _succeeded(self, handled: int) -> None:
-        self._emit(LoopSucceeded(Loop.PRUNER, handled, whole=not self._is_held_up))
+    def _emit_success(self, handled: int) -> None:
+        self._emit(LoopSucceeded(Loop.PRUNER, handled, whole=not self._is_blocked))

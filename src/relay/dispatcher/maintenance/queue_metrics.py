@@ -9,61 +9,75 @@ from __future__ import annotations
 import asyncio
 import math
 
-from relay.domain.runtime import Ambient
+from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded
-from relay.domain.telemetry.maintenance import ReportingEnded, rest_seconds
-from relay.store.history.signals import ADDED_UP_AT_ONCE, Signals
-from relay.store.maintenance.health import REPORTING_EVERY_SECONDS, Health, Promises, Reporting
+from relay.domain.telemetry.maintenance import ReportingEnded, poll_delay
+from relay.store.history.signals import AGGREGATION_BATCH_SIZE, SignalStore
+from relay.store.maintenance.health import REPORTING_INTERVAL_SECONDS, DeliveryDeadlines, HealthStore, QueueReporter
 
-EVERY_SECONDS, LONGEST_SECONDS = REPORTING_EVERY_SECONDS, 30.0
+INTERVAL_SECONDS, MAX_INTERVAL_SECONDS = REPORTING_INTERVAL_SECONDS, 30.0
 """The maximum is shorter than the idle timeout of the session that holds the lock."""
 
-KEPT_EVERY_SECONDS = 60.0
+SAMPLE_INTERVAL_SECONDS = 60.0
 """Interval between stored samples of the age of the oldest open receipts."""
 
 
-class Reporter:
+class QueueMetricsReporter:
     """The loop that reports queue metrics while this process holds the reporting lock."""
 
     def __init__(
-        self, *, store: Health, signals: Signals, promises: Promises, ambient: Ambient, emit: Listener
+        self,
+        *,
+        store: HealthStore,
+        signals: SignalStore,
+        deadlines: DeliveryDeadlines,
+        runtime: Runtime,
+        emit: Listener,
     ) -> None:
         self._store = store
         self._signals = signals
-        self._promises = promises
-        self._ambient = ambient
+        self._deadlines = deadlines
+        self._runtime = runtime
         self._emit = emit
 
     async def run(self) -> None:
         """Try to take the lock, and report while holding it, until canceled. Raises `StoreUnavailable`."""
         while True:
-            async with self._store.reporting() as reporting:
-                if reporting is not None:
-                    await self._report(reporting)
+            async with self._store.reporting() as session:
+                if session is not None:
+                    await self._report(session)
             self._emit(LoopSucceeded(Loop.REPORTER))
-            await self._ambient.sleep(EVERY_SECONDS)
+            await self._runtime.sleep(INTERVAL_SECONDS)
 
-    async def _report(self, reporting: Reporting) -> None:
-        due, before = -math.inf, 0.0
+    async def _report(self, session: QueueReporter) -> None:
+        due, previous_duration = -math.inf, 0.0
         try:
             while True:
-                began = self._ambient.monotonic()
-                self._emit(await reporting.measure(self._promises))
-                if began >= due:
-                    await reporting.keep_oldest_open()
-                    due = began + KEPT_EVERY_SECONDS
-                while await self._signals.add_up_dead_letters() == ADDED_UP_AT_ONCE:
+                started = self._runtime.monotonic()
+                self._emit(await session.measure(self._deadlines))
+                if started >= due:
+                    await session.save_oldest_open()
+                    due = started + SAMPLE_INTERVAL_SECONDS
+                while await self._signals.aggregate_dead_letters() == AGGREGATION_BATCH_SIZE:
                     pass
                 self._emit(LoopSucceeded(Loop.REPORTER))
-                took = self._ambient.monotonic() - began
-                rest, before = rest_seconds(took, before=before, every=EVERY_SECONDS, longest=LONGEST_SECONDS), took
-                await self._rest(reporting, rest)
+                duration = self._runtime.monotonic() - started
+                delay, previous_duration = (
+                    poll_delay(
+                        duration,
+                        previous_duration=previous_duration,
+                        interval=INTERVAL_SECONDS,
+                        maximum=MAX_INTERVAL_SECONDS,
+                    ),
+                    duration,
+                )
+                await self._wait(session, delay)
         finally:
             self._emit(ReportingEnded())
 
-    async def _rest(self, reporting: Reporting, seconds: float) -> None:
+    async def _wait(self, session: QueueReporter, seconds: float) -> None:
         """Wait until the next measurement is due or the lock is lost."""
-        waits = [asyncio.ensure_future(each) for each in (self._ambient.sleep(seconds), reporting.lost())]
+        waits = [asyncio.ensure_future(each) for each in (self._runtime.sleep(seconds), session.lost())]
         try:
             await asyncio.wait(waits, return_when=asyncio.FIRST_COMPLETED)
         finally:

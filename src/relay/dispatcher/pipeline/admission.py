@@ -8,97 +8,101 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from relay.dispatcher.pipeline.endpoint_cache import Address, Directory
-from relay.dispatcher.pipeline.executor import LOCAL_DELAY_SECONDS, Launcher
-from relay.dispatcher.pipeline.in_flight import Flight
-from relay.dispatcher.pipeline.quorum_check import Proofs
+from relay.dispatcher.pipeline.endpoint_cache import CachedEndpoint, EndpointCache
+from relay.dispatcher.pipeline.executor import LOCAL_DELAY_SECONDS, Executor
+from relay.dispatcher.pipeline.in_flight import InFlightDelivery
+from relay.dispatcher.pipeline.quorum_check import QuorumCheck
 from relay.dispatcher.pipeline.recorder import Recorder
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.outcome import HandBackReason
-from relay.domain.runtime import Ambient
+from relay.domain.runtime import Runtime
 from relay.store.queue.deliveries import Claim
 
-UNPROVEN_DELAY_SECONDS = 0.5
+UNCONFIRMED_DELAY_SECONDS = 0.5
 """Delay for a delivery whose event has not reached the quorum yet."""
 
 UNUSABLE_DELAY_SECONDS = 30.0
 """Delay for a delivery whose endpoint is currently unusable."""
 
 
-class Boarding:
+class Admission:
     """The checks between claiming a delivery and sending it."""
 
     def __init__(
         self,
         *,
-        proofs: Proofs,
-        directory: Directory,
-        launcher: Launcher,
+        quorum_check: QuorumCheck,
+        endpoint_cache: EndpointCache,
+        executor: Executor,
         recorder: Recorder,
         lease_seconds: float,
-        ambient: Ambient,
+        runtime: Runtime,
     ) -> None:
-        self._proofs = proofs
-        self._directory = directory
-        self._launcher = launcher
+        self._quorum_check = quorum_check
+        self._endpoint_cache = endpoint_cache
+        self._executor = executor
         self._recorder = recorder
         self._lease_seconds = lease_seconds
-        self._ambient = ambient
+        self._runtime = runtime
         self._timeline: int | None = None
 
-    async def board(self, claim: Claim, asked_at: float) -> None:
+    async def admit(self, claim: Claim, requested_at: float) -> None:
         """Admit a claim's deliveries and start as many sends as possible. Raises `StoreUnavailable`.
 
         `requested_at` is the monotonic time at which the claim was requested.
         """
-        claimed_at = self._ambient.monotonic()
+        claimed_at = self._runtime.monotonic()
         if claim.numbering.timeline != self._timeline:
             # After a failover, the cache may hold changes that only the old primary had.
             self._timeline = claim.numbering.timeline
-            self._directory.forget()
+            self._endpoint_cache.clear()
         try:
-            sendable = await self._proofs.sendable(claim, asked_at)
-            addresses = await self._directory.addresses(sendable)
+            sendable = await self._quorum_check.sendable(claim, requested_at)
+            endpoints = await self._endpoint_cache.get_many(sendable)
         except Exception:
-            self._hand_back(claim.deliveries, HandBackReason.LOCAL, LOCAL_DELAY_SECONDS)
+            self._release(claim.deliveries, HandBackReason.LOCAL, LOCAL_DELAY_SECONDS)
             raise
         except BaseException:
-            self.give_up(claim)
+            self.release_claim(claim)
             raise
-        flights: list[Flight] = []
+        admitted: list[InFlightDelivery] = []
         unusable: list[ClaimedDelivery] = []
         for delivery in sendable:
-            address = addresses[delivery.endpoint_id]
-            if isinstance(address, Address):
-                flights.append(
-                    Flight(
-                        delivery, address, asked_at=asked_at, claimed_at=claimed_at, lease_seconds=self._lease_seconds
+            endpoint = endpoints[delivery.endpoint_id]
+            if isinstance(endpoint, CachedEndpoint):
+                admitted.append(
+                    InFlightDelivery(
+                        delivery,
+                        endpoint,
+                        requested_at=requested_at,
+                        claimed_at=claimed_at,
+                        lease_seconds=self._lease_seconds,
                     )
                 )
             else:
                 unusable.append(delivery)
-        self._launcher.flights.board(flights, claimed_at)
-        self._launcher.flights.lanes.doubt(claim.doubtful)
-        self._hand_back(_others(claim, sendable), HandBackReason.QUORUM, UNPROVEN_DELAY_SECONDS)
-        self._hand_back(unusable, HandBackReason.LOCAL, UNUSABLE_DELAY_SECONDS)
-        self._launcher.launch()
+        self._executor.in_flight.admit(admitted, claimed_at)
+        self._executor.in_flight.queues.mark_suspect(claim.suspect)
+        self._release(_unconfirmed(claim, sendable), HandBackReason.QUORUM, UNCONFIRMED_DELAY_SECONDS)
+        self._release(unusable, HandBackReason.LOCAL, UNUSABLE_DELAY_SECONDS)
+        self._executor.send_ready()
 
-    async def look_ahead(self) -> None:
+    async def refresh_quorum(self) -> None:
         """Update the known replication progress after an empty claim. Raises `StoreUnavailable`."""
-        await self._proofs.look_ahead()
+        await self._quorum_check.refresh()
 
-    def give_up(self, claim: Claim) -> None:
+    def release_claim(self, claim: Claim) -> None:
         """Release a whole claim because the process is stopping."""
-        self._hand_back(claim.deliveries, HandBackReason.DRAINING, 0.0)
+        self._release(claim.deliveries, HandBackReason.DRAINING, 0.0)
 
-    def _hand_back(self, deliveries: Sequence[ClaimedDelivery], reason: HandBackReason, delay_seconds: float) -> None:
+    def _release(self, deliveries: Sequence[ClaimedDelivery], reason: HandBackReason, delay_seconds: float) -> None:
         leases = [(delivery.id, delivery.lease_token) for delivery in deliveries]
         if leases:
-            self._recorder.hand_back(leases, reason, delay_seconds)
+            self._recorder.release(leases, reason, delay_seconds)
 
 
-def _others(claim: Claim, sendable: Sequence[ClaimedDelivery]) -> Sequence[ClaimedDelivery]:
+def _unconfirmed(claim: Claim, sendable: Sequence[ClaimedDelivery]) -> Sequence[ClaimedDelivery]:
     if len(sendable) == len(claim.deliveries):
         return ()
-    chosen = {delivery.id for delivery in sendable}
-    return [delivery for delivery in claim.deliveries if delivery.id not in chosen]
+    sendable_ids = {delivery.id for delivery in sendable}
+    return [delivery for delivery in claim.deliveries if delivery.id not in sendable_ids]

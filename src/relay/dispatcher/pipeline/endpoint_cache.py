@@ -14,14 +14,14 @@ from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.endpoints.config import AckMode, Destination
 from relay.store.endpoints.config import Destinations
-from relay.transports.base import Prepared
+from relay.transports.base import PreparedDestination
 
-ADDRESSES_KEPT = 20_000
+MAX_CACHED_ENDPOINTS = 20_000
 """Maximum number of cached endpoints. The cache is cleared when it would exceed this."""
 
 
 @dataclass(frozen=True, slots=True)
-class Address:
+class CachedEndpoint:
     """An endpoint's configuration, prepared for building requests."""
 
     endpoint_id: UUID
@@ -30,65 +30,65 @@ class Address:
     consumer: str
     ack: AckMode
     retry: RetryPolicy
-    ready: Prepared
+    prepared: PreparedDestination
 
 
 @dataclass(frozen=True, slots=True)
-class Unusable:
+class UnusableEndpoint:
     """An endpoint that cannot be used now, for example because its secret cannot be decrypted."""
 
     endpoint_id: UUID
-    why: str
+    reason: str
 
 
-Prepare = Callable[[Destination], Prepared]
+Prepare = Callable[[Destination], PreparedDestination]
 
 
-class Directory:
+class EndpointCache:
     """The endpoints that this process has loaded."""
 
     def __init__(self, destinations: Destinations, prepare: Prepare) -> None:
         self._destinations = destinations
         self._prepare = prepare
-        self._known: dict[UUID, Address] = {}
+        self._cache: dict[UUID, CachedEndpoint] = {}
 
-    async def addresses(self, claimed: Iterable[ClaimedDelivery]) -> Mapping[UUID, Address | Unusable]:
+    async def get_many(self, claimed: Iterable[ClaimedDelivery]) -> Mapping[UUID, CachedEndpoint | UnusableEndpoint]:
         """Return each delivery's endpoint, at the claimed revision or newer. Raises `StoreUnavailable`."""
-        wanted: dict[UUID, int] = {}
+        revisions: dict[UUID, int] = {}
         for delivery in claimed:
-            wanted[delivery.endpoint_id] = delivery.endpoint_revision
-        if len(self._known) + len(wanted) > ADDRESSES_KEPT:
-            self._known.clear()
-        stale = [endpoint for endpoint, revision in wanted.items() if not self._knows(endpoint, revision)]
-        unusable = await self._read(stale) if stale else {}
-        return {endpoint: unusable.get(endpoint) or self._known[endpoint] for endpoint in wanted}
+            revisions[delivery.endpoint_id] = delivery.endpoint_revision
+        if len(self._cache) + len(revisions) > MAX_CACHED_ENDPOINTS:
+            self._cache.clear()
+        stale = [endpoint for endpoint, revision in revisions.items() if not self._is_current(endpoint, revision)]
+        unusable = await self._load(stale) if stale else {}
+        return {endpoint: unusable.get(endpoint) or self._cache[endpoint] for endpoint in revisions}
 
-    def forget(self) -> None:
+    def clear(self) -> None:
         """Empty the cache. After a failover, a revision number may refer to different configuration."""
-        self._known.clear()
+        self._cache.clear()
 
-    def _knows(self, endpoint: UUID, revision: int) -> bool:
-        known = self._known.get(endpoint)
-        return known is not None and known.revision >= revision
+    def _is_current(self, endpoint: UUID, revision: int) -> bool:
+        cached = self._cache.get(endpoint)
+        return cached is not None and cached.revision >= revision
 
-    async def _read(self, endpoints: list[UUID]) -> dict[UUID, Unusable]:
+    async def _load(self, endpoints: list[UUID]) -> dict[UUID, UnusableEndpoint]:
         found = await self._destinations.read(endpoints)
         unusable = {}
         for endpoint in endpoints:
-            entry = self._address(endpoint, found.get(endpoint))
-            if isinstance(entry, Unusable):
+            entry = self._build_entry(endpoint, found.get(endpoint))
+            if isinstance(entry, UnusableEndpoint):
                 unusable[endpoint] = entry
             else:
-                self._known[endpoint] = entry
+                self._cache[endpoint] = entry
         return unusable
 
-    def _address(self, endpoint: UUID, found: Destination | Exception | None) -> Address | Unusable:
+    def _build_entry(self, endpoint: UUID, found: Destination | Exception | None) -> CachedEndpoint | UnusableEndpoint:
         if found is None:
-            return Unusable(endpoint, "the endpoint is not in the database")
+            return UnusableEndpoint(endpoint, "the endpoint is not in the database")
         if isinstance(found, Exception):
-            return Unusable(endpoint, str(found))
+            return UnusableEndpoint(endpoint, str(found))
         try:
-            ready = self._prepare(found)
-        except ValueError as fault:
-            return Unusable(endpoint, str(fault))
-        return Address(endpoint, found.tenant, found.revision, found.name, found.ack, found.retry, ready)
+            prepared = self._prepare(found)
+        except ValueError as error:
+            return UnusableEndpoint(endpoint, str(error))
+        return CachedEndpoint(endpoint, found.tenant, found.revision, found.name, found.ack, found.retry, prepared)

@@ -15,7 +15,7 @@ from uuid import UUID
 
 from relay.store.queue.deliveries import Allowance
 
-FIRST_WINDOW = 4
+INITIAL_WINDOW = 4
 """Concurrency allowed for an endpoint before its first response."""
 
 SILENT_SECONDS = 1.0
@@ -28,11 +28,11 @@ CLAIM_SECONDS = 60.0
 """Upper bound on the time from requesting a claim to sending or releasing its deliveries."""
 
 IDLE_SECONDS = 1.0
-IDLE_LANES = 512
+MAX_IDLE_QUEUES = 512
 """How long, and for how many endpoints, a window is kept while nothing is in flight."""
 
 
-class Lane:
+class EndpointQueue:
     """One endpoint's concurrency state in this process.
 
     `last_activity_at` is when a send last finished, or when the endpoint stopped being idle. `full_since` is None while
@@ -40,141 +40,141 @@ class Lane:
     case. `peak` is the highest number in flight so far.
     """
 
-    __slots__ = ("doubtful", "endpoint", "full_since", "heard_at", "in_flight", "limited", "peak", "window")
+    __slots__ = ("endpoint", "full_since", "in_flight", "last_activity_at", "limited", "peak", "suspect", "window")
 
     def __init__(self, endpoint: UUID) -> None:
         self.endpoint = endpoint
         self.in_flight = self.peak = 0
-        self.window = FIRST_WINDOW
-        self.doubtful = False
+        self.window = INITIAL_WINDOW
+        self.suspect = False
         self.limited = False
-        self.heard_at = 0.0
+        self.last_activity_at = 0.0
         self.full_since: float | None = None
 
 
-class Lanes:
+class EndpointQueues:
     """The endpoint queues of a process that allows `limit` concurrent sends. Times are monotonic seconds."""
 
     def __init__(self, limit: int) -> None:
-        self._for_doubtful = max(1, limit // 2)
-        self._widest = max(FIRST_WINDOW, limit // 2)
-        self._lanes: dict[UUID, Lane] = {}
-        self._idle: OrderedDict[UUID, Lane] = OrderedDict()
-        self._shut: set[UUID] = set()
-        self._closed_at: dict[UUID, float] = {}
+        self._suspect_limit = max(1, limit // 2)
+        self._max_window = max(INITIAL_WINDOW, limit // 2)
+        self._active: dict[UUID, EndpointQueue] = {}
+        self._idle: OrderedDict[UUID, EndpointQueue] = OrderedDict()
+        self._paused: set[UUID] = set()
+        self._blocked_at: dict[UUID, float] = {}
 
-    def enter(self, endpoint: UUID, now: float) -> Lane:
+    def acquire(self, endpoint: UUID, now: float) -> EndpointQueue:
         """Take one of the endpoint's slots."""
-        lane = self._lanes.get(endpoint)
-        if lane is None:
-            lane = self._idle.pop(endpoint) if endpoint in self._idle else Lane(endpoint)
-            lane.heard_at = now
-            self._lanes[endpoint] = lane
-        lane.in_flight += 1
-        lane.peak = max(lane.peak, lane.in_flight)
-        lane.limited = lane.in_flight >= lane.window
-        if lane.limited and lane.full_since is None:
-            lane.full_since = now
-        return lane
+        queue = self._active.get(endpoint)
+        if queue is None:
+            queue = self._idle.pop(endpoint) if endpoint in self._idle else EndpointQueue(endpoint)
+            queue.last_activity_at = now
+            self._active[endpoint] = queue
+        queue.in_flight += 1
+        queue.peak = max(queue.peak, queue.in_flight)
+        queue.limited = queue.in_flight >= queue.window
+        if queue.limited and queue.full_since is None:
+            queue.full_since = now
+        return queue
 
-    def leave(self, lane: Lane) -> None:
+    def release(self, queue: EndpointQueue) -> None:
         """Return a slot."""
-        lane.in_flight -= 1
-        lane.full_since = None
-        if not lane.in_flight:
-            del self._lanes[lane.endpoint]
-            self._idle[lane.endpoint] = lane
-            if len(self._idle) > IDLE_LANES:
+        queue.in_flight -= 1
+        queue.full_since = None
+        if not queue.in_flight:
+            del self._active[queue.endpoint]
+            self._idle[queue.endpoint] = queue
+            if len(self._idle) > MAX_IDLE_QUEUES:
                 self._idle.popitem(last=False)
 
-    def doubt(self, endpoints: Collection[UUID]) -> None:
+    def mark_suspect(self, endpoints: Collection[UUID]) -> None:
         """Limit endpoints that the database reports as suspect to one send at a time, until they respond."""
         for endpoint in endpoints:
-            if (lane := self._lanes.get(endpoint)) is not None and not lane.doubtful:
-                lane.doubtful = lane.limited = True
-                lane.window = 1
+            if (queue := self._active.get(endpoint)) is not None and not queue.suspect:
+                queue.suspect = queue.limited = True
+                queue.window = 1
 
-    def answered(self, lane: Lane, now: float, *, in_order: bool = True) -> None:
+    def on_response(self, queue: EndpointQueue, now: float, *, is_complete: bool = True) -> None:
         """Record a response of any status. A full window grows, unless the response was cut off."""
-        lane.doubtful = False
-        lane.heard_at = now
-        if in_order and lane.limited and lane.window < self._widest:
-            lane.window += 1
+        queue.suspect = False
+        queue.last_activity_at = now
+        if is_complete and queue.limited and queue.window < self._max_window:
+            queue.window += 1
 
-    def throttled(self, lane: Lane, now: float) -> None:
+    def on_throttle(self, queue: EndpointQueue, now: float) -> None:
         """Record that the endpoint asked for a pause. Sending resumes with a single request."""
-        lane.doubtful = True
-        lane.heard_at = now
-        lane.window = 1
+        queue.suspect = True
+        queue.last_activity_at = now
+        queue.window = 1
 
-    def failed(self, lane: Lane, now: float) -> None:
+    def on_failure(self, queue: EndpointQueue, now: float) -> None:
         """Record an attempt that got no response, and halve the window."""
-        lane.doubtful = True
-        lane.heard_at = now
-        lane.window = max(1, lane.window // 2)
+        queue.suspect = True
+        queue.last_activity_at = now
+        queue.window = max(1, queue.window // 2)
 
-    def shut(self, endpoint: UUID) -> None:
+    def pause(self, endpoint: UUID) -> None:
         """Stop claiming for this endpoint until `resume` is called."""
-        self._shut.add(endpoint)
+        self._paused.add(endpoint)
 
-    def reopen(self, endpoint: UUID) -> None:
+    def resume(self, endpoint: UUID) -> None:
         """Remove the local pause, once the database enforces the block."""
-        self._shut.discard(endpoint)
+        self._paused.discard(endpoint)
 
-    def close(self, endpoints: Collection[UUID], now: float) -> None:
+    def mark_blocked(self, endpoints: Collection[UUID], now: float) -> None:
         """Record that the database has blocked these endpoints. Deliveries claimed earlier must not be sent."""
         if endpoints:
-            recent = {each: at for each, at in self._closed_at.items() if now - at < CLAIM_SECONDS}
-            self._closed_at = {**recent, **dict.fromkeys(endpoints, now)}
+            recent = {each: at for each, at in self._blocked_at.items() if now - at < CLAIM_SECONDS}
+            self._blocked_at = {**recent, **dict.fromkeys(endpoints, now)}
 
-    def is_closed_since(self, endpoint: UUID, asked_at: float) -> bool:
+    def is_blocked_since(self, endpoint: UUID, requested_at: float) -> bool:
         """Return whether the endpoint was blocked after a claim was requested."""
-        return bool(self._closed_at) and self._closed_at.get(endpoint, -math.inf) >= asked_at
+        return bool(self._blocked_at) and self._blocked_at.get(endpoint, -math.inf) >= requested_at
 
-    def is_shut(self, endpoint: UUID) -> bool:
+    def is_paused(self, endpoint: UUID) -> bool:
         """Return whether a response has blocked the endpoint and may not be recorded in the database yet."""
-        return endpoint in self._shut
+        return endpoint in self._paused
 
-    def has_room(self, endpoint: UUID) -> bool:
-        lane = self._lanes.get(endpoint)
-        return endpoint not in self._shut and (lane is None or lane.in_flight < lane.window)
+    def has_capacity(self, endpoint: UUID) -> bool:
+        queue = self._active.get(endpoint)
+        return endpoint not in self._paused and (queue is None or queue.in_flight < queue.window)
 
-    def reach(self, endpoint: UUID) -> int:
+    def effective_window(self, endpoint: UUID) -> int:
         """Return the endpoint's usable concurrency: its window, or less if its own limit has kept it lower."""
-        lane = self._lanes.get(endpoint) or self._idle.get(endpoint)
-        return FIRST_WINDOW if lane is None else min(lane.window, lane.peak)
+        queue = self._active.get(endpoint) or self._idle.get(endpoint)
+        return INITIAL_WINDOW if queue is None else min(queue.window, queue.peak)
 
     def allowance(self, now: float) -> Allowance:
         """Return the limits for the next claim."""
         self._forget_idle(now)
-        lanes = [each for each in (*self._lanes.values(), *self._idle.values()) if each.endpoint not in self._shut]
-        in_doubt = sum(each.in_flight for each in lanes if each.doubtful or _is_silent(each, now))
-        left = max(0, self._for_doubtful - in_doubt)
-        shut_out = [0] * len(self._shut)
+        queues = [each for each in (*self._active.values(), *self._idle.values()) if each.endpoint not in self._paused]
+        suspect_in_flight = sum(each.in_flight for each in queues if each.suspect or _is_silent(each, now))
+        suspect_slots = max(0, self._suspect_limit - suspect_in_flight)
+        zeros = [0] * len(self._paused)
         return Allowance(
-            lanes=[*(each.endpoint for each in lanes), *self._shut],
-            busy=[*(each.in_flight for each in lanes), *shut_out],
-            windows=[*(_window(each, now, left) for each in lanes), *shut_out],
-            others=FIRST_WINDOW,
-            doubtful=left,
-            stuck=[each.endpoint for each in lanes if _is_stuck(each, now)],
+            endpoints=[*(each.endpoint for each in queues), *self._paused],
+            busy=[*(each.in_flight for each in queues), *zeros],
+            windows=[*(_window(each, now, suspect_slots) for each in queues), *zeros],
+            others=INITIAL_WINDOW,
+            suspect=suspect_slots,
+            stuck=[each.endpoint for each in queues if _is_stuck(each, now)],
         )
 
     def _forget_idle(self, now: float) -> None:
-        while self._idle and now - next(iter(self._idle.values())).heard_at >= IDLE_SECONDS:
+        while self._idle and now - next(iter(self._idle.values())).last_activity_at >= IDLE_SECONDS:
             self._idle.popitem(last=False)
 
 
-def _window(lane: Lane, now: float, left: int) -> int:
+def _window(queue: EndpointQueue, now: float, suspect_slots: int) -> int:
     """Return the endpoint's current limit. A suspect endpoint gets no extra slots if it is silent or none are left."""
-    if _is_silent(lane, now) or (lane.doubtful and not left):
-        return min(lane.window, lane.in_flight)
-    return lane.window
+    if _is_silent(queue, now) or (queue.suspect and not suspect_slots):
+        return min(queue.window, queue.in_flight)
+    return queue.window
 
 
-def _is_silent(lane: Lane, now: float) -> bool:
-    return lane.in_flight > 0 and now - lane.heard_at >= SILENT_SECONDS
+def _is_silent(queue: EndpointQueue, now: float) -> bool:
+    return queue.in_flight > 0 and now - queue.last_activity_at >= SILENT_SECONDS
 
 
-def _is_stuck(lane: Lane, now: float) -> bool:
-    return lane.full_since is not None and now - lane.full_since >= STUCK_SECONDS
+def _is_stuck(queue: EndpointQueue, now: float) -> bool:
+    return queue.full_since is not None and now - queue.full_since >= STUCK_SECONDS

@@ -9,202 +9,206 @@ from __future__ import annotations
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 
-from relay.dispatcher.pipeline.in_flight import Flight, Flights
+from relay.dispatcher.pipeline.in_flight import InFlightDeliveries, InFlightDelivery
 from relay.dispatcher.pipeline.recorder import Recorder
-from relay.dispatcher.pipeline.wakeup import Alarm
+from relay.dispatcher.pipeline.wakeup import Wakeup
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import (
-    Bury,
+    Decision,
+    EndpointFeedback,
     HandBack,
     HandBackReason,
-    Judgement,
-    LaneNotice,
+    MoveToDeadLetters,
     OutcomeClass,
     OutcomeReason,
-    judge,
+    decide,
 )
-from relay.domain.delivery.request import OutboundRequest, Phases, SendFacts
+from relay.domain.delivery.request import OutboundRequest, PhaseTimings, SendResult
 from relay.domain.delivery.trace_context import TRACE_ENTROPY_BYTES
-from relay.domain.runtime import Ambient
+from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import DeliveryMetBug, InFlightChanged, Listener, SendsFailedHere
 from relay.net import HttpSender
 
 LOCAL_DELAY_SECONDS = 1.0
 """Delay for a delivery that could not be sent because of a local error."""
 
-TOLD_EVERY_SECONDS = 10.0
+LOG_INTERVAL_SECONDS = 10.0
 """Minimum interval between log lines about local send failures, which recur every second for each delivery."""
 
 ABORTED_DELAY_SECONDS = 30.0
 """Delay for a delivery whose request could not be built. It is long because a bug is likely to recur."""
 
-Landing = tuple[Flight, SendFacts]
+CompletedSend = tuple[InFlightDelivery, SendResult]
 
 
-class Launcher:
+class Executor:
     """The step between claiming and recording. Set `sender` before the first send."""
 
     def __init__(
         self,
         *,
-        flights: Flights,
+        in_flight: InFlightDeliveries,
         recorder: Recorder,
-        alarm: Alarm,
-        room_wanted: int,
+        wakeup: Wakeup,
+        wakeup_capacity: int,
         max_payload_bytes: int,
-        ambient: Ambient,
+        runtime: Runtime,
         emit: Listener,
     ) -> None:
-        self.flights = flights
+        self.in_flight = in_flight
         self._recorder = recorder
-        self._alarm = alarm
-        self._room_wanted = room_wanted
+        self._wakeup = wakeup
+        self._wakeup_capacity = wakeup_capacity
         self._max_payload_bytes = max_payload_bytes
-        self._ambient = ambient
+        self._runtime = runtime
         self._emit = emit
-        self._failed_here = 0
-        self._told_at: float | None = None
-        self.sender: HttpSender[Flight] | None = None
+        self._local_failures = 0
+        self._logged_at: float | None = None
+        self.sender: HttpSender[InFlightDelivery] | None = None
 
-    def launch(self) -> None:
+    def send_ready(self) -> None:
         """Submit waiting deliveries to the sender, up to the process's concurrency limit."""
         assert self.sender is not None, "the sender is set before anything is claimed"
         # Loop, because an unsendable delivery leaves its slot to the next one.
-        while ready := self.flights.ready():
-            self._launch(ready)
+        while ready := self.in_flight.pop_ready():
+            self._send(ready)
 
-    def _launch(self, ready: list[Flight]) -> None:
-        entropy = self._ambient.entropy(TRACE_ENTROPY_BYTES * len(ready))
-        requests: list[tuple[Flight, OutboundRequest]] = []
-        for place, flight in enumerate(ready):
-            drawn = entropy[place * TRACE_ENTROPY_BYTES : (place + 1) * TRACE_ENTROPY_BYTES]
+    def _send(self, ready: list[InFlightDelivery]) -> None:
+        entropy = self._runtime.entropy(TRACE_ENTROPY_BYTES * len(ready))
+        requests: list[tuple[InFlightDelivery, OutboundRequest]] = []
+        for index, delivery in enumerate(ready):
+            trace_entropy = entropy[index * TRACE_ENTROPY_BYTES : (index + 1) * TRACE_ENTROPY_BYTES]
             try:
-                request = self._request(flight, drawn)
-            except Exception as fault:  # noqa: BLE001 - one delivery's bug must not block the others
-                self._abort(flight, fault)
+                request = self._build_request(delivery, trace_entropy)
+            except Exception as error:  # noqa: BLE001 - one delivery's bug must not block the others
+                self._abort(delivery, error)
                 continue
             if request is not None:
-                requests.append((flight, request))
+                requests.append((delivery, request))
         if requests:
             self._submit(requests)
-            self._emit(InFlightChanged(self.flights.launched))
+            self._emit(InFlightChanged(self.in_flight.sending))
 
-    def _request(self, flight: Flight, entropy: bytes) -> OutboundRequest | None:
+    def _build_request(self, delivery: InFlightDelivery, entropy: bytes) -> OutboundRequest | None:
         """Build the request and mark the delivery as started. Return None if it must not be sent."""
-        now = self._ambient.monotonic()
-        if self._grounded(flight, now):
+        now = self._runtime.monotonic()
+        if self._reject_unsendable(delivery, now):
             return None
-        timestamp = int(_instant(flight, now).timestamp())
-        request = flight.address.ready.request(flight.claimed, timestamp=timestamp, entropy=entropy)
-        flight.trace_entropy = entropy
-        self.flights.launch(flight, now)
+        timestamp = int(_database_time(delivery, now).timestamp())
+        request = delivery.endpoint.prepared.request(delivery.claimed, timestamp=timestamp, entropy=entropy)
+        delivery.trace_entropy = entropy
+        self.in_flight.start(delivery, now)
         return request
 
-    def _submit(self, requests: list[tuple[Flight, OutboundRequest]]) -> None:
+    def _submit(self, requests: list[tuple[InFlightDelivery, OutboundRequest]]) -> None:
         assert self.sender is not None, "the sender is set before anything is claimed"
         try:
             self.sender.submit(requests)
-        except Exception as fault:  # noqa: BLE001 - the slots must be freed after any error
-            for flight, _ in requests:
-                self._abort(flight, fault)
+        except Exception as error:  # noqa: BLE001 - the slots must be freed after any error
+            for delivery, _ in requests:
+                self._abort(delivery, error)
 
-    def _abort(self, flight: Flight, fault: Exception) -> None:
+    def _abort(self, delivery: InFlightDelivery, error: Exception) -> None:
         """Release the delivery's slots and lease after an unexpected exception, and log the exception."""
-        self.flights.land(flight)
-        self._recorder.hand_back([flight.lease], HandBackReason.LOCAL, ABORTED_DELAY_SECONDS)
-        self._emit(DeliveryMetBug(flight.claimed.id, flight.address.consumer, fault))
+        self.in_flight.finish(delivery)
+        self._recorder.release([delivery.lease], HandBackReason.LOCAL, ABORTED_DELAY_SECONDS)
+        self._emit(DeliveryMetBug(delivery.claimed.id, delivery.endpoint.consumer, error))
 
-    def landed(self, landings: Sequence[Landing]) -> None:
+    def on_results(self, results: Sequence[CompletedSend]) -> None:
         """Classify the results, pass them to the recorder, and send the deliveries that were waiting for slots."""
-        now = self._ambient.monotonic()
-        for flight, facts in landings:
-            if flight.landed:
+        now = self._runtime.monotonic()
+        for delivery, result in results:
+            if delivery.is_finished:
                 continue
-            self.flights.land(flight)
+            self.in_flight.finish(delivery)
             try:
-                self._judge(flight, facts, _instant(flight, now))
-            except Exception as fault:  # noqa: BLE001 - one delivery's bug must not block the others
-                self._emit(DeliveryMetBug(flight.claimed.id, flight.address.consumer, fault))
-        self._emit(InFlightChanged(self.flights.launched))
-        self.launch()
-        if self.flights.room >= self._room_wanted:
-            self._alarm.ring()
+                self._handle_result(delivery, result, _database_time(delivery, now))
+            except Exception as error:  # noqa: BLE001 - one delivery's bug must not block the others
+                self._emit(DeliveryMetBug(delivery.claimed.id, delivery.endpoint.consumer, error))
+        self._emit(InFlightChanged(self.in_flight.sending))
+        self.send_ready()
+        if self.in_flight.capacity >= self._wakeup_capacity:
+            self._wakeup.notify()
 
-    def _judge(self, flight: Flight, facts: SendFacts, now: datetime) -> None:
-        claimed, address = flight.claimed, flight.address
-        assert flight.launched_at is not None, "only started deliveries have results"
-        facts = address.ready.read(facts)
-        judgement = judge(
-            facts,
-            ack=address.ack,
-            retry=address.retry,
+    def _handle_result(self, delivery: InFlightDelivery, result: SendResult, now: datetime) -> None:
+        claimed, endpoint = delivery.claimed, delivery.endpoint
+        assert delivery.started_at is not None, "only started deliveries have results"
+        result = endpoint.prepared.read(result)
+        decision = decide(
+            result,
+            ack=endpoint.ack,
+            retry=endpoint.retry,
             generation_attempt=claimed.generation_attempt,
             generation_age=claimed.generation_age,
-            draw=self._ambient.draw(),
+            draw=self._runtime.draw(),
             now=now,
         )
-        if isinstance(judgement.verdict, HandBack):
-            self._recorder.hand_back([flight.lease], judgement.verdict.reason, LOCAL_DELAY_SECONDS)
-            self._tell_trouble(flight, facts.detail)
+        if isinstance(decision.verdict, HandBack):
+            self._recorder.release([delivery.lease], decision.verdict.reason, LOCAL_DELAY_SECONDS)
+            self._log_local_failure(delivery, result.detail)
             return
-        self._recorder.add(flight, facts, judgement, wait_ms=(flight.launched_at - flight.claimed_at) * 1000)
-        self._teach(flight, judgement.lane, in_order=facts.error_class is None)
+        self._recorder.add(delivery, result, decision, wait_ms=(delivery.started_at - delivery.claimed_at) * 1000)
+        self._update_limits(delivery, decision.endpoint_feedback, is_complete=result.error_class is None)
 
-    def _teach(self, flight: Flight, notice: LaneNotice | None, *, in_order: bool) -> None:
+    def _update_limits(
+        self, delivery: InFlightDelivery, feedback: EndpointFeedback | None, *, is_complete: bool
+    ) -> None:
         """Update the endpoint's local window. The recorder updates its state in the database."""
-        if notice is None or flight.lane is None:
+        if feedback is None or delivery.queue is None:
             return
-        lanes, now = self.flights.lanes, self._ambient.monotonic()
-        if notice.hold_seconds:
-            lanes.throttled(flight.lane, now)
-        elif notice.answered:
-            lanes.answered(flight.lane, now, in_order=in_order)
+        queues, now = self.in_flight.queues, self._runtime.monotonic()
+        if feedback.hold_seconds:
+            queues.on_throttle(delivery.queue, now)
+        elif feedback.responded:
+            queues.on_response(delivery.queue, now, is_complete=is_complete)
         else:
-            lanes.failed(flight.lane, now)
-        if notice.disable or notice.hold_seconds:
-            lanes.shut(flight.claimed.endpoint_id)
+            queues.on_failure(delivery.queue, now)
+        if feedback.disable or feedback.hold_seconds:
+            queues.pause(delivery.claimed.endpoint_id)
 
-    def _tell_trouble(self, flight: Flight, detail: str) -> None:
+    def _log_local_failure(self, delivery: InFlightDelivery, detail: str) -> None:
         """Log the first local send failure immediately, and later ones periodically."""
-        self._failed_here += 1
-        now = self._ambient.monotonic()
-        if self._told_at is None or now - self._told_at >= TOLD_EVERY_SECONDS:
-            self._told_at = now
-            self._emit(SendsFailedHere(self._failed_here, flight.address.consumer, detail, flight.claimed.id))
-            self._failed_here = 0
+        self._local_failures += 1
+        now = self._runtime.monotonic()
+        if self._logged_at is None or now - self._logged_at >= LOG_INTERVAL_SECONDS:
+            self._logged_at = now
+            self._emit(SendsFailedHere(self._local_failures, delivery.endpoint.consumer, detail, delivery.claimed.id))
+            self._local_failures = 0
 
-    def _grounded(self, flight: Flight, now: float) -> bool:
+    def _reject_unsendable(self, delivery: InFlightDelivery, now: float) -> bool:
         """Release or dead-letter the delivery if it must not be sent. Return whether that happened."""
-        claimed, address = flight.claimed, flight.address
-        lanes = self.flights.lanes
-        if lanes.is_shut(claimed.endpoint_id) or lanes.is_closed_since(claimed.endpoint_id, flight.asked_at):
-            self.flights.land(flight)
-            self._recorder.hand_back([flight.lease], HandBackReason.GATE, 0.0)
-        elif flight.lease_ends_at - now < address.ready.timeout_seconds:
-            self.flights.land(flight)
-            self._recorder.hand_back([flight.lease], HandBackReason.LEASE, 0.0)
+        claimed, endpoint = delivery.claimed, delivery.endpoint
+        queues = self.in_flight.queues
+        if queues.is_paused(claimed.endpoint_id) or queues.is_blocked_since(claimed.endpoint_id, delivery.requested_at):
+            self.in_flight.finish(delivery)
+            self._recorder.release([delivery.lease], HandBackReason.GATE, 0.0)
+        elif delivery.lease_ends_at - now < endpoint.prepared.timeout_seconds:
+            self.in_flight.finish(delivery)
+            self._recorder.release([delivery.lease], HandBackReason.LEASE, 0.0)
         elif len(claimed.payload) > self._max_payload_bytes:
-            self._bury(flight, DeadReason.TOO_LARGE, "the payload is larger than RELAY_MAX_PAYLOAD_BYTES")
-        elif claimed.generation_attempt > address.retry.max_attempts:
+            self._dead_letter(delivery, DeadReason.TOO_LARGE, "the payload is larger than RELAY_MAX_PAYLOAD_BYTES")
+        elif claimed.generation_attempt > endpoint.retry.max_attempts:
             # Classification normally catches this, unless the last attempt was lost or the limit was lowered.
-            made = f"{claimed.generation_attempt - 1} attempts were made and the limit is {address.retry.max_attempts}"
-            why = "the last attempt has no recorded response, or the retry policy was changed"
-            self._bury(flight, DeadReason.EXHAUSTED, f"{made}: {why}")
+            summary = (
+                f"{claimed.generation_attempt - 1} attempts were made and the limit is {endpoint.retry.max_attempts}"
+            )
+            cause = "the last attempt has no recorded response, or the retry policy was changed"
+            self._dead_letter(delivery, DeadReason.EXHAUSTED, f"{summary}: {cause}")
         else:
             return False
         return True
 
-    def _bury(self, flight: Flight, dead_reason: DeadReason, detail: str) -> None:
-        self.flights.land(flight)
-        judgement = Judgement(
-            OutcomeClass.PERMANENT, OutcomeReason.REJECTED, Bury(dead_reason, OutcomeReason.REJECTED), None
+    def _dead_letter(self, delivery: InFlightDelivery, dead_reason: DeadReason, detail: str) -> None:
+        self.in_flight.finish(delivery)
+        decision = Decision(
+            OutcomeClass.PERMANENT, OutcomeReason.REJECTED, MoveToDeadLetters(dead_reason, OutcomeReason.REJECTED), None
         )
-        self._recorder.add(flight, SendFacts(detail=detail, phases=Phases()), judgement, wait_ms=0.0)
+        self._recorder.add(delivery, SendResult(detail=detail, phases=PhaseTimings()), decision, wait_ms=0.0)
 
 
-def _instant(flight: Flight, monotonic: float) -> datetime:
+def _database_time(delivery: InFlightDelivery, monotonic: float) -> datetime:
     """Convert a monotonic time to the database's clock.
 
     Signatures and `Retry-After` dates then stay correct even if this machine's clock is wrong.
     """
-    return flight.claimed.claimed_at + timedelta(seconds=monotonic - flight.claimed_at)
+    return delivery.claimed.claimed_at + timedelta(seconds=monotonic - delivery.claimed_at)

@@ -10,12 +10,12 @@ from collections import deque
 from collections.abc import Collection, Iterable
 from uuid import UUID
 
-from relay.dispatcher.pipeline.endpoint_cache import Address
-from relay.dispatcher.pipeline.endpoint_queues import Lane, Lanes
+from relay.dispatcher.pipeline.endpoint_cache import CachedEndpoint
+from relay.dispatcher.pipeline.endpoint_queues import EndpointQueue, EndpointQueues
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 
 
-class Flight:
+class InFlightDelivery:
     """A claimed delivery that is waiting to be sent or is being sent.
 
     Times are monotonic seconds. The claim happened between `requested_at` and `claimed_at`, so the lease lasts at least
@@ -23,28 +23,34 @@ class Flight:
     """
 
     __slots__ = (
-        "address",
-        "asked_at",
         "claimed",
         "claimed_at",
-        "landed",
-        "lane",
-        "launched_at",
+        "endpoint",
+        "is_finished",
         "lease_ends_at",
+        "queue",
+        "requested_at",
+        "started_at",
         "trace_entropy",
     )
 
     def __init__(
-        self, claimed: ClaimedDelivery, address: Address, *, asked_at: float, claimed_at: float, lease_seconds: float
+        self,
+        claimed: ClaimedDelivery,
+        endpoint: CachedEndpoint,
+        *,
+        requested_at: float,
+        claimed_at: float,
+        lease_seconds: float,
     ) -> None:
         self.claimed = claimed
-        self.address = address
-        self.asked_at = asked_at
+        self.endpoint = endpoint
+        self.requested_at = requested_at
         self.claimed_at = claimed_at
-        self.lease_ends_at = asked_at + lease_seconds
-        self.launched_at: float | None = None
-        self.landed = False
-        self.lane: Lane | None = None
+        self.lease_ends_at = requested_at + lease_seconds
+        self.started_at: float | None = None
+        self.is_finished = False
+        self.queue: EndpointQueue | None = None
         self.trace_entropy = b""
 
     def __str__(self) -> str:
@@ -56,68 +62,68 @@ class Flight:
         return self.claimed.id, self.claimed.lease_token
 
 
-class Flights:
+class InFlightDeliveries:
     """All deliveries that one process holds.
 
     Up to `limit` can be sent concurrently, and `prefetch` more can be claimed and waiting.
     """
 
-    def __init__(self, *, limit: int, ahead: int) -> None:
+    def __init__(self, *, limit: int, prefetch: int) -> None:
         self._limit = limit
-        self._ahead = ahead
-        self._waiting: deque[Flight] = deque()
-        self._launched: set[Flight] = set()
-        self.landings = 0
+        self._prefetch = prefetch
+        self._waiting: deque[InFlightDelivery] = deque()
+        self._sending: set[InFlightDelivery] = set()
+        self.finished_count = 0
         """The number of deliveries that have freed their slots so far."""
-        self.lanes = Lanes(limit)
+        self.queues = EndpointQueues(limit)
 
     @property
-    def launched(self) -> int:
+    def sending(self) -> int:
         """The number of sends in progress."""
-        return len(self._launched)
+        return len(self._sending)
 
     @property
     def held(self) -> int:
         """The number of deliveries that are waiting or being sent."""
-        return len(self._launched) + len(self._waiting)
+        return len(self._sending) + len(self._waiting)
 
     @property
-    def room(self) -> int:
+    def capacity(self) -> int:
         """How many more deliveries may be claimed."""
-        return self._limit + self._ahead - self.held
+        return self._limit + self._prefetch - self.held
 
-    def board(self, flights: Iterable[Flight], now: float) -> None:
+    def admit(self, deliveries: Iterable[InFlightDelivery], now: float) -> None:
         """Add claimed deliveries. Each takes one of its endpoint's slots."""
-        for flight in flights:
-            flight.lane = self.lanes.enter(flight.claimed.endpoint_id, now)
-            self._waiting.append(flight)
+        for delivery in deliveries:
+            delivery.queue = self.queues.acquire(delivery.claimed.endpoint_id, now)
+            self._waiting.append(delivery)
 
-    def ready(self) -> list[Flight]:
+    def pop_ready(self) -> list[InFlightDelivery]:
         """Remove and return the deliveries that can start now, oldest first. The caller must start or finish each."""
-        number = min(len(self._waiting), self._limit - len(self._launched))
-        return [self._waiting.popleft() for _ in range(number)]
+        count = min(len(self._waiting), self._limit - len(self._sending))
+        return [self._waiting.popleft() for _ in range(count)]
 
-    def launch(self, flight: Flight, now: float) -> None:
+    def start(self, delivery: InFlightDelivery, now: float) -> None:
         """Mark the delivery as being sent. It takes one of the process's slots."""
-        flight.launched_at = now
-        self._launched.add(flight)
+        delivery.started_at = now
+        self._sending.add(delivery)
 
-    def land(self, flight: Flight) -> None:
+    def finish(self, delivery: InFlightDelivery) -> None:
         """Free the delivery's slots."""
-        if flight.landed:
+        if delivery.is_finished:
             return
-        flight.landed = True
-        self.landings += 1
-        self._launched.discard(flight)
-        if flight.lane is not None:
-            self.lanes.leave(flight.lane)
+        delivery.is_finished = True
+        self.finished_count += 1
+        self._sending.discard(delivery)
+        if delivery.queue is not None:
+            self.queues.release(delivery.queue)
 
-    def ground(self, endpoints: Collection[UUID] | None = None) -> list[Flight]:
+    def cancel_waiting(self, endpoints: Collection[UUID] | None = None) -> list[InFlightDelivery]:
         """Finish and return the deliveries that have not started, for these endpoints or for all."""
-        grounded = [each for each in self._waiting if endpoints is None or each.claimed.endpoint_id in endpoints]
+        canceled = [each for each in self._waiting if endpoints is None or each.claimed.endpoint_id in endpoints]
         self._waiting = deque(
             each for each in self._waiting if endpoints is not None and each.claimed.endpoint_id not in endpoints
         )
-        for flight in grounded:
-            self.land(flight)
-        return grounded
+        for delivery in canceled:
+            self.finish(delivery)
+        return canceled

@@ -13,32 +13,32 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from relay.domain.delivery.lifecycle import ClaimedDelivery
-from relay.domain.runtime import Ambient
+from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, QuorumLost, QuorumRegained
-from relay.store.queue.deliveries import UNNUMBERED, Claim, Queue
-from relay.store.replication.quorum import VOID_AFTER_SECONDS, Horizon, Sight
+from relay.store.queue.deliveries import NO_XID_EPOCH, Claim, Queue
+from relay.store.replication.quorum import VOID_AFTER_SECONDS, ReplicatedSnapshot, ReplicationStatus
 
-FIRST_PAUSE_SECONDS = 0.001
-LONGEST_PAUSE_SECONDS = 0.02
+MIN_PAUSE_SECONDS = 0.001
+MAX_PAUSE_SECONDS = 0.02
 """The pause between replication checks doubles from the minimum to this maximum."""
 
-NOTHING_PROVEN = Horizon(UNNUMBERED, xid=0)
+NOTHING_CONFIRMED = ReplicatedSnapshot(NO_XID_EPOCH, xid=0)
 
 
-class Proofs:
+class QuorumCheck:
     """One process's view of replication progress. `quorum` includes the primary. A batch waits up to `timeout`."""
 
-    def __init__(self, *, queue: Queue, quorum: int, seconds: float, ambient: Ambient, emit: Listener) -> None:
+    def __init__(self, *, queue: Queue, quorum: int, timeout: float, runtime: Runtime, emit: Listener) -> None:
         self._queue = queue
         self._quorum = quorum
-        self._seconds = seconds
-        self._ambient = ambient
+        self._timeout = timeout
+        self._runtime = runtime
         self._emit = emit
-        self._horizon = NOTHING_PROVEN
-        self._unproven: Sight | None = None
+        self._confirmed = NOTHING_CONFIRMED
+        self._unconfirmed: ReplicationStatus | None = None
         self._missing_since: float | None = None
 
-    async def sendable(self, claim: Claim, asked_at: float) -> Sequence[ClaimedDelivery]:
+    async def sendable(self, claim: Claim, requested_at: float) -> Sequence[ClaimedDelivery]:
         """Return the claimed deliveries that may be sent. Raises `StoreUnavailable`.
 
         `requested_at` is the monotonic time at which the claim was requested.
@@ -48,72 +48,74 @@ class Proofs:
         fresh = {
             each.id: age
             for each, written_by, age in zip(claim.deliveries, claim.written_by, claim.event_ages, strict=True)
-            if written_by is not None and not self._horizon.covers(claim.numbering, claim.before_xid, written_by)
+            if written_by is not None and not self._confirmed.covers(claim.numbering, claim.before_xid, written_by)
         }
         if not fresh:
             return claim.deliveries
-        is_first = self._horizon.numbering != claim.numbering
+        is_first = self._confirmed.numbering != claim.numbering
         # A server promoted in the meantime confirms its own journal, not the old primary's.
-        proven = await self._prove() and self._horizon.numbering == claim.numbering
-        doubtful = set(fresh)
-        if proven:
-            elapsed = self._ambient.monotonic() - asked_at
+        confirmed = await self._wait_for_quorum() and self._confirmed.numbering == claim.numbering
+        withheld = set(fresh)
+        if confirmed:
+            elapsed = self._runtime.monotonic() - requested_at
             # After a change of server, the event ages may come from another clock, so recheck every lease.
-            doubtful = {each for each, age in fresh.items() if is_first or age + elapsed >= VOID_AFTER_SECONDS}
-            doubtful -= await self._held([each for each in claim.deliveries if each.id in doubtful])
-        return [each for each in claim.deliveries if each.id not in doubtful]
+            withheld = {each for each, age in fresh.items() if is_first or age + elapsed >= VOID_AFTER_SECONDS}
+            withheld -= await self._still_leased([each for each in claim.deliveries if each.id in withheld])
+        return [each for each in claim.deliveries if each.id not in withheld]
 
-    async def look_ahead(self) -> None:
+    async def refresh(self) -> None:
         """Check replication progress while there is nothing to claim. Raises `StoreUnavailable`.
 
         An event for a full endpoint is claimed later, possibly after the quorum is lost. This check lets the dispatcher
         that was notified of the event learn that it was confirmed.
         """
         if self._quorum > 1:
-            sight = await self._queue.look()
-            if self._shows(sight, sight):
-                self._learn(sight)
+            status = await self._queue.replication_status()
+            if self._confirms(status, status):
+                self._mark_confirmed(status)
 
-    async def _held(self, deliveries: Sequence[ClaimedDelivery]) -> set[object]:
+    async def _still_leased(self, deliveries: Sequence[ClaimedDelivery]) -> set[object]:
         """Return the ids of the deliveries whose lease was not revoked during the wait."""
         if not deliveries:
             return set()
         return set(await self._queue.still_held([(each.id, each.lease_token) for each in deliveries]))
 
-    async def _prove(self) -> bool:
+    async def _wait_for_quorum(self) -> bool:
         """Return whether everything committed so far reaches the quorum in time. Do not wait if the quorum is lost."""
-        began = self._ambient.monotonic()
-        ends = began + self._seconds if self._unproven is None else began
-        if self._unproven is not None and self._shows(await self._queue.look(self._unproven.log_to), self._unproven):
-            self._learn(self._unproven)
-            ends = began + self._seconds
-        first = sight = await self._queue.look()
-        pause = FIRST_PAUSE_SECONDS
-        while not self._shows(sight, first):
-            if self._ambient.monotonic() >= ends:
-                self._lose(first, sight)
+        started = self._runtime.monotonic()
+        deadline = started + self._timeout if self._unconfirmed is None else started
+        if self._unconfirmed is not None and self._confirms(
+            await self._queue.replication_status(self._unconfirmed.lsn), self._unconfirmed
+        ):
+            self._mark_confirmed(self._unconfirmed)
+            deadline = started + self._timeout
+        first = status = await self._queue.replication_status()
+        pause = MIN_PAUSE_SECONDS
+        while not self._confirms(status, first):
+            if self._runtime.monotonic() >= deadline:
+                self._mark_quorum_lost(first, status)
                 return False
-            await self._ambient.sleep(pause)
-            pause = min(2 * pause, LONGEST_PAUSE_SECONDS)
-            sight = await self._queue.look(first.log_to)
-        self._learn(first)
+            await self._runtime.sleep(pause)
+            pause = min(2 * pause, MAX_PAUSE_SECONDS)
+            status = await self._queue.replication_status(first.lsn)
+        self._mark_confirmed(first)
         return True
 
-    def _shows(self, sight: Sight, first: Sight) -> bool:
+    def _confirms(self, status: ReplicationStatus, first: ReplicationStatus) -> bool:
         """Return whether `status` confirms the WAL position of `first` on the same server."""
-        return sight.proves(self._quorum) and sight.horizon.numbering == first.horizon.numbering
+        return status.confirms(self._quorum) and status.horizon.numbering == first.horizon.numbering
 
-    def _learn(self, proven: Sight) -> None:
-        self._horizon = proven.horizon
-        self._unproven = None
+    def _mark_confirmed(self, confirmed: ReplicationStatus) -> None:
+        self._confirmed = confirmed.horizon
+        self._unconfirmed = None
         if self._missing_since is not None:
-            self._emit(QuorumRegained(self._ambient.monotonic() - self._missing_since))
+            self._emit(QuorumRegained(self._runtime.monotonic() - self._missing_since))
             self._missing_since = None
 
-    def _lose(self, first: Sight, last: Sight) -> None:
+    def _mark_quorum_lost(self, first: ReplicationStatus, last: ReplicationStatus) -> None:
         # Keep the oldest unconfirmed position on the current server, because it will be confirmed first.
-        if self._unproven is None or self._unproven.horizon.numbering != first.horizon.numbering:
-            self._unproven = first
+        if self._unconfirmed is None or self._unconfirmed.horizon.numbering != first.horizon.numbering:
+            self._unconfirmed = first
         if self._missing_since is None:
-            self._missing_since = self._ambient.monotonic()
-            self._emit(QuorumLost(last.missing(self._quorum)))
+            self._missing_since = self._runtime.monotonic()
+            self._emit(QuorumLost(last.describe_missing(self._quorum)))

@@ -10,51 +10,51 @@ import contextlib
 from collections.abc import Callable
 
 
-class Alarm:
+class Wakeup:
     """A wakeup signal that coalesces notifications and keeps the earliest scheduled time.
 
     Notifications are also passed to `forward_to`, if given.
     """
 
-    def __init__(self, monotonic: Callable[[], float], *, also: Alarm | None = None) -> None:
+    def __init__(self, monotonic: Callable[[], float], *, forward_to: Wakeup | None = None) -> None:
         self._monotonic = monotonic
-        self._also = also
-        self._rung = False
-        self._expected: float | None = None
-        self._news = asyncio.Event()
+        self._forward_to = forward_to
+        self._notified = False
+        self._scheduled_at: float | None = None
+        self._changed = asyncio.Event()
 
-    def ring(self) -> None:
+    def notify(self) -> None:
         """End the current wait, or make the next one return immediately."""
-        self._rung = True
-        self._news.set()
-        if self._also is not None:
-            self._also.ring()
+        self._notified = True
+        self._changed.set()
+        if self._forward_to is not None:
+            self._forward_to.notify()
 
-    def expect(self, seconds: float) -> None:
+    def notify_after(self, seconds: float) -> None:
         """Schedule a wakeup. It also applies to a wait in progress."""
         at = self._monotonic() + seconds
-        if self._expected is None or at < self._expected:
-            self._expected = at
-            self._news.set()
-        if self._also is not None:
-            self._also.expect(seconds)
+        if self._scheduled_at is None or at < self._scheduled_at:
+            self._scheduled_at = at
+            self._changed.set()
+        if self._forward_to is not None:
+            self._forward_to.notify_after(seconds)
 
     def reset(self) -> None:
         """Clear earlier notifications. Call this just before checking for work."""
-        self._rung = False
+        self._notified = False
 
-    async def wait(self, limit: float) -> None:
+    async def wait(self, timeout: float) -> None:
         """Wait for a notification, the scheduled time, or `timeout` seconds."""
-        deadline = self._monotonic() + limit
-        while not self._rung and (left := self._until(deadline)) > 0:
-            self._news.clear()
+        deadline = self._monotonic() + timeout
+        while not self._notified and (remaining := self._seconds_until(deadline)) > 0:
+            self._changed.clear()
             with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout(left):
-                    await self._news.wait()
-        if self._expected is not None and self._expected <= self._monotonic():
-            self._expected = None
+                async with asyncio.timeout(remaining):
+                    await self._changed.wait()
+        if self._scheduled_at is not None and self._scheduled_at <= self._monotonic():
+            self._scheduled_at = None
 
-    def _until(self, deadline: float) -> float:
+    def _seconds_until(self, deadline: float) -> float:
         """Return the time until the deadline or the scheduled wakeup, whichever is first."""
-        first = deadline if self._expected is None else min(deadline, self._expected)
+        first = deadline if self._scheduled_at is None else min(deadline, self._scheduled_at)
         return first - self._monotonic()

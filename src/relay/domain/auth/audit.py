@@ -10,7 +10,7 @@ from dataclasses import dataclass, fields
 from enum import StrEnum
 from uuid import UUID
 
-from relay.domain.auth.credentials import SourceProof
+from relay.domain.auth.credentials import SourceAuth
 from relay.domain.endpoints.config import EndpointConfig
 
 LOCAL_ACTOR = "local"
@@ -43,7 +43,7 @@ class AuditAction(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Author:
+class AuditActor:
     """The caller who requested a change: their credential's name, their tenant and the ID of the audit entry."""
 
     actor: str
@@ -61,32 +61,32 @@ class FieldChange:
     new: object = None
 
 
-_HIDDEN = frozenset({"url", "headers"})
+_SENSITIVE_FIELDS = frozenset({"url", "headers"})
 """A URL's path or query, or any header, may contain the receiver's credentials."""
 
 
 def config_changes(old: EndpointConfig, new: EndpointConfig) -> tuple[FieldChange, ...]:
     """Return the endpoint fields that differ, in declaration order."""
-    found = []
+    changes = []
     for each in fields(EndpointConfig):
         before, after = getattr(old, each.name), getattr(new, each.name)
         if before != after:
-            hidden = each.name in _HIDDEN
-            found.append(FieldChange(each.name, hidden) if hidden else FieldChange(each.name, hidden, before, after))
-    return tuple(found)
+            hidden = each.name in _SENSITIVE_FIELDS
+            changes.append(FieldChange(each.name, hidden) if hidden else FieldChange(each.name, hidden, before, after))
+    return tuple(changes)
 
 
-def proof_changes(old: SourceProof, new: SourceProof) -> tuple[FieldChange, ...]:
+def source_auth_changes(old: SourceAuth, new: SourceAuth) -> tuple[FieldChange, ...]:
     """Return the source's authentication fields that differ. A certificate subject is not a secret."""
-    found = []
-    for each in fields(SourceProof):
+    changes = []
+    for each in fields(SourceAuth):
         before, after = getattr(old, each.name), getattr(new, each.name)
         if before != after:
-            found.append(FieldChange(each.name, hidden=False, old=before, new=after))
-    return tuple(found)
+            changes.append(FieldChange(each.name, hidden=False, old=before, new=after))
+    return tuple(changes)
 
 
 def config_details(config: EndpointConfig) -> Mapping[str, object]:
     """Return a new endpoint's configuration for the audit log, without sensitive fields."""
-    named = ((each.name, getattr(config, each.name)) for each in fields(EndpointConfig))
-    return {name: value for name, value in named if name not in _HIDDEN | {"name"}}
+    values = ((each.name, getattr(config, each.name)) for each in fields(EndpointConfig))
+    return {name: value for name, value in values if name not in _SENSITIVE_FIELDS | {"name"}}

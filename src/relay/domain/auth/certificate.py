@@ -10,15 +10,15 @@ import re
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
-FINGERPRINT = "sha256:"
+FINGERPRINT_PREFIX = "sha256:"
 """Prefix of a subject that identifies a certificate by the SHA-256 of its DER encoding."""
 
-LONGEST_SUBJECT = 1000
+MAX_SUBJECT_LENGTH = 1000
 
 _DIGEST = re.compile(r"[0-9a-f]{64}")
 _LABEL = r"[A-Za-z0-9_](?:[A-Za-z0-9_-]{0,61}[A-Za-z0-9_])?"
 _HOST_NAME = re.compile(rf"{_LABEL}(?:\.{_LABEL})*")
-_LONGEST_HOST_NAME = 253
+_MAX_HOSTNAME_LENGTH = 253
 
 
 class InvalidSubject(ValueError):
@@ -26,7 +26,7 @@ class InvalidSubject(ValueError):
 
 
 @dataclass(frozen=True, slots=True)
-class Alternatives:
+class SubjectAltNames:
     """The subject alternative names that can identify a source."""
 
     host_names: Sequence[str] = ()
@@ -34,60 +34,60 @@ class Alternatives:
     emails: Sequence[str] = ()
 
 
-def read_subject(text: str) -> str:
+def normalize_subject(text: str) -> str:
     """Return a `certificate_subject` in the form used for comparison, or raise `InvalidSubject`."""
-    if not 1 <= len(text) <= LONGEST_SUBJECT:
-        raise InvalidSubject(f"the certificate subject must be 1 to {LONGEST_SUBJECT} characters long")
+    if not 1 <= len(text) <= MAX_SUBJECT_LENGTH:
+        raise InvalidSubject(f"the certificate subject must be 1 to {MAX_SUBJECT_LENGTH} characters long")
     if not _is_printable(text):
         raise InvalidSubject("the certificate subject must be printable text without leading or trailing spaces")
-    if text.lower().startswith(FINGERPRINT):
-        digest = text[len(FINGERPRINT) :].replace(":", "").lower()
+    if text.lower().startswith(FINGERPRINT_PREFIX):
+        digest = text[len(FINGERPRINT_PREFIX) :].replace(":", "").lower()
         if not _DIGEST.fullmatch(digest):
             raise InvalidSubject("a fingerprint must be `sha256:` followed by 64 hexadecimal digits")
-        return FINGERPRINT + digest
+        return FINGERPRINT_PREFIX + digest
     if "*" in text or text.endswith("."):
         raise InvalidSubject("the certificate subject must not contain wildcards or end with a dot")
-    return _folded(text)
+    return _fold_case(text)
 
 
-def fingerprint_of(sha256: bytes) -> str:
+def fingerprint_subject(sha256: bytes) -> str:
     """Return the subject that identifies a certificate by the SHA-256 of its DER encoding."""
-    return FINGERPRINT + sha256.hex()
+    return FINGERPRINT_PREFIX + sha256.hex()
 
 
-def names_of(alternatives: Alternatives | None, common_names: Sequence[str]) -> tuple[str, ...]:
+def certificate_subjects(alt_names: SubjectAltNames | None, common_names: Sequence[str]) -> tuple[str, ...]:
     """Return a certificate's usable names, normalized and deduplicated, not including its fingerprint.
 
     The subject alternative names are used if the certificate has that extension. Otherwise the common name is used,
     provided there is only one. Wildcards, invalid hostnames and names with a trailing dot are skipped. A name that is
     not printable (one containing NUL, for example) suggests spoofing, so no names are returned at all.
     """
-    if alternatives is None:
-        return tuple(_counting(common_names)) if len(common_names) == 1 and _are_printable(common_names) else ()
-    every = (*alternatives.host_names, *alternatives.uris, *alternatives.emails)
-    if not _are_printable(every):
+    if alt_names is None:
+        return tuple(_valid_subjects(common_names)) if len(common_names) == 1 and _are_printable(common_names) else ()
+    all_names = (*alt_names.host_names, *alt_names.uris, *alt_names.emails)
+    if not _are_printable(all_names):
         return ()
-    hosts = filter(_is_host_name, alternatives.host_names)
-    return tuple(dict.fromkeys(_counting([*hosts, *alternatives.uris, *alternatives.emails])))
+    hosts = filter(_is_host_name, alt_names.host_names)
+    return tuple(dict.fromkeys(_valid_subjects([*hosts, *alt_names.uris, *alt_names.emails])))
 
 
-def _counting(names: Iterable[str]) -> Iterable[str]:
+def _valid_subjects(names: Iterable[str]) -> Iterable[str]:
     for name in names:
         try:
-            read = read_subject(name)
+            subject = normalize_subject(name)
         except InvalidSubject:
             continue
-        if not read.startswith(FINGERPRINT):
-            yield read
+        if not subject.startswith(FINGERPRINT_PREFIX):
+            yield subject
 
 
-def _folded(name: str) -> str:
+def _fold_case(name: str) -> str:
     """Lowercase a hostname (RFC 4343). All other names are case-sensitive."""
     return name.lower() if _is_host_name(name) else name
 
 
 def _is_host_name(name: str) -> bool:
-    return len(name) <= _LONGEST_HOST_NAME and _HOST_NAME.fullmatch(name) is not None
+    return len(name) <= _MAX_HOSTNAME_LENGTH and _HOST_NAME.fullmatch(name) is not None
 
 
 def _are_printable(names: Iterable[str]) -> bool:

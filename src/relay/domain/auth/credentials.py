@@ -25,10 +25,10 @@ SECRET_ENTROPY_BYTES = 32
 
 KEY_PREFIX = "rlk_"
 
-KEY_ACTOR = "key:"
+KEY_ACTOR_PREFIX = "key:"
 """Prefix of a key's name in records. No source name can start with it."""
 
-OPERATOR_SOURCE = "operator:"
+OPERATOR_SOURCE_PREFIX = "operator:"
 """Prefix of the source name when an operator key sends to another tenant, which may have a key of the same name."""
 
 
@@ -41,10 +41,10 @@ class Scope(StrEnum):
     OPERATOR = "operator"
 
 
-ADMINISTERING = frozenset({Scope.ADMIN, Scope.OPERATOR})
+ADMIN_SCOPES = frozenset({Scope.ADMIN, Scope.OPERATOR})
 """The scopes that allow creating credentials."""
 
-_INCLUDED = {
+_IMPLIED_SCOPES = {
     Scope.INGEST: frozenset({Scope.INGEST}),
     Scope.READ: frozenset({Scope.READ}),
     # An admin could create a key for any of these scopes anyway.
@@ -53,9 +53,9 @@ _INCLUDED = {
 }
 
 
-def held(scopes: Iterable[Scope]) -> frozenset[Scope]:
+def effective_scopes(scopes: Iterable[Scope]) -> frozenset[Scope]:
     """Return the given scopes and every scope that they imply."""
-    return frozenset().union(*(_INCLUDED[scope] for scope in scopes))
+    return frozenset().union(*(_IMPLIED_SCOPES[scope] for scope in scopes))
 
 
 class Proof(StrEnum):
@@ -73,19 +73,19 @@ def new_key_secret(entropy: bytes) -> Secret:
     return Secret(KEY_PREFIX + urlsafe_b64encode(entropy).rstrip(b"=").decode())
 
 
-def digest_of(secret: str | bytes) -> bytes:
+def hash_secret(secret: str | bytes) -> bytes:
     """Return the SHA-256 under which a bearer secret is stored and looked up."""
     return hashlib.sha256(secret.encode() if isinstance(secret, str) else secret).digest()
 
 
 @dataclass(frozen=True, slots=True)
-class SourceProof:
+class SourceAuth:
     """A source's authentication requirements. `auth` follows the declaration order of `Proof`."""
 
     auth: tuple[Proof, ...]
     certificate_subject: str | None
 
-    def takes_new_secret(self, before: SourceProof) -> bool:
+    def needs_new_secret(self, before: SourceAuth) -> bool:
         """Return whether a method was added that needs the secret in a form that is not stored yet."""
         return bool({Proof.BEARER, Proof.HMAC} & (set(self.auth) - set(before.auth)))
 
@@ -101,7 +101,7 @@ class SourceSecret:
     secret_id: UUID | None
     until: float | None = None
 
-    def is_in_force(self, now: float) -> bool:
+    def is_active(self, now: float) -> bool:
         return self.until is None or now < self.until
 
 
@@ -120,7 +120,7 @@ class Source:
     keyed: bool = False
 
     @property
-    def proves_itself_by_bearer(self) -> bool:
+    def accepts_own_bearer_secret(self) -> bool:
         """Whether the source's own secret is accepted as a bearer token.
 
         If the source also requires a signature, this holds only until it has a key. From then on the key is the bearer
@@ -141,11 +141,11 @@ class Key:
     @property
     def actor(self) -> str:
         """The key's name in records."""
-        return f"{KEY_ACTOR}{self.name}"
+        return f"{KEY_ACTOR_PREFIX}{self.name}"
 
 
 @dataclass(frozen=True, slots=True)
-class Proofs:
+class PresentedCredentials:
     """The credentials that a request presented.
 
     `bearer` is the SHA-256 of its bearer token. `signed` is the source name and secret ID of a verified signature.
@@ -157,7 +157,7 @@ class Proofs:
     subjects: tuple[str, ...] = ()
 
 
-NOTHING = Proofs()
+NO_CREDENTIALS = PresentedCredentials()
 
 
 @dataclass(frozen=True, slots=True)
@@ -170,7 +170,7 @@ class Identity:
     scopes: frozenset[Scope]
 
 
-class CredentialFault(Enum):
+class AuthFailureReason(Enum):
     """The reason why authentication failed."""
 
     MISSING = auto()
@@ -180,19 +180,19 @@ class CredentialFault(Enum):
 
 
 @dataclass(frozen=True, slots=True)
-class Unproven:
+class AuthFailure:
     """A failed authentication. `missing` holds the methods that the source still requires, if the source is known."""
 
-    fault: CredentialFault
-    lacking: frozenset[Proof] = frozenset()
+    reason: AuthFailureReason
+    missing: frozenset[Proof] = frozenset()
 
 
-_MISSING = Unproven(CredentialFault.MISSING)
-_INVALID = Unproven(CredentialFault.INVALID)
-_UNSIGNED = Unproven(CredentialFault.UNSIGNED)
+_MISSING = AuthFailure(AuthFailureReason.MISSING)
+_INVALID = AuthFailure(AuthFailureReason.INVALID)
+_UNSIGNED = AuthFailure(AuthFailureReason.UNSIGNED)
 
 
-class Credentials:
+class CredentialSet:
     """A versioned snapshot of the active credentials of all tenants."""
 
     def __init__(self, version: int, tenants: Iterable[str], keys: Mapping[bytes, Key], sources: Iterable[Source]):
@@ -217,53 +217,59 @@ class Credentials:
     def source(self, name: str) -> Source | None:
         return self._sources.get(name)
 
-    def judge(self, proofs: Proofs, now: float) -> Identity | Unproven:
+    def authenticate(self, presented: PresentedCredentials, now: float) -> Identity | AuthFailure:
         """Return the caller's identity, or why authentication failed. `now` is monotonic time in seconds."""
-        if proofs.bearer is not None:
-            return self._judge_bearer(proofs.bearer, proofs, now)
-        if proofs.signed is not None:
-            source, otherwise = self._sources.get(proofs.signed[0]), _UNSIGNED
+        if presented.bearer is not None:
+            return self._authenticate_bearer(presented.bearer, presented, now)
+        if presented.signed is not None:
+            source, failure = self._sources.get(presented.signed[0]), _UNSIGNED
         else:
-            source, otherwise = self._only_named(proofs.subjects), _INVALID if proofs.subjects else _MISSING
-        return otherwise if source is None else self._judge_source(source, None, proofs, now, bearer=False)
+            source, failure = self._source_by_subject(presented.subjects), _INVALID if presented.subjects else _MISSING
+        return failure if source is None else self._authenticate_source(source, None, presented, now, bearer=False)
 
-    def _only_named(self, subjects: Iterable[str]) -> Source | None:
+    def _source_by_subject(self, subjects: Iterable[str]) -> Source | None:
         """Return the source that matches these certificate names, or None unless exactly one matches."""
-        named = [self._by_subject[subject] for subject in subjects if subject in self._by_subject]
-        return named[0] if len(named) == 1 else None
+        matches = [self._by_subject[subject] for subject in subjects if subject in self._by_subject]
+        return matches[0] if len(matches) == 1 else None
 
-    def _judge_bearer(self, bearer: bytes, proofs: Proofs, now: float) -> Identity | Unproven:
+    def _authenticate_bearer(
+        self, bearer: bytes, presented: PresentedCredentials, now: float
+    ) -> Identity | AuthFailure:
         key = self._keys.get(bearer)
         if key is None:
             source, secret = self._by_secret.get(bearer, (None, None))
-            if source is None or secret is None or not secret.is_in_force(now) or not source.proves_itself_by_bearer:
+            if source is None or secret is None or not secret.is_active(now) or not source.accepts_own_bearer_secret:
                 return _INVALID
-            return self._judge_source(source, None, proofs, now, bearer=True)
+            return self._authenticate_source(source, None, presented, now, bearer=True)
         if key.source is None:
             # A request cannot be signed as one sender and carry the key of another.
-            return _INVALID if proofs.signed else Identity(key.tenant, key.actor, key.actor, held(key.scopes))
+            return (
+                _INVALID
+                if presented.signed
+                else Identity(key.tenant, key.actor, key.actor, effective_scopes(key.scopes))
+            )
         source = self._sources.get(key.source)
-        return _INVALID if source is None else self._judge_source(source, key, proofs, now, bearer=True)
+        return _INVALID if source is None else self._authenticate_source(source, key, presented, now, bearer=True)
 
-    def _judge_source(
-        self, source: Source, key: Key | None, proofs: Proofs, now: float, *, bearer: bool
-    ) -> Identity | Unproven:
-        proved = {Proof.BEARER} if bearer else set()
-        if proofs.signed is not None:
-            name, secret_id = proofs.signed
-            signers = {each.secret_id for each in source.secrets if each.is_in_force(now)}
+    def _authenticate_source(
+        self, source: Source, key: Key | None, presented: PresentedCredentials, now: float, *, bearer: bool
+    ) -> Identity | AuthFailure:
+        satisfied = {Proof.BEARER} if bearer else set()
+        if presented.signed is not None:
+            name, secret_id = presented.signed
+            signers = {each.secret_id for each in source.secrets if each.is_active(now)}
             if name != source.name:
                 return _INVALID
             if secret_id not in signers:
                 return _UNSIGNED
-            proved.add(Proof.HMAC)
-        if Proof.MTLS in source.auth and proofs.subjects:
+            satisfied.add(Proof.HMAC)
+        if Proof.MTLS in source.auth and presented.subjects:
             # Ignore other matching sources, so that one tenant cannot lock out another by registering its subject.
-            if source.certificate_subject not in proofs.subjects:
+            if source.certificate_subject not in presented.subjects:
                 return _INVALID
-            proved.add(Proof.MTLS)
-        lacking = source.auth - proved
-        if lacking:
-            return Unproven(CredentialFault.MISSING, lacking)
+            satisfied.add(Proof.MTLS)
+        missing = source.auth - satisfied
+        if missing:
+            return AuthFailure(AuthFailureReason.MISSING, missing)
         actor, scopes = (f"source:{source.name}", {Scope.INGEST}) if key is None else (key.actor, key.scopes)
-        return Identity(source.tenant, source.name, actor, held(scopes))
+        return Identity(source.tenant, source.name, actor, effective_scopes(scopes))

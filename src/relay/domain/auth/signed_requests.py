@@ -22,10 +22,10 @@ from relay.domain.endpoints.signing import Signer
 WINDOW_SECONDS = 300
 """Maximum difference between a request's timestamp and this clock, in either direction."""
 
-KEPT_SECONDS = 900
+REPLAY_RETENTION_SECONDS = 900
 """How long a signed request is remembered. This outlasts the timestamp window, even with some clock skew."""
 
-_MOST_SIGNATURES = 8
+_MAX_SIGNATURES = 8
 _TIMESTAMP = re.compile(r"[1-9][0-9]{0,11}")
 _V1 = re.compile(r"v1=([0-9a-fA-F]{64})")
 
@@ -35,25 +35,25 @@ class InvalidSignature(ValueError):
 
 
 @dataclass(frozen=True, slots=True)
-class Signed:
+class RequestSignature:
     """A request's parsed signature headers. At least one of the MACs must be correct."""
 
     source: str
     timestamp: str
-    codes: tuple[bytes, ...]
+    macs: tuple[bytes, ...]
 
-    def holds(self, signer: Signer, body: bytes) -> bool:
+    def is_valid(self, signer: Signer, body: bytes) -> bool:
         """Return whether any MAC matches this body under the signer's newest secret."""
-        right = signer.keys[0].code(f"{self.timestamp}.".encode(), body)
+        expected = signer.keys[0].mac(f"{self.timestamp}.".encode(), body)
         # Compare every MAC, so that timing does not reveal which one matched.
-        return sum(hmac.compare_digest(right, code) for code in self.codes) > 0
+        return sum(hmac.compare_digest(expected, code) for code in self.macs) > 0
 
     def digest(self, body: bytes) -> bytes:
         """Return a hash of the timestamp and body, which identifies a replay whichever secret signed it."""
         return hashlib.sha256(f"{self.timestamp}.".encode() + hashlib.sha256(body).digest()).digest()
 
 
-def read_signature(source: str, timestamp: str, signature: str, now: float) -> Signed:
+def parse_signature(source: str, timestamp: str, signature: str, now: float) -> RequestSignature:
     """Parse the signature headers, or raise `InvalidSignature`. `now` is Unix time in seconds."""
     if not _TIMESTAMP.fullmatch(timestamp):
         raise InvalidSignature("Relay-Timestamp must be a Unix time in whole seconds")
@@ -62,28 +62,28 @@ def read_signature(source: str, timestamp: str, signature: str, now: float) -> S
             f"Relay-Timestamp is more than {WINDOW_SECONDS} s from the server's clock: check your clock and "
             "sign the request again"
         )
-    codes = _read_codes(signature)
-    if not codes:
+    macs = _parse_macs(signature)
+    if not macs:
         raise InvalidSignature("Relay-Signature must be v1= followed by the HMAC-SHA256 as 64 hexadecimal digits")
-    return Signed(source, timestamp, codes)
+    return RequestSignature(source, timestamp, macs)
 
 
-def _read_codes(signature: str) -> tuple[bytes, ...]:
+def _parse_macs(signature: str) -> tuple[bytes, ...]:
     """Return the v1 MACs and ignore other versions."""
-    parts: Iterable[str] = signature.split(",", _MOST_SIGNATURES)[:_MOST_SIGNATURES]
-    found = [_V1.fullmatch(part.strip(" \t")) for part in parts]
-    return tuple(bytes.fromhex(each[1]) for each in found if each)
+    parts: Iterable[str] = signature.split(",", _MAX_SIGNATURES)[:_MAX_SIGNATURES]
+    matches = [_V1.fullmatch(part.strip(" \t")) for part in parts]
+    return tuple(bytes.fromhex(each[1]) for each in matches if each)
 
 
-def fingerprint(path: str, name: str | None, event_type: str | None) -> bytes:
+def fingerprint(path: str, idempotency_key: str | None, event_type: str | None) -> bytes:
     """Hash the unsigned parts of a request, which must also match for a replay to count as a duplicate."""
-    said = b"\0".join((path.encode(), (name or "").encode(), (event_type or "").encode()))
-    return hashlib.sha256(said).digest()
+    parts = b"\0".join((path.encode(), (idempotency_key or "").encode(), (event_type or "").encode()))
+    return hashlib.sha256(parts).digest()
 
 
-def name_of(digest: bytes, place: int | None = None) -> str:
+def derived_idempotency_key(digest: bytes, index: int | None = None) -> str:
     """Return the idempotency key for a signed request that has none, or for one event of a batch.
 
     The key contains a space, so it cannot collide with a key that a sender chose.
     """
-    return f"signed {digest.hex()}" if place is None else f"signed {digest.hex()} {place}"
+    return f"signed {digest.hex()}" if index is None else f"signed {digest.hex()} {index}"

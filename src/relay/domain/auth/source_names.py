@@ -8,7 +8,7 @@ from __future__ import annotations
 import hashlib
 import re
 
-LONGEST_NAME = 100
+MAX_NAME_LENGTH = 100
 
 SOURCE_NAME = r"[A-Za-z0-9](?:[A-Za-z0-9._/-]{0,98}[A-Za-z0-9])?"
 TENANT_ID = r"acct_[A-Za-z0-9_-]{1,64}"
@@ -33,9 +33,9 @@ def check_source_name(text: str) -> str:
 
 def check_name(text: str) -> str:
     """Return the name of a key or tenant unchanged, or raise `InvalidName`."""
-    if not 1 <= len(text) <= LONGEST_NAME or not text.isprintable() or text != text.strip():
+    if not 1 <= len(text) <= MAX_NAME_LENGTH or not text.isprintable() or text != text.strip():
         raise InvalidName(
-            f"the name must be 1 to {LONGEST_NAME} printable characters without leading or trailing spaces"
+            f"the name must be 1 to {MAX_NAME_LENGTH} printable characters without leading or trailing spaces"
         )
     return text
 
@@ -47,6 +47,6 @@ def check_tenant_id(text: str) -> str:
     return text
 
 
-def partition_of(tenant: str) -> int:
+def tenant_partition(tenant: str) -> int:
     """Return the tenant's journal partition: the first byte of the SHA-256 of its ID, modulo 16."""
     return hashlib.sha256(tenant.encode()).digest()[0] % 16

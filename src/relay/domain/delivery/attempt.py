@@ -10,11 +10,11 @@ from datetime import datetime
 from typing import NamedTuple
 from uuid import UUID
 
-from relay.domain.delivery.lifecycle import DeadReason, DeliveryMove
-from relay.domain.delivery.outcome import LaneNotice, OutcomeClass, Verdict
-from relay.domain.delivery.request import ErrorClass, Phases
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
+from relay.domain.delivery.outcome import EndpointFeedback, OutcomeClass, Verdict
+from relay.domain.delivery.request import ErrorClass, PhaseTimings
 
-WORDS_LIMIT = 200
+MAX_SUMMARY_LENGTH = 200
 """Maximum number of characters of an error response to show beside its status."""
 
 
@@ -34,19 +34,19 @@ class AttemptRecord(NamedTuple):
     attempt: int
     generation: int
     outcome_class: OutcomeClass
-    move: DeliveryMove
+    move: DeliveryTransition
     delay_seconds: float
     dead_reason: DeadReason | None
     reason: str | None
     status_code: int | None
     error_class: ErrorClass | None
     snippet: str
-    phases: Phases
+    phases: PhaseTimings
     display_url: str
-    lane: LaneNotice | None = None
+    endpoint_feedback: EndpointFeedback | None = None
 
 
-class AttemptFact(NamedTuple):
+class AttemptTelemetry(NamedTuple):
     """Telemetry for one recorded attempt. This is a tuple, which costs a third as much as a frozen dataclass.
 
     These durations use the dispatcher's clock:
@@ -86,7 +86,7 @@ class AttemptFact(NamedTuple):
     display_url: str
 
 
-class AckFact(NamedTuple):
+class AckTelemetry(NamedTuple):
     """Telemetry for an explicit acknowledgment, which arrived `seconds` after the event was accepted."""
 
     delivery_id: UUID
@@ -104,9 +104,9 @@ def snippet_text(body: bytes) -> str:
     return body.decode("utf-8", "replace").replace("\x00", "")
 
 
-def words_of(body: bytes) -> str:
+def response_summary(body: bytes) -> str:
     """Return an error response as one truncated line, or an empty string if it is HTML or binary."""
     text = " ".join(snippet_text(body).split())
     if text.startswith("<") or not text.isprintable():
         return ""
-    return text if len(text) <= WORDS_LIMIT else f"{text[: WORDS_LIMIT - 1]}…"
+    return text if len(text) <= MAX_SUMMARY_LENGTH else f"{text[: MAX_SUMMARY_LENGTH - 1]}…"

@@ -13,7 +13,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 
-_MOST_DOUBLINGS = 1023
+_MAX_DOUBLINGS = 1023
 """The largest exponent of two that fits in a float. A product may overflow to infinity, but nothing raises."""
 
 
@@ -32,18 +32,18 @@ class RetryPolicy:
     jitter: float
     schedule: tuple[float, ...] = ()
 
-    def overridden(self, wishes: Mapping[str, object]) -> RetryPolicy:
+    def with_overrides(self, overrides: Mapping[str, object]) -> RetryPolicy:
         """Return this policy with an endpoint's validated overrides applied.
 
         The overrides are either `{"preset": "patient"}` or any of `max_attempts`, `base_seconds`, `max_seconds` and
         `window_seconds`. If `max_seconds` is not given, it is raised to at least `base_seconds`.
         """
-        if "preset" in wishes:
-            return PRESETS[str(wishes["preset"])]
-        wished = replace(self, **wishes)  # type: ignore[arg-type] # validated when the endpoint was saved
-        if "max_seconds" in wishes or wished.base_seconds <= wished.max_seconds:
-            return wished
-        return replace(wished, max_seconds=wished.base_seconds)
+        if "preset" in overrides:
+            return PRESETS[str(overrides["preset"])]
+        policy = replace(self, **overrides)  # type: ignore[arg-type] # validated when the endpoint was saved
+        if "max_seconds" in overrides or policy.base_seconds <= policy.max_seconds:
+            return policy
+        return replace(policy, max_seconds=policy.base_seconds)
 
 
 DEFAULT = RetryPolicy(max_attempts=12, base_seconds=2.0, max_seconds=300.0, window_seconds=1800.0, jitter=0.2)
@@ -73,7 +73,7 @@ most 90 h 42 min in total), so the schedule always ends before the window does.
 """
 
 
-FOR_A_DAY: Mapping[str, object] = {"max_attempts": 75, "max_seconds": 1800.0, "window_seconds": _DAY}
+CHAT_RETRY_OVERRIDES: Mapping[str, object] = {"max_attempts": 75, "max_seconds": 1800.0, "window_seconds": _DAY}
 """Retry overrides for chat endpoints, whose platforms may throttle a backlog for hours. Applied to `DEFAULT`, the
 window ends after 57 attempts, or up to 70 if jitter shortens the delays.
 """
@@ -84,10 +84,10 @@ PRESETS = {"patient": PATIENT}
 
 def delay(policy: RetryPolicy, failed_attempt: int, draw: float) -> float:
     """Return the seconds to wait after a failed attempt (numbered from 1). `draw` is random in [0, 1)."""
-    return _planned(policy, failed_attempt) * (1 + policy.jitter * (2 * draw - 1))
+    return _base_delay(policy, failed_attempt) * (1 + policy.jitter * (2 * draw - 1))
 
 
-def next_try(
+def next_retry_delay(
     policy: RetryPolicy, *, failed_attempt: int, age: float, draw: float, retry_after: float = 0.0, soon: bool = False
 ) -> float | None:
     """Return the seconds until the next attempt, or None if the generation has run out of retries.
@@ -114,13 +114,13 @@ def next_try(
     return max(planned, retry_after * (1 + policy.jitter * draw))
 
 
-def doubled(seconds: float, times: int, longest: float) -> float:
+def exponential_delay(seconds: float, times: int, maximum: float) -> float:
     """Return `seconds * 2**times`, capped at `maximum`, without overflowing."""
-    product: float = seconds * 2.0 ** min(times, _MOST_DOUBLINGS)
-    return min(product, longest)
+    product: float = seconds * 2.0 ** min(times, _MAX_DOUBLINGS)
+    return min(product, maximum)
 
 
-def _planned(policy: RetryPolicy, failed_attempt: int) -> float:
+def _base_delay(policy: RetryPolicy, failed_attempt: int) -> float:
     if policy.schedule:
         return policy.schedule[min(failed_attempt, len(policy.schedule)) - 1]
-    return doubled(policy.base_seconds, failed_attempt - 1, policy.max_seconds)
+    return exponential_delay(policy.base_seconds, failed_attempt - 1, policy.max_seconds)

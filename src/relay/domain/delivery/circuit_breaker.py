@@ -14,7 +14,7 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 from uuid import UUID
 
-from relay.domain.delivery.backoff import doubled
+from relay.domain.delivery.backoff import exponential_delay
 
 
 class BreakerState(StrEnum):
@@ -25,7 +25,7 @@ class BreakerState(StrEnum):
     HALF_OPEN = "half_open"
 
 
-class BreakerMove(StrEnum):
+class BreakerTransition(StrEnum):
     """An input that changes a circuit breaker."""
 
     RESET = "reset"
@@ -44,15 +44,15 @@ class BreakerMove(StrEnum):
     """The probe was inconclusive, so the next send may probe immediately."""
 
 
-MOVES: dict[tuple[BreakerState, BreakerMove], BreakerState] = {
-    (BreakerState.CLOSED, BreakerMove.RESET): BreakerState.CLOSED,
-    (BreakerState.CLOSED, BreakerMove.COUNT): BreakerState.CLOSED,
-    (BreakerState.CLOSED, BreakerMove.TRIP): BreakerState.OPEN,
-    (BreakerState.OPEN, BreakerMove.PROBE): BreakerState.HALF_OPEN,
-    (BreakerState.HALF_OPEN, BreakerMove.PROBE): BreakerState.HALF_OPEN,
-    (BreakerState.HALF_OPEN, BreakerMove.RECOVER): BreakerState.CLOSED,
-    (BreakerState.HALF_OPEN, BreakerMove.RELAPSE): BreakerState.OPEN,
-    (BreakerState.HALF_OPEN, BreakerMove.RELEASE): BreakerState.OPEN,
+TRANSITIONS: dict[tuple[BreakerState, BreakerTransition], BreakerState] = {
+    (BreakerState.CLOSED, BreakerTransition.RESET): BreakerState.CLOSED,
+    (BreakerState.CLOSED, BreakerTransition.COUNT): BreakerState.CLOSED,
+    (BreakerState.CLOSED, BreakerTransition.TRIP): BreakerState.OPEN,
+    (BreakerState.OPEN, BreakerTransition.PROBE): BreakerState.HALF_OPEN,
+    (BreakerState.HALF_OPEN, BreakerTransition.PROBE): BreakerState.HALF_OPEN,
+    (BreakerState.HALF_OPEN, BreakerTransition.RECOVER): BreakerState.CLOSED,
+    (BreakerState.HALF_OPEN, BreakerTransition.RELAPSE): BreakerState.OPEN,
+    (BreakerState.HALF_OPEN, BreakerTransition.RELEASE): BreakerState.OPEN,
 }
 
 
@@ -83,20 +83,20 @@ class Breaker:
 
 
 @dataclass(frozen=True, slots=True)
-class Observed:
+class BreakerObservation:
     """The result of a send: its lease token, its claim time and whether the endpoint responded.
 
     `responded` is None if the send was inconclusive, as after a local error, a blocked address or a hand-back.
     """
 
     token: UUID
-    began_at: float
-    answered: bool | None
+    started_at: float
+    responded: bool | None
 
 
 def cooldown(policy: BreakerPolicy, trips: int) -> float:
     """Return the cooldown in seconds for the given trip (from 1). The default is 30, 60, 120, 240, 300, 300, ..."""
-    return doubled(policy.cooldown_seconds, trips - 1, policy.max_cooldown_seconds)
+    return exponential_delay(policy.cooldown_seconds, trips - 1, policy.max_cooldown_seconds)
 
 
 def may_probe(breaker: Breaker, now: float) -> bool:
@@ -112,33 +112,35 @@ def grant_probe(breaker: Breaker, token: UUID, now: float, deadline_seconds: flo
     """
     if not may_probe(breaker, now):
         return None
-    state = MOVES[breaker.state, BreakerMove.PROBE]
+    state = TRANSITIONS[breaker.state, BreakerTransition.PROBE]
     return replace(breaker, state=state, until=now + deadline_seconds, probe=token)
 
 
-def observe(breaker: Breaker, policy: BreakerPolicy, observed: Observed, now: float) -> Breaker:
+def observe(breaker: Breaker, policy: BreakerPolicy, observation: BreakerObservation, now: float) -> Breaker:
     """Return the breaker's state after a send has finished."""
-    move = _move_for(breaker, policy, observed)
-    if move is None:
+    transition = _transition_for(breaker, policy, observation)
+    if transition is None:
         return breaker
-    state = MOVES[breaker.state, move]
-    if move is BreakerMove.RELEASE:
+    state = TRANSITIONS[breaker.state, transition]
+    if transition is BreakerTransition.RELEASE:
         return replace(breaker, state=state, until=now, probe=None)
     if state is BreakerState.OPEN:
         trips = breaker.trips + 1
         return Breaker(state, trips=trips, opened_at=now, until=now + cooldown(policy, trips))
-    failures = breaker.failures + 1 if move is BreakerMove.COUNT else 0
+    failures = breaker.failures + 1 if transition is BreakerTransition.COUNT else 0
     return Breaker(state, failures=failures, opened_at=breaker.opened_at)
 
 
-def _move_for(breaker: Breaker, policy: BreakerPolicy, observed: Observed) -> BreakerMove | None:
-    if breaker.state is BreakerState.HALF_OPEN and observed.token == breaker.probe:
-        if observed.answered is None:
-            return BreakerMove.RELEASE
-        return BreakerMove.RECOVER if observed.answered else BreakerMove.RELAPSE
-    heard = breaker.state is BreakerState.CLOSED and observed.began_at >= breaker.opened_at
-    if not heard or observed.answered is None:
+def _transition_for(
+    breaker: Breaker, policy: BreakerPolicy, observation: BreakerObservation
+) -> BreakerTransition | None:
+    if breaker.state is BreakerState.HALF_OPEN and observation.token == breaker.probe:
+        if observation.responded is None:
+            return BreakerTransition.RELEASE
+        return BreakerTransition.RECOVER if observation.responded else BreakerTransition.RELAPSE
+    is_relevant = breaker.state is BreakerState.CLOSED and observation.started_at >= breaker.opened_at
+    if not is_relevant or observation.responded is None:
         return None
-    if observed.answered:
-        return BreakerMove.RESET
-    return BreakerMove.TRIP if breaker.failures + 1 >= policy.threshold else BreakerMove.COUNT
+    if observation.responded:
+        return BreakerTransition.RESET
+    return BreakerTransition.TRIP if breaker.failures + 1 >= policy.threshold else BreakerTransition.COUNT

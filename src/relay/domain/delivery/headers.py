@@ -28,7 +28,7 @@ RESERVED = frozenset({
 RESERVED_PREFIXES = ("ce-", "content-", "proxy-", "relay-", "webhook-", "x-github-")
 """Lowercase header name prefixes that users cannot set."""
 
-HIDDEN = "***"
+MASK = "***"
 """Shown in place of a possible credential. Sending it back in an update keeps the stored value."""
 
 _CREDENTIAL = re.compile("auth|cookie|credential|key|pass|secret|session|sign|token", re.IGNORECASE)
@@ -42,9 +42,9 @@ _NOT_IN_AN_ID = re.compile(r"[^!-~]+")
 class InvalidHeaders(ValueError):
     """The custom headers are invalid. The message lists every error, and `reserved` lists the reserved names used."""
 
-    def __init__(self, faults: tuple[str, ...], reserved: tuple[str, ...]) -> None:
-        super().__init__("; ".join(faults))
-        self.faults = faults
+    def __init__(self, errors: tuple[str, ...], reserved: tuple[str, ...]) -> None:
+        super().__init__("; ".join(errors))
+        self.errors = errors
         self.reserved = reserved
 
 
@@ -61,40 +61,40 @@ def check_custom_headers(headers: Mapping[str, str]) -> tuple[tuple[str, str], .
     `InvalidHeaders` with all errors. Messages never quote values, which are often credentials.
     """
     reserved = tuple(name for name in headers if _TOKEN.fullmatch(name) and is_reserved(name))
-    faults = (*_form_faults(headers), *_reserved_faults(reserved), *_size_faults(headers))
-    if faults:
-        raise InvalidHeaders(faults, reserved)
+    errors = (*_syntax_errors(headers), *_reserved_errors(reserved), *_size_errors(headers))
+    if errors:
+        raise InvalidHeaders(errors, reserved)
     return tuple(headers.items())
 
 
-def shown_headers(headers: Mapping[str, str]) -> dict[str, str]:
+def mask_headers(headers: Mapping[str, str]) -> dict[str, str]:
     """Mask the values of headers whose names suggest a credential."""
-    return {name: HIDDEN if value and _CREDENTIAL.search(name) else value for name, value in headers.items()}
+    return {name: MASK if value and _CREDENTIAL.search(name) else value for name, value in headers.items()}
 
 
-def restored_headers(wanted: Mapping[str, str], known: Mapping[str, str]) -> dict[str, str]:
+def unmask_headers(requested: Mapping[str, str], current: Mapping[str, str]) -> dict[str, str]:
     """Replace masked values in `requested` with the stored values from `current`.
 
     Raises `InvalidHeaders` if a masked header has no stored value.
     """
-    values = {name.lower(): value for name, value in known.items()}
-    stars = {name for name in wanted if wanted[name] == HIDDEN and _CREDENTIAL.search(name)}
-    unknown = tuple(name for name in wanted if name in stars and name.lower() not in values)
+    values = {name.lower(): value for name, value in current.items()}
+    masked = {name for name in requested if requested[name] == MASK and _CREDENTIAL.search(name)}
+    unknown = tuple(name for name in requested if name in masked and name.lower() not in values)
     if unknown:
         raise InvalidHeaders(
-            tuple(f"{name} has no stored value for {HIDDEN} to keep, so send the real value" for name in unknown), ()
+            tuple(f"{name} has no stored value for {MASK} to keep, so send the real value" for name in unknown), ()
         )
-    return {name: values[name.lower()] if name in stars else value for name, value in wanted.items()}
+    return {name: values[name.lower()] if name in masked else value for name, value in requested.items()}
 
 
-def wire_value(text: str) -> str:
+def encode_header_value(text: str) -> str:
     """Percent-encode the UTF-8 bytes of everything except printable ASCII and tabs."""
     if text.isascii() and text.isprintable():
         return text
     return _NOT_IN_A_VALUE.sub(_percent_encode, text)
 
 
-def wire_id(text: str) -> str:
+def encode_header_id(text: str) -> str:
     """Encode an ID like `encode_header_value`, but also encode spaces and tabs so that they are not trimmed.
 
     Percent signs are left alone, so an ID that already contained `%XY` looks like an encoded one. The receipt has the
@@ -110,33 +110,33 @@ def _percent_encode(match: re.Match[str]) -> str:
     return "".join(f"%{byte:02X}" for byte in match[0].encode("utf-8", "surrogatepass"))
 
 
-def _form_faults(headers: Mapping[str, str]) -> list[str]:
-    faults = []
+def _syntax_errors(headers: Mapping[str, str]) -> list[str]:
+    errors = []
     seen: set[str] = set()
     for name, value in headers.items():
         if not _TOKEN.fullmatch(name):
-            faults.append(f"{name[:64]!a} is not a valid header name")
+            errors.append(f"{name[:64]!a} is not a valid header name")
         elif name.lower() in seen:
-            faults.append(f"{name} appears twice (header names are case-insensitive)")
+            errors.append(f"{name} appears twice (header names are case-insensitive)")
         if not _VALUE.fullmatch(value):
-            faults.append(
+            errors.append(
                 f"the value of {name[:64]!a} must be one line of visible ASCII without leading or trailing whitespace"
             )
         seen.add(name.lower())
-    return faults
+    return errors
 
 
-def _reserved_faults(reserved: tuple[str, ...]) -> list[str]:
+def _reserved_errors(reserved: tuple[str, ...]) -> list[str]:
     if not reserved:
         return []
-    all_of_them = ", ".join([*sorted(RESERVED), *(f"{prefix}*" for prefix in RESERVED_PREFIXES)])
-    return [f"{', '.join(reserved)} cannot be set (reserved headers: {all_of_them})"]
+    reserved_names = ", ".join([*sorted(RESERVED), *(f"{prefix}*" for prefix in RESERVED_PREFIXES)])
+    return [f"{', '.join(reserved)} cannot be set (reserved headers: {reserved_names})"]
 
 
-def _size_faults(headers: Mapping[str, str]) -> list[str]:
-    faults = []
+def _size_errors(headers: Mapping[str, str]) -> list[str]:
+    errors = []
     if len(headers) > MAX_HEADERS:
-        faults.append(f"you can set at most {MAX_HEADERS} headers")
+        errors.append(f"you can set at most {MAX_HEADERS} headers")
     if sum(len(name) + len(value) + 4 for name, value in headers.items()) > MAX_BYTES:
-        faults.append(f"the headers must not exceed {MAX_BYTES} bytes in total")
-    return faults
+        errors.append(f"the headers must not exceed {MAX_BYTES} bytes in total")
+    return errors

@@ -24,7 +24,7 @@ class DeliveryStatus(StrEnum):
     VOID = "void"
 
 
-class DeliveryMove(StrEnum):
+class DeliveryTransition(StrEnum):
     """An action that changes a delivery's status."""
 
     CLAIM = "claim"
@@ -40,40 +40,40 @@ class DeliveryMove(StrEnum):
     REVIVE = "revive"
 
 
-MOVES: dict[tuple[DeliveryStatus, DeliveryMove], DeliveryStatus] = {
-    (DeliveryStatus.PENDING, DeliveryMove.CLAIM): DeliveryStatus.IN_FLIGHT,
-    (DeliveryStatus.IN_FLIGHT, DeliveryMove.HAND_BACK): DeliveryStatus.PENDING,
-    (DeliveryStatus.IN_FLIGHT, DeliveryMove.REAP): DeliveryStatus.PENDING,
-    (DeliveryStatus.IN_FLIGHT, DeliveryMove.RECEIVE): DeliveryStatus.IN_FLIGHT,
-    (DeliveryStatus.IN_FLIGHT, DeliveryMove.ACK): DeliveryStatus.DELIVERED,
-    (DeliveryStatus.IN_FLIGHT, DeliveryMove.RETRY): DeliveryStatus.PENDING,
-    (DeliveryStatus.IN_FLIGHT, DeliveryMove.BURY): DeliveryStatus.DEAD,
-    (DeliveryStatus.IN_FLIGHT, DeliveryMove.REDRIVE): DeliveryStatus.PENDING,
-    (DeliveryStatus.PENDING, DeliveryMove.BURY): DeliveryStatus.DEAD,
+TRANSITIONS: dict[tuple[DeliveryStatus, DeliveryTransition], DeliveryStatus] = {
+    (DeliveryStatus.PENDING, DeliveryTransition.CLAIM): DeliveryStatus.IN_FLIGHT,
+    (DeliveryStatus.IN_FLIGHT, DeliveryTransition.HAND_BACK): DeliveryStatus.PENDING,
+    (DeliveryStatus.IN_FLIGHT, DeliveryTransition.REAP): DeliveryStatus.PENDING,
+    (DeliveryStatus.IN_FLIGHT, DeliveryTransition.RECEIVE): DeliveryStatus.IN_FLIGHT,
+    (DeliveryStatus.IN_FLIGHT, DeliveryTransition.ACK): DeliveryStatus.DELIVERED,
+    (DeliveryStatus.IN_FLIGHT, DeliveryTransition.RETRY): DeliveryStatus.PENDING,
+    (DeliveryStatus.IN_FLIGHT, DeliveryTransition.BURY): DeliveryStatus.DEAD,
+    (DeliveryStatus.IN_FLIGHT, DeliveryTransition.REDRIVE): DeliveryStatus.PENDING,
+    (DeliveryStatus.PENDING, DeliveryTransition.BURY): DeliveryStatus.DEAD,
     # A re-drive can skip the wait for the next retry, or resend a completed delivery.
-    (DeliveryStatus.PENDING, DeliveryMove.REDRIVE): DeliveryStatus.PENDING,
-    (DeliveryStatus.DELIVERED, DeliveryMove.REDRIVE): DeliveryStatus.PENDING,
+    (DeliveryStatus.PENDING, DeliveryTransition.REDRIVE): DeliveryStatus.PENDING,
+    (DeliveryStatus.DELIVERED, DeliveryTransition.REDRIVE): DeliveryStatus.PENDING,
     # An explicit acknowledgment counts at any time, even while a retry is pending or after dead-lettering.
-    (DeliveryStatus.PENDING, DeliveryMove.ACK): DeliveryStatus.DELIVERED,
-    (DeliveryStatus.DEAD, DeliveryMove.ACK): DeliveryStatus.DELIVERED,
-    (DeliveryStatus.DEAD, DeliveryMove.REDRIVE): DeliveryStatus.PENDING,
-    (DeliveryStatus.PENDING, DeliveryMove.VOID): DeliveryStatus.VOID,
+    (DeliveryStatus.PENDING, DeliveryTransition.ACK): DeliveryStatus.DELIVERED,
+    (DeliveryStatus.DEAD, DeliveryTransition.ACK): DeliveryStatus.DELIVERED,
+    (DeliveryStatus.DEAD, DeliveryTransition.REDRIVE): DeliveryStatus.PENDING,
+    (DeliveryStatus.PENDING, DeliveryTransition.VOID): DeliveryStatus.VOID,
     # The delivery is claimed but unsent, because nothing is sent before the quorum has confirmed it.
-    (DeliveryStatus.IN_FLIGHT, DeliveryMove.VOID): DeliveryStatus.VOID,
-    (DeliveryStatus.VOID, DeliveryMove.REVIVE): DeliveryStatus.PENDING,
+    (DeliveryStatus.IN_FLIGHT, DeliveryTransition.VOID): DeliveryStatus.VOID,
+    (DeliveryStatus.VOID, DeliveryTransition.REVIVE): DeliveryStatus.PENDING,
 }
 
 
-class IllegalMove(ValueError):
+class IllegalTransition(ValueError):
     """The transition is not allowed from this status."""
 
 
-def move(status: DeliveryStatus, by: DeliveryMove) -> DeliveryStatus:
+def next_status(status: DeliveryStatus, transition: DeliveryTransition) -> DeliveryStatus:
     """Return the status after a transition, or raise `IllegalTransition`."""
     try:
-        return MOVES[status, by]
+        return TRANSITIONS[status, transition]
     except KeyError:
-        raise IllegalMove(f"cannot {by} a delivery that is {status}") from None
+        raise IllegalTransition(f"cannot {transition} a delivery that is {status}") from None
 
 
 class DeadReason(StrEnum):

@@ -38,7 +38,7 @@ from enum import StrEnum
 from relay.domain.delivery import backoff, retry_after
 from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.delivery.lifecycle import DeadReason
-from relay.domain.delivery.request import ErrorClass, Meaning, SendFacts
+from relay.domain.delivery.request import ErrorClass, PlatformStatus, SendResult
 from relay.domain.endpoints.config import AckMode
 
 RETRY_AFTER_CAP_SECONDS = 3600.0
@@ -103,12 +103,12 @@ class HandBackReason(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Ruling:
+class Classification:
     """A row of the table above. `responded` feeds the circuit breaker, and is None if unknown."""
 
     outcome_class: OutcomeClass
     reason: OutcomeReason
-    answered: bool | None
+    responded: bool | None
 
 
 @dataclass(frozen=True, slots=True)
@@ -130,7 +130,7 @@ class Retry:
 
 
 @dataclass(frozen=True, slots=True)
-class Bury:
+class MoveToDeadLetters:
     """Move the delivery to the dead-letter queue. `reason` comes from the last attempt."""
 
     dead_reason: DeadReason
@@ -144,50 +144,50 @@ class HandBack:
     reason: HandBackReason
 
 
-Verdict = Acked | Received | Retry | Bury | HandBack
+Verdict = Acked | Received | Retry | MoveToDeadLetters | HandBack
 
 
 @dataclass(frozen=True, slots=True)
-class LaneNotice:
+class EndpointFeedback:
     """The effect of an attempt on its endpoint.
 
     `responded` feeds the circuit breaker. `hold_seconds` blocks the endpoint for that long, and `disable` blocks it
     until a user resumes it.
     """
 
-    answered: bool
+    responded: bool
     hold_seconds: float = 0.0
     disable: bool = False
 
 
 @dataclass(frozen=True, slots=True)
-class Judgement:
+class Decision:
     """The effect of an attempt on its delivery and endpoint. If there is no feedback, a probe ends inconclusively."""
 
     outcome_class: OutcomeClass
     reason: OutcomeReason
     verdict: Verdict
-    lane: LaneNotice | None
+    endpoint_feedback: EndpointFeedback | None
 
 
-_ACCEPTED = Ruling(OutcomeClass.SUCCESS, OutcomeReason.ACCEPTED, answered=True)
-_NOT_READY = Ruling(OutcomeClass.RETRYABLE, OutcomeReason.NOT_READY, answered=True)
-_THROTTLED = Ruling(OutcomeClass.RETRYABLE, OutcomeReason.THROTTLED, answered=True)
-_SERVER_ERROR = Ruling(OutcomeClass.RETRYABLE, OutcomeReason.SERVER_ERROR, answered=False)
-_GONE = Ruling(OutcomeClass.PERMANENT, OutcomeReason.GONE, answered=True)
-_REDIRECTED = Ruling(OutcomeClass.PERMANENT, OutcomeReason.REDIRECTED, answered=True)
-_REJECTED = Ruling(OutcomeClass.PERMANENT, OutcomeReason.REJECTED, answered=True)
-_ODD_STATUS = Ruling(OutcomeClass.RETRYABLE, OutcomeReason.ODD_STATUS, answered=True)
-_UNREACHABLE = Ruling(OutcomeClass.RETRYABLE, OutcomeReason.UNREACHABLE, answered=False)
-_TLS = Ruling(OutcomeClass.RETRYABLE, OutcomeReason.TLS, answered=False)
-_BROKEN_OFF = Ruling(OutcomeClass.RETRYABLE, OutcomeReason.BROKEN_OFF, answered=False)
-_TIMED_OUT = Ruling(OutcomeClass.RETRYABLE, OutcomeReason.TIMED_OUT, answered=False)
-_CUT_SHORT = Ruling(OutcomeClass.RETRYABLE, OutcomeReason.CUT_SHORT, answered=None)
-_REFUSED = Ruling(OutcomeClass.PERMANENT, OutcomeReason.REFUSED, answered=None)
-_LOCAL = Ruling(OutcomeClass.DEFERRED, OutcomeReason.LOCAL, answered=None)
+_ACCEPTED = Classification(OutcomeClass.SUCCESS, OutcomeReason.ACCEPTED, responded=True)
+_NOT_READY = Classification(OutcomeClass.RETRYABLE, OutcomeReason.NOT_READY, responded=True)
+_THROTTLED = Classification(OutcomeClass.RETRYABLE, OutcomeReason.THROTTLED, responded=True)
+_SERVER_ERROR = Classification(OutcomeClass.RETRYABLE, OutcomeReason.SERVER_ERROR, responded=False)
+_GONE = Classification(OutcomeClass.PERMANENT, OutcomeReason.GONE, responded=True)
+_REDIRECTED = Classification(OutcomeClass.PERMANENT, OutcomeReason.REDIRECTED, responded=True)
+_REJECTED = Classification(OutcomeClass.PERMANENT, OutcomeReason.REJECTED, responded=True)
+_ODD_STATUS = Classification(OutcomeClass.RETRYABLE, OutcomeReason.ODD_STATUS, responded=True)
+_UNREACHABLE = Classification(OutcomeClass.RETRYABLE, OutcomeReason.UNREACHABLE, responded=False)
+_TLS = Classification(OutcomeClass.RETRYABLE, OutcomeReason.TLS, responded=False)
+_BROKEN_OFF = Classification(OutcomeClass.RETRYABLE, OutcomeReason.BROKEN_OFF, responded=False)
+_TIMED_OUT = Classification(OutcomeClass.RETRYABLE, OutcomeReason.TIMED_OUT, responded=False)
+_CUT_SHORT = Classification(OutcomeClass.RETRYABLE, OutcomeReason.CUT_SHORT, responded=None)
+_REFUSED = Classification(OutcomeClass.PERMANENT, OutcomeReason.REFUSED, responded=None)
+_LOCAL = Classification(OutcomeClass.DEFERRED, OutcomeReason.LOCAL, responded=None)
 
-_BY_HUNDRED = {2: _ACCEPTED, 3: _REDIRECTED, 4: _REJECTED, 5: _SERVER_ERROR}
-_BY_STATUS = {status: _BY_HUNDRED[status // 100] for status in range(200, 600)} | {
+_BY_STATUS_CLASS = {2: _ACCEPTED, 3: _REDIRECTED, 4: _REJECTED, 5: _SERVER_ERROR}
+_BY_STATUS = {status: _BY_STATUS_CLASS[status // 100] for status in range(200, 600)} | {
     408: _NOT_READY,
     410: _GONE,
     425: _NOT_READY,
@@ -213,38 +213,44 @@ _BY_ERROR = {
     ErrorClass.LOCAL: _LOCAL,
 }
 
-_BY_MEANING = {Meaning.GONE: _GONE, Meaning.THROTTLED: _THROTTLED, Meaning.UNPROVEN: _ODD_STATUS}
+_BY_PLATFORM_STATUS = {
+    PlatformStatus.GONE: _GONE,
+    PlatformStatus.THROTTLED: _THROTTLED,
+    PlatformStatus.UNPROVEN: _ODD_STATUS,
+}
 
-_ANSWERED = LaneNotice(answered=True)
-_ACKED = Judgement(OutcomeClass.SUCCESS, OutcomeReason.ACCEPTED, Acked(), _ANSWERED)
-_RECEIVED = Judgement(OutcomeClass.SUCCESS, OutcomeReason.ACCEPTED, Received(), _ANSWERED)
+_RESPONDED = EndpointFeedback(responded=True)
+_ACKED = Decision(OutcomeClass.SUCCESS, OutcomeReason.ACCEPTED, Acked(), _RESPONDED)
+_RECEIVED = Decision(OutcomeClass.SUCCESS, OutcomeReason.ACCEPTED, Received(), _RESPONDED)
 
 
-def rule(facts: SendFacts) -> Ruling:
+def classify_result(result: SendResult) -> Classification:
     """Return the table row for a result. A chat platform's status overrides the HTTP status, which overrides errors."""
-    if facts.meaning is not None:
-        return _BY_MEANING[facts.meaning]
-    if facts.status_code is not None:
-        return _BY_STATUS.get(facts.status_code, _ODD_STATUS)
-    if facts.error_class is not None:
-        return _BY_ERROR[facts.error_class]
+    if result.platform_status is not None:
+        return _BY_PLATFORM_STATUS[result.platform_status]
+    if result.status_code is not None:
+        return _BY_STATUS.get(result.status_code, _ODD_STATUS)
+    if result.error_class is not None:
+        return _BY_ERROR[result.error_class]
     raise ValueError("an attempt must have a status code or an error class")
 
 
-def classify(facts: SendFacts) -> OutcomeClass:
-    return rule(facts).outcome_class
+def classify(result: SendResult) -> OutcomeClass:
+    return classify_result(result).outcome_class
 
 
-def of_another_configuration(judgement: Judgement) -> Judgement:
+def retry_after_config_change(decision: Decision) -> Decision:
     """Turn a permanent failure into an immediate retry, because the endpoint was reconfigured during the attempt.
 
     The response applies to the old secret or URL, so it must not dead-letter the delivery or disable the endpoint.
     """
-    return Judgement(OutcomeClass.RETRYABLE, judgement.reason, Retry(0.0, judgement.reason), LaneNotice(answered=True))
+    return Decision(
+        OutcomeClass.RETRYABLE, decision.reason, Retry(0.0, decision.reason), EndpointFeedback(responded=True)
+    )
 
 
-def judge(
-    facts: SendFacts,
+def decide(
+    result: SendResult,
     *,
     ack: AckMode,
     retry: RetryPolicy,
@@ -252,49 +258,64 @@ def judge(
     generation_age: float,
     draw: float,
     now: datetime,
-) -> Judgement:
+) -> Decision:
     """Decide what happens to a delivery after an attempt.
 
     `generation_attempt` and `generation_age` come from the claim. `draw` is random in [0, 1) and provides jitter. `now`
-    is used only to interpret a date in `Retry-After`. See `backoff.next_try` for when retries run out.
+    is used only to interpret a date in `Retry-After`. See `backoff.next_retry_delay` for when retries run out.
     """
-    ruling = rule(facts)
-    if ruling is _ACCEPTED:
+    classification = classify_result(result)
+    if classification is _ACCEPTED:
         return _ACKED if ack is AckMode.RESPONSE else _RECEIVED
-    if ruling is _LOCAL:
-        return Judgement(ruling.outcome_class, ruling.reason, HandBack(HandBackReason.LOCAL), None)
-    if ruling.outcome_class is OutcomeClass.PERMANENT:
-        return _buried(ruling)
-    wished = _wished_wait(facts, now)
-    wait = backoff.next_try(
+    if classification is _LOCAL:
+        return Decision(classification.outcome_class, classification.reason, HandBack(HandBackReason.LOCAL), None)
+    if classification.outcome_class is OutcomeClass.PERMANENT:
+        return _permanent_failure(classification)
+    requested_delay = _requested_delay(result, now)
+    wait = backoff.next_retry_delay(
         retry,
         failed_attempt=generation_attempt,
-        age=generation_age + (facts.phases.wait_ms + facts.phases.total_ms) / 1000,
+        age=generation_age + (result.phases.wait_ms + result.phases.total_ms) / 1000,
         draw=draw,
-        retry_after=wished,
-        soon=ruling is _CUT_SHORT,
+        retry_after=requested_delay,
+        soon=classification is _CUT_SHORT,
     )
-    verdict = Bury(DeadReason.EXHAUSTED, ruling.reason) if wait is None else Retry(wait, ruling.reason)
-    lane = _lane(ruling, hold_seconds=_hold(wished, retry) if ruling is _THROTTLED else 0.0)
-    return Judgement(ruling.outcome_class, ruling.reason, verdict, lane)
+    verdict = (
+        MoveToDeadLetters(DeadReason.EXHAUSTED, classification.reason)
+        if wait is None
+        else Retry(wait, classification.reason)
+    )
+    endpoint_feedback = _feedback(
+        classification, hold_seconds=_hold_seconds(requested_delay, retry) if classification is _THROTTLED else 0.0
+    )
+    return Decision(classification.outcome_class, classification.reason, verdict, endpoint_feedback)
 
 
-def _buried(ruling: Ruling) -> Judgement:
-    dead_reason = DeadReason.REFUSED if ruling is _REFUSED else DeadReason.PERMANENT_FAILURE
-    lane = _lane(ruling, disable=ruling is _GONE)
-    return Judgement(ruling.outcome_class, ruling.reason, Bury(dead_reason, ruling.reason), lane)
+def _permanent_failure(classification: Classification) -> Decision:
+    dead_reason = DeadReason.REFUSED if classification is _REFUSED else DeadReason.PERMANENT_FAILURE
+    endpoint_feedback = _feedback(classification, disable=classification is _GONE)
+    return Decision(
+        classification.outcome_class,
+        classification.reason,
+        MoveToDeadLetters(dead_reason, classification.reason),
+        endpoint_feedback,
+    )
 
 
-def _lane(ruling: Ruling, *, hold_seconds: float = 0.0, disable: bool = False) -> LaneNotice | None:
-    return None if ruling.answered is None else LaneNotice(ruling.answered, hold_seconds, disable)
+def _feedback(
+    classification: Classification, *, hold_seconds: float = 0.0, disable: bool = False
+) -> EndpointFeedback | None:
+    return (
+        None if classification.responded is None else EndpointFeedback(classification.responded, hold_seconds, disable)
+    )
 
 
-def _hold(wished: float, retry: RetryPolicy) -> float:
+def _hold_seconds(requested_delay: float, retry: RetryPolicy) -> float:
     """Return how long a 429 blocks the endpoint: the requested delay, or else the capped base delay."""
-    return wished or min(retry.base_seconds, HOLD_CAP_SECONDS)
+    return requested_delay or min(retry.base_seconds, HOLD_CAP_SECONDS)
 
 
-def _wished_wait(facts: SendFacts, now: datetime) -> float:
+def _requested_delay(result: SendResult, now: datetime) -> float:
     """Return the longest valid `Retry-After` in seconds, capped, or 0 if there is none."""
-    wishes = [retry_after.parse(value, now) or 0.0 for name, value in facts.headers if name == "retry-after"]
-    return min(max(wishes, default=0.0), RETRY_AFTER_CAP_SECONDS)
+    delays = [retry_after.parse(value, now) or 0.0 for name, value in result.headers if name == "retry-after"]
+    return min(max(delays, default=0.0), RETRY_AFTER_CAP_SECONDS)

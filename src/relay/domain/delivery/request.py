@@ -36,7 +36,7 @@ class ErrorClass(StrEnum):
     """A local error, such as running out of file descriptors or memory, occurred before any byte was sent."""
 
 
-class Meaning(StrEnum):
+class PlatformStatus(StrEnum):
     """A chat platform's result, in cases where the HTTP status alone would be misleading."""
 
     GONE = "gone"
@@ -64,7 +64,7 @@ class OutboundRequest:
     silence_seconds: float = 0.0
 
 
-class Phases(NamedTuple):
+class PhaseTimings(NamedTuple):
     """The duration of each phase of an attempt in milliseconds, or None for phases that it did not reach.
 
     `wait_ms` runs from the claim to the start of the request. `connect_ms` covers DNS, TCP and TLS, and is 0 on a
@@ -79,7 +79,7 @@ class Phases(NamedTuple):
     total_ms: float = 0.0
 
 
-class SendFacts(NamedTuple):
+class SendResult(NamedTuple):
     """The result of sending one request. This is a tuple for speed.
 
     `status_code` is set once the response headers arrive. If the body is then cut off, `error_class` is set too.
@@ -93,5 +93,5 @@ class SendFacts(NamedTuple):
     headers: tuple[tuple[str, str], ...] = ()
     snippet: bytes = b""
     detail: str = ""
-    phases: Phases = Phases()
-    meaning: Meaning | None = None
+    phases: PhaseTimings = PhaseTimings()
+    platform_status: PlatformStatus | None = None

@@ -9,14 +9,14 @@ import re
 from datetime import UTC, datetime
 
 _SECONDS = re.compile(r"0*([0-9]+)")
-_DIGITS_READ = 10
+_MAX_DIGITS = 10
 """Longer numbers exceed three centuries, so they are clamped."""
 
 _TIME = r"(?P<hour>[0-9]{2}):(?P<minute>[0-9]{2}):(?P<second>[0-9]{2})"
 _ZONE = r"(?: (?:GMT|UTC|UT|Z|[+-]0000))?"
-_FORMS = tuple(
-    re.compile(form, re.IGNORECASE)
-    for form in (
+_DATE_FORMATS = tuple(
+    re.compile(pattern, re.IGNORECASE)
+    for pattern in (
         rf"[a-z]{{3}}, (?P<day>[0-9]{{2}}) (?P<month>[a-z]{{3}}) (?P<year>[0-9]{{4}}) {_TIME}{_ZONE}",
         rf"[a-z]{{6,9}}, (?P<day>[0-9]{{2}})-(?P<month>[a-z]{{3}})-(?P<year>[0-9]{{2}}) {_TIME}{_ZONE}",
         rf"[a-z]{{3}} (?P<month>[a-z]{{3}}) (?P<day>[ 0-9][0-9]) {_TIME} (?P<year>[0-9]{{4}}){_ZONE}",
@@ -34,15 +34,15 @@ def parse(value: str, now: datetime) -> float | None:
     """
     text = value.strip(" \t")
     if digits := _SECONDS.fullmatch(text):
-        return float(digits[1]) if len(digits[1]) <= _DIGITS_READ else 10.0**_DIGITS_READ
-    for form in _FORMS:
-        if match := form.fullmatch(text):
-            instant = _instant(match, now.astimezone(UTC))
-            return None if instant is None else max(0.0, (instant - now).total_seconds())
+        return float(digits[1]) if len(digits[1]) <= _MAX_DIGITS else 10.0**_MAX_DIGITS
+    for pattern in _DATE_FORMATS:
+        if match := pattern.fullmatch(text):
+            retry_at = _to_datetime(match, now.astimezone(UTC))
+            return None if retry_at is None else max(0.0, (retry_at - now).total_seconds())
     return None
 
 
-def _instant(match: re.Match[str], now: datetime) -> datetime | None:
+def _to_datetime(match: re.Match[str], now: datetime) -> datetime | None:
     """Return the matched date, or None if it does not exist."""
     month = match["month"].lower()
     if month not in _MONTHS:

@@ -11,14 +11,14 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from math import floor
 
-SET_BACK_SECONDS = 60.0
+CLOCK_RESET_SECONDS = 60.0
 """A stored time further in the future than this means that the clock was set back. Waiting for the clock to catch up
 would block every active endpoint for that long.
 """
 
 
 @dataclass(frozen=True, slots=True)
-class Bucket:
+class TokenBucket:
     """A bucket that held `tokens` at time `at` and refills at `rate` tokens per second, up to `burst`.
 
     `rate` is positive and `burst` is at least 1. Both may change between calls; tokens above `burst` are discarded.
@@ -31,17 +31,17 @@ class Bucket:
 
     def available(self, now: float) -> float:
         """Return the number of tokens at `now`, including fractions."""
-        if self._is_ahead(now):
+        if self._clock_was_reset(now):
             return self.burst
         return min(self.burst, self.tokens + self.rate * max(0.0, now - self.at))
 
-    def take(self, now: float, wanted: int) -> tuple[Bucket, int]:
+    def take(self, now: float, requested: int) -> tuple[TokenBucket, int]:
         """Take up to `requested` whole tokens. Return the new bucket and the number taken."""
         available = self.available(now)
-        taken = min(wanted, floor(available))
-        return self._holding(available - taken, now), taken
+        taken = min(requested, floor(available))
+        return self._with_tokens(available - taken, now), taken
 
-    def give_back(self, now: float, unused: int, taken_at: float) -> Bucket:
+    def refund(self, now: float, unused: int, taken_at: float) -> TokenBucket:
         """Return unused tokens that were taken at `taken_at`.
 
         A full bucket would have discarded the refill since then. Only tokens in excess of that refill are returned, so
@@ -49,14 +49,14 @@ class Bucket:
         """
         wasted = self.rate * max(0.0, now - taken_at)
         returned = max(0.0, unused - wasted)
-        return self._holding(min(self.burst, self.available(now) + returned), now)
+        return self._with_tokens(min(self.burst, self.available(now) + returned), now)
 
     def next_token_in(self, now: float) -> float:
         """Return the seconds until a whole token is available, or 0 if one already is."""
         return max(0.0, 1 - self.available(now)) / self.rate
 
-    def _holding(self, tokens: float, now: float) -> Bucket:
-        return replace(self, tokens=tokens, at=now if self._is_ahead(now) else max(self.at, now))
+    def _with_tokens(self, tokens: float, now: float) -> TokenBucket:
+        return replace(self, tokens=tokens, at=now if self._clock_was_reset(now) else max(self.at, now))
 
-    def _is_ahead(self, now: float) -> bool:
-        return self.at - now > SET_BACK_SECONDS
+    def _clock_was_reset(self, now: float) -> bool:
+        return self.at - now > CLOCK_RESET_SECONDS

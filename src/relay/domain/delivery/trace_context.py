@@ -36,7 +36,7 @@ class TraceParent:
         return bool(self.flags & _SAMPLED)
 
 
-def read_traceparent(text: str) -> TraceParent | None:
+def parse_traceparent(text: str) -> TraceParent | None:
     """Parse a `traceparent` header. If this returns None, ignore both it and any `tracestate`.
 
     For later versions, only the first 55 characters are read, as the standard requires.
@@ -50,23 +50,23 @@ def read_traceparent(text: str) -> TraceParent | None:
     return TraceParent(trace_id, parent_id, int(flags, 16) & _SAMPLED_AND_RANDOM)
 
 
-def continued(parent: TraceParent | None, entropy: bytes, *, roots_sampled: bool = False) -> TraceParent:
+def child_context(parent: TraceParent | None, entropy: bytes, *, roots_sampled: bool = False) -> TraceParent:
     """Return the context for a child span of `parent`, or for the root span of a new trace.
 
     `entropy` must be `TRACE_ENTROPY_BYTES` random bytes. A new trace is sampled only if `roots_sampled` is true.
     """
-    drawn = entropy.hex()
+    random_hex = entropy.hex()
     if parent is None:
-        return TraceParent(drawn[:32], drawn[32:48], _SAMPLED_AND_RANDOM if roots_sampled else _RANDOM)
-    return TraceParent(parent.trace_id, drawn[32:48], parent.flags)
+        return TraceParent(random_hex[:32], random_hex[32:48], _SAMPLED_AND_RANDOM if roots_sampled else _RANDOM)
+    return TraceParent(parent.trace_id, random_hex[32:48], parent.flags)
 
 
 def next_traceparent(parent: TraceParent | None, entropy: bytes, *, roots_sampled: bool = False) -> str:
     """Return the `traceparent` header for one attempt."""
-    return str(continued(parent, entropy, roots_sampled=roots_sampled))
+    return str(child_context(parent, entropy, roots_sampled=roots_sampled))
 
 
-class PublishedTrace(NamedTuple):
+class PublishSpan(NamedTuple):
     """The span for writing a request's events to the journal.
 
     `after_seconds` and `until_seconds` are its start and end, relative to the request's arrival. `event_type`,
@@ -84,7 +84,7 @@ class PublishedTrace(NamedTuple):
     forwarded: tuple[tuple[str, str], ...] = ()
 
 
-class ServedTrace(NamedTuple):
+class RequestTrace(NamedTuple):
     """The trace data of an ingest request.
 
     `caller` is the client's span, `server` is the span for handling the request, and `producer` is the span that its
@@ -97,4 +97,4 @@ class ServedTrace(NamedTuple):
     caller: TraceParent | None
     server: TraceParent
     producer: TraceParent
-    published: PublishedTrace | None
+    published: PublishSpan | None

@@ -15,35 +15,44 @@ from relay.domain.egress.addresses import (
     Network,
     SpecialRange,
     classify,
-    read_address,
+    parse_ip_address,
     translated_by_nat64,
 )
-from relay.domain.egress.rejection import Refusal, RefusalReason
-from relay.domain.egress.url import Target, read_target
+from relay.domain.egress.rejection import EgressRejection, EgressRejectionReason
+from relay.domain.egress.url import ParsedUrl, parse_url
 
 __all__ = [
     "Address",
     "EgressPolicy",
+    "EgressRejection",
+    "EgressRejectionReason",
     "Network",
-    "Refusal",
-    "RefusalReason",
-    "Target",
+    "ParsedUrl",
+    "check_address",
+    "check_addresses",
     "check_url",
-    "judge_address",
-    "judge_all",
 ]
 
-OPENED_FOR_DEVELOPMENT = frozenset(
-    {RefusalReason.LOOPBACK, RefusalReason.PRIVATE, RefusalReason.SHARED, RefusalReason.LINK_LOCAL}
+ALLOWED_IN_DEVELOPMENT = frozenset(
+    {
+        EgressRejectionReason.LOOPBACK,
+        EgressRejectionReason.PRIVATE,
+        EgressRejectionReason.SHARED,
+        EgressRejectionReason.LINK_LOCAL,
+    }
 )
 """The ranges that `allow_private` allows. Cloud metadata services are excluded because they expose secrets."""
 
-NEVER_OPENED = frozenset({RefusalReason.UNSPECIFIED, RefusalReason.MULTICAST, RefusalReason.BROADCAST})
+NEVER_ALLOWED = frozenset(
+    {EgressRejectionReason.UNSPECIFIED, EgressRejectionReason.MULTICAST, EgressRejectionReason.BROADCAST}
+)
 """The ranges that even `allow_cidrs` cannot allow, because they do not identify a single receiver."""
 
 _LOCALHOST = "127.0.0.1"
 
-_OWN = Refusal(RefusalReason.OWN_ADDRESS, "the address belongs to Relay itself; use the address of another server")
+_OWN_ADDRESS = EgressRejection(
+    EgressRejectionReason.OWN_ADDRESS, "the address belongs to Relay itself; use the address of another server"
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,93 +77,97 @@ class EgressPolicy:
     own_loopback_ports: frozenset[int] = frozenset()
 
 
-def check_url(policy: EgressPolicy, url: str) -> Target | Refusal:
+def check_url(policy: EgressPolicy, url: str) -> ParsedUrl | EgressRejection:
     """Check a URL before DNS resolution: its syntax, scheme, port and any IP literal. Never raises.
 
     Store and request exactly the normalized `url` of the returned target. Names under `localhost` are treated as
     loopback without asking a resolver (RFC 6761, 6.3).
     """
-    target = read_target(url)
-    if isinstance(target, Refusal):
+    target = parse_url(url)
+    if isinstance(target, EgressRejection):
         return target
-    return _judge_scheme_and_port(policy, target) or _judge_host(policy, target) or target
+    return _check_scheme_and_port(policy, target) or _check_host(policy, target) or target
 
 
-def judge_address(policy: EgressPolicy, ip: str | bytes, port: int | None = None) -> Refusal | None:
+def check_address(policy: EgressPolicy, ip: str | bytes, port: int | None = None) -> EgressRejection | None:
     """Check an IP address, given as text or as 4 or 16 bytes in network order. Return None if it is allowed.
 
     Without `port`, Relay's own loopback ports are not detected, so check again with the port before connecting.
     """
-    address = read_address(ip)
+    address = parse_ip_address(ip)
     if address is None:
-        return Refusal(
-            RefusalReason.UNREADABLE_ADDRESS, "the hostname resolves to an invalid address; check its DNS records"
+        return EgressRejection(
+            EgressRejectionReason.UNREADABLE_ADDRESS,
+            "the hostname resolves to an invalid address; check its DNS records",
         )
-    return _judge(policy, address, port)
+    return _check_parsed_address(policy, address, port)
 
 
-def judge_all(policy: EgressPolicy, addresses: Iterable[str | bytes]) -> Refusal | None:
+def check_addresses(policy: EgressPolicy, addresses: Iterable[str | bytes]) -> EgressRejection | None:
     """Check every address that a hostname resolved to, and return the first rejection.
 
     One blocked address rejects the whole list. An empty list is also rejected.
     """
-    refusal: Refusal | None = Refusal(RefusalReason.NO_ADDRESS, "the hostname has no address; add an A or AAAA record")
+    rejection: EgressRejection | None = EgressRejection(
+        EgressRejectionReason.NO_ADDRESS, "the hostname has no address; add an A or AAAA record"
+    )
     for ip in addresses:
-        refusal = judge_address(policy, ip)
-        if refusal is not None:
-            return refusal
-    return refusal
+        rejection = check_address(policy, ip)
+        if rejection is not None:
+            return rejection
+    return rejection
 
 
-def _judge_scheme_and_port(policy: EgressPolicy, target: Target) -> Refusal | None:
+def _check_scheme_and_port(policy: EgressPolicy, target: ParsedUrl) -> EgressRejection | None:
     if policy.require_https and target.scheme != "https":
-        return Refusal(
-            RefusalReason.SCHEME, "the URL must start with https://; set RELAY_REQUIRE_HTTPS=false to allow http://"
+        return EgressRejection(
+            EgressRejectionReason.SCHEME,
+            "the URL must start with https://; set RELAY_REQUIRE_HTTPS=false to allow http://",
         )
     if policy.allowed_ports is not None and target.port not in policy.allowed_ports:
         allowed = ", ".join(map(str, sorted(policy.allowed_ports))) or "none"
         detail = f"port {target.port} is not allowed; RELAY_ALLOWED_PORTS allows: {allowed}"
-        return Refusal(RefusalReason.PORT, detail)
+        return EgressRejection(EgressRejectionReason.PORT, detail)
     return None
 
 
-def _judge_host(policy: EgressPolicy, target: Target) -> Refusal | None:
+def _check_host(policy: EgressPolicy, target: ParsedUrl) -> EgressRejection | None:
     if target.address is not None:
-        return _judge(policy, target.address, target.port)
+        return _check_parsed_address(policy, target.address, target.port)
     if target.host == "localhost" or target.host.endswith(".localhost"):
-        return judge_address(policy, _LOCALHOST, target.port)
+        return check_address(policy, _LOCALHOST, target.port)
     return None
 
 
-def _judge(policy: EgressPolicy, address: Address, port: int | None) -> Refusal | None:
+def _check_parsed_address(policy: EgressPolicy, address: Address, port: int | None) -> EgressRejection | None:
     special = classify(address)
-    if special is not None and special.reason in NEVER_OPENED:
-        return _refuse(special)
+    if special is not None and special.reason in NEVER_ALLOWED:
+        return _reject(special)
     if address in policy.own_addresses and not policy.allow_private:
-        return _OWN
-    if special is None or (policy.allow_private and special.reason in OPENED_FOR_DEVELOPMENT):
+        return _OWN_ADDRESS
+    if special is None or (policy.allow_private and special.reason in ALLOWED_IN_DEVELOPMENT):
         return None
-    if not any(_opens(network, special, address) for network in policy.allow_cidrs):
-        return _refuse(special)
-    if special.reason is RefusalReason.LOOPBACK and port in policy.own_loopback_ports:
-        return _OWN
+    if not any(_allows(network, special, address) for network in policy.allow_cidrs):
+        return _reject(special)
+    if special.reason is EgressRejectionReason.LOOPBACK and port in policy.own_loopback_ports:
+        return _OWN_ADDRESS
     # Allowing the NAT64 prefix must not allow the private IPv4 addresses behind it.
     translated = translated_by_nat64(address)
-    return None if translated is None else _judge(policy, translated, port)
+    return None if translated is None else _check_parsed_address(policy, translated, port)
 
 
-def _opens(network: Network, special: SpecialRange, address: Address) -> bool:
+def _allows(network: Network, special: SpecialRange, address: Address) -> bool:
     """Return whether an allowed network covers the address. A metadata service must be listed on its own."""
-    return address in network and (special.reason is not RefusalReason.METADATA or network.num_addresses == 1)
+    return address in network and (special.reason is not EgressRejectionReason.METADATA or network.num_addresses == 1)
 
 
-def _refuse(special: SpecialRange) -> Refusal:
+def _reject(special: SpecialRange) -> EgressRejection:
     # Report the range and not the address, so that tenants cannot probe internal DNS.
     detail = f"the address is in {special.network} ({special.name}); use a public address"
-    if special.reason not in NEVER_OPENED:
+    if special.reason not in NEVER_ALLOWED:
         detail += ", or ask the operator to allow it with RELAY_EGRESS_ALLOW_CIDRS"
-    if special.reason is RefusalReason.METADATA:
+    if special.reason is EgressRejectionReason.METADATA:
         detail += ", which must list this address on its own"
-    if special.reason in OPENED_FOR_DEVELOPMENT:
+    if special.reason in ALLOWED_IN_DEVELOPMENT:
         detail += ", or set RELAY_ALLOW_PRIVATE_ENDPOINTS=true on a development machine"
-    return Refusal(special.reason, detail)
+    return EgressRejection(special.reason, detail)

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 
 
-class RefusalReason(StrEnum):
+class EgressRejectionReason(StrEnum):
     """The reason for an egress rejection. URL problems are listed first, then address problems."""
 
     MALFORMED = "malformed"
@@ -38,8 +38,8 @@ class RefusalReason(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Refusal:
+class EgressRejection:
     """A rejected destination, with a reason code and a message for the user."""
 
-    reason: RefusalReason
+    reason: EgressRejectionReason
     detail: str

@@ -12,8 +12,8 @@ from dataclasses import dataclass
 
 import idna
 
-from relay.domain.egress.addresses import Address, read_address
-from relay.domain.egress.rejection import Refusal, RefusalReason
+from relay.domain.egress.addresses import Address, parse_ip_address
+from relay.domain.egress.rejection import EgressRejection, EgressRejectionReason
 
 MAX_URL_CHARACTERS = 2048
 """Maximum URL length, both before and after normalization."""
@@ -28,7 +28,7 @@ _AUTHORITY = re.compile(r"(?:\[(?P<ipv6>[^\[\]]*)\]|(?P<name>[^:\[\]]*))(?::(?P<
 _PORT = re.compile(r"[1-9][0-9]{0,4}")
 _LABEL = r"[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?"
 _NAME = re.compile(rf"(?=.{{1,253}}\Z){_LABEL}(?:\.{_LABEL})*")
-_NUMBER_LAST = re.compile(r"(?:.*\.)?(?:[0-9]+|0x[0-9a-f]*)\.?")
+_ENDS_IN_NUMBER = re.compile(r"(?:.*\.)?(?:[0-9]+|0x[0-9a-f]*)\.?")
 # RFC 3986, 3.3 and 3.4, plus brackets and pipes, which are common in query strings and which parsers leave alone.
 _PATH_AND_QUERY = re.compile(r"(?:[A-Za-z0-9._~!$&'()*+,;=:@/?\[\]|-]|%[0-9A-Fa-f]{2})*")
 _ESCAPE = re.compile(r"%[0-9a-f]{2}", re.IGNORECASE)
@@ -36,7 +36,7 @@ _DOT_SEGMENT = re.compile(r"/(?:\.|%2[Ee]){1,2}(?:/|\Z)")
 
 
 @dataclass(frozen=True, slots=True)
-class Target:
+class ParsedUrl:
     """A parsed and normalized URL.
 
     `host` is a lowercase ASCII hostname, or an IP address in its shortest form without brackets. `address` is None for
@@ -52,53 +52,57 @@ class Target:
     url: str
 
 
-class _Refused(Exception):
+class _Rejected(Exception):
     """Carries a rejection up to `parse_url`. It never leaves this module."""
 
-    def __init__(self, reason: RefusalReason, detail: str) -> None:
+    def __init__(self, reason: EgressRejectionReason, detail: str) -> None:
         super().__init__(detail)
-        self.refusal = Refusal(reason, detail)
+        self.rejection = EgressRejection(reason, detail)
 
 
-def read_target(text: str) -> Target | Refusal:
+def parse_url(text: str) -> ParsedUrl | EgressRejection:
     """Parse an absolute HTTP or HTTPS URL. Never raises."""
     try:
-        return _read(text)
-    except _Refused as refused:
-        return refused.refusal
+        return _parse(text)
+    except _Rejected as rejected:
+        return rejected.rejection
 
 
-def _read(text: str) -> Target:
+def _parse(text: str) -> ParsedUrl:
     _check_characters(text)
     parts = _URL.fullmatch(text)
     if parts is None or not parts["authority"]:
-        raise _Refused(RefusalReason.MALFORMED, "the URL must be absolute, such as https://example.com/hook")
+        raise _Rejected(EgressRejectionReason.MALFORMED, "the URL must be absolute, such as https://example.com/hook")
     scheme = parts["scheme"].lower()
     if scheme not in DEFAULT_PORTS:
-        raise _Refused(RefusalReason.SCHEME, "the URL must start with https://, or with http:// if that is allowed")
-    if "@" in parts["authority"]:
-        raise _Refused(RefusalReason.USERINFO, "the URL must not contain credentials; send them in a header instead")
-    if parts["fragment"] is not None:
-        raise _Refused(
-            RefusalReason.FRAGMENT, "the URL must not contain a fragment; remove the # and everything after it"
+        raise _Rejected(
+            EgressRejectionReason.SCHEME, "the URL must start with https://, or with http:// if that is allowed"
         )
-    host, port, address = _read_authority(parts["authority"], DEFAULT_PORTS[scheme])
-    path = _read_path(parts["path"] or "/", parts["query"] or "")
-    return _normal(scheme, host, port, path, address)
+    if "@" in parts["authority"]:
+        raise _Rejected(
+            EgressRejectionReason.USERINFO, "the URL must not contain credentials; send them in a header instead"
+        )
+    if parts["fragment"] is not None:
+        raise _Rejected(
+            EgressRejectionReason.FRAGMENT, "the URL must not contain a fragment; remove the # and everything after it"
+        )
+    host, port, address = _parse_authority(parts["authority"], DEFAULT_PORTS[scheme])
+    path = _parse_path(parts["path"] or "/", parts["query"] or "")
+    return _normalize(scheme, host, port, path, address)
 
 
-def _normal(scheme: str, host: str, port: int, path: str, address: Address | None) -> Target:
+def _normalize(scheme: str, host: str, port: int, path: str, address: Address | None) -> ParsedUrl:
     authority = f"[{host}]" if ":" in host else host
     if port != DEFAULT_PORTS[scheme]:
         authority = f"{authority}:{port}"
     url = f"{scheme}://{authority}{path}"
     _check_length(url)
-    return Target(scheme, host, port, path, address, url)
+    return ParsedUrl(scheme, host, port, path, address, url)
 
 
 def _check_length(text: str) -> None:
     if len(text) > MAX_URL_CHARACTERS:
-        raise _Refused(RefusalReason.TOO_LONG, f"the URL must be at most {MAX_URL_CHARACTERS} characters long")
+        raise _Rejected(EgressRejectionReason.TOO_LONG, f"the URL must be at most {MAX_URL_CHARACTERS} characters long")
 
 
 def _check_characters(text: str) -> None:
@@ -106,47 +110,49 @@ def _check_characters(text: str) -> None:
     # `isprintable` rejects control and format characters, lone surrogates and all whitespace except the space. Parsers
     # disagree about whether to strip, skip or keep these.
     if not text.isprintable() or " " in text or "\\" in text:
-        raise _Refused(
-            RefusalReason.MALFORMED, "the URL must not contain whitespace, control characters or backslashes"
+        raise _Rejected(
+            EgressRejectionReason.MALFORMED, "the URL must not contain whitespace, control characters or backslashes"
         )
 
 
-def _read_authority(text: str, default_port: int) -> tuple[str, int, Address | None]:
+def _parse_authority(text: str, default_port: int) -> tuple[str, int, Address | None]:
     parts = _AUTHORITY.fullmatch(text)
     if parts is None:
-        raise _Refused(
-            RefusalReason.HOST, "an IPv6 address must be in one pair of brackets, such as https://[2600::1]/"
+        raise _Rejected(
+            EgressRejectionReason.HOST, "an IPv6 address must be in one pair of brackets, such as https://[2600::1]/"
         )
-    port = default_port if parts["port"] is None else _read_port(parts["port"])
+    port = default_port if parts["port"] is None else _parse_port(parts["port"])
     if parts["name"] is None:
-        address = _read_ipv6(parts["ipv6"])
+        address = _parse_ipv6(parts["ipv6"])
         return str(address), port, address
     name = _to_ascii(parts["name"])
-    if _NUMBER_LAST.fullmatch(name):
-        address = _read_ipv4(name)
+    if _ENDS_IN_NUMBER.fullmatch(name):
+        address = _parse_ipv4(name)
         return str(address), port, address
-    return _check_name(name), port, None
+    return _check_hostname(name), port, None
 
 
-def _read_port(text: str) -> int:
+def _parse_port(text: str) -> int:
     if not _PORT.fullmatch(text) or int(text) > 0xFFFF:
-        raise _Refused(RefusalReason.PORT, "the port must be a number from 1 to 65535 without leading zeros")
+        raise _Rejected(EgressRejectionReason.PORT, "the port must be a number from 1 to 65535 without leading zeros")
     return int(text)
 
 
-def _read_ipv6(text: str) -> Address:
-    address = read_address(text) if ":" in text else None
+def _parse_ipv6(text: str) -> Address:
+    address = parse_ip_address(text) if ":" in text else None
     if address is None:
-        raise _Refused(RefusalReason.HOST, "brackets must contain an IPv6 address without a zone")
+        raise _Rejected(EgressRejectionReason.HOST, "brackets must contain an IPv6 address without a zone")
     return address
 
 
-def _read_ipv4(text: str) -> Address:
+def _parse_ipv4(text: str) -> Address:
     # Some parsers read inet_aton's other forms (127.1, 0177.0.0.1, 2130706433, 0x7f000001, a trailing dot) as an
     # address, and others as a hostname.
-    address = read_address(text)
+    address = parse_ip_address(text)
     if address is None:
-        raise _Refused(RefusalReason.HOST, "an IPv4 address must be four decimal numbers without leading zeros")
+        raise _Rejected(
+            EgressRejectionReason.HOST, "an IPv4 address must be four decimal numbers without leading zeros"
+        )
     return address
 
 
@@ -157,13 +163,15 @@ def _to_ascii(name: str) -> str:
     try:
         return idna.encode(name, uts46=True, std3_rules=True).decode("ascii")
     except UnicodeError:
-        raise _Refused(RefusalReason.HOST, "write the international hostname in its ASCII form (xn--…)") from None
+        raise _Rejected(
+            EgressRejectionReason.HOST, "write the international hostname in its ASCII form (xn--…)"
+        ) from None
 
 
-def _check_name(name: str) -> str:
+def _check_hostname(name: str) -> str:
     if not _NAME.fullmatch(name):
-        raise _Refused(
-            RefusalReason.HOST,
+        raise _Rejected(
+            EgressRejectionReason.HOST,
             (
                 "the hostname must consist of letters, digits and inner hyphens separated by single dots, without "
                 "a trailing dot"
@@ -172,12 +180,12 @@ def _check_name(name: str) -> str:
     return name
 
 
-def _read_path(path: str, query: str) -> str:
+def _parse_path(path: str, query: str) -> str:
     if not _PATH_AND_QUERY.fullmatch(path + query):
-        raise _Refused(
-            RefusalReason.MALFORMED, "special characters in the URL's path and query must be percent-encoded"
+        raise _Rejected(
+            EgressRejectionReason.MALFORMED, "special characters in the URL's path and query must be percent-encoded"
         )
     if _DOT_SEGMENT.search(path):
-        raise _Refused(RefusalReason.MALFORMED, "the path must not contain . or .. segments")
+        raise _Rejected(EgressRejectionReason.MALFORMED, "the path must not contain . or .. segments")
     # Uppercase the escapes (RFC 3986, 6.2.2.1), as libcurl would.
     return _ESCAPE.sub(lambda escape: escape[0].upper(), path + query)

@@ -13,9 +13,9 @@ from typing import NamedTuple
 from uuid import UUID
 
 from relay.domain.delivery.outcome import OutcomeClass
-from relay.domain.telemetry.signals import share_of
+from relay.domain.telemetry.signals import quantile
 
-SLOTS = 30
+TIME_BUCKETS = 30
 """Number of equal intervals that a time window is divided into."""
 
 
@@ -32,7 +32,7 @@ class RecentAttempt(NamedTuple):
     receipt_id: UUID
 
 
-class Cause(NamedTuple):
+class FailureCause(NamedTuple):
     """The fields by which failures are grouped."""
 
     outcome_class: OutcomeClass
@@ -45,7 +45,7 @@ class Cause(NamedTuple):
 class FailureGroup:
     """The failures that share a cause. The receipt and delivery IDs belong to the most recent one."""
 
-    cause: Cause
+    cause: FailureCause
     count: int
     last_at: datetime
     receipt_id: UUID
@@ -53,7 +53,7 @@ class FailureGroup:
 
 
 @dataclass(frozen=True, slots=True)
-class Slot:
+class TimeBucket:
     """The number of attempts per outcome class in the interval that starts at `at`."""
 
     at: datetime
@@ -61,7 +61,7 @@ class Slot:
 
 
 @dataclass(frozen=True, slots=True)
-class Rates:
+class AttemptStats:
     """Statistics for the attempts in a time window. The percentiles are None if no attempt has a duration."""
 
     since: datetime
@@ -77,47 +77,50 @@ class Rates:
         return self.succeeded / self.attempts if self.attempts else None
 
 
-def newest(attempts: Sequence[RecentAttempt], *, now: datetime, within_seconds: float, most: int) -> datetime:
+def window_start(attempts: Sequence[RecentAttempt], *, now: datetime, window_seconds: float, limit: int) -> datetime:
     """Return the start of the period that `attempts` (newest first) covers completely.
 
     This is `window_seconds` ago, or later if the list was truncated at `limit`.
     """
-    bound = now - timedelta(seconds=within_seconds)
-    return max(bound, attempts[most - 1].at) if len(attempts) >= most else bound
+    bound = now - timedelta(seconds=window_seconds)
+    return max(bound, attempts[limit - 1].at) if len(attempts) >= limit else bound
 
 
-def rates(attempts: Iterable[RecentAttempt], *, since: datetime, until: datetime) -> Rates:
+def rates(attempts: Iterable[RecentAttempt], *, since: datetime, until: datetime) -> AttemptStats:
     """Return statistics for the attempts that started at or after `since`."""
     counted = [each for each in attempts if each.at >= since and each.outcome_class is not OutcomeClass.DEFERRED]
     times = [each.total_ms for each in counted if each.total_ms is not None]
-    return Rates(
+    return AttemptStats(
         since=since,
         until=until,
         attempts=len(counted),
         succeeded=sum(each.outcome_class is OutcomeClass.SUCCESS for each in counted),
-        p50_ms=share_of(times, 0.5) if times else None,
-        p95_ms=share_of(times, 0.95) if times else None,
+        p50_ms=quantile(times, 0.5) if times else None,
+        p95_ms=quantile(times, 0.95) if times else None,
     )
 
 
-def slots(attempts: Iterable[RecentAttempt], *, since: datetime, until: datetime) -> list[Slot]:
+def time_buckets(attempts: Iterable[RecentAttempt], *, since: datetime, until: datetime) -> list[TimeBucket]:
     """Count the attempts in each of `TIME_BUCKETS` equal intervals."""
-    length = (until - since) / SLOTS
-    counts: list[Counter[OutcomeClass]] = [Counter() for _ in range(SLOTS)]
+    length = (until - since) / TIME_BUCKETS
+    counts: list[Counter[OutcomeClass]] = [Counter() for _ in range(TIME_BUCKETS)]
     for each in attempts:
         if since <= each.at <= until:
-            place = int((each.at - since) / length) if length else SLOTS - 1
-            counts[min(place, SLOTS - 1)][each.outcome_class] += 1
-    return [Slot(since + place * length, {kind: of[kind] for kind in OutcomeClass}) for place, of in enumerate(counts)]
+            index = int((each.at - since) / length) if length else TIME_BUCKETS - 1
+            counts[min(index, TIME_BUCKETS - 1)][each.outcome_class] += 1
+    return [
+        TimeBucket(since + index * length, {kind: counter[kind] for kind in OutcomeClass})
+        for index, counter in enumerate(counts)
+    ]
 
 
 def failures(attempts: Iterable[RecentAttempt]) -> list[FailureGroup]:
     """Group failures by cause, most frequent first. `attempts` must be ordered newest first."""
-    last: dict[Cause, RecentAttempt] = {}
-    counts: Counter[Cause] = Counter()
+    last: dict[FailureCause, RecentAttempt] = {}
+    counts: Counter[FailureCause] = Counter()
     for each in attempts:
         if each.outcome_class in {OutcomeClass.RETRYABLE, OutcomeClass.PERMANENT}:
-            cause = Cause(each.outcome_class, each.reason, each.status_code, each.error_class)
+            cause = FailureCause(each.outcome_class, each.reason, each.status_code, each.error_class)
             last.setdefault(cause, each)
             counts[cause] += 1
     return [

@@ -58,7 +58,7 @@ class InvalidSecret(ValueError):
     """The secret is invalid for the profile. The message says how to fix it and never quotes it."""
 
 
-class _Key:
+class _HmacKey:
     """An HMAC-SHA256 key with precomputed inner and outer hash states (RFC 2104, section 4).
 
     This takes half the time of `hmac.digest`, which rehashes both padded keys for every message. A test checks that the
@@ -74,7 +74,7 @@ class _Key:
         self._inner = hashlib.sha256(block.translate(_INNER_PAD))
         self._outer = hashlib.sha256(block.translate(_OUTER_PAD))
 
-    def code(self, prefix: bytes, body: bytes) -> bytes:
+    def mac(self, prefix: bytes, body: bytes) -> bytes:
         """Return the HMAC of `prefix` followed by `body`."""
         inner = self._inner.copy()
         inner.update(prefix)
@@ -89,7 +89,7 @@ class Signer:
     """A reusable signer with its keys, newest first. Use `create_signer` to build one."""
 
     profile: SignatureProfile
-    keys: tuple[_Key, ...] = field(repr=False)
+    keys: tuple[_HmacKey, ...] = field(repr=False)
 
     def headers(self, timestamp: int, delivery_id: UUID, event_type: str, body: bytes) -> Headers:
         """Return the signature headers for one attempt. `timestamp` is in Unix seconds."""
@@ -108,7 +108,7 @@ class Signer:
                 assert_never(self.profile)
 
 
-def prepare(profile: SignatureProfile, secrets: tuple[Secret, ...]) -> Signer:
+def create_signer(profile: SignatureProfile, secrets: tuple[Secret, ...]) -> Signer:
     """Build a signer from one secret, or from two (newest first) during a rotation.
 
     Raises `InvalidSecret` if a `standard` secret is malformed, and `ValueError` if there are no secrets.
@@ -118,7 +118,7 @@ def prepare(profile: SignatureProfile, secrets: tuple[Secret, ...]) -> Signer:
     if not secrets:
         raise ValueError(f"the signature profile {profile} needs a secret")
     to_bytes = _decode_standard if profile is SignatureProfile.STANDARD else str.encode
-    return Signer(profile, tuple(_Key(to_bytes(secret.expose())) for secret in secrets))
+    return Signer(profile, tuple(_HmacKey(to_bytes(secret.expose())) for secret in secrets))
 
 
 def new_secret(entropy: bytes) -> Secret:
@@ -164,27 +164,27 @@ def _decode_standard(text: str) -> bytes:
     return key
 
 
-def _relay(keys: tuple[_Key, ...], timestamp: int, body: bytes) -> Headers:
+def _relay(keys: tuple[_HmacKey, ...], timestamp: int, body: bytes) -> Headers:
     seconds = str(timestamp)
     prefix = f"{seconds}.".encode()
-    signature = ",".join(["v1=" + key.code(prefix, body).hex() for key in keys])
+    signature = ",".join(["v1=" + key.mac(prefix, body).hex() for key in keys])
     return (RELAY_TIMESTAMP, seconds), (RELAY_SIGNATURE, signature)
 
 
-def _standard(keys: tuple[_Key, ...], timestamp: int, message_id: str, body: bytes) -> Headers:
+def _standard(keys: tuple[_HmacKey, ...], timestamp: int, message_id: str, body: bytes) -> Headers:
     seconds = str(timestamp)
     prefix = f"{message_id}.{seconds}.".encode()
     # Use exactly one space as the separator. The Python receiver library fails on more.
-    signature = " ".join(["v1," + b64encode(key.code(prefix, body)).decode() for key in keys])
+    signature = " ".join(["v1," + b64encode(key.mac(prefix, body)).decode() for key in keys])
     return (WEBHOOK_ID, message_id), (WEBHOOK_TIMESTAMP, seconds), (WEBHOOK_SIGNATURE, signature)
 
 
-def _stripe(keys: tuple[_Key, ...], timestamp: int, body: bytes) -> Headers:
+def _stripe(keys: tuple[_HmacKey, ...], timestamp: int, body: bytes) -> Headers:
     prefix = f"{timestamp}.".encode()
-    signature = "".join([",v1=" + key.code(prefix, body).hex() for key in keys])
+    signature = "".join([",v1=" + key.mac(prefix, body).hex() for key in keys])
     return ((STRIPE_SIGNATURE, f"t={timestamp}{signature}"),)
 
 
-def _github(key: _Key, delivery_id: str, event_type: str, body: bytes) -> Headers:
-    signature = "sha256=" + key.code(b"", body).hex()
+def _github(key: _HmacKey, delivery_id: str, event_type: str, body: bytes) -> Headers:
+    signature = "sha256=" + key.mac(b"", body).hex()
     return (GITHUB_SIGNATURE, signature), (GITHUB_EVENT, event_type), (GITHUB_DELIVERY, delivery_id)

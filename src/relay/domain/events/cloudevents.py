@@ -16,16 +16,16 @@ from urllib.parse import unquote_to_bytes
 from relay.domain.events.routing import InvalidEventType, check_event_type
 
 SPECVERSION = "1.0"
-LONGEST_ID = 255
+MAX_ID_LENGTH = 255
 """Maximum length of an event ID. The specification has no limit, but Relay looks up receipts by this ID."""
 
 _REQUIRED = ("specversion", "id", "source", "type")
-OF_TEXT = frozenset({*_REQUIRED, "subject", "time", "dataschema", "datacontenttype"})
+STRING_ATTRIBUTES = frozenset({*_REQUIRED, "subject", "time", "dataschema", "datacontenttype"})
 """The attributes that must be strings. Extension attributes may also be booleans or integers."""
 
 _NAME = re.compile(r"[a-z0-9]+")
 # C0 and C1 control characters, lone surrogates and the noncharacters of each plane.
-_NOT_IN_A_STRING = re.compile(
+_FORBIDDEN_CHARACTERS = re.compile(
     "[\x00-\x1f\x7f-\x9f\ud800-\udfff\ufdd0-\ufdef"
     + "".join(f"{chr(n + 0xFFFE)}{chr(n + 0xFFFF)}" for n in range(0, 0x110000, 0x10000))
     + "]"
@@ -69,21 +69,21 @@ def check_cloudevent(attributes: Mapping[str, str]) -> CloudEvent:
     """Validate decoded context attributes and return the event, or raise `InvalidCloudEvent`."""
     for name, value in attributes.items():
         _check_name(name)
-        if _NOT_IN_A_STRING.search(value):
+        if _FORBIDDEN_CHARACTERS.search(value):
             raise InvalidCloudEvent(f"{name} must not contain control characters, lone surrogates or noncharacters")
     for name in _REQUIRED:
         if not attributes.get(name):
             raise InvalidCloudEvent(f"the CloudEvent attribute {name} is required and must not be empty")
     if attributes["specversion"] != SPECVERSION:
         raise InvalidCloudEvent(f"specversion must be {SPECVERSION}")
-    if len(attributes["id"]) > LONGEST_ID:
-        raise InvalidCloudEvent(f"id must be at most {LONGEST_ID} characters long")
+    if len(attributes["id"]) > MAX_ID_LENGTH:
+        raise InvalidCloudEvent(f"id must be at most {MAX_ID_LENGTH} characters long")
     if not is_uri_reference(attributes["source"]):
         raise InvalidCloudEvent("source must be a URI reference (RFC 3986), such as /billing or https://example.com/a")
     try:
         check_event_type(attributes["type"])
-    except InvalidEventType as fault:
-        raise InvalidCloudEvent(f"type is invalid: {fault}") from None
+    except InvalidEventType as error:
+        raise InvalidCloudEvent(f"type is invalid: {error}") from None
     _check_optional(attributes)
     return CloudEvent(attributes["id"], attributes["source"], attributes["type"])
 

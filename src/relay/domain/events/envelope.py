@@ -14,7 +14,7 @@ from uuid import UUID
 PARTITIONS = 16
 """Number of journal partitions. Each tenant uses exactly one."""
 
-LARGEST_NUMBER = (1 << 63) - 1
+MAX_SEQUENCE_NUMBER = (1 << 63) - 1
 
 _POSITION = re.compile(r"p([0-9]{2}):([1-9][0-9]{0,18})")
 
@@ -33,7 +33,7 @@ class JournalPosition:
     def parse(cls, text: str) -> JournalPosition:
         """Parse a position such as `p07:18442913`, or raise `ValueError`."""
         match = _POSITION.fullmatch(text)
-        if match is None or int(match[1]) >= PARTITIONS or int(match[2]) > LARGEST_NUMBER:
+        if match is None or int(match[1]) >= PARTITIONS or int(match[2]) > MAX_SEQUENCE_NUMBER:
             raise ValueError("a journal position must look like p07:18442913")
         return cls(int(match[1]), int(match[2]))
 

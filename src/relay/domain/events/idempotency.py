@@ -15,7 +15,7 @@ _ESCAPED = re.compile(r"\\(.)")
 _KEY = re.compile(rf"[!-~]{{1,{MAX_KEY_CHARACTERS}}}")
 
 
-class InvalidKey(ValueError):
+class InvalidIdempotencyKey(ValueError):
     """The idempotency key is invalid. The message describes the expected format."""
 
 
@@ -29,7 +29,7 @@ def parse_key(header: str) -> str:
     if text.startswith('"'):
         quoted = _QUOTED.fullmatch(text)
         if quoted is None:
-            raise InvalidKey(
+            raise InvalidIdempotencyKey(
                 "a quoted Idempotency-Key must end with its closing quote, and inner quotes must be escaped"
             )
         text = _ESCAPED.sub(r"\1", quoted[1])
@@ -39,7 +39,7 @@ def parse_key(header: str) -> str:
 def check_key(text: str) -> str:
     """Return the key unchanged, or raise `InvalidIdempotencyKey`."""
     if not _KEY.fullmatch(text):
-        raise InvalidKey(
+        raise InvalidIdempotencyKey(
             f"an Idempotency-Key must be 1 to {MAX_KEY_CHARACTERS} visible ASCII characters without spaces"
         )
     return text

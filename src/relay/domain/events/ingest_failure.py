@@ -9,7 +9,7 @@ from __future__ import annotations
 from enum import StrEnum
 
 
-class FailureReason(StrEnum):
+class IngestFailureReason(StrEnum):
     """The server-side reason why an event was not accepted."""
 
     INTERNAL = "internal"

@@ -53,7 +53,7 @@ class TimelineWhat(StrEnum):
     CLOSED = "closed"
 
 
-BOUNDARY_OF: dict[TimelineWhat, Boundary] = {
+STAGE_BY_STEP: dict[TimelineWhat, Boundary] = {
     TimelineWhat.CHECKED: Boundary.B1,
     TimelineWhat.RECEIPT_ASSIGNED: Boundary.B1,
     TimelineWhat.COMMITTED: Boundary.B2,
@@ -66,11 +66,11 @@ BOUNDARY_OF: dict[TimelineWhat, Boundary] = {
     TimelineWhat.CLOSED: Boundary.B4,
 }
 
-_ONCE = tuple(TimelineWhat)[: tuple(TimelineWhat).index(TimelineWhat.ROUTED) + 1]
-_RANK = {what: rank for rank, what in enumerate(_ONCE)}
+_INGEST_STEPS = tuple(TimelineWhat)[: tuple(TimelineWhat).index(TimelineWhat.ROUTED) + 1]
+_RANK = {what: rank for rank, what in enumerate(_INGEST_STEPS)}
 
 
-def closes(expected: int, acked: int, *, discarded: int = 0, redriven: bool = False) -> ReceiptOutcome | None:
+def closing_outcome(expected: int, acked: int, *, discarded: int = 0, redriven: bool = False) -> ReceiptOutcome | None:
     """Return the outcome with which a receipt closes, or None if deliveries are still outstanding.
 
     `expected` is the number of deliveries. An event that matched no rule has none, and its receipt stays open until it
@@ -85,7 +85,7 @@ def closes(expected: int, acked: int, *, discarded: int = 0, redriven: bool = Fa
 
 
 @dataclass(frozen=True, slots=True)
-class Moment:
+class TimelineEvent:
     """A timestamped step in a receipt's history. `consumer` is None if it applies to the whole event."""
 
     what: TimelineWhat
@@ -110,24 +110,24 @@ def after(received_at: datetime, microseconds: int) -> datetime:
     return received_at + timedelta(microseconds=microseconds)
 
 
-def timeline(received_at: datetime, moments: Iterable[Moment]) -> tuple[TimelineEntry, ...]:
+def timeline(received_at: datetime, moments: Iterable[TimelineEvent]) -> tuple[TimelineEntry, ...]:
     """Sort a receipt's history into a timeline.
 
     Steps up to routing are in logical order, and the rest are sorted by time, with ties in their given order.
     `received_at` comes from the gateway's clock and most other times from PostgreSQL's, so each time is clamped to be
     no earlier than the previous one.
     """
-    ordered = sorted(moments, key=_place)
+    ordered = sorted(moments, key=_sort_key)
     entries: list[TimelineEntry] = []
     latest = 0.0
     for moment in ordered:
         latest = max(latest, (moment.at - received_at) / timedelta(milliseconds=1))
         entries.append(
-            TimelineEntry(BOUNDARY_OF[moment.what], moment.what, latest, moment.consumer, moment.delivery_id)
+            TimelineEntry(STAGE_BY_STEP[moment.what], moment.what, latest, moment.consumer, moment.delivery_id)
         )
     return tuple(entries)
 
 
-def _place(moment: Moment) -> tuple[int, datetime, bool]:
+def _sort_key(moment: TimelineEvent) -> tuple[int, datetime, bool]:
     """Sort the ingest steps first, then by time, with the closing entry last among ties."""
-    return _RANK.get(moment.what, len(_ONCE)), moment.at, moment.what is TimelineWhat.CLOSED
+    return _RANK.get(moment.what, len(_INGEST_STEPS)), moment.at, moment.what is TimelineWhat.CLOSED

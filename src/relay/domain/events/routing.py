@@ -15,10 +15,10 @@ from itertools import chain
 from uuid import UUID
 
 ALL = "*"
-LONGEST_TYPE = 128
+MAX_EVENT_TYPE_LENGTH = 128
 
 _TYPE = re.compile(r"[A-Za-z0-9_/-]+(?:\.[A-Za-z0-9_/-]+)*")
-_BELOW = ".*"
+_WILDCARD_SUFFIX = ".*"
 
 
 class InvalidEventType(ValueError):
@@ -31,9 +31,9 @@ class InvalidPattern(ValueError):
 
 def check_event_type(text: str) -> str:
     """Return the event type unchanged, or raise `InvalidEventType`. Types are case-sensitive."""
-    if len(text) > LONGEST_TYPE or not _TYPE.fullmatch(text):
+    if len(text) > MAX_EVENT_TYPE_LENGTH or not _TYPE.fullmatch(text):
         raise InvalidEventType(
-            f"an event type must be 1 to {LONGEST_TYPE} characters from A-Z a-z 0-9 _ - /, in segments "
+            f"an event type must be 1 to {MAX_EVENT_TYPE_LENGTH} characters from A-Z a-z 0-9 _ - /, in segments "
             "separated by single dots"
         )
     return text
@@ -41,8 +41,8 @@ def check_event_type(text: str) -> str:
 
 def check_pattern(text: str) -> str:
     """Return the pattern unchanged, or raise `InvalidPattern`."""
-    stem = text.removesuffix(_BELOW)
-    if text != ALL and (len(stem) > LONGEST_TYPE or not _TYPE.fullmatch(stem)):
+    stem = text.removesuffix(_WILDCARD_SUFFIX)
+    if text != ALL and (len(stem) > MAX_EVENT_TYPE_LENGTH or not _TYPE.fullmatch(stem)):
         raise InvalidPattern("a pattern must be an event type, a prefix followed by .*, or * for all types")
     return text
 
@@ -71,49 +71,49 @@ class RuleSet:
         by_tenant: dict[str, list[Rule]] = {}
         for rule in rules:
             by_tenant.setdefault(rule.tenant, []).append(rule)
-        self._tenants = {tenant: _OfTenant(tuple(theirs)) for tenant, theirs in by_tenant.items()}
+        self._tenants = {tenant: _TenantRules(tuple(tenant_rules)) for tenant, tenant_rules in by_tenant.items()}
 
     @property
     def rules(self) -> tuple[Rule, ...]:
         """All rules, grouped by tenant."""
-        return tuple(chain.from_iterable(theirs.rules for theirs in self._tenants.values()))
+        return tuple(chain.from_iterable(tenant_rules.rules for tenant_rules in self._tenants.values()))
 
-    def of(self, tenant: str) -> tuple[Rule, ...]:
-        return self._tenants.get(tenant, _NOBODYS).rules
+    def for_tenant(self, tenant: str) -> tuple[Rule, ...]:
+        return self._tenants.get(tenant, _NO_RULES).rules
 
     def route(self, tenant: str, event_type: str) -> tuple[Rule, ...]:
         """Return one matching rule per endpoint, or an empty tuple if the event has no route."""
-        theirs = self._tenants.get(tenant, _NOBODYS)
-        by_pattern = theirs.places
+        tenant_rules = self._tenants.get(tenant, _NO_RULES)
+        by_pattern = tenant_rules.positions
         found = [by_pattern[pattern] for pattern in matching_patterns(event_type) if pattern in by_pattern]
         # A single list is already sorted and has no duplicates.
-        places = found[0] if len(found) == 1 else sorted(set(chain.from_iterable(found)))
-        return tuple([theirs.rules[place] for place in places])
+        positions = found[0] if len(found) == 1 else sorted(set(chain.from_iterable(found)))
+        return tuple([tenant_rules.rules[position] for position in positions])
 
     def patterns(self, tenant: str) -> Iterable[str]:
         """Return the distinct patterns in the tenant's rules."""
-        return self._tenants.get(tenant, _NOBODYS).places.keys()
+        return self._tenants.get(tenant, _NO_RULES).positions.keys()
 
-    def changed(self, version: int, rules: Iterable[Rule], gone: Iterable[tuple[str, UUID]] = ()) -> RuleSet:
+    def with_changes(self, version: int, rules: Iterable[Rule], removed: Iterable[tuple[str, UUID]] = ()) -> RuleSet:
         """Return a copy with `rules` replaced in place or appended, and without the `removed` (tenant, endpoint) pairs.
 
         Only the affected tenants are rebuilt. Copying the table for the others takes about 2 ms per 100,000 tenants.
         """
-        wanted: dict[str, dict[UUID, Rule | None]] = {}
-        for tenant, endpoint in gone:
-            wanted.setdefault(tenant, {})[endpoint] = None
+        changes: dict[str, dict[UUID, Rule | None]] = {}
+        for tenant, endpoint in removed:
+            changes.setdefault(tenant, {})[endpoint] = None
         for rule in rules:
-            wanted.setdefault(rule.tenant, {})[rule.endpoint_id] = rule
-        made = RuleSet(version, ())
-        made._tenants = dict(self._tenants)  # The new instance is not shared yet.
-        for tenant, theirs in wanted.items():
-            made._tenants.pop(tenant, None)
-            if left := tuple(_changed(self.of(tenant), theirs)):
-                made._tenants[tenant] = _OfTenant(left)
-        return made
+            changes.setdefault(rule.tenant, {})[rule.endpoint_id] = rule
+        rule_set = RuleSet(version, ())
+        rule_set._tenants = dict(self._tenants)  # The new instance is not shared yet.
+        for tenant, tenant_rules in changes.items():
+            rule_set._tenants.pop(tenant, None)
+            if remaining := tuple(_apply_changes(self.for_tenant(tenant), tenant_rules)):
+                rule_set._tenants[tenant] = _TenantRules(remaining)
+        return rule_set
 
 
-class _OfTenant:
+class _TenantRules:
     """One tenant's rules, with a lazy index from each pattern to the positions of its endpoints' first rules."""
 
     __slots__ = ("_places", "rules")
@@ -123,7 +123,7 @@ class _OfTenant:
         self._places: dict[str, tuple[int, ...]] | None = None
 
     @property
-    def places(self) -> dict[str, tuple[int, ...]]:
+    def positions(self) -> dict[str, tuple[int, ...]]:
         if self._places is None:
             self._places = _index(self.rules)
         return self._places
@@ -134,28 +134,28 @@ def matching_patterns(event_type: str) -> Iterator[str]:
     yield event_type
     end = event_type.rfind(".")
     while end > 0:
-        yield event_type[:end] + _BELOW
+        yield event_type[:end] + _WILDCARD_SUFFIX
         end = event_type.rfind(".", 0, end)
     yield ALL
 
 
-def _changed(rules: Iterable[Rule], wanted: Mapping[UUID, Rule | None]) -> Iterator[Rule]:
-    left = dict(wanted)
+def _apply_changes(rules: Iterable[Rule], changes: Mapping[UUID, Rule | None]) -> Iterator[Rule]:
+    remaining = dict(changes)
     for rule in rules:
-        now = left.pop(rule.endpoint_id, None) if rule.endpoint_id in wanted else rule
-        if now is not None:
-            yield now
-    yield from (rule for rule in left.values() if rule is not None)
+        current = remaining.pop(rule.endpoint_id, None) if rule.endpoint_id in changes else rule
+        if current is not None:
+            yield current
+    yield from (rule for rule in remaining.values() if rule is not None)
 
 
 def _index(rules: Iterable[Rule]) -> dict[str, tuple[int, ...]]:
-    first_place: dict[UUID, int] = {}
-    wanted: dict[str, set[int]] = {}
-    for place, rule in enumerate(rules):
-        first = first_place.setdefault(rule.endpoint_id, place)
+    first_position: dict[UUID, int] = {}
+    by_pattern: dict[str, set[int]] = {}
+    for position, rule in enumerate(rules):
+        first = first_position.setdefault(rule.endpoint_id, position)
         for pattern in rule.patterns:
-            wanted.setdefault(pattern, set()).add(first)
-    return {pattern: tuple(sorted(places)) for pattern, places in wanted.items()}
+            by_pattern.setdefault(pattern, set()).add(first)
+    return {pattern: tuple(sorted(positions)) for pattern, positions in by_pattern.items()}
 
 
-_NOBODYS = _OfTenant(())
+_NO_RULES = _TenantRules(())

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from relay.domain.events.routing import InvalidEventType, check_event_type
 
-LARGEST_NUMBER = 999_999_999
+MAX_VERSION = 999_999_999
 
 _NUMBER = re.compile(r"v([1-9][0-9]{0,8})")
 
@@ -24,30 +24,30 @@ class SchemaName:
     number: int
 
     def __str__(self) -> str:
-        return f"{self.type}/{write_number(self.number)}"
+        return f"{self.type}/{format_version(self.number)}"
 
 
-def write_number(number: int) -> str:
+def format_version(number: int) -> str:
     """Format a version number, as in `v3`."""
     return f"v{number}"
 
 
-def read_number(text: str) -> int:
+def parse_version(text: str) -> int:
     """Parse a version such as `v3`, or raise `InvalidSchemaName`."""
     match = _NUMBER.fullmatch(text)
     if match is None:
         raise InvalidSchemaName(
-            f"a version must be v followed by a number from 1 to {LARGEST_NUMBER} without leading zeros, such as v3"
+            f"a version must be v followed by a number from 1 to {MAX_VERSION} without leading zeros, such as v3"
         )
     return int(match[1])
 
 
-def read_name(text: str) -> SchemaName:
+def parse_schema_name(text: str) -> SchemaName:
     """Parse a name such as `invoice.paid/v3`, or raise `InvalidSchemaName`. The type may itself contain slashes."""
     event_type, slash, number = text.rpartition("/")
     try:
         if slash:
-            return SchemaName(check_event_type(event_type), read_number(number))
-    except InvalidEventType as fault:
-        raise InvalidSchemaName(str(fault)) from None
+            return SchemaName(check_event_type(event_type), parse_version(number))
+    except InvalidEventType as error:
+        raise InvalidSchemaName(str(error)) from None
     raise InvalidSchemaName("a schema name must be an event type and a version, such as invoice.paid/v3")

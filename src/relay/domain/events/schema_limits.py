@@ -17,13 +17,13 @@ from urllib.parse import unquote
 
 DIALECT = "https://json-schema.org/draft/2020-12/schema"
 
-MOST_DEPTH = 64
+MAX_JSON_DEPTH = 64
 """Maximum nesting depth of the schema's JSON."""
 
-MOST_STEPS = 128
+MAX_SCHEMA_DEPTH = 128
 """Maximum nesting depth of subschemas after references are expanded."""
 
-MOST_WEIGHT = 100_000
+MAX_WEIGHT = 100_000
 """Maximum number of keywords and values after references are expanded."""
 
 
@@ -37,7 +37,7 @@ class InvalidSchema(ValueError):
 
 
 @dataclass(frozen=True, slots=True)
-class Work:
+class SchemaCost:
     """A schema's validation cost. If `is_bounded`, each part of the data is visited at most `weight` times.
 
     The cost is unbounded if the schema is recursive, because it then depends on the depth of the data. It is also
@@ -56,13 +56,13 @@ class _Child(NamedTuple):
     in_place: bool | None
 
 
-class _Weighed(NamedTuple):
+class _Cost(NamedTuple):
     weight: int
     steps: int
     is_bounded: bool
 
 
-_ONE: Mapping[str, bool] = {
+_SINGLE_KEYWORDS: Mapping[str, bool] = {
     "not": True,
     "if": True,
     "then": True,
@@ -75,35 +75,35 @@ _ONE: Mapping[str, bool] = {
     "unevaluatedProperties": False,
     "contentSchema": False,
 }
-_LISTED: Mapping[str, bool] = {"allOf": True, "anyOf": True, "oneOf": True, "prefixItems": False}
-_NAMED: Mapping[str, bool | None] = {
+_ARRAY_KEYWORDS: Mapping[str, bool] = {"allOf": True, "anyOf": True, "oneOf": True, "prefixItems": False}
+_OBJECT_KEYWORDS: Mapping[str, bool | None] = {
     "dependentSchemas": True,
     "properties": False,
     "patternProperties": False,
     "$defs": None,
     "definitions": None,
 }
-_HOLDING = frozenset({*_ONE, *_LISTED, *_NAMED})
+_SUBSCHEMA_KEYWORDS = frozenset({*_SINGLE_KEYWORDS, *_ARRAY_KEYWORDS, *_OBJECT_KEYWORDS})
 _REFERENCES = ("$ref", "$dynamicRef")
 _UNEVALUATED = frozenset({"unevaluatedItems", "unevaluatedProperties"})
 
-_LEAF = _Weighed(1, 0, is_bounded=True)
-_AGAIN = _Weighed(1, 0, is_bounded=False)
+_LEAF = _Cost(1, 0, is_bounded=True)
+_RECURSIVE = _Cost(1, 0, is_bounded=False)
 
 _REPEATED = re.compile(r"\{([0-9]{1,9})(?:,([0-9]{0,9}))?\}")
 
 
-def examine(schema: object) -> Work:
+def analyze_schema(schema: object) -> SchemaCost:
     """Check a parsed schema and return its cost, or raise `InvalidSchema`."""
     if not isinstance(schema, dict):
         if isinstance(schema, bool):
-            return Work(1, is_bounded=True)
+            return SchemaCost(1, is_bounded=True)
         raise InvalidSchema("", "a schema must be an object, true or false")
     _check_depth(schema)
-    return _Examination(schema).judge()
+    return _Analysis(schema).run()
 
 
-class _Examination:
+class _Analysis:
     """The analysis of one schema. Subschemas are keyed by `id()`, because each object occurs only once."""
 
     def __init__(self, root: dict[str, object]) -> None:
@@ -111,22 +111,22 @@ class _Examination:
         self._base = _read_base(root)
         self._pointers: dict[int, str] = {}
         self._anchors: dict[str, object] = {}
-        self._weighed: dict[int, _Weighed] = {}
+        self._costs: dict[int, _Cost] = {}
         self._open: set[int] = set()
 
-    def judge(self) -> Work:
-        self._survey()
-        self._refuse_circles()
-        for pointer, schema in self._parts():
+    def run(self) -> SchemaCost:
+        self._index_subschemas()
+        self._reject_cycles()
+        for pointer, schema in self._subschemas():
             self._weigh(pointer, schema, 0)
-        weighed = self._weighed[id(self._root)]
-        return Work(weighed.weight, weighed.is_bounded)
+        cost = self._costs[id(self._root)]
+        return SchemaCost(cost.weight, cost.is_bounded)
 
-    def _survey(self) -> None:
+    def _index_subschemas(self) -> None:
         """Record the pointer of every subschema and anchor."""
-        waiting: list[tuple[str, object]] = [("", self._root)]
-        while waiting:
-            pointer, schema = waiting.pop()
+        stack: list[tuple[str, object]] = [("", self._root)]
+        while stack:
+            pointer, schema = stack.pop()
             if not isinstance(schema, dict):
                 continue
             self._pointers[id(schema)] = pointer
@@ -136,40 +136,40 @@ class _Examination:
             for keyword in ("$anchor", "$dynamicAnchor"):
                 if isinstance(name := schema.get(keyword), str):
                     self._anchors[name] = schema
-            waiting += [(child.pointer, child.schema) for child in _children(pointer, schema)]
+            stack += [(child.pointer, child.schema) for child in _children(pointer, schema)]
 
-    def _parts(self) -> Iterator[tuple[str, dict[str, object]]]:
+    def _subschemas(self) -> Iterator[tuple[str, dict[str, object]]]:
         """Yield the root schema and then every subschema."""
         yield "", self._root
-        yield from self._below("", self._root)
+        yield from self._descendants("", self._root)
 
-    def _below(self, pointer: str, schema: dict[str, object]) -> Iterator[tuple[str, dict[str, object]]]:
+    def _descendants(self, pointer: str, schema: dict[str, object]) -> Iterator[tuple[str, dict[str, object]]]:
         for child in _children(pointer, schema):
             if isinstance(child.schema, dict):
                 yield child.pointer, child.schema
-                yield from self._below(child.pointer, child.schema)
+                yield from self._descendants(child.pointer, child.schema)
 
-    def _refuse_circles(self) -> None:
+    def _reject_cycles(self) -> None:
         """Raise `InvalidSchema` if a schema leads back to itself while applied to the same data."""
         done: set[int] = set()
-        for start, schema in self._parts():
+        for start, schema in self._subschemas():
             if id(schema) in done:
                 continue
-            under_way = {id(schema)}
+            visiting = {id(schema)}
             path = [(schema, self._in_place(start, schema))]
             while path:
                 current, ahead = path[-1]
                 following = next(ahead, None)
                 if following is None:
                     path.pop()
-                    under_way.discard(id(current))
+                    visiting.discard(id(current))
                     done.add(id(current))
-                elif id(following.schema) in under_way:
+                elif id(following.schema) in visiting:
                     raise InvalidSchema(following.pointer, "refers to itself in an infinite loop")
                 elif isinstance(following.schema, dict) and id(following.schema) not in done:
-                    under_way.add(id(following.schema))
-                    place = self._pointers[id(following.schema)]
-                    path.append((following.schema, self._in_place(place, following.schema)))
+                    visiting.add(id(following.schema))
+                    location = self._pointers[id(following.schema)]
+                    path.append((following.schema, self._in_place(location, following.schema)))
 
     def _in_place(self, pointer: str, schema: dict[str, object]) -> Iterator[_Child]:
         return (each for each in self._applied(pointer, schema) if each.in_place)
@@ -179,10 +179,10 @@ class _Examination:
         yield from (child for child in _children(pointer, schema) if child.in_place is not None)
         for keyword in _REFERENCES:
             if keyword in schema:
-                place = f"{pointer}/{keyword}"
-                yield _Child(place, self._target(place, schema[keyword]), in_place=True)
+                location = f"{pointer}/{keyword}"
+                yield _Child(location, self._resolve(location, schema[keyword]), in_place=True)
 
-    def _target(self, pointer: str, reference: object) -> object:
+    def _resolve(self, pointer: str, reference: object) -> object:
         if not isinstance(reference, str):
             raise InvalidSchema(pointer, "a reference must be a string")
         base, _, fragment = reference.partition("#")
@@ -202,16 +202,16 @@ class _Examination:
             pointer, "the reference does not resolve to a schema: use an anchor or a pointer such as #/$defs/address"
         )
 
-    def _weigh(self, pointer: str, schema: object, above: int) -> _Weighed:
+    def _weigh(self, pointer: str, schema: object, depth: int) -> _Cost:
         """Return the cost of a schema at the given nesting depth, with its references expanded."""
         if not isinstance(schema, dict):
             return _LEAF
-        known = self._weighed.get(id(schema))
+        known = self._costs.get(id(schema))
         if known is None and id(schema) in self._open:
-            return _AGAIN
-        if above + (known.steps if known else 0) > MOST_STEPS:
+            return _RECURSIVE
+        if depth + (known.steps if known else 0) > MAX_SCHEMA_DEPTH:
             raise InvalidSchema(
-                pointer, f"schemas are nested more than {MOST_STEPS} levels deep after references are expanded"
+                pointer, f"schemas are nested more than {MAX_SCHEMA_DEPTH} levels deep after references are expanded"
             )
         if known is not None:
             return known
@@ -219,26 +219,26 @@ class _Examination:
         pointer = self._pointers[id(schema)]
         weight, steps, is_bounded = _own_weight(schema), 0, _UNEVALUATED.isdisjoint(schema)
         for child in self._applied(pointer, schema):
-            weighed = self._weigh(child.pointer, child.schema, above + 1)
-            weight += weighed.weight
-            steps = max(steps, weighed.steps + 1)
-            is_bounded = is_bounded and weighed.is_bounded
+            cost = self._weigh(child.pointer, child.schema, depth + 1)
+            weight += cost.weight
+            steps = max(steps, cost.steps + 1)
+            is_bounded = is_bounded and cost.is_bounded
         self._open.discard(id(schema))
-        if weight > MOST_WEIGHT:
+        if weight > MAX_WEIGHT:
             raise InvalidSchema(
-                pointer, f"the schema has more than {MOST_WEIGHT:,} keywords after references are expanded"
+                pointer, f"the schema has more than {MAX_WEIGHT:,} keywords after references are expanded"
             )
-        made = self._weighed[id(schema)] = _Weighed(weight, steps, is_bounded)
-        return made
+        result = self._costs[id(schema)] = _Cost(weight, steps, is_bounded)
+        return result
 
 
 def _check_depth(schema: dict[str, object]) -> None:
-    waiting: list[tuple[object, int]] = [(schema, 1)]
-    while waiting:
-        value, depth = waiting.pop()
-        if depth > MOST_DEPTH:
-            raise InvalidSchema("", f"the schema's JSON is nested more than {MOST_DEPTH} levels deep")
-        waiting += [(each, depth + 1) for each in _parts_of(value) if isinstance(each, dict | list)]
+    stack: list[tuple[object, int]] = [(schema, 1)]
+    while stack:
+        value, depth = stack.pop()
+        if depth > MAX_JSON_DEPTH:
+            raise InvalidSchema("", f"the schema's JSON is nested more than {MAX_JSON_DEPTH} levels deep")
+        stack += [(each, depth + 1) for each in _json_children(value) if isinstance(each, dict | list)]
 
 
 def _check_dialect(pointer: str, schema: dict[str, object]) -> None:
@@ -251,7 +251,7 @@ def _read_base(schema: dict[str, object]) -> str:
     return str(schema.get("$id", "")).removesuffix("#")
 
 
-def _parts_of(value: object) -> Iterator[object]:
+def _json_children(value: object) -> Iterator[object]:
     if isinstance(value, dict):
         yield from value.values()
     elif isinstance(value, list):
@@ -261,15 +261,17 @@ def _parts_of(value: object) -> Iterator[object]:
 def _children(pointer: str, schema: dict[str, object]) -> Iterator[_Child]:
     """Yield the direct subschemas, skipping keywords whose values have the wrong type."""
     for keyword, value in schema.items():
-        place = f"{pointer}/{keyword}"
-        if keyword in _ONE:
-            yield _Child(place, value, _ONE[keyword])
-        elif keyword in _LISTED and isinstance(value, list):
+        location = f"{pointer}/{keyword}"
+        if keyword in _SINGLE_KEYWORDS:
+            yield _Child(location, value, _SINGLE_KEYWORDS[keyword])
+        elif keyword in _ARRAY_KEYWORDS and isinstance(value, list):
             for number, each in enumerate(value):
-                yield _Child(f"{place}/{number}", each, _LISTED[keyword])
-        elif keyword in _NAMED and isinstance(value, dict):
+                yield _Child(f"{location}/{number}", each, _ARRAY_KEYWORDS[keyword])
+        elif keyword in _OBJECT_KEYWORDS and isinstance(value, dict):
             for name, each in value.items():
-                yield _Child(f"{place}/{name.replace('~', '~0').replace('/', '~1')}", each, _NAMED[keyword])
+                yield _Child(
+                    f"{location}/{name.replace('~', '~0').replace('/', '~1')}", each, _OBJECT_KEYWORDS[keyword]
+                )
 
 
 def _step(value: object, part: str) -> object:
@@ -288,7 +290,7 @@ def _own_weight(schema: dict[str, object]) -> int:
             weight += sum(map(_pattern_weight, value))
         elif keyword == "pattern" and isinstance(value, str):
             weight += _pattern_weight(value)
-        elif keyword not in _HOLDING:
+        elif keyword not in _SUBSCHEMA_KEYWORDS:
             weight += _count(value)
     return weight
 
@@ -296,15 +298,15 @@ def _own_weight(schema: dict[str, object]) -> int:
 def _pattern_weight(pattern: str) -> int:
     """Return an upper bound on the states of the pattern's automaton, counting a character class as one."""
     weight = 1 + len(pattern)
-    for least, most in _REPEATED.findall(pattern):
-        weight *= max(int(least), int(most or 0), 1)
+    for minimum, maximum in _REPEATED.findall(pattern):
+        weight *= max(int(minimum), int(maximum or 0), 1)
     return weight
 
 
 def _count(value: object) -> int:
     """Count the values in a JSON document, including nested ones."""
-    count, waiting = 0, [value]
-    while waiting:
+    count, stack = 0, [value]
+    while stack:
         count += 1
-        waiting += _parts_of(waiting.pop())
+        stack += _json_children(stack.pop())
     return count

@@ -12,11 +12,11 @@ from enum import StrEnum
 
 from relay.domain.events.envelope import JournalPosition
 
-NAMED = 20
+MAX_EXAMPLES = 20
 """Maximum number of examples reported for each kind of violation."""
 
 
-class FaultKind(StrEnum):
+class ViolationKind(StrEnum):
     """A kind of integrity violation."""
 
     MISSING_POSITION = "missing_position"
@@ -46,48 +46,48 @@ class FaultKind(StrEnum):
     KEY_WITHOUT_EVENT = "key_without_event"
 
 
-MEANINGS: Mapping[FaultKind, str] = {
-    FaultKind.MISSING_POSITION: "a position below the partition's head that has no event and was not pruned",
-    FaultKind.DUPLICATE_POSITION: "a position that is used by more than one event",
-    FaultKind.STRAY_POSITION: "an unassigned position: above the head, below 1 or in an unknown partition",
-    FaultKind.PRUNED_POSITION: "an event that still exists although its position is recorded as pruned",
-    FaultKind.HASH_MISMATCH: "an event whose payload does not match the hash recorded at ingest",
-    FaultKind.WRONG_DAY: "an event stored under a different day than its receipt ID, so lookups miss it",
-    FaultKind.EVENT_WITHOUT_RECEIPT: "an event without a receipt, so its expected number of deliveries is unknown",
-    FaultKind.RECEIPT_WITHOUT_EVENT: "a receipt whose event is not in the journal although its day was not pruned",
-    FaultKind.RECEIPT_DIFFERS: "a receipt whose tenant, day, type or event ID differs from its event's",
-    FaultKind.MISSING_DELIVERIES: "an event with fewer deliveries than its receipt expects",
-    FaultKind.SURPLUS_DELIVERIES: "an event with more deliveries than its receipt expects",
-    FaultKind.COUNTERS_DIFFER: "a receipt whose acknowledged or discarded count does not match its deliveries",
-    FaultKind.CLOSED_BUT_OWED: "a closed receipt that still has pending or dead-lettered deliveries",
-    FaultKind.OPEN_BUT_SETTLED: "an open receipt whose deliveries are all acknowledged or discarded",
-    FaultKind.WRONG_OUTCOME: "a closed receipt whose outcome does not match its deliveries",
-    FaultKind.UNEXPLAINED_NO_ROUTE: "an unrouted event without a no_route dead letter, or a routed event with one",
-    FaultKind.DELIVERY_WITHOUT_RECEIPT: "a delivery that has no receipt and no event",
-    FaultKind.MISPLACED_DELIVERY: "a delivery whose ID is outside its receipt's ID range, so lookups miss it",
-    FaultKind.DELIVERY_DIFFERS: "a delivery whose tenant or day differs from its event's",
-    FaultKind.DELIVERY_WITHOUT_ENDPOINT: "a delivery to an endpoint that never existed or belongs to another tenant",
-    FaultKind.IMPOSSIBLE_STATE: "a delivery in a state that no transition produces, where it may be stuck",
-    FaultKind.VOID_MISMATCH: "a void delivery of an event that is not void, or the reverse",
-    FaultKind.LEFTOVER_RECEIPT: "a receipt from a pruned day that is still pending or remains a day after pruning",
-    FaultKind.LEFTOVER_DELIVERY: "a delivery from a pruned day that is pending or remains a day after pruning",
-    FaultKind.KEY_WITHOUT_EVENT: "an unexpired idempotency key whose event is missing or belongs to another source",
+VIOLATION_DESCRIPTIONS: Mapping[ViolationKind, str] = {
+    ViolationKind.MISSING_POSITION: "a position below the partition's head that has no event and was not pruned",
+    ViolationKind.DUPLICATE_POSITION: "a position that is used by more than one event",
+    ViolationKind.STRAY_POSITION: "an unassigned position: above the head, below 1 or in an unknown partition",
+    ViolationKind.PRUNED_POSITION: "an event that still exists although its position is recorded as pruned",
+    ViolationKind.HASH_MISMATCH: "an event whose payload does not match the hash recorded at ingest",
+    ViolationKind.WRONG_DAY: "an event stored under a different day than its receipt ID, so lookups miss it",
+    ViolationKind.EVENT_WITHOUT_RECEIPT: "an event without a receipt, so its expected number of deliveries is unknown",
+    ViolationKind.RECEIPT_WITHOUT_EVENT: "a receipt whose event is not in the journal although its day was not pruned",
+    ViolationKind.RECEIPT_DIFFERS: "a receipt whose tenant, day, type or event ID differs from its event's",
+    ViolationKind.MISSING_DELIVERIES: "an event with fewer deliveries than its receipt expects",
+    ViolationKind.SURPLUS_DELIVERIES: "an event with more deliveries than its receipt expects",
+    ViolationKind.COUNTERS_DIFFER: "a receipt whose acknowledged or discarded count does not match its deliveries",
+    ViolationKind.CLOSED_BUT_OWED: "a closed receipt that still has pending or dead-lettered deliveries",
+    ViolationKind.OPEN_BUT_SETTLED: "an open receipt whose deliveries are all acknowledged or discarded",
+    ViolationKind.WRONG_OUTCOME: "a closed receipt whose outcome does not match its deliveries",
+    ViolationKind.UNEXPLAINED_NO_ROUTE: "an unrouted event without a no_route dead letter, or a routed event with one",
+    ViolationKind.DELIVERY_WITHOUT_RECEIPT: "a delivery that has no receipt and no event",
+    ViolationKind.MISPLACED_DELIVERY: "a delivery whose ID is outside its receipt's ID range, so lookups miss it",
+    ViolationKind.DELIVERY_DIFFERS: "a delivery whose tenant or day differs from its event's",
+    ViolationKind.DELIVERY_WITHOUT_ENDPOINT: "a delivery to an endpoint that never existed or belongs to another tenant",
+    ViolationKind.IMPOSSIBLE_STATE: "a delivery in a state that no transition produces, where it may be stuck",
+    ViolationKind.VOID_MISMATCH: "a void delivery of an event that is not void, or the reverse",
+    ViolationKind.LEFTOVER_RECEIPT: "a receipt from a pruned day that is still pending or remains a day after pruning",
+    ViolationKind.LEFTOVER_DELIVERY: "a delivery from a pruned day that is pending or remains a day after pruning",
+    ViolationKind.KEY_WITHOUT_EVENT: "an unexpired idempotency key whose event is missing or belongs to another source",
 }
 """Descriptions for the documentation and the CLI."""
 
 
 @dataclass(frozen=True, slots=True)
-class Fault:
+class Violation:
     """One violation: its location, the number of items affected and the deliveries left unaccounted for."""
 
-    kind: FaultKind
-    place: str
+    kind: ViolationKind
+    location: str
     count: int = 1
     deliveries: int = 0
 
 
 @dataclass(frozen=True, slots=True)
-class Tally:
+class VerificationCounts:
     """Totals from a verification. Void events and their deliveries count only toward `void`.
 
     `matched` is the number of deliveries that the receipts expect. `dead` includes `discarded`. `no_route` counts
@@ -103,8 +103,8 @@ class Tally:
     discarded: int = 0
     no_route: int = 0
 
-    def __add__(self, other: Tally) -> Tally:
-        return Tally(
+    def __add__(self, other: VerificationCounts) -> VerificationCounts:
+        return VerificationCounts(
             self.events + other.events,
             self.void + other.void,
             self.matched + other.matched,
@@ -116,13 +116,13 @@ class Tally:
         )
 
     @property
-    def is_even(self) -> bool:
+    def is_balanced(self) -> bool:
         """Whether every expected delivery is delivered, waiting or dead."""
         return self.matched == self.delivered + self.waiting + self.dead
 
 
 @dataclass(frozen=True, slots=True)
-class PartitionAccount:
+class PartitionSummary:
     """A summary of the positions in one partition.
 
     `first` and `last` are None if it has no events. `gaps` counts the ranges that are missing without having been
@@ -138,66 +138,66 @@ class PartitionAccount:
 
 
 @dataclass(frozen=True, slots=True)
-class FaultsFound:
+class ViolationSummary:
     """The number of violations of one kind, and the locations of the first few."""
 
-    kind: FaultKind
+    kind: ViolationKind
     count: int
     first: tuple[str, ...]
 
 
 @dataclass(frozen=True, slots=True)
-class Verification:
+class VerificationReport:
     """The result of verifying the whole journal."""
 
-    tally: Tally
-    partitions: tuple[PartitionAccount, ...]
-    faults: tuple[FaultsFound, ...]
+    tally: VerificationCounts
+    partitions: tuple[PartitionSummary, ...]
+    faults: tuple[ViolationSummary, ...]
     unaccounted: int
 
     @property
     def ok(self) -> bool:
         """Whether the journal is intact and every delivery is accounted for."""
-        return not self.faults and not self.unaccounted and self.tally.is_even
+        return not self.faults and not self.unaccounted and self.tally.is_balanced
 
     @property
     def gapless(self) -> bool:
         """Whether every missing position is explained by pruning."""
-        return not self.count(FaultKind.MISSING_POSITION)
+        return not self.count(ViolationKind.MISSING_POSITION)
 
-    def count(self, kind: FaultKind) -> int:
+    def count(self, kind: ViolationKind) -> int:
         """Return the number of violations of one kind."""
         return sum(found.count for found in self.faults if found.kind is kind)
 
 
 @dataclass(slots=True)
-class Account:
+class VerificationBuilder:
     """Accumulates results while a verification runs."""
 
-    tally: Tally = field(default_factory=Tally)
+    tally: VerificationCounts = field(default_factory=VerificationCounts)
     unaccounted: int = 0
-    _counts: Counter[FaultKind] = field(default_factory=Counter)
-    _places: dict[FaultKind, list[str]] = field(default_factory=dict)
+    _counts: Counter[ViolationKind] = field(default_factory=Counter)
+    _locations: dict[ViolationKind, list[str]] = field(default_factory=dict)
 
-    def add(self, faults: Iterable[Fault]) -> None:
-        for fault in faults:
-            self._counts[fault.kind] += fault.count
-            self.unaccounted += fault.deliveries
-            places = self._places.setdefault(fault.kind, [])
-            if len(places) < NAMED:
-                places.append(fault.place)
+    def add(self, faults: Iterable[Violation]) -> None:
+        for violation in faults:
+            self._counts[violation.kind] += violation.count
+            self.unaccounted += violation.deliveries
+            locations = self._locations.setdefault(violation.kind, [])
+            if len(locations) < MAX_EXAMPLES:
+                locations.append(violation.location)
 
-    def closed(self, partitions: Sequence[PartitionAccount]) -> Verification:
+    def build(self, partitions: Sequence[PartitionSummary]) -> VerificationReport:
         """Return the final report."""
         faults = (
-            FaultsFound(kind, self._counts[kind], tuple(self._places[kind]))
-            for kind in FaultKind
+            ViolationSummary(kind, self._counts[kind], tuple(self._locations[kind]))
+            for kind in ViolationKind
             if kind in self._counts
         )
-        return Verification(self.tally, tuple(partitions), tuple(faults), self.unaccounted)
+        return VerificationReport(self.tally, tuple(partitions), tuple(faults), self.unaccounted)
 
 
-def stretch(partition: int, first: int, last: int) -> str:
+def format_position_range(partition: int, first: int, last: int) -> str:
     """Format a range of positions, as in `p06:17` or `p06:17-p06:19`."""
     if first == last:
         return str(JournalPosition(partition, first))
@@ -206,5 +206,5 @@ def stretch(partition: int, first: int, last: int) -> str:
 
 def reference() -> str:
     """Return the kinds of violations as a Markdown table for the documentation."""
-    rows = [f"| `{kind}` | {MEANINGS[kind]} |" for kind in FaultKind]
+    rows = [f"| `{kind}` | {VIOLATION_DESCRIPTIONS[kind]} |" for kind in ViolationKind]
     return "\n".join(["| violation | description |", "|---|---|", *rows]) + "\n"

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from relay.domain.telemetry.events import Happening, Listener
+from relay.domain.telemetry.events import Listener, TelemetryEvent
 
 
 @dataclass(frozen=True, slots=True)
@@ -13,6 +13,6 @@ class Broadcast:
 
     listeners: tuple[Listener, ...]
 
-    def __call__(self, happening: Happening) -> None:
+    def __call__(self, event: TelemetryEvent) -> None:
         for listener in self.listeners:
-            listener(happening)
+            listener(event)

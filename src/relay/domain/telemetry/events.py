@@ -18,12 +18,12 @@ from operator import attrgetter
 from typing import get_args
 from uuid import UUID
 
-from relay.domain.delivery.attempt import AckFact, AttemptFact
+from relay.domain.delivery.attempt import AckTelemetry, AttemptTelemetry
 from relay.domain.delivery.circuit_breaker import BreakerState
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import DeferralReason, HandBackReason, OutcomeClass
-from relay.domain.delivery.trace_context import ServedTrace
-from relay.domain.events.ingest_failure import FailureReason
+from relay.domain.delivery.trace_context import RequestTrace
+from relay.domain.events.ingest_failure import IngestFailureReason
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.telemetry.maintenance import (
     BrokerStrangersFound,
@@ -87,7 +87,7 @@ class RequestRefused:
 class RequestFailed:
     """A request, or one event in a batch, failed because of a server-side error."""
 
-    reason: FailureReason
+    reason: IngestFailureReason
 
 
 @dataclass(frozen=True, slots=True)
@@ -95,7 +95,7 @@ class RequestServed:
     """An ingest request finished after `seconds`, with any status. `trace` is used only for spans."""
 
     seconds: float
-    trace: ServedTrace | None = None
+    trace: RequestTrace | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -171,7 +171,7 @@ class DeliveriesClaimed:
 class AttemptsRecorded:
     """One transaction recorded these attempts in `seconds`. `counts` includes outcome classes with a count of zero."""
 
-    attempts: tuple[AttemptFact, ...]
+    attempts: tuple[AttemptTelemetry, ...]
     counts: dict[OutcomeClass, int]
     seconds: float
 
@@ -287,7 +287,7 @@ class ReceiptsClosed:
 class DeliveriesAcked:
     """Deliveries were acknowledged explicitly."""
 
-    acks: Sequence[AckFact]
+    acks: Sequence[AckTelemetry]
 
 
 @dataclass(frozen=True, slots=True)
@@ -433,7 +433,7 @@ class ProcessStopped:
     abandoned: int = 0
 
 
-Happening = (
+TelemetryEvent = (
     RequestRefused
     | RequestFailed
     | RequestServed
@@ -485,26 +485,26 @@ Happening = (
     | ProcessStopped
 )
 
-KINDS: tuple[type[Happening], ...] = get_args(Happening)
+EVENT_TYPES: tuple[type[TelemetryEvent], ...] = get_args(TelemetryEvent)
 """Every event class, so that tests can check that each listener handles them all."""
 
-Listener = Callable[[Happening], None]
+Listener = Callable[[TelemetryEvent], None]
 """Receives events synchronously and in order. It runs in the emitter's task, so it must not block or raise."""
 
 
 _OUTCOME_CLASS = attrgetter("outcome_class")
 
 
-def attempts_recorded(attempts: Iterable[AttemptFact], seconds: float) -> AttemptsRecorded:
+def attempts_recorded(attempts: Iterable[AttemptTelemetry], seconds: float) -> AttemptsRecorded:
     """Build the event for a batch of attempts, with counts by outcome class."""
-    told = tuple(attempts)
-    classes = list(map(_OUTCOME_CLASS, told))
-    return AttemptsRecorded(told, {each: classes.count(each) for each in OutcomeClass}, seconds)
+    recorded = tuple(attempts)
+    classes = list(map(_OUTCOME_CLASS, recorded))
+    return AttemptsRecorded(recorded, {each: classes.count(each) for each in OutcomeClass}, seconds)
 
 
-NAMES = {kind: re.sub(r"(?<=[a-z])(?=[A-Z])", "_", kind.__name__).lower() for kind in KINDS}
+LOG_EVENT_NAMES = {kind: re.sub(r"(?<=[a-z])(?=[A-Z])", "_", kind.__name__).lower() for kind in EVENT_TYPES}
 """The log event name of each class, such as `leases_reaped` for `LeasesReaped`."""
 
 
-def name_of(happening: Happening) -> str:
-    return NAMES[type(happening)]
+def log_event_name(event: TelemetryEvent) -> str:
+    return LOG_EVENT_NAMES[type(event)]

@@ -17,19 +17,19 @@ class DayTable(StrEnum):
 # Queue measurements, taken by the process that holds the reporting lock.
 
 
-REST_FOR_EACH = 19.0
+IDLE_TO_WORK_RATIO = 19.0
 """Limits a polling loop to a twentieth of the time. Polls slow down when an old snapshot keeps dead rows from being
 vacuumed.
 """
 
 
-def rest_seconds(took: float, *, every: float, longest: float, before: float = math.inf) -> float:
+def poll_delay(duration: float, *, interval: float, maximum: float, previous_duration: float = math.inf) -> float:
     """Return the seconds to wait after a poll: `interval` while polls are fast, and at most `maximum`.
 
     The shorter of the last two durations is used. Real slowness persists, whereas a single slow poll usually means that
     the process or database stalled, which leaves more work to do.
     """
-    return min(max(every, REST_FOR_EACH * min(took, before)), longest)
+    return min(max(interval, IDLE_TO_WORK_RATIO * min(duration, previous_duration)), maximum)
 
 
 @dataclass(frozen=True, slots=True)

@@ -19,20 +19,22 @@ from statistics import median
 
 from relay.domain.delivery.lifecycle import DeadReason
 
-DAYS = 30
+BASELINE_DAYS = 30
 """Number of days before today from which the normal range is computed."""
 
-FEWEST_DAYS = 3
+MIN_BASELINE_DAYS = 3
 
-DAYS_RANGE = (0.05, 0.95)
+DAILY_QUANTILES = (0.05, 0.95)
 """The quantiles that give a day's low and high."""
 
-SHORTEST_SECONDS, LONGEST_SECONDS = 1e-4, 10.0
-_BUCKETS_IN_TEN = 24
-WIDTH = math.pow(10, 1 / _BUCKETS_IN_TEN)
+MIN_SECONDS, MAX_SECONDS = 1e-4, 10.0
+_BUCKETS_PER_DECADE = 24
+BUCKET_RATIO = math.pow(10, 1 / _BUCKETS_PER_DECADE)
 """The ratio of each bucket's upper bound to its lower bound, about 1.1."""
 
-BOUNDS: tuple[float, ...] = tuple(SHORTEST_SECONDS * math.pow(WIDTH, place) for place in range(5 * _BUCKETS_IN_TEN + 1))
+BOUNDS: tuple[float, ...] = tuple(
+    MIN_SECONDS * math.pow(BUCKET_RATIO, index) for index in range(5 * _BUCKETS_PER_DECADE + 1)
+)
 """The buckets' upper bounds in seconds. One more bucket holds longer times."""
 
 BUCKETS = len(BOUNDS) + 1
@@ -52,7 +54,7 @@ _SEVERITY = (SignalVerdict.UNKNOWN, SignalVerdict.NORMAL, SignalVerdict.WARN, Si
 
 
 @dataclass(frozen=True, slots=True)
-class Marks:
+class Thresholds:
     """The values at which a signal becomes a warning and at which it becomes critical."""
 
     warn: float
@@ -67,9 +69,9 @@ class Marks:
         return SignalVerdict.WARN if value >= self.warn else SignalVerdict.NORMAL
 
 
-COMMIT_SECONDS = Marks(0.030, 0.050)
-OPEN_SECONDS = Marks(300.0, 900.0)
-DEAD_LETTERS = Marks(5, 20)
+COMMIT_SECONDS = Thresholds(0.030, 0.050)
+OPEN_SECONDS = Thresholds(300.0, 900.0)
+DEAD_LETTERS = Thresholds(5, 20)
 """Per endpoint, in 15 minutes."""
 
 
@@ -82,17 +84,17 @@ class NormalRange:
     days: int
 
 
-def verdict_of_dead_letters(letters: int, reasons: Iterable[DeadReason]) -> SignalVerdict:
+def dead_letter_verdict(count: int, reasons: Iterable[DeadReason]) -> SignalVerdict:
     """Return the severity of an endpoint's new dead letters.
 
     Any unrouted event is critical, because it stays undelivered until a rule is added. Any blocked address is at least
     a warning.
     """
-    among = set(reasons)
-    if DeadReason.NO_ROUTE in among:
+    distinct = set(reasons)
+    if DeadReason.NO_ROUTE in distinct:
         return SignalVerdict.PAGE
-    by_number = DEAD_LETTERS.verdict(letters)
-    return worst([by_number, SignalVerdict.WARN]) if DeadReason.REFUSED in among else by_number
+    by_count = DEAD_LETTERS.verdict(count)
+    return worst([by_count, SignalVerdict.WARN]) if DeadReason.REFUSED in distinct else by_count
 
 
 def worst(verdicts: Iterable[SignalVerdict]) -> SignalVerdict:
@@ -102,35 +104,35 @@ def worst(verdicts: Iterable[SignalVerdict]) -> SignalVerdict:
 
 def normal_range(days: Sequence[tuple[float, float]]) -> NormalRange | None:
     """Return the normal range from daily (low, high) pairs, or None if there are too few days."""
-    if len(days) < FEWEST_DAYS:
+    if len(days) < MIN_BASELINE_DAYS:
         return None
     return NormalRange(median(low for low, _ in days), median(high for _, high in days), len(days))
 
 
-def share_of(values: Sequence[float], share: float) -> float:
+def quantile(values: Sequence[float], fraction: float) -> float:
     """Return the nearest-rank quantile of a non-empty sequence."""
-    return sorted(values)[max(math.ceil(share * len(values)), 1) - 1]
+    return sorted(values)[max(math.ceil(fraction * len(values)), 1) - 1]
 
 
-def bucket_of(seconds: float) -> int:
+def bucket_index(seconds: float) -> int:
     return bisect_left(BOUNDS, seconds)
 
 
-def add_up(histograms: Iterable[Sequence[int]]) -> list[int]:
+def merge_histograms(histograms: Iterable[Sequence[int]]) -> list[int]:
     total = [0] * BUCKETS
     for counts in histograms:
         total = [one + other for one, other in zip(total, counts, strict=True)]
     return total
 
 
-def percentile(counts: Sequence[int], share: float) -> float | None:
+def percentile(counts: Sequence[int], fraction: float) -> float | None:
     """Estimate a percentile in seconds by interpolating within its bucket. Return None for an empty histogram."""
-    upto = [*accumulate(counts)]
-    wanted = share * upto[-1]
-    if not upto[-1]:
+    cumulative = [*accumulate(counts)]
+    rank = fraction * cumulative[-1]
+    if not cumulative[-1]:
         return None
-    place = bisect_left(upto, wanted)
-    if place >= len(BOUNDS):
-        return LONGEST_SECONDS
-    within = (wanted - (upto[place] - counts[place])) / counts[place] if counts[place] else 1.0
-    return BOUNDS[place] * math.pow(WIDTH, within - 1)
+    index = bisect_left(cumulative, rank)
+    if index >= len(BOUNDS):
+        return MAX_SECONDS
+    offset = (rank - (cumulative[index] - counts[index])) / counts[index] if counts[index] else 1.0
+    return BOUNDS[index] * math.pow(BUCKET_RATIO, offset - 1)

@@ -14,10 +14,10 @@ from dataclasses import dataclass
 from functools import partial
 
 from relay.domain import ids
-from relay.domain.auth.credentials import Credentials
-from relay.domain.delivery.backoff import doubled
+from relay.domain.auth.credentials import CredentialSet
+from relay.domain.delivery.backoff import exponential_delay
 from relay.domain.delivery.lifecycle import DeadReason
-from relay.domain.runtime import Ambient
+from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import (
     AppendCommitted,
     DeadLettered,
@@ -26,42 +26,42 @@ from relay.domain.telemetry.events import (
     Listener,
     QuorumFailed,
 )
-from relay.gateway.append.confirmation import MISSING, VOID_SECONDS, Confirming
-from relay.gateway.append.groups import NO_ENDPOINT, Group, Member, take_group, verdicts
-from relay.gateway.append.pacing import LONGEST_SECONDS, Pace
-from relay.gateway.append.submission import Line, Outcome, Submission
-from relay.gateway.append.wakeups import Wakeups
-from relay.gateway.revalidation import Rechecking
-from relay.gateway.route_cache import Routes
-from relay.gateway.validation import Checks
-from relay.store.db.errors import CannotWrite, DataRefused, StoreBusy, StoreRefused, StoreUnavailable
+from relay.gateway.append.confirmation import QUORUM_UNAVAILABLE, VOID_SECONDS, QuorumConfirmer
+from relay.gateway.append.groups import NO_ENDPOINT, AppendGroup, GroupMember, outcomes, take_group
+from relay.gateway.append.pacing import MAX_DELAY_SECONDS, AppendPacer
+from relay.gateway.append.submission import Submission, SubmissionOutcome, SubmissionQueue
+from relay.gateway.append.wakeups import DispatcherNotifier
+from relay.gateway.revalidation import Revalidator
+from relay.gateway.route_cache import RoutingTable
+from relay.gateway.validation import PayloadValidator
+from relay.store.db.errors import CannotWrite, DataRejected, StoreBusy, StoreUnavailable, WriteRejected
 from relay.store.journal.append import Appended, AppendResult, Journal, StaleSnapshot
 from relay.store.replication.barrier import Barrier
-from relay.web.auth.caller import Register
-from relay.web.middleware import BUG
+from relay.web.auth.caller import CredentialCache
+from relay.web.middleware import INTERNAL_ERROR
 from relay.web.problems import ErrorCode, Problem
 
-MOST_WAITING = 10_000
-MOST_WAITING_BYTES = 128 * 1024 * 1024
+MAX_WAITING = 10_000
+MAX_WAITING_BYTES = 128 * 1024 * 1024
 """Limits on the events waiting to be appended. Beyond either, a quick rejection serves the client better."""
 
-REDONE_SECONDS = 5.0
+RETRY_WINDOW_SECONDS = 5.0
 """How long an event is retried after routing changes, lock contention or the rejection of its group."""
 
 APPEND_SECONDS = 4.0
 """Timeout for one append or one read of the routing rules. Open their connection pool with this timeout."""
 
-ANSWER_SECONDS = 5.0
+RESPONSE_TIMEOUT_SECONDS = 5.0
 """Maximum wait for a response while the database hangs.
 
 After a failed append, queued requests also fail if one more timeout would take them past this limit.
 """
 
-FIRST_PAUSE_SECONDS = 0.01
-LONGEST_PAUSE_SECONDS = 0.5
+MIN_BACKOFF_SECONDS = 0.01
+MAX_BACKOFF_SECONDS = 0.5
 """Bounds of the exponential backoff after lock contention. Jitter shortens each pause by up to half."""
 
-_READINGS = 4
+_MAX_SNAPSHOT_READS = 4
 """Maximum number of tries to read routes and credentials at matching versions."""
 
 DRAINING = Problem(ErrorCode.DRAINING, "This gateway is shutting down. Send the event again to reach another gateway.")
@@ -93,9 +93,9 @@ logger = logging.getLogger(__name__)
 class AppendTuning:
     """The appender's size and time limits. The constants that supply the defaults explain each one."""
 
-    waiting_bytes: int = MOST_WAITING_BYTES
-    redone_seconds: float = REDONE_SECONDS
-    pacing_seconds: float = LONGEST_SECONDS
+    waiting_bytes: int = MAX_WAITING_BYTES
+    redone_seconds: float = RETRY_WINDOW_SECONDS
+    pacing_seconds: float = MAX_DELAY_SECONDS
     void_seconds: float = VOID_SECONDS
 
 
@@ -109,215 +109,218 @@ class Appender:
         self,
         *,
         journal: Journal,
-        register: Register,
-        checks: Checks,
-        wakeups: Wakeups,
-        ambient: Ambient,
+        credential_cache: CredentialCache,
+        validator: PayloadValidator,
+        wakeups: DispatcherNotifier,
+        runtime: Runtime,
         emit: Listener,
         barrier: Barrier,
-        most_waiting: int,
+        max_waiting: int,
         tuning: AppendTuning = DEFAULT_TUNING,
     ) -> None:
         self._journal = journal
-        self._snapshots = checks.snapshots
-        self._register = register
+        self._route_cache = validator.route_cache
+        self._credential_cache = credential_cache
         self._wakeups = wakeups
-        self._ambient = ambient
+        self._runtime = runtime
         self._emit = emit
         self._barrier = barrier
-        self._confirming = Confirming(
+        self._confirmer = QuorumConfirmer(
             journal=journal,
             barrier=barrier,
             finish=self._finish,
-            ambient=ambient,
+            runtime=runtime,
             emit=emit,
             void_seconds=tuning.void_seconds,
         )
-        self._rechecking = Rechecking(checks=checks, ambient=ambient, rejoin=self._rejoin)
-        self._most_waiting = most_waiting
+        self._revalidator = Revalidator(validator=validator, runtime=runtime, requeue=self._requeue)
+        self._max_waiting = max_waiting
         self._most_waiting_bytes = tuning.waiting_bytes
         self._redone_seconds = tuning.redone_seconds
-        self._line = Line()
-        self._pace = Pace(tuning.pacing_seconds)
+        self._queue = SubmissionQueue()
+        self._pacer = AppendPacer(tuning.pacing_seconds)
         self._appending: asyncio.Task[None] | None = None
         self._draining = False
         self._abandoned = 0
-        self._races_lost = 0
+        self._lock_failures = 0
 
-    def take(self, submission: Submission) -> None:
+    def submit(self, submission: Submission) -> None:
         """Queue an event, or reject it immediately. Its `outcome` receives the result.
 
         The event is appended even if the caller stops waiting.
         """
-        refusal = self._refusal(1, len(submission.envelope.payload))
-        if refusal is not None:
-            submission.settle(refusal)
+        rejection = self._rejection(1, len(submission.envelope.payload))
+        if rejection is not None:
+            submission.resolve(rejection)
             return
-        self._line.join(submission)
-        self._get_going()
+        self._queue.append(submission)
+        self._ensure_running()
 
-    def take_batch(self, submissions: Sequence[Submission]) -> None:
+    def submit_batch(self, submissions: Sequence[Submission]) -> None:
         """Queue a batch's events consecutively, or reject all of them."""
-        refusal = self._refusal(len(submissions), sum([len(each.envelope.payload) for each in submissions]))
-        if refusal is not None:
-            _settle(submissions, refusal)
+        rejection = self._rejection(len(submissions), sum([len(each.envelope.payload) for each in submissions]))
+        if rejection is not None:
+            _resolve_all(submissions, rejection)
             return
         batch = object()
         for submission in submissions:
             submission.batch = batch
-            self._line.join(submission)
-        self._get_going()
+            self._queue.append(submission)
+        self._ensure_running()
 
-    async def drain(self, within: float) -> int:
+    async def drain(self, timeout: float) -> int:
         """Stop accepting events and finish the queued ones within `timeout` seconds. Return how many were abandoned."""
         self._draining = True
-        ends = self._ambient.monotonic() + within
-        given_up = 0
+        deadline = self._runtime.monotonic() + timeout
+        abandoned = 0
         # Confirming a group can requeue a request that has the same idempotency key.
-        while self._appending is not None or self._confirming.is_busy or self._rechecking.is_busy:
-            given_up += await self._rechecking.drain(self._left(ends))
+        while self._appending is not None or self._confirmer.is_busy or self._revalidator.is_busy:
+            abandoned += await self._revalidator.drain(self._remaining(deadline))
             if self._appending is not None:
-                _, unfinished = await asyncio.wait([self._appending], timeout=self._left(ends))
+                _, unfinished = await asyncio.wait([self._appending], timeout=self._remaining(deadline))
                 for task in unfinished:
                     task.cancel()
                     await asyncio.wait([task])
-            given_up += await self._confirming.drain(self._left(ends))
-        return self._abandoned + given_up
+            abandoned += await self._confirmer.drain(self._remaining(deadline))
+        return self._abandoned + abandoned
 
-    def _left(self, ends: float) -> float:
-        return max(0.0, ends - self._ambient.monotonic())
+    def _remaining(self, deadline: float) -> float:
+        return max(0.0, deadline - self._runtime.monotonic())
 
-    def _refusal(self, count: int, size: int) -> Problem | None:
+    def _rejection(self, count: int, size: int) -> Problem | None:
         """Return why `count` more events totaling `size` bytes cannot be queued, or None if they can."""
         if self._draining:
             return DRAINING
         if self._barrier.missing is not None:
             self._emit(QuorumFailed(count))
-            return MISSING
+            return QUORUM_UNAVAILABLE
         # An empty queue accepts any request. The per-request limits have already been checked.
-        waiting = len(self._line) + self._confirming.waiting + self._rechecking.waiting
-        waiting_bytes = self._line.payload_bytes + self._confirming.payload_bytes
-        if waiting and (waiting + count > self._most_waiting or waiting_bytes + size > self._most_waiting_bytes):
+        waiting = len(self._queue) + self._confirmer.waiting + self._revalidator.waiting
+        waiting_bytes = self._queue.payload_bytes + self._confirmer.payload_bytes
+        if waiting and (waiting + count > self._max_waiting or waiting_bytes + size > self._most_waiting_bytes):
             return OVERLOADED
         return None
 
-    def _get_going(self) -> None:
-        if self._line and self._appending is None:
+    def _ensure_running(self) -> None:
+        if self._queue and self._appending is None:
             self._appending = asyncio.create_task(self._append_all(), name="append")
 
     async def _append_all(self) -> None:
         """Append groups until the queue is empty."""
         try:
-            while self._line:
+            while self._queue:
                 await self._append_next()
         finally:
             self._appending = None
 
-    async def _gather(self) -> None:
+    async def _wait_for_more(self) -> None:
         """Pause so that more events can join the next append, unless the process is draining."""
-        rest = self._pace.rest(self._ambient.monotonic())
-        if rest and not self._draining:
-            await self._ambient.sleep(rest)
+        delay = self._pacer.delay(self._runtime.monotonic())
+        if delay and not self._draining:
+            await self._runtime.sleep(delay)
 
     async def _append_next(self) -> None:
-        routes: Routes | None = None
-        group: Group | None = None
+        routes: RoutingTable | None = None
+        group: AppendGroup | None = None
         try:
-            await self._gather()
-            await self._keep_away()
+            await self._wait_for_more()
+            await self._back_off()
             if self._barrier.missing is not None:
-                self._turn_away()
+                self._reject_waiting()
                 return
-            routes, credentials = await self._of_one_version()
-            self._rechecking.take(self._line.take_outdated(routes.catalogue.version))
-            if not self._line:
+            routes, credentials = await self._consistent_snapshot()
+            self._revalidator.submit(self._queue.take_outdated(routes.catalog.version))
+            if not self._queue:
                 return
-            still_holds = partial(self._register.still_holds, credentials)
-            group = take_group(self._line, routes, self._barrier.durability, self._ambient.entropy, still_holds)
-            for submission, refusal in group.refused:
-                submission.settle(refusal)
+            recheck_caller = partial(self._credential_cache.recheck, credentials)
+            group = take_group(self._queue, routes, self._barrier.durability, self._runtime.entropy, recheck_caller)
+            for submission, rejection in group.rejected:
+                submission.resolve(rejection)
             await self._append(routes, group)
-            self._races_lost = 0
+            self._lock_failures = 0
         except StaleSnapshot:
             if routes is not None:
-                self._snapshots.forget(routes)
-            self._try_again(self._concerned(group), STALE)
+                self._route_cache.invalidate(routes)
+            self._retry_or_fail(self._affected(group), STALE)
         except StoreBusy:
-            self._races_lost += 1
-            self._try_again(self._concerned(group), BUSY)
-        except StoreUnavailable as fault:
-            self._tell_of(fault)
-            _settle(self._concerned(group), UNAVAILABLE)
-            _settle(self._line.take_older(self._ambient.monotonic() - (ANSWER_SECONDS - APPEND_SECONDS)), UNAVAILABLE)
+            self._lock_failures += 1
+            self._retry_or_fail(self._affected(group), BUSY)
+        except StoreUnavailable as error:
+            self._log_failure(error)
+            _resolve_all(self._affected(group), UNAVAILABLE)
+            _resolve_all(
+                self._queue.take_older(self._runtime.monotonic() - (RESPONSE_TIMEOUT_SECONDS - APPEND_SECONDS)),
+                UNAVAILABLE,
+            )
         except asyncio.CancelledError:
             self._abandon(group)
             raise
         except Exception:
             logger.exception("append_met_bug")
-            _settle(self._concerned(group), BUG)
+            _resolve_all(self._affected(group), INTERNAL_ERROR)
 
-    def _tell_of(self, fault: StoreUnavailable) -> None:
-        logger.warning("append_failed", extra={"fields": {"detail": str(fault)}})
-        if isinstance(fault, CannotWrite):
+    def _log_failure(self, error: StoreUnavailable) -> None:
+        logger.warning("append_failed", extra={"fields": {"detail": str(error)}})
+        if isinstance(error, CannotWrite):
             self._emit(JournalCouldNotWrite())
 
-    async def _of_one_version(self) -> tuple[Routes, Credentials]:
+    async def _consistent_snapshot(self) -> tuple[RoutingTable, CredentialSet]:
         """Return routes and credentials at matching versions. Raises `StaleSnapshot` or `StoreUnavailable`."""
-        for _ in range(_READINGS):
-            routes, credentials = await self._snapshots.current(), await self._register.known()
+        for _ in range(_MAX_SNAPSHOT_READS):
+            routes, credentials = await self._route_cache.current(), await self._credential_cache.cached()
             if credentials.version == routes.versions.credentials:
                 return routes, credentials
             if credentials.version < routes.versions.credentials:
-                await self._register.newest()
+                await self._credential_cache.latest()
             else:
-                self._snapshots.forget(routes)
+                self._route_cache.invalidate(routes)
         raise StaleSnapshot
 
-    async def _append(self, routes: Routes, group: Group) -> None:
-        began = self._ambient.monotonic()
+    async def _append(self, routes: RoutingTable, group: AppendGroup) -> None:
+        started = self._runtime.monotonic()
         try:
-            appended = await self._journal.append(routes.versions, [member.addition for member in group.members])
-        except StoreRefused as fault:
-            self._divide(group, fault)
+            appended = await self._journal.append(routes.versions, [member.event for member in group.members])
+        except WriteRejected as error:
+            self._bisect(group, error)
         else:
-            self._pace.ended(began, self._ambient.monotonic(), group.requests)
+            self._pacer.record_append(started, self._runtime.monotonic(), group.requests)
             self._confirm(group, appended)
 
-    def _confirm(self, group: Group, appended: Sequence[Appended]) -> None:
+    def _confirm(self, group: AppendGroup, appended: Sequence[Appended]) -> None:
         """Finish the group now, or after the quorum confirms it if standbys are required."""
         if self._barrier.standbys_needed:
-            self._confirming.take(group, appended)
+            self._confirmer.submit(group, appended)
         else:
             self._finish(group, appended)
 
-    def _concerned(self, group: Group | None) -> Sequence[Submission]:
+    def _affected(self, group: AppendGroup | None) -> Sequence[Submission]:
         """Return the submissions that an error affects: the group, or the whole queue if none was formed yet."""
-        return self._line.take(len(self._line)) if group is None else group.submissions
+        return self._queue.take(len(self._queue)) if group is None else group.submissions
 
-    async def _keep_away(self) -> None:
+    async def _back_off(self) -> None:
         """Back off if the last append failed because of lock contention."""
-        if self._races_lost:
-            pause = doubled(FIRST_PAUSE_SECONDS, self._races_lost - 1, LONGEST_PAUSE_SECONDS)
-            await self._ambient.sleep(pause * (1 - self._ambient.draw() / 2))
+        if self._lock_failures:
+            pause = exponential_delay(MIN_BACKOFF_SECONDS, self._lock_failures - 1, MAX_BACKOFF_SECONDS)
+            await self._runtime.sleep(pause * (1 - self._runtime.draw() / 2))
 
-    def _rejoin(self, submissions: Sequence[Submission]) -> None:
+    def _requeue(self, submissions: Sequence[Submission]) -> None:
         for submission in submissions:
-            self._line.join(submission)
-        self._get_going()
+            self._queue.append(submission)
+        self._ensure_running()
 
-    def _turn_away(self) -> None:
+    def _reject_waiting(self) -> None:
         """Reject the whole queue while the quorum is unavailable. Anything written now would have to be voided."""
-        waiting = self._line.take(len(self._line))
+        waiting = self._queue.take(len(self._queue))
         self._emit(QuorumFailed(len(waiting)))
-        _settle(waiting, MISSING)
+        _resolve_all(waiting, QUORUM_UNAVAILABLE)
 
-    def _try_again(self, submissions: Sequence[Submission], otherwise: Problem) -> None:
+    def _retry_or_fail(self, submissions: Sequence[Submission], problem: Problem) -> None:
         """Requeue unwritten submissions that are still in their retry window, and fail the rest with `problem`."""
-        accepted_after = self._ambient.monotonic() - self._redone_seconds
-        self._line.put_back([each for each in submissions if each.accepted_at > accepted_after])
-        _settle([each for each in submissions if each.accepted_at <= accepted_after], otherwise)
+        accepted_after = self._runtime.monotonic() - self._redone_seconds
+        self._queue.put_back([each for each in submissions if each.accepted_at > accepted_after])
+        _resolve_all([each for each in submissions if each.accepted_at <= accepted_after], problem)
 
-    def _divide(self, group: Group, fault: StoreRefused) -> None:
+    def _bisect(self, group: AppendGroup, error: WriteRejected) -> None:
         """Isolate the event that the database rejects by retrying its group in halves.
 
         One bad event among n costs about 2 log n appends, and n bad events cost 2n. The usual retry window applies. An
@@ -327,47 +330,47 @@ class Appender:
         suspects = group.submissions
         if len(group.members) == 1:
             leader = group.members[0].submission
-            suspects = [*group.members[0].followers, *group.lost]
-            told = {"receipt_id": ids.write(ids.RECEIPT, leader.envelope.receipt_id), "detail": str(fault)}
-            logger.error("event_refused_by_database", extra={"fields": told})
-            leader.settle(UNSTORABLE if isinstance(fault, DataRefused) else BUG)
+            suspects = [*group.members[0].followers, *group.missing_endpoint]
+            fields = {"receipt_id": ids.write(ids.RECEIPT, leader.envelope.receipt_id), "detail": str(error)}
+            logger.error("event_refused_by_database", extra={"fields": fields})
+            leader.resolve(UNSTORABLE if isinstance(error, DataRejected) else INTERNAL_ERROR)
         for suspect in suspects:
-            suspect.company = (len(group.members) + 1) // 2
-        self._try_again(suspects, OVERLOADED)
+            suspect.max_group_size = (len(group.members) + 1) // 2
+        self._retry_or_fail(suspects, OVERLOADED)
 
-    def _abandon(self, group: Group | None) -> None:
+    def _abandon(self, group: AppendGroup | None) -> None:
         """Fail everything left when the drain times out. The group being appended may or may not be durable."""
-        under_way = () if group is None else group.submissions
-        waiting = self._line.take(len(self._line))
-        self._abandoned += len(under_way) + len(waiting)
-        _settle(under_way, UNAVAILABLE)
-        _settle(waiting, DRAINING)
+        in_progress = () if group is None else group.submissions
+        waiting = self._queue.take(len(self._queue))
+        self._abandoned += len(in_progress) + len(waiting)
+        _resolve_all(in_progress, UNAVAILABLE)
+        _resolve_all(waiting, DRAINING)
 
-    def _finish(self, group: Group, appended: Sequence[Appended]) -> None:
-        new: list[Member] = []
-        again: list[Submission] = []
+    def _finish(self, group: AppendGroup, appended: Sequence[Appended]) -> None:
+        new: list[GroupMember] = []
+        retries: list[Submission] = []
         for member, result in zip(group.members, appended, strict=True):
             if result.result is AppendResult.APPENDED or result.result is AppendResult.REVIVED:
                 new.append(member)
-            for submission, outcome in verdicts(member, result):
+            for submission, outcome in outcomes(member, result):
                 if outcome is None:
-                    again.append(submission)
+                    retries.append(submission)
                 else:
-                    submission.settle(outcome)
-        self._line.put_back(again)
-        self._get_going()
+                    submission.resolve(outcome)
+        self._queue.put_back(retries)
+        self._ensure_running()
         # Only a successful append shows that the rules without this endpoint were current.
-        _settle(group.lost, NO_ENDPOINT)
+        _resolve_all(group.missing_endpoint, NO_ENDPOINT)
         if new:
-            self._tell(new)
+            self._announce(new)
 
-    def _tell(self, new: Sequence[Member]) -> None:
+    def _announce(self, new: Sequence[GroupMember]) -> None:
         """Wake the dispatchers if there are new deliveries, and emit telemetry."""
-        fan_outs = [member.addition.fan_out for member in new]
+        fan_outs = [member.event.fan_out for member in new]
         deliveries = sum(map(len, fan_outs))
         if deliveries:
-            self._wakeups.announce()
-        now = self._ambient.monotonic()
+            self._wakeups.notify()
+        now = self._runtime.monotonic()
         unrouted = fan_outs.count(())
         self._emit(
             AppendCommitted(len(new), deliveries, tuple([now - member.submission.accepted_at for member in new]))
@@ -377,6 +380,6 @@ class Appender:
             self._emit(DeadLettered("", DeadReason.NO_ROUTE, unrouted))
 
 
-def _settle(submissions: Sequence[Submission], outcome: Outcome) -> None:
+def _resolve_all(submissions: Sequence[Submission], outcome: SubmissionOutcome) -> None:
     for submission in submissions:
-        submission.settle(outcome)
+        submission.resolve(outcome)

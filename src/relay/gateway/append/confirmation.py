@@ -15,36 +15,36 @@ from typing import Any, assert_never
 from uuid import UUID
 
 from relay.domain import ids
-from relay.domain.runtime import Ambient
+from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, QuorumFailed
-from relay.gateway.append.groups import Group, Member
-from relay.store.db.errors import StoreRefused, StoreUnavailable
-from relay.store.journal.append import Appended, AppendResult, Journal, Voided
-from relay.store.replication.barrier import Barrier, ended
+from relay.gateway.append.groups import AppendGroup, GroupMember
+from relay.store.db.errors import StoreUnavailable, WriteRejected
+from relay.store.journal.append import Appended, AppendResult, Journal, VoidResult
+from relay.store.replication.barrier import Barrier, cancel_and_wait
 from relay.store.replication.quorum import VOID_AFTER_SECONDS
 from relay.web.problems import ErrorCode, Problem
 
 VOID_SECONDS = 0.5
 """How long requests wait for the void to be written. Their outcome is then unknown, but the write continues."""
 
-MISSED = Problem(
+QUORUM_TIMED_OUT = Problem(
     ErrorCode.JOURNAL_QUORUM,
     (
         "The event was not accepted because too few replicas confirmed it in time. Send it again, with the same "
         "Idempotency-Key if it had one."
     ),
 )
-MISSING = Problem(
+QUORUM_UNAVAILABLE = Problem(
     ErrorCode.JOURNAL_QUORUM, "The journal has no quorum, so Relay is not accepting events. Send the event again later."
 )
-UNCERTAIN = Problem(
+QUORUM_UNCERTAIN = Problem(
     ErrorCode.JOURNAL_QUORUM,
     (
         "Relay could not confirm that enough replicas have the event, but it may still be delivered. Send it "
         "again, with the same Idempotency-Key so that it cannot count twice."
     ),
 )
-UNPROVEN = Problem(
+UNCONFIRMED = Problem(
     ErrorCode.DATABASE_UNAVAILABLE,
     (
         "The event was stored and may be delivered, but its replication status is unknown. Send it again, with "
@@ -54,46 +54,46 @@ UNPROVEN = Problem(
 
 _WRITTEN_HERE = frozenset({AppendResult.APPENDED, AppendResult.REVIVED})
 
-Finish = Callable[[Group, Sequence[Appended]], None]
+OnConfirmed = Callable[[AppendGroup, Sequence[Appended]], None]
 
 logger = logging.getLogger(__name__)
 
 
 @dataclass(frozen=True, slots=True)
-class Found:
+class ConfirmationResult:
     """The result of waiting for a group's quorum.
 
     If the group is not `confirmed`, `void_results` has the result of voiding each event that it wrote. `not_voided` has
     the replayed events that are still valid, or is None if that is unknown.
     """
 
-    proven: bool
-    fates: Mapping[UUID, Voided]
-    standing: set[UUID] | None
+    confirmed: bool
+    void_results: Mapping[UUID, VoidResult]
+    not_voided: set[UUID] | None
 
-    def against(self, receipt: UUID, result: AppendResult) -> Problem | None:
+    def problem_for(self, receipt: UUID, result: AppendResult) -> Problem | None:
         """Return the error for an event, or None if its append result stands."""
         match result:
             case AppendResult.CONFLICT:
                 return None
             case AppendResult.REPLAYED:
-                if self.standing is not None and receipt not in self.standing:
-                    return MISSED
-                if self.standing is None:
-                    return UNPROVEN
-                return None if self.proven else UNCERTAIN
+                if self.not_voided is not None and receipt not in self.not_voided:
+                    return QUORUM_TIMED_OUT
+                if self.not_voided is None:
+                    return UNCONFIRMED
+                return None if self.confirmed else QUORUM_UNCERTAIN
             case AppendResult.APPENDED | AppendResult.REVIVED:
-                fate = self.fates.get(receipt)
-                if self.proven or fate is Voided.CONFIRMED:
+                void_result = self.void_results.get(receipt)
+                if self.confirmed or void_result is VoidResult.CONFIRMED:
                     return None
-                if fate is None:
-                    return UNPROVEN
-                return MISSED if fate is Voided.VOID else UNCERTAIN
+                if void_result is None:
+                    return UNCONFIRMED
+                return QUORUM_TIMED_OUT if void_result is VoidResult.VOID else QUORUM_UNCERTAIN
             case _:
                 assert_never(result)
 
 
-class Confirming:
+class QuorumConfirmer:
     """One process's groups that are waiting for the quorum. `finish` receives the events whose result stands."""
 
     def __init__(
@@ -101,8 +101,8 @@ class Confirming:
         *,
         journal: Journal,
         barrier: Barrier,
-        finish: Finish,
-        ambient: Ambient,
+        finish: OnConfirmed,
+        runtime: Runtime,
         emit: Listener,
         void_seconds: float = VOID_SECONDS,
     ) -> None:
@@ -110,7 +110,7 @@ class Confirming:
         self._journal = journal
         self._barrier = barrier
         self._finish = finish
-        self._ambient = ambient
+        self._runtime = runtime
         self._emit = emit
         self._tasks: dict[asyncio.Task[Any], int] = {}
         self.waiting = 0
@@ -123,58 +123,61 @@ class Confirming:
         """Whether any group is being confirmed or voided."""
         return bool(self._tasks)
 
-    def take(self, group: Group, appended: Sequence[Appended]) -> None:
+    def submit(self, group: AppendGroup, appended: Sequence[Appended]) -> None:
         """Wait for the quorum in the background, then resolve the group's submissions."""
         task = asyncio.create_task(self._confirm(group, appended), name="confirm")
-        senders, size = len(group.submissions), sum([len(each.envelope.payload) for each in group.submissions])
-        self.waiting += senders
+        requests, size = len(group.submissions), sum([len(each.envelope.payload) for each in group.submissions])
+        self.waiting += requests
         self.payload_bytes += size
 
-        def forget(ended: asyncio.Task[None]) -> None:
+        def on_done(ended: asyncio.Task[None]) -> None:
             del self._tasks[ended]
-            self.waiting -= senders
+            self.waiting -= requests
             self.payload_bytes -= size
 
-        self._tasks[task] = senders
-        task.add_done_callback(forget)
+        self._tasks[task] = requests
+        task.add_done_callback(on_done)
 
-    async def drain(self, within: float) -> int:
+    async def drain(self, timeout: float) -> int:
         """Wait up to `timeout` seconds for all groups. Return how many submissions were abandoned."""
         if not self._tasks:
             return 0
-        _, unfinished = await asyncio.wait(set(self._tasks), timeout=within)
-        given_up = sum(self._tasks[task] for task in unfinished)
+        _, unfinished = await asyncio.wait(set(self._tasks), timeout=timeout)
+        abandoned = sum(self._tasks[task] for task in unfinished)
         for task in unfinished:
-            await ended(task)
-        return given_up
+            await cancel_and_wait(task)
+        return abandoned
 
-    async def _confirm(self, group: Group, appended: Sequence[Appended]) -> None:
-        appended_at = self._ambient.monotonic()
+    async def _confirm(self, group: AppendGroup, appended: Sequence[Appended]) -> None:
+        appended_at = self._runtime.monotonic()
         timeline = max((result.timeline for result in appended), default=0) or None
         try:
-            proven = await self._barrier.confirmed(timeline)
-            fates = {} if proven else await self._miss(group, appended, appended_at)
-            found = Found(proven, fates, await self._standing(appended))
-            self._answer(group, appended, found)
+            confirmed = await self._barrier.confirmed(timeline)
+            void_results = {} if confirmed else await self._void_unconfirmed(group, appended, appended_at)
+            confirmation = ConfirmationResult(confirmed, void_results, await self._not_voided(appended))
+            self._respond(group, appended, confirmation)
         except asyncio.CancelledError:
-            _give_up(group)
+            _fail_unconfirmed(group)
             raise
         except Exception:
             logger.exception("confirmation_met_bug")
-            _give_up(group)
+            _fail_unconfirmed(group)
 
-    def _answer(self, group: Group, appended: Sequence[Appended], found: Found) -> None:
-        kept: list[tuple[Member, Appended]] = []
+    def _respond(self, group: AppendGroup, appended: Sequence[Appended], confirmation: ConfirmationResult) -> None:
+        accepted: list[tuple[GroupMember, Appended]] = []
         for member, result in zip(group.members, appended, strict=True):
-            problem = found.against(_receipt(member, result), result.result)
+            problem = confirmation.problem_for(_receipt(member, result), result.result)
             if problem is None:
-                kept.append((member, result))
+                accepted.append((member, result))
             else:
                 for submission in (member.submission, *member.followers):
-                    submission.settle(problem)
-        self._finish(Group([member for member, _ in kept], (), group.lost), [result for _, result in kept])
+                    submission.resolve(problem)
+        self._finish(
+            AppendGroup([member for member, _ in accepted], (), group.missing_endpoint),
+            [result for _, result in accepted],
+        )
 
-    async def _standing(self, appended: Sequence[Appended]) -> set[UUID] | None:
+    async def _not_voided(self, appended: Sequence[Appended]) -> set[UUID] | None:
         """Return the replayed events that have not been voided, or None if the check fails.
 
         The original request may have been voided while this group was waiting.
@@ -183,16 +186,18 @@ class Confirming:
         if not replayed:
             return set()
         try:
-            return await self._journal.standing(sorted(replayed))
-        except StoreUnavailable as fault:
-            logger.warning("standing_unknown", extra={"fields": {"count": len(replayed), "detail": str(fault)}})
+            return await self._journal.not_voided(sorted(replayed))
+        except StoreUnavailable as error:
+            logger.warning("standing_unknown", extra={"fields": {"count": len(replayed), "detail": str(error)}})
             return None
 
-    async def _miss(self, group: Group, appended: Sequence[Appended], appended_at: float) -> Mapping[UUID, Voided]:
+    async def _void_unconfirmed(
+        self, group: AppendGroup, appended: Sequence[Appended], appended_at: float
+    ) -> Mapping[UUID, VoidResult]:
         """Void the events that this group wrote. Return the results that are known in time."""
         self._emit(QuorumFailed(len(group.submissions)))
         # Dispatchers rely on no event being voided earlier than this.
-        await self._ambient.sleep(max(0.0, appended_at + VOID_AFTER_SECONDS - self._ambient.monotonic()))
+        await self._runtime.sleep(max(0.0, appended_at + VOID_AFTER_SECONDS - self._runtime.monotonic()))
         pairs = zip(group.members, appended, strict=True)
         written = {_receipt(member, result): result for member, result in pairs if result.result in _WRITTEN_HERE}
         if not written:
@@ -203,28 +208,28 @@ class Confirming:
         await asyncio.wait([voiding], timeout=self._void_seconds)
         return voiding.result() if voiding.done() else {}
 
-    async def _void(self, written: Mapping[UUID, Appended]) -> Mapping[UUID, Voided]:
+    async def _void(self, written: Mapping[UUID, Appended]) -> Mapping[UUID, VoidResult]:
         try:
             return await self._journal.void(
                 sorted(written),
-                log_from=min(result.log_from for result in written.values()),
+                lsn_before=min(result.lsn_before for result in written.values()),
                 timeline=max(result.timeline for result in written.values()),
                 standbys=self._barrier.standbys_needed,
                 names=self._barrier.names,
-                promise=self._barrier.promise,
+                standby_setting=self._barrier.standby_setting,
             )
-        except (StoreUnavailable, StoreRefused) as fault:
+        except (StoreUnavailable, WriteRejected) as error:
             first = ids.write(ids.RECEIPT, min(written))
-            told = {"count": len(written), "receipt_id": first, "detail": str(fault)}
-            logger.warning("void_failed", extra={"fields": told})
+            fields = {"count": len(written), "receipt_id": first, "detail": str(error)}
+            logger.warning("void_failed", extra={"fields": fields})
             return {}
 
 
-def _give_up(group: Group) -> None:
+def _fail_unconfirmed(group: AppendGroup) -> None:
     """Report an unknown outcome for every unresolved submission."""
     for submission in group.submissions:
-        submission.settle(UNPROVEN)
+        submission.resolve(UNCONFIRMED)
 
 
-def _receipt(member: Member, result: Appended) -> UUID:
+def _receipt(member: GroupMember, result: Appended) -> UUID:
     return result.earlier or member.submission.envelope.receipt_id

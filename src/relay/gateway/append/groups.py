@@ -12,25 +12,25 @@ from dataclasses import dataclass
 from typing import NamedTuple, assert_never
 
 from relay.domain import ids
-from relay.gateway.append.submission import Line, Outcome, Replayed, Stored, Submission
-from relay.gateway.route_cache import Route, Routes
+from relay.gateway.append.submission import Replayed, Stored, Submission, SubmissionOutcome, SubmissionQueue
+from relay.gateway.route_cache import EventRoute, RoutingTable
 from relay.gateway.routes import responses
-from relay.store.journal.append import Addition, Appended, AppendResult, IdempotencyKey
+from relay.store.journal.append import Appended, AppendResult, IdempotencyKey, NewEvent
 from relay.store.replication.barrier import Durability
 from relay.web.auth.caller import Caller
 from relay.web.problems import ErrorCode, Problem
 
-MOST_ROWS = 2_000
+MAX_ROWS = 2_000
 """Maximum deliveries per append. An unrouted event counts as one. Larger groups only add latency."""
 
-MOST_BYTES = 8 * 1024 * 1024
+MAX_BYTES = 8 * 1024 * 1024
 """Maximum payload bytes per append."""
 
-MOST_BATCH_ROWS = 20_000
-MOST_BATCH_BYTES = 32 * 1024 * 1024
+MAX_BATCH_ROWS = 20_000
+MAX_BATCH_BYTES = 32 * 1024 * 1024
 """The higher limits that apply before a batch request is split across appends."""
 
-REUSED = Problem(
+KEY_REUSED = Problem(
     ErrorCode.IDEMPOTENCY_KEY_REUSED,
     ("This Idempotency-Key was already used with a different event type or body. Use a new key for a new request."),
 )
@@ -39,11 +39,11 @@ NO_ENDPOINT = Problem(ErrorCode.NOT_FOUND, "The endpoint no longer exists.")
 
 Entropy = Callable[[int], bytes]
 
-StillHolds = Callable[[Caller], Problem | None]
+RecheckCaller = Callable[[Caller], Problem | None]
 """A function that returns why the current credentials reject an already authenticated caller, or None."""
 
 
-class Member(NamedTuple):
+class GroupMember(NamedTuple):
     """One event in a group. It is a tuple because one is created per event.
 
     `head` and `tail` are the response body before and after the journal position. `followers` are later requests with
@@ -51,24 +51,24 @@ class Member(NamedTuple):
     """
 
     submission: Submission
-    addition: Addition
+    event: NewEvent
     head: bytes
     tail: bytes
     followers: list[Submission]
 
 
 @dataclass(frozen=True, slots=True)
-class Group:
+class AppendGroup:
     """The events of one append and the submissions waiting for it, in arrival order.
 
     `missing_endpoint` has the submissions whose target endpoint was removed. `rejected` has those whose credential is
     no longer valid, with their errors.
     """
 
-    members: Sequence[Member]
+    members: Sequence[GroupMember]
     submissions: Sequence[Submission]
-    lost: Sequence[Submission] = ()
-    refused: Sequence[tuple[Submission, Problem]] = ()
+    missing_endpoint: Sequence[Submission] = ()
+    rejected: Sequence[tuple[Submission, Problem]] = ()
 
     @property
     def requests(self) -> int:
@@ -81,57 +81,63 @@ class Group:
         return count
 
 
-def take_group(line: Line, routes: Routes, durability: Durability, entropy: Entropy, still_holds: StillHolds) -> Group:
+def take_group(
+    queue: SubmissionQueue,
+    routes: RoutingTable,
+    durability: Durability,
+    entropy: Entropy,
+    recheck_caller: RecheckCaller,
+) -> AppendGroup:
     """Take the next append's events from the front of the queue, at least one unless it is empty.
 
     A batch stays in one append unless it is very large. Events from a rejected group are not mixed with new events, so
     that new events are not delayed by the bisection.
     """
-    members: list[Member] = []
-    lost: list[Submission] = []
-    refused: list[tuple[Submission, Problem]] = []
+    members: list[GroupMember] = []
+    missing_endpoint: list[Submission] = []
+    rejected: list[tuple[Submission, Problem]] = []
     credentials = routes.versions.credentials
-    named: dict[tuple[str, str, str], Member] = {}
+    by_key: dict[tuple[str, str, str], GroupMember] = {}
     count = rows = size = 0
-    company: int | None = None
-    for submission in line:
+    max_group_size: int | None = None
+    for submission in queue:
         if not members:
-            company = submission.company
-        elif submission.company != company:
+            max_group_size = submission.max_group_size
+        elif submission.max_group_size != max_group_size:
             break
-        if submission.caller.version != credentials and (problem := still_holds(submission.caller)) is not None:
-            refused.append((submission, problem))
+        if submission.caller.version != credentials and (problem := recheck_caller(submission.caller)) is not None:
+            rejected.append((submission, problem))
             count += 1
             continue
-        name = submission.name
-        if name is not None and name in named:
-            named[name].followers.append(submission)
+        key_scope = submission.scoped_key
+        if key_scope is not None and key_scope in by_key:
+            by_key[key_scope].followers.append(submission)
             count += 1
             continue
         envelope = submission.envelope
-        only = submission.only
-        route = routes.route(envelope.tenant, envelope.type) if only is None else routes.only(envelope.tenant, only)
+        only = submission.target_endpoint
+        route = routes.route(envelope.tenant, envelope.type) if only is None else routes.route_to(envelope.tenant, only)
         if only is not None and not route.endpoints:
-            lost.append(submission)
+            missing_endpoint.append(submission)
             count += 1
             continue
         rows += len(route.endpoints) or 1
         size += len(envelope.payload)
         if members and (
-            len(members) == company
-            or ((rows > MOST_ROWS or size > MOST_BYTES) and _may_part(members[-1].submission, submission, rows, size))
+            len(members) == max_group_size
+            or ((rows > MAX_ROWS or size > MAX_BYTES) and _can_split(members[-1].submission, submission, rows, size))
         ):
             break
-        member = _member(submission, route, routes.partition(envelope.tenant), durability, entropy)
+        member = _build_member(submission, route, routes.partition(envelope.tenant), durability, entropy)
         members.append(member)
         count += 1
-        if name is not None:
-            named[name] = member
+        if key_scope is not None:
+            by_key[key_scope] = member
     # Dequeue last, so that an exception above loses no submission.
-    return Group(members, _without(line.take(count), refused), lost, refused)
+    return AppendGroup(members, _without(queue.take(count), rejected), missing_endpoint, rejected)
 
 
-def verdicts(member: Member, appended: Appended) -> Iterator[tuple[Submission, Outcome | None]]:
+def outcomes(member: GroupMember, appended: Appended) -> Iterator[tuple[Submission, SubmissionOutcome | None]]:
     """Yield each waiting request with its outcome, or with None if it must be appended separately.
 
     That happens when the leader conflicts with a stored key and the follower differs from the leader. The follower may
@@ -144,42 +150,44 @@ def verdicts(member: Member, appended: Appended) -> Iterator[tuple[Submission, O
             body = b"%b%b%b" % (member.head, str(appended.position).encode(), member.tail)
             yield leader, Stored(body)
         case AppendResult.REVIVED:
-            body = appended.answer or b""
+            body = appended.response or b""
             yield leader, Stored(body)
         case AppendResult.REPLAYED:
-            body = appended.answer or b""
+            body = appended.response or b""
             yield leader, Replayed(body)
         case AppendResult.CONFLICT:
             body = None
-            yield leader, REUSED
+            yield leader, KEY_REUSED
         case _:
             assert_never(appended.result)
     for follower in member.followers:
         same = follower.fingerprint == leader.fingerprint
         if body is None:
-            yield follower, REUSED if same else None
+            yield follower, KEY_REUSED if same else None
         else:
-            yield follower, Replayed(body) if same else REUSED
+            yield follower, Replayed(body) if same else KEY_REUSED
 
 
-def _without(taken: list[Submission], refused: list[tuple[Submission, Problem]]) -> list[Submission]:
-    if not refused:
+def _without(taken: list[Submission], rejected: list[tuple[Submission, Problem]]) -> list[Submission]:
+    if not rejected:
         return taken
-    gone = {submission for submission, _ in refused}
-    return [submission for submission in taken if submission not in gone]
+    rejected_set = {submission for submission, _ in rejected}
+    return [submission for submission in taken if submission not in rejected_set]
 
 
-def _may_part(last: Submission, following: Submission, rows: int, size: int) -> bool:
+def _can_split(last: Submission, following: Submission, rows: int, size: int) -> bool:
     """Return whether a full group may end between these submissions. `rows` and `size` include the second."""
     is_within_a_batch = following.batch is not None and following.batch is last.batch
-    return not is_within_a_batch or rows > MOST_BATCH_ROWS or size > MOST_BATCH_BYTES
+    return not is_within_a_batch or rows > MAX_BATCH_ROWS or size > MAX_BATCH_BYTES
 
 
 def _is_signed(submission: Submission) -> bool:
-    return submission.caller.proofs.signed is not None
+    return submission.caller.presented.signed is not None
 
 
-def _member(submission: Submission, route: Route, partition: int, durability: Durability, entropy: Entropy) -> Member:
+def _build_member(
+    submission: Submission, route: EventRoute, partition: int, durability: Durability, entropy: Entropy
+) -> GroupMember:
     envelope = submission.envelope
     deliveries = ids.delivery_ids(envelope.receipt_id, len(route.endpoints), entropy)
     head = responses.head(envelope)
@@ -188,4 +196,4 @@ def _member(submission: Submission, route: Route, partition: int, durability: Du
     if submission.key is not None and submission.fingerprint is not None:
         key = IdempotencyKey(submission.key, submission.fingerprint, head, tail, signed=_is_signed(submission))
     fan_out = tuple(zip(deliveries, route.endpoints, strict=True))
-    return Member(submission, Addition(envelope, partition, key, fan_out), head, tail, [])
+    return GroupMember(submission, NewEvent(envelope, partition, key, fan_out), head, tail, [])

@@ -7,23 +7,23 @@ appends. Under light load there is no delay.
 
 from __future__ import annotations
 
-CROWD = 4
+BUSY_REQUESTS = 4
 """An append that serves this many requests indicates load."""
 
-LONGEST_SECONDS = 0.01
+MAX_DELAY_SECONDS = 0.01
 
 
-class Pace:
+class AppendPacer:
     """The pacing state of one process. Times are monotonic seconds."""
 
-    def __init__(self, longest_seconds: float = LONGEST_SECONDS) -> None:
+    def __init__(self, longest_seconds: float = MAX_DELAY_SECONDS) -> None:
         self._longest_seconds = longest_seconds
         self._not_before = 0.0
 
-    def ended(self, began: float, now: float, requests: int) -> None:
+    def record_append(self, started: float, now: float, requests: int) -> None:
         """Record a finished append."""
-        self._not_before = now + min(now - began, self._longest_seconds) if requests >= CROWD else now
+        self._not_before = now + min(now - started, self._longest_seconds) if requests >= BUSY_REQUESTS else now
 
-    def rest(self, now: float) -> float:
+    def delay(self, now: float) -> float:
         """Return the seconds to wait before the next append."""
         return max(0.0, self._not_before - now)

@@ -32,10 +32,10 @@ class Replayed(NamedTuple):
     body: bytes
 
 
-Outcome = Stored | Replayed | Problem
+SubmissionOutcome = Stored | Replayed | Problem
 
 
-class Checked(NamedTuple):
+class Validated(NamedTuple):
     """A payload that passed validation.
 
     `schema` is the schema that it matched, if any. `catalog_version` is None for events that are exempt from
@@ -43,14 +43,14 @@ class Checked(NamedTuple):
     """
 
     schema: str | None
-    by: int | None
+    catalog_version: int | None
 
 
-UNCHECKED = Checked(None, None)
+NOT_VALIDATED = Validated(None, None)
 """The result for events that Relay generates itself."""
 
 
-def _future() -> asyncio.Future[Outcome]:
+def _future() -> asyncio.Future[SubmissionOutcome]:
     return asyncio.get_running_loop().create_future()
 
 
@@ -69,25 +69,25 @@ class Submission:
     key: str | None
     fingerprint: bytes | None
     accepted_at: float
-    outcome: asyncio.Future[Outcome] = field(default_factory=_future)
-    company: int | None = None
+    outcome: asyncio.Future[SubmissionOutcome] = field(default_factory=_future)
+    max_group_size: int | None = None
     batch: object | None = None
-    only: UUID | None = None
-    wanted: SchemaName | None = None
-    checked_by: int | None = None
+    target_endpoint: UUID | None = None
+    requested_schema: SchemaName | None = None
+    catalog_version: int | None = None
 
     @property
-    def name(self) -> tuple[str, str, str] | None:
+    def scoped_key(self) -> tuple[str, str, str] | None:
         """The idempotency key with its tenant and source, or None without a key."""
         return None if self.key is None else (self.envelope.tenant, self.envelope.source, self.key)
 
-    def settle(self, outcome: Outcome) -> None:
+    def resolve(self, outcome: SubmissionOutcome) -> None:
         """Set the outcome, unless it is already set or canceled."""
         if not self.outcome.done():
             self.outcome.set_result(outcome)
 
 
-class Line:
+class SubmissionQueue:
     """A FIFO queue of submissions that tracks their total payload size."""
 
     def __init__(self) -> None:
@@ -100,7 +100,7 @@ class Line:
     def __iter__(self) -> Iterator[Submission]:
         return iter(self._submissions)
 
-    def join(self, submission: Submission) -> None:
+    def append(self, submission: Submission) -> None:
         self._submissions.append(submission)
         self.payload_bytes += len(submission.envelope.payload)
 
@@ -110,15 +110,21 @@ class Line:
         self.payload_bytes -= sum([len(submission.envelope.payload) for submission in taken])
         return taken
 
-    def take_older(self, than: float) -> list[Submission]:
+    def take_older(self, cutoff: float) -> list[Submission]:
         """Remove and return the leading submissions that were accepted before `cutoff`."""
-        return self.take(sum(1 for _ in takewhile(lambda each: each.accepted_at < than, self._submissions)))
+        return self.take(sum(1 for _ in takewhile(lambda each: each.accepted_at < cutoff, self._submissions)))
 
-    def take_outdated(self, catalogue: int) -> list[Submission]:
+    def take_outdated(self, current_version: int) -> list[Submission]:
         """Remove and return the submissions that were validated against another catalog version."""
-        outdated = [each for each in self._submissions if each.checked_by != catalogue and each.checked_by is not None]
+        outdated = [
+            each
+            for each in self._submissions
+            if each.catalog_version != current_version and each.catalog_version is not None
+        ]
         if outdated:
-            self._submissions = deque(each for each in self._submissions if each.checked_by in (catalogue, None))
+            self._submissions = deque(
+                each for each in self._submissions if each.catalog_version in (current_version, None)
+            )
             self.payload_bytes -= sum([len(each.envelope.payload) for each in outdated])
         return outdated
 

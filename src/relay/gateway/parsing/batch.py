@@ -12,21 +12,21 @@ from typing import Any, NamedTuple
 
 import msgspec
 
-from relay.domain.events.idempotency import MAX_KEY_CHARACTERS, InvalidKey, check_key
+from relay.domain.events.idempotency import MAX_KEY_CHARACTERS, InvalidIdempotencyKey, check_key
 from relay.domain.events.routing import InvalidEventType, check_event_type
-from relay.web.json_bodies import decode_json, lenient, text_of
-from relay.web.problems import ErrorCode, Problem, refuse
+from relay.web.json_bodies import allow_lone_surrogates, decode_json, decode_string
+from relay.web.problems import ErrorCode, Problem, reject
 
-MOST_EVENTS = 1_000
+MAX_EVENTS = 1_000
 
 _ABSENT = msgspec.Raw(b"")
 
 _BETWEEN_ELEMENTS = re.compile(rb"[ \t\n\r,]*")
 _BETWEEN_MEMBERS = re.compile(r"[ \t\n\r:,]*")
 
-_SHAPE = 'Each event in a batch must be an object with "type", "payload" and an optional "event_id".'
+_FORMAT_HINT = 'Each event in a batch must be an object with "type", "payload" and an optional "event_id".'
 _NO_TYPE = Problem(ErrorCode.TYPE_MISSING, "The event has no type. Add a string `type` next to its `payload`.")
-_NO_PAYLOAD = Problem(ErrorCode.MALFORMED, f"The event has no payload. {_SHAPE}")
+_NO_PAYLOAD = Problem(ErrorCode.MALFORMED, f"The event has no payload. {_FORMAT_HINT}")
 _BAD_ID = Problem(
     ErrorCode.MALFORMED,
     (
@@ -37,7 +37,7 @@ _BAD_ID = Problem(
 _TOO_DEEP = Problem(ErrorCode.MALFORMED, "The payload is nested too deeply.")
 
 
-class Element(NamedTuple):
+class BatchEvent(NamedTuple):
     """One event in a batch."""
 
     type: str
@@ -45,13 +45,13 @@ class Element(NamedTuple):
     payload: bytes
 
 
-class _Members(msgspec.Struct, forbid_unknown_fields=True):
+class _EventFields(msgspec.Struct, forbid_unknown_fields=True):
     type: str | msgspec.UnsetType = msgspec.UNSET
     event_id: str | msgspec.UnsetType = msgspec.UNSET
     payload: msgspec.Raw = _ABSENT
 
 
-class _Untyped(msgspec.Struct, forbid_unknown_fields=True):
+class _RawEventFields(msgspec.Struct, forbid_unknown_fields=True):
     type: msgspec.Raw = _ABSENT
     event_id: msgspec.Raw = _ABSENT
     payload: msgspec.Raw = _ABSENT
@@ -60,54 +60,54 @@ class _Untyped(msgspec.Struct, forbid_unknown_fields=True):
 # Decoding a list would allocate an object for each of possibly millions of elements before the length could be checked.
 # With this struct, the decoder keeps one more than the limit and skips the rest.
 _Array = msgspec.defstruct(
-    "_Array", [(f"element_{place}", msgspec.Raw, _ABSENT) for place in range(MOST_EVENTS + 1)], array_like=True
+    "_Array", [(f"element_{index}", msgspec.Raw, _ABSENT) for index in range(MAX_EVENTS + 1)], array_like=True
 )
 _array = msgspec.json.Decoder(_Array)
-_members = msgspec.json.Decoder(_Members)
-_untyped = msgspec.json.Decoder(_Untyped)
+_members = msgspec.json.Decoder(_EventFields)
+_untyped = msgspec.json.Decoder(_RawEventFields)
 
-_SHOWN = rb"\uffff"
+_SURROGATE_SUBSTITUTE = rb"\uffff"
 """Replaces lone surrogates before decoding. It is never valid in a type or an event id."""
 
 # Keep numbers as text, because some exceed Python's limit for integer conversion.
 _scanner = JSONDecoder(parse_int=str, parse_float=str, strict=False)
 
 
-def read_elements(body: bytes, max_payload_bytes: int) -> list[Element | Problem]:
+def parse_batch(body: bytes, max_payload_bytes: int) -> list[BatchEvent | Problem]:
     """Return an event or a problem for each element, in order.
 
     Raises `Refused` (`malformed`, `payload_too_large`) unless the body is an array of at most `MAX_EVENTS`.
     """
     try:
-        shown, raw = decode_json(_split, body)
+        decoded, raw = decode_json(_split, body)
     except msgspec.ValidationError:
-        raise refuse(ErrorCode.MALFORMED, f"A batch must be a JSON array. {_SHAPE}") from None
-    if len(raw) > MOST_EVENTS:
-        raise refuse(
+        raise reject(ErrorCode.MALFORMED, f"A batch must be a JSON array. {_FORMAT_HINT}") from None
+    if len(raw) > MAX_EVENTS:
+        raise reject(
             ErrorCode.PAYLOAD_TOO_LARGE,
-            f"A batch can have at most {MOST_EVENTS} events. Split it into smaller batches.",
-            limit_events=MOST_EVENTS,
+            f"A batch can have at most {MAX_EVENTS} events. Split it into smaller batches.",
+            limit_events=MAX_EVENTS,
         )
-    elements = [_read(each, max_payload_bytes) for each in raw]
-    if shown is not body:
-        _restore(elements, raw, body)
+    elements = [_parse_event(each, max_payload_bytes) for each in raw]
+    if decoded is not body:
+        _restore_payloads(elements, raw, body)
     return elements
 
 
-@lenient
+@allow_lone_surrogates
 def _split(text: bytes) -> tuple[bytes, list[msgspec.Raw]]:
     """Return the text that was decoded and its first `MAX_EVENTS` + 1 elements."""
     return text, [each for each in msgspec.structs.astuple(_array.decode(text)) if each is not _ABSENT]
 
 
-def _read(raw: msgspec.Raw, max_payload_bytes: int) -> Element | Problem:
+def _parse_event(raw: msgspec.Raw, max_payload_bytes: int) -> BatchEvent | Problem:
     try:
         members = _members.decode(raw)
     except msgspec.ValidationError:
-        read = _read_last(raw)
-        if isinstance(read, Problem):
-            return read
-        members = read
+        fields = _parse_with_duplicates(raw)
+        if isinstance(fields, Problem):
+            return fields
+        members = fields
     payload = bytes(members.payload)
     event_id = None if members.event_id is msgspec.UNSET else members.event_id
     if members.type is msgspec.UNSET or not members.type:
@@ -116,66 +116,70 @@ def _read(raw: msgspec.Raw, max_payload_bytes: int) -> Element | Problem:
         check_event_type(members.type)
         if event_id is not None:
             check_key(event_id)
-    except InvalidEventType as fault:
-        return Problem(ErrorCode.MALFORMED, f"Invalid type: {fault}.")
-    except InvalidKey:
+    except InvalidEventType as error:
+        return Problem(ErrorCode.MALFORMED, f"Invalid type: {error}.")
+    except InvalidIdempotencyKey:
         return _BAD_ID
     if not payload:
         return _NO_PAYLOAD
     if len(payload) > max_payload_bytes:
         detail = f"The payload can be at most {max_payload_bytes} bytes."
         return Problem(ErrorCode.PAYLOAD_TOO_LARGE, detail, {"limit_bytes": max_payload_bytes})
-    return Element(members.type, event_id, payload)
+    return BatchEvent(members.type, event_id, payload)
 
 
-def _read_last(raw: msgspec.Raw) -> _Members | Problem:
+def _parse_with_duplicates(raw: msgspec.Raw) -> _EventFields | Problem:
     """Parse an element that failed typed decoding. A later duplicate key may override the invalid value."""
     try:
         members = _untyped.decode(raw)
-    except msgspec.ValidationError as fault:
-        return _told(str(fault))
-    event_type, event_id = text_of(members.type), text_of(members.event_id)
+    except msgspec.ValidationError as error:
+        return _decode_problem(str(error))
+    event_type, event_id = decode_string(members.type), decode_string(members.event_id)
     if not event_type:
         return _NO_TYPE
     if event_id is None and members.event_id:
         return _BAD_ID
-    return _Members(event_type, msgspec.UNSET if event_id is None else event_id, members.payload)
+    return _EventFields(event_type, msgspec.UNSET if event_id is None else event_id, members.payload)
 
 
-def _told(fault: str) -> Problem:
+def _decode_problem(error: str) -> Problem:
     """Convert the decoder's error message to a problem."""
-    if "unknown field" in fault:
-        name = fault.partition("`")[2].rpartition("`")[0]
-        return Problem(ErrorCode.MALFORMED, f"Unknown field {name[:64]!a}. {_SHAPE}")
-    return Problem(ErrorCode.MALFORMED, _SHAPE)
+    if "unknown field" in error:
+        name = error.partition("`")[2].rpartition("`")[0]
+        return Problem(ErrorCode.MALFORMED, f"Unknown field {name[:64]!a}. {_FORMAT_HINT}")
+    return Problem(ErrorCode.MALFORMED, _FORMAT_HINT)
 
 
-def _restore(elements: list[Element | Problem], raw: Sequence[msgspec.Raw], body: bytes) -> None:
+def _restore_payloads(elements: list[BatchEvent | Problem], raw: Sequence[msgspec.Raw], body: bytes) -> None:
     """Restore the original bytes of payloads in which lone surrogates were replaced.
 
     The substitute has the same length, so offsets are the same in both texts.
     """
-    for place, (each, came) in enumerate(zip(raw, _slices(raw, body), strict=True)):
-        element = elements[place]
-        if isinstance(element, Element) and _SHOWN in element.payload and (shown := bytes(each)) != came:
+    for index, (each, original) in enumerate(zip(raw, _slices(raw, body), strict=True)):
+        element = elements[index]
+        if (
+            isinstance(element, BatchEvent)
+            and _SURROGATE_SUBSTITUTE in element.payload
+            and (decoded := bytes(each)) != original
+        ):
             try:
-                at = _place_of(element.payload, shown)
+                offset = _payload_offset(element.payload, decoded)
             except RecursionError:
-                elements[place] = _TOO_DEEP
+                elements[index] = _TOO_DEEP
             else:
-                elements[place] = element._replace(payload=came[at : at + len(element.payload)])
+                elements[index] = element._replace(payload=original[offset : offset + len(element.payload)])
 
 
 def _slices(raw: Sequence[msgspec.Raw], body: bytes) -> Iterator[bytes]:
     """Yield each element's original bytes. Only whitespace and a comma separate the elements."""
-    at = body.index(b"[") + 1
+    offset = body.index(b"[") + 1
     for each in raw:
-        at = _end(_BETWEEN_ELEMENTS.match(body, at), at)
-        yield body[at : at + len(each)]
-        at += len(each)
+        offset = _match_end(_BETWEEN_ELEMENTS.match(body, offset), offset)
+        yield body[offset : offset + len(each)]
+        offset += len(each)
 
 
-def _place_of(payload: bytes, element: bytes) -> int:
+def _payload_offset(payload: bytes, element: bytes) -> int:
     """Return the offset of the last `payload` value in an element. Both arguments are valid JSON.
 
     The payload is not a number, so it cannot be a prefix of another value. Only the other members are parsed, and they
@@ -184,23 +188,23 @@ def _place_of(payload: bytes, element: bytes) -> int:
     # Latin-1 maps each byte to one character, so text offsets equal byte offsets.
     text = element.decode("latin-1")
     found = 0
-    at = _next(text, 1)
-    while text[at] != "}":
-        name, at = _scanner.raw_decode(text, at)
-        at = _next(text, at)
-        if name == "payload" and element.startswith(payload, at):
-            found, end = at, at + len(payload)
+    offset = _skip_separators(text, 1)
+    while text[offset] != "}":
+        name, offset = _scanner.raw_decode(text, offset)
+        offset = _skip_separators(text, offset)
+        if name == "payload" and element.startswith(payload, offset):
+            found, end = offset, offset + len(payload)
         else:
-            _, end = _scanner.raw_decode(text, at)
-        at = _next(text, end)
+            _, end = _scanner.raw_decode(text, offset)
+        offset = _skip_separators(text, end)
     return found
 
 
-def _next(text: str, at: int) -> int:
+def _skip_separators(text: str, offset: int) -> int:
     """Return the offset of the next key, value or closing brace."""
-    return _end(_BETWEEN_MEMBERS.match(text, at), at)
+    return _match_end(_BETWEEN_MEMBERS.match(text, offset), offset)
 
 
-def _end(run: re.Match[Any] | None, at: int) -> int:
+def _match_end(match: re.Match[Any] | None, offset: int) -> int:
     """Return the end of the match, or `offset`. A regex is used because a body can have millions of spaces."""
-    return at if run is None else run.end()
+    return offset if match is None else match.end()

@@ -17,22 +17,22 @@ from relay.domain.events import cloudevents
 from relay.domain.events.cloudevents import CloudEvent, InvalidCloudEvent
 from relay.gateway.parsing.headers import (
     CLOUDEVENT,
+    CLOUDEVENT_PREFIX,
     CONTENT_TYPE,
     EVENT_TYPE,
-    PREFIX,
     Headers,
     read_any_content_type,
     read_json_content_type,
 )
-from relay.web.json_bodies import decode_json, lenient
-from relay.web.problems import ErrorCode, Refused, refuse
+from relay.web.json_bodies import allow_lone_surrogates, decode_json
+from relay.web.problems import ErrorCode, ProblemError, reject
 
-MOST_HEADER_BYTES = 64 * 1024
+MAX_HEADER_BYTES = 64 * 1024
 """Maximum total size of the `ce-` headers. The specification requires forwarding events of up to 64 KiB."""
 
-_FAMILY = b"application/cloudevents"
+_MEDIA_TYPE_PREFIX = b"application/cloudevents"
 _STRUCTURED = b"application/cloudevents+json"
-_NEITHER = (
+_UNSUPPORTED_FORMAT = (
     "The only supported CloudEvents format is application/cloudevents+json. Send each event in binary or "
     "structured mode, or send several to /v1/events/batch. To deliver this body unchanged, set the "
     "Relay-Event-Type header."
@@ -40,78 +40,78 @@ _NEITHER = (
 
 _NESTED = (b"{", b"[")
 _URIS = frozenset({"source", "dataschema"})
-_SMALLEST, _LARGEST = -(2**31), 2**31 - 1
+_MIN_INTEGER, _MAX_INTEGER = -(2**31), 2**31 - 1
 
 Forwarded = tuple[tuple[str, str], ...]
 
 
-class Mode(Enum):
+class ContentMode(Enum):
     """The CloudEvents content mode of a request."""
 
     BINARY = auto()
     STRUCTURED = auto()
 
 
-class Read(NamedTuple):
+class ParsedCloudEvent(NamedTuple):
     """A CloudEvent and the headers to forward with it."""
 
     event: CloudEvent
     forwarded: Forwarded
 
 
-def read_mode(headers: Headers) -> Mode | None:
+def read_mode(headers: Headers) -> ContentMode | None:
     """Return the content mode, or None if the request is not a CloudEvent. Raises `Refused` (`content_type`)."""
     content_type = headers.get(CONTENT_TYPE, b"")
-    if content_type[: len(_FAMILY)].lower() != _FAMILY:
-        return Mode.BINARY if CLOUDEVENT in headers else None
+    if content_type[: len(_MEDIA_TYPE_PREFIX)].lower() != _MEDIA_TYPE_PREFIX:
+        return ContentMode.BINARY if CLOUDEVENT in headers else None
     if content_type.partition(b";")[0].strip().lower() == _STRUCTURED:
-        return Mode.STRUCTURED
+        return ContentMode.STRUCTURED
     if EVENT_TYPE in headers:
         return None
-    raise refuse(ErrorCode.CONTENT_TYPE, _NEITHER)
+    raise reject(ErrorCode.CONTENT_TYPE, _UNSUPPORTED_FORMAT)
 
 
-def read_cloudevents_content_type(mode: Mode, headers: Headers) -> str:
+def read_cloudevents_content_type(mode: ContentMode, headers: Headers) -> str:
     """Return the payload's content type. Raises `Refused` (`content_type`)."""
-    return read_any_content_type(headers) if mode is Mode.BINARY else read_json_content_type(headers)
+    return read_any_content_type(headers) if mode is ContentMode.BINARY else read_json_content_type(headers)
 
 
-def read_cloudevent(mode: Mode, headers: Headers, body: bytes) -> Read:
+def read_cloudevent(mode: ContentMode, headers: Headers, body: bytes) -> ParsedCloudEvent:
     """Parse the request's CloudEvent. Raises `Refused` (`malformed`)."""
     match mode:
-        case Mode.BINARY:
-            read = _read_headers(headers)
-        case Mode.STRUCTURED:
-            read = Read(_read_body(body), ())
+        case ContentMode.BINARY:
+            parsed = _read_headers(headers)
+        case ContentMode.STRUCTURED:
+            parsed = ParsedCloudEvent(_read_body(body), ())
         case _:
             assert_never(mode)
-    named = headers.get(EVENT_TYPE)
-    if named is not None and named.decode("latin-1") != read.event.type:
+    header_type = headers.get(EVENT_TYPE)
+    if header_type is not None and header_type.decode("latin-1") != parsed.event.type:
         raise _malformed("its type differs from the Relay-Event-Type header. Omit the header")
-    return read
+    return parsed
 
 
-def _read_headers(headers: Headers) -> Read:
-    if twice := headers[CLOUDEVENT].decode("latin-1"):
-        raise _malformed(f"the {twice[:64]} header appears more than once")
+def _read_headers(headers: Headers) -> ParsedCloudEvent:
+    if duplicate := headers[CLOUDEVENT].decode("latin-1"):
+        raise _malformed(f"the {duplicate[:64]} header appears more than once")
     forwarded: list[tuple[str, str]] = []
     attributes: dict[str, str] = {}
     size = 0
     for header, value in headers.items():
-        if not header.startswith(PREFIX):
+        if not header.startswith(CLOUDEVENT_PREFIX):
             continue
-        name = header[len(PREFIX) :].decode("latin-1")
+        name = header[len(CLOUDEVENT_PREFIX) :].decode("latin-1")
         size += len(header) + len(value)
-        attributes[name], text = _read_value(name, value)
+        attributes[name], text = _decode_header(name, value)
         forwarded.append((f"ce-{name}", text))
-    if size > MOST_HEADER_BYTES:
-        raise _malformed(f"the ce- headers can total at most {MOST_HEADER_BYTES} bytes")
+    if size > MAX_HEADER_BYTES:
+        raise _malformed(f"the ce- headers can total at most {MAX_HEADER_BYTES} bytes")
     if "datacontenttype" in attributes:
         raise _malformed("in binary mode, use the Content-Type header instead of ce-datacontenttype")
-    return Read(_checked(attributes), tuple(forwarded))
+    return ParsedCloudEvent(_validate(attributes), tuple(forwarded))
 
 
-def _read_value(name: str, value: bytes) -> tuple[str, str]:
+def _decode_header(name: str, value: bytes) -> tuple[str, str]:
     """Return a header's decoded value and its original text."""
     try:
         text = value.decode()
@@ -119,8 +119,8 @@ def _read_value(name: str, value: bytes) -> tuple[str, str]:
         raise _malformed(f"non-ASCII characters in ce-{name[:64]} must be percent-encoded UTF-8") from None
     try:
         decoded = cloudevents.decode_header(text)
-    except InvalidCloudEvent as fault:
-        raise _malformed(f"ce-{name[:64]} {fault}") from None
+    except InvalidCloudEvent as error:
+        raise _malformed(f"ce-{name[:64]} {error}") from None
     if name in _URIS and not cloudevents.is_uri_reference(decoded):
         # Some libraries do not encode attributes, so the percent escapes belong to the URI itself.
         return text, text
@@ -142,24 +142,24 @@ def _read_body(body: bytes) -> CloudEvent:
         text = _read_member(name, member)
         if text is not None:
             attributes[name] = text
-    return _checked(attributes)
+    return _validate(attributes)
 
 
-_decode = lenient(msgspec.json.Decoder(dict[str, msgspec.Raw]).decode)
+_decode = allow_lone_surrogates(msgspec.json.Decoder(dict[str, msgspec.Raw]).decode)
 
 
 def _read_member(name: str, member: msgspec.Raw) -> str | None:
     """Return an attribute's value as a string, or None for null, which counts as absent."""
     text = bytes(member)
-    value = None if text[:1] in _NESTED else _read_value_of(text)
+    value = None if text[:1] in _NESTED else _decode_scalar(text)
     match value:
         case str():
             return value
-        case _ if text != b"null" and name in cloudevents.OF_TEXT:
+        case _ if text != b"null" and name in cloudevents.STRING_ATTRIBUTES:
             raise _malformed(f"{name} must be a string")
         case bool():
             return "true" if value else "false"
-        case int() if _SMALLEST <= value <= _LARGEST:
+        case int() if _MIN_INTEGER <= value <= _MAX_INTEGER:
             return str(value)
         case _ if text == b"null":
             return None
@@ -167,7 +167,7 @@ def _read_member(name: str, member: msgspec.Raw) -> str | None:
             raise _malformed(f"the attribute {name[:64]!a} must be a string, a boolean or a 32-bit integer")
 
 
-def _read_value_of(text: bytes) -> object:
+def _decode_scalar(text: bytes) -> object:
     """Decode valid JSON. Return None for a number that is out of range."""
     try:
         return msgspec.json.decode(text)
@@ -182,12 +182,12 @@ def _check_base64(member: bytes) -> None:
         raise _malformed("data_base64 must be a Base64 string") from None
 
 
-def _checked(attributes: dict[str, str]) -> CloudEvent:
+def _validate(attributes: dict[str, str]) -> CloudEvent:
     try:
         return cloudevents.check_cloudevent(attributes)
-    except InvalidCloudEvent as fault:
-        raise _malformed(str(fault)) from None
+    except InvalidCloudEvent as error:
+        raise _malformed(str(error)) from None
 
 
-def _malformed(detail: str) -> Refused:
-    return refuse(ErrorCode.MALFORMED, f"Invalid CloudEvent: {detail}.")
+def _malformed(detail: str) -> ProblemError:
+    return reject(ErrorCode.MALFORMED, f"Invalid CloudEvent: {detail}.")

@@ -10,30 +10,30 @@ from relay.domain import ids
 from relay.domain.events.envelope import Envelope
 from relay.domain.events.idempotency import fingerprint
 from relay.domain.events.schema import SchemaName
-from relay.domain.runtime import Ambient
-from relay.gateway.append.submission import Checked, Submission
+from relay.domain.runtime import Runtime
+from relay.gateway.append.submission import Submission, Validated
 from relay.web.auth.caller import Caller
 
-CHANCE_BYTES = ids.ENTROPY_BYTES
+EVENT_ENTROPY_BYTES = ids.ENTROPY_BYTES
 """Random bytes needed per event."""
 
 Forwarded = tuple[tuple[str, str], ...]
 
 
-class Origin(NamedTuple):
+class RequestInfo(NamedTuple):
     """The data shared by all events in one request.
 
     `received_at` is the gateway's wall clock time. `arrived` and `validated` are monotonic times.
     """
 
-    sender: Caller
+    caller: Caller
     received_at: datetime
     arrived: float
-    checked: float
+    validated: float
     hops: int
 
 
-class Posted(NamedTuple):
+class PostedEvent(NamedTuple):
     """One event as the client sent it. `key` is its idempotency key.
 
     Without an `event_id`, it gets its receipt id with a different prefix, so it can be found without another index.
@@ -45,42 +45,44 @@ class Posted(NamedTuple):
     content_type: str
     payload: bytes
     forwarded: Forwarded
-    wanted: SchemaName | None = None
+    requested_schema: SchemaName | None = None
 
 
-def wrap(origin: Origin, posted: Posted, checked: Checked, chance: bytes, ambient: Ambient) -> Submission:
+def build_submission(
+    request: RequestInfo, posted: PostedEvent, validated: Validated, entropy: bytes, runtime: Runtime
+) -> Submission:
     """Build the envelope and return it as a submission. `entropy` is `EVENT_ENTROPY_BYTES` random bytes."""
-    received_at = origin.received_at
-    made_ms = int(received_at.timestamp()) * 1000 + received_at.microsecond // 1000
-    receipt_id = ids.uuid7(made_ms, chance)
+    received_at = request.received_at
+    received_ms = int(received_at.timestamp()) * 1000 + received_at.microsecond // 1000
+    receipt_id = ids.uuid7(received_ms, entropy)
     sha256 = hashlib.sha256(posted.payload).digest()
-    assigned = ambient.monotonic()
-    sender = origin.sender
+    assigned = runtime.monotonic()
+    caller = request.caller
     envelope = Envelope(
         receipt_id=receipt_id,
         event_id=posted.event_id or ids.write(ids.EVENT, receipt_id),
         type=posted.type,
-        schema=checked.schema,
-        tenant=sender.tenant,
-        source=sender.source,
+        schema=validated.schema,
+        tenant=caller.tenant,
+        source=caller.source,
         received_at=received_at,
         content_type=posted.content_type,
         payload=posted.payload,
         payload_sha256=sha256,
         forwarded=posted.forwarded,
-        hops=origin.hops,
-        checked_us=_microseconds(origin.checked - origin.arrived),
-        assigned_us=_microseconds(assigned - origin.arrived),
+        hops=request.hops,
+        checked_us=_microseconds(request.validated - request.arrived),
+        assigned_us=_microseconds(assigned - request.arrived),
     )
     key = posted.key
     return Submission(
         envelope,
-        sender,
+        caller,
         key,
         None if key is None else fingerprint(posted.type, sha256),
         assigned,
-        wanted=posted.wanted,
-        checked_by=checked.by,
+        requested_schema=posted.requested_schema,
+        catalog_version=validated.catalog_version,
     )
 
 

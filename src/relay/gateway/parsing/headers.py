@@ -9,12 +9,12 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping
 
-from relay.domain.delivery.trace_context import read_traceparent
-from relay.domain.events.idempotency import InvalidKey, parse_key
-from relay.domain.events.schema import InvalidSchemaName, SchemaName, read_name
+from relay.domain.delivery.trace_context import parse_traceparent
+from relay.domain.events.idempotency import InvalidIdempotencyKey, parse_key
+from relay.domain.events.schema import InvalidSchemaName, SchemaName, parse_schema_name
 from relay.web.auth import authenticator
-from relay.web.json_bodies import LONGEST_CONTENT_TYPE, content_type_fault
-from relay.web.problems import ErrorCode, refuse
+from relay.web.json_bodies import MAX_CONTENT_TYPE_LENGTH, json_content_type_error
+from relay.web.problems import ErrorCode, reject
 
 CONTENT_TYPE = b"content-type"
 CONTENT_LENGTH = b"content-length"
@@ -27,12 +27,12 @@ SCHEMA = b"relay-schema"
 TRACEPARENT = b"traceparent"
 TRACESTATE = b"tracestate"
 
-PREFIX = b"ce-"
+CLOUDEVENT_PREFIX = b"ce-"
 
 CLOUDEVENT = b"(cloudevent)"
 """A synthetic key that is present if any `ce-` header is. Its value is the name of a repeated one, or empty."""
 
-_WANTED = frozenset(
+_INGEST_HEADERS = frozenset(
     {
         CONTENT_TYPE,
         CONTENT_LENGTH,
@@ -48,15 +48,15 @@ _WANTED = frozenset(
     }
 )
 
-MOST_HOPS = 8
+MAX_HOPS = 8
 """An event that has passed through more Relay instances than this is in a loop."""
 
-OPAQUE = "application/octet-stream"
+DEFAULT_CONTENT_TYPE = "application/octet-stream"
 
 _PRINTABLE = re.compile(r"[!-~](?:[\t -~]*[!-~])?")
 
-_MOST_STATE_MEMBERS = 32
-_LONGEST_STATE = 512
+_MAX_STATE_MEMBERS = 32
+_MAX_STATE_LENGTH = 512
 _LONG_STATE_MEMBER = 128
 _STATE_MEMBER = re.compile(r"[a-z0-9][a-z0-9_*/@-]{0,255}=[ -+\--<>-~]{0,255}[!-+\--<>-~]")
 
@@ -67,9 +67,9 @@ def read_headers(raw: Iterable[tuple[bytes, bytes]]) -> Headers:
     """Return the ingest and CloudEvents headers, keyed by lowercase name."""
     found: dict[bytes, bytes] = {}
     for name, value in raw:
-        if name in _WANTED:
+        if name in _INGEST_HEADERS:
             found[name] = found[name] + b", " + value if name in found else value
-        elif name[:3] == PREFIX:
+        elif name[:3] == CLOUDEVENT_PREFIX:
             found[CLOUDEVENT] = name if name in found else found.get(CLOUDEVENT, b"")
             found[name] = value
     return found
@@ -86,24 +86,24 @@ def read_content_type(headers: Headers) -> str:
     return read_json_content_type(headers, " To send any other content type, set the Relay-Event-Type header.")
 
 
-def read_json_content_type(headers: Headers, otherwise: str = "") -> str:
+def read_json_content_type(headers: Headers, hint: str = "") -> str:
     """Return the content type, which must be JSON. `hint` is appended to the error message."""
-    _refuse_coding(headers)
+    _reject_content_encoding(headers)
     value = headers.get(CONTENT_TYPE, b"")
-    fault = content_type_fault(value)
-    if fault is not None:
-        raise refuse(ErrorCode.CONTENT_TYPE, fault + otherwise)
+    error = json_content_type_error(value)
+    if error is not None:
+        raise reject(ErrorCode.CONTENT_TYPE, error + hint)
     return value.decode("ascii").strip()
 
 
 def read_any_content_type(headers: Headers) -> str:
     """Return the content type of a payload that Relay does not need to parse."""
-    _refuse_coding(headers)
+    _reject_content_encoding(headers)
     value = headers.get(CONTENT_TYPE, b"")
-    fault = _opaque_fault(value)
-    if fault is not None:
-        raise refuse(ErrorCode.CONTENT_TYPE, fault)
-    return value.decode("ascii").strip() or OPAQUE
+    error = _opaque_type_error(value)
+    if error is not None:
+        raise reject(ErrorCode.CONTENT_TYPE, error)
+    return value.decode("ascii").strip() or DEFAULT_CONTENT_TYPE
 
 
 def read_hops(headers: Headers) -> int:
@@ -112,25 +112,25 @@ def read_hops(headers: Headers) -> int:
     if value is None:
         return 0
     if not value.isdigit():
-        raise refuse(ErrorCode.MALFORMED, "Relay-Hops must be a non-negative integer.")
+        raise reject(ErrorCode.MALFORMED, "Relay-Hops must be a non-negative integer.")
     digits = value.lstrip(b"0")
-    if len(digits) > 1 or int(value[-1:]) > MOST_HOPS:
-        raise refuse(
+    if len(digits) > 1 or int(value[-1:]) > MAX_HOPS:
+        raise reject(
             ErrorCode.RELAY_LOOP,
-            f"The event passed through more than {MOST_HOPS} Relay instances. Check your endpoints for a loop.",
+            f"The event passed through more than {MAX_HOPS} Relay instances. Check your endpoints for a loop.",
         )
     return int(digits or b"0")
 
 
-def read_key(headers: Headers) -> str | None:
+def read_idempotency_key(headers: Headers) -> str | None:
     """Return the idempotency key, if any. Raises `Refused` (`malformed`)."""
     value = headers.get(IDEMPOTENCY_KEY)
     if value is None:
         return None
     try:
         return parse_key(value.decode("latin-1"))
-    except InvalidKey as fault:
-        raise refuse(ErrorCode.MALFORMED, f"Invalid header: {fault}.") from None
+    except InvalidIdempotencyKey as error:
+        raise reject(ErrorCode.MALFORMED, f"Invalid header: {error}.") from None
 
 
 def read_schema(headers: Headers) -> SchemaName | None:
@@ -139,18 +139,18 @@ def read_schema(headers: Headers) -> SchemaName | None:
     if value is None:
         return None
     try:
-        return read_name(value.decode("latin-1").strip())
-    except InvalidSchemaName as fault:
-        raise refuse(ErrorCode.MALFORMED, f"Invalid Relay-Schema header: {fault}.") from None
+        return parse_schema_name(value.decode("latin-1").strip())
+    except InvalidSchemaName as error:
+        raise reject(ErrorCode.MALFORMED, f"Invalid Relay-Schema header: {error}.") from None
 
 
-def read_context(headers: Headers) -> tuple[tuple[str, str], ...]:
+def read_trace_context(headers: Headers) -> tuple[tuple[str, str], ...]:
     """Return the trace headers to forward. Invalid ones are dropped, and `traceparent` is rewritten as version 00.
 
     See W3C Trace Context Level 2, sections 3.2.2.3 and 3.3.1.
     """
     value = headers.get(TRACEPARENT)
-    parent = read_traceparent(value.decode("latin-1").strip()) if value is not None else None
+    parent = parse_traceparent(value.decode("latin-1").strip()) if value is not None else None
     if parent is None:
         return ()
     field = f"00-{parent.trace_id}-{parent.parent_id}-{parent.flags:02x}"
@@ -158,16 +158,16 @@ def read_context(headers: Headers) -> tuple[tuple[str, str], ...]:
     return (("traceparent", field), ("tracestate", state)) if state else (("traceparent", field),)
 
 
-def _refuse_coding(headers: Headers) -> None:
+def _reject_content_encoding(headers: Headers) -> None:
     coding = headers.get(CONTENT_ENCODING)
     if coding is not None and coding.strip().lower() != b"identity":
-        raise refuse(ErrorCode.CONTENT_TYPE, "Content-Encoding is not supported. Send the body uncompressed.")
+        raise reject(ErrorCode.CONTENT_TYPE, "Content-Encoding is not supported. Send the body uncompressed.")
 
 
-def _opaque_fault(value: bytes) -> str | None:
+def _opaque_type_error(value: bytes) -> str | None:
     """Return why a content type cannot be forwarded to endpoints, or None if it can."""
-    if len(value) > LONGEST_CONTENT_TYPE:
-        return f"Content-Type can be at most {LONGEST_CONTENT_TYPE} characters long."
+    if len(value) > MAX_CONTENT_TYPE_LENGTH:
+        return f"Content-Type can be at most {MAX_CONTENT_TYPE_LENGTH} characters long."
     if value and not _PRINTABLE.fullmatch(value.decode("latin-1")):
         return "Content-Type must contain only printable ASCII characters."
     return None
@@ -176,10 +176,10 @@ def _opaque_fault(value: bytes) -> str | None:
 def _read_tracestate(text: str) -> str:
     """Return `tracestate`, or "" if it is invalid. To shorten it, drop long members first, then the last ones."""
     members = [member for part in text.split(",") if (member := part.strip(" \t"))]
-    if len(members) > _MOST_STATE_MEMBERS or not all(map(_STATE_MEMBER.fullmatch, members)):
+    if len(members) > _MAX_STATE_MEMBERS or not all(map(_STATE_MEMBER.fullmatch, members)):
         return ""
-    if len(",".join(members)) > _LONGEST_STATE:
+    if len(",".join(members)) > _MAX_STATE_LENGTH:
         members = [member for member in members if len(member) <= _LONG_STATE_MEMBER]
-    while len(",".join(members)) > _LONGEST_STATE:
+    while len(",".join(members)) > _MAX_STATE_LENGTH:
         members.pop()
     return ",".join(members)

@@ -10,8 +10,8 @@ import msgspec
 
 from relay.domain.events.routing import InvalidEventType, check_event_type
 from relay.gateway.parsing.headers import EVENT_TYPE, Headers
-from relay.web.json_bodies import decode_json, lenient, text_of
-from relay.web.problems import ErrorCode, refuse
+from relay.web.json_bodies import allow_lone_surrogates, decode_json, decode_string
+from relay.web.problems import ErrorCode, reject
 
 
 class _Typed(msgspec.Struct):
@@ -22,16 +22,16 @@ class _Untyped(msgspec.Struct):
     type: msgspec.Raw = msgspec.Raw(b"")
 
 
-_decode = lenient(msgspec.json.Decoder(_Typed).decode)
-_decode_untyped = lenient(msgspec.json.Decoder(_Untyped).decode)
+_decode = allow_lone_surrogates(msgspec.json.Decoder(_Typed).decode)
+_decode_untyped = allow_lone_surrogates(msgspec.json.Decoder(_Untyped).decode)
 
 
-def read_type(headers: Headers, payload: bytes) -> str:
+def read_event_type(headers: Headers, payload: bytes) -> str:
     """Return the event type from the header, or else the payload. Raises `Refused` (`malformed`, `type_missing`)."""
     header = headers.get(EVENT_TYPE)
     text = _read_payload_type(payload) if header is None else header.decode("latin-1")
     if not text:
-        raise refuse(
+        raise reject(
             ErrorCode.TYPE_MISSING,
             (
                 "The event has no type. Add a top-level string `type` to the JSON body, or set the "
@@ -40,17 +40,17 @@ def read_type(headers: Headers, payload: bytes) -> str:
         )
     try:
         return check_event_type(text)
-    except InvalidEventType as fault:
-        raise refuse(ErrorCode.MALFORMED, f"Invalid type: {fault}.") from None
+    except InvalidEventType as error:
+        raise reject(ErrorCode.MALFORMED, f"Invalid type: {error}.") from None
 
 
 def _read_payload_type(payload: bytes) -> str:
     """Return the top-level string `type`, or "" if there is none. The last duplicate wins."""
     try:
-        found = decode_json(_decode, payload).type
-    except msgspec.ValidationError as fault:
-        if str(fault).endswith("`$.type`"):
+        event_type = decode_json(_decode, payload).type
+    except msgspec.ValidationError as error:
+        if str(error).endswith("`$.type`"):
             # Decoding stopped at a `type` that is not a string, but a later duplicate may override it.
-            return text_of(decode_json(_decode_untyped, payload).type) or ""
-        raise refuse(ErrorCode.MALFORMED, "The body must be a JSON object.") from None
-    return "" if found is msgspec.UNSET else found
+            return decode_string(decode_json(_decode_untyped, payload).type) or ""
+        raise reject(ErrorCode.MALFORMED, "The body must be a JSON object.") from None
+    return "" if event_type is msgspec.UNSET else event_type

@@ -10,12 +10,12 @@ from typing import assert_never
 
 import msgspec
 
-from relay.domain.runtime import Ambient
+from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import IdempotentReplay, Listener
 from relay.gateway.append.appender import Appender
-from relay.gateway.append.submission import Checked, Outcome, Replayed, Stored, Submission
-from relay.gateway.parsing.batch import Element, read_elements
-from relay.gateway.parsing.envelope import CHANCE_BYTES, Forwarded, Origin, Posted, wrap
+from relay.gateway.append.submission import Replayed, Stored, Submission, SubmissionOutcome, Validated
+from relay.gateway.parsing.batch import BatchEvent, parse_batch
+from relay.gateway.parsing.envelope import EVENT_ENTROPY_BYTES, Forwarded, PostedEvent, RequestInfo, build_submission
 from relay.gateway.parsing.headers import (
     CLOUDEVENT,
     CONTENT_TYPE,
@@ -23,30 +23,30 @@ from relay.gateway.parsing.headers import (
     IDEMPOTENCY_KEY,
     SCHEMA,
     Headers,
-    read_context,
     read_hops,
     read_json_content_type,
+    read_trace_context,
 )
-from relay.gateway.routes.handler import Route
-from relay.gateway.routes.senders import Senders, named
-from relay.gateway.routes.tracing import RequestTrace
-from relay.gateway.validation import Asked, Checks
+from relay.gateway.routes.handler import IngestHandler
+from relay.gateway.routes.senders import IngestAuth, effective_key
+from relay.gateway.routes.tracing import RequestTracer
+from relay.gateway.validation import PayloadValidator, ValidationRequest
 from relay.sandbox.pool import OVERLOADED
-from relay.web.auth.authenticator import Proven
+from relay.web.auth.authenticator import Authenticated
 from relay.web.auth.caller import Caller
 from relay.web.auth.certificates import Peer
-from relay.web.bodies import Intake
-from relay.web.problems import ErrorCode, Problem, Refused, refuse
-from relay.web.responses import JSON, Answer
+from relay.web.bodies import RequestBody
+from relay.web.problems import ErrorCode, Problem, ProblemError, reject
+from relay.web.responses import JSON, HttpResponse
 
 PATH = "/v1/events/batch"
 
 _PAYLOAD_TYPE = "application/json"
 
-CHECKING_SECONDS = 10.0
+VALIDATION_TIMEOUT_SECONDS = 10.0
 """Time limit for validating one batch. The remaining events fail with `overloaded`."""
 
-_OF_ONE_EVENT = {
+_SINGLE_EVENT_HEADERS = {
     IDEMPOTENCY_KEY: "A batch cannot have an Idempotency-Key header. Give each event an `event_id` instead.",
     EVENT_TYPE: "A batch cannot have a Relay-Event-Type header. Give each event a `type` instead.",
     SCHEMA: "A batch cannot have a Relay-Schema header. Each event is validated against its type's latest schema.",
@@ -54,16 +54,16 @@ _OF_ONE_EVENT = {
 }
 
 
-class Batch(Route):
+class BatchHandler(IngestHandler):
     """The ASGI app for `POST /v1/events/batch`."""
 
     def __init__(
         self,
         *,
         appender: Appender,
-        senders: Senders,
-        checks: Checks,
-        ambient: Ambient,
+        senders: IngestAuth,
+        validator: PayloadValidator,
+        runtime: Runtime,
         emit: Listener,
         max_body_bytes: int,
         max_payload_bytes: int,
@@ -72,8 +72,8 @@ class Batch(Route):
         super().__init__(
             appender=appender,
             senders=senders,
-            checks=checks,
-            ambient=ambient,
+            validator=validator,
+            runtime=runtime,
             emit=emit,
             max_body_bytes=max_body_bytes,
             traces=traces,
@@ -81,64 +81,73 @@ class Batch(Route):
         self._max_payload_bytes = max_payload_bytes
 
     async def _accept(
-        self, peer: Peer | None, headers: Headers, intake: Intake, arrived: float, trace: RequestTrace | None
-    ) -> Answer:
-        now = self._ambient.now()
-        sent = await self._senders.identify(peer, headers, intake, self._bodies)
+        self,
+        peer: Peer | None,
+        headers: Headers,
+        request_body: RequestBody,
+        arrived: float,
+        trace: RequestTracer | None,
+    ) -> HttpResponse:
+        now = self._runtime.now()
+        authenticated = await self._senders.authenticate(peer, headers, request_body, self._body_reader)
         _check_headers(headers)
         hops = read_hops(headers)
-        body = await self._bodies.read(intake) if sent.body is None else sent.body
-        elements = read_elements(body, self._max_payload_bytes)
+        body = await self._body_reader.read(request_body) if authenticated.body is None else authenticated.body
+        elements = parse_batch(body, self._max_payload_bytes)
         del body
-        context = read_context(headers) if trace is None else trace.carried(read_context(headers))
-        posted = _posted(sent, elements, context)
-        checked = await self._check(sent.caller, posted)
-        origin = Origin(sent.caller, now, arrived, self._ambient.monotonic(), hops)
-        taken = self._wrap(origin, posted, checked)
-        submissions = [each for each in taken if isinstance(each, Submission)]
+        context = read_trace_context(headers) if trace is None else trace.forwarded_context(read_trace_context(headers))
+        posted = _posted_events(authenticated, elements, context)
+        validated = await self._validate(authenticated.caller, posted)
+        request = RequestInfo(authenticated.caller, now, arrived, self._runtime.monotonic(), hops)
+        prepared = self._build_submissions(request, posted, validated)
+        submissions = [each for each in prepared if isinstance(each, Submission)]
         if submissions:
             # This check comes last because it writes to the database.
-            await self._senders.take_once(
-                sent, PATH, None, None, [each.key for each in submissions if each.key is not None]
+            await self._senders.check_replay(
+                authenticated, PATH, None, None, [each.key for each in submissions if each.key is not None]
             )
         else:
-            await self._senders.check_again(sent.caller)
-        self._appender.take_batch(submissions)
-        outcomes = [await each.outcome if isinstance(each, Submission) else each for each in taken]
+            await self._senders.recheck(authenticated.caller)
+        self._appender.submit_batch(submissions)
+        outcomes = [await each.outcome if isinstance(each, Submission) else each for each in prepared]
         stored = sum(isinstance(each, Stored) for each in outcomes)
         if trace is not None and stored:
-            trace.published(origin.checked - arrived, self._ambient.monotonic() - arrived, sent.caller, stored)
-        return self._answer(outcomes)
+            trace.record_publish(
+                request.validated - arrived, self._runtime.monotonic() - arrived, authenticated.caller, stored
+            )
+        return self._response(outcomes)
 
-    async def _check(self, sender: Caller, posted: Sequence[Posted | Problem]) -> list[Checked | Problem]:
+    async def _validate(self, caller: Caller, posted: Sequence[PostedEvent | Problem]) -> list[Validated | Problem]:
         """Validate each event against its schema. Earlier problems pass through."""
-        ends = self._ambient.monotonic() + CHECKING_SECONDS
-        checked: list[Checked | Problem] = []
+        deadline = self._runtime.monotonic() + VALIDATION_TIMEOUT_SECONDS
+        validated: list[Validated | Problem] = []
         for each in posted:
             if isinstance(each, Problem):
-                checked.append(each)
-            elif self._ambient.monotonic() > ends:
-                checked.append(OVERLOADED)
+                validated.append(each)
+            elif self._runtime.monotonic() > deadline:
+                validated.append(OVERLOADED)
             else:
-                asked = Asked(sender.tenant, sender.source, each.key, each.type, each.wanted, each.payload)
-                checked.append(await self._checks.check(asked))
-        return checked
+                request = ValidationRequest(
+                    caller.tenant, caller.source, each.key, each.type, each.requested_schema, each.payload
+                )
+                validated.append(await self._validator.validate(request))
+        return validated
 
-    def _wrap(
-        self, origin: Origin, posted: Sequence[Posted | Problem], checked: Sequence[Checked | Problem]
+    def _build_submissions(
+        self, request: RequestInfo, posted: Sequence[PostedEvent | Problem], validated: Sequence[Validated | Problem]
     ) -> list[Submission | Problem]:
-        chance = self._ambient.entropy(CHANCE_BYTES * len(posted))
-        taken: list[Submission | Problem] = []
-        for place, (event, verdict) in enumerate(zip(posted, checked, strict=True)):
-            if isinstance(verdict, Problem):
-                taken.append(verdict)
+        entropy = self._runtime.entropy(EVENT_ENTROPY_BYTES * len(posted))
+        prepared: list[Submission | Problem] = []
+        for index, (event, result) in enumerate(zip(posted, validated, strict=True)):
+            if isinstance(result, Problem):
+                prepared.append(result)
                 continue
-            assert isinstance(event, Posted), "an event that failed parsing keeps its problem"
-            its_chance = chance[place * CHANCE_BYTES : (place + 1) * CHANCE_BYTES]
-            taken.append(wrap(origin, event, verdict, its_chance, self._ambient))
-        return taken
+            assert isinstance(event, PostedEvent), "an event that failed parsing keeps its problem"
+            event_entropy = entropy[index * EVENT_ENTROPY_BYTES : (index + 1) * EVENT_ENTROPY_BYTES]
+            prepared.append(build_submission(request, event, result, event_entropy, self._runtime))
+        return prepared
 
-    def _answer(self, outcomes: Sequence[Outcome]) -> Answer:
+    def _response(self, outcomes: Sequence[SubmissionOutcome]) -> HttpResponse:
         """Return one result per event, or fail the whole request in two cases.
 
         If every event failed with the same server error, clients that check only the status must see it and retry. If
@@ -147,13 +156,13 @@ class Batch(Route):
         if not any(isinstance(each, Stored | Replayed) for each in outcomes):
             for each in outcomes:
                 if isinstance(each, Problem) and each.kind.status == 401:
-                    raise Refused(each)
+                    raise ProblemError(each)
         first = outcomes[0] if outcomes else None
         if isinstance(first, Problem) and first.kind.status >= 500 and all(each is first for each in outcomes):
-            raise Refused(first)
-        return Answer(202, JSON, b'{"data":[%b]}' % b",".join([self._result(each) for each in outcomes]))
+            raise ProblemError(first)
+        return HttpResponse(202, JSON, b'{"data":[%b]}' % b",".join([self._result(each) for each in outcomes]))
 
-    def _result(self, outcome: Outcome) -> bytes:
+    def _result(self, outcome: SubmissionOutcome) -> bytes:
         match outcome:
             case Stored(body):
                 return body
@@ -161,25 +170,27 @@ class Batch(Route):
                 self._emit(IdempotentReplay())
                 return body
             case Problem():
-                self._count(outcome)
+                self._count_problem(outcome)
                 return b'{"error":%b}' % msgspec.json.encode(outcome.document())
             case _:
                 assert_never(outcome)
 
 
-def _posted(sent: Proven, elements: Sequence[Element | Problem], forwarded: Forwarded) -> list[Posted | Problem]:
+def _posted_events(
+    authenticated: Authenticated, elements: Sequence[BatchEvent | Problem], forwarded: Forwarded
+) -> list[PostedEvent | Problem]:
     return [
         element
         if isinstance(element, Problem)
-        else Posted(
+        else PostedEvent(
             element.type,
             element.event_id,
-            named(sent, element.event_id, place),
+            effective_key(authenticated, element.event_id, index),
             _PAYLOAD_TYPE,
             element.payload,
             forwarded,
         )
-        for place, element in enumerate(elements)
+        for index, element in enumerate(elements)
     ]
 
 
@@ -187,7 +198,7 @@ def _check_headers(headers: Headers) -> None:
     """Raise `Refused` (`content_type`, `malformed`) if a header is not valid for a batch."""
     read_json_content_type(headers)
     if b"cloudevents" in headers[CONTENT_TYPE].lower():
-        raise refuse(ErrorCode.CONTENT_TYPE, "A batch must be application/json. Send each CloudEvent to /v1/events.")
-    for header, instead in _OF_ONE_EVENT.items():
+        raise reject(ErrorCode.CONTENT_TYPE, "A batch must be application/json. Send each CloudEvent to /v1/events.")
+    for header, message in _SINGLE_EVENT_HEADERS.items():
         if header in headers:
-            raise refuse(ErrorCode.MALFORMED, instead)
+            raise reject(ErrorCode.MALFORMED, message)

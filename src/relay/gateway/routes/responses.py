@@ -17,42 +17,42 @@ from relay.domain.events.envelope import Envelope
 from relay.domain.events.routing import Rule
 from relay.store.replication.barrier import Durability
 from relay.web import timestamps
-from relay.web.responses import JSON, Answer
+from relay.web.responses import JSON, HttpResponse
 
-REPLAY = (b"relay-idempotent-replay", b"true")
+REPLAY_HEADER = (b"relay-idempotent-replay", b"true")
 
 
-def accepted(body: bytes) -> Answer:
+def accepted(body: bytes) -> HttpResponse:
     """Return the response to a new event."""
-    return Answer(202, JSON, body)
+    return HttpResponse(202, JSON, body)
 
 
-def replayed(body: bytes) -> Answer:
+def replayed(body: bytes) -> HttpResponse:
     """Return the response to a repeated request."""
-    return Answer(202, JSON, body, (REPLAY,))
+    return HttpResponse(202, JSON, body, (REPLAY_HEADER,))
 
 
 def head(envelope: Envelope) -> bytes:
     """Return the body up to the journal position."""
     return (
         f'{{"receipt_id":"{ids.write(ids.RECEIPT, envelope.receipt_id)}",'
-        f'"event_id":{_text(envelope.event_id)},"journal_pos":"'
+        f'"event_id":{_json_string(envelope.event_id)},"journal_pos":"'
     ).encode()
 
 
 def tail(received_at: datetime, durability: Durability, deliveries: Iterable[tuple[UUID, str]]) -> bytes:
     """Return the body after the journal position. `deliveries` pairs each id with its `target` fragment."""
-    owed = ",".join([f'{{"id":"{delivery}",{about}' for delivery, about in deliveries])
+    items = ",".join([f'{{"id":"{delivery}",{fragment}' for delivery, fragment in deliveries])
     return (
         f'","received_at":"{timestamps.write(received_at)}",'
-        f'"durability":{{"confirmed":{durability.confirmed},"of":{durability.of}}},"deliveries":[{owed}]}}'
+        f'"durability":{{"confirmed":{durability.confirmed},"of":{durability.of}}},"deliveries":[{items}]}}'
     ).encode()
 
 
 def target(rule: Rule) -> str:
     """Return the endpoint's part of a delivery object. It is the same for every event."""
-    return f'"endpoint_id":"{ids.write(ids.ENDPOINT, rule.endpoint_id)}","consumer":{_text(rule.consumer)}}}'
+    return f'"endpoint_id":"{ids.write(ids.ENDPOINT, rule.endpoint_id)}","consumer":{_json_string(rule.consumer)}}}'
 
 
-def _text(value: str) -> str:
+def _json_string(value: str) -> str:
     return msgspec.json.encode(value).decode()

@@ -8,69 +8,75 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from relay.domain.auth.credentials import Scope
-from relay.domain.auth.signed_requests import fingerprint, name_of
+from relay.domain.auth.signed_requests import derived_idempotency_key, fingerprint
 from relay.gateway.parsing.headers import Headers
 from relay.store.auth.signed_requests import SignedRequests
 from relay.store.db.errors import StoreUnavailable
-from relay.web.auth.authenticator import Proven, Prover
-from relay.web.auth.caller import Caller, Register, require
+from relay.web.auth.authenticator import Authenticated, Authenticator
+from relay.web.auth.caller import Caller, CredentialCache, require_scope
 from relay.web.auth.certificates import Peer
-from relay.web.auth.replay_guard import Once
-from relay.web.bodies import BodyReader, Intake
-from relay.web.problems import ErrorCode, Problem, Refused
+from relay.web.auth.replay_guard import ReplayGuard
+from relay.web.bodies import BodyReader, RequestBody
+from relay.web.problems import ErrorCode, Problem, ProblemError
 
-AWAY = Problem(ErrorCode.DATABASE_UNAVAILABLE, "The database did not respond. Send the event again in a moment.")
+DATABASE_UNAVAILABLE = Problem(
+    ErrorCode.DATABASE_UNAVAILABLE, "The database did not respond. Send the event again in a moment."
+)
 
 
-class Senders:
+class IngestAuth:
     """The authentication checks of the ingest routes."""
 
-    def __init__(self, *, prover: Prover, requests: SignedRequests) -> None:
-        self._prover = prover
-        self._once = Once(requests)
+    def __init__(self, *, authenticator: Authenticator, requests: SignedRequests) -> None:
+        self._authenticator = authenticator
+        self._replay_guard = ReplayGuard(requests)
 
     @property
-    def register(self) -> Register:
-        return self._prover.register
+    def credential_cache(self) -> CredentialCache:
+        return self._authenticator.credential_cache
 
-    async def identify(self, peer: Peer | None, headers: Headers, intake: Intake, bodies: BodyReader) -> Proven:
+    async def authenticate(
+        self, peer: Peer | None, headers: Headers, request_body: RequestBody, body_reader: BodyReader
+    ) -> Authenticated:
         """Authenticate a request.
 
         Raises `Refused` if the credential is invalid or lacks the ingest scope, or if the body cannot be read.
         """
         try:
-            proven = await self._prover.prove(peer, headers, lambda: bodies.read(intake))
+            authenticated = await self._authenticator.authenticate(
+                peer, headers, lambda: body_reader.read(request_body)
+            )
         except StoreUnavailable:
-            raise Refused(AWAY) from None
-        require(proven.caller, Scope.INGEST)
-        return proven
+            raise ProblemError(DATABASE_UNAVAILABLE) from None
+        require_scope(authenticated.caller, Scope.INGEST)
+        return authenticated
 
-    async def check_again(self, caller: Caller) -> None:
+    async def recheck(self, caller: Caller) -> None:
         """Raise `Refused` if the credential is no longer valid. Use this when no append will check it."""
         try:
-            refusal = self.register.still_holds(await self.register.newest(), caller)
+            rejection = self.credential_cache.recheck(await self.credential_cache.latest(), caller)
         except StoreUnavailable:
-            raise Refused(AWAY) from None
-        if refusal is not None:
-            raise Refused(refusal)
+            raise ProblemError(DATABASE_UNAVAILABLE) from None
+        if rejection is not None:
+            raise ProblemError(rejection)
 
-    async def take_once(
-        self, proven: Proven, path: str, name: str | None, event_type: str | None, names: Sequence[str] = ()
+    async def check_replay(
+        self, authenticated: Authenticated, path: str, key: str | None, event_type: str | None, keys: Sequence[str] = ()
     ) -> None:
         """Raise `Refused` (`signature_invalid`) if a signature is reused for a different request.
 
         `key` is the request's idempotency key, and `keys` are those of all its events. Unsigned requests always pass.
         """
-        if proven.digest is None:
+        if authenticated.digest is None:
             return
         try:
-            await self._once.take(proven, fingerprint(path, name, event_type), names)
+            await self._replay_guard.check(authenticated, fingerprint(path, key, event_type), keys)
         except StoreUnavailable:
-            raise Refused(AWAY) from None
+            raise ProblemError(DATABASE_UNAVAILABLE) from None
 
 
-def named(proven: Proven, name: str | None, place: int | None = None) -> str | None:
+def effective_key(authenticated: Authenticated, key: str | None, index: int | None = None) -> str | None:
     """Return the client's idempotency key. A signed request without one gets a key derived from its digest."""
-    if name is not None or proven.digest is None:
-        return name
-    return name_of(proven.digest, place)
+    if key is not None or authenticated.digest is None:
+        return key
+    return derived_idempotency_key(authenticated.digest, index)

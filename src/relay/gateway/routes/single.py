@@ -5,70 +5,102 @@ from __future__ import annotations
 from typing import assert_never
 
 from relay.domain.telemetry.events import IdempotentReplay
-from relay.gateway.append.submission import Checked, Outcome, Replayed, Stored
+from relay.gateway.append.submission import Replayed, Stored, SubmissionOutcome, Validated
 from relay.gateway.parsing.cloudevents import read_cloudevent, read_cloudevents_content_type, read_mode
-from relay.gateway.parsing.envelope import CHANCE_BYTES, Origin, Posted, wrap
-from relay.gateway.parsing.headers import Headers, read_content_type, read_context, read_hops, read_key, read_schema
-from relay.gateway.parsing.payload import read_type
+from relay.gateway.parsing.envelope import EVENT_ENTROPY_BYTES, PostedEvent, RequestInfo, build_submission
+from relay.gateway.parsing.headers import (
+    Headers,
+    read_content_type,
+    read_hops,
+    read_idempotency_key,
+    read_schema,
+    read_trace_context,
+)
+from relay.gateway.parsing.payload import read_event_type
 from relay.gateway.routes import responses
-from relay.gateway.routes.handler import Route
-from relay.gateway.routes.senders import named
-from relay.gateway.routes.tracing import RequestTrace
-from relay.gateway.validation import Asked
+from relay.gateway.routes.handler import IngestHandler
+from relay.gateway.routes.senders import effective_key
+from relay.gateway.routes.tracing import RequestTracer
+from relay.gateway.validation import ValidationRequest
 from relay.web.auth.caller import Caller
 from relay.web.auth.certificates import Peer
-from relay.web.bodies import Intake
-from relay.web.problems import Problem, Refused
-from relay.web.responses import Answer
+from relay.web.bodies import RequestBody
+from relay.web.problems import Problem, ProblemError
+from relay.web.responses import HttpResponse
 
 PATH = "/v1/events"
 
 
-class Ingest(Route):
+class EventHandler(IngestHandler):
     """The ASGI app for `POST /v1/events`."""
 
     async def _accept(
-        self, peer: Peer | None, headers: Headers, intake: Intake, arrived: float, trace: RequestTrace | None
-    ) -> Answer:
-        now = self._ambient.now()
-        sent = await self._senders.identify(peer, headers, intake, self._bodies)
+        self,
+        peer: Peer | None,
+        headers: Headers,
+        request_body: RequestBody,
+        arrived: float,
+        trace: RequestTracer | None,
+    ) -> HttpResponse:
+        now = self._runtime.now()
+        authenticated = await self._senders.authenticate(peer, headers, request_body, self._body_reader)
         mode = read_mode(headers)
         content_type = read_content_type(headers) if mode is None else read_cloudevents_content_type(mode, headers)
         hops = read_hops(headers)
-        key = read_key(headers)
-        wanted = read_schema(headers)
-        payload = await self._bodies.read(intake) if sent.body is None else sent.body
-        forwarded = read_context(headers) if trace is None else trace.carried(read_context(headers))
+        key = read_idempotency_key(headers)
+        requested_schema = read_schema(headers)
+        payload = await self._body_reader.read(request_body) if authenticated.body is None else authenticated.body
+        forwarded = (
+            read_trace_context(headers) if trace is None else trace.forwarded_context(read_trace_context(headers))
+        )
         if mode is None:
-            posted = Posted(read_type(headers, payload), key, key, content_type, payload, forwarded, wanted)
+            posted = PostedEvent(
+                read_event_type(headers, payload), key, key, content_type, payload, forwarded, requested_schema
+            )
         else:
-            event, own = read_cloudevent(mode, headers, payload)
+            event, event_headers = read_cloudevent(mode, headers, payload)
             # An explicit Idempotency-Key takes precedence. The event keeps its CloudEvents id.
-            posted = Posted(event.type, event.id, key or event.key, content_type, payload, forwarded + own, wanted)
-        posted = posted._replace(key=named(sent, posted.key))
-        checked = await self._check(sent.caller, posted)
+            posted = PostedEvent(
+                event.type,
+                event.id,
+                key or event.key,
+                content_type,
+                payload,
+                forwarded + event_headers,
+                requested_schema,
+            )
+        posted = posted._replace(key=effective_key(authenticated, posted.key))
+        validated = await self._validate(authenticated.caller, posted)
         # This check comes last because it writes to the database.
-        await self._senders.take_once(sent, PATH, posted.key, posted.type, [posted.key] if posted.key else [])
-        origin = Origin(sent.caller, now, arrived, self._ambient.monotonic(), hops)
-        submission = wrap(origin, posted, checked, self._ambient.entropy(CHANCE_BYTES), self._ambient)
-        self._appender.take(submission)
+        await self._senders.check_replay(
+            authenticated, PATH, posted.key, posted.type, [posted.key] if posted.key else []
+        )
+        request = RequestInfo(authenticated.caller, now, arrived, self._runtime.monotonic(), hops)
+        submission = build_submission(
+            request, posted, validated, self._runtime.entropy(EVENT_ENTROPY_BYTES), self._runtime
+        )
+        self._appender.submit(submission)
         outcome = await submission.outcome
         if trace is not None and isinstance(outcome, Stored):
-            trace.published(origin.checked - arrived, self._ambient.monotonic() - arrived, sent.caller, 1)
+            trace.record_publish(
+                request.validated - arrived, self._runtime.monotonic() - arrived, authenticated.caller, 1
+            )
             stored = submission.envelope
-            trace.named(stored.type, stored.event_id, stored.receipt_id, stored.forwarded)
-        return self._answer(outcome)
+            trace.record_event(stored.type, stored.event_id, stored.receipt_id, stored.forwarded)
+        return self._response(outcome)
 
-    async def _check(self, caller: Caller, posted: Posted) -> Checked:
+    async def _validate(self, caller: Caller, posted: PostedEvent) -> Validated:
         """Validate the payload against its schema. Raises `Refused`."""
-        asked = Asked(caller.tenant, caller.source, posted.key, posted.type, posted.wanted, posted.payload)
-        checked = await self._checks.check(asked)
-        if isinstance(checked, Problem):
-            await self._senders.check_again(caller)
-            raise Refused(checked)
-        return checked
+        request = ValidationRequest(
+            caller.tenant, caller.source, posted.key, posted.type, posted.requested_schema, posted.payload
+        )
+        validated = await self._validator.validate(request)
+        if isinstance(validated, Problem):
+            await self._senders.recheck(caller)
+            raise ProblemError(validated)
+        return validated
 
-    def _answer(self, outcome: Outcome) -> Answer:
+    def _response(self, outcome: SubmissionOutcome) -> HttpResponse:
         match outcome:
             case Stored(body):
                 return responses.accepted(body)
@@ -76,6 +108,6 @@ class Ingest(Route):
                 self._emit(IdempotentReplay())
                 return responses.replayed(body)
             case Problem():
-                raise Refused(outcome)
+                raise ProblemError(outcome)
             case _:
                 assert_never(outcome)

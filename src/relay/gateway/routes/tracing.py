@@ -10,11 +10,11 @@ from uuid import UUID
 
 from relay.domain.delivery.trace_context import (
     TRACE_ENTROPY_BYTES,
-    PublishedTrace,
-    ServedTrace,
+    PublishSpan,
+    RequestTrace,
     TraceParent,
-    continued,
-    read_traceparent,
+    child_context,
+    parse_traceparent,
 )
 from relay.gateway.parsing.headers import TRACEPARENT, Headers
 from relay.web.auth.caller import Caller
@@ -26,34 +26,34 @@ ENTROPY_BYTES = TRACE_ENTROPY_BYTES + SPAN_BYTES
 Forwarded = tuple[tuple[str, str], ...]
 
 
-class RequestTrace:
+class RequestTracer:
     """One request's spans. `entropy` is `ENTROPY_BYTES` random bytes."""
 
     __slots__ = ("_caller", "_producer", "_published", "_server")
 
     def __init__(self, headers: Headers, entropy: bytes) -> None:
         value = headers.get(TRACEPARENT)
-        self._caller = None if value is None else read_traceparent(value.decode("latin-1").strip())
-        self._server = continued(self._caller, entropy[:TRACE_ENTROPY_BYTES], roots_sampled=True)
+        self._caller = None if value is None else parse_traceparent(value.decode("latin-1").strip())
+        self._server = child_context(self._caller, entropy[:TRACE_ENTROPY_BYTES], roots_sampled=True)
         span = entropy[TRACE_ENTROPY_BYTES:].hex()
         self._producer = TraceParent(self._server.trace_id, span, self._server.flags)
-        self._published: PublishedTrace | None = None
+        self._published: PublishSpan | None = None
 
-    def carried(self, context: Forwarded) -> Forwarded:
+    def forwarded_context(self, context: Forwarded) -> Forwarded:
         """Return the client's trace headers with `traceparent` replaced by the publish span's."""
         return (("traceparent", str(self._producer)), *(each for each in context if each[0] != "traceparent"))
 
-    def published(self, after: float, until: float, caller: Caller, count: int) -> None:
+    def record_publish(self, after: float, until: float, caller: Caller, count: int) -> None:
         """Record that `count` events were stored. Both times are seconds since the request arrived."""
-        self._published = PublishedTrace(after, until, count, caller.tenant, caller.source)
+        self._published = PublishSpan(after, until, count, caller.tenant, caller.source)
 
-    def named(self, event_type: str, event_id: str, receipt_id: UUID, forwarded: Forwarded) -> None:
+    def record_event(self, event_type: str, event_id: str, receipt_id: UUID, forwarded: Forwarded) -> None:
         """Add the details of a single event to the publish span."""
         assert self._published is not None, "the publish is recorded before its event"
         self._published = self._published._replace(
             event_type=event_type, event_id=event_id, receipt_id=receipt_id, forwarded=forwarded
         )
 
-    def served(self, scheme: str, path: str, status: int) -> ServedTrace:
+    def finish(self, scheme: str, path: str, status: int) -> RequestTrace:
         """Return the finished request's span data."""
-        return ServedTrace(scheme, path, status, self._caller, self._server, self._producer, self._published)
+        return RequestTrace(scheme, path, status, self._caller, self._server, self._producer, self._published)

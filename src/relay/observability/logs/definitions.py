@@ -87,7 +87,7 @@ FIELDS: dict[str, str] = {
 }
 """Every log field and its description, in documentation order."""
 
-PLAIN: dict[str, tuple[str, str]] = {
+DIRECT_EVENTS: dict[str, tuple[str, str]] = {
     "notice": ("warning", "A message from the parent process, in `detail`."),
     "worker_crashed": ("critical", "A worker crashed with an unexpected exception and is being replaced."),
     "uncaught_exception": ("critical", "A command crashed with an unexpected exception."),
@@ -129,21 +129,25 @@ PLAIN: dict[str, tuple[str, str]] = {
 
 def events() -> dict[str, tuple[str, str]]:
     """Return the level and description of every log event, by name."""
-    told = {name: (level, about) for name, (level, about) in ATTEMPT_EVENTS.items()}
-    told[LOOP_RESUMED[0]] = ("info", LOOP_RESUMED[1])
-    told |= {name_of_kind(kind): (_level(LEVELS[kind]), _about(kind)) for kind in t.KINDS if kind not in _IN_PARTS}
-    return dict(sorted((told | PLAIN).items()))
+    table = {name: (level, description) for name, (level, description) in ATTEMPT_EVENTS.items()}
+    table[LOOP_RESUMED[0]] = ("info", LOOP_RESUMED[1])
+    table |= {
+        event_name(kind): (_level(LEVELS[kind]), _description(kind))
+        for kind in t.EVENT_TYPES
+        if kind not in _LOGGED_PER_ITEM
+    }
+    return dict(sorted((table | DIRECT_EVENTS).items()))
 
 
-_IN_PARTS = frozenset({t.AttemptsRecorded, t.DeliveriesAcked})
+_LOGGED_PER_ITEM = frozenset({t.AttemptsRecorded, t.DeliveriesAcked})
 """Batch events that produce one log line per item, under other event names."""
 
 
-def name_of_kind(kind: type[t.Happening]) -> str:
-    return t.NAMES[kind]
+def event_name(kind: type[t.TelemetryEvent]) -> str:
+    return t.LOG_EVENT_NAMES[kind]
 
 
-def fields_of(kind: type[t.Happening]) -> set[str]:
+def event_fields(kind: type[t.TelemetryEvent]) -> set[str]:
     """Return the log fields of a telemetry event class."""
     return {column.name for column in fields(kind)} - {"trace"}
 
@@ -151,9 +155,9 @@ def fields_of(kind: type[t.Happening]) -> set[str]:
 def reference() -> str:
     """Return the events and fields as Markdown tables for the documentation."""
     lines = ["### Events", "", "| event | level | meaning |", "|---|---|---|"]
-    lines += [f"| `{name}` | {level} | {about} |" for name, (level, about) in events().items()]
+    lines += [f"| `{name}` | {level} | {description} |" for name, (level, description) in events().items()]
     lines += ["", "### Fields", "", "| field | meaning |", "|---|---|"]
-    lines += [f"| `{name}` | {about} |" for name, about in FIELDS.items()]
+    lines += [f"| `{name}` | {description} |" for name, description in FIELDS.items()]
     return "\n".join(lines) + "\n"
 
 
@@ -163,7 +167,7 @@ def _level(level: int | Callable[..., int]) -> str:
     return (inspect.getdoc(level) or "").splitlines()[0]
 
 
-def _about(kind: type[t.Happening]) -> str:
+def _description(kind: type[t.TelemetryEvent]) -> str:
     """Return the first sentence of the class's docstring."""
     text = " ".join((inspect.getdoc(kind) or "").split())
     return text.partition(". ")[0].removesuffix(".") + "."

@@ -33,20 +33,20 @@ FLUSH_SECONDS = 1.0
 
 LIBRARY_MESSAGE = "library_message"
 
-_COLOURS = {logging.WARNING: "\x1b[33m", logging.ERROR: "\x1b[31m", logging.CRITICAL: "\x1b[31m"}
-_DIM, _PLAIN = "\x1b[2m", "\x1b[0m"
+_COLORS = {logging.WARNING: "\x1b[33m", logging.ERROR: "\x1b[31m", logging.CRITICAL: "\x1b[31m"}
+_DIM, _RESET = "\x1b[2m", "\x1b[0m"
 _LEVEL_NAMES = {
     level: logging.getLevelName(level).lower()
     for level in (logging.DEBUG, logging.INFO, logging.WARNING, logging.ERROR, logging.CRITICAL)
 }
 _ENCODER = msgspec.json.Encoder(enc_hook=str)
-_NOT_PLAIN = re.compile(r"[^ -~\n]")
+_NEEDS_ESCAPE = re.compile(r"[^ -~\n]")
 
-_UNHEARD = ("urllib3", "opentelemetry")
+_SILENCED_LOGGERS = ("urllib3", "opentelemetry")
 """Libraries that log every failed try, which Relay already counts and logs itself."""
 
 
-class Told(NamedTuple):
+class LogEntry(NamedTuple):
     """A structured log entry that has not been formatted yet."""
 
     level: int
@@ -54,31 +54,31 @@ class Told(NamedTuple):
     fields: dict[str, object]
 
 
-class Form(Protocol):
+class LogFormatter(Protocol):
     """Formats log records and batches of entries."""
 
     def format(self, record: logging.LogRecord) -> str:
         """Format a record without a trailing newline."""
         ...
 
-    def batch(self, at: float, told: Sequence[Told]) -> str:
+    def batch(self, at: float, entries: Sequence[LogEntry]) -> str:
         """Format entries that share a Unix timestamp, each with a trailing newline."""
         ...
 
 
-class Lines(logging.Handler):
+class LogHandler(logging.Handler):
     """The process's non-blocking log handler.
 
     A stream without a file descriptor, as in tests, is written to directly.
     """
 
-    def __init__(self, form: Form, stream: TextIO, clock: Callable[[], float] = time.time) -> None:
+    def __init__(self, formatter: LogFormatter, stream: TextIO, clock: Callable[[], float] = time.time) -> None:
         super().__init__()
-        self._form = form
+        self._formatter = formatter
         self._stream = stream
         self._clock = clock
         descriptor = _descriptor(stream)
-        self._writer = None if descriptor is None else LineWriter(descriptor, self._gap)
+        self._writer = None if descriptor is None else LineWriter(descriptor, self._dropped_notice)
 
     @property
     def dropped(self) -> int:
@@ -99,16 +99,18 @@ class Lines(logging.Handler):
     def emit(self, record: logging.LogRecord) -> None:
         """Write a record. If it cannot be formatted, log only the name of its logger."""
         try:
-            line = self._form.format(record)
-        except Exception as fault:  # noqa: BLE001 - a logging failure must not crash the caller
-            about: dict[str, object] = {"detail": f"{record.name}: {type(fault).__name__}"}
-            line = self._form.batch(self._clock(), [Told(logging.ERROR, "log_line_failed", about)]).removesuffix("\n")
+            line = self._formatter.format(record)
+        except Exception as error:  # noqa: BLE001 - a logging failure must not crash the caller
+            fields: dict[str, object] = {"detail": f"{record.name}: {type(error).__name__}"}
+            line = self._formatter.batch(
+                self._clock(), [LogEntry(logging.ERROR, "log_line_failed", fields)]
+            ).removesuffix("\n")
         self._put(line + "\n", 1, important=record.levelno >= logging.WARNING)
 
-    def tell(self, told: Sequence[Told]) -> None:
+    def write_entries(self, entries: Sequence[LogEntry]) -> None:
         """Format and write a batch of entries with one timestamp."""
-        important = any(each.level >= logging.WARNING for each in told)
-        self._put(self._form.batch(self._clock(), told), len(told), important=important)
+        important = any(each.level >= logging.WARNING for each in entries)
+        self._put(self._formatter.batch(self._clock(), entries), len(entries), important=important)
 
     def flush(self) -> None:
         """Wait up to `FLUSH_SECONDS` for buffered lines to be written."""
@@ -128,13 +130,15 @@ class Lines(logging.Handler):
         else:
             self._writer.write(text.encode("utf-8", "backslashreplace"), count, important=important)
 
-    def _gap(self, count: int) -> bytes:
-        return self._form.batch(self._clock(), [Told(logging.WARNING, "log_lines_dropped", {"count": count})]).encode()
+    def _dropped_notice(self, count: int) -> bytes:
+        return self._formatter.batch(
+            self._clock(), [LogEntry(logging.WARNING, "log_lines_dropped", {"count": count})]
+        ).encode()
 
 
 def configure(
     log_format: LogFormat | None, level: LogLevel, stream: TextIO | None = None, *, process: str = "relay"
-) -> Lines:
+) -> LogHandler:
     """Replace the process's logging configuration and send all records to `stream` (stderr by default).
 
     The default format is text on a terminal and JSON otherwise. `process` identifies this process in JSON output.
@@ -144,43 +148,43 @@ def configure(
     stream = sys.stderr if stream is None else stream
     terminal = stream.isatty()
     chosen = log_format or (LogFormat.TEXT if terminal else LogFormat.JSON)
-    coloured = terminal and not os.environ.get("NO_COLOR")
-    lines = Lines(JsonLines(process) if chosen is LogFormat.JSON else TextLines(coloured=coloured), stream)
+    colored = terminal and not os.environ.get("NO_COLOR")
+    handler = LogHandler(JsonFormatter(process) if chosen is LogFormat.JSON else TextFormatter(colored=colored), stream)
     root = logging.getLogger()
-    root.handlers[:] = [lines]
+    root.handlers[:] = [handler]
     root.setLevel(level.upper())
     for name in ("uvicorn", "uvicorn.error", "uvicorn.access", "asyncio"):
         logger = logging.getLogger(name)
         logger.handlers[:] = []
         logger.propagate = True
     logging.getLogger("uvicorn.access").setLevel(logging.NOTSET if level is LogLevel.DEBUG else logging.WARNING)
-    for name in _UNHEARD:
+    for name in _SILENCED_LOGGERS:
         logging.getLogger(name).setLevel(logging.CRITICAL)
     logging.captureWarnings(capture=True)
-    return lines
+    return handler
 
 
-def catch_uncaught() -> None:
+def install_exception_hooks() -> None:
     """Log uncaught exceptions from the main thread, other threads and destructors."""
     logger = logging.getLogger("relay")
 
-    def of_program(kind: type[BaseException], error: BaseException, _: object) -> None:
+    def on_main_exception(kind: type[BaseException], error: BaseException, _: object) -> None:
         if issubclass(kind, KeyboardInterrupt):
             return
         logger.critical("uncaught_exception", exc_info=error)
 
-    def of_thread(hook: threading.ExceptHookArgs) -> None:
+    def on_thread_exception(hook: threading.ExceptHookArgs) -> None:
         thread = "" if hook.thread is None else hook.thread.name
         logger.error("thread_ended_by_bug", exc_info=hook.exc_value, extra={"fields": {"thread": thread}})
 
-    def of_destructor(hook: sys.UnraisableHookArgs) -> None:
+    def on_unraisable(hook: sys.UnraisableHookArgs) -> None:
         where = {"detail": f"{hook.err_msg or 'ignored'}: {type(hook.object).__name__}"}
         logger.error("exception_ignored", exc_info=hook.exc_value, extra={"fields": where})
 
-    sys.excepthook, threading.excepthook, sys.unraisablehook = of_program, of_thread, of_destructor
+    sys.excepthook, threading.excepthook, sys.unraisablehook = on_main_exception, on_thread_exception, on_unraisable
 
 
-class JsonLines(logging.Formatter):
+class JsonFormatter(logging.Formatter):
     """Formats each record as one ASCII-only JSON object.
 
     The keys are `at`, `level`, `event`, `process`, `pid`, `logger` (for libraries only) and then the record's fields.
@@ -191,21 +195,21 @@ class JsonLines(logging.Formatter):
         self._process = process
 
     def format(self, record: logging.LogRecord) -> str:
-        line = self._line(_instant(record.created), record.levelno, *_named(record))
+        line = self._line(_timestamp(record.created), record.levelno, *_event_and_fields(record))
         if not _is_ours(record):
             line["logger"] = record.name
         line |= _fields(record)
-        if trace := _trace(self, record):
+        if trace := _traceback(self, record):
             line["traceback"] = trace
         return redact(_json([line])).removesuffix("\n")
 
-    def batch(self, at: float, told: Sequence[Told]) -> str:
-        instant = _instant(at)
-        return redact(_json([self._line(instant, level, name, fields) for level, name, fields in told]))
+    def batch(self, at: float, entries: Sequence[LogEntry]) -> str:
+        timestamp = _timestamp(at)
+        return redact(_json([self._line(timestamp, level, name, fields) for level, name, fields in entries]))
 
-    def _line(self, instant: str, level: int, name: str, fields: Mapping[str, object]) -> dict[str, object]:
+    def _line(self, timestamp: str, level: int, name: str, fields: Mapping[str, object]) -> dict[str, object]:
         return {
-            "at": instant,
+            "at": timestamp,
             "level": _LEVEL_NAMES.get(level) or logging.getLevelName(level).lower(),
             "event": name,
             "process": self._process,
@@ -214,33 +218,33 @@ class JsonLines(logging.Formatter):
         }
 
 
-class TextLines(logging.Formatter):
+class TextFormatter(logging.Formatter):
     """Formats each record as its time, level, event name and `name=value` fields, followed by any traceback."""
 
-    def __init__(self, *, coloured: bool = False) -> None:
+    def __init__(self, *, colored: bool = False) -> None:
         super().__init__()
-        self._coloured = coloured
+        self._colored = colored
 
     def format(self, record: logging.LogRecord) -> str:
-        name, fields = _named(record)
-        words = self._words(_instant(record.created), record.levelno, name)
+        name, fields = _event_and_fields(record)
+        parts = self._prefix(_timestamp(record.created), record.levelno, name)
         if not _is_ours(record):
-            words.append(f"logger={_quoted(record.name)}")
-        words += _said(fields | _fields(record))
-        trace = _trace(self, record)
-        return redact(" ".join(words) + "".join(f"\n  {_printable(part)}" for part in trace.splitlines()))
+            parts.append(f"logger={_quoted(record.name)}")
+        parts += _key_values(fields | _fields(record))
+        trace = _traceback(self, record)
+        return redact(" ".join(parts) + "".join(f"\n  {_printable(part)}" for part in trace.splitlines()))
 
-    def batch(self, at: float, told: Sequence[Told]) -> str:
-        instant = _instant(at)
-        lines = [[*self._words(instant, level, name), *_said(fields)] for level, name, fields in told]
+    def batch(self, at: float, entries: Sequence[LogEntry]) -> str:
+        timestamp = _timestamp(at)
+        lines = [[*self._prefix(timestamp, level, name), *_key_values(fields)] for level, name, fields in entries]
         return redact("".join([" ".join(line) + "\n" for line in lines]))
 
-    def _words(self, instant: str, level: int, name: str) -> list[str]:
-        words = [instant, f"{logging.getLevelName(level):<7}", _printable(name)]
-        if self._coloured:
-            words[0] = f"{_DIM}{words[0]}{_PLAIN}"
-            words[1] = f"{_COLOURS.get(level, '')}{words[1]}{_PLAIN}"
-        return words
+    def _prefix(self, timestamp: str, level: int, name: str) -> list[str]:
+        parts = [timestamp, f"{logging.getLevelName(level):<7}", _printable(name)]
+        if self._colored:
+            parts[0] = f"{_DIM}{parts[0]}{_RESET}"
+            parts[1] = f"{_COLORS.get(level, '')}{parts[1]}{_RESET}"
+        return parts
 
 
 def _descriptor(stream: TextIO) -> int | None:
@@ -254,7 +258,7 @@ def _is_ours(record: logging.LogRecord) -> bool:
     return record.name == "relay" or record.name.startswith("relay.")
 
 
-def _named(record: logging.LogRecord) -> tuple[str, dict[str, object]]:
+def _event_and_fields(record: logging.LogRecord) -> tuple[str, dict[str, object]]:
     """Return a record's event name, and the `message` field if it comes from a library."""
     if _is_ours(record):
         return record.getMessage(), {}
@@ -266,11 +270,11 @@ def _fields(record: logging.LogRecord) -> dict[str, object]:
     return dict(fields) if isinstance(fields, Mapping) else {}
 
 
-def _instant(at: float) -> str:
+def _timestamp(at: float) -> str:
     return datetime.fromtimestamp(at, UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")
 
 
-def _trace(formatter: logging.Formatter, record: logging.LogRecord) -> str:
+def _traceback(formatter: logging.Formatter, record: logging.LogRecord) -> str:
     return formatter.formatException(record.exc_info) if record.exc_info and record.exc_info[0] else ""
 
 
@@ -279,12 +283,12 @@ def _json(lines: Sequence[Mapping[str, object]]) -> str:
     try:
         encoded = _ENCODER.encode_lines(lines)
     except (TypeError, ValueError, OverflowError):  # A value has no JSON form, or contains a lone surrogate.
-        encoded = _ENCODER.encode_lines([{_whole(name): _whole(line[name]) for name in line} for line in lines])
+        encoded = _ENCODER.encode_lines([{_json_safe(name): _json_safe(line[name]) for name in line} for line in lines])
     text = encoded.decode()
-    return text if text.isascii() and "\x7f" not in text else _NOT_PLAIN.sub(_escaped, text)
+    return text if text.isascii() and "\x7f" not in text else _NEEDS_ESCAPE.sub(_escaped, text)
 
 
-def _whole(value: object) -> str | int | float | None:
+def _json_safe(value: object) -> str | int | float | None:
     if value is None or isinstance(value, int | float):
         return value if isinstance(value, float | None) or value.bit_length() < 64 else str(value)
     return str(value).encode("utf-8", "backslashreplace").decode()
@@ -294,7 +298,7 @@ def _escaped(found: re.Match[str]) -> str:
     return json.dumps(found[0]).strip('"') if found[0] != "\x7f" else "\\u007f"
 
 
-def _said(fields: Mapping[str, object]) -> Iterable[str]:
+def _key_values(fields: Mapping[str, object]) -> Iterable[str]:
     return [f"{name}={_quoted(value)}" for name, value in fields.items() if value is not None]
 
 

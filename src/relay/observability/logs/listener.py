@@ -14,47 +14,55 @@ from dataclasses import fields
 from typing import Any, assert_never
 
 from relay.domain import ids
-from relay.domain.delivery.attempt import AckFact, AttemptFact
+from relay.domain.delivery.attempt import AckTelemetry, AttemptTelemetry
 from relay.domain.delivery.circuit_breaker import BreakerState
 from relay.domain.delivery.lifecycle import DeadReason
-from relay.domain.delivery.outcome import Acked, Bury, HandBack, HandBackReason, OutcomeClass, Received, Retry
+from relay.domain.delivery.outcome import (
+    Acked,
+    HandBack,
+    HandBackReason,
+    MoveToDeadLetters,
+    OutcomeClass,
+    Received,
+    Retry,
+)
 from relay.domain.telemetry import events as t
 from relay.domain.telemetry import maintenance as h
-from relay.observability.logs.formatting import Told
+from relay.observability.logs.formatting import LogEntry
 
 DEBUG, INFO, WARNING, ERROR = logging.DEBUG, logging.INFO, logging.WARNING, logging.ERROR
 
-HELD_UP_EVERY_SECONDS = 60.0
+REPEAT_LOG_SECONDS = 60.0
 """Minimum interval between lines about the same blocked loop, which retries every few seconds."""
 
-_TOLD_PER_ATTEMPT = frozenset({DeadReason.EXHAUSTED, DeadReason.PERMANENT_FAILURE, DeadReason.REFUSED})
+_LOGGED_WITH_ATTEMPT = frozenset({DeadReason.EXHAUSTED, DeadReason.PERMANENT_FAILURE, DeadReason.REFUSED})
 """Dead-letter reasons that the attempt's own line already reports."""
 
-_TOLD_OTHERWISE = frozenset({HandBackReason.GATE, HandBackReason.LOCAL})
+_LOGGED_ELSEWHERE = frozenset({HandBackReason.GATE, HandBackReason.LOCAL})
 """Hand-back reasons that another event already reports."""
 
 
-def _of_dead_letter(happening: t.DeadLettered) -> int:
+def _dead_letter_level(event: t.DeadLettered) -> int:
     """debug if an attempt's line reports it, otherwise warning"""
-    return DEBUG if happening.reason in _TOLD_PER_ATTEMPT and not happening.delivery_ids else WARNING
+    return DEBUG if event.reason in _LOGGED_WITH_ATTEMPT and not event.delivery_ids else WARNING
 
 
-def _of_hand_back(happening: t.DeliveriesHandedBack) -> int:
+def _hand_back_level(event: t.DeliveriesHandedBack) -> int:
     """debug for a blocked endpoint or a local error, otherwise info"""
-    return DEBUG if happening.reason in _TOLD_OTHERWISE else INFO
+    return DEBUG if event.reason in _LOGGED_ELSEWHERE else INFO
 
 
-def _of_breaker(happening: t.BreakerMoved) -> int:
+def _breaker_level(event: t.BreakerMoved) -> int:
     """warning when it opens, otherwise info"""
-    return WARNING if happening.state is BreakerState.OPEN else INFO
+    return WARNING if event.state is BreakerState.OPEN else INFO
 
 
-def _of_broker(happening: t.BrokerModeChanged) -> int:
+def _broker_level(event: t.BrokerModeChanged) -> int:
     """warning when the broker is lost, info when it is back"""
-    return INFO if happening.active else WARNING
+    return INFO if event.active else WARNING
 
 
-LEVELS: dict[type[t.Happening], int | Callable[[Any], int]] = {
+LEVELS: dict[type[t.TelemetryEvent], int | Callable[[Any], int]] = {
     t.RequestRefused: DEBUG,  # Any client can trigger these, so they are only counted.
     t.RequestFailed: DEBUG,  # The underlying cause is logged separately.
     t.RequestServed: DEBUG,
@@ -71,7 +79,7 @@ LEVELS: dict[type[t.Happening], int | Callable[[Any], int]] = {
     t.RetriesScheduled: DEBUG,
     t.LaneFoundClosed: DEBUG,
     t.DeferralsRecorded: DEBUG,
-    t.DeliveriesHandedBack: _of_hand_back,
+    t.DeliveriesHandedBack: _hand_back_level,
     t.SendsFailedHere: WARNING,
     t.DeliveryMetBug: ERROR,
     t.PermitsAwaited: DEBUG,
@@ -79,16 +87,16 @@ LEVELS: dict[type[t.Happening], int | Callable[[Any], int]] = {
     t.ClockCompared: DEBUG,
     t.LeasesLost: WARNING,
     t.LeasesReaped: WARNING,
-    t.DeadLettered: _of_dead_letter,
+    t.DeadLettered: _dead_letter_level,
     t.DeliveriesAcked: INFO,  # One line per acknowledgment.
     t.ReceiptsClosed: DEBUG,
     t.ReceiptsRedriven: INFO,
-    t.BreakerMoved: _of_breaker,
+    t.BreakerMoved: _breaker_level,
     t.LaneHeld: INFO,
     t.EndpointDisabled: WARNING,
     h.QueueMeasured: DEBUG,
     h.ReportingEnded: INFO,
-    t.BrokerModeChanged: _of_broker,
+    t.BrokerModeChanged: _broker_level,
     t.BrokerEmptied: WARNING,
     t.BrokerEntriesDropped: WARNING,
     h.BrokerStrangersFound: WARNING,
@@ -118,120 +126,125 @@ ATTEMPT_EVENTS = {
 
 LOOP_RESUMED = ("loop_resumed", "A blocked loop resumed.")
 
-_FOR_SPANS = "trace"
+_TRACE_FIELD = "trace"
 """The telemetry event field that is never logged."""
 
-MOST_SHOWN = 20
+MAX_LIST_ITEMS = 20
 """Lists in a log line are truncated to this length. The `count` field has the full number."""
 
-Tell = Callable[[Sequence[Told]], None]
+WriteEntries = Callable[[Sequence[LogEntry]], None]
 
 
 def log_listener(
-    logger: logging.Logger | None = None, *, tell: Tell | None = None, clock: Callable[[], float] = time.monotonic
+    logger: logging.Logger | None = None,
+    *,
+    write_entries: WriteEntries | None = None,
+    clock: Callable[[], float] = time.monotonic,
 ) -> t.Listener:
     """Return a listener that logs telemetry events, by default to the `relay` logger.
 
     If `write_entries` is given, it receives batches. Otherwise each entry becomes its own record. `clock` returns
     seconds.
     """
-    return _Lines(logging.getLogger("relay") if logger is None else logger, tell, clock)
+    return _LogListener(logging.getLogger("relay") if logger is None else logger, write_entries, clock)
 
 
-class _Lines:
-    def __init__(self, logger: logging.Logger, tell: Tell | None, clock: Callable[[], float]) -> None:
+class _LogListener:
+    def __init__(self, logger: logging.Logger, write_entries: WriteEntries | None, clock: Callable[[], float]) -> None:
         self._logger = logger
-        self._tell_many = self._tell_each if tell is None else tell
+        self._write_entries = self._write_each if write_entries is None else write_entries
         self._clock = clock
-        self._held_up_since: dict[t.Loop, float] = {}
-        self._held_up_told: dict[t.Loop, float] = {}
-        self._spans_untold = 0
-        self._spans_told: float | None = None
+        self._blocked_since: dict[t.Loop, float] = {}
+        self._blocked_logged_at: dict[t.Loop, float] = {}
+        self._unlogged_spans = 0
+        self._spans_logged_at: float | None = None
 
-    def __call__(self, happening: t.Happening) -> None:
-        if type(happening) is t.AttemptsRecorded:
-            self._attempts(happening)
+    def __call__(self, event: t.TelemetryEvent) -> None:
+        if type(event) is t.AttemptsRecorded:
+            self._log_attempts(event)
             return
-        if type(happening) is t.DeliveriesAcked:
-            self._acks(happening)
+        if type(event) is t.DeliveriesAcked:
+            self._log_acks(event)
             return
-        if type(happening) is t.SpansDropped:
-            told = self._dropped(happening)
-            if told is None:
+        if type(event) is t.SpansDropped:
+            summary = self._summarize_dropped(event)
+            if summary is None:
                 return
-            happening = told
-        elif type(happening) is t.LoopHeldUp:
-            if not self._is_news(happening.loop):
+            event = summary
+        elif type(event) is t.LoopHeldUp:
+            if not self._should_log_blocked(event.loop):
                 return
-        elif type(happening) is t.LoopSucceeded and happening.whole and happening.loop in self._held_up_since:
-            self._resumed(happening.loop)
-        level = LEVELS[type(happening)]
-        level = level if isinstance(level, int) else level(happening)
+        elif type(event) is t.LoopSucceeded and event.whole and event.loop in self._blocked_since:
+            self._log_resumed(event.loop)
+        level = LEVELS[type(event)]
+        level = level if isinstance(level, int) else level(event)
         if self._logger.isEnabledFor(level):
-            self._tell(level, happening)
+            self._log(level, event)
 
-    def _tell(self, level: int, happening: t.Happening) -> None:
-        told: dict[str, object] = {
-            column.name: getattr(happening, column.name) for column in fields(happening) if column.name != _FOR_SPANS
+    def _log(self, level: int, event: t.TelemetryEvent) -> None:
+        values: dict[str, object] = {
+            column.name: getattr(event, column.name) for column in fields(event) if column.name != _TRACE_FIELD
         }
-        for column, value in told.items():
-            if isinstance(value, tuple) and len(value) > MOST_SHOWN:
-                told[column] = value[:MOST_SHOWN]
-        error = told.get("error")
-        self._write(level, t.name_of(happening), told, error if isinstance(error, BaseException) else None)
+        for column, value in values.items():
+            if isinstance(value, tuple) and len(value) > MAX_LIST_ITEMS:
+                values[column] = value[:MAX_LIST_ITEMS]
+        error = values.get("error")
+        self._write(level, t.log_event_name(event), values, error if isinstance(error, BaseException) else None)
 
-    def _is_news(self, loop: t.Loop) -> bool:
+    def _should_log_blocked(self, loop: t.Loop) -> bool:
         """Return whether enough time has passed to log this blocked loop again."""
         now = self._clock()
-        told_at = self._held_up_told.get(loop)
-        if told_at is not None and now - told_at < HELD_UP_EVERY_SECONDS:
+        logged_at = self._blocked_logged_at.get(loop)
+        if logged_at is not None and now - logged_at < REPEAT_LOG_SECONDS:
             return False
-        self._held_up_told[loop] = now
-        self._held_up_since.setdefault(loop, now)
+        self._blocked_logged_at[loop] = now
+        self._blocked_since.setdefault(loop, now)
         return True
 
-    def _dropped(self, happening: t.SpansDropped) -> t.SpansDropped | None:
+    def _summarize_dropped(self, event: t.SpansDropped) -> t.SpansDropped | None:
         """Accumulate dropped spans. Return the total if it is time to log it, otherwise None."""
-        self._spans_untold += happening.count
+        self._unlogged_spans += event.count
         now = self._clock()
-        if self._spans_told is not None and now - self._spans_told < HELD_UP_EVERY_SECONDS:
+        if self._spans_logged_at is not None and now - self._spans_logged_at < REPEAT_LOG_SECONDS:
             return None
-        told = t.SpansDropped(self._spans_untold)
-        self._spans_untold, self._spans_told = 0, now
-        return told
+        summary = t.SpansDropped(self._unlogged_spans)
+        self._unlogged_spans, self._spans_logged_at = 0, now
+        return summary
 
-    def _resumed(self, loop: t.Loop) -> None:
-        seconds = round(self._clock() - self._held_up_since.pop(loop), 1)
+    def _log_resumed(self, loop: t.Loop) -> None:
+        seconds = round(self._clock() - self._blocked_since.pop(loop), 1)
         if self._logger.isEnabledFor(INFO):
             self._write(INFO, LOOP_RESUMED[0], {"loop": loop, "held_up_seconds": seconds})
 
-    def _attempts(self, happening: t.AttemptsRecorded) -> None:
+    def _log_attempts(self, event: t.AttemptsRecorded) -> None:
         """Log every attempt, or only the dead-lettered ones if `info` is disabled."""
         if self._logger.isEnabledFor(INFO):
-            self._tell_many([_of_attempt(attempt) for attempt in happening.attempts])
-        elif happening.counts[OutcomeClass.SUCCESS] < len(happening.attempts):
-            told = [_of_attempt(attempt) for attempt in happening.attempts if type(attempt.verdict) is Bury]
-            if told and self._logger.isEnabledFor(WARNING):
-                self._tell_many(told)
+            self._write_entries([_attempt_entry(attempt) for attempt in event.attempts])
+        elif event.counts[OutcomeClass.SUCCESS] < len(event.attempts):
+            entries = [
+                _attempt_entry(attempt) for attempt in event.attempts if type(attempt.verdict) is MoveToDeadLetters
+            ]
+            if entries and self._logger.isEnabledFor(WARNING):
+                self._write_entries(entries)
 
-    def _acks(self, happening: t.DeliveriesAcked) -> None:
+    def _log_acks(self, event: t.DeliveriesAcked) -> None:
         if self._logger.isEnabledFor(INFO):
-            self._tell_many([_of_ack(ack) for ack in happening.acks])
+            self._write_entries([_ack_entry(ack) for ack in event.acks])
 
-    def _tell_each(self, told: Sequence[Told]) -> None:
-        for each in told:
+    def _write_each(self, entries: Sequence[LogEntry]) -> None:
+        for each in entries:
             self._write(*each)
 
-    def _write(self, level: int, name: str, told: dict[str, object], error: BaseException | None = None) -> None:
+    def _write(self, level: int, name: str, values: dict[str, object], error: BaseException | None = None) -> None:
         """Build the record directly, which skips the logger's lookup of the calling line."""
         exc_info = None if error is None else (type(error), error, error.__traceback__)
         logger = self._logger
-        logger.handle(logger.makeRecord(logger.name, level, "", 0, name, (), exc_info, extra={"fields": told}))
+        logger.handle(logger.makeRecord(logger.name, level, "", 0, name, (), exc_info, extra={"fields": values}))
 
 
-def _of_attempt(attempt: AttemptFact) -> Told:
+def _attempt_entry(attempt: AttemptTelemetry) -> LogEntry:
     """Build an attempt's log entry from its IDs, outcome and timings."""
-    told: dict[str, object] = {
+    values: dict[str, object] = {
         "delivery_id": attempt.delivery_id,
         "receipt_id": ids.write(ids.RECEIPT, attempt.receipt_id),
         "event_id": attempt.event_id,
@@ -250,24 +263,26 @@ def _of_attempt(attempt: AttemptFact) -> Told:
         "total_ms": round(attempt.total_seconds * 1000, 1),
     }
     if attempt.forwarded and (parent := attempt.forwarded[0])[0] == "traceparent":
-        told["trace_id"] = parent[1][3:35]
+        values["trace_id"] = parent[1][3:35]
     match attempt.verdict:
         case Acked():
-            return Told(INFO, "delivery_acked", told)
+            return LogEntry(INFO, "delivery_acked", values)
         case Received():
-            return Told(INFO, "delivery_received", told)
+            return LogEntry(INFO, "delivery_received", values)
         case Retry(delay_seconds, reason):
-            return Told(INFO, "delivery_retries", told | {"reason": reason, "in_seconds": round(delay_seconds, 3)})
-        case Bury(dead_reason, reason):
-            return Told(WARNING, "delivery_dead", told | {"reason": reason, "dead_reason": dead_reason})
+            return LogEntry(
+                INFO, "delivery_retries", values | {"reason": reason, "in_seconds": round(delay_seconds, 3)}
+            )
+        case MoveToDeadLetters(dead_reason, reason):
+            return LogEntry(WARNING, "delivery_dead", values | {"reason": reason, "dead_reason": dead_reason})
         case HandBack(hand_back_reason):
-            return Told(INFO, "delivery_handed_back", told | {"reason": hand_back_reason})
+            return LogEntry(INFO, "delivery_handed_back", values | {"reason": hand_back_reason})
         case never:
             assert_never(never)
 
 
-def _of_ack(ack: AckFact) -> Told:
-    return Told(
+def _ack_entry(ack: AckTelemetry) -> LogEntry:
+    return LogEntry(
         INFO,
         "delivery_acked",
         {

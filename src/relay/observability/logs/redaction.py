@@ -9,9 +9,9 @@ import re
 
 from relay.transports.registry import CHAT_TRANSPORTS
 
-STARS = "***"
+MASK = "***"
 
-_FORMS: tuple[tuple[str, re.Pattern[str]], ...] = (
+_PATTERNS: tuple[tuple[str, re.Pattern[str]], ...] = (
     ("://", re.compile(r"""(?P<kept>://)[^\s/?#"'<>\\]*(?=@)""")),  # URL user and password.
     *(chat.log_redaction for chat in CHAT_TRANSPORTS.values()),
     ("whsec_", re.compile(r"(?P<kept>whsec_)[A-Za-z0-9+/=_-]+")),  # Signing secret.
@@ -31,7 +31,7 @@ _FORMS: tuple[tuple[str, re.Pattern[str]], ...] = (
 def redact(text: str) -> str:
     """Mask anything that looks like a credential, keeping the prefix that identifies its type."""
     lower = text.lower()
-    for needed, form in _FORMS:
-        if needed in lower:
-            text = form.sub(rf"\g<kept>{STARS}", text)
+    for marker, pattern in _PATTERNS:
+        if marker in lower:
+            text = pattern.sub(rf"\g<kept>{MASK}", text)
     return text

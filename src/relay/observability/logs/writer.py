@@ -13,29 +13,29 @@ import threading
 from collections import deque
 from collections.abc import Callable, Iterator
 
-MOST_BYTES = 4 * 1024 * 1024
+MAX_BUFFER_BYTES = 4 * 1024 * 1024
 """The buffer size, which holds a few seconds of a busy process's logs."""
 
 RESERVED_BYTES = 1024 * 1024
 """Extra space for warnings and errors, so that a flood of other lines cannot displace them."""
 
-PIECE_BYTES = select.PIPE_BUF
+ATOMIC_WRITE_BYTES = select.PIPE_BUF
 """The largest write to a pipe that is atomic."""
 
-LOOK_SECONDS = 1.0
+POLL_SECONDS = 1.0
 """Interval between retries while the stream is not writable."""
 
 
 class LineWriter:
     """Writes lines to a file descriptor without owning it. `dropped_notice` formats the line that marks a gap."""
 
-    def __init__(self, descriptor: int, gap: Callable[[int], bytes]) -> None:
+    def __init__(self, descriptor: int, dropped_notice: Callable[[int], bytes]) -> None:
         self._descriptor = descriptor
-        self._gap = gap
+        self._dropped_notice = dropped_notice
         self._changed = threading.Condition()
-        self._waiting: deque[tuple[bytes, int]] = deque()
-        self._held_bytes = 0
-        self._untold = 0
+        self._queue: deque[tuple[bytes, int]] = deque()
+        self._buffered_bytes = 0
+        self._unreported_drops = 0
         self._thread: threading.Thread | None = None
         self._closed = False
         self.dropped = 0
@@ -44,90 +44,90 @@ class LineWriter:
     def write(self, lines: bytes, count: int = 1, *, important: bool = False) -> None:
         """Queue `count` complete lines, or drop them all if the buffer is full."""
         with self._changed:
-            most = MOST_BYTES + RESERVED_BYTES if important else MOST_BYTES
-            if self._closed or (self._held_bytes and self._held_bytes + len(lines) > most):
-                self._lost(count)
+            limit = MAX_BUFFER_BYTES + RESERVED_BYTES if important else MAX_BUFFER_BYTES
+            if self._closed or (self._buffered_bytes and self._buffered_bytes + len(lines) > limit):
+                self._record_drop(count)
                 return
-            if self._untold:
-                self._put(self._gap(self._untold), 1)
-                self._untold = 0
+            if self._unreported_drops:
+                self._put(self._dropped_notice(self._unreported_drops), 1)
+                self._unreported_drops = 0
             self._put(lines, count)
             if self._thread is None:
                 self._thread = threading.Thread(target=self._run, name="log lines", daemon=True)
                 self._thread.start()
             self._changed.notify_all()
 
-    def flush(self, within: float) -> bool:
+    def flush(self, timeout: float) -> bool:
         """Wait up to `timeout` seconds for the buffer to empty, and return whether it did."""
         with self._changed:
-            return self._changed.wait_for(lambda: not self._held_bytes, within)
+            return self._changed.wait_for(lambda: not self._buffered_bytes, timeout)
 
-    def close(self, within: float) -> None:
+    def close(self, timeout: float) -> None:
         """Stop accepting lines, and wait up to `timeout` seconds for the rest to be written."""
         with self._changed:
             self._closed = True
             self._changed.notify_all()
             thread = self._thread
         if thread is not None:
-            thread.join(within)
+            thread.join(timeout)
 
     def _put(self, lines: bytes, count: int) -> None:
-        self._waiting.append((lines, count))
-        self._held_bytes += len(lines)
+        self._queue.append((lines, count))
+        self._buffered_bytes += len(lines)
 
-    def _lost(self, count: int) -> None:
+    def _record_drop(self, count: int) -> None:
         self.dropped += count
-        self._untold += count
+        self._unreported_drops += count
 
     def _run(self) -> None:
         while True:
             with self._changed:
-                self._changed.wait_for(lambda: self._waiting or self._closed)
-                if not self._waiting:
+                self._changed.wait_for(lambda: self._queue or self._closed)
+                if not self._queue:
                     return
-                taken = list(self._waiting)
-                self._waiting.clear()
-            works = self._write_all(b"".join([lines for lines, _ in taken]))
+                batch = list(self._queue)
+                self._queue.clear()
+            succeeded = self._write_all(b"".join([lines for lines, _ in batch]))
             with self._changed:
-                if works and self._untold and not self._waiting:
+                if succeeded and self._unreported_drops and not self._queue:
                     # Report the gap now, because the next line may not come for a long time.
-                    self._put(self._gap(self._untold), 1)
-                    self._untold = 0
+                    self._put(self._dropped_notice(self._unreported_drops), 1)
+                    self._unreported_drops = 0
                 self._changed.notify_all()
 
     def _write_all(self, lines: bytes) -> bool:
         """Write the lines in chunks, dropping any chunk that fails. Return whether the last one succeeded."""
-        works = True
-        for piece in _pieces(lines):
-            works = self._write_piece(piece)
+        succeeded = True
+        for chunk in _chunks(lines):
+            succeeded = self._write_chunk(chunk)
             with self._changed:
-                self._held_bytes -= len(piece)
-                if not works:
-                    self._lost(piece.count(b"\n"))
-        return works
+                self._buffered_bytes -= len(chunk)
+                if not succeeded:
+                    self._record_drop(chunk.count(b"\n"))
+        return succeeded
 
-    def _write_piece(self, piece: bytes) -> bool:
-        while piece:
+    def _write_chunk(self, chunk: bytes) -> bool:
+        while chunk:
             try:
-                piece = piece[os.write(self._descriptor, piece) :]
+                chunk = chunk[os.write(self._descriptor, chunk) :]
             except BlockingIOError:
                 # Another process that shares the stream has made it non-blocking.
-                self._await_room()
+                self._wait_writable()
             except OSError:
                 return False
         return True
 
-    def _await_room(self) -> None:
+    def _wait_writable(self) -> None:
         poll = select.poll()
         poll.register(self._descriptor, select.POLLOUT)
-        poll.poll(LOOK_SECONDS * 1000)
+        poll.poll(POLL_SECONDS * 1000)
 
 
-def _pieces(lines: bytes) -> Iterator[bytes]:
+def _chunks(lines: bytes) -> Iterator[bytes]:
     """Split complete lines into chunks that can be written atomically. A longer line is its own chunk."""
     start = 0
-    while len(lines) - start > PIECE_BYTES:
-        end = lines.rfind(b"\n", start, start + PIECE_BYTES)
+    while len(lines) - start > ATOMIC_WRITE_BYTES:
+        end = lines.rfind(b"\n", start, start + ATOMIC_WRITE_BYTES)
         if end < 0:
             end = lines.find(b"\n", start)
         yield lines[start : end + 1]

@@ -15,11 +15,11 @@ from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.telemetry import events as t
 from relay.domain.telemetry import maintenance as h
 from relay.observability.metrics import definitions
-from relay.observability.metrics.consumer_labels import Roster
-from relay.observability.metrics.definitions import Kind, Merge, Metric
-from relay.observability.metrics.layout import Labels, Layout
+from relay.observability.metrics.consumer_labels import ConsumerLabels
+from relay.observability.metrics.definitions import Merge, Metric, MetricType
+from relay.observability.metrics.layout import CellLayout, Labels
 
-NOT_COUNTED: frozenset[type[t.Happening]] = frozenset(
+NOT_COUNTED: frozenset[type[t.TelemetryEvent]] = frozenset(
     {
         t.EventsAccepted,  # Counted at commit. Unrouted events are counted as dead letters.
         t.QuorumLost,  # The failed events are counted individually.
@@ -42,83 +42,87 @@ NOT_COUNTED: frozenset[type[t.Happening]] = frozenset(
 _Handler = Callable[[Any], None]
 
 
-class Counting:
+class MetricsListener:
     """The listener that updates one worker's metric cells. It is not thread-safe."""
 
-    def __init__(self, layout: Layout, values: memoryview[float], roster: Roster, clock: Callable[[], float]) -> None:
+    def __init__(
+        self, layout: CellLayout, values: memoryview[float], labels_index: ConsumerLabels, clock: Callable[[], float]
+    ) -> None:
         self._layout = layout
         self._values = values
-        self._roster = roster
+        self._consumer_labels = labels_index
         self._clock = clock
         self._metrics = definitions.exported_by(layout.process)
         self._handlers = {
-            kind: handler for kind, (handler, fed) in self.table().items() if not fed.isdisjoint(self._metrics)
+            kind: handler
+            for kind, (handler, updated) in self.handler_table().items()
+            if not updated.isdisjoint(self._metrics)
         }
-        put_out(layout, values)
+        reset_live_gauges(layout, values)
 
-    def __call__(self, happening: t.Happening) -> None:
-        handler = self._handlers.get(type(happening))
+    def __call__(self, event: t.TelemetryEvent) -> None:
+        handler = self._handlers.get(type(event))
         if handler is not None:
-            handler(happening)
+            handler(event)
 
     def stop(self) -> None:
         """Ignore all further events, so that emitting during shutdown is safe."""
         self._handlers = {}
 
-    def introduce(self, consumers: Iterable[str]) -> None:
+    def register_consumers(self, consumers: Iterable[str]) -> None:
         """Create each endpoint's series with a value of zero."""
         for consumer in consumers:
-            if self._roster.is_full:
+            if self._consumer_labels.is_full:
                 break
-            self._roster.number(consumer)
+            self._consumer_labels.index(consumer)
 
-    def table(self) -> dict[type[t.Happening], tuple[_Handler, frozenset[Metric]]]:
+    def handler_table(self) -> dict[type[t.TelemetryEvent], tuple[_Handler, frozenset[Metric]]]:
         """Return each event class's handler and the metrics that it updates."""
         return {
-            t.RequestRefused: (self._refused, frozenset({definitions.GATEWAY_REJECTS})),
-            t.RequestFailed: (self._failed, frozenset({definitions.GATEWAY_FAILURES})),
-            t.RequestServed: (self._served, frozenset({definitions.GATEWAY_REQUEST})),
-            t.IdempotentReplay: (self._replayed, frozenset({definitions.IDEMPOTENT_REPLAYS})),
-            t.AppendCommitted: (self._committed, frozenset({definitions.JOURNAL_COMMIT, definitions.JOURNAL_BATCH})),
-            t.QuorumFailed: (self._unproved, frozenset({definitions.JOURNAL_QUORUM_FAILURES})),
-            t.JournalCouldNotWrite: (self._unwritable, frozenset({definitions.JOURNAL_CANNOT_WRITE})),
-            t.DurabilityKnown: (self._durable, frozenset({definitions.JOURNAL_DURABILITY})),
+            t.RequestRefused: (self._on_request_rejected, frozenset({definitions.GATEWAY_REJECTS})),
+            t.RequestFailed: (self._on_request_failed, frozenset({definitions.GATEWAY_FAILURES})),
+            t.RequestServed: (self._on_request_served, frozenset({definitions.GATEWAY_REQUEST})),
+            t.IdempotentReplay: (self._on_replay, frozenset({definitions.IDEMPOTENT_REPLAYS})),
+            t.AppendCommitted: (self._on_commit, frozenset({definitions.JOURNAL_COMMIT, definitions.JOURNAL_BATCH})),
+            t.QuorumFailed: (self._on_quorum_failure, frozenset({definitions.JOURNAL_QUORUM_FAILURES})),
+            t.JournalCouldNotWrite: (self._on_write_failure, frozenset({definitions.JOURNAL_CANNOT_WRITE})),
+            t.DurabilityKnown: (self._on_durability, frozenset({definitions.JOURNAL_DURABILITY})),
             t.AttemptsRecorded: (
-                self._recorded,
+                self._on_attempts,
                 frozenset({definitions.ATTEMPTS, definitions.SEND, definitions.DELIVERY}),
             ),
-            t.RetriesScheduled: (self._retried, frozenset({definitions.RETRIES})),
-            t.DeferralsRecorded: (self._waited, frozenset({definitions.ATTEMPTS})),
-            t.LaneFoundClosed: (self._deferred, frozenset({definitions.DEFERRED})),
-            t.DeliveriesHandedBack: (self._handed_back, frozenset({definitions.HANDED_BACK})),
-            t.PermitsAwaited: (self._awaited, frozenset({definitions.GLOBAL_WAIT})),
-            t.InFlightChanged: (self._flying, frozenset({definitions.IN_FLIGHT})),
-            t.ClockCompared: (self._compared, frozenset({definitions.CLOCK_SKEW})),
-            t.LeasesLost: (self._lost, frozenset({definitions.LEASES_LOST})),
-            t.LeasesReaped: (self._reaped, frozenset({definitions.LEASES_REAPED})),
-            t.DeadLettered: (self._buried, frozenset({definitions.DLQ_INFLOW})),
-            t.DeliveriesAcked: (self._acked, frozenset({definitions.DELIVERY})),
-            t.ReceiptsClosed: (self._closed, frozenset({definitions.RECEIPTS_CLOSED})),
-            t.ReceiptsRedriven: (self._redriven, frozenset({definitions.RECEIPTS_REDRIVEN})),
-            h.QueueMeasured: (self._measured, _REPORTED),
-            h.ReportingEnded: (self._silenced, _REPORTED),
-            t.SpansDropped: (self._unsent, frozenset({definitions.SPANS_DROPPED})),
-            t.LogLinesDropped: (self._unwritten, frozenset({definitions.LOG_LINES_DROPPED})),
-            t.BrokerModeChanged: (self._switched, frozenset({definitions.BROKER_MODE})),
-            t.BrokerEmptied: (self._emptied, frozenset({definitions.BROKER_EMPTIED})),
-            t.BrokerEntriesDropped: (self._alien, frozenset({definitions.BROKER_ENTRIES_DROPPED})),
-            h.BrokerStrangersFound: (self._strangers, frozenset({definitions.BROKER_STRANGERS})),
-            h.DaysDropped: (self._dropped, frozenset({definitions.DAYS_DROPPED})),
-            h.EventsPruned: (self._pruned, frozenset({definitions.EVENTS_PRUNED})),
-            t.LoopHeldUp: (self._held_up, frozenset({definitions.LOOP_HELD_UP})),
-            t.LoopStarted: (self._started, frozenset({definitions.LOOP_SUCCESS})),
-            t.LoopSucceeded: (self._succeeded, frozenset({definitions.LOOP_SUCCESS})),
+            t.RetriesScheduled: (self._on_retries, frozenset({definitions.RETRIES})),
+            t.DeferralsRecorded: (self._on_deferrals, frozenset({definitions.ATTEMPTS})),
+            t.LaneFoundClosed: (self._on_endpoint_blocked, frozenset({definitions.DEFERRED})),
+            t.DeliveriesHandedBack: (self._on_hand_back, frozenset({definitions.HANDED_BACK})),
+            t.PermitsAwaited: (self._on_slot_wait, frozenset({definitions.GLOBAL_WAIT})),
+            t.InFlightChanged: (self._on_in_flight, frozenset({definitions.IN_FLIGHT})),
+            t.ClockCompared: (self._on_clock_skew, frozenset({definitions.CLOCK_SKEW})),
+            t.LeasesLost: (self._on_leases_lost, frozenset({definitions.LEASES_LOST})),
+            t.LeasesReaped: (self._on_leases_reaped, frozenset({definitions.LEASES_REAPED})),
+            t.DeadLettered: (self._on_dead_letter, frozenset({definitions.DLQ_INFLOW})),
+            t.DeliveriesAcked: (self._on_acks, frozenset({definitions.DELIVERY})),
+            t.ReceiptsClosed: (self._on_receipts_closed, frozenset({definitions.RECEIPTS_CLOSED})),
+            t.ReceiptsRedriven: (self._on_redrive, frozenset({definitions.RECEIPTS_REDRIVEN})),
+            h.QueueMeasured: (self._on_queue_measured, _REPORTED),
+            h.ReportingEnded: (self._on_reporting_ended, _REPORTED),
+            t.SpansDropped: (self._on_spans_dropped, frozenset({definitions.SPANS_DROPPED})),
+            t.LogLinesDropped: (self._on_logs_dropped, frozenset({definitions.LOG_LINES_DROPPED})),
+            t.BrokerModeChanged: (self._on_broker_mode, frozenset({definitions.BROKER_MODE})),
+            t.BrokerEmptied: (self._on_broker_emptied, frozenset({definitions.BROKER_EMPTIED})),
+            t.BrokerEntriesDropped: (self._on_entries_dropped, frozenset({definitions.BROKER_ENTRIES_DROPPED})),
+            h.BrokerStrangersFound: (self._on_unknown_deliveries, frozenset({definitions.BROKER_UNKNOWN_DELIVERIES})),
+            h.DaysDropped: (self._on_partitions_dropped, frozenset({definitions.DAYS_DROPPED})),
+            h.EventsPruned: (self._on_events_pruned, frozenset({definitions.EVENTS_PRUNED})),
+            t.LoopHeldUp: (self._on_loop_blocked, frozenset({definitions.LOOP_BLOCKED})),
+            t.LoopStarted: (self._on_loop_started, frozenset({definitions.LOOP_SUCCESS})),
+            t.LoopSucceeded: (self._on_loop_succeeded, frozenset({definitions.LOOP_SUCCESS})),
         }
 
     def _add(self, metric: Metric, count: float, labels: Labels = ()) -> None:
         self._values[self._layout.cell(metric, labels)] += count
 
-    def _put(self, metric: Metric, value: float, labels: Labels = ()) -> None:
+    def _set(self, metric: Metric, value: float, labels: Labels = ()) -> None:
         cell = self._layout.cell(metric, labels)
         self._values[cell] = value
         if metric.merge is Merge.LATEST:
@@ -139,160 +143,162 @@ class Counting:
                 values[first] += 1
         values[first + len(bounds) + 1] += total
 
-    def _refused(self, happening: t.RequestRefused) -> None:
-        self._add(definitions.GATEWAY_REJECTS, 1, (happening.reason,))
+    def _on_request_rejected(self, event: t.RequestRefused) -> None:
+        self._add(definitions.GATEWAY_REJECTS, 1, (event.reason,))
 
-    def _failed(self, happening: t.RequestFailed) -> None:
-        self._add(definitions.GATEWAY_FAILURES, 1, (happening.reason,))
+    def _on_request_failed(self, event: t.RequestFailed) -> None:
+        self._add(definitions.GATEWAY_FAILURES, 1, (event.reason,))
 
-    def _served(self, happening: t.RequestServed) -> None:
-        self._observe(definitions.GATEWAY_REQUEST, (happening.seconds,))
+    def _on_request_served(self, event: t.RequestServed) -> None:
+        self._observe(definitions.GATEWAY_REQUEST, (event.seconds,))
 
-    def _replayed(self, _: t.IdempotentReplay) -> None:
+    def _on_replay(self, _: t.IdempotentReplay) -> None:
         self._add(definitions.IDEMPOTENT_REPLAYS, 1)
 
-    def _committed(self, happening: t.AppendCommitted) -> None:
-        self._observe(definitions.JOURNAL_COMMIT, happening.seconds)
-        self._put(definitions.JOURNAL_BATCH, happening.events)
+    def _on_commit(self, event: t.AppendCommitted) -> None:
+        self._observe(definitions.JOURNAL_COMMIT, event.seconds)
+        self._set(definitions.JOURNAL_BATCH, event.events)
 
-    def _unproved(self, _: t.QuorumFailed) -> None:
+    def _on_quorum_failure(self, _: t.QuorumFailed) -> None:
         self._add(definitions.JOURNAL_QUORUM_FAILURES, 1)
 
-    def _unwritable(self, _: t.JournalCouldNotWrite) -> None:
+    def _on_write_failure(self, _: t.JournalCouldNotWrite) -> None:
         self._add(definitions.JOURNAL_CANNOT_WRITE, 1)
 
-    def _durable(self, happening: t.DurabilityKnown) -> None:
-        self._put(definitions.JOURNAL_DURABILITY, happening.confirmed, ("confirmed",))
-        self._put(definitions.JOURNAL_DURABILITY, happening.of, ("of",))
+    def _on_durability(self, event: t.DurabilityKnown) -> None:
+        self._set(definitions.JOURNAL_DURABILITY, event.confirmed, ("confirmed",))
+        self._set(definitions.JOURNAL_DURABILITY, event.of, ("of",))
 
-    def _recorded(self, happening: t.AttemptsRecorded) -> None:
-        attempts = happening.attempts
-        for outcome, count in happening.counts.items():
+    def _on_attempts(self, event: t.AttemptsRecorded) -> None:
+        attempts = event.attempts
+        for outcome, count in event.counts.items():
             if count:
                 self._add(definitions.ATTEMPTS, count, (outcome,))
         self._observe(definitions.SEND, [attempt.send_seconds for attempt in attempts])
         acked = [attempt.delivery_seconds for attempt in attempts if attempt.delivery_seconds is not None]
         self._observe(definitions.DELIVERY, acked)
-        if not self._roster.is_full:
-            self.introduce({attempt.consumer for attempt in attempts}.difference(self._roster.numbers))
+        if not self._consumer_labels.is_full:
+            self.register_consumers(
+                {attempt.consumer for attempt in attempts}.difference(self._consumer_labels.indexes)
+            )
 
-    def _retried(self, happening: t.RetriesScheduled) -> None:
-        self._add(definitions.RETRIES, happening.count)
+    def _on_retries(self, event: t.RetriesScheduled) -> None:
+        self._add(definitions.RETRIES, event.count)
 
-    def _deferred(self, happening: t.LaneFoundClosed) -> None:
-        self._add(definitions.DEFERRED, 1, (happening.reason,))
+    def _on_endpoint_blocked(self, event: t.LaneFoundClosed) -> None:
+        self._add(definitions.DEFERRED, 1, (event.reason,))
 
-    def _waited(self, happening: t.DeferralsRecorded) -> None:
-        self._add(definitions.ATTEMPTS, happening.count, (OutcomeClass.DEFERRED,))
+    def _on_deferrals(self, event: t.DeferralsRecorded) -> None:
+        self._add(definitions.ATTEMPTS, event.count, (OutcomeClass.DEFERRED,))
 
-    def _handed_back(self, happening: t.DeliveriesHandedBack) -> None:
-        self._add(definitions.HANDED_BACK, happening.count, (happening.reason,))
+    def _on_hand_back(self, event: t.DeliveriesHandedBack) -> None:
+        self._add(definitions.HANDED_BACK, event.count, (event.reason,))
 
-    def _awaited(self, happening: t.PermitsAwaited) -> None:
-        self._observe(definitions.GLOBAL_WAIT, (happening.seconds,))
+    def _on_slot_wait(self, event: t.PermitsAwaited) -> None:
+        self._observe(definitions.GLOBAL_WAIT, (event.seconds,))
 
-    def _flying(self, happening: t.InFlightChanged) -> None:
-        self._put(definitions.IN_FLIGHT, happening.count)
+    def _on_in_flight(self, event: t.InFlightChanged) -> None:
+        self._set(definitions.IN_FLIGHT, event.count)
 
-    def _compared(self, happening: t.ClockCompared) -> None:
-        self._put(definitions.CLOCK_SKEW, happening.ahead_seconds)
+    def _on_clock_skew(self, event: t.ClockCompared) -> None:
+        self._set(definitions.CLOCK_SKEW, event.ahead_seconds)
 
-    def _lost(self, happening: t.LeasesLost) -> None:
-        self._add(definitions.LEASES_LOST, happening.count)
+    def _on_leases_lost(self, event: t.LeasesLost) -> None:
+        self._add(definitions.LEASES_LOST, event.count)
 
-    def _reaped(self, happening: t.LeasesReaped) -> None:
-        self._add(definitions.LEASES_REAPED, happening.count)
+    def _on_leases_reaped(self, event: t.LeasesReaped) -> None:
+        self._add(definitions.LEASES_REAPED, event.count)
 
-    def _buried(self, happening: t.DeadLettered) -> None:
-        if happening.reason is DeadReason.NO_ROUTE:
-            self._add(definitions.DLQ_INFLOW, happening.count, ("", happening.reason))
+    def _on_dead_letter(self, event: t.DeadLettered) -> None:
+        if event.reason is DeadReason.NO_ROUTE:
+            self._add(definitions.DLQ_INFLOW, event.count, ("", event.reason))
             return
-        row = self._layout.row(self._roster.number(happening.consumer))
-        self._values[row + self._layout.in_row(definitions.DLQ_INFLOW, (happening.reason,))] += happening.count
+        row = self._layout.row(self._consumer_labels.index(event.consumer))
+        self._values[row + self._layout.row_offset(definitions.DLQ_INFLOW, (event.reason,))] += event.count
 
-    def _acked(self, happening: t.DeliveriesAcked) -> None:
-        self._observe(definitions.DELIVERY, [ack.seconds for ack in happening.acks])
+    def _on_acks(self, event: t.DeliveriesAcked) -> None:
+        self._observe(definitions.DELIVERY, [ack.seconds for ack in event.acks])
 
-    def _closed(self, happening: t.ReceiptsClosed) -> None:
-        self._add(definitions.RECEIPTS_CLOSED, happening.count, (happening.outcome,))
+    def _on_receipts_closed(self, event: t.ReceiptsClosed) -> None:
+        self._add(definitions.RECEIPTS_CLOSED, event.count, (event.outcome,))
 
-    def _redriven(self, happening: t.ReceiptsRedriven) -> None:
-        self._add(definitions.RECEIPTS_REDRIVEN, happening.count)
+    def _on_redrive(self, event: t.ReceiptsRedriven) -> None:
+        self._add(definitions.RECEIPTS_REDRIVEN, event.count)
 
-    def _measured(self, happening: h.QueueMeasured) -> None:
-        self._put(definitions.QUEUE_DEPTH, happening.pending, ("pending",))
-        self._put(definitions.QUEUE_DEPTH, happening.in_flight, ("in_flight",))
-        self._put(definitions.QUEUE_DEPTH, happening.dead, ("dead",))
-        self._put(definitions.QUEUE_AGE, happening.oldest_pending_age)
-        self._put(definitions.RECEIPTS_OPEN_AGE, happening.oldest_open_receipt_age, ("max",))
-        self._put(definitions.LEASES_EXPIRED, happening.leases_expired)
-        self._put(definitions.DEFAULT_PARTITION, happening.default_partition_rows)
-        self._put(definitions.JOURNAL_DEFAULT_PARTITION, happening.journal_default_partition_rows)
-        self._put(definitions.UNACCOUNTED, happening.unaccounted or 0)
-        for table, days in happening.days_ahead:
-            self._put(definitions.PARTITIONS_AHEAD, days, (table,))
-        self._put_per_consumer(definitions.DLQ_DEPTH, happening.dead_by_consumer)
-        self._put_per_consumer(definitions.BREAKER_OPEN, [(consumer, 1) for consumer in happening.open_breakers])
+    def _on_queue_measured(self, event: h.QueueMeasured) -> None:
+        self._set(definitions.QUEUE_DEPTH, event.pending, ("pending",))
+        self._set(definitions.QUEUE_DEPTH, event.in_flight, ("in_flight",))
+        self._set(definitions.QUEUE_DEPTH, event.dead, ("dead",))
+        self._set(definitions.QUEUE_AGE, event.oldest_pending_age)
+        self._set(definitions.RECEIPTS_OPEN_AGE, event.oldest_open_receipt_age, ("max",))
+        self._set(definitions.LEASES_EXPIRED, event.leases_expired)
+        self._set(definitions.DEFAULT_PARTITION, event.default_partition_rows)
+        self._set(definitions.JOURNAL_DEFAULT_PARTITION, event.journal_default_partition_rows)
+        self._set(definitions.UNACCOUNTED, event.unaccounted or 0)
+        for handler_table, days in event.days_ahead:
+            self._set(definitions.PARTITIONS_AHEAD, days, (handler_table,))
+        self._set_per_consumer(definitions.DLQ_DEPTH, event.dead_by_consumer)
+        self._set_per_consumer(definitions.BREAKER_OPEN, [(consumer, 1) for consumer in event.open_breakers])
         self._values[self._layout.reported_at] = self._clock()
 
-    def _put_per_consumer(self, metric: Metric, counts: Iterable[tuple[str, int]]) -> None:
+    def _set_per_consumer(self, metric: Metric, counts: Iterable[tuple[str, int]]) -> None:
         """Set a gauge for every endpoint, using 0 for those not in `counts`.
 
         Each cell is written once, so a concurrent reader sees either the old value or the new one.
         """
         totals: dict[int, int] = {}
         for consumer, count in counts:
-            number = self._roster.number(consumer)
+            number = self._consumer_labels.index(consumer)
             totals[number] = totals.get(number, 0) + count
-        place = self._layout.in_row(metric)
-        for number in (*self._roster.numbers.values(), self._layout.other):
-            self._values[self._layout.row(number) + place] = totals.get(number, 0)
+        offset = self._layout.row_offset(metric)
+        for number in (*self._consumer_labels.indexes.values(), self._layout.other):
+            self._values[self._layout.row(number) + offset] = totals.get(number, 0)
 
-    def _silenced(self, _: h.ReportingEnded) -> None:
+    def _on_reporting_ended(self, _: h.ReportingEnded) -> None:
         self._values[self._layout.reported_at] = 0.0
 
-    def _unsent(self, happening: t.SpansDropped) -> None:
-        self._add(definitions.SPANS_DROPPED, happening.count)
+    def _on_spans_dropped(self, event: t.SpansDropped) -> None:
+        self._add(definitions.SPANS_DROPPED, event.count)
 
-    def _unwritten(self, happening: t.LogLinesDropped) -> None:
-        self._add(definitions.LOG_LINES_DROPPED, happening.count)
+    def _on_logs_dropped(self, event: t.LogLinesDropped) -> None:
+        self._add(definitions.LOG_LINES_DROPPED, event.count)
 
-    def _switched(self, happening: t.BrokerModeChanged) -> None:
-        self._put(definitions.BROKER_MODE, happening.active)
+    def _on_broker_mode(self, event: t.BrokerModeChanged) -> None:
+        self._set(definitions.BROKER_MODE, event.active)
 
-    def _emptied(self, _happening: t.BrokerEmptied) -> None:
+    def _on_broker_emptied(self, _event: t.BrokerEmptied) -> None:
         self._add(definitions.BROKER_EMPTIED, 1)
 
-    def _alien(self, happening: t.BrokerEntriesDropped) -> None:
-        self._add(definitions.BROKER_ENTRIES_DROPPED, happening.count)
+    def _on_entries_dropped(self, event: t.BrokerEntriesDropped) -> None:
+        self._add(definitions.BROKER_ENTRIES_DROPPED, event.count)
 
-    def _strangers(self, happening: h.BrokerStrangersFound) -> None:
-        self._add(definitions.BROKER_STRANGERS, happening.count)
+    def _on_unknown_deliveries(self, event: h.BrokerStrangersFound) -> None:
+        self._add(definitions.BROKER_UNKNOWN_DELIVERIES, event.count)
 
-    def _dropped(self, happening: h.DaysDropped) -> None:
-        self._add(definitions.DAYS_DROPPED, happening.count, (happening.table,))
+    def _on_partitions_dropped(self, event: h.DaysDropped) -> None:
+        self._add(definitions.DAYS_DROPPED, event.count, (event.table,))
 
-    def _pruned(self, happening: h.EventsPruned) -> None:
-        self._add(definitions.EVENTS_PRUNED, happening.count)
+    def _on_events_pruned(self, event: h.EventsPruned) -> None:
+        self._add(definitions.EVENTS_PRUNED, event.count)
 
-    def _held_up(self, happening: t.LoopHeldUp) -> None:
-        self._add(definitions.LOOP_HELD_UP, 1, (happening.loop,))
+    def _on_loop_blocked(self, event: t.LoopHeldUp) -> None:
+        self._add(definitions.LOOP_BLOCKED, 1, (event.loop,))
 
-    def _started(self, happening: t.LoopStarted) -> None:
+    def _on_loop_started(self, event: t.LoopStarted) -> None:
         """Use the start time until the loop's first success, so that it does not appear stalled since 1970."""
-        if not self._values[self._layout.cell(definitions.LOOP_SUCCESS, (happening.loop,))]:
-            self._put(definitions.LOOP_SUCCESS, self._clock(), (happening.loop,))
+        if not self._values[self._layout.cell(definitions.LOOP_SUCCESS, (event.loop,))]:
+            self._set(definitions.LOOP_SUCCESS, self._clock(), (event.loop,))
 
-    def _succeeded(self, happening: t.LoopSucceeded) -> None:
-        self._put(definitions.LOOP_SUCCESS, self._clock(), (happening.loop,))
+    def _on_loop_succeeded(self, event: t.LoopSucceeded) -> None:
+        self._set(definitions.LOOP_SUCCESS, self._clock(), (event.loop,))
 
 
-def put_out(layout: Layout, values: memoryview[float]) -> None:
+def reset_live_gauges(layout: CellLayout, values: memoryview[float]) -> None:
     """Reset the in-flight and queue gauges that a slot's previous worker left. Counters and timestamps are kept."""
     for metric in definitions.exported_by(layout.process):
-        if metric.kind is Kind.GAUGE and metric.merge is Merge.SUM:
+        if metric.kind is MetricType.GAUGE and metric.merge is Merge.SUM:
             values[layout.cell(metric)] = 0.0
     values[layout.reported_at] = 0.0
 
 
-_REPORTED = frozenset(metric for metric in definitions.TABLE if metric.merge is Merge.REPORT)
+_REPORTED = frozenset(metric for metric in definitions.ALL_METRICS if metric.merge is Merge.REPORT)

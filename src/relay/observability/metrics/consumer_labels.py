@@ -16,54 +16,54 @@ from relay.observability.metrics.definitions import OTHER
 FILE = "consumers.jsonl"
 
 
-class Roster:
+class ConsumerLabels:
     """Maps up to `limit` endpoint names to indexes. Without a directory, the mapping is local to the process."""
 
-    def __init__(self, limit: int, folder: Path | None = None) -> None:
+    def __init__(self, limit: int, directory: Path | None = None) -> None:
         self._limit = limit
-        self._path = None if folder is None else folder / FILE
-        self._read = 0
-        self._numbers: dict[str, int] = {}
+        self._path = None if directory is None else directory / FILE
+        self._offset = 0
+        self._indexes: dict[str, int] = {}
         self.refresh()
 
     @property
-    def numbers(self) -> dict[str, int]:
+    def indexes(self) -> dict[str, int]:
         """The known endpoint names and their indexes. Do not modify the result."""
-        return self._numbers
+        return self._indexes
 
     @property
     def is_full(self) -> bool:
         """Whether new endpoints are counted under `other`."""
-        return len(self._numbers) >= self._limit
+        return len(self._indexes) >= self._limit
 
-    def number(self, consumer: str) -> int:
+    def index(self, consumer: str) -> int:
         """Return the endpoint's index, assigning one if needed. The index `limit` stands for `other`."""
-        known = self._numbers.get(consumer)
+        known = self._indexes.get(consumer)
         if known is not None:
             return known
         if self.is_full or consumer == OTHER:
             return self._limit
         try:
-            self._enter(consumer)
+            self._append(consumer)
         except OSError:  # A full disk must not stop deliveries. Use `other` until the next try.
             return self._limit
-        return self._numbers.get(consumer, self._limit)
+        return self._indexes.get(consumer, self._limit)
 
     def refresh(self) -> None:
         """Load the names that other workers have added, skipping an incomplete last line."""
         if self._path is None or not self._path.exists():
             return
         with self._path.open("rb") as file:
-            file.seek(self._read)
-            whole, newline, _ = file.read().rpartition(b"\n")
-        self._read += len(whole) + len(newline)
-        for line in whole.split(b"\n"):
-            self._learn(line)
+            file.seek(self._offset)
+            complete, newline, _ = file.read().rpartition(b"\n")
+        self._offset += len(complete) + len(newline)
+        for line in complete.split(b"\n"):
+            self._load_line(line)
 
-    def _enter(self, consumer: str) -> None:
+    def _append(self, consumer: str) -> None:
         """Append a name. The leading newline ends any partial line that a killed worker left."""
         if self._path is None:
-            self._numbers[consumer] = len(self._numbers)
+            self._indexes[consumer] = len(self._indexes)
             return
         line = b"\n" + json.dumps(consumer).encode() + b"\n"
         descriptor = os.open(self._path, os.O_WRONLY | os.O_APPEND | os.O_CREAT | os.O_CLOEXEC, 0o600)
@@ -73,10 +73,10 @@ class Roster:
             os.close(descriptor)
         self.refresh()
 
-    def _learn(self, line: bytes) -> None:
+    def _load_line(self, line: bytes) -> None:
         try:
             name = json.loads(line)
         except ValueError:
             return  # The line is blank, or its writer was killed before finishing it.
-        if isinstance(name, str) and name not in self._numbers and not self.is_full:
-            self._numbers[name] = len(self._numbers)
+        if isinstance(name, str) and name not in self._indexes and not self.is_full:
+            self._indexes[name] = len(self._indexes)

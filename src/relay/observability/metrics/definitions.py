@@ -12,7 +12,7 @@ from math import nan
 
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryStatus
 from relay.domain.delivery.outcome import DeferralReason, HandBackReason, OutcomeClass
-from relay.domain.events.ingest_failure import FailureReason
+from relay.domain.events.ingest_failure import IngestFailureReason
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.telemetry.events import Loop, Process, RejectReason
 from relay.domain.telemetry.maintenance import DayTable
@@ -22,7 +22,7 @@ OTHER = "other"
 """The `consumer` label value shared by all endpoints beyond the series limit."""
 
 
-class Kind(StrEnum):
+class MetricType(StrEnum):
     """A Prometheus metric type."""
 
     COUNTER = "counter"
@@ -58,8 +58,8 @@ class Metric:
     """
 
     name: str
-    kind: Kind
-    about: str
+    kind: MetricType
+    description: str
     processes: frozenset[Process]
     labels: tuple[Label, ...] = ()
     merge: Merge = Merge.SUM
@@ -89,7 +89,7 @@ _DELIVERY = (
 _WAIT = (0.0005, 0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1.0, 5.0, 10.0)
 
 
-def _closed(name: str, values: Iterable[str]) -> Label:
+def _enum_label(name: str, values: Iterable[str]) -> Label:
     return Label(name, tuple(str(value) for value in values))
 
 
@@ -97,38 +97,38 @@ def _per_consumer(*labels: Label) -> tuple[Label, ...]:
     return (Label(CONSUMER, None), *labels)
 
 
-def _counter(name: str, processes: frozenset[Process], about: str, *labels: Label) -> Metric:
-    return Metric(name, Kind.COUNTER, about, processes, labels)
+def _counter(name: str, processes: frozenset[Process], description: str, *labels: Label) -> Metric:
+    return Metric(name, MetricType.COUNTER, description, processes, labels)
 
 
-def _gauge(name: str, processes: frozenset[Process], merge: Merge, about: str, *labels: Label) -> Metric:
-    return Metric(name, Kind.GAUGE, about, processes, labels, merge)
+def _gauge(name: str, processes: frozenset[Process], merge: Merge, description: str, *labels: Label) -> Metric:
+    return Metric(name, MetricType.GAUGE, description, processes, labels, merge)
 
 
-def _report(name: str, about: str, *labels: Label) -> Metric:
-    return _gauge(name, _DISPATCHER, Merge.REPORT, about, *labels)
+def _reported_gauge(name: str, description: str, *labels: Label) -> Metric:
+    return _gauge(name, _DISPATCHER, Merge.REPORT, description, *labels)
 
 
-def _seconds(name: str, processes: frozenset[Process], bounds: tuple[float, ...], about: str) -> Metric:
-    return Metric(name, Kind.HISTOGRAM, about, processes, bounds=bounds)
+def _histogram(name: str, processes: frozenset[Process], bounds: tuple[float, ...], description: str) -> Metric:
+    return Metric(name, MetricType.HISTOGRAM, description, processes, bounds=bounds)
 
 
 GATEWAY_REJECTS = _counter(
     "gateway_rejects_total",
     _GATEWAY,
     "Requests rejected because of a client error, before anything was stored",
-    _closed("reason", RejectReason),
+    _enum_label("reason", RejectReason),
 )
 GATEWAY_FAILURES = _counter(
     "gateway_failures_total",
     _GATEWAY,
     "Events not accepted because of a server-side error, by error code",
-    _closed("reason", FailureReason),
+    _enum_label("reason", IngestFailureReason),
 )
-GATEWAY_REQUEST = _seconds(
+GATEWAY_REQUEST = _histogram(
     "gateway_request_seconds", _GATEWAY, _REQUEST, "Duration of ingest requests, for all response statuses"
 )
-JOURNAL_COMMIT = _seconds(
+JOURNAL_COMMIT = _histogram(
     "journal_commit_seconds", _GATEWAY, _COMMIT, "Time from accepting an event until the quorum confirmed it"
 )
 JOURNAL_QUORUM_FAILURES = _counter(
@@ -148,17 +148,17 @@ JOURNAL_DURABILITY = _gauge(
     _GATEWAY,
     Merge.LATEST,
     "Copies that a 202 waits for (confirmed), and total copies (of)",
-    _closed("what", ("confirmed", "of")),
+    _enum_label("what", ("confirmed", "of")),
 )
 
-QUEUE_DEPTH = _report(
+QUEUE_DEPTH = _reported_gauge(
     "relay_queue_depth",
     "Deliveries by status, excluding delivered ones",
-    _closed("status", (DeliveryStatus.PENDING, DeliveryStatus.IN_FLIGHT, DeliveryStatus.DEAD)),
+    _enum_label("status", (DeliveryStatus.PENDING, DeliveryStatus.IN_FLIGHT, DeliveryStatus.DEAD)),
 )
 QUEUE_AGE = Metric(
     "relay_queue_oldest_pending_age_seconds",
-    Kind.GAUGE,
+    MetricType.GAUGE,
     "Lag of the oldest due delivery; 0 if none of the pending deliveries is due, NaN if none is pending",
     _DISPATCHER,
     merge=Merge.REPORT,
@@ -168,72 +168,75 @@ ATTEMPTS = _counter(
     "relay_delivery_attempts_total",
     _DISPATCHER,
     "Attempts recorded, by outcome class",
-    _closed("outcome", OutcomeClass),
+    _enum_label("outcome", OutcomeClass),
 )
 DEFERRED = _counter(
     "relay_deliveries_deferred_total",
     _DISPATCHER,
     "Times that an endpoint limit deferred deliveries, by reason",
-    _closed("reason", DeferralReason),
+    _enum_label("reason", DeferralReason),
 )
 HANDED_BACK = _counter(
     "relay_deliveries_handed_back_total",
     _DISPATCHER,
     "Claimed deliveries returned to the queue without using an attempt, by reason",
-    _closed("reason", HandBackReason),
+    _enum_label("reason", HandBackReason),
 )
-DELIVERY = _seconds(
+DELIVERY = _histogram(
     "relay_delivery_seconds",
     _BOTH,
     _DELIVERY,
     "Time from accepting an event until a delivery was acknowledged; the gateway counts explicit acks",
 )
-SEND = _seconds("relay_send_seconds", _DISPATCHER, _SEND, "Duration of outgoing requests")
+SEND = _histogram("relay_send_seconds", _DISPATCHER, _SEND, "Duration of outgoing requests")
 IN_FLIGHT = _gauge("relay_in_flight", _DISPATCHER, Merge.SUM, "Outgoing requests in flight")
-GLOBAL_WAIT = _seconds(
+GLOBAL_WAIT = _histogram(
     "relay_global_wait_seconds", _DISPATCHER, _WAIT, "Time spent waiting for a concurrency slot in a dispatcher process"
 )
 RETRIES = _counter("relay_retries_scheduled_total", _DISPATCHER, "Retries scheduled")
-BREAKER_OPEN = _report(
+BREAKER_OPEN = _reported_gauge(
     "relay_breaker_open", "1 while the endpoint's circuit breaker is open or half-open", *_per_consumer()
 )
 LEASES_REAPED = _counter("relay_leases_reaped_total", _DISPATCHER, "Deliveries requeued after their lease expired")
-LEASES_EXPIRED = _report(
+LEASES_EXPIRED = _reported_gauge(
     "relay_leases_expired", "In-flight deliveries whose lease has expired and that have not been requeued yet"
 )
 LEASES_LOST = _counter(
     "relay_leases_lost_total", _DISPATCHER, "Outcomes that had no effect because their lease was lost"
 )
-DEFAULT_PARTITION = _report(
+DEFAULT_PARTITION = _reported_gauge(
     "relay_attempt_default_partition_rows", "Attempts in the default partition, which should be empty"
 )
-JOURNAL_DEFAULT_PARTITION = _report(
+JOURNAL_DEFAULT_PARTITION = _reported_gauge(
     "relay_journal_default_partition_rows",
     "Events in the default partition, which should be empty; check the gateways' clocks if it is not",
 )
-PARTITIONS_AHEAD = _report(
+PARTITIONS_AHEAD = _reported_gauge(
     "relay_partitions_ahead",
     "Consecutive future days that have a partition; Relay keeps 14 and checks every minute",
-    _closed("table", DayTable),
+    _enum_label("table", DayTable),
 )
 DAYS_DROPPED = _counter(
-    "relay_partitions_dropped_total", _DISPATCHER, "Daily partitions dropped by retention", _closed("table", DayTable)
+    "relay_partitions_dropped_total",
+    _DISPATCHER,
+    "Daily partitions dropped by retention",
+    _enum_label("table", DayTable),
 )
 EVENTS_PRUNED = _counter(
     "relay_events_pruned_total", _DISPATCHER, "Events deleted by retention, with their receipts and deliveries"
 )
-LOOP_HELD_UP = _counter(
+LOOP_BLOCKED = _counter(
     "relay_loop_held_up_total",
     _DISPATCHER,
     "Loop iterations skipped because of lock contention or a database outage",
-    _closed("loop", Loop),
+    _enum_label("loop", Loop),
 )
 LOOP_SUCCESS = _gauge(
     "relay_loop_last_success_timestamp_seconds",
     _DISPATCHER,
     Merge.MAX,
     "Unix time of the loop's last success, or of its start if it has not succeeded yet; 0 if it is not running",
-    _closed("loop", Loop),
+    _enum_label("loop", Loop),
 )
 CLOCK_SKEW = _gauge(
     "relay_clock_skew_seconds",
@@ -250,31 +253,33 @@ BROKER_EMPTIED = _counter(
 BROKER_ENTRIES_DROPPED = _counter(
     "relay_broker_entries_dropped_total", _DISPATCHER, "Invalid entries removed from the broker's stream"
 )
-BROKER_STRANGERS = _counter(
+BROKER_UNKNOWN_DELIVERIES = _counter(
     "relay_broker_strangers_total",
     _DISPATCHER,
     "Deliveries announced by the broker that are not in this database (sampled)",
 )
-UNACCOUNTED = _report("relay_unaccounted_deliveries", "Deliveries that the last verification could not account for")
-DLQ_DEPTH = _report("dlq_depth", "Deliveries in the dead-letter queue", *_per_consumer())
+UNACCOUNTED = _reported_gauge(
+    "relay_unaccounted_deliveries", "Deliveries that the last verification could not account for"
+)
+DLQ_DEPTH = _reported_gauge("dlq_depth", "Deliveries in the dead-letter queue", *_per_consumer())
 DLQ_INFLOW = Metric(
     "dlq_inflow_total",
-    Kind.COUNTER,
+    MetricType.COUNTER,
     "Deliveries moved to the dead-letter queue, by reason; no_route has an empty consumer label",
     _BOTH,
-    _per_consumer(_closed("reason", (reason for reason in DeadReason if reason is not DeadReason.NO_ROUTE))),
+    _per_consumer(_enum_label("reason", (reason for reason in DeadReason if reason is not DeadReason.NO_ROUTE))),
     extra=(("", DeadReason.NO_ROUTE.value),),
 )
-RECEIPTS_OPEN_AGE = _report(
+RECEIPTS_OPEN_AGE = _reported_gauge(
     "receipts_open_age_seconds",
     (
         "Age of the oldest open receipt with a delivery to an active endpoint that is within its retry window or "
         "ack deadline"
     ),
-    _closed("stat", ("max",)),
+    _enum_label("stat", ("max",)),
 )
 RECEIPTS_CLOSED = _counter(
-    "receipts_closed_total", _BOTH, "Receipts closed, by outcome", _closed("outcome", ReceiptOutcome)
+    "receipts_closed_total", _BOTH, "Receipts closed, by outcome", _enum_label("outcome", ReceiptOutcome)
 )
 WORKERS_LOST = _counter("relay_workers_lost_total", _BOTH, "Workers that exited unexpectedly and were replaced")
 RECEIPTS_REDRIVEN = _counter("receipts_redriven_total", _BOTH, "Receipts re-driven, on request or by the reconciler")
@@ -287,7 +292,7 @@ LOG_LINES_DROPPED = _counter(
     "Log lines dropped because the reader was too slow or the disk was full",
 )
 
-TABLE: tuple[Metric, ...] = (
+ALL_METRICS: tuple[Metric, ...] = (
     GATEWAY_REJECTS,
     GATEWAY_FAILURES,
     GATEWAY_REQUEST,
@@ -317,12 +322,12 @@ TABLE: tuple[Metric, ...] = (
     PARTITIONS_AHEAD,
     DAYS_DROPPED,
     EVENTS_PRUNED,
-    LOOP_HELD_UP,
+    LOOP_BLOCKED,
     LOOP_SUCCESS,
     BROKER_MODE,
     BROKER_EMPTIED,
     BROKER_ENTRIES_DROPPED,
-    BROKER_STRANGERS,
+    BROKER_UNKNOWN_DELIVERIES,
     UNACCOUNTED,
     DLQ_DEPTH,
     DLQ_INFLOW,
@@ -337,7 +342,7 @@ TABLE: tuple[Metric, ...] = (
 
 
 def exported_by(process: Process) -> tuple[Metric, ...]:
-    return tuple(metric for metric in TABLE if process in metric.processes)
+    return tuple(metric for metric in ALL_METRICS if process in metric.processes)
 
 
 def reference() -> str:
@@ -348,7 +353,8 @@ def reference() -> str:
 def _section(process: Process) -> list[str]:
     head = ["", f"### {process.value.capitalize()}", "", "| metric | kind | labels | meaning |", "|---|---|---|---|"]
     return head + [
-        f"| `{metric.name}` | {metric.kind} | {_labels(metric)} | {metric.about}. |" for metric in exported_by(process)
+        f"| `{metric.name}` | {metric.kind} | {_labels(metric)} | {metric.description}. |"
+        for metric in exported_by(process)
     ]
 
 

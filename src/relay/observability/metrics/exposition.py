@@ -14,16 +14,16 @@ from prometheus_client.exposition import choose_encoder
 from prometheus_client.metrics_core import Metric as Family
 from prometheus_client.registry import Collector
 
-from relay.observability.metrics.definitions import OTHER, Kind, Merge, Metric, exported_by
-from relay.observability.metrics.layout import Labels, Layout, closed_series
+from relay.observability.metrics.definitions import OTHER, Merge, Metric, MetricType, exported_by
+from relay.observability.metrics.layout import CellLayout, Labels, label_combinations
 
-Numbers = Sequence[float]
+WorkerCells = Sequence[float]
 
 
-class Instance(Collector):
+class InstanceCollector(Collector):
     """A snapshot of the cells of one or more workers. `consumers` lists the endpoint names in index order."""
 
-    def __init__(self, layout: Layout, workers: Sequence[Numbers], consumers: Sequence[str]) -> None:
+    def __init__(self, layout: CellLayout, workers: Sequence[WorkerCells], consumers: Sequence[str]) -> None:
         self._layout = layout
         self._workers = workers
         self._consumers = consumers
@@ -32,7 +32,7 @@ class Instance(Collector):
 
     def collect(self) -> Iterator[Family]:
         for metric in exported_by(self._layout.process):
-            if metric.kind is Kind.HISTOGRAM:
+            if metric.kind is MetricType.HISTOGRAM:
                 yield self._histogram(metric)
             else:
                 family = _family(metric)
@@ -42,19 +42,19 @@ class Instance(Collector):
 
     def _series(self, metric: Metric) -> Iterator[tuple[Labels, int]]:
         """Yield the label values and first cell of each series."""
-        for labels in () if metric.has_consumer else closed_series(metric):
+        for labels in () if metric.has_consumer else label_combinations(metric):
             yield labels, self._layout.cell(metric, labels)
         for labels in metric.extra:
             yield labels, self._layout.cell(metric, labels)
         if metric.has_consumer:
-            places = [(labels, self._layout.in_row(metric, labels)) for labels in closed_series(metric)]
-            for number, consumer in (*enumerate(self._consumers), (self._layout.other, OTHER)):
-                row = self._layout.row(number)
-                for labels, place in places:
-                    yield (consumer, *labels), row + place
+            offsets = [(labels, self._layout.row_offset(metric, labels)) for labels in label_combinations(metric)]
+            for index, consumer in (*enumerate(self._consumers), (self._layout.other, OTHER)):
+                row = self._layout.row(index)
+                for labels, offset in offsets:
+                    yield (consumer, *labels), row + offset
 
     def _histogram(self, metric: Metric) -> Family:
-        family = HistogramMetricFamily(metric.name, metric.about, labels=[label.name for label in metric.labels])
+        family = HistogramMetricFamily(metric.name, metric.description, labels=[label.name for label in metric.labels])
         for labels, cell in self._series(metric):
             counts = accumulate(self._sums[cell : cell + len(metric.bounds) + 1])
             bounds = (*(str(bound) for bound in metric.bounds), "+Inf")
@@ -75,11 +75,11 @@ class Instance(Collector):
 
 def _family(metric: Metric) -> CounterMetricFamily | GaugeMetricFamily:
     labels = [label.name for label in metric.labels]
-    made = CounterMetricFamily if metric.kind is Kind.COUNTER else GaugeMetricFamily
-    return made(metric.name, metric.about, labels=labels)
+    family_class = CounterMetricFamily if metric.kind is MetricType.COUNTER else GaugeMetricFamily
+    return family_class(metric.name, metric.description, labels=labels)
 
 
-def render(instance: Instance, accept: str) -> tuple[str, bytes]:
+def render(instance: InstanceCollector, accept: str) -> tuple[str, bytes]:
     """Return the content type and body in the format that the `Accept` header requests."""
     registry = CollectorRegistry(auto_describe=False)
     registry.register(instance)

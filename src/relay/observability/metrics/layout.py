@@ -15,27 +15,27 @@ from hashlib import sha256
 from itertools import product
 
 from relay.domain.telemetry.events import Process
-from relay.observability.metrics.definitions import Kind, Merge, Metric, exported_by
+from relay.observability.metrics.definitions import Merge, Metric, MetricType, exported_by
 
 Labels = tuple[str, ...]
 
 CELL_BYTES = 8
 
 
-def cells_of(metric: Metric) -> int:
-    if metric.kind is Kind.HISTOGRAM:
+def cells_per_series(metric: Metric) -> int:
+    if metric.kind is MetricType.HISTOGRAM:
         return len(metric.bounds) + 2
     return 2 if metric.merge is Merge.LATEST else 1
 
 
-def closed_series(metric: Metric) -> Iterator[Labels]:
+def label_combinations(metric: Metric) -> Iterator[Labels]:
     """Yield every combination of a metric's label values, excluding the `consumer` label."""
-    closed = metric.labels[1:] if metric.has_consumer else metric.labels
-    yield from product(*(label.values or () for label in closed))
+    fixed = metric.labels[1:] if metric.has_consumer else metric.labels
+    yield from product(*(label.values or () for label in fixed))
 
 
 @dataclass(frozen=True, slots=True)
-class Layout:
+class CellLayout:
     """The cell positions for one process role. `consumers` is the number of endpoint rows.
 
     The cell at `reported_at` holds the time of this worker's latest queue measurement, or 0 if it is not reporting.
@@ -47,15 +47,15 @@ class Layout:
     rows_at: int
     row_cells: int
     _series: dict[tuple[str, Labels], int] = field(repr=False)
-    _in_row: dict[tuple[str, Labels], int] = field(repr=False)
+    _row_offsets: dict[tuple[str, Labels], int] = field(repr=False)
 
     def cell(self, metric: Metric, labels: Labels = ()) -> int:
         """Return the first cell of a series that has no `consumer` label or is one of the metric's `extra` series."""
         return self._series[metric.name, labels]
 
-    def in_row(self, metric: Metric, labels: Labels = ()) -> int:
+    def row_offset(self, metric: Metric, labels: Labels = ()) -> int:
         """Return a series' offset within an endpoint's row. `labels` excludes the `consumer` label."""
-        return self._in_row[metric.name, labels]
+        return self._row_offsets[metric.name, labels]
 
     def row(self, consumer: int) -> int:
         """Return the first cell of the row for an endpoint index."""
@@ -74,23 +74,23 @@ class Layout:
     @property
     def fingerprint(self) -> bytes:
         """A 32-byte hash that changes whenever any position changes."""
-        addresses = (self.process.value, self.consumers, self.rows_at, self.row_cells, self._series, self._in_row)
+        addresses = (self.process.value, self.consumers, self.rows_at, self.row_cells, self._series, self._row_offsets)
         return sha256(repr(addresses).encode()).digest()
 
 
-def lay_out(process: Process, consumers: int) -> Layout:
+def build_layout(process: Process, consumers: int) -> CellLayout:
     """Build the layout for a process role with the given number of endpoint rows."""
     series: dict[tuple[str, Labels], int] = {}
-    in_row: dict[tuple[str, Labels], int] = {}
+    row_offsets: dict[tuple[str, Labels], int] = {}
     reported_at, at, row_at = 0, 1, 0
     for metric in exported_by(process):
-        for labels in () if metric.has_consumer else closed_series(metric):
+        for labels in () if metric.has_consumer else label_combinations(metric):
             series[metric.name, labels] = at
-            at += cells_of(metric)
+            at += cells_per_series(metric)
         for labels in metric.extra:
             series[metric.name, labels] = at
-            at += cells_of(metric)
-        for labels in closed_series(metric) if metric.has_consumer else ():
-            in_row[metric.name, labels] = row_at
-            row_at += cells_of(metric)
-    return Layout(process, consumers, reported_at, at, row_at, series, in_row)
+            at += cells_per_series(metric)
+        for labels in label_combinations(metric) if metric.has_consumer else ():
+            row_offsets[metric.name, labels] = row_at
+            row_at += cells_per_series(metric)
+    return CellLayout(process, consumers, reported_at, at, row_at, series, row_offsets)

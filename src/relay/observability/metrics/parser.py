@@ -9,25 +9,25 @@ from math import inf, isnan
 
 from prometheus_client.parser import text_string_to_metric_families
 
-from relay.observability.metrics.definitions import Kind, Metric
+from relay.observability.metrics.definitions import Metric, MetricType
 
 LabelValues = tuple[str, ...]
 Series = Mapping[LabelValues, float]
 
 
-class NotMetrics(ValueError):
+class InvalidMetrics(ValueError):
     """The text is not in the Prometheus exposition format."""
 
 
 @dataclass(frozen=True, slots=True)
-class Reading:
+class MetricsSnapshot:
     """One scrape of a process, keyed by sample name and then by label values."""
 
     samples: Mapping[str, Series]
 
-    def of(self, metric: Metric) -> Series:
+    def series(self, metric: Metric) -> Series:
         """Return the series of a counter or gauge, or a histogram's counts. The result is empty if there are none."""
-        name = f"{metric.name}_count" if metric.kind is Kind.HISTOGRAM else metric.name
+        name = f"{metric.name}_count" if metric.kind is MetricType.HISTOGRAM else metric.name
         return self.samples.get(name, {})
 
     def buckets(self, metric: Metric) -> Series:
@@ -35,37 +35,37 @@ class Reading:
         return self.samples.get(f"{metric.name}_bucket", {})
 
 
-def read(text: str) -> Reading:
+def parse_metrics(text: str) -> MetricsSnapshot:
     """Parse a `/metrics` response, or raise `InvalidMetrics`."""
     samples: defaultdict[str, dict[LabelValues, float]] = defaultdict(dict)
     try:
         for family in text_string_to_metric_families(text):
             for sample in family.samples:
                 samples[sample.name][tuple(sample.labels.values())] = float(sample.value)
-    except (ValueError, IndexError, KeyError) as fault:
-        raise NotMetrics(str(fault)) from fault
-    return Reading(samples)
+    except (ValueError, IndexError, KeyError) as error:
+        raise InvalidMetrics(str(error)) from error
+    return MetricsSnapshot(samples)
 
 
-def grown(before: Series, after: Series) -> dict[LabelValues, float]:
+def counter_increase(before: Series, after: Series) -> dict[LabelValues, float]:
     """Return each counter's increase between two scrapes. A new or reset counter counts from zero."""
-    grew = {}
+    increases = {}
     for labels, value in after.items():
-        was = before.get(labels, 0.0)
-        grew[labels] = value - was if value >= was else value
-    return grew
+        previous = before.get(labels, 0.0)
+        increases[labels] = value - previous if value >= previous else value
+    return increases
 
 
-def quantile(share: float, counts: Sequence[tuple[float, float]]) -> float | None:
+def quantile(fraction: float, counts: Sequence[tuple[float, float]]) -> float | None:
     """Estimate a quantile in the same way as PromQL's `histogram_quantile`.
 
     `counts` holds (upper bound, cumulative count) pairs in ascending order, ending with infinity. The result is None
     for an empty histogram, and infinite if it is above the last finite bound.
     """
-    whole = counts[-1][1] if counts else 0.0
-    if not whole or isnan(whole):
+    total = counts[-1][1] if counts else 0.0
+    if not total or isnan(total):
         return None
-    rank, low, below = share * whole, 0.0, 0.0
+    rank, low, below = fraction * total, 0.0, 0.0
     for bound, count in counts:
         if count >= rank:
             if bound == inf:

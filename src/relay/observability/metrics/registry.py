@@ -12,12 +12,12 @@ from collections.abc import Callable, Iterable
 from pathlib import Path
 
 from relay.domain.telemetry.events import Listener, Process
-from relay.observability.metrics.collector import Counting, put_out
-from relay.observability.metrics.consumer_labels import Roster
+from relay.observability.metrics.collector import MetricsListener, reset_live_gauges
+from relay.observability.metrics.consumer_labels import ConsumerLabels
 from relay.observability.metrics.definitions import WORKERS_LOST
-from relay.observability.metrics.exposition import Instance, render
-from relay.observability.metrics.layout import Layout, lay_out
-from relay.observability.metrics.slots import Cells, Slot, is_kept, read_all
+from relay.observability.metrics.exposition import InstanceCollector, render
+from relay.observability.metrics.layout import CellLayout, build_layout
+from relay.observability.metrics.slots import Cells, MetricsSlot, read_all, slot_exists
 
 
 class Metrics:
@@ -32,61 +32,61 @@ class Metrics:
         self,
         process: Process,
         *,
-        slot: Slot | None = None,
+        slot: MetricsSlot | None = None,
         consumers: int = 1000,
         clock: Callable[[], float] = time.time,
     ) -> None:
-        self._layout = lay_out(process, consumers)
-        self._folder = None if slot is None else slot.folder
+        self._layout = build_layout(process, consumers)
+        self._directory = None if slot is None else slot.directory
         self._cells = Cells(self._layout, slot)
-        self._roster = Roster(consumers, self._folder)
-        self._counting = Counting(self._layout, self._cells.values, self._roster, clock)
+        self._consumer_labels = ConsumerLabels(consumers, self._directory)
+        self._listener = MetricsListener(self._layout, self._cells.values, self._consumer_labels, clock)
 
     @property
     def listener(self) -> Listener:
         """The listener that updates these metrics."""
-        return self._counting
+        return self._listener
 
-    def introduce(self, consumers: Iterable[str]) -> None:
+    def register_consumers(self, consumers: Iterable[str]) -> None:
         """Create each endpoint's series with a value of zero."""
-        self._counting.introduce(consumers)
+        self._listener.register_consumers(consumers)
 
     def exposition(self, accept: str = "") -> tuple[str, bytes]:
         """Return the content type and body for the whole instance.
 
         The format is Prometheus text 0.0.4, unless the `Accept` header requests OpenMetrics.
         """
-        if self._folder is not None:
-            return _expose(self._layout, self._folder, accept)
+        if self._directory is not None:
+            return _expose(self._layout, self._directory, accept)
         workers = [array("d", self._cells.values)]
-        return render(Instance(self._layout, workers, list(self._roster.numbers)), accept)
+        return render(InstanceCollector(self._layout, workers, list(self._consumer_labels.indexes)), accept)
 
     def close(self) -> None:
         """Stop recording and release the slot. Its values remain for the other workers and for a replacement."""
-        self._counting.stop()
+        self._listener.stop()
         self._cells.close()
 
 
-def expose(process: Process, folder: Path, *, consumers: int = 1000, accept: str = "") -> tuple[str, bytes]:
+def expose(process: Process, directory: Path, *, consumers: int = 1000, accept: str = "") -> tuple[str, bytes]:
     """Return the content type and body for an instance, from a process without a slot, such as the parent."""
-    return _expose(lay_out(process, consumers), folder, accept)
+    return _expose(build_layout(process, consumers), directory, accept)
 
 
-def bury(process: Process, slot: Slot, *, consumers: int = 1000) -> None:
+def record_worker_lost(process: Process, slot: MetricsSlot, *, consumers: int = 1000) -> None:
     """Count a slot's worker as lost and reset its live gauges, keeping its counters.
 
     The parent calls this before it starts a replacement. May raise `OSError`.
     """
-    layout = lay_out(process, consumers)
-    if is_kept(layout, slot):
+    layout = build_layout(process, consumers)
+    if slot_exists(layout, slot):
         cells = Cells(layout, slot)
-        put_out(layout, cells.values)
+        reset_live_gauges(layout, cells.values)
         cells.values[layout.cell(WORKERS_LOST)] += 1
         cells.close()
 
 
-def _expose(layout: Layout, folder: Path, accept: str) -> tuple[str, bytes]:
+def _expose(layout: CellLayout, directory: Path, accept: str) -> tuple[str, bytes]:
     """Read the labels before the cells, so that every listed endpoint has a value, even if it is zero."""
-    roster = Roster(layout.consumers, folder)
-    workers = list(read_all(folder, layout)) or [array("d", bytes(8 * layout.size))]
-    return render(Instance(layout, workers, list(roster.numbers)), accept)
+    labels = ConsumerLabels(layout.consumers, directory)
+    workers = list(read_all(directory, layout)) or [array("d", bytes(8 * layout.size))]
+    return render(InstanceCollector(layout, workers, list(labels.indexes)), accept)

@@ -13,35 +13,35 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from relay.observability.metrics import consumer_labels
-from relay.observability.metrics.layout import CELL_BYTES, Layout
+from relay.observability.metrics.layout import CELL_BYTES, CellLayout
 
 HEADER_BYTES = 32
 _PATTERN = "slot-*.cells"
 
 
 @dataclass(frozen=True, slots=True)
-class Slot:
+class MetricsSlot:
     """A worker's metrics file: the instance's shared directory and a unique number that its replacement inherits."""
 
-    folder: Path
+    directory: Path
     number: int
 
     @property
     def path(self) -> Path:
-        return self.folder / f"slot-{self.number}.cells"
+        return self.directory / f"slot-{self.number}.cells"
 
 
-def prepare(folder: Path) -> None:
+def prepare_metrics_dir(directory: Path) -> None:
     """Create the directory, or clear an earlier instance's files from it. Call this before starting any worker."""
-    folder.mkdir(mode=0o700, parents=True, exist_ok=True)
-    for path in (*folder.glob(_PATTERN), folder / consumer_labels.FILE):
+    directory.mkdir(mode=0o700, parents=True, exist_ok=True)
+    for path in (*directory.glob(_PATTERN), directory / consumer_labels.FILE):
         path.unlink(missing_ok=True)
 
 
 class Cells:
     """One worker's metric values. Without a slot, they are kept in process memory. It is not thread-safe."""
 
-    def __init__(self, layout: Layout, slot: Slot | None = None) -> None:
+    def __init__(self, layout: CellLayout, slot: MetricsSlot | None = None) -> None:
         self._map = None if slot is None else _map(layout, slot)
         memory = memoryview(bytearray(layout.size * CELL_BYTES) if self._map is None else self._map)
         self._bytes = memory if self._map is None else memory[HEADER_BYTES:]
@@ -55,32 +55,32 @@ class Cells:
             self._map.close()
 
 
-def _map(layout: Layout, slot: Slot) -> mmap.mmap:
+def _map(layout: CellLayout, slot: MetricsSlot) -> mmap.mmap:
     """Map the slot's file, recreating it if it has a different layout.
 
     The file is written out in full, so that a full disk raises an error now instead of causing SIGBUS later.
     """
     size = HEADER_BYTES + layout.size * CELL_BYTES
-    if not _fits(slot.path, layout):
+    if not _matches_layout(slot.path, layout):
         slot.path.write_bytes(layout.fingerprint + bytes(size - HEADER_BYTES))
     with slot.path.open("r+b") as file:
         return mmap.mmap(file.fileno(), size)
 
 
-def _fits(path: Path, layout: Layout) -> bool:
+def _matches_layout(path: Path, layout: CellLayout) -> bool:
     if not path.exists() or path.stat().st_size != HEADER_BYTES + layout.size * CELL_BYTES:
         return False
     with path.open("rb") as file:
         return file.read(HEADER_BYTES) == layout.fingerprint
 
 
-def is_kept(layout: Layout, slot: Slot) -> bool:
+def slot_exists(layout: CellLayout, slot: MetricsSlot) -> bool:
     """Return whether the slot has a file with this layout."""
-    return _fits(slot.path, layout)
+    return _matches_layout(slot.path, layout)
 
 
-def read_all(folder: Path, layout: Layout) -> Iterator[array[float]]:
+def read_all(directory: Path, layout: CellLayout) -> Iterator[array[float]]:
     """Yield the cells of every slot, skipping stale files with a different layout."""
-    for path in sorted(folder.glob(_PATTERN)):
-        if _fits(path, layout):
+    for path in sorted(directory.glob(_PATTERN)):
+        if _matches_layout(path, layout):
             yield array("d", path.read_bytes()[HEADER_BYTES:])

@@ -26,18 +26,18 @@ from opentelemetry.trace import Link, SpanContext, SpanKind, TraceFlags
 from opentelemetry.trace.status import Status, StatusCode
 
 from relay.domain import ids
-from relay.domain.delivery.attempt import AttemptFact
+from relay.domain.delivery.attempt import AttemptTelemetry
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.delivery.trace_context import (
     TRACE_ENTROPY_BYTES,
-    ServedTrace,
+    RequestTrace,
     TraceParent,
-    continued,
-    read_traceparent,
+    child_context,
+    parse_traceparent,
 )
 from relay.domain.telemetry.events import AttemptsRecorded, RequestServed
 from relay.observability.logs.redaction import redact
-from relay.observability.tracing.spans import Seen
+from relay.observability.tracing.spans import SpanData
 
 SEND_SECONDS = 5.0
 """Timeout for one export, including retries."""
@@ -58,14 +58,14 @@ _CLOUDEVENT = {
 }
 
 
-class _Shape(NamedTuple):
+class _SpanSpec(NamedTuple):
     """The data needed to build a span. Times are Unix nanoseconds."""
 
     name: str
     kind: SpanKind
-    own: TraceParent
+    context: TraceParent
     parent: TraceParent | None
-    began: int
+    started: int
     ended: int
     attributes: Attributes
     failed: bool = False
@@ -74,7 +74,7 @@ class _Shape(NamedTuple):
     is_parent_remote: bool = True
 
 
-class Collector:
+class OtlpExporter:
     """Exports spans over OTLP/HTTP. Headers and certificates come from the `OTEL_EXPORTER_OTLP_*` variables."""
 
     def __init__(self, endpoint: str, *, process: str, version: str) -> None:
@@ -90,9 +90,9 @@ class Collector:
         )
         self._scope = InstrumentationScope("relay", version)
 
-    def send(self, seen: Sequence[Seen]) -> int:
+    def send(self, batch: Sequence[SpanData]) -> int:
         """Build and export spans. Return the number that were lost."""
-        spans = [self._made(shape) for each in seen for shape in _shapes(each)]
+        spans = [self._build_span(spec) for each in batch for spec in _span_specs(each)]
         if not spans:
             return 0
         return 0 if self._exporter.export(spans) is SpanExportResult.SUCCESS else len(spans)
@@ -101,36 +101,36 @@ class Collector:
         """Abort any export in progress."""
         self._exporter.shutdown()  # type: ignore[no-untyped-call] # the SDK does not annotate this method
 
-    def _made(self, shape: _Shape) -> ReadableSpan:
-        parent = shape.parent
+    def _build_span(self, spec: _SpanSpec) -> ReadableSpan:
+        parent = spec.parent
         return ReadableSpan(
-            shape.name,
-            context=_context(shape.own, remote=False),
-            parent=None if parent is None else _context(parent, remote=shape.is_parent_remote),
+            spec.name,
+            context=_context(spec.context, remote=False),
+            parent=None if parent is None else _context(parent, remote=spec.is_parent_remote),
             resource=self._resource,
-            attributes=shape.attributes,
-            events=[Event(name, timestamp=at) for name, at in shape.events],
-            links=[Link(_context(each, remote=True)) for each in shape.links],
-            kind=shape.kind,
-            status=Status(StatusCode.ERROR if shape.failed else StatusCode.UNSET),
-            start_time=shape.began,
-            end_time=shape.ended,
+            attributes=spec.attributes,
+            events=[Event(name, timestamp=at) for name, at in spec.events],
+            links=[Link(_context(each, remote=True)) for each in spec.links],
+            kind=spec.kind,
+            status=Status(StatusCode.ERROR if spec.failed else StatusCode.UNSET),
+            start_time=spec.started,
+            end_time=spec.ended,
             instrumentation_scope=self._scope,
         )
 
 
-def _shapes(seen: Seen) -> Iterator[_Shape]:
-    match seen.happening:
+def _span_specs(data: SpanData) -> Iterator[_SpanSpec]:
+    match data.event:
         case AttemptsRecorded(attempts):
             for attempt in attempts:
-                yield from _of_attempt(attempt, seen.ended_ns)
-        case RequestServed(seconds, ServedTrace() as trace):
-            yield from _of_served(trace, seen.ended_ns - _ns(seconds), seen.ended_ns)
+                yield from _attempt_spans(attempt, data.ended_ns)
+        case RequestServed(seconds, RequestTrace() as trace):
+            yield from _request_spans(trace, data.ended_ns - _ns(seconds), data.ended_ns)
         case RequestServed():
             return
 
 
-def _of_served(trace: ServedTrace, began: int, ended: int) -> Iterator[_Shape]:
+def _request_spans(trace: RequestTrace, started: int, ended: int) -> Iterator[_SpanSpec]:
     attributes: Attributes = {
         "http.request.method": "POST",
         "http.route": trace.path,
@@ -142,7 +142,7 @@ def _of_served(trace: ServedTrace, began: int, ended: int) -> Iterator[_Shape]:
     if failed:
         attributes["error.type"] = str(trace.status)
     name = f"POST {trace.path}"
-    yield _Shape(name, SpanKind.SERVER, trace.server, trace.caller, began, ended, attributes, failed=failed)
+    yield _SpanSpec(name, SpanKind.SERVER, trace.server, trace.caller, started, ended, attributes, failed=failed)
     published = trace.published
     if published is None:
         return
@@ -158,49 +158,49 @@ def _of_served(trace: ServedTrace, began: int, ended: int) -> Iterator[_Shape]:
         attributes["messaging.batch.message_count"] = published.events
     else:
         name = f"publish {published.event_type}"
-        attributes |= _of_event(published.event_type, published.event_id, published.forwarded)
+        attributes |= _event_attributes(published.event_type, published.event_id, published.forwarded)
         attributes["relay.receipt.id"] = ids.write(ids.RECEIPT, published.receipt_id)
-    times = began + _ns(published.after_seconds), began + _ns(published.until_seconds)
-    yield _Shape(name, SpanKind.PRODUCER, trace.producer, trace.server, *times, attributes, is_parent_remote=False)
+    times = started + _ns(published.after_seconds), started + _ns(published.until_seconds)
+    yield _SpanSpec(name, SpanKind.PRODUCER, trace.producer, trace.server, *times, attributes, is_parent_remote=False)
 
 
-def _of_attempt(attempt: AttemptFact, ended: int) -> Iterator[_Shape]:
-    published = _published(attempt.forwarded)
-    request = continued(published, attempt.trace_entropy or os.urandom(TRACE_ENTROPY_BYTES), roots_sampled=True)
+def _attempt_spans(attempt: AttemptTelemetry, ended: int) -> Iterator[_SpanSpec]:
+    published = _event_traceparent(attempt.forwarded)
+    request = child_context(published, attempt.trace_entropy or os.urandom(TRACE_ENTROPY_BYTES), roots_sampled=True)
     if not request.is_sampled:
         return
     delivery = TraceParent(request.trace_id, os.urandom(8).hex(), request.flags)
-    landed = ended - _ns(attempt.persist_seconds)
-    launched = landed - _ns(attempt.send_seconds)
-    claimed = launched - _ns(attempt.gate_seconds)
-    yield _Shape(
+    finished = ended - _ns(attempt.persist_seconds)
+    sent = finished - _ns(attempt.send_seconds)
+    claimed = sent - _ns(attempt.gate_seconds)
+    yield _SpanSpec(
         f"deliver {attempt.event_type}",
         SpanKind.CONSUMER,
         delivery,
         published,
         claimed - _ns(attempt.claim_seconds),
         ended,
-        _of_delivery(attempt),
+        _delivery_attributes(attempt),
         failed=attempt.outcome_class is not OutcomeClass.SUCCESS,
         links=() if published is None else (published,),
-        events=(("claimed", claimed), ("sent", launched), ("answered", landed)),
+        events=(("claimed", claimed), ("sent", sent), ("answered", finished)),
     )
     if attempt.trace_entropy:
         status = attempt.status_code
-        yield _Shape(
+        yield _SpanSpec(
             "POST",
             SpanKind.CLIENT,
             request,
             delivery,
-            launched,
-            landed,
-            _of_request(attempt),
+            sent,
+            finished,
+            _request_attributes(attempt),
             failed=status is None or status >= 400,
             is_parent_remote=False,
         )
 
 
-def _of_delivery(attempt: AttemptFact) -> Attributes:
+def _delivery_attributes(attempt: AttemptTelemetry) -> Attributes:
     attributes: Attributes = {
         "messaging.system": "relay",
         "messaging.operation.name": "deliver",
@@ -219,13 +219,13 @@ def _of_delivery(attempt: AttemptFact) -> Attributes:
         "relay.persist_ms": round(attempt.persist_seconds * 1000, 3),
         "relay.total_ms": round(attempt.total_seconds * 1000, 3),
     }
-    attributes |= _of_event(attempt.event_type, attempt.event_id, attempt.forwarded)
+    attributes |= _event_attributes(attempt.event_type, attempt.event_id, attempt.forwarded)
     if attempt.outcome_class is not OutcomeClass.SUCCESS:
         attributes["error.type"] = _error_type(attempt) or attempt.outcome_class.value
     return attributes
 
 
-def _of_request(attempt: AttemptFact) -> Attributes:
+def _request_attributes(attempt: AttemptTelemetry) -> Attributes:
     url = urlsplit(attempt.display_url)
     attributes: Attributes = {
         "http.request.method": "POST",
@@ -242,7 +242,7 @@ def _of_request(attempt: AttemptFact) -> Attributes:
     return attributes
 
 
-def _of_event(event_type: str, event_id: str, forwarded: Sequence[tuple[str, str]]) -> Attributes:
+def _event_attributes(event_type: str, event_id: str, forwarded: Sequence[tuple[str, str]]) -> Attributes:
     attributes: Attributes = {"messaging.destination.name": event_type, "messaging.message.id": redact(event_id)}
     for name, value in forwarded:
         if name in _CLOUDEVENT:
@@ -250,22 +250,24 @@ def _of_event(event_type: str, event_id: str, forwarded: Sequence[tuple[str, str
     return attributes
 
 
-def _error_type(attempt: AttemptFact) -> str | None:
+def _error_type(attempt: AttemptTelemetry) -> str | None:
     """Return a low-cardinality `error.type`: an error status, or the error class if there was no response."""
     if attempt.status_code is not None:
         return str(attempt.status_code) if attempt.status_code >= 400 else None
     return None if attempt.error_class is None else attempt.error_class.value
 
 
-def _published(forwarded: Sequence[tuple[str, str]]) -> TraceParent | None:
+def _event_traceparent(forwarded: Sequence[tuple[str, str]]) -> TraceParent | None:
     for name, value in forwarded:
         if name == "traceparent":
-            return read_traceparent(value)
+            return parse_traceparent(value)
     return None
 
 
-def _context(of: TraceParent, *, remote: bool) -> SpanContext:
-    return SpanContext(int(of.trace_id, 16), int(of.parent_id, 16), remote, TraceFlags(of.flags))
+def _context(traceparent: TraceParent, *, remote: bool) -> SpanContext:
+    return SpanContext(
+        int(traceparent.trace_id, 16), int(traceparent.parent_id, 16), remote, TraceFlags(traceparent.flags)
+    )
 
 
 def _ns(seconds: float) -> int:

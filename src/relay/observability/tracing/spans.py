@@ -15,33 +15,33 @@ from typing import NamedTuple, Protocol
 
 from relay.domain.telemetry import events as t
 
-MOST = 8_192
+MAX_QUEUED = 8_192
 """Maximum number of queued attempts and requests. A busy process produces this many in a second or two."""
 
-BATCH = 512
+BATCH_SIZE = 512
 """Number of attempts and requests per export."""
 
-PACE_SECONDS = 1.0
+BATCH_DELAY_SECONDS = 1.0
 """Maximum time to wait for a batch to fill."""
 
-SPANS_EACH = 2
+SPANS_PER_ITEM = 2
 """Number of spans per attempt or request."""
 
 
 logger = logging.getLogger("relay")
 
 
-class Seen(NamedTuple):
+class SpanData(NamedTuple):
     """A telemetry event to convert into spans, and its end time in Unix nanoseconds."""
 
-    happening: t.AttemptsRecorded | t.RequestServed
+    event: t.AttemptsRecorded | t.RequestServed
     ended_ns: int
 
 
-class Export(Protocol):
+class SpanExporter(Protocol):
     """Sends spans to a collector."""
 
-    def send(self, seen: Sequence[Seen]) -> int:
+    def send(self, batch: Sequence[SpanData]) -> int:
         """Build and export spans within a few seconds. Return the number that were lost."""
         ...
 
@@ -50,81 +50,81 @@ class Export(Protocol):
         ...
 
 
-class Spans:
+class TracingListener:
     """The listener that queues events for export. It may be closed from a different thread."""
 
-    def __init__(self, connect: Callable[[], Export], clock: Callable[[], int] = time.time_ns) -> None:
+    def __init__(self, connect: Callable[[], SpanExporter], clock: Callable[[], int] = time.time_ns) -> None:
         self._connect = connect
         self._clock = clock
         self._changed = threading.Condition()
-        self._waiting: deque[Seen] = deque()
-        self._held = 0
+        self._queue: deque[SpanData] = deque()
+        self._queued = 0
         self._closed = False
-        self._export: Export | None = None
+        self._exporter: SpanExporter | None = None
         self._thread = threading.Thread(target=self._run, name="spans", daemon=True)
         self._thread.start()
         self.dropped = 0
         """The number of spans that did not reach the collector."""
 
-    def __call__(self, happening: t.Happening) -> None:
-        if type(happening) is t.AttemptsRecorded:
-            self._take(happening, len(happening.attempts))
-        elif type(happening) is t.RequestServed and happening.trace is not None and happening.trace.server.is_sampled:
-            self._take(happening, 1)
+    def __call__(self, event: t.TelemetryEvent) -> None:
+        if type(event) is t.AttemptsRecorded:
+            self._enqueue(event, len(event.attempts))
+        elif type(event) is t.RequestServed and event.trace is not None and event.trace.server.is_sampled:
+            self._enqueue(event, 1)
 
-    def close(self, within: float) -> None:
+    def close(self, timeout: float) -> None:
         """Export the queued spans for up to `timeout` seconds, and drop the rest."""
         with self._changed:
             self._closed = True
             self._changed.notify_all()
-        self._thread.join(within)
+        self._thread.join(timeout)
         with self._changed:
-            self.dropped += self._held * SPANS_EACH
-            self._held = 0
-            self._waiting.clear()
-            export = self._export
-        if export is not None:
-            export.stop()
+            self.dropped += self._queued * SPANS_PER_ITEM
+            self._queued = 0
+            self._queue.clear()
+            exporter = self._exporter
+        if exporter is not None:
+            exporter.stop()
 
-    def _take(self, happening: t.AttemptsRecorded | t.RequestServed, count: int) -> None:
+    def _enqueue(self, event: t.AttemptsRecorded | t.RequestServed, count: int) -> None:
         with self._changed:
-            if self._closed or self._held + count > MOST:
-                self.dropped += count * SPANS_EACH
+            if self._closed or self._queued + count > MAX_QUEUED:
+                self.dropped += count * SPANS_PER_ITEM
                 return
-            self._waiting.append(Seen(happening, self._clock()))
-            self._held += count
-            if len(self._waiting) == 1 or self._held >= BATCH:
+            self._queue.append(SpanData(event, self._clock()))
+            self._queued += count
+            if len(self._queue) == 1 or self._queued >= BATCH_SIZE:
                 self._changed.notify_all()
 
     def _run(self) -> None:
-        export = self._connect()
+        exporter = self._connect()
         with self._changed:
-            self._export = export
-        while batch := self._next():
+            self._exporter = exporter
+        while batch := self._next_batch():
             try:
-                lost = export.send(batch)
+                lost = exporter.send(batch)
             except Exception:
                 logger.exception("spans_met_bug")
-                lost = sum(map(_count, batch)) * SPANS_EACH
+                lost = sum(map(_count, batch)) * SPANS_PER_ITEM
             with self._changed:
                 # If `close` timed out in the meantime, it has already counted these spans.
-                if self._held:
-                    self._held -= sum(map(_count, batch))
+                if self._queued:
+                    self._queued -= sum(map(_count, batch))
                     self.dropped += lost
 
-    def _next(self) -> list[Seen]:
+    def _next_batch(self) -> list[SpanData]:
         """Wait for the next batch. Return an empty list once the listener is closed and drained."""
         with self._changed:
-            self._changed.wait_for(lambda: self._waiting or self._closed)
-            self._changed.wait_for(lambda: self._held >= BATCH or self._closed, PACE_SECONDS)
-            batch: list[Seen] = []
+            self._changed.wait_for(lambda: self._queue or self._closed)
+            self._changed.wait_for(lambda: self._queued >= BATCH_SIZE or self._closed, BATCH_DELAY_SECONDS)
+            batch: list[SpanData] = []
             count = 0
-            while self._waiting and count < BATCH:
-                batch.append(self._waiting.popleft())
+            while self._queue and count < BATCH_SIZE:
+                batch.append(self._queue.popleft())
                 count += _count(batch[-1])
             return batch
 
 
-def _count(seen: Seen) -> int:
-    happening = seen.happening
-    return len(happening.attempts) if isinstance(happening, t.AttemptsRecorded) else 1
+def _count(data: SpanData) -> int:
+    event = data.event
+    return len(event.attempts) if isinstance(event, t.AttemptsRecorded) else 1

@@ -10,15 +10,15 @@ from relay.domain.auth.credentials import Scope
 from relay.services.context import Context
 from relay.services.parsing import invalid_field
 from relay.store.auth.credentials import (
+    AdminKeyRequired,
     CredentialsChanged,
-    LastKey,
-    NoKeyYet,
-    NotForOneTenant,
-    OperatorsKey,
+    LastAdminKey,
+    OperatorKeyProtected,
+    OperatorRequired,
     TenantInUse,
 )
 from relay.store.db.errors import NoSuchTenant
-from relay.web.problems import ErrorCode, Problem, Refused, refuse
+from relay.web.problems import ErrorCode, Problem, ProblemError, reject
 
 T = TypeVar("T")
 
@@ -30,30 +30,30 @@ _BUSY = Problem(ErrorCode.OVERLOADED, "Too many credential changes are in progre
 
 async def apply_change(ctx: Context, change: Callable[[int], Awaitable[T]]) -> T:
     """Call `change` with the version of the credentials that authorized the caller. Raise `Refused` if it fails."""
-    lock = ctx.deps.prover.register.changing
+    lock = ctx.deps.authenticator.credential_cache.change_lock
     try:
         async with asyncio.timeout(ctx.deps.credential_turn_seconds):
             await lock.acquire()
     except TimeoutError:
-        raise Refused(_BUSY) from None
+        raise ProblemError(_BUSY) from None
     try:
         return await _with_retries(ctx, change)
-    except NoKeyYet:
-        raise refuse(
+    except AdminKeyRequired:
+        raise reject(
             ErrorCode.FIRST_KEY, "No credentials exist yet. First create a key with the admin or operator scope."
         ) from None
-    except LastKey:
+    except LastAdminKey:
         detail = "This is the last key that can manage its tenant. First create another admin or operator key."
-        raise refuse(ErrorCode.LAST_KEY, detail) from None
-    except OperatorsKey:
+        raise reject(ErrorCode.LAST_KEY, detail) from None
+    except OperatorKeyProtected:
         detail = "Only an operator can revoke an operator's key."
-        raise refuse(ErrorCode.SCOPE_MISSING, detail, scope=str(Scope.OPERATOR)) from None
-    except NotForOneTenant:
+        raise reject(ErrorCode.SCOPE_MISSING, detail, scope=str(Scope.OPERATOR)) from None
+    except OperatorRequired:
         detail = "Certificate names apply across tenants. With several tenants, only an operator can assign one."
-        raise refuse(ErrorCode.SCOPE_MISSING, detail, scope=str(Scope.OPERATOR)) from None
+        raise reject(ErrorCode.SCOPE_MISSING, detail, scope=str(Scope.OPERATOR)) from None
     except TenantInUse:
         detail = "You cannot remove the default tenant, or a tenant that still has endpoints, sources or keys."
-        raise refuse(ErrorCode.TENANT_IN_USE, detail) from None
+        raise reject(ErrorCode.TENANT_IN_USE, detail) from None
     except NoSuchTenant:
         raise invalid_field("tenant", "No tenant with that id exists.") from None
     finally:
@@ -61,15 +61,15 @@ async def apply_change(ctx: Context, change: Callable[[int], Awaitable[T]]) -> T
 
 
 async def _with_retries(ctx: Context, change: Callable[[int], Awaitable[T]]) -> T:
-    cache = ctx.deps.prover.register
+    cache = ctx.deps.authenticator.credential_cache
     version = ctx.caller.version
     for _ in range(_MAX_ATTEMPTS):
         try:
             return await change(version)
         except CredentialsChanged:
-            newest = await cache.newest()
-            rejection = cache.still_holds(newest, ctx.caller)
+            newest = await cache.latest()
+            rejection = cache.recheck(newest, ctx.caller)
             if rejection is not None:
-                raise Refused(rejection) from None
+                raise ProblemError(rejection) from None
             version = newest.version
-    raise Refused(_BUSY)
+    raise ProblemError(_BUSY)

@@ -10,33 +10,33 @@ from relay.services.credentials.changes import apply_change
 from relay.services.credentials.models import KeyCreated, KeyNew, KeyPage, KeyShown, created_key
 from relay.services.fields import PageQuery
 from relay.services.parsing import invalid_field, not_found
-from relay.store.auth.credentials import NoSuchKey, NoSuchSource, NotProvedByBearer
+from relay.store.auth.credentials import NoSuchKey, NoSuchSource, SourceNotBearer
 from relay.store.db.errors import NameTaken
 from relay.store.endpoints.config import NEWEST
 from relay.web import paging
-from relay.web.auth.caller import require
+from relay.web.auth.caller import require_scope
 
-_LISTING = paging.Listing("keys", paging.BY_ID)
+_LISTING = paging.Paginator("keys", paging.BY_ID)
 
 
 @command()
 async def create_key(ctx: Context, new: KeyNew) -> KeyCreated:
     tenant = ctx.resolve_tenant(new.tenant, invalid_field)
     if Scope.OPERATOR in new.scopes:
-        require(ctx.caller, Scope.OPERATOR)
-    secret = new_key_secret(ctx.deps.ambient.entropy(SECRET_ENTROPY_BYTES))
+        require_scope(ctx.caller, Scope.OPERATOR)
+    secret = new_key_secret(ctx.deps.runtime.entropy(SECRET_ENTROPY_BYTES))
     try:
         key = await apply_change(
             ctx,
-            lambda seen: ctx.issuer.create_key(
-                tenant, ctx.new_id(), new.name, new.scopes, secret=secret, source=new.source, seen=seen
+            lambda seen: ctx.credentials.create_key(
+                tenant, ctx.new_id(), new.name, new.scopes, secret=secret, source=new.source, credentials_version=seen
             ),
         )
     except NameTaken:
         raise invalid_field("name", "Another key already has this name.") from None
     except NoSuchSource:
         raise invalid_field("source", "The tenant has no source with that name.") from None
-    except NotProvedByBearer:
+    except SourceNotBearer:
         raise invalid_field(
             "source", "That source does not use bearer authentication, so it cannot have keys."
         ) from None
@@ -46,7 +46,7 @@ async def create_key(ctx: Context, new: KeyNew) -> KeyCreated:
 @query()
 async def list_keys(ctx: Context, params: PageQuery) -> KeyPage:
     before = NEWEST if params.cursor is None else _LISTING.read_cursor(params.cursor)
-    rows = await ctx.issuer.keys(ctx.tenant, before=before, limit=params.limit + 1)
+    rows = await ctx.credentials.keys(ctx.tenant, before=before, limit=params.limit + 1)
     keys, cursor = _LISTING.page(rows, params.limit, lambda key: key.id)
     return KeyPage(data=[KeyShown.of(key) for key in keys], next_cursor=cursor)
 
@@ -55,7 +55,10 @@ async def list_keys(ctx: Context, params: PageQuery) -> KeyPage:
 async def revoke_key(ctx: Context, key_id: UUID) -> None:
     try:
         await apply_change(
-            ctx, lambda seen: ctx.issuer.revoke_key(ctx.tenant, key_id, by_operator=ctx.is_operator, seen=seen)
+            ctx,
+            lambda seen: ctx.credentials.revoke_key(
+                ctx.tenant, key_id, by_operator=ctx.is_operator, credentials_version=seen
+            ),
         )
     except NoSuchKey:
         raise not_found("key") from None

@@ -7,10 +7,10 @@ from typing import Annotated, Any, TypeVar
 from pydantic import AfterValidator, BaseModel, Field, field_validator, model_validator
 
 from relay.domain import ids
-from relay.domain.auth.certificate import LONGEST_SUBJECT, read_subject
-from relay.domain.auth.credentials import ADMINISTERING, Proof, Scope
+from relay.domain.auth.certificate import MAX_SUBJECT_LENGTH, normalize_subject
+from relay.domain.auth.credentials import ADMIN_SCOPES, Proof, Scope
 from relay.domain.auth.source_names import (
-    LONGEST_NAME,
+    MAX_NAME_LENGTH,
     SOURCE_NAME,
     TENANT_ID,
     check_name,
@@ -24,15 +24,15 @@ from relay.web import timestamps
 T = TypeVar("T")
 
 
-def _once_each(values: list[T]) -> list[T]:
+def _unique(values: list[T]) -> list[T]:
     return list(dict.fromkeys(values))
 
 
 Text = Annotated[str, Field(strict=True)]
-Name = Annotated[Text, Field(min_length=1, max_length=LONGEST_NAME), AfterValidator(check_name)]
+Name = Annotated[Text, Field(min_length=1, max_length=MAX_NAME_LENGTH), AfterValidator(check_name)]
 SourceName = Annotated[
     Text,
-    Field(min_length=1, max_length=LONGEST_NAME),
+    Field(min_length=1, max_length=MAX_NAME_LENGTH),
     AfterValidator(check_source_name),
     Field(json_schema_extra={"pattern": f"^{SOURCE_NAME}$", "examples": ["billing"]}),
 ]
@@ -41,15 +41,15 @@ TenantId = Annotated[
     AfterValidator(check_tenant_id),
     Field(json_schema_extra={"pattern": f"^{TENANT_ID}$", "examples": ["acct_acme"]}),
 ]
-Subject = Annotated[Text, Field(min_length=1, max_length=LONGEST_SUBJECT), AfterValidator(read_subject)]
-Scopes = Annotated[list[Scope], Field(min_length=1, max_length=20), AfterValidator(_once_each)]
-Auth = Annotated[list[Proof], Field(min_length=1, max_length=20), AfterValidator(_once_each)]
+Subject = Annotated[Text, Field(min_length=1, max_length=MAX_SUBJECT_LENGTH), AfterValidator(normalize_subject)]
+Scopes = Annotated[list[Scope], Field(min_length=1, max_length=20), AfterValidator(_unique)]
+Auth = Annotated[list[Proof], Field(min_length=1, max_length=20), AfterValidator(_unique)]
 
-_WHICH_CERTIFICATE = (
+_SUBJECT_HELP = (
     "For `mtls`: a name in the client certificate, or `sha256:` followed by the certificate's fingerprint. "
     "Hostnames are case-insensitive."
 )
-_OF_WHICH_TENANT = "The owning tenant. Defaults to yours. Any other tenant requires the `operator` scope."
+_TENANT_HELP = "The owning tenant. Defaults to yours. Any other tenant requires the `operator` scope."
 
 
 class KeyNew(BaseModel):
@@ -62,7 +62,7 @@ class KeyNew(BaseModel):
     source: SourceName | None = Field(
         None, description="The source that the key authenticates as. If omitted, the key is its own sender."
     )
-    tenant: TenantId | None = Field(None, description=_OF_WHICH_TENANT)
+    tenant: TenantId | None = Field(None, description=_TENANT_HELP)
 
     @field_validator("source", "tenant", mode="before")
     @classmethod
@@ -71,7 +71,7 @@ class KeyNew(BaseModel):
 
     @model_validator(mode="after")
     def _check_together(self) -> KeyNew:
-        if self.source is not None and ADMINISTERING & set(self.scopes):
+        if self.source is not None and ADMIN_SCOPES & set(self.scopes):
             raise ValueError(
                 "A source's key can have only the ingest and read scopes. Create a separate key for administration"
             )
@@ -113,8 +113,8 @@ class SourceNew(BaseModel):
 
     name: SourceName = Field(description="Unique across all tenants.")
     auth: Auth = Field(description="The authentication methods. Every request must satisfy all of them.")
-    certificate_subject: Subject | None = Field(None, description=_WHICH_CERTIFICATE)
-    tenant: TenantId | None = Field(None, description=_OF_WHICH_TENANT)
+    certificate_subject: Subject | None = Field(None, description=_SUBJECT_HELP)
+    tenant: TenantId | None = Field(None, description=_TENANT_HELP)
 
     @field_validator("certificate_subject", "tenant", mode="before")
     @classmethod
@@ -140,7 +140,7 @@ class SourceChange(BaseModel):
         description="The authentication methods, all of which are required. Removing `mtls` also removes the subject.",
     )
     certificate_subject: Subject | None = Field(
-        None, description=f"{_WHICH_CERTIFICATE} Null removes it, in which case `auth` must not include `mtls`."
+        None, description=f"{_SUBJECT_HELP} Null removes it, in which case `auth` must not include `mtls`."
     )
 
     @field_validator("auth", mode="before")

@@ -6,7 +6,7 @@ from functools import partial
 from uuid import UUID
 
 from relay.domain import ids
-from relay.domain.auth.credentials import Proof, SourceProof
+from relay.domain.auth.credentials import Proof, SourceAuth
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.signing import SECRET_ENTROPY_BYTES, new_secret
 from relay.services.context import Context, command, query
@@ -24,31 +24,31 @@ from relay.services.credentials.models import (
 )
 from relay.services.fields import PageQuery
 from relay.services.parsing import invalid_field, not_found
-from relay.store.auth.credentials import KeysLeft, NoSecret, NoSuchSource, SourceRow
+from relay.store.auth.credentials import NoSecret, NoSuchSource, SourceHasKeys, SourceRow
 from relay.store.db.errors import NameTaken
 from relay.store.endpoints.config import NEWEST
 from relay.web import paging, timestamps
-from relay.web.problems import Refused
+from relay.web.problems import ProblemError
 
-_LISTING = paging.Listing("sources", paging.BY_ID)
+_LISTING = paging.Paginator("sources", paging.BY_ID)
 
 
 @command()
 async def create_source(ctx: Context, new: SourceNew) -> SourceCreated:
     tenant = ctx.resolve_tenant(new.tenant, invalid_field)
     secret = _generate_secret(ctx) if Proof.BEARER in new.auth or Proof.HMAC in new.auth else None
-    auth = SourceProof(tuple(method for method in Proof if method in new.auth), new.certificate_subject)
+    auth = SourceAuth(tuple(method for method in Proof if method in new.auth), new.certificate_subject)
 
     async def create(seen: int) -> SourceRow:
-        return await ctx.issuer.create_source(
+        return await ctx.credentials.create_source(
             tenant,
             ctx.new_id(),
             new.name,
             auth,
             secret=secret,
             secret_id=ctx.new_id(),
-            for_all=ctx.is_operator,
-            seen=seen,
+            is_operator=ctx.is_operator,
+            credentials_version=seen,
         )
 
     try:
@@ -61,7 +61,7 @@ async def create_source(ctx: Context, new: SourceNew) -> SourceCreated:
 @query()
 async def list_sources(ctx: Context, params: PageQuery) -> SourcePage:
     before = NEWEST if params.cursor is None else _LISTING.read_cursor(params.cursor)
-    rows = await ctx.issuer.sources(ctx.tenant, before=before, limit=params.limit + 1)
+    rows = await ctx.credentials.sources(ctx.tenant, before=before, limit=params.limit + 1)
     sources, cursor = _LISTING.page(rows, params.limit, lambda source: source.id)
     return SourcePage(data=[SourceShown.of(source) for source in sources], next_cursor=cursor)
 
@@ -71,8 +71,14 @@ async def change_source(ctx: Context, source_id: UUID, change: SourceChange) -> 
     secret, update = _generate_secret(ctx), partial(_changed_auth, change)
 
     async def apply(seen: int) -> tuple[SourceRow, bool]:
-        return await ctx.issuer.change_source(
-            ctx.tenant, source_id, update, secret=secret, secret_id=ctx.new_id(), for_all=ctx.is_operator, seen=seen
+        return await ctx.credentials.change_source(
+            ctx.tenant,
+            source_id,
+            update,
+            secret=secret,
+            secret_id=ctx.new_id(),
+            is_operator=ctx.is_operator,
+            credentials_version=seen,
         )
 
     try:
@@ -81,7 +87,7 @@ async def change_source(ctx: Context, source_id: UUID, change: SourceChange) -> 
         raise not_found("source") from None
     except NameTaken as error:
         raise _taken(error) from None
-    except KeysLeft:
+    except SourceHasKeys:
         raise invalid_field("auth", "The source still has keys for bearer authentication. Revoke them first.") from None
     return changed_source(source, secret.expose() if has_new_secret else None)
 
@@ -92,8 +98,13 @@ async def rotate_source(ctx: Context, source_id: UUID) -> SourceRotated:
     try:
         source = await apply_change(
             ctx,
-            lambda seen: ctx.issuer.rotate_source(
-                ctx.tenant, source_id, secret=secret, secret_id=ctx.new_id(), overlap_seconds=overlap, seen=seen
+            lambda seen: ctx.credentials.rotate_source(
+                ctx.tenant,
+                source_id,
+                secret=secret,
+                secret_id=ctx.new_id(),
+                overlap_seconds=overlap,
+                credentials_version=seen,
             ),
         )
     except NoSuchSource:
@@ -111,21 +122,23 @@ async def rotate_source(ctx: Context, source_id: UUID) -> SourceRotated:
 @command()
 async def remove_source(ctx: Context, source_id: UUID) -> None:
     try:
-        await apply_change(ctx, lambda seen: ctx.issuer.remove_source(ctx.tenant, source_id, seen=seen))
+        await apply_change(
+            ctx, lambda seen: ctx.credentials.remove_source(ctx.tenant, source_id, credentials_version=seen)
+        )
     except NoSuchSource:
         raise not_found("source") from None
 
 
 def _generate_secret(ctx: Context) -> Secret:
-    return new_secret(ctx.deps.ambient.entropy(SECRET_ENTROPY_BYTES))
+    return new_secret(ctx.deps.runtime.entropy(SECRET_ENTROPY_BYTES))
 
 
-def _taken(error: NameTaken) -> Refused:
+def _taken(error: NameTaken) -> ProblemError:
     field = "certificate_subject" if "subject" in str(error) else "name"
     return invalid_field(field, "Another source already uses this value. It must be unique across all tenants.")
 
 
-def _changed_auth(change: SourceChange, source: SourceRow) -> SourceProof:
+def _changed_auth(change: SourceChange, source: SourceRow) -> SourceAuth:
     """Return the source's authentication settings after the change.
 
     Removing `mtls` also removes the certificate subject. The reverse is an error, because weakening a source's
@@ -139,4 +152,4 @@ def _changed_auth(change: SourceChange, source: SourceRow) -> SourceProof:
         subject = change.certificate_subject
     if (Proof.MTLS in auth) != (subject is not None):
         raise invalid_field(None, "certificate_subject and mtls require each other. Set both or neither.")
-    return SourceProof(auth, subject)
+    return SourceAuth(auth, subject)

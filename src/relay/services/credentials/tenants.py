@@ -12,14 +12,16 @@ from relay.services.parsing import invalid_field, not_found
 from relay.store.db.errors import NameTaken, NoSuchTenant
 from relay.web import paging
 
-_LISTING = paging.Listing("tenants", paging.Places(str.encode, lambda raw: check_tenant_id(raw.decode())))
+_LISTING = paging.Paginator("tenants", paging.CursorCodec(str.encode, lambda raw: check_tenant_id(raw.decode())))
 
 
 @command(Scope.OPERATOR)
 async def create_tenant(ctx: Context, new: TenantNew) -> TenantShown:
     tenant = new.id or f"acct_{ctx.new_id().hex}"
     try:
-        row = await apply_change(ctx, lambda seen: ctx.issuer.create_tenant(tenant, new.name, seen=seen))
+        row = await apply_change(
+            ctx, lambda seen: ctx.credentials.create_tenant(tenant, new.name, credentials_version=seen)
+        )
     except NameTaken:
         raise invalid_field("id", "A current or removed tenant already has this id.") from None
     return TenantShown.of(row)
@@ -28,7 +30,7 @@ async def create_tenant(ctx: Context, new: TenantNew) -> TenantShown:
 @query()
 async def list_tenants(ctx: Context, params: PageQuery) -> TenantPage:
     after = "" if params.cursor is None else _LISTING.read_cursor(params.cursor)
-    rows = await ctx.issuer.tenants(None if ctx.is_operator else ctx.tenant, after=after, limit=params.limit + 1)
+    rows = await ctx.credentials.tenants(None if ctx.is_operator else ctx.tenant, after=after, limit=params.limit + 1)
     tenants, cursor = _LISTING.page(rows, params.limit, lambda tenant: tenant.id)
     return TenantPage(data=[TenantShown.of(tenant) for tenant in tenants], next_cursor=cursor)
 
@@ -37,7 +39,7 @@ async def list_tenants(ctx: Context, params: PageQuery) -> TenantPage:
 async def change_tenant(ctx: Context, tenant: str, change: TenantChange) -> TenantShown:
     if change.strict_schemas is not None:
         await ctx.schemas.set_strict(tenant, strict=change.strict_schemas)
-    found = await ctx.issuer.tenants(tenant, after="", limit=1)
+    found = await ctx.credentials.tenants(tenant, after="", limit=1)
     if not found:
         raise not_found("tenant")
     return TenantShown.of(found[0])
@@ -47,7 +49,7 @@ async def change_tenant(ctx: Context, tenant: str, change: TenantChange) -> Tena
 async def remove_tenant(ctx: Context, tenant: str) -> None:
     async def remove(seen: int) -> None:
         try:
-            await ctx.issuer.remove_tenant(tenant, seen=seen)
+            await ctx.credentials.remove_tenant(tenant, credentials_version=seen)
         except NoSuchTenant:
             raise not_found("tenant") from None
 

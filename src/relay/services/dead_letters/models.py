@@ -28,12 +28,12 @@ from relay.services.fields import (
     request_config,
 )
 
-SINCE = "Only dead letters created at or after this time (RFC 3339)."
-UNTIL = "Only dead letters created before this time (RFC 3339)."
-OF_RECEIPT = "Filter by receipt."
+_SINCE_HELP = "Only dead letters created at or after this time (RFC 3339)."
+_UNTIL_HELP = "Only dead letters created before this time (RFC 3339)."
+_RECEIPT_HELP = "Filter by receipt."
 
-USUAL_LIMIT = 1_000
-LARGEST_LIMIT = 10_000
+DEFAULT_LIMIT = 1_000
+MAX_LIMIT = 10_000
 
 
 class DeadLettersWanted(BaseModel):
@@ -46,14 +46,14 @@ class DeadLettersWanted(BaseModel):
     consumer: Consumer | None = Field(None, description=CONSUMER_HELP)
     reason: DeadReason | None = Field(None, description="Filter by reason.")
     type: TypePattern | None = Field(None, description=TYPE_HELP)
-    since: TimestampInput | None = Field(None, description=SINCE)
-    until: TimestampInput | None = Field(None, description=UNTIL)
-    receipt_id: ReceiptInput | None = Field(None, description=OF_RECEIPT)
+    since: TimestampInput | None = Field(None, description=_SINCE_HELP)
+    until: TimestampInput | None = Field(None, description=_UNTIL_HELP)
+    receipt_id: ReceiptInput | None = Field(None, description=_RECEIPT_HELP)
     dry_run: Annotated[bool, Field(strict=True)] = Field(
         False, description="Count the matching dead letters without changing them."
     )
-    limit: Annotated[int, Field(strict=True, ge=1, le=LARGEST_LIMIT)] = Field(
-        USUAL_LIMIT, description="Maximum number to process. If the response has `more: true`, call again."
+    limit: Annotated[int, Field(strict=True, ge=1, le=MAX_LIMIT)] = Field(
+        DEFAULT_LIMIT, description="Maximum number to process. If the response has `more: true`, call again."
     )
 
     cursor: Annotated[str, Field(strict=True)] | None = Field(
@@ -133,6 +133,6 @@ class DeadLetterQuery(PageQuery):
     consumer: Consumer | None = Field(None, description=CONSUMER_HELP)
     reason: DeadReason | None = Field(None, description="Filter by reason.", json_schema_extra={"example": "exhausted"})
     type: TypePattern | None = Field(None, description=TYPE_HELP)
-    since: TimestampInput | None = Field(None, description=SINCE)
-    until: TimestampInput | None = Field(None, description=UNTIL)
-    receipt_id: ReceiptInput | None = Field(None, description=OF_RECEIPT)
+    since: TimestampInput | None = Field(None, description=_SINCE_HELP)
+    until: TimestampInput | None = Field(None, description=_UNTIL_HELP)
+    receipt_id: ReceiptInput | None = Field(None, description=_RECEIPT_HELP)

@@ -14,7 +14,7 @@ from uuid import UUID
 from pydantic import BaseModel
 
 from relay.domain import ids
-from relay.domain.events.idempotency import InvalidKey, parse_key
+from relay.domain.events.idempotency import InvalidIdempotencyKey, parse_key
 from relay.domain.telemetry.events import IdempotentReplay
 from relay.services.context import Context, command, known_consumer
 from relay.services.dead_letters.models import DeadLettersCounted, DeadLettersWanted
@@ -24,10 +24,10 @@ from relay.services.parsing import not_found
 from relay.services.receipts.models import DeliveryListed, ReceiptRedriven, ReceiptToRedrive, RedrivenShown
 from relay.services.receipts.views import list_delivery
 from relay.store.db.errors import StoreBusy
-from relay.store.dead_letters.idempotency import KeptAnswer, RequestKey, RequestKeyReused, RequestUnderWay
-from relay.store.dead_letters.redrive import NotRedrivable, Performed, Redrive
+from relay.store.dead_letters.idempotency import RequestInProgress, RequestKey, RequestKeyReused, StoredResponse
+from relay.store.dead_letters.redrive import NotRedrivable, RedriveResult, RedriveTransaction
 from relay.web import timestamps
-from relay.web.problems import ErrorCode, refuse
+from relay.web.problems import ErrorCode, reject
 
 M = TypeVar("M", bound=BaseModel)
 
@@ -48,15 +48,15 @@ def request_key(key: str, *request: bytes) -> RequestKey:
     """Bind an idempotency key to the parts that identify a request. Only the last part may contain a NUL byte."""
     try:
         return RequestKey(parse_key(key), hashlib.sha256(b"\0".join(request)).digest())
-    except InvalidKey as error:
-        raise refuse(ErrorCode.MALFORMED, str(error)) from None
+    except InvalidIdempotencyKey as error:
+        raise reject(ErrorCode.MALFORMED, str(error)) from None
 
 
 @command()
 async def redrive_receipt(
     ctx: Context, receipt_id: UUID, target: ReceiptToRedrive, key: RequestKey | None = None
 ) -> Idempotent[ReceiptRedriven]:
-    async def work(redrive: Redrive) -> ReceiptRedriven:
+    async def work(redrive: RedriveTransaction) -> ReceiptRedriven:
         redriven = await redrive.receipt(receipt_id, consumer=target.consumer)
         if redriven is None:
             raise not_found("receipt")
@@ -79,7 +79,7 @@ async def redrive_receipt(
 async def redrive_delivery(
     ctx: Context, delivery_id: UUID, key: RequestKey | None = None
 ) -> Idempotent[DeliveryListed]:
-    async def work(redrive: Redrive) -> DeliveryListed:
+    async def work(redrive: RedriveTransaction) -> DeliveryListed:
         delivery = await redrive.delivery(delivery_id)
         if delivery is None:
             raise not_found("delivery")
@@ -109,7 +109,7 @@ async def _run_bulk(
     listing = listing_of("dead letters, the oldest first", matching)
     after = None if selection.cursor is None else listing.read_cursor(selection.cursor)
 
-    async def work(redrive: Redrive) -> DeadLettersCounted:
+    async def work(redrive: RedriveTransaction) -> DeadLettersCounted:
         apply = redrive.discard_dead_letters if discard else redrive.redrive_dead_letters
         counted = await apply(matching, limit=selection.limit, after=after, dry_run=selection.dry_run)
         return DeadLettersCounted(
@@ -125,37 +125,37 @@ async def _run_bulk(
 
 
 async def _run_once(
-    ctx: Context, key: RequestKey | None, model: type[M], work: Callable[[Redrive], Awaitable[M]]
+    ctx: Context, key: RequestKey | None, model: type[M], work: Callable[[RedriveTransaction], Awaitable[M]]
 ) -> Idempotent[M]:
-    async def serialized(redrive: Redrive) -> KeptAnswer:
-        return KeptAnswer(_ACCEPTED, (await work(redrive)).model_dump_json().encode())
+    async def serialized(redrive: RedriveTransaction) -> StoredResponse:
+        return StoredResponse(_ACCEPTED, (await work(redrive)).model_dump_json().encode())
 
     try:
         performed = await _with_retries(ctx, key, serialized)
     except RequestKeyReused:
         detail = "This Idempotency-Key was already used for a different request. Use a new key for each request."
-        raise refuse(ErrorCode.IDEMPOTENCY_KEY_REUSED, detail) from None
+        raise reject(ErrorCode.IDEMPOTENCY_KEY_REUSED, detail) from None
     except NotRedrivable as error:
-        raise refuse(ErrorCode.NOT_REDRIVABLE, str(error)) from None
+        raise reject(ErrorCode.NOT_REDRIVABLE, str(error)) from None
     if performed.replayed:
         ctx.deps.emit(IdempotentReplay())
-    if performed.effect.owes_anew:
+    if performed.effect.has_new_deliveries:
         ctx.deps.wake()
-    for event in performed.effect.happenings:
+    for event in performed.effect.events:
         ctx.deps.emit(event)
-    return Idempotent(model, performed.answer.body, performed.replayed)
+    return Idempotent(model, performed.response.body, performed.replayed)
 
 
 async def _with_retries(
-    ctx: Context, key: RequestKey | None, work: Callable[[Redrive], Awaitable[KeptAnswer]]
-) -> Performed:
-    runtime = ctx.deps.ambient
+    ctx: Context, key: RequestKey | None, work: Callable[[RedriveTransaction], Awaitable[StoredResponse]]
+) -> RedriveResult:
+    runtime = ctx.deps.runtime
     deadline = runtime.monotonic() + _WAIT_SECONDS
     attempts, pause = _MAX_ATTEMPTS, _PAUSE_SECONDS
     while True:
         try:
             return await ctx.deps.redrives.perform(ctx.tenant, key, work, ctx.author)
-        except RequestUnderWay:
+        except RequestInProgress:
             if runtime.monotonic() >= deadline:
                 raise
             pause = min(2 * pause, _MAX_PAUSE_SECONDS)

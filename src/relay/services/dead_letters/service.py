@@ -18,7 +18,14 @@ from relay.services.dead_letters.models import (
 )
 from relay.services.fields import PageQuery, isoformat
 from relay.store.db.filters import DeadLetterFilter
-from relay.store.dead_letters.listing import DEAD_NEWEST, FIRST_GROUP, DeadGroup, DeadLetter, DeadPlace, GroupPlace
+from relay.store.dead_letters.listing import (
+    DEAD_NEWEST,
+    FIRST_GROUP,
+    DeadLetter,
+    DeadLetterCursor,
+    DeadLetterGroup,
+    GroupCursor,
+)
 from relay.web import paging, timestamps
 
 _REASONS = tuple(DeadReason)
@@ -60,29 +67,31 @@ def store_filter(params: DeadLetterQuery | DeadLettersWanted) -> DeadLetterFilte
     )
 
 
-def listing_of(name: str, matching: DeadLetterFilter) -> paging.Listing[DeadPlace]:
+def listing_of(name: str, matching: DeadLetterFilter) -> paging.Paginator[DeadLetterCursor]:
     """Return the cursor codec for a list with this filter."""
     receipt = None if matching.receipt is None else str(matching.receipt)
     times = isoformat(matching.since), isoformat(matching.until)
-    return paging.Listing(
-        name, paging.by_instant(DeadPlace), (matching.consumer, matching.reason, matching.type, *times, receipt)
+    return paging.Paginator(
+        name,
+        paging.by_timestamp(DeadLetterCursor),
+        (matching.consumer, matching.reason, matching.type, *times, receipt),
     )
 
 
-def _write_place(place: GroupPlace) -> bytes:
+def _write_place(place: GroupCursor) -> bytes:
     return bytes([_REASONS.index(DeadReason(place.reason))]) + place.endpoint.bytes
 
 
-def _read_place(raw: bytes) -> GroupPlace:
+def _read_place(raw: bytes) -> GroupCursor:
     if not raw or raw[0] >= len(_REASONS):
         raise ValueError("invalid position in the list of groups")
-    return GroupPlace(UUID(bytes=raw[1:]), _REASONS[raw[0]])
+    return GroupCursor(UUID(bytes=raw[1:]), _REASONS[raw[0]])
 
 
-_GROUPS = paging.Listing("groups of dead letters", paging.Places(_write_place, _read_place))
+_GROUPS = paging.Paginator("groups of dead letters", paging.CursorCodec(_write_place, _read_place))
 
 
-def _group(group: DeadGroup) -> DeadGroupShown:
+def _group(group: DeadLetterGroup) -> DeadGroupShown:
     return DeadGroupShown(
         endpoint_id=ids.write(ids.ENDPOINT, group.endpoint_id) if group.endpoint_id else None,
         consumer=group.consumer,

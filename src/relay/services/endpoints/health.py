@@ -11,18 +11,33 @@ from relay.domain import ids
 from relay.domain.delivery.circuit_breaker import BreakerState
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.endpoints.config import Endpoint, EndpointState
-from relay.domain.endpoints.health import SLOTS, FailureGroup, Rates, Slot, failures, newest, rates, slots
+from relay.domain.endpoints.health import (
+    TIME_BUCKETS,
+    AttemptStats,
+    FailureGroup,
+    TimeBucket,
+    failures,
+    rates,
+    time_buckets,
+    window_start,
+)
 from relay.domain.ids import ENDPOINT, write
 from relay.services.context import Context, query
 from relay.services.endpoints.service import EndpointQuery, load_endpoint, load_endpoint_page
 from relay.services.fields import DeliveryText, EndpointText, ReceiptText, Timestamp
 from relay.services.parsing import not_found
-from relay.store.endpoints.health import MOST_COUNTED, MOST_IN_DETAIL, MOST_IN_LIST, EndpointHealth, LaneHealth
+from relay.store.endpoints.health import (
+    DETAIL_SAMPLE_SIZE,
+    LIST_SAMPLE_SIZE,
+    MAX_COUNTED,
+    EndpointHealth,
+    EndpointQueueHealth,
+)
 from relay.web import timestamps
 
 HOUR_SECONDS = 3_600.0
 
-_COUNTED = f"Capped at {MOST_COUNTED:,}."
+_COUNTED = f"Capped at {MAX_COUNTED:,}."
 
 
 class EndpointHealthListed(BaseModel):
@@ -36,7 +51,7 @@ class EndpointHealthListed(BaseModel):
     in_flight: int = Field(description=_COUNTED, examples=[1])
     dead: int = Field(description=f"Dead letters that have not been discarded. {_COUNTED}")
     attempts: int = Field(
-        description=f"The number of attempts in the last day, up to the latest {MOST_IN_LIST}.", examples=[20]
+        description=f"The number of attempts in the last day, up to the latest {LIST_SAMPLE_SIZE}.", examples=[20]
     )
     succeeded: int = Field(examples=[19])
     p50_ms: float | None = Field(description="The median duration of those attempts.", examples=[31.0])
@@ -89,7 +104,7 @@ class RatesShown(BaseModel):
     """Statistics for recent attempts."""
 
     since: Timestamp = Field(
-        description=f"One hour ago, or later if there were more than {MOST_IN_DETAIL} attempts in that hour."
+        description=f"One hour ago, or later if there were more than {DETAIL_SAMPLE_SIZE} attempts in that hour."
     )
     until: Timestamp
     attempts: int = Field(examples=[3])
@@ -97,7 +112,7 @@ class RatesShown(BaseModel):
     success_rate: float | None = Field(description="From 0 to 1. Null if there were no attempts.", examples=[0.67])
     p50_ms: float | None = Field(examples=[31.0])
     p95_ms: float | None = Field(examples=[88.2])
-    slots: list[SlotShown] = Field(description=f"The period, divided into {SLOTS} equal intervals.")
+    slots: list[SlotShown] = Field(description=f"The period, divided into {TIME_BUCKETS} equal intervals.")
 
 
 class FailuresShown(BaseModel):
@@ -135,17 +150,17 @@ class EndpointHealthShown(BaseModel):
 
 
 def _summary(endpoint: Endpoint, health: EndpointHealth) -> EndpointHealthListed:
-    lane = health.lane
+    queue = health.queue
     found = [each for each in health.attempts if each.outcome_class is not OutcomeClass.DEFERRED]
-    counted = rates(found, since=found[-1].at if found else lane.at, until=lane.at)
+    counted = rates(found, since=found[-1].at if found else queue.at, until=queue.at)
     return EndpointHealthListed(
         id=write(ENDPOINT, endpoint.id),
         name=endpoint.config.name,
         state=endpoint.state,
-        breaker=lane.breaker,
-        pending=lane.pending,
-        in_flight=lane.in_flight,
-        dead=lane.dead,
+        breaker=queue.breaker,
+        pending=queue.pending,
+        in_flight=queue.in_flight,
+        dead=queue.dead,
         attempts=counted.attempts,
         succeeded=counted.succeeded,
         p50_ms=counted.p50_ms,
@@ -155,47 +170,47 @@ def _summary(endpoint: Endpoint, health: EndpointHealth) -> EndpointHealthListed
 
 
 def _detail(endpoint: Endpoint, health: EndpointHealth) -> EndpointHealthShown:
-    lane, attempts = health.lane, health.attempts
-    since = newest(attempts, now=lane.at, within_seconds=HOUR_SECONDS, most=MOST_IN_DETAIL)
-    counted = rates(attempts, since=since, until=lane.at)
+    queue, attempts = health.queue, health.attempts
+    since = window_start(attempts, now=queue.at, window_seconds=HOUR_SECONDS, limit=DETAIL_SAMPLE_SIZE)
+    counted = rates(attempts, since=since, until=queue.at)
     return EndpointHealthShown(
         id=write(ENDPOINT, endpoint.id),
         name=endpoint.config.name,
-        at=timestamps.write(lane.at),
+        at=timestamps.write(queue.at),
         state=endpoint.state,
         state_reason=endpoint.state_reason,
         closed_by=endpoint.closed_by,
         opens_at=timestamps.write_optional(endpoint.opens_at),
-        pending=lane.pending,
-        in_flight=lane.in_flight,
-        dead=lane.dead,
-        breaker=_breaker(lane),
+        pending=queue.pending,
+        in_flight=queue.in_flight,
+        dead=queue.dead,
+        breaker=_breaker(queue),
         bucket=BucketShown(
-            tokens=max(lane.tokens, 0.0),
-            burst=lane.burst,
-            rate_per_second=lane.rate_per_second,
-            held_until=timestamps.write_optional(lane.held_until),
+            tokens=max(queue.tokens, 0.0),
+            burst=queue.burst,
+            rate_per_second=queue.rate_per_second,
+            held_until=timestamps.write_optional(queue.held_until),
         ),
-        rates=_rates(counted, slots(attempts, since=since, until=lane.at)),
+        rates=_rates(counted, time_buckets(attempts, since=since, until=queue.at)),
         failures=[_failures(group) for group in failures(attempts)],
     )
 
 
-def _breaker(lane: LaneHealth) -> BreakerShown:
+def _breaker(queue: EndpointQueueHealth) -> BreakerShown:
     """Return the breaker's state, without timestamps that belong to an earlier state."""
-    is_closed = lane.breaker is BreakerState.CLOSED
-    is_open = lane.breaker is BreakerState.OPEN
+    is_closed = queue.breaker is BreakerState.CLOSED
+    is_open = queue.breaker is BreakerState.OPEN
     return BreakerShown(
-        state=lane.breaker,
-        failures=lane.failures,
-        trips=lane.trips,
-        opened_at=None if is_closed else timestamps.write_optional(lane.opened_at),
-        cooldown_until=timestamps.write_optional(lane.cooldown_until) if is_open else None,
-        probe_until=None if is_open or is_closed else timestamps.write_optional(lane.probe_until),
+        state=queue.breaker,
+        failures=queue.failures,
+        trips=queue.trips,
+        opened_at=None if is_closed else timestamps.write_optional(queue.opened_at),
+        cooldown_until=timestamps.write_optional(queue.cooldown_until) if is_open else None,
+        probe_until=None if is_open or is_closed else timestamps.write_optional(queue.probe_until),
     )
 
 
-def _rates(counted: Rates, parts: list[Slot]) -> RatesShown:
+def _rates(counted: AttemptStats, parts: list[TimeBucket]) -> RatesShown:
     return RatesShown(
         since=timestamps.write(counted.since),
         until=timestamps.write(counted.until),
@@ -208,7 +223,7 @@ def _rates(counted: Rates, parts: list[Slot]) -> RatesShown:
     )
 
 
-def _slot(part: Slot) -> SlotShown:
+def _slot(part: TimeBucket) -> SlotShown:
     counts: dict[str, Any] = {str(kind): count for kind, count in part.counts.items()}
     return SlotShown(at=timestamps.write(part.at), **counts)
 
@@ -230,8 +245,8 @@ def _failures(group: FailureGroup) -> FailuresShown:
 @query()
 async def list_endpoint_health(ctx: Context, params: EndpointQuery) -> EndpointHealthPage:
     endpoints, cursor = await load_endpoint_page(ctx, params)
-    found = await ctx.deps.endpoints_health.of_each(ctx.tenant, [endpoint.id for endpoint in endpoints])
-    health = {each.lane.endpoint_id: each for each in found}
+    found = await ctx.deps.endpoints_health.get_many(ctx.tenant, [endpoint.id for endpoint in endpoints])
+    health = {each.queue.endpoint_id: each for each in found}
     # Skip endpoints that were removed after the page was read.
     data = [_summary(endpoint, health[endpoint.id]) for endpoint in endpoints if endpoint.id in health]
     return EndpointHealthPage(data=data, next_cursor=cursor)
@@ -240,7 +255,7 @@ async def list_endpoint_health(ctx: Context, params: EndpointQuery) -> EndpointH
 @query()
 async def get_endpoint_health(ctx: Context, endpoint_id: UUID) -> EndpointHealthShown:
     endpoint = await load_endpoint(ctx, endpoint_id)
-    health = await ctx.deps.endpoints_health.of(ctx.tenant, endpoint_id)
+    health = await ctx.deps.endpoints_health.get(ctx.tenant, endpoint_id)
     if health is None:
         raise not_found("endpoint")
     return _detail(endpoint, health)

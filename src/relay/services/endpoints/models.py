@@ -22,7 +22,7 @@ from pydantic import (
     model_validator,
 )
 
-from relay.domain.delivery.headers import check_custom_headers, shown_headers
+from relay.domain.delivery.headers import check_custom_headers, mask_headers
 from relay.domain.endpoints.config import OPTIONS, Endpoint, EndpointConfig, EndpointState, Transport
 from relay.domain.endpoints.options import Option
 from relay.domain.events.routing import check_pattern
@@ -30,8 +30,8 @@ from relay.domain.ids import ENDPOINT, write
 from relay.services.fields import EndpointText, M, Timestamp, reject_null, request_config
 from relay.web import timestamps
 
-LONGEST_NAME = 100
-MOST_PATTERNS = 100
+MAX_NAME_LENGTH = 100
+MAX_PATTERNS = 100
 _DAY = 86_400.0
 _NULLABLE = ("retry", *(option.name for option in OPTIONS if option.nullable))
 
@@ -52,16 +52,16 @@ def _check_headers(headers: dict[str, str]) -> dict[str, str]:
     return dict(check_custom_headers(headers))
 
 
-def _once_each(patterns: list[str]) -> list[str]:
+def _unique(patterns: list[str]) -> list[str]:
     return list(dict.fromkeys(patterns))
 
 
 Text = Annotated[str, Field(strict=True)]
-Name = Annotated[Text, Field(min_length=1, max_length=LONGEST_NAME), AfterValidator(_check_name)]
+Name = Annotated[Text, Field(min_length=1, max_length=MAX_NAME_LENGTH), AfterValidator(_check_name)]
 Patterns = Annotated[
     list[Annotated[Text, AfterValidator(check_pattern)]],
-    Field(min_length=1, max_length=MOST_PATTERNS),
-    AfterValidator(_once_each),
+    Field(min_length=1, max_length=MAX_PATTERNS),
+    AfterValidator(_unique),
 ]
 CustomHeaders = Annotated[dict[Text, Text], AfterValidator(_check_headers)]
 
@@ -216,7 +216,7 @@ class EndpointShown(BaseModel, _OptionTypes):
 
     @classmethod
     def of(cls, endpoint: Endpoint) -> EndpointShown:
-        return cls(**_shown(endpoint))
+        return cls(**_fields(endpoint))
 
 
 class EndpointCreated(EndpointShown):
@@ -255,11 +255,11 @@ class EndpointPage(BaseModel):
     next_cursor: str | None
 
 
-def created(endpoint: Endpoint, secret: str) -> EndpointCreated:
-    return EndpointCreated(**_shown(endpoint), secret=secret)
+def created_endpoint(endpoint: Endpoint, secret: str) -> EndpointCreated:
+    return EndpointCreated(**_fields(endpoint), secret=secret)
 
 
-def _shown(endpoint: Endpoint) -> dict[str, Any]:
+def _fields(endpoint: Endpoint) -> dict[str, Any]:
     config = endpoint.config
     return {
         "id": write(ENDPOINT, endpoint.id),
@@ -268,7 +268,7 @@ def _shown(endpoint: Endpoint) -> dict[str, Any]:
         "transport": config.transport,
         "event_types": list(config.event_types),
         "retry": config.retry,
-        "headers": shown_headers(config.headers),
+        "headers": mask_headers(config.headers),
         **{option.name: getattr(config, option.name) for option in OPTIONS},
         "state": endpoint.state,
         "state_reason": endpoint.state_reason,

@@ -32,7 +32,7 @@ from relay.services.endpoints.models import (
     EndpointShown,
     SecretGiven,
     SecretRotated,
-    created,
+    created_endpoint,
 )
 from relay.services.fields import PageQuery
 from relay.services.parsing import invalid_field, not_found
@@ -41,7 +41,7 @@ from relay.services.receipts.views import list_delivery
 from relay.store.db.errors import EndpointChanged, NameTaken, StoreUnavailable
 from relay.store.endpoints.config import NEWEST
 from relay.web import paging, timestamps
-from relay.web.problems import ErrorCode, Problem, Refused
+from relay.web.problems import ErrorCode, Problem, ProblemError
 
 T = TypeVar("T")
 
@@ -81,7 +81,7 @@ class DeliveryQuery(PageQuery):
 async def create_endpoint(ctx: Context, new: EndpointNew) -> Versioned[EndpointCreated]:
     secret = validation.read_secret(new)
     if secret is None:
-        secret = new_secret(ctx.deps.ambient.entropy(SECRET_ENTROPY_BYTES))
+        secret = new_secret(ctx.deps.runtime.entropy(SECRET_ENTROPY_BYTES))
     # A generated name can collide with an existing one.
     for _ in range(1 if new.name else _NAME_ATTEMPTS):
         config = validation.read_new(ctx.deps, new)
@@ -89,7 +89,7 @@ async def create_endpoint(ctx: Context, new: EndpointNew) -> Versioned[EndpointC
             endpoint = await ctx.endpoints.create(
                 ctx.tenant, ctx.new_id(), config, secret_id=ctx.new_id(), secret=secret
             )
-            return Versioned(created(endpoint, secret.expose()), endpoint.revision)
+            return Versioned(created_endpoint(endpoint, secret.expose()), endpoint.revision)
     raise invalid_field("name", _NAME_TAKEN)
 
 
@@ -107,7 +107,7 @@ async def get_endpoint(ctx: Context, endpoint_id: UUID) -> Versioned[EndpointSho
 @query()
 async def list_deliveries(ctx: Context, endpoint_id: UUID, params: DeliveryQuery) -> DeliveryPage:
     await load_endpoint(ctx, endpoint_id)
-    listing = paging.Listing("deliveries", paging.BY_ID, (endpoint_id.hex, params.status))
+    listing = paging.Paginator("deliveries", paging.BY_ID, (endpoint_id.hex, params.status))
     status = None if params.status is None else DeliveryStatus(params.status)
     before = NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
     page = await ctx.deps.history.deliveries(ctx.tenant, endpoint_id, status=status, before=before, limit=params.limit)
@@ -133,12 +133,12 @@ async def change_endpoint(
         validation.check_profile(signature, filter(None, (destination.secret, destination.previous_secret)))
     if not change.model_fields_set:
         if revisions is not None and endpoint.revision not in revisions:
-            raise Refused(_STALE)
+            raise ProblemError(_STALE)
         return _versioned(endpoint)
     try:
         changed = await ctx.endpoints.update(ctx.tenant, endpoint_id, update, revisions=revisions)
     except EndpointChanged:
-        raise Refused(_STALE) from None
+        raise ProblemError(_STALE) from None
     except NameTaken:
         raise invalid_field("name", _NAME_TAKEN) from None
     # A higher limit may release waiting deliveries.
@@ -174,14 +174,14 @@ async def rotate_secret(
     ctx: Context, endpoint_id: UUID, given: SecretGiven, revisions: frozenset[int] | None = None
 ) -> Versioned[SecretRotated]:
     token = validation.read_rotation(await load_endpoint(ctx, endpoint_id), given)
-    secret = token or new_secret(ctx.deps.ambient.entropy(SECRET_ENTROPY_BYTES))
+    secret = token or new_secret(ctx.deps.runtime.entropy(SECRET_ENTROPY_BYTES))
     overlap = 0.0 if token else ctx.deps.secret_overlap_seconds
     try:
         endpoint = await ctx.endpoints.rotate_secret(
             ctx.tenant, endpoint_id, secret_id=ctx.new_id(), secret=secret, overlap_seconds=overlap, revisions=revisions
         )
     except EndpointChanged:
-        raise Refused(_STALE) from None
+        raise ProblemError(_STALE) from None
     if endpoint is None:
         raise not_found("endpoint")
     expires_at = timestamps.write_optional(endpoint.previous_secret_expires_at)
@@ -200,7 +200,7 @@ async def load_endpoint(ctx: Context, endpoint_id: UUID) -> Endpoint:
 
 async def load_endpoint_page(ctx: Context, params: EndpointQuery) -> tuple[Sequence[Endpoint], str | None]:
     """Return a page of endpoints and the next page's cursor."""
-    listing = paging.Listing("endpoints", paging.BY_ID, (params.state,))
+    listing = paging.Paginator("endpoints", paging.BY_ID, (params.state,))
     before = NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
     rows = await ctx.endpoints.list(ctx.tenant, state=params.state, before=before, limit=params.limit + 1)
     return listing.page(rows, params.limit, lambda endpoint: endpoint.id)
@@ -208,7 +208,7 @@ async def load_endpoint_page(ctx: Context, params: EndpointQuery) -> tuple[Seque
 
 async def _dead_letter_removed(deps: ServiceDeps) -> None:
     try:
-        while counts := await deps.queue.bury_removed(batch=_DEAD_LETTER_BATCH):
+        while counts := await deps.queue.dead_letter_removed(batch=_DEAD_LETTER_BATCH):
             for consumer, count in counts.items():
                 deps.emit(DeadLettered(consumer, DeadReason.ENDPOINT_REMOVED, count))
     except StoreUnavailable as error:

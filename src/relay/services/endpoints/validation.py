@@ -15,17 +15,17 @@ from pydantic import SecretStr
 
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.backoff import RetryPolicy
-from relay.domain.delivery.headers import InvalidHeaders, check_custom_headers, restored_headers
-from relay.domain.egress.rejection import Refusal
+from relay.domain.delivery.headers import InvalidHeaders, check_custom_headers, unmask_headers
+from relay.domain.egress.rejection import EgressRejection
 from relay.domain.endpoints.config import Endpoint, EndpointConfig, SignatureProfile, Transport
 from relay.domain.endpoints.signing import InvalidSecret, check_secret
 from relay.services.deps import ServiceDeps
-from relay.services.endpoints.models import LONGEST_NAME, EndpointChange, EndpointNew, SecretGiven
+from relay.services.endpoints.models import MAX_NAME_LENGTH, EndpointChange, EndpointNew, SecretGiven
 from relay.services.parsing import invalid_field
 from relay.store.endpoints.config import ConfigChange
 from relay.transports.base import ValidUrl
-from relay.transports.registry import CHAT_TRANSPORTS, DRIVERS, transport_of
-from relay.web.problems import ErrorCode, FieldFault, invalid, pointer, refuse
+from relay.transports.registry import CHAT_TRANSPORTS, DRIVERS, transport_for_url
+from relay.web.problems import ErrorCode, FieldError, invalid, pointer, reject
 
 _SUFFIX_BYTES = 3
 
@@ -33,12 +33,12 @@ _SUFFIX_BYTES = 3
 def read_new(deps: ServiceDeps, body: EndpointNew) -> EndpointConfig:
     """Return the configuration for a new endpoint, generating a name if it has none."""
     transport, given = _requested_transport(body), given_fields(body)
-    if faults := [*_limit_faults(deps, given), *_transport_errors(transport, given)]:
-        raise invalid(faults)
+    if errors := [*_limit_errors(deps, given), *_transport_errors(transport, given)]:
+        raise invalid(errors)
     url, name_prefix = _validate_url(deps, transport, body.url)
     values: dict[str, Any] = {**DRIVERS[transport].defaults, **given}
     values |= {
-        "name": body.name or _name_for(name_prefix, deps.ambient.entropy(_SUFFIX_BYTES)),
+        "name": body.name or _name_for(name_prefix, deps.runtime.entropy(_SUFFIX_BYTES)),
         "url": url,
         "transport": transport,
         "max_in_flight": values.get("max_in_flight") or deps.limits.in_flight,
@@ -74,15 +74,15 @@ def read_rotation(endpoint: Endpoint, given: SecretGiven) -> Secret | None:
 
 def check_change(deps: ServiceDeps, body: EndpointChange) -> None:
     """Run the checks that do not depend on the existing endpoint."""
-    if faults := list(_limit_faults(deps, given_fields(body))):
-        raise invalid(faults)
+    if errors := list(_limit_errors(deps, given_fields(body))):
+        raise invalid(errors)
 
 
 def read_change(deps: ServiceDeps, transport: Transport, body: EndpointChange) -> ConfigChange:
     """Return a function that applies the change to the endpoint's latest configuration."""
     changed = given_fields(body)
-    if faults := _transport_errors(transport, changed):
-        raise invalid(faults)
+    if errors := _transport_errors(transport, changed):
+        raise invalid(errors)
     if body.url is not None:
         changed["url"] = _validate_url(deps, transport, body.url).url
     return partial(_changed, changed=changed)
@@ -96,23 +96,23 @@ def _changed(newest: EndpointConfig, changed: Mapping[str, Any]) -> EndpointConf
 
 def _restored(headers: Mapping[str, str], known: Mapping[str, str]) -> dict[str, str]:
     try:
-        return dict(check_custom_headers(restored_headers(headers, known)))
+        return dict(check_custom_headers(unmask_headers(headers, known)))
     except InvalidHeaders as error:
-        raise invalid([FieldFault(pointer("headers"), each) for each in error.faults]) from None
+        raise invalid([FieldError(pointer("headers"), each) for each in error.errors]) from None
 
 
 def _requested_transport(body: EndpointNew) -> Transport:
-    return body.transport if "transport" in body.model_fields_set else transport_of(body.url)
+    return body.transport if "transport" in body.model_fields_set else transport_for_url(body.url)
 
 
-def _transport_errors(transport: Transport, given: Mapping[str, object]) -> list[FieldFault]:
-    return [FieldFault(pointer(name), detail) for name, detail in DRIVERS[transport].option_errors(given)]
+def _transport_errors(transport: Transport, given: Mapping[str, object]) -> list[FieldError]:
+    return [FieldError(pointer(name), detail) for name, detail in DRIVERS[transport].option_errors(given)]
 
 
 def _validate_url(deps: ServiceDeps, transport: Transport, url: str) -> ValidUrl:
     result = DRIVERS[transport].validate_url(url, deps.egress, deps.platforms)
-    if isinstance(result, Refusal):
-        raise refuse(ErrorCode.URL_REFUSED, result.detail, reason=str(result.reason))
+    if isinstance(result, EgressRejection):
+        raise reject(ErrorCode.URL_REFUSED, result.detail, reason=str(result.reason))
     return result
 
 
@@ -136,27 +136,27 @@ def check_profile(profile: SignatureProfile, secrets: Iterable[Secret]) -> None:
             raise invalid_field("signature", detail) from None
 
 
-def _name_for(place: str, chance: bytes) -> str:
-    suffix = f"-{chance.hex()}"
-    return place[: LONGEST_NAME - len(suffix)] + suffix
+def _name_for(base_name: str, entropy: bytes) -> str:
+    suffix = f"-{entropy.hex()}"
+    return base_name[: MAX_NAME_LENGTH - len(suffix)] + suffix
 
 
-def _limit_faults(deps: ServiceDeps, given: Mapping[str, Any]) -> Iterator[FieldFault]:
+def _limit_errors(deps: ServiceDeps, given: Mapping[str, Any]) -> Iterator[FieldError]:
     max_in_flight, timeout_seconds = given.get("max_in_flight"), given.get("timeout_seconds")
     limits = deps.limits
-    if max_in_flight is not None and max_in_flight > limits.most_in_flight:
-        detail = f"Must be at most {limits.most_in_flight}, which is half of RELAY_GLOBAL_CONCURRENCY."
-        yield FieldFault(pointer("max_in_flight"), detail)
-    if timeout_seconds is not None and timeout_seconds > limits.most_timeout_seconds:
-        detail = f"Must be at most {limits.most_timeout_seconds:g} seconds to fit within RELAY_LEASE_SECS."
-        yield FieldFault(pointer("timeout_seconds"), detail)
-    if given.get("retry") and (detail := _contradiction(limits.retry, given["retry"])):
-        yield FieldFault(pointer("retry"), detail)
+    if max_in_flight is not None and max_in_flight > limits.max_in_flight:
+        detail = f"Must be at most {limits.max_in_flight}, which is half of RELAY_GLOBAL_CONCURRENCY."
+        yield FieldError(pointer("max_in_flight"), detail)
+    if timeout_seconds is not None and timeout_seconds > limits.max_timeout_seconds:
+        detail = f"Must be at most {limits.max_timeout_seconds:g} seconds to fit within RELAY_LEASE_SECS."
+        yield FieldError(pointer("timeout_seconds"), detail)
+    if given.get("retry") and (detail := _retry_conflict(limits.retry, given["retry"])):
+        yield FieldError(pointer("retry"), detail)
 
 
-def _contradiction(installation: RetryPolicy, rule: Mapping[str, object]) -> str:
+def _retry_conflict(installation: RetryPolicy, rule: Mapping[str, object]) -> str:
     """Describe a conflict between the rule and the defaults that it overrides, or return an empty string."""
-    policy = installation.overridden(rule)
+    policy = installation.with_overrides(rule)
     if policy.schedule:
         return ""
     if policy.base_seconds > policy.max_seconds:

@@ -11,43 +11,43 @@ from collections import Counter
 from collections.abc import Sequence
 
 from relay.domain import ids
-from relay.domain.delivery.attempt import AckFact
-from relay.domain.runtime import Ambient
+from relay.domain.delivery.attempt import AckTelemetry
+from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import DeliveriesAcked, Listener, ReceiptsClosed
 from relay.store.db.errors import StoreBusy, StoreUnavailable
-from relay.store.queue.acks import Ack, Acks, AckWanted
+from relay.store.queue.acks import Ack, AckRequest, AckStore
 
-MOST = 500
+MAX_BATCH = 500
 """Maximum number of acknowledgments per transaction."""
 
-_TRIES = 4
+_MAX_ATTEMPTS = 4
 _PAUSE_SECONDS = 0.02
 """The number of attempts and the pause between them after a lock conflict."""
 
-_Call = tuple[AckWanted, "asyncio.Future[Ack | None]"]
+_Call = tuple[AckRequest, "asyncio.Future[Ack | None]"]
 
 
-class Acking:
+class AckBatcher:
     """Batches the acknowledgments of one process."""
 
-    def __init__(self, *, acks: Acks, ambient: Ambient, emit: Listener, max_batch: int = MOST) -> None:
+    def __init__(self, *, acks: AckStore, runtime: Runtime, emit: Listener, max_batch: int = MAX_BATCH) -> None:
         self._acks = acks
         self._max_batch = max_batch
-        self._ambient = ambient
+        self._runtime = runtime
         self._emit = emit
         self._calls: list[_Call] = []
         self._writing: asyncio.Task[None] | None = None
 
-    async def take(self, wanted: AckWanted) -> Ack | None:
+    async def acknowledge(self, requested: AckRequest) -> Ack | None:
         """Record an acknowledgment. Return None if the delivery does not exist.
 
         Raises `StoreUnavailable`, in which case it may or may not have been recorded.
         """
-        answer: asyncio.Future[Ack | None] = asyncio.get_running_loop().create_future()
-        self._calls.append((wanted, answer))
+        future: asyncio.Future[Ack | None] = asyncio.get_running_loop().create_future()
+        self._calls.append((requested, future))
         if self._writing is None:
             self._writing = asyncio.create_task(self._write(), name="taking acks")
-        return await answer
+        return await future
 
     async def _write(self) -> None:
         """Write batches until none are left, and pass any error to the affected callers."""
@@ -56,33 +56,33 @@ class Acking:
                 group = self._calls[: self._max_batch]
                 del self._calls[: self._max_batch]
                 try:
-                    taken = await self._taken([wanted for wanted, _ in group])
-                except Exception as fault:  # noqa: BLE001 - The error is raised again in each caller.
-                    if isinstance(fault, StoreUnavailable) and not isinstance(fault, StoreBusy):
+                    results = await self._write_with_retries([requested for requested, _ in group])
+                except Exception as error:  # noqa: BLE001 - The error is raised again in each caller.
+                    if isinstance(error, StoreUnavailable) and not isinstance(error, StoreBusy):
                         # Fail the queued calls too. Each batch would otherwise wait for its own timeout.
                         group += self._calls
                         self._calls = []
-                    _fail(group, fault)
+                    _fail(group, error)
                     continue
-                for (_, answer), ack in zip(group, taken, strict=True):
-                    if not answer.done():
-                        answer.set_result(ack)
-                self._tell([ack for ack in taken if ack is not None])
+                for (_, future), ack in zip(group, results, strict=True):
+                    if not future.done():
+                        future.set_result(ack)
+                self._emit_events([ack for ack in results if ack is not None])
         finally:
             self._writing = None
 
-    async def _taken(self, wanted: Sequence[AckWanted]) -> list[Ack | None]:
-        tries = _TRIES
+    async def _write_with_retries(self, requested: Sequence[AckRequest]) -> list[Ack | None]:
+        tries = _MAX_ATTEMPTS
         while True:
             try:
-                return await self._acks.acknowledge(wanted)
+                return await self._acks.acknowledge(requested)
             except StoreBusy:
                 tries -= 1
                 if not tries:
                     raise
-            await self._ambient.sleep(_PAUSE_SECONDS * (1 + self._ambient.draw()))
+            await self._runtime.sleep(_PAUSE_SECONDS * (1 + self._runtime.draw()))
 
-    def _tell(self, acks: Sequence[Ack]) -> None:
+    def _emit_events(self, acks: Sequence[Ack]) -> None:
         if new := tuple([_fact(each) for each in acks if each.is_new]):
             self._emit(DeliveriesAcked(new))
         for outcome, count in Counter(each.outcome for each in acks if each.closed).items():
@@ -90,12 +90,12 @@ class Acking:
             self._emit(ReceiptsClosed(outcome, count))
 
 
-def _fact(ack: Ack) -> AckFact:
+def _fact(ack: Ack) -> AckTelemetry:
     seconds = ack.acked_at.timestamp() - ids.unix_ms(ack.receipt_id) / 1000
-    return AckFact(ack.delivery_id, ack.receipt_id, ack.tenant, ack.consumer, seconds)
+    return AckTelemetry(ack.delivery_id, ack.receipt_id, ack.tenant, ack.consumer, seconds)
 
 
-def _fail(group: Sequence[_Call], fault: Exception) -> None:
-    for _, answer in group:
-        if not answer.done():
-            answer.set_exception(fault)
+def _fail(group: Sequence[_Call], error: Exception) -> None:
+    for _, future in group:
+        if not future.done():
+            future.set_exception(error)

@@ -26,12 +26,12 @@ from relay.services.parsing import not_found, parse_delivery_id
 from relay.services.receipts.models import AckGiven, AckShown, DeliveryDetail, ReceiptPage, ReceiptShown
 from relay.services.receipts.views import show_delivery, show_receipt
 from relay.store.db.filters import ReceiptFilter
-from relay.store.history.listing import MOST_DELIVERIES, NEWEST
+from relay.store.history.listing import MAX_DELIVERIES, NEWEST
 from relay.store.history.receipts import Payload, ReceiptView
-from relay.store.queue.acks import AckWanted
+from relay.store.queue.acks import AckRequest
 from relay.web import paging, timestamps
 from relay.web.bodies import Disconnected
-from relay.web.problems import ErrorCode, refuse
+from relay.web.problems import ErrorCode, reject
 
 
 class ReceiptQuery(PageQuery):
@@ -46,7 +46,7 @@ class ReceiptQuery(PageQuery):
     since: TimestampInput | None = Field(None, description="Only events received at or after this time (RFC 3339).")
     until: TimestampInput | None = Field(None, description="Only events received before this time (RFC 3339).")
     deliveries: int = Field(
-        MOST_DELIVERIES, ge=0, le=MOST_DELIVERIES, description="Maximum number of deliveries to include per receipt."
+        MAX_DELIVERIES, ge=0, le=MAX_DELIVERIES, description="Maximum number of deliveries to include per receipt."
     )
 
 
@@ -63,7 +63,7 @@ async def list_receipts(ctx: Context, params: ReceiptQuery) -> ReceiptPage:
     )
     state = None if is_open is None else str(is_open)
     bound_to = (state, params.type, params.event_id, params.consumer, isoformat(params.since), isoformat(params.until))
-    listing = paging.Listing("receipts", paging.BY_ID, bound_to)
+    listing = paging.Paginator("receipts", paging.BY_ID, bound_to)
     before = NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
     async with known_consumer(ctx, params.consumer):
         page = await ctx.deps.history.receipts(
@@ -118,9 +118,9 @@ async def get_delivery(ctx: Context, delivery_id: UUID) -> DeliveryDetail:
 async def acknowledge(ctx: Context, receipt_id: UUID, given: AckGiven) -> AckShown:
     """Acknowledge a delivery. Repeating the call changes nothing and returns the same result."""
     delivery = None if given.delivery_id is None else parse_delivery_id(given.delivery_id)
-    ack = await ctx.deps.ack_batcher.take(AckWanted(ctx.tenant, receipt_id, delivery, given.consumer))
+    ack = await ctx.deps.ack_batcher.acknowledge(AckRequest(ctx.tenant, receipt_id, delivery, given.consumer))
     if ack is None and delivery is None:
-        raise refuse(ErrorCode.NOT_FOUND, "The receipt has no delivery to a consumer with that name.")
+        raise reject(ErrorCode.NOT_FOUND, "The receipt has no delivery to a consumer with that name.")
     if ack is None:
         raise not_found("delivery")
     return AckShown(

@@ -52,9 +52,9 @@ def show_receipt(view: ReceiptView, *, confirmed_by_commit: bool) -> ReceiptShow
         closed_at=timestamps.write_optional(view.closed_at),
         delivery_count=view.expected,
         discarded=view.discarded,
-        deliveries=[DeliveryShown(**_shared(each), attempts=each.attempts) for each in view.deliveries],
+        deliveries=[DeliveryShown(**_delivery_fields(each), attempts=each.attempts) for each in view.deliveries],
         timeline=[
-            _shown_moment(entry)
+            _timeline_entry(entry)
             for entry in receipt.timeline(view.received_at, _moments(view, confirmed_by_commit=confirmed_by_commit))
         ],
     )
@@ -62,7 +62,7 @@ def show_receipt(view: ReceiptView, *, confirmed_by_commit: bool) -> ReceiptShow
 
 def show_delivery(view: DeliveryView, attempts: Iterable[AttemptView]) -> DeliveryDetail:
     return DeliveryDetail(
-        **_shared(view),
+        **_delivery_fields(view),
         receipt_id=ids.write(ids.RECEIPT, view.receipt_id),
         attempt_count=view.attempts,
         attempts=[_attempt(attempt) for attempt in attempts],
@@ -70,7 +70,9 @@ def show_delivery(view: DeliveryView, attempts: Iterable[AttemptView]) -> Delive
 
 
 def list_delivery(view: DeliveryView) -> DeliveryListed:
-    return DeliveryListed(**_shared(view), attempts=view.attempts, receipt_id=ids.write(ids.RECEIPT, view.receipt_id))
+    return DeliveryListed(
+        **_delivery_fields(view), attempts=view.attempts, receipt_id=ids.write(ids.RECEIPT, view.receipt_id)
+    )
 
 
 def waiting_for(view: DeliveryView) -> str | None:
@@ -101,7 +103,7 @@ def boundary(view: DeliveryView) -> Boundary:
     return Boundary.B4 if view.status is DeliveryStatus.DELIVERED or view.was_received else Boundary.B3
 
 
-def _shared(view: DeliveryView) -> dict[str, Any]:
+def _delivery_fields(view: DeliveryView) -> dict[str, Any]:
     return {
         "id": str(view.id),
         "endpoint_id": ids.write(ids.ENDPOINT, view.endpoint_id),
@@ -120,7 +122,7 @@ def _shared(view: DeliveryView) -> dict[str, Any]:
     }
 
 
-def _shown_moment(entry: receipt.TimelineEntry) -> Moment:
+def _timeline_entry(entry: receipt.TimelineEntry) -> Moment:
     return Moment(
         boundary=entry.boundary,
         what=entry.what,
@@ -130,49 +132,49 @@ def _shown_moment(entry: receipt.TimelineEntry) -> Moment:
     )
 
 
-def _moments(view: ReceiptView, *, confirmed_by_commit: bool) -> Iterator[receipt.Moment]:
-    yield receipt.Moment(TimelineWhat.CHECKED, receipt.after(view.received_at, view.checked_us))
-    yield receipt.Moment(TimelineWhat.RECEIPT_ASSIGNED, receipt.after(view.received_at, view.assigned_us))
-    yield receipt.Moment(TimelineWhat.COMMITTED, view.committed_at)
+def _moments(view: ReceiptView, *, confirmed_by_commit: bool) -> Iterator[receipt.TimelineEvent]:
+    yield receipt.TimelineEvent(TimelineWhat.CHECKED, receipt.after(view.received_at, view.checked_us))
+    yield receipt.TimelineEvent(TimelineWhat.RECEIPT_ASSIGNED, receipt.after(view.received_at, view.assigned_us))
+    yield receipt.TimelineEvent(TimelineWhat.COMMITTED, view.committed_at)
     if confirmed_by_commit:
         # With a quorum of one, the commit is also the confirmation and the time of the 202.
-        yield receipt.Moment(TimelineWhat.CONFIRMED, view.committed_at)
-        yield receipt.Moment(TimelineWhat.ACCEPTED, view.committed_at)
+        yield receipt.TimelineEvent(TimelineWhat.CONFIRMED, view.committed_at)
+        yield receipt.TimelineEvent(TimelineWhat.ACCEPTED, view.committed_at)
     yield from _routing(view)
     yield from _past(view)
-    told = {ended.redriven_at for ended in view.past} | {view.routed_at}
+    reported = {ended.redriven_at for ended in view.past} | {view.routed_at}
     for delivery in view.deliveries:
         if view.routed_at is not None:
-            yield receipt.Moment(TimelineWhat.REDRIVEN, view.routed_at, delivery.consumer, delivery.id)
+            yield receipt.TimelineEvent(TimelineWhat.REDRIVEN, view.routed_at, delivery.consumer, delivery.id)
         # The re-drive that started the current generation was already listed with the previous generation.
-        if delivery.redriven_at is not None and delivery.redriven_at not in told:
-            yield receipt.Moment(TimelineWhat.REDRIVEN, delivery.redriven_at, delivery.consumer, delivery.id)
+        if delivery.redriven_at is not None and delivery.redriven_at not in reported:
+            yield receipt.TimelineEvent(TimelineWhat.REDRIVEN, delivery.redriven_at, delivery.consumer, delivery.id)
         if delivery.acked_at is not None:
-            yield receipt.Moment(TimelineWhat.ACKED, delivery.acked_at, delivery.consumer, delivery.id)
+            yield receipt.TimelineEvent(TimelineWhat.ACKED, delivery.acked_at, delivery.consumer, delivery.id)
         if delivery.dead_at is not None:
-            yield receipt.Moment(TimelineWhat.DEAD_LETTERED, delivery.dead_at, delivery.consumer, delivery.id)
+            yield receipt.TimelineEvent(TimelineWhat.DEAD_LETTERED, delivery.dead_at, delivery.consumer, delivery.id)
     if view.closed_at is not None:
-        yield receipt.Moment(TimelineWhat.CLOSED, view.closed_at)
+        yield receipt.TimelineEvent(TimelineWhat.CLOSED, view.closed_at)
 
 
-def _past(view: ReceiptView) -> Iterator[receipt.Moment]:
+def _past(view: ReceiptView) -> Iterator[receipt.TimelineEvent]:
     """Yield the timeline entries of earlier generations."""
     consumers = {delivery.id: delivery.consumer for delivery in view.deliveries}
     for ended in view.past:
         consumer = consumers[ended.delivery_id]
         if ended.dead_at is not None:
-            yield receipt.Moment(TimelineWhat.DEAD_LETTERED, ended.dead_at, consumer, ended.delivery_id)
+            yield receipt.TimelineEvent(TimelineWhat.DEAD_LETTERED, ended.dead_at, consumer, ended.delivery_id)
         if ended.acked_at is not None:
-            yield receipt.Moment(TimelineWhat.ACKED, ended.acked_at, consumer, ended.delivery_id)
-        yield receipt.Moment(TimelineWhat.REDRIVEN, ended.redriven_at, consumer, ended.delivery_id)
+            yield receipt.TimelineEvent(TimelineWhat.ACKED, ended.acked_at, consumer, ended.delivery_id)
+        yield receipt.TimelineEvent(TimelineWhat.REDRIVEN, ended.redriven_at, consumer, ended.delivery_id)
 
 
-def _routing(view: ReceiptView) -> Iterator[receipt.Moment]:
+def _routing(view: ReceiptView) -> Iterator[receipt.TimelineEvent]:
     """Yield the routing result at commit time. An event that matched nothing got its deliveries from a re-drive."""
     if view.expected and view.routed_at is None:
-        yield receipt.Moment(TimelineWhat.ROUTED, view.committed_at)
+        yield receipt.TimelineEvent(TimelineWhat.ROUTED, view.committed_at)
     elif view.routed_at is not None or view.reason is not None:
-        yield receipt.Moment(TimelineWhat.DEAD_LETTERED, view.committed_at)
+        yield receipt.TimelineEvent(TimelineWhat.DEAD_LETTERED, view.committed_at)
 
 
 def _attempt(view: AttemptView) -> AttemptShown:

@@ -7,47 +7,47 @@ from __future__ import annotations
 
 import asyncio
 
-from relay.domain.runtime import Ambient
-from relay.domain.telemetry.maintenance import rest_seconds
-from relay.store.history.signals import Signals, SignalsRead
+from relay.domain.runtime import Runtime
+from relay.domain.telemetry.maintenance import poll_delay
+from relay.store.history.signals import SignalsSnapshot, SignalStore
 
-COUNTS_SECONDS, LONGEST_SECONDS = 1.0, 30.0
+MIN_CACHE_SECONDS, MAX_CACHE_SECONDS = 1.0, 30.0
 
 
-class Looks:
+class SignalsCache:
     """The signals cache of one process."""
 
-    def __init__(self, signals: Signals, ambient: Ambient) -> None:
+    def __init__(self, signals: SignalStore, runtime: Runtime) -> None:
         self._signals = signals
-        self._ambient = ambient
-        self._looks: dict[str, asyncio.Task[SignalsRead]] = {}
+        self._runtime = runtime
+        self._reads: dict[str, asyncio.Task[SignalsSnapshot]] = {}
         self._until: dict[str, float] = {}
 
-    async def at(self, tenant: str) -> SignalsRead:
+    async def get(self, tenant: str) -> SignalsSnapshot:
         """Return signals that are at most a second old, unless reading is slow. Raises `StoreUnavailable`."""
-        look = self._looks.get(tenant)
-        if look is None or (look.done() and self._ambient.monotonic() >= self._until.get(tenant, 0.0)):
-            self._forget()
-            look = self._looks[tenant] = asyncio.create_task(self._look(tenant), name="read signals")
-            look.add_done_callback(_take_note)
-        return await asyncio.shield(look)
+        task = self._reads.get(tenant)
+        if task is None or (task.done() and self._runtime.monotonic() >= self._until.get(tenant, 0.0)):
+            self._evict()
+            task = self._reads[tenant] = asyncio.create_task(self._read(tenant), name="read signals")
+            task.add_done_callback(_retrieve_exception)
+        return await asyncio.shield(task)
 
-    async def _look(self, tenant: str) -> SignalsRead:
-        began = self._ambient.monotonic()
+    async def _read(self, tenant: str) -> SignalsSnapshot:
+        began = self._runtime.monotonic()
         read = await self._signals.read(tenant)
-        now = self._ambient.monotonic()
-        self._until[tenant] = now + rest_seconds(now - began, every=COUNTS_SECONDS, longest=LONGEST_SECONDS)
+        now = self._runtime.monotonic()
+        self._until[tenant] = now + poll_delay(now - began, interval=MIN_CACHE_SECONDS, maximum=MAX_CACHE_SECONDS)
         return read
 
-    def _forget(self) -> None:
+    def _evict(self) -> None:
         """Drop expired and failed reads."""
-        now = self._ambient.monotonic()
-        for tenant in [each for each, look in self._looks.items() if look.done() and self._until.get(each, 0.0) <= now]:
-            del self._looks[tenant]
+        now = self._runtime.monotonic()
+        for tenant in [each for each, task in self._reads.items() if task.done() and self._until.get(each, 0.0) <= now]:
+            del self._reads[tenant]
             self._until.pop(tenant, None)
 
 
-def _take_note(look: asyncio.Task[SignalsRead]) -> None:
+def _retrieve_exception(task: asyncio.Task[SignalsSnapshot]) -> None:
     """Mark the exception as retrieved, so that asyncio does not log it if every caller was canceled."""
-    if not look.cancelled():
-        look.exception()
+    if not task.cancelled():
+        task.exception()

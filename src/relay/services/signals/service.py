@@ -6,10 +6,10 @@ from pydantic import BaseModel, Field
 
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason
-from relay.domain.telemetry.signals import DEAD_LETTERS, Marks, NormalRange, SignalVerdict, worst
+from relay.domain.telemetry.signals import DEAD_LETTERS, NormalRange, SignalVerdict, Thresholds, worst
 from relay.services.context import Context, query
 from relay.services.fields import EXAMPLE_ENDPOINT, EXAMPLE_RECEIPT, EndpointText, ReceiptText, Timestamp
-from relay.store.history.signals import MOST_COUNTED, ClosedLanes, Inflow, Lane, SignalsRead
+from relay.store.history.signals import MAX_COUNTED, BlockedEndpoints, DeadLetterInflow, EndpointRef, SignalsSnapshot
 from relay.web import timestamps
 
 _VERDICT = "The status according to the thresholds in `marks`. `unknown` if there is no data."
@@ -35,7 +35,7 @@ class MarksShown(BaseModel):
     page: float = Field(examples=[0.05])
 
     @classmethod
-    def of(cls, marks: Marks) -> MarksShown:
+    def of(cls, marks: Thresholds) -> MarksShown:
         return cls(warn=marks.warn, page=marks.page)
 
 
@@ -75,7 +75,7 @@ class InflowShown(BaseModel):
     )
 
     @classmethod
-    def of(cls, inflow: Inflow) -> InflowShown:
+    def of(cls, inflow: DeadLetterInflow) -> InflowShown:
         return cls(
             consumer=inflow.consumer or None,
             letters=inflow.letters,
@@ -119,7 +119,7 @@ class LaneShown(BaseModel):
     endpoint_id: EndpointText
 
     @classmethod
-    def of(cls, lane: Lane) -> LaneShown:
+    def of(cls, lane: EndpointRef) -> LaneShown:
         return cls(consumer=lane.consumer, endpoint_id=ids.write(ids.ENDPOINT, lane.endpoint))
 
 
@@ -130,7 +130,7 @@ class ClosedLanesShown(BaseModel):
     first: list[LaneShown] = Field(description="The first 100, ordered by name.")
 
     @classmethod
-    def of(cls, closed: ClosedLanes) -> ClosedLanesShown:
+    def of(cls, closed: BlockedEndpoints) -> ClosedLanesShown:
         return cls(lanes=closed.lanes, first=[LaneShown.of(each) for each in closed.first])
 
 
@@ -165,7 +165,7 @@ class SignalsShown(BaseModel):
     processes: ProcessesShown
 
     @classmethod
-    def of(cls, read: SignalsRead) -> SignalsShown:
+    def of(cls, read: SignalsSnapshot) -> SignalsShown:
         commit, oldest, receipt = read.commit, read.oldest_open, read.oldest_receipt
         return cls(
             at=timestamps.write(read.at),
@@ -197,7 +197,7 @@ class SignalsShown(BaseModel):
                 pending=read.depth.pending,
                 in_flight=read.depth.in_flight,
                 dead=read.depth.dead,
-                counted_up_to=MOST_COUNTED,
+                counted_up_to=MAX_COUNTED,
             ),
             closed_lanes={gate: ClosedLanesShown.of(each) for gate, each in read.lanes.gates.items()},
             open_breakers=[LaneShown.of(each) for each in read.lanes.with_open_breaker],
@@ -208,4 +208,4 @@ class SignalsShown(BaseModel):
 
 @query()
 async def read_signals(ctx: Context) -> SignalsShown:
-    return SignalsShown.of(await ctx.deps.signals_cache.at(ctx.tenant))
+    return SignalsShown.of(await ctx.deps.signals_cache.get(ctx.tenant))

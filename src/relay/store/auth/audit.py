@@ -15,21 +15,21 @@ from uuid import UUID
 import asyncpg
 import msgspec
 
-from relay.domain.auth.audit import AuditAction, Author, FieldChange
+from relay.domain.auth.audit import AuditAction, AuditActor, FieldChange
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database
-from relay.store.db.paging import Page, Stretch, walk
-from relay.store.dead_letters.listing import DEAD_NEWEST, LONG_AGO
+from relay.store.db.paging import Page, WindowScan, scan_page
+from relay.store.dead_letters.listing import DEAD_NEWEST, MIN_TIME
 
 
-class AuditPlace(NamedTuple):
+class AuditCursor(NamedTuple):
     """The position of an entry in the audit log."""
 
     at: datetime
     id: UUID
 
 
-AUDIT_NEWEST = AuditPlace(*DEAD_NEWEST)
+AUDIT_NEWEST = AuditCursor(*DEAD_NEWEST)
 """The cursor for the first page."""
 
 
@@ -60,13 +60,13 @@ class AuditEntry:
     details: Mapping[str, Any]
 
 
-_changes = msgspec.json.Decoder(list[FieldChange]).decode
-_details = msgspec.json.Decoder(dict[str, Any]).decode
+_decode_changes = msgspec.json.Decoder(list[FieldChange]).decode
+_decode_details = msgspec.json.Decoder(dict[str, Any]).decode
 
 
 async def append(
     connection: Connection,
-    author: Author | None,
+    author: AuditActor | None,
     tenant: str,
     action: AuditAction,
     subject: str | None,
@@ -92,37 +92,37 @@ async def append(
     )
 
 
-class Audit:
+class AuditLog:
     """Read access to the audit log."""
 
     def __init__(self, database: Database) -> None:
         self._database = database
 
     async def list(
-        self, tenant: str | None, wanted: AuditFilter, *, before: AuditPlace = AUDIT_NEWEST, limit: int
-    ) -> Page[AuditEntry, AuditPlace]:
+        self, tenant: str | None, filters: AuditFilter, *, before: AuditCursor = AUDIT_NEWEST, limit: int
+    ) -> Page[AuditEntry, AuditCursor]:
         """List entries older than `before`, newest first. A `tenant` of None lists all tenants."""
-        if wanted.until is not None:
-            before = min(before, AuditPlace(wanted.until, UUID(int=0)))
-        found: dict[AuditPlace, AuditEntry] = {}
+        if filters.until is not None:
+            before = min(before, AuditCursor(filters.until, UUID(int=0)))
+        found: dict[AuditCursor, AuditEntry] = {}
         async with self._database.snapshot() as connection:
-            page = await walk(_stretch(connection, tenant, wanted, found), before, limit)
-        return Page(tuple(found[place] for place in page.items), page.next)
+            page = await scan_page(_window_scan(connection, tenant, filters, found), before, limit)
+        return Page(tuple(found[cursor] for cursor in page.items), page.next)
 
 
-def _stretch(
-    connection: Connection, tenant: str | None, wanted: AuditFilter, found: dict[AuditPlace, AuditEntry]
-) -> Stretch[AuditPlace]:
+def _window_scan(
+    connection: Connection, tenant: str | None, filters: AuditFilter, found: dict[AuditCursor, AuditEntry]
+) -> WindowScan[AuditCursor]:
     """Return a window scan that also collects the matching entries in `found`."""
-    name, of = ("walk_audit_of_all", ()) if tenant is None else ("walk_audit", (tenant,))
-    more = (wanted.actor, wanted.action, wanted.subject)
-    since = wanted.since or LONG_AGO
+    name, tenant_args = ("walk_audit_of_all", ()) if tenant is None else ("walk_audit", (tenant,))
+    filter_args = (filters.actor, filters.action, filters.subject)
+    since = filters.since or MIN_TIME
 
-    async def read(before: AuditPlace, window: int, most: int) -> tuple[AuditPlace | None, Sequence[AuditPlace]]:
-        rows = await connection.fetch(statements.text(name), *of, *before, since, window, most, *more)
-        entries = {AuditPlace(row["at"], row["id"]): _entry(row) for row in rows if row["id"] is not None}
+    async def read(before: AuditCursor, window: int, limit: int) -> tuple[AuditCursor | None, Sequence[AuditCursor]]:
+        rows = await connection.fetch(statements.text(name), *tenant_args, *before, since, window, limit, *filter_args)
+        entries = {AuditCursor(row["at"], row["id"]): _entry(row) for row in rows if row["id"] is not None}
         found.update(entries)
-        floor = AuditPlace(rows[0]["floor_at"], rows[0]["floor_id"]) if rows[0]["floor_at"] else None
+        floor = AuditCursor(rows[0]["floor_at"], rows[0]["floor_id"]) if rows[0]["floor_at"] else None
         return floor, list(entries)
 
     return read
@@ -138,6 +138,6 @@ def _entry(row: asyncpg.Record) -> AuditEntry:
         action=AuditAction(row["action"]),
         subject=row["subject"],
         name=row["name"],
-        changes=_changes(row["changes"]),
-        details=_details(row["details"]),
+        changes=_decode_changes(row["changes"]),
+        details=_decode_details(row["details"]),
     )

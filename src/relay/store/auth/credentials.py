@@ -18,32 +18,32 @@ from uuid import UUID
 import asyncpg
 
 from relay.domain import ids
-from relay.domain.auth.audit import AuditAction, Author, FieldChange, proof_changes
-from relay.domain.auth.credentials import ADMINISTERING, Proof, Scope, SourceProof, digest_of
+from relay.domain.auth.audit import AuditAction, AuditActor, FieldChange, source_auth_changes
+from relay.domain.auth.credentials import ADMIN_SCOPES, Proof, Scope, SourceAuth, hash_secret
 from relay.domain.auth.secret import Secret
-from relay.domain.auth.source_names import partition_of
+from relay.domain.auth.source_names import tenant_partition
 from relay.store.auth import audit
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database
 from relay.store.db.errors import NameTaken, NoSuchTenant
-from relay.store.encryption.keys import put_away
+from relay.store.encryption.keys import store_secret
 from relay.store.encryption.vault import Vault
-from relay.store.history.signals import forget_tenant
+from relay.store.history.signals import delete_tenant_signals
 
 
 class CredentialsChanged(Exception):
     """The credentials changed after the caller was authenticated. Authenticate the caller again."""
 
 
-class NoKeyYet(Exception):
+class AdminKeyRequired(Exception):
     """No credentials exist yet, and the first one must be a key that can create keys."""
 
 
-class LastKey(Exception):
+class LastAdminKey(Exception):
     """Revoking this key would leave no key that can create keys for the tenant."""
 
 
-class OperatorsKey(Exception):
+class OperatorKeyProtected(Exception):
     """Only an operator can revoke an operator key."""
 
 
@@ -59,15 +59,15 @@ class TenantInUse(Exception):
     """The tenant still has endpoints, sources or keys."""
 
 
-class NotProvedByBearer(Exception):
+class SourceNotBearer(Exception):
     """The source does not use bearer authentication, so it cannot have keys."""
 
 
-class NotForOneTenant(Exception):
+class OperatorRequired(Exception):
     """Certificate subjects are shared by all tenants, so only an operator can assign one."""
 
 
-class KeysLeft(Exception):
+class SourceHasKeys(Exception):
     """Bearer authentication cannot be turned off while the source has keys."""
 
 
@@ -105,9 +105,9 @@ class SourceRow:
         return Proof.BEARER in self.auth or Proof.HMAC in self.auth
 
     @property
-    def proof(self) -> SourceProof:
+    def proof(self) -> SourceAuth:
         """The source's authentication settings."""
-        return SourceProof(self.auth, self.certificate_subject)
+        return SourceAuth(self.auth, self.certificate_subject)
 
 
 @dataclass(frozen=True, slots=True)
@@ -120,7 +120,7 @@ class TenantRow:
     created_at: datetime
 
 
-class Issuer:
+class CredentialStore:
     """Storage for tenants, sources and API keys.
 
     Each change takes the `credentials_version` that was used to authenticate the caller, or None if the caller needs no
@@ -128,14 +128,14 @@ class Issuer:
     missing.
     """
 
-    def __init__(self, database: Database, vault: Vault, author: Author | None = None) -> None:
+    def __init__(self, database: Database, vault: Vault, author: AuditActor | None = None) -> None:
         self._database = database
         self._vault = vault
         self._author = author
 
-    def by(self, author: Author) -> Issuer:
+    def with_author(self, author: AuditActor) -> CredentialStore:
         """Return a copy that attributes its changes to `author` in the audit log."""
-        return Issuer(self._database, self._vault, author)
+        return CredentialStore(self._database, self._vault, author)
 
     async def create_key(
         self,
@@ -146,14 +146,14 @@ class Issuer:
         *,
         secret: Secret,
         source: str | None = None,
-        seen: int | None,
+        credentials_version: int | None,
     ) -> KeyRow:
         """Create a key. Raise `AdminKeyRequired`, `NameTaken`, `NoSuchSource` or `SourceNotBearer` on failure."""
-        async with self._changing(tenant, seen) as connection:
-            if not ADMINISTERING & set(scopes) and await _is_open(connection):
-                raise NoKeyYet
+        async with self._change_transaction(tenant, credentials_version) as connection:
+            if not ADMIN_SCOPES & set(scopes) and await _is_open(connection):
+                raise AdminKeyRequired
             source_id = None if source is None else await _source_for_key(connection, tenant, source)
-            row = await _unique(
+            row = await _write_unique(
                 connection,
                 "insert_key",
                 key_id,
@@ -161,10 +161,10 @@ class Issuer:
                 name,
                 [str(scope) for scope in Scope if scope in scopes],
                 source_id,
-                digest_of(secret.expose()),
+                hash_secret(secret.expose()),
             )
             details = {"scopes": row["scopes"], "source": source}
-            await self._enter(connection, tenant, AuditAction.KEY_CREATE, ids.write(ids.KEY, key_id), name, details)
+            await self._audit(connection, tenant, AuditAction.KEY_CREATE, ids.write(ids.KEY, key_id), name, details)
         return _key(row, source)
 
     async def keys(self, tenant: str, *, before: UUID, limit: int) -> list[KeyRow]:
@@ -173,44 +173,44 @@ class Issuer:
             rows = await connection.fetch(statements.text("list_keys"), tenant, before, limit)
         return [_key(row, row["source"]) for row in rows]
 
-    async def revoke_key(self, tenant: str, key_id: UUID, *, by_operator: bool, seen: int) -> None:
+    async def revoke_key(self, tenant: str, key_id: UUID, *, by_operator: bool, credentials_version: int) -> None:
         """Revoke a key. Raise `NoSuchKey`, `OperatorKeyProtected` or `LastAdminKey` on failure."""
-        async with self._changing(tenant, seen) as connection:
+        async with self._change_transaction(tenant, credentials_version) as connection:
             key = await connection.fetchrow(statements.text("revoke_key"), tenant, key_id)
             if key is None:
                 raise NoSuchKey
             if Scope.OPERATOR in key["scopes"] and not by_operator:
                 # A caller cannot revoke a key with more permissions than its own.
-                raise OperatorsKey
-            if ADMINISTERING & set(key["scopes"]) and not await connection.fetchval(
+                raise OperatorKeyProtected
+            if ADMIN_SCOPES & set(key["scopes"]) and not await connection.fetchval(
                 statements.text("is_administered"), tenant
             ):
-                raise LastKey
-            await self._enter(connection, tenant, AuditAction.KEY_REVOKE, ids.write(ids.KEY, key_id), key["name"])
+                raise LastAdminKey
+            await self._audit(connection, tenant, AuditAction.KEY_REVOKE, ids.write(ids.KEY, key_id), key["name"])
 
     async def create_source(
         self,
         tenant: str,
         source_id: UUID,
         name: str,
-        proof: SourceProof,
+        proof: SourceAuth,
         *,
         secret: Secret | None,
         secret_id: UUID,
-        for_all: bool,
-        seen: int | None,
+        is_operator: bool,
+        credentials_version: int | None,
     ) -> SourceRow:
         """Create a source and store its secret in the forms that its authentication methods need.
 
         If there are several tenants, only an operator can set a certificate subject. Raise `AdminKeyRequired`,
         `NameTaken` or `OperatorRequired` on failure.
         """
-        async with self._changing(tenant, seen) as connection:
+        async with self._change_transaction(tenant, credentials_version) as connection:
             if await _is_open(connection):
-                raise NoKeyYet
-            await _check_naming(connection, proof.certificate_subject, for_all=for_all)
-            sha256, sealed_id = await self._put_away(connection, proof.auth, secret, secret_id)
-            row = await _unique(
+                raise AdminKeyRequired
+            await _check_certificate_subject(connection, proof.certificate_subject, is_operator=is_operator)
+            sha256, encrypted_id = await self._store_secret(connection, proof.auth, secret, secret_id)
+            row = await _write_unique(
                 connection,
                 "insert_source",
                 source_id,
@@ -219,10 +219,10 @@ class Issuer:
                 [str(each) for each in proof.auth],
                 proof.certificate_subject,
                 sha256,
-                sealed_id,
+                encrypted_id,
             )
             details = {"auth": row["auth"], "certificate_subject": proof.certificate_subject}
-            await self._enter(
+            await self._audit(
                 connection, tenant, AuditAction.SOURCE_CREATE, ids.write(ids.SOURCE, source_id), name, details
             )
         return _source(row)
@@ -237,12 +237,12 @@ class Issuer:
         self,
         tenant: str,
         source_id: UUID,
-        decide: Callable[[SourceRow], SourceProof],
+        decide: Callable[[SourceRow], SourceAuth],
         *,
         secret: Secret,
         secret_id: UUID,
-        for_all: bool,
-        seen: int,
+        is_operator: bool,
+        credentials_version: int,
     ) -> tuple[SourceRow, bool]:
         """Apply the authentication settings that `decide` returns for the current source.
 
@@ -250,34 +250,34 @@ class Issuer:
         certificate subject has the same restriction as in `create_source`. Raise `NoSuchSource`, `NameTaken`,
         `OperatorRequired`, `SourceHasKeys` or any error from `decide`.
         """
-        async with self._changing(tenant, seen) as connection:
+        async with self._change_transaction(tenant, credentials_version) as connection:
             found = await connection.fetchrow(statements.text("get_source"), tenant, source_id)
             if found is None:
                 raise NoSuchSource
             source = _source(found)
-            wanted = decide(source)
-            changes, is_new = proof_changes(source.proof, wanted), wanted.takes_new_secret(source.proof)
+            desired = decide(source)
+            changes, is_new = source_auth_changes(source.proof, desired), desired.needs_new_secret(source.proof)
             if not changes:
                 return source, False
-            if wanted.certificate_subject != source.certificate_subject:
-                await _check_naming(connection, wanted.certificate_subject, for_all=for_all)
-            if Proof.BEARER not in wanted.auth and await connection.fetchval(
+            if desired.certificate_subject != source.certificate_subject:
+                await _check_certificate_subject(connection, desired.certificate_subject, is_operator=is_operator)
+            if Proof.BEARER not in desired.auth and await connection.fetchval(
                 statements.text("has_keys_of_source"), tenant, source_id
             ):
-                raise KeysLeft
-            stored = await self._put_away(connection, wanted.auth, secret if is_new else None, secret_id)
-            row = await _unique(
+                raise SourceHasKeys
+            stored = await self._store_secret(connection, desired.auth, secret if is_new else None, secret_id)
+            row = await _write_unique(
                 connection,
                 "change_source",
                 tenant,
                 source_id,
-                [str(proof) for proof in wanted.auth],
-                wanted.certificate_subject,
+                [str(proof) for proof in desired.auth],
+                desired.certificate_subject,
                 is_new,
                 *stored,
             )
             subject = ids.write(ids.SOURCE, source_id)
-            await self._enter(
+            await self._audit(
                 connection,
                 tenant,
                 AuditAction.SOURCE_CHANGE,
@@ -289,44 +289,51 @@ class Issuer:
         return _source(row), is_new
 
     async def rotate_source(
-        self, tenant: str, source_id: UUID, *, secret: Secret, secret_id: UUID, overlap_seconds: float, seen: int
+        self,
+        tenant: str,
+        source_id: UUID,
+        *,
+        secret: Secret,
+        secret_id: UUID,
+        overlap_seconds: float,
+        credentials_version: int,
     ) -> SourceRow:
         """Activate a new secret. The previous one stays valid for `overlap_seconds`.
 
         Raise `NoSuchSource` or `NoSecret` on failure.
         """
-        async with self._changing(tenant, seen) as connection:
+        async with self._change_transaction(tenant, credentials_version) as connection:
             found = await connection.fetchrow(statements.text("get_source"), tenant, source_id)
             if found is None:
                 raise NoSuchSource
             source = _source(found)
             if not source.has_secret:
                 raise NoSecret
-            sha256, sealed_id = await self._put_away(connection, source.auth, secret, secret_id)
+            sha256, encrypted_id = await self._store_secret(connection, source.auth, secret, secret_id)
             row = await connection.fetchrow(
-                statements.text("rotate_source"), tenant, source_id, sha256, sealed_id, overlap_seconds
+                statements.text("rotate_source"), tenant, source_id, sha256, encrypted_id, overlap_seconds
             )
             assert row is not None, "credential changes are serialized"
             subject = ids.write(ids.SOURCE, source_id)
-            await self._enter(connection, tenant, AuditAction.SOURCE_ROTATE, subject, source.name)
+            await self._audit(connection, tenant, AuditAction.SOURCE_ROTATE, subject, source.name)
         return _source(row)
 
-    async def remove_source(self, tenant: str, source_id: UUID, *, seen: int) -> None:
+    async def remove_source(self, tenant: str, source_id: UUID, *, credentials_version: int) -> None:
         """Remove a source and revoke its keys. Raise `NoSuchSource` if it does not exist."""
-        async with self._changing(tenant, seen) as connection:
+        async with self._change_transaction(tenant, credentials_version) as connection:
             name = await connection.fetchval(statements.text("remove_source"), tenant, source_id)
             if name is None:
                 raise NoSuchSource
             keys = await connection.fetch(statements.text("revoke_keys_of_source"), tenant, source_id)
             details = {"keys": sorted(key["name"] for key in keys)}
             subject = ids.write(ids.SOURCE, source_id)
-            await self._enter(connection, tenant, AuditAction.SOURCE_REMOVE, subject, name, details)
+            await self._audit(connection, tenant, AuditAction.SOURCE_REMOVE, subject, name, details)
 
-    async def create_tenant(self, tenant: str, name: str, *, seen: int) -> TenantRow:
+    async def create_tenant(self, tenant: str, name: str, *, credentials_version: int) -> TenantRow:
         """Create a tenant. Raise `NameTaken` if a current or removed tenant has that id."""
-        async with self._changing(None, seen) as connection:
-            row = await _unique(connection, "insert_tenant", tenant, name, partition_of(tenant))
-            await self._enter(connection, tenant, AuditAction.TENANT_CREATE, tenant, name)
+        async with self._change_transaction(None, credentials_version) as connection:
+            row = await _write_unique(connection, "insert_tenant", tenant, name, tenant_partition(tenant))
+            await self._audit(connection, tenant, AuditAction.TENANT_CREATE, tenant, name)
         return _tenant(row)
 
     async def tenants(self, only: str | None, *, after: str, limit: int) -> list[TenantRow]:
@@ -335,13 +342,13 @@ class Issuer:
             rows = await connection.fetch(statements.text("list_tenants"), only, after, limit)
         return [_tenant(row) for row in rows]
 
-    async def remove_tenant(self, tenant: str, *, seen: int) -> None:
+    async def remove_tenant(self, tenant: str, *, credentials_version: int) -> None:
         """Remove a tenant. Raise `TenantInUse` if it still has endpoints, sources or keys."""
-        async with self._changing(tenant, seen, ends=True) as connection:
+        async with self._change_transaction(tenant, credentials_version, lock_tenant=True) as connection:
             if await connection.fetchval(statements.text("remove_tenant"), tenant) is None:
                 raise TenantInUse
-            await forget_tenant(connection, tenant)
-            await self._enter(connection, tenant, AuditAction.TENANT_REMOVE, tenant)
+            await delete_tenant_signals(connection, tenant)
+            await self._audit(connection, tenant, AuditAction.TENANT_REMOVE, tenant)
 
     async def is_open(self) -> bool:
         """Return whether no credentials exist, in which case all callers are anonymous."""
@@ -349,19 +356,21 @@ class Issuer:
             return await _is_open(connection)
 
     @asynccontextmanager
-    async def _changing(self, tenant: str | None, seen: int | None, *, ends: bool = False) -> AsyncIterator[Connection]:
+    async def _change_transaction(
+        self, tenant: str | None, credentials_version: int | None, *, lock_tenant: bool = False
+    ) -> AsyncIterator[Connection]:
         async with self._database.transaction() as connection:
-            if ends:
+            if lock_tenant:
                 # Lock the tenant before the versions row, in the same order as other writers. The next statement then
                 # sees anything they created.
                 await connection.execute(statements.text("lock_tenant"), tenant)
-            if await connection.fetchval(statements.text("bump_credentials"), seen) is None:
+            if await connection.fetchval(statements.text("bump_credentials"), credentials_version) is None:
                 raise CredentialsChanged
             if tenant is not None and not await connection.fetchval(statements.text("has_tenant"), tenant):
                 raise NoSuchTenant
             yield connection
 
-    async def _enter(
+    async def _audit(
         self,
         connection: Connection,
         tenant: str,
@@ -376,22 +385,22 @@ class Issuer:
             connection, self._author, tenant, action, subject, name=name, changes=changes, details=details
         )
 
-    async def _put_away(
+    async def _store_secret(
         self, connection: Connection, auth: Collection[Proof], secret: Secret | None, secret_id: UUID
     ) -> tuple[bytes | None, UUID | None]:
         """Store a secret, hashed for bearer authentication and encrypted for HMAC. Return the hash and the id."""
         if secret is None:
             return None, None
-        sealed_id = None
+        encrypted_id = None
         if Proof.HMAC in auth:
-            await put_away(connection, self._vault, secret_id, secret)
-            sealed_id = secret_id
-        return digest_of(secret.expose()) if Proof.BEARER in auth else None, sealed_id
+            await store_secret(connection, self._vault, secret_id, secret)
+            encrypted_id = secret_id
+        return hash_secret(secret.expose()) if Proof.BEARER in auth else None, encrypted_id
 
 
-async def _check_naming(connection: Connection, subject: str | None, *, for_all: bool) -> None:
-    if subject is not None and not for_all and await connection.fetchval(statements.text("is_shared")):
-        raise NotForOneTenant
+async def _check_certificate_subject(connection: Connection, subject: str | None, *, is_operator: bool) -> None:
+    if subject is not None and not is_operator and await connection.fetchval(statements.text("is_shared")):
+        raise OperatorRequired
 
 
 async def _is_open(connection: Connection) -> bool:
@@ -404,16 +413,16 @@ async def _source_for_key(connection: Connection, tenant: str, name: str) -> UUI
     if row is None:
         raise NoSuchSource
     if Proof.BEARER not in row["auth"]:
-        raise NotProvedByBearer
+        raise SourceNotBearer
     source_id: UUID = row["id"]
     return source_id
 
 
-async def _unique(connection: Connection, statement: str, *arguments: object) -> asyncpg.Record:
+async def _write_unique(connection: Connection, statement: str, *arguments: object) -> asyncpg.Record:
     try:
         row = await connection.fetchrow(statements.text(statement), *arguments)
-    except asyncpg.UniqueViolationError as fault:
-        raise NameTaken(fault.constraint_name or "") from fault
+    except asyncpg.UniqueViolationError as error:
+        raise NameTaken(error.constraint_name or "") from error
     assert row is not None, "the statement returns its row"
     return row
 

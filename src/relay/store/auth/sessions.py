@@ -8,11 +8,11 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from relay.domain.auth.credentials import digest_of
+from relay.domain.auth.credentials import hash_secret
 from relay.store.db import statements
 from relay.store.db.database import Database
 
-FORGOTTEN_AT_ONCE = 100
+PRUNE_BATCH_SIZE = 100
 """Maximum number of expired sessions to delete whenever a session is opened."""
 
 
@@ -32,21 +32,21 @@ class Sessions:
     async def open(self, token: str, secret_sha256: bytes, *, seconds: float) -> None:
         """Create a session that expires after `seconds`."""
         async with self._database.connection() as connection:
-            await connection.execute(statements.text("forget_sessions"), FORGOTTEN_AT_ONCE)
-            await connection.execute(statements.text("open_session"), digest_of(token), secret_sha256, seconds)
+            await connection.execute(statements.text("forget_sessions"), PRUNE_BATCH_SIZE)
+            await connection.execute(statements.text("open_session"), hash_secret(token), secret_sha256, seconds)
 
     async def read(self, token: str) -> Session | None:
         """Return the session for a token, or None if it is unknown or expired."""
         async with self._database.connection() as connection:
-            row = await connection.fetchrow(statements.text("read_session"), digest_of(token))
+            row = await connection.fetchrow(statements.text("read_session"), hash_secret(token))
         return None if row is None else Session(*row)
 
-    async def move(self, token: str, tenant: str | None) -> None:
+    async def switch_tenant(self, token: str, tenant: str | None) -> None:
         """Change the session's selected tenant."""
         async with self._database.connection() as connection:
-            await connection.execute(statements.text("move_session"), digest_of(token), tenant)
+            await connection.execute(statements.text("move_session"), hash_secret(token), tenant)
 
     async def close(self, token: str) -> None:
         """Delete the session if it exists."""
         async with self._database.connection() as connection:
-            await connection.execute(statements.text("close_session"), digest_of(token))
+            await connection.execute(statements.text("close_session"), hash_secret(token))

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from typing import NamedTuple
 
-from relay.domain.auth.signed_requests import KEPT_SECONDS
+from relay.domain.auth.signed_requests import REPLAY_RETENTION_SECONDS
 from relay.store.db import statements
 from relay.store.db.database import Database
 
@@ -31,17 +31,21 @@ class SignedRequests:
     async def claim(
         self,
         requests: Sequence[tuple[SignedRequest, bytes]],
-        names: Collection[tuple[str, str, str]] = (),
+        idempotency_keys: Collection[tuple[str, str, str]] = (),
         *,
-        seconds: float = KEPT_SECONDS,
+        seconds: float = REPLAY_RETENTION_SECONDS,
     ) -> dict[SignedRequest, bytes]:
         """Record distinct requests for `seconds`, and return the first fingerprint seen for each.
 
         Existing `idempotency_keys` (tenant, source, key) are extended to last as long, so a replay never finds its key
         expired. Can raise `StoreUnavailable`.
         """
-        arguments = [[*column] for column in zip(*((*request, mark) for request, mark in requests), strict=True)]
-        kept = [[*column] for column in zip(*names, strict=True)] or [[], [], []]
+        arguments = [
+            [*column] for column in zip(*((*request, fingerprint) for request, fingerprint in requests), strict=True)
+        ]
+        key_columns = [[*column] for column in zip(*idempotency_keys, strict=True)] or [[], [], []]
         async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("claim_signed_requests"), *arguments, float(seconds), *kept)
-        return {SignedRequest(tenant, source, digest): mark for tenant, source, digest, mark in rows}
+            rows = await connection.fetch(
+                statements.text("claim_signed_requests"), *arguments, float(seconds), *key_columns
+            )
+        return {SignedRequest(tenant, source, digest): fingerprint for tenant, source, digest, fingerprint in rows}

@@ -10,12 +10,12 @@ from uuid import UUID
 
 import msgspec
 
-from relay.domain.auth.credentials import Credentials, Key, Proof, Scope, Source, SourceSecret
+from relay.domain.auth.credentials import CredentialSet, Key, Proof, Scope, Source, SourceSecret
 from relay.domain.endpoints.config import SignatureProfile
-from relay.domain.endpoints.signing import Signer, prepare
+from relay.domain.endpoints.signing import Signer, create_signer
 from relay.store.db import statements
 from relay.store.db.database import Database
-from relay.store.encryption.vault import Vault, VaultLocked
+from relay.store.encryption.vault import DecryptionFailed, Vault
 
 
 class _Source(msgspec.Struct):
@@ -33,13 +33,13 @@ class _Source(msgspec.Struct):
     previous_sealed: str | None
 
 
-class _InForce(msgspec.Struct):
+class _ActiveCredentials(msgspec.Struct):
     tenants: list[str]
     keys: list[tuple[str, str, list[Scope], str | None, str]]
     sources: list[_Source]
 
 
-_decode = msgspec.json.Decoder(_InForce).decode
+_decode = msgspec.json.Decoder(_ActiveCredentials).decode
 
 
 class CredentialReader:
@@ -49,21 +49,21 @@ class CredentialReader:
         self._database = database
         self._vault = vault
         self._monotonic = monotonic
-        self._sealed: dict[UUID, bytes] = {}
+        self._ciphertexts: dict[UUID, bytes] = {}
         self._signers: dict[UUID, Signer] = {}
 
-    async def read(self, known: int | None) -> Credentials | None:
+    async def read(self, known_version: int | None) -> CredentialSet | None:
         """Return the credentials, or None if `known_version` is still current. Can raise `StoreUnavailable`."""
-        asked_at = self._monotonic()
+        requested_at = self._monotonic()
         async with self._database.connection() as connection:
-            row = await connection.fetchrow(statements.text("read_credentials"), known)
+            row = await connection.fetchrow(statements.text("read_credentials"), known_version)
         assert row is not None, "the first migration creates the versions row"
         if row["in_force"] is None:
             return None
         found = _decode(row["in_force"])
-        self._sealed = dict(_sealed(found.sources))
-        self._signers = {each: signer for each, signer in self._signers.items() if each in self._sealed}
-        return Credentials(
+        self._ciphertexts = dict(_ciphertexts(found.sources))
+        self._signers = {each: signer for each, signer in self._signers.items() if each in self._ciphertexts}
+        return CredentialSet(
             row["credentials"],
             found.tenants,
             {
@@ -71,7 +71,7 @@ class CredentialReader:
                 for tenant, name, scopes, source, sha256 in found.keys
             },
             # Count expiry from before the query, so that a slow response cannot extend a secret's life.
-            [_source(each, asked_at) for each in found.sources],
+            [_source(each, requested_at) for each in found.sources],
         )
 
     def signer(self, secret_id: UUID) -> Signer | None:
@@ -79,20 +79,20 @@ class CredentialReader:
 
         A lost encryption key therefore affects only the sources that need it, until their secrets are rotated.
         """
-        known = self._signers.get(secret_id)
-        if known is None:
-            sealed = self._sealed.get(secret_id)
-            if sealed is None:
+        cached = self._signers.get(secret_id)
+        if cached is None:
+            ciphertext = self._ciphertexts.get(secret_id)
+            if ciphertext is None:
                 return None
             try:
-                secret = self._vault.open(sealed)
-            except VaultLocked:
+                secret = self._vault.decrypt(ciphertext)
+            except DecryptionFailed:
                 return None
-            known = self._signers[secret_id] = prepare(SignatureProfile.RELAY, (secret,))
-        return known
+            cached = self._signers[secret_id] = create_signer(SignatureProfile.RELAY, (secret,))
+        return cached
 
 
-def _sealed(sources: list[_Source]) -> Iterator[tuple[UUID, bytes]]:
+def _ciphertexts(sources: list[_Source]) -> Iterator[tuple[UUID, bytes]]:
     for each in sources:
         if each.secret_id is not None and each.sealed is not None:
             yield each.secret_id, bytes.fromhex(each.sealed)
@@ -100,10 +100,12 @@ def _sealed(sources: list[_Source]) -> Iterator[tuple[UUID, bytes]]:
             yield each.previous_secret_id, bytes.fromhex(each.previous_sealed)
 
 
-def _source(row: _Source, asked_at: float) -> Source:
+def _source(row: _Source, requested_at: float) -> Source:
     secrets = [SourceSecret(_bytes(row.sha256), row.secret_id)]
     if row.previous_for is not None and row.previous_for > 0:
-        secrets.append(SourceSecret(_bytes(row.previous_sha256), row.previous_secret_id, asked_at + row.previous_for))
+        secrets.append(
+            SourceSecret(_bytes(row.previous_sha256), row.previous_secret_id, requested_at + row.previous_for)
+        )
     return Source(row.tenant, row.name, frozenset(row.auth), row.subject, tuple(secrets), row.keyed)
 
 

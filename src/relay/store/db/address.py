@@ -15,22 +15,22 @@ from urllib.parse import parse_qs, urlencode, urlsplit, urlunsplit
 import asyncpg
 from asyncpg.connect_utils import SessionAttribute
 
-from relay.domain.url_authority import authority_of
+from relay.domain.url_authority import parse_authority
 
-PATIENCE_SECONDS = 0.25
+NEXT_HOST_DELAY_SECONDS = 0.25
 """How long to wait for a host before also trying the next one, as in Happy Eyeballs (RFC 8305)."""
 
-_OF_TCP = (("TCP_KEEPIDLE", 10), ("TCP_KEEPINTVL", 5), ("TCP_KEEPCNT", 3), ("TCP_USER_TIMEOUT", 25_000))
+_TCP_OPTIONS = (("TCP_KEEPIDLE", 10), ("TCP_KEEPINTVL", 5), ("TCP_KEEPCNT", 3), ("TCP_USER_TIMEOUT", 25_000))
 """TCP keepalive options, set where the platform supports them. `TCP_USER_TIMEOUT` is in milliseconds, and the other
 times are in seconds. Each session requests the same values on the server side.
 """
 
-TAKES_WRITES = "begin read write"
+BEGIN_READ_WRITE = "begin read write"
 """Starts a writable transaction. On a standby it raises one of `STANDBY_ERRORS`."""
 
-IS_STANDBY = (asyncpg.FeatureNotSupportedError,)
+STANDBY_ERRORS = (asyncpg.FeatureNotSupportedError,)
 
-_TAKES_WRITES = frozenset({"read-write", "primary"})
+_WRITABLE_TARGETS = frozenset({"read-write", "primary"})
 
 
 Dial = Callable[..., Awaitable[asyncpg.Connection]]
@@ -42,11 +42,11 @@ async def connect(dsn: str | None = None, **arguments: Any) -> asyncpg.Connectio
 
     asyncpg tries hosts in sequence, so an unresponsive first host could use up the whole timeout.
     """
-    hosts = each_host(dsn or "")
-    asked = parse_qs(urlsplit(hosts[0]).query).get("target_session_attrs", ["read-write"])[-1]
-    if len(hosts) == 1 or asked not in _TAKES_WRITES:
+    hosts = split_hosts(dsn or "")
+    target = parse_qs(urlsplit(hosts[0]).query).get("target_session_attrs", ["read-write"])[-1]
+    if len(hosts) == 1 or target not in _WRITABLE_TARGETS:
         return await _dial(dsn, **arguments)
-    return await _first_of(hosts, _dial, {"target_session_attrs": SessionAttribute.read_write, **arguments})
+    return await _connect_first(hosts, _dial, {"target_session_attrs": SessionAttribute.read_write, **arguments})
 
 
 async def connect_through_pooler(
@@ -59,87 +59,87 @@ async def connect_through_pooler(
     """
     # Ignore the DSN's target, because each transaction checks for itself that it can write.
     arguments = {**arguments, "target_session_attrs": SessionAttribute.any}
-    return await _first_of(each_host(dsn or ""), _dial_pooler, arguments)
+    return await _connect_first(split_hosts(dsn or ""), _dial_pooler, arguments)
 
 
 async def _dial_pooler(host: str, **arguments: Any) -> asyncpg.Connection:  # noqa: ANN401 - passed through to asyncpg
     connection = await _dial(host, **arguments)
     try:
-        await connection.execute(f"{TAKES_WRITES}; rollback")
-    except IS_STANDBY as fault:
+        await connection.execute(f"{BEGIN_READ_WRITE}; rollback")
+    except STANDBY_ERRORS as error:
         connection.terminate()
-        raise asyncpg.TargetServerAttributeNotMatched("the server behind the pooler is a standby") from fault
+        raise asyncpg.TargetServerAttributeNotMatched("the server behind the pooler is a standby") from error
     except BaseException:
         connection.terminate()
         raise
     return connection
 
 
-async def _first_of(hosts: list[str], dial: Dial, arguments: Mapping[str, Any]) -> asyncpg.Connection:
-    faults: list[Exception] = []
-    dialling: set[asyncio.Task[asyncpg.Connection]] = set()
+async def _connect_first(hosts: list[str], dial: Dial, arguments: Mapping[str, Any]) -> asyncpg.Connection:
+    errors: list[Exception] = []
+    attempts: set[asyncio.Task[asyncpg.Connection]] = set()
     try:
-        while hosts or dialling:
+        while hosts or attempts:
             if hosts:
-                dialling.add(asyncio.create_task(_dialled(dial, hosts.pop(0), arguments)))
-            patience = PATIENCE_SECONDS if hosts else None
-            done, dialling = await asyncio.wait(dialling, timeout=patience, return_when=asyncio.FIRST_COMPLETED)
-            made = [each.result() for each in done if each.exception() is None]
-            for spare in made[1:]:
+                attempts.add(asyncio.create_task(_attempt(dial, hosts.pop(0), arguments)))
+            delay = NEXT_HOST_DELAY_SECONDS if hosts else None
+            done, attempts = await asyncio.wait(attempts, timeout=delay, return_when=asyncio.FIRST_COMPLETED)
+            connections = [each.result() for each in done if each.exception() is None]
+            for spare in connections[1:]:
                 spare.terminate()
-            if made:
-                return made[0]
-            faults += [fault for each in done if isinstance(fault := each.exception(), Exception)]
+            if connections:
+                return connections[0]
+            errors += [error for each in done if isinstance(error := each.exception(), Exception)]
     finally:
-        await _give_up(dialling)
-    raise min(faults, key=_rank)
+        await _cancel_attempts(attempts)
+    raise min(errors, key=_rank)
 
 
-async def _dialled(dial: Dial, host: str, arguments: Mapping[str, Any]) -> asyncpg.Connection:
+async def _attempt(dial: Dial, host: str, arguments: Mapping[str, Any]) -> asyncpg.Connection:
     return await dial(host, **arguments)
 
 
 async def _dial(dsn: str | None, **arguments: Any) -> asyncpg.Connection:  # noqa: ANN401 - passed through to asyncpg
     connection: asyncpg.Connection = await asyncpg.connect(dsn, **arguments)
-    there = connection._transport.get_extra_info("socket")  # type: ignore[attr-defined] # asyncpg has no public API for this
-    if there is not None and there.family != socket.AF_UNIX:
-        there.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
-        for option, value in _OF_TCP:
+    sock = connection._transport.get_extra_info("socket")  # type: ignore[attr-defined] # asyncpg has no public API for this
+    if sock is not None and sock.family != socket.AF_UNIX:
+        sock.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
+        for option, value in _TCP_OPTIONS:
             if hasattr(socket, option):
-                there.setsockopt(socket.IPPROTO_TCP, getattr(socket, option), value)
+                sock.setsockopt(socket.IPPROTO_TCP, getattr(socket, option), value)
     return connection
 
 
-def each_host(dsn: str) -> list[str]:
+def split_hosts(dsn: str) -> list[str]:
     """Split a DSN into one DSN per host, in order."""
-    authority = authority_of(dsn)
-    if authority is not None and "," in authority.places:
-        return [authority.at(host) for host in authority.each]
+    authority = parse_authority(dsn)
+    if authority is not None and "," in authority.hosts:
+        return [authority.with_hosts(host) for host in authority.host_list]
     parts = urlsplit(dsn)
     hosts = parts.netloc.rpartition("@")[2]
-    asked = {name: values[-1] for name, values in parse_qs(parts.query).items()}
-    if hosts or "," not in asked.get("host", ""):
+    parameters = {name: values[-1] for name, values in parse_qs(parts.query).items()}
+    if hosts or "," not in parameters.get("host", ""):
         return [dsn]
-    names, ports = asked["host"].split(","), asked.get("port", "").split(",")
+    names, ports = parameters["host"].split(","), parameters.get("port", "").split(",")
     ports = ports * len(names) if len(ports) == 1 else ports
-    queries = [{**asked, "host": name, "port": port} for name, port in zip(names, ports, strict=True)]
+    queries = [{**parameters, "host": name, "port": port} for name, port in zip(names, ports, strict=True)]
     return [
         urlunsplit(parts._replace(query=urlencode({name: value for name, value in query.items() if value})))
         for query in queries
     ]
 
 
-def _rank(fault: Exception) -> int:
+def _rank(error: Exception) -> int:
     """Rank errors by usefulness: a server's rejection, then an unreachable host, then a standby."""
-    if isinstance(fault, asyncpg.PostgresError):
+    if isinstance(error, asyncpg.PostgresError):
         return 0
-    return 2 if isinstance(fault, asyncpg.TargetServerAttributeNotMatched) else 1
+    return 2 if isinstance(error, asyncpg.TargetServerAttributeNotMatched) else 1
 
 
-async def _give_up(dialling: set[asyncio.Task[asyncpg.Connection]]) -> None:
+async def _cancel_attempts(attempts: set[asyncio.Task[asyncpg.Connection]]) -> None:
     """Cancel the remaining connection attempts and close any that succeeded."""
-    for attempt in dialling:
+    for attempt in attempts:
         attempt.cancel()
-    for made in await asyncio.gather(*dialling, return_exceptions=True):
-        if not isinstance(made, BaseException):
-            made.terminate()
+    for result in await asyncio.gather(*attempts, return_exceptions=True):
+        if not isinstance(result, BaseException):
+            result.terminate()

@@ -23,10 +23,10 @@ from typing import Any, Literal
 import asyncpg
 
 from relay.store.db import errors
-from relay.store.db.address import IS_STANDBY, TAKES_WRITES, connect, connect_through_pooler
-from relay.store.db.timelines import take_note
+from relay.store.db.address import BEGIN_READ_WRITE, STANDBY_ERRORS, connect, connect_through_pooler
+from relay.store.db.timelines import record_timeline
 
-WORK_SECONDS = 30.0
+DEFAULT_TIMEOUT_SECONDS = 30.0
 """Time limit for a block, from requesting the connection to the end of its transaction."""
 
 CLOSE_SECONDS = 0.5
@@ -35,14 +35,14 @@ CLOSE_SECONDS = 0.5
 CONNECT_TIMEOUT = 10.0
 """Seconds to wait for a new connection."""
 
-STATEMENTS_KEPT = 100
+STATEMENT_CACHE_SIZE = 100
 """Number of prepared statements cached per connection. This is asyncpg's default."""
 
-_ONE_MOMENT = "set transaction isolation level repeatable read"
+_REPEATABLE_READ = "set transaction isolation level repeatable read"
 
 Connection = asyncpg.pool.PoolConnectionProxy | asyncpg.Connection
 
-_SESSION = {
+_SESSION_SETTINGS = {
     # Replanning every claim would add a third of PostgreSQL's work per delivery. Tests check the generic plans.
     "plan_cache_mode": "force_generic_plan",
     # JIT compilation takes longer than any of these statements.
@@ -62,18 +62,18 @@ _SESSION = {
 }
 
 
-async def _keep(_: Connection) -> None:
+async def _skip_reset(_: Connection) -> None:
     """Replace asyncpg's connection reset, which costs a round trip each time a connection is released.
 
     No reset is needed: settings change only inside transactions, and code that takes a session lock releases it.
     """
 
 
-_TRANSACTION = {name: value for name, value in _SESSION.items() if not name.startswith("tcp_")}
+_TRANSACTION_SETTINGS = {name: value for name, value in _SESSION_SETTINGS.items() if not name.startswith("tcp_")}
 """Settings for each transaction through a pooler. TCP settings are omitted because the pooler owns that connection."""
 
 
-class Commits(Enum):
+class CommitMode(Enum):
     """The `synchronous_commit` level of a pool.
 
     A commit that holds locks never waits for replication. See `relay.store.replication.barrier`.
@@ -82,10 +82,10 @@ class Commits(Enum):
     LAZY = "off"
     """Do not wait. Used for claims and wake-ups, where a lost commit can cause a duplicate but cannot lose an event."""
 
-    HERE = "local"
+    LOCAL = "local"
     """Wait for the server's own disk."""
 
-    AS_SERVER_SAYS = None
+    SERVER_DEFAULT = None
     """Use the server's setting, which may wait for standbys."""
 
 
@@ -95,15 +95,15 @@ class Database:
     def __init__(
         self,
         pool: asyncpg.Pool,
-        made: Iterable[asyncpg.Connection] = (),
-        within: float = WORK_SECONDS,
-        told: str | None = None,
+        connections: Iterable[asyncpg.Connection] = (),
+        timeout: float = DEFAULT_TIMEOUT_SECONDS,
+        setup_sql: str | None = None,
     ) -> None:
         """Wrap a pool. `setup_sql` runs at the start of each transaction when the pool connects through a pooler."""
         self._pool = pool
-        self._made = made
-        self._within = within
-        self._told = told
+        self._connections = connections
+        self._timeout = timeout
+        self._setup_sql = setup_sql
         self._borrowed: set[int] = set()
 
     @classmethod
@@ -113,8 +113,8 @@ class Database:
         *,
         name: str,
         size: int,
-        commits: Commits = Commits.HERE,
-        within: float | None = None,
+        commits: CommitMode = CommitMode.LOCAL,
+        timeout: float | None = None,
         pooled: bool = False,
         connect_seconds: float = CONNECT_TIMEOUT,
     ) -> Database:
@@ -123,96 +123,99 @@ class Database:
         `timeout` limits each block and each statement, in seconds, and defaults to `DEFAULT_TIMEOUT_SECONDS`. Set
         `pooled` if the DSN points to a transaction pooler. Raise `StoreUnavailable` if the first connection fails.
         """
-        within = WORK_SECONDS if within is None else within
-        settings = {**(_TRANSACTION if pooled else _SESSION), "statement_timeout": str(math.ceil(within * 1000))}
+        timeout = DEFAULT_TIMEOUT_SECONDS if timeout is None else timeout
+        settings = {
+            **(_TRANSACTION_SETTINGS if pooled else _SESSION_SETTINGS),
+            "statement_timeout": str(math.ceil(timeout * 1000)),
+        }
         if commits.value is not None:
             settings["synchronous_commit"] = commits.value
-        made: weakref.WeakSet[asyncpg.Connection] = weakref.WeakSet()
+        connections: weakref.WeakSet[asyncpg.Connection] = weakref.WeakSet()
 
-        async def dial(*where: Any, **how: Any) -> asyncpg.Connection:  # noqa: ANN401 - passed through to asyncpg
-            connection = await (connect_through_pooler if pooled else connect)(*where, **how)
-            made.add(connection)
+        async def dial(*args: Any, **kwargs: Any) -> asyncpg.Connection:  # noqa: ANN401 - passed through to asyncpg
+            connection = await (connect_through_pooler if pooled else connect)(*args, **kwargs)
+            connections.add(connection)
             return connection
 
-        with errors.translated(), _readable_address():
+        with errors.translate_errors(), _redact_dsn_errors():
             pool = await asyncpg.create_pool(
                 dsn,
                 min_size=0,  # asyncpg logs a traceback each time it fails to maintain a minimum.
                 max_size=size,
                 connect=dial,
                 timeout=connect_seconds,
-                command_timeout=within,
+                command_timeout=timeout,
                 server_settings={"application_name": name} | ({} if pooled else settings),
-                statement_cache_size=0 if pooled else STATEMENTS_KEPT,
-                reset=_keep,
+                statement_cache_size=0 if pooled else STATEMENT_CACHE_SIZE,
+                reset=_skip_reset,
             )
-        told = "; ".join(f"set local {setting} = '{value}'" for setting, value in settings.items())
-        database = cls(pool, made, within, told if pooled else None)
+        setup_sql = "; ".join(f"set local {setting} = '{value}'" for setting, value in settings.items())
+        database = cls(pool, connections, timeout, setup_sql if pooled else None)
         try:
-            with _readable_address():
+            with _redact_dsn_errors():
                 async with database.connection() as connection:
-                    await _check_told(connection)
+                    await _check_session_settings(connection)
         except BaseException:
             pool.terminate()
             raise
         return database
 
     @asynccontextmanager
-    async def connection(self, within: float | None = None) -> AsyncIterator[Connection]:
+    async def connection(self, timeout: float | None = None) -> AsyncIterator[Connection]:
         """Borrow a connection for a block. `timeout` can shorten the pool's time limit, in seconds.
 
         Raise `StoreUnavailable` if the database is unreachable or too slow, including from inside the block.
         """
-        async with self._lend(within) as connection:
-            if self._told is None:
-                await take_note(connection)
+        async with self._acquire(timeout) as connection:
+            if self._setup_sql is None:
+                await record_timeline(connection)
                 yield connection
             else:
-                async with _told_transaction(connection, self._told):
-                    await take_note(connection)
+                async with _pooler_transaction(connection, self._setup_sql):
+                    await record_timeline(connection)
                     yield connection
 
     @asynccontextmanager
-    async def kept_connection(self) -> AsyncIterator[Connection]:
+    async def dedicated_connection(self) -> AsyncIterator[Connection]:
         """Borrow a connection with no time limit on the block. Each statement still has the pool's timeout."""
-        assert self._told is None, "a pooler cannot provide a dedicated connection"
-        with errors.translated(), self._distrusting():
-            async with self._pool.acquire(timeout=self._within) as connection:
-                with self._lent(connection), _thrown_away_if_cut_off(connection):
+        assert self._setup_sql is None, "a pooler cannot provide a dedicated connection"
+        with errors.translate_errors(), self._discard_idle_on_timeout():
+            async with self._pool.acquire(timeout=self._timeout) as connection:
+                with self._mark_borrowed(connection), _discard_if_interrupted(connection):
                     yield connection
 
     @asynccontextmanager
-    async def transaction(self, within: float | None = None) -> AsyncIterator[Connection]:
+    async def transaction(self, timeout: float | None = None) -> AsyncIterator[Connection]:
         """Like `connection`, but in a transaction that commits at the end of the block."""
-        if self._told is not None:
-            async with self.connection(within) as connection:
+        if self._setup_sql is not None:
+            async with self.connection(timeout) as connection:
                 yield connection
         else:
-            async with self._lend(within) as connection, transaction(connection):
-                await take_note(connection)
+            async with self._acquire(timeout) as connection, transaction(connection):
+                await record_timeline(connection)
                 yield connection
 
     @asynccontextmanager
     async def snapshot(self) -> AsyncIterator[Connection]:
         """Borrow a connection on which all statements in the block see the same snapshot."""
-        async with self._lend() as connection:
-            if self._told is not None:
-                async with _told_transaction(connection, f"{_ONE_MOMENT}; {self._told}"):
+        async with self._acquire() as connection:
+            if self._setup_sql is not None:
+                async with _pooler_transaction(connection, f"{_REPEATABLE_READ}; {self._setup_sql}"):
                     yield connection
             else:
-                async with transaction(connection, one_moment=True):
+                async with transaction(connection, snapshot=True):
                     yield connection
 
     @asynccontextmanager
-    async def _lend(self, within: float | None = None) -> AsyncIterator[Connection]:
-        bound = self._within if within is None else min(within, self._within)
-        with errors.translated(), self._distrusting():
-            async with asyncio.timeout(bound), self._pool.acquire() as connection:
-                with self._lent(connection), _thrown_away_if_cut_off(connection):
+    async def _acquire(self, timeout: float | None = None) -> AsyncIterator[Connection]:
+        effective_timeout = self._timeout if timeout is None else min(timeout, self._timeout)
+        with errors.translate_errors(), self._discard_idle_on_timeout():
+            async with asyncio.timeout(effective_timeout), self._pool.acquire() as connection:
+                with self._mark_borrowed(connection), _discard_if_interrupted(connection):
                     yield connection
 
     @contextmanager
-    def _lent(self, connection: Connection) -> Iterator[None]:
+    def _mark_borrowed(self, connection: Connection) -> Iterator[None]:
         session = connection.get_server_pid()
         self._borrowed.add(session)
         try:
@@ -221,71 +224,69 @@ class Database:
             self._borrowed.discard(session)
 
     @contextmanager
-    def _distrusting(self) -> Iterator[None]:
+    def _discard_idle_on_timeout(self) -> Iterator[None]:
         """Discard idle connections after a timeout. They may be dead too, and each would cost another timeout."""
         try:
             yield
         except TimeoutError:
-            for each in list(self._made):
-                if not _is_gone(each) and each.get_server_pid() not in self._borrowed:
-                    throw_away(each)
+            for each in list(self._connections):
+                if not _is_closed(each) and each.get_server_pid() not in self._borrowed:
+                    discard_connection(each)
             raise
 
-    async def close(self, within: float = CLOSE_SECONDS) -> None:
+    async def close(self, timeout: float = CLOSE_SECONDS) -> None:
         """Close the pool. Terminate connections that are still in use after `timeout` seconds."""
         try:
-            await asyncio.wait_for(self._pool.close(), within)
+            await asyncio.wait_for(self._pool.close(), timeout)
         except TimeoutError:
             self._pool.terminate()
 
 
 @asynccontextmanager
-async def transaction(connection: Connection, *, one_moment: bool = False) -> AsyncIterator[None]:
+async def transaction(connection: Connection, *, snapshot: bool = False) -> AsyncIterator[None]:
     """Run the block in a transaction. `snapshot` makes it read-only and repeatable read.
 
     Unlike asyncpg's context manager, this does not wait for a hung server to roll back.
     """
-    isolation: Literal["repeatable_read"] | None = "repeatable_read" if one_moment else None
-    work = connection.transaction(isolation=isolation, readonly=one_moment)
+    isolation: Literal["repeatable_read"] | None = "repeatable_read" if snapshot else None
+    work = connection.transaction(isolation=isolation, readonly=snapshot)
     await work.start()
-    async with _rolled_back_if_raised(connection, work.rollback):
+    async with _rollback_on_error(connection, work.rollback):
         yield
     await work.commit()
 
 
 @asynccontextmanager
-async def _told_transaction(connection: Connection, told: str) -> AsyncIterator[None]:
+async def _pooler_transaction(connection: Connection, setup_sql: str) -> AsyncIterator[None]:
     """Run the block in a transaction through a pooler, sending the settings together with BEGIN.
 
     Raise `CannotWrite` if the server has become a standby, which a pooler does not report.
     """
     try:
-        await connection.execute(f"{TAKES_WRITES}; {told}")
-    except IS_STANDBY as fault:
-        raise errors.CannotWrite("the database cannot write: it is a standby") from fault
-    async with _rolled_back_if_raised(connection, partial(connection.execute, "rollback")):
+        await connection.execute(f"{BEGIN_READ_WRITE}; {setup_sql}")
+    except STANDBY_ERRORS as error:
+        raise errors.CannotWrite("the database cannot write: it is a standby") from error
+    async with _rollback_on_error(connection, partial(connection.execute, "rollback")):
         yield
     if await connection.execute("commit") != "COMMIT":
         raise RuntimeError("a statement failed, but the block continued and tried to commit the aborted transaction")
 
 
 @asynccontextmanager
-async def _rolled_back_if_raised(
-    connection: Connection, roll_back: Callable[[], Awaitable[object]]
-) -> AsyncIterator[None]:
+async def _rollback_on_error(connection: Connection, roll_back: Callable[[], Awaitable[object]]) -> AsyncIterator[None]:
     """Roll back if the block raises. After a timeout or cancellation, discard the connection instead."""
     try:
-        with _thrown_away_if_cut_off(connection):
+        with _discard_if_interrupted(connection):
             yield
     except (asyncio.CancelledError, TimeoutError):
         raise
     except BaseException:
-        if not _is_gone(connection):
+        if not _is_closed(connection):
             await roll_back()
         raise
 
 
-async def bound_lock_waits(connection: Connection) -> None:
+async def set_lock_timeout(connection: Connection) -> None:
     """Limit lock waits in this transaction to 500 ms, after which statements raise `StoreBusy`.
 
     A session that waits for an exclusive lock blocks every session queued behind it.
@@ -293,14 +294,16 @@ async def bound_lock_waits(connection: Connection) -> None:
     await connection.execute("set local lock_timeout = '500ms'")
 
 
-async def _check_told(connection: Connection) -> None:
-    """Raise `PoolerInBetween` if the startup settings were ignored. PostgreSQL itself never ignores them."""
-    if await connection.fetchval("show enable_seqscan") != _SESSION["enable_seqscan"]:
-        raise errors.PoolerInBetween("the database is behind a connection pooler that ignores Relay's session settings")
+async def _check_session_settings(connection: Connection) -> None:
+    """Raise `UnexpectedPooler` if the startup settings were ignored. PostgreSQL itself never ignores them."""
+    if await connection.fetchval("show enable_seqscan") != _SESSION_SETTINGS["enable_seqscan"]:
+        raise errors.UnexpectedPooler(
+            "the database is behind a connection pooler that ignores Relay's session settings"
+        )
 
 
 @contextmanager
-def _readable_address() -> Iterator[None]:
+def _redact_dsn_errors() -> Iterator[None]:
     """Replace asyncpg's DSN parsing errors, which can quote part of the password."""
     try:
         yield
@@ -309,29 +312,29 @@ def _readable_address() -> Iterator[None]:
 
 
 @contextmanager
-def _thrown_away_if_cut_off(connection: Connection) -> Iterator[None]:
+def _discard_if_interrupted(connection: Connection) -> Iterator[None]:
     """Discard the connection if the block is interrupted, and distinguish a lost connection from API misuse."""
     try:
         yield
     except (asyncio.CancelledError, TimeoutError):
-        throw_away(connection)
+        discard_connection(connection)
         raise
     except (asyncpg.ReadOnlySQLTransactionError, errors.CannotWrite):
-        throw_away(connection)  # The server became a standby. A new connection will find the primary.
+        discard_connection(connection)  # The server became a standby. A new connection will find the primary.
         raise
-    except asyncpg.InterfaceError as fault:
-        if not _is_gone(connection):
+    except asyncpg.InterfaceError as error:
+        if not _is_closed(connection):
             raise
-        raise asyncpg.ConnectionDoesNotExistError("the connection was closed") from fault
+        raise asyncpg.ConnectionDoesNotExistError("the connection was closed") from error
 
 
-def throw_away(connection: Connection) -> None:
+def discard_connection(connection: Connection) -> None:
     """Close a connection immediately without contacting the server."""
-    if not _is_gone(connection):
+    if not _is_closed(connection):
         connection.terminate()
 
 
-def _is_gone(connection: Connection) -> bool:
+def _is_closed(connection: Connection) -> bool:
     try:
         return connection.is_closed()
     except asyncpg.InterfaceError:  # The pool has released it, for example on termination.

@@ -12,7 +12,7 @@ from contextlib import contextmanager
 
 import asyncpg
 
-_NUMBER = re.compile(r"\[Errno -?[0-9]+\] ")
+_ERRNO_PREFIX = re.compile(r"\[Errno -?[0-9]+\] ")
 """The prefix that Python adds to operating system error messages."""
 
 
@@ -23,11 +23,11 @@ class StoreUnavailable(Exception):
     """
 
 
-class StoreFull(StoreUnavailable):
+class TooManyConnections(StoreUnavailable):
     """The server has no free connections."""
 
 
-class LoginRefused(StoreUnavailable):
+class LoginRejected(StoreUnavailable):
     """The server rejected the login."""
 
 
@@ -43,7 +43,7 @@ class CannotWrite(StoreUnavailable):
     """The server cannot accept writes because its disk is full or it is a standby."""
 
 
-class PoolerInBetween(StoreUnavailable):
+class UnexpectedPooler(StoreUnavailable):
     """A connection pooler rejects or ignores Relay's session settings."""
 
 
@@ -59,19 +59,19 @@ class KeysRetired(StoreUnavailable):
     """All of this process's encryption keys are retired, so other processes might not decrypt what it stores."""
 
 
-class StoreRefused(Exception):
+class WriteRejected(Exception):
     """The database rejected a write, and nothing was changed. This base class means a constraint violation (a bug)."""
 
 
-class DataRefused(StoreRefused):
+class DataRejected(WriteRejected):
     """A value is out of range, too long or contains an invalid character. Retrying will not help."""
 
 
-class CatalogueFull(Exception):
+class SchemaLimitReached(Exception):
     """The tenant has the maximum number of schemas. Nothing was changed."""
 
 
-class QuorumNotPromised(Exception):
+class QuorumNotConfigured(Exception):
     """The server confirms commits with fewer copies than the quorum requires. The message names the fix."""
 
 
@@ -93,7 +93,7 @@ class NameTaken(Exception):
 
 _Classes = tuple[type[Exception], ...]
 
-_KNOWN: tuple[tuple[_Classes, type[Exception], str], ...] = (
+_TRANSLATIONS: tuple[tuple[_Classes, type[Exception], str], ...] = (
     (
         (
             asyncpg.DeadlockDetectedError,
@@ -106,16 +106,16 @@ _KNOWN: tuple[tuple[_Classes, type[Exception], str], ...] = (
         StoreBusy,
         "the database is busy",
     ),
-    ((asyncpg.DataError, asyncpg.ProgramLimitExceededError), DataRefused, "the database rejected a write"),
-    ((asyncpg.IntegrityConstraintViolationError,), StoreRefused, "the database rejected a write"),
+    ((asyncpg.DataError, asyncpg.ProgramLimitExceededError), DataRejected, "the database rejected a write"),
+    ((asyncpg.IntegrityConstraintViolationError,), WriteRejected, "the database rejected a write"),
     (
         # A statement prepared in one session was used in another.
         (asyncpg.DuplicatePreparedStatementError, asyncpg.InvalidSQLStatementNameError),
-        PoolerInBetween,
+        UnexpectedPooler,
         "the database is behind a connection pooler",
     ),
-    ((asyncpg.TooManyConnectionsError,), StoreFull, "the database has no free connections"),
-    ((asyncpg.InvalidAuthorizationSpecificationError,), LoginRefused, "the database server rejected the login"),
+    ((asyncpg.TooManyConnectionsError,), TooManyConnections, "the database has no free connections"),
+    ((asyncpg.InvalidAuthorizationSpecificationError,), LoginRejected, "the database server rejected the login"),
     ((asyncpg.InvalidCatalogNameError,), NoSuchDatabase, "the database was not found"),
     ((asyncpg.InsufficientPrivilegeError,), NotPermitted, "the database role lacks a required privilege"),
     (
@@ -142,43 +142,43 @@ _KNOWN: tuple[tuple[_Classes, type[Exception], str], ...] = (
 )
 """Rows of (driver exceptions, store exception, message prefix). The first matching row is used."""
 
-_GONE = re.compile(r"\b(?:connection|pool) (?:is|was) (?:closed|closing)")
+_CLOSED_MESSAGE = re.compile(r"\b(?:connection|pool) (?:is|was) (?:closed|closing)")
 
 
 @contextmanager
-def translated() -> Iterator[None]:
+def translate_errors() -> Iterator[None]:
     """Translate driver errors for an unavailable, busy or rejecting database into store exceptions."""
     try:
         yield
-    except TimeoutError as fault:
-        raise StoreUnavailable("the database did not respond in time") from fault
-    except Exception as fault:
-        known = _known(fault)
-        if known is None:
+    except TimeoutError as error:
+        raise StoreUnavailable("the database did not respond in time") from error
+    except Exception as error:
+        translation = _translate(error)
+        if translation is None:
             raise
-        raise known from fault
+        raise translation from error
 
 
-def _known(fault: Exception) -> Exception | None:
-    if isinstance(fault, asyncpg.CheckViolationError) and "partition constraint" in str(fault):
+def _translate(error: Exception) -> Exception | None:
+    if isinstance(error, asyncpg.CheckViolationError) and "partition constraint" in str(error):
         # A partition for the row's day was created while the row waited to be written to the default partition.
-        return StoreBusy(f"the database is busy: {_words(fault)}")
-    if isinstance(fault, asyncpg.ProtocolViolationError) and "startup parameter" in str(fault):
-        return PoolerInBetween(f"the database is behind a connection pooler: {_words(fault)}")
-    for classes, meaning, sentence in _KNOWN:
-        if isinstance(fault, classes):
-            return meaning(f"{sentence}: {_words(fault)}")
-    if isinstance(fault, asyncpg.InterfaceError) and _GONE.search(str(fault)):
+        return StoreBusy(f"the database is busy: {_summary(error)}")
+    if isinstance(error, asyncpg.ProtocolViolationError) and "startup parameter" in str(error):
+        return UnexpectedPooler(f"the database is behind a connection pooler: {_summary(error)}")
+    for classes, error_class, prefix in _TRANSLATIONS:
+        if isinstance(error, classes):
+            return error_class(f"{prefix}: {_summary(error)}")
+    if isinstance(error, asyncpg.InterfaceError) and _CLOSED_MESSAGE.search(str(error)):
         # asyncpg uses the same class for a closed connection or pool and for API misuse.
-        return StoreUnavailable(f"the database is unavailable: {_words(fault)}")
+        return StoreUnavailable(f"the database is unavailable: {_summary(error)}")
     return None
 
 
-def _words(fault: Exception) -> str:
+def _summary(error: Exception) -> str:
     """Return the error message on one line. Details are omitted because they can quote payloads."""
-    if isinstance(fault, asyncpg.TargetServerAttributeNotMatched):
+    if isinstance(error, asyncpg.TargetServerAttributeNotMatched):
         return "only a standby responded, and no writable server was found"
-    if isinstance(fault, asyncpg.InternalClientError):
+    if isinstance(error, asyncpg.InternalClientError):
         return "the connection was lost"  # The driver's message describes its internal state.
-    said = fault.args[0] if isinstance(fault, asyncpg.PostgresError) and fault.args else str(fault)
-    return " ".join(_NUMBER.sub("", str(said)).split()) or "the connection was lost"
+    message = error.args[0] if isinstance(error, asyncpg.PostgresError) and error.args else str(error)
+    return " ".join(_ERRNO_PREFIX.sub("", str(message)).split()) or "the connection was lost"

@@ -14,7 +14,7 @@ from relay.domain.events.routing import ALL
 from relay.store.db import statements
 from relay.store.db.database import Connection
 
-MOST_OF_A_NAME = 100
+MAX_ENDPOINTS_PER_NAME = 100
 """Maximum number of endpoints that a name matches: the current one and the most recently removed ones. Each adds an
 index scan.
 """
@@ -49,23 +49,23 @@ class DeadLetterFilter:
 
 
 @dataclass(frozen=True, slots=True)
-class Types:
+class TypeMatch:
     """An event type pattern as an exact type or a prefix. If both are None, all types match."""
 
     exact: str | None = None
     prefix: str | None = None
 
 
-def types(pattern: str | None) -> Types:
+def type_match(pattern: str | None) -> TypeMatch:
     if pattern is None or pattern == ALL:
-        return Types()
+        return TypeMatch()
     if pattern.endswith("." + ALL):
-        return Types(prefix=pattern.removesuffix(ALL))
-    return Types(exact=pattern)
+        return TypeMatch(prefix=pattern.removesuffix(ALL))
+    return TypeMatch(exact=pattern)
 
 
-async def endpoints_of(
-    connection: Connection, tenant: str, consumer: str | None, *, most: int = MOST_OF_A_NAME
+async def endpoints_named(
+    connection: Connection, tenant: str, consumer: str | None, *, most: int = MAX_ENDPOINTS_PER_NAME
 ) -> list[UUID] | None:
     """Return the ids of the tenant's current and removed endpoints with that name, or None if no name is given.
 

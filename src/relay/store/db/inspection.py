@@ -15,11 +15,11 @@ from relay.domain.endpoints.config import Transport
 from relay.store.db import statements
 from relay.store.db.database import Database
 
-OLDEST_SUPPORTED = 15
+MIN_POSTGRES_VERSION = 15
 
 
 @dataclass(frozen=True, slots=True)
-class Server:
+class ServerInfo:
     """The server's version and current time, and the connected role's privileges."""
 
     version: str
@@ -30,7 +30,7 @@ class Server:
 
 
 @dataclass(frozen=True, slots=True)
-class Reachable:
+class EndpointAddress:
     """An endpoint to check for reachability. For a chat transport, `url` identifies the chat, not a server."""
 
     name: str
@@ -39,7 +39,7 @@ class Reachable:
 
 
 @dataclass(frozen=True, slots=True)
-class Holder:
+class LockHolder:
     """A session that is blocking Relay's statements.
 
     `table` is None if the lock is not tied to a table. `began_ago` is None if the role cannot see it. A prepared
@@ -55,17 +55,17 @@ class Holder:
     waiting_for: float
 
 
-class Examination:
+class DatabaseInspector:
     """Diagnostic queries. All methods can raise `StoreUnavailable`."""
 
     def __init__(self, database: Database) -> None:
         self._database = database
 
-    async def server(self) -> Server:
+    async def server(self) -> ServerInfo:
         async with self._database.connection() as connection:
             row = await connection.fetchrow(statements.text("examine_server"))
         assert row is not None, "the query always returns one row"
-        return Server(
+        return ServerInfo(
             version=row["version"],
             major=row["version_number"] // 10_000,
             clock=row["clock"],
@@ -73,7 +73,7 @@ class Examination:
             may_create=row["may_create"],
         )
 
-    async def tables_of_others(self) -> tuple[str, ...]:
+    async def unowned_tables(self) -> tuple[str, ...]:
         """Return the Relay tables that the connected role does not own."""
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("foreign_tables"), list(tables()))
@@ -85,28 +85,28 @@ class Examination:
             rows = await connection.fetch(statements.text("sessions_by_name"))
         return {row["name"]: row["sessions"] for row in rows}
 
-    async def holders(self, seconds: float) -> tuple[Holder, ...]:
+    async def lock_holders(self, seconds: float) -> tuple[LockHolder, ...]:
         """Return the sessions that have blocked Relay for at least `seconds`, longest wait first."""
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("who_holds_locks"), seconds)
-        return tuple(Holder(**row) for row in rows)
+        return tuple(LockHolder(**row) for row in rows)
 
-    async def endpoints(self, most: int) -> tuple[Reachable, ...]:
+    async def endpoints(self, limit: int) -> tuple[EndpointAddress, ...]:
         """Return up to `limit` active endpoints across all tenants. Requires a migrated database."""
         async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("endpoints_to_reach"), most)
-        return tuple(Reachable(row["name"], row["url"], Transport(row["transport"])) for row in rows)
+            rows = await connection.fetch(statements.text("endpoints_to_reach"), limit)
+        return tuple(EndpointAddress(row["name"], row["url"], Transport(row["transport"])) for row in rows)
 
-    async def endpoints_called(self, name: str, endpoint: UUID | None) -> tuple[Reachable, ...]:
+    async def find_endpoints(self, name: str, endpoint: UUID | None) -> tuple[EndpointAddress, ...]:
         """Find endpoints by id or name across all tenants. Requires a migrated database."""
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("endpoints_called"), name, endpoint)
-        return tuple(Reachable(row["name"], row["url"], Transport(row["transport"])) for row in rows)
+        return tuple(EndpointAddress(row["name"], row["url"], Transport(row["transport"])) for row in rows)
 
-    async def disabled(self, most: int) -> tuple[tuple[str, str], ...]:
+    async def disabled(self, limit: int) -> tuple[tuple[str, str], ...]:
         """Return the name and reason of up to `limit` disabled endpoints. Requires a migrated database."""
         async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("disabled_endpoints"), most)
+            rows = await connection.fetch(statements.text("disabled_endpoints"), limit)
         return tuple((row["name"], row["reason"] or "no reason was recorded") for row in rows)
 
     async def open_breakers(self) -> tuple[str, ...]:

@@ -10,10 +10,10 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from importlib.resources import files
 
-from relay.store.db.database import Connection, Database, throw_away, transaction
+from relay.store.db.database import Connection, Database, discard_connection, transaction
 from relay.store.db.errors import NotMigrated
 
-MIGRATION_SECONDS = 86_400.0
+MIGRATION_TIMEOUT_SECONDS = 86_400.0
 """Timeout for the pool that runs migrations, including any wait for another process. It is long because rewriting a
 large table is slow, and a timeout would only force the work to start over.
 """
@@ -52,11 +52,11 @@ def migrations() -> list[Migration]:
     ]
 
 
-def _nobody(_: str) -> None:
+def _ignore_progress(_: str) -> None:
     """Discard the progress message."""
 
 
-async def migrate(database: Database, tell: Callable[[str], None] = _nobody) -> list[str]:
+async def migrate(database: Database, report: Callable[[str], None] = _ignore_progress) -> list[str]:
     """Apply each missing migration in its own transaction, and return the names applied.
 
     `report` receives a progress message before each step, or a single message for a new database. Raise `NotMigrated`
@@ -65,17 +65,17 @@ async def migrate(database: Database, tell: Callable[[str], None] = _nobody) -> 
     applied = []
     async with database.connection() as connection:
         if not await connection.fetchval("select pg_try_advisory_lock($1)", _LOCK):
-            tell("waiting for another process to finish migrating the database")
+            report("waiting for another process to finish migrating the database")
             await connection.execute("select pg_advisory_lock($1)", _LOCK)
         try:
             await connection.execute(_TABLE)
             missing = await _missing(connection)
             is_new = len(missing) == len(migrations())
             if is_new:
-                tell(f"creating tables ({len(missing)} migrations)")
+                report(f"creating tables ({len(missing)} migrations)")
             for migration in missing:
                 if not is_new:
-                    tell(f"applying {migration.name}")
+                    report(f"applying {migration.name}")
                 async with transaction(connection):
                     await connection.execute(migration.sql)
                     await connection.execute(
@@ -87,7 +87,7 @@ async def migrate(database: Database, tell: Callable[[str], None] = _nobody) -> 
                 applied.append(migration.name)
         except BaseException:
             # Closing the session releases the lock, whatever state the session is in.
-            throw_away(connection)
+            discard_connection(connection)
             raise
         await connection.execute("select pg_advisory_unlock($1)", _LOCK)
     return applied
@@ -105,13 +105,13 @@ async def check_migrated(database: Database) -> None:
 async def _missing(connection: Connection) -> list[Migration]:
     rows = await connection.fetch("select number, sha256 from schema_migrations order by number")
     applied = {row["number"]: row["sha256"] for row in rows}
-    ours = migrations()
-    unknown = applied.keys() - {migration.number for migration in ours}
+    bundled = migrations()
+    unknown = applied.keys() - {migration.number for migration in bundled}
     if unknown:
         raise NotMigrated(f"the database has migration {max(unknown)}, which this version does not know: upgrade Relay")
-    for migration in ours:
+    for migration in bundled:
         if applied.get(migration.number, migration.sha256) != migration.sha256:
             raise NotMigrated(
                 f"migration {migration.name} in the database differs from the one in this version of Relay"
             )
-    return [migration for migration in ours if migration.number not in applied]
+    return [migration for migration in bundled if migration.number not in applied]

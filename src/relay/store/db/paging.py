@@ -26,21 +26,21 @@ class Page(Generic[T, P]):
     next: P | None
 
 
-Stretch = Callable[[P, int, int], Awaitable[tuple[P | None, Sequence[P]]]]
+WindowScan = Callable[[P, int, int], Awaitable[tuple[P | None, Sequence[P]]]]
 """A function that scans one window, given a cursor, a window size and a maximum number of matches. It returns the
 cursor at the end of the window (None at the end of the list) and the cursors of the matching rows.
 """
 
 
-async def walk(stretch: Stretch[P], before: P, limit: int, windows: Sequence[int] = WINDOWS) -> Page[P, P]:
+async def scan_page(scan: WindowScan[P], before: P, limit: int, windows: Sequence[int] = WINDOWS) -> Page[P, P]:
     """Scan windows and return the cursors of the rows on one page."""
     found: list[P] = []
     for window in windows:
-        floor, places = await stretch(before, window, limit + 1 - len(found))
-        found.extend(places)
+        window_end, cursors = await scan(before, window, limit + 1 - len(found))
+        found.extend(cursors)
         if len(found) > limit:
             return Page(tuple(found[:limit]), found[limit - 1])
-        if floor is None:
+        if window_end is None:
             return Page(tuple(found), None)
-        before = floor
+        before = window_end
     return Page(tuple(found), before)

@@ -48,13 +48,13 @@ def _statement(name: str, body: str) -> Statement:
     return Statement(
         name=name,
         text=_COMMENT.sub("", body).strip().rstrip(";"),
-        parameters=_listed(parameters[1].replace("\n--", " ")),
-        indexes=tuple(frozenset(each.split(" or ")) for each in _listed(index[1])) if index else (),
+        parameters=_split_list(parameters[1].replace("\n--", " ")),
+        indexes=tuple(frozenset(each.split(" or ")) for each in _split_list(index[1])) if index else (),
         fenced=bool(_FENCED.search(body)),
     )
 
 
-def _listed(text: str) -> tuple[str, ...]:
+def _split_list(text: str) -> tuple[str, ...]:
     return tuple(part.strip() for part in text.split(",") if part.strip())
 
 

@@ -17,30 +17,30 @@ from relay.store.db import statements
 
 
 @dataclass(slots=True)
-class Note:
+class TimelineTracker:
     """The timelines seen so far. Tracking stops when the block ends, even for tasks that outlive it."""
 
     timelines: set[int] = field(default_factory=set)
     is_open: bool = True
 
 
-_NOTE: ContextVar[Note | None] = ContextVar("timelines", default=None)
+_TRACKER: ContextVar[TimelineTracker | None] = ContextVar("timelines", default=None)
 
 
 @contextmanager
-def noted() -> Iterator[set[int]]:
+def track_timelines() -> Iterator[set[int]]:
     """Collect the timelines of the servers used inside the block, including by tasks that it starts."""
-    note = Note()
-    token = _NOTE.set(note)
+    tracker = TimelineTracker()
+    token = _TRACKER.set(tracker)
     try:
-        yield note.timelines
+        yield tracker.timelines
     finally:
-        note.is_open = False
-        _NOTE.reset(token)
+        tracker.is_open = False
+        _TRACKER.reset(token)
 
 
-async def take_note(connection: asyncpg.pool.PoolConnectionProxy | asyncpg.Connection) -> None:
+async def record_timeline(connection: asyncpg.pool.PoolConnectionProxy | asyncpg.Connection) -> None:
     """Record the connection's timeline if tracking is active. On a standby this fails as a write would."""
-    note = _NOTE.get()
-    if note is not None and note.is_open:
-        note.timelines.add(await connection.fetchval(statements.text("tell_timeline")))
+    tracker = _TRACKER.get()
+    if tracker is not None and tracker.is_open:
+        tracker.timelines.add(await connection.fetchval(statements.text("tell_timeline")))

@@ -21,7 +21,7 @@ class RequestKey:
 
 
 @dataclass(frozen=True, slots=True)
-class KeptAnswer:
+class StoredResponse:
     """The response that is replayed for repeats of a request."""
 
     status: int
@@ -32,11 +32,11 @@ class RequestKeyReused(Exception):
     """The idempotency key was used for a different request."""
 
 
-class RequestUnderWay(StoreBusy):
+class RequestInProgress(StoreBusy):
     """A request with the same idempotency key is still running."""
 
 
-async def claim(connection: Connection, tenant: str, key: RequestKey, seconds: float) -> KeptAnswer | None:
+async def claim(connection: Connection, tenant: str, key: RequestKey, seconds: float) -> StoredResponse | None:
     """Claim the key in the caller's transaction, or return the response of an earlier request.
 
     If this returns None, the caller must call `store_response`. Raise `RequestKeyReused` if the key belongs to a
@@ -44,16 +44,16 @@ async def claim(connection: Connection, tenant: str, key: RequestKey, seconds: f
     connection.
     """
     if not await connection.fetchval(statements.text("try_request_key"), tenant, key.key):
-        raise RequestUnderWay("a request with this idempotency key is in progress")
+        raise RequestInProgress("a request with this idempotency key is in progress")
     if await connection.fetch(statements.text("claim_request_key"), tenant, key.key, key.fingerprint, seconds):
         return None
     row = await connection.fetchrow(statements.text("read_request_key"), tenant, key.key)
     assert row is not None, "the claim locked the row"
     if row["fingerprint"] != key.fingerprint:
         raise RequestKeyReused("this idempotency key was used for a different request")
-    return KeptAnswer(row["status"], row["answer"])
+    return StoredResponse(row["status"], row["answer"])
 
 
-async def keep(connection: Connection, tenant: str, key: RequestKey, answer: KeptAnswer) -> None:
+async def store_response(connection: Connection, tenant: str, key: RequestKey, response: StoredResponse) -> None:
     """Store the response for a claimed key."""
-    await connection.execute(statements.text("keep_answer"), tenant, key.key, answer.status, answer.body)
+    await connection.execute(statements.text("keep_answer"), tenant, key.key, response.status, response.body)

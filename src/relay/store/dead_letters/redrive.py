@@ -17,20 +17,20 @@ import asyncpg
 import msgspec
 
 from relay.domain import ids
-from relay.domain.auth.audit import AuditAction, Author
+from relay.domain.auth.audit import AuditAction, AuditActor
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.events.routing import Rule, RuleSet
-from relay.domain.telemetry.events import Happening, ReceiptsClosed, ReceiptsRedriven
+from relay.domain.telemetry.events import ReceiptsClosed, ReceiptsRedriven, TelemetryEvent
 from relay.store.auth import audit
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database
-from relay.store.db.filters import DeadLetterFilter, endpoints_of
+from relay.store.db.filters import DeadLetterFilter, endpoints_named
 from relay.store.dead_letters import idempotency
-from relay.store.dead_letters.idempotency import KeptAnswer, RequestKey
-from relay.store.dead_letters.listing import PICK_WINDOWS, DeadPlace, Picked, pick
+from relay.store.dead_letters.idempotency import RequestKey, StoredResponse
+from relay.store.dead_letters.listing import PICK_WINDOWS, BulkSelection, DeadLetterCursor, pick
 from relay.store.history.receipts import DeliveryView, delivery_view
 
-MOST_FAN_OUT = 20_000
+MAX_FAN_OUT = 20_000
 """Maximum number of deliveries that one bulk operation creates for unrouted events. The first event may exceed it."""
 
 _RULES = msgspec.json.Decoder(list[tuple[UUID, str, tuple[str, ...]]])
@@ -43,7 +43,7 @@ class NotRedrivable(Exception):
 
 
 @dataclass(frozen=True, slots=True)
-class Redriven:
+class RedrivenDelivery:
     """A delivery that was queued again."""
 
     id: UUID
@@ -53,7 +53,7 @@ class Redriven:
 
 
 @dataclass(frozen=True, slots=True)
-class Counted:
+class BulkResult:
     """The number of dead letters that a bulk operation covered, and whether more remain.
 
     `next` is the cursor for the next call. None means that it starts from the oldest.
@@ -61,44 +61,44 @@ class Counted:
 
     count: int
     more: bool
-    next: DeadPlace | None = field(default=None, compare=False)
+    next: DeadLetterCursor | None = field(default=None, compare=False)
 
 
 @dataclass(frozen=True, slots=True)
-class Effect:
+class RedriveEffect:
     """The work to do after commit: whether to wake dispatchers, and which telemetry events to emit."""
 
-    owes_anew: bool = False
-    happenings: tuple[Happening, ...] = ()
+    has_new_deliveries: bool = False
+    events: tuple[TelemetryEvent, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
-class Performed:
+class RedriveResult:
     """The response to a request. `replayed` means that an earlier request with the same key did the work."""
 
-    answer: KeptAnswer
+    response: StoredResponse
     replayed: bool
-    effect: Effect
+    effect: RedriveEffect
 
 
 @dataclass(slots=True)
-class _Notes:
+class _Progress:
     """The changes that a transaction has made so far."""
 
-    owes_anew: bool = False
+    has_new_deliveries: bool = False
     redriven: set[UUID] = field(default_factory=set)
     closed: int = 0
 
-    def effect(self) -> Effect:
-        happenings: list[Happening] = []
+    def effect(self) -> RedriveEffect:
+        events: list[TelemetryEvent] = []
         if self.redriven:
-            happenings.append(ReceiptsRedriven(len(self.redriven)))
+            events.append(ReceiptsRedriven(len(self.redriven)))
         if self.closed:
-            happenings.append(ReceiptsClosed(ReceiptOutcome.CLOSED_INCOMPLETE, self.closed))
-        return Effect(self.owes_anew, tuple(happenings))
+            events.append(ReceiptsClosed(ReceiptOutcome.CLOSED_INCOMPLETE, self.closed))
+        return RedriveEffect(self.has_new_deliveries, tuple(events))
 
 
-class _Owed(NamedTuple):
+class _NewDelivery(NamedTuple):
     """A delivery created for a previously unrouted event."""
 
     id: UUID
@@ -113,13 +113,13 @@ class BulkLimits:
     """Limits on the rows that one bulk call scans and the deliveries that it creates."""
 
     windows: tuple[int, ...] = PICK_WINDOWS
-    fan_out: int = MOST_FAN_OUT
+    fan_out: int = MAX_FAN_OUT
 
 
 DEFAULT_BULK_LIMITS = BulkLimits()
 
 
-class Redrive:
+class RedriveTransaction:
     """The re-drive and discard operations of one request, scoped to its transaction and tenant."""
 
     def __init__(
@@ -127,7 +127,7 @@ class Redrive:
         connection: Connection,
         tenant: str,
         entropy: Entropy,
-        author: Author | None = None,
+        author: AuditActor | None = None,
         limits: BulkLimits = DEFAULT_BULK_LIMITS,
     ) -> None:
         self._connection = connection
@@ -135,14 +135,14 @@ class Redrive:
         self._tenant = tenant
         self._entropy = entropy
         self._author = author
-        self._notes = _Notes()
+        self._progress = _Progress()
 
     @property
-    def effect(self) -> Effect:
+    def effect(self) -> RedriveEffect:
         """The work to do once these changes are committed."""
-        return self._notes.effect()
+        return self._progress.effect()
 
-    async def receipt(self, receipt: UUID, *, consumer: str | None = None) -> tuple[Redriven, ...] | None:
+    async def receipt(self, receipt: UUID, *, consumer: str | None = None) -> tuple[RedrivenDelivery, ...] | None:
         """Re-drive a receipt's unacknowledged deliveries, except those in flight. Return None if it does not exist.
 
         This includes dead letters, even discarded ones, and deliveries waiting for a retry or an explicit ack. An
@@ -150,7 +150,7 @@ class Redrive:
         `UnknownConsumer` if that endpoint is unknown, or `NotRedrivable` if it does not subscribe to the unrouted
         event.
         """
-        endpoints = await endpoints_of(self._connection, self._tenant, consumer)
+        endpoints = await endpoints_named(self._connection, self._tenant, consumer)
         found = await self._connection.fetchrow(statements.text("find_receipt"), self._tenant, receipt)
         if found is None:
             return None
@@ -160,37 +160,42 @@ class Redrive:
             redriven = await self._route(receipt, endpoints)
         if redriven:
             details = {"consumer": consumer, "count": len(redriven)}
-            await self._enter(AuditAction.RECEIPT_REDRIVE, ids.write(ids.RECEIPT, receipt), details)
+            await self._audit(AuditAction.RECEIPT_REDRIVE, ids.write(ids.RECEIPT, receipt), details)
         return redriven
 
-    async def _redrive_unacked(self, receipt: UUID, endpoints: list[UUID] | None) -> tuple[Redriven, ...]:
-        owed = await self._connection.fetch(
+    async def _redrive_unacked(self, receipt: UUID, endpoints: list[UUID] | None) -> tuple[RedrivenDelivery, ...]:
+        deliveries = await self._connection.fetch(
             statements.text("deliveries_of_receipt"), self._tenant, receipt, *ids.delivery_range(receipt), endpoints
         )
-        return await self._redrive([row["id"] for row in owed], "unacked")
+        return await self._redrive([row["id"] for row in deliveries], "unacked")
 
     async def delivery(self, delivery: UUID) -> DeliveryView | None:
         """Re-drive a delivery, even a successful one. Return its new state, or None if it does not exist.
 
         Raise `NotRedrivable` if it is in flight or its endpoint was removed.
         """
-        held = await self._connection.fetchrow(statements.text("lock_delivery"), self._tenant, delivery)
-        if held is None:
+        locked = await self._connection.fetchrow(statements.text("lock_delivery"), self._tenant, delivery)
+        if locked is None:
             return None
-        if held["leased"]:
+        if locked["leased"]:
             raise NotRedrivable("the delivery is being sent right now; wait for the attempt to finish")
-        if held["removed"]:
+        if locked["removed"]:
             raise NotRedrivable("the delivery's endpoint was removed")
         await self._redrive([delivery], "any")
         row = await self._connection.fetchrow(statements.text("get_delivery"), self._tenant, delivery)
         assert row is not None, "the row is locked"
         view = delivery_view(row)
-        await self._enter(AuditAction.DELIVERY_REDRIVE, str(delivery), {"consumer": view.consumer})
+        await self._audit(AuditAction.DELIVERY_REDRIVE, str(delivery), {"consumer": view.consumer})
         return view
 
     async def redrive_dead_letters(
-        self, wanted: DeadLetterFilter, *, limit: int = 1000, after: DeadPlace | None = None, dry_run: bool = False
-    ) -> Counted:
+        self,
+        filters: DeadLetterFilter,
+        *,
+        limit: int = 1000,
+        after: DeadLetterCursor | None = None,
+        dry_run: bool = False,
+    ) -> BulkResult:
         """Re-drive the oldest `limit` matching dead letters. With `dry_run`, only count them.
 
         Deliveries to removed endpoints and events that still match no rule are skipped and not counted. Can raise
@@ -200,81 +205,88 @@ class Redrive:
         picked = await pick(
             self._connection,
             self._tenant,
-            wanted,
+            filters,
             limit=limit,
             after=after,
             redrivable=rules,
             windows=self._limits.windows,
         )
         if dry_run:
-            return Counted(picked.count, picked.next is not None, picked.next)
-        counted = await self._redrive_picked(picked, rules, after, wanted.until)
-        await self._enter_bulk(AuditAction.DEAD_LETTERS_REDRIVE, wanted, counted)
-        return counted
+            return BulkResult(picked.count, picked.next is not None, picked.next)
+        result = await self._redrive_picked(picked, rules, after, filters.until)
+        await self._audit_bulk(AuditAction.DEAD_LETTERS_REDRIVE, filters, result)
+        return result
 
     async def discard_dead_letters(
-        self, wanted: DeadLetterFilter, *, limit: int = 1000, after: DeadPlace | None = None, dry_run: bool = False
-    ) -> Counted:
+        self,
+        filters: DeadLetterFilter,
+        *,
+        limit: int = 1000,
+        after: DeadLetterCursor | None = None,
+        dry_run: bool = False,
+    ) -> BulkResult:
         """Discard the oldest `limit` matching dead letters. With `dry_run`, only count them.
 
         A receipt with nothing else outstanding closes as incomplete. Can raise `UnknownConsumer`.
         """
         picked = await pick(
-            self._connection, self._tenant, wanted, limit=limit, after=after, windows=self._limits.windows
+            self._connection, self._tenant, filters, limit=limit, after=after, windows=self._limits.windows
         )
         if dry_run:
-            return Counted(picked.count, picked.next is not None, picked.next)
+            return BulkResult(picked.count, picked.next is not None, picked.next)
         rows = await self._connection.fetch(
-            statements.text("discard_deliveries"), self._tenant, list(picked.deliveries), wanted.until
+            statements.text("discard_deliveries"), self._tenant, list(picked.deliveries), filters.until
         )
         given_up = Counter(row["receipt_id"] for row in rows)
-        held = await self._lock({*given_up, *picked.unrouted})
-        given_up.update(row["id"] for row in held if row["unrouted"])
+        locked = await self._lock({*given_up, *picked.unrouted})
+        given_up.update(row["id"] for row in locked if row["unrouted"])
         closed = await self._connection.fetch(
             statements.text("give_up_receipts"), self._tenant, list(given_up), list(given_up.values())
         )
-        self._notes.closed += sum(row["closed"] for row in closed)
-        counted = Counted(given_up.total(), picked.next is not None, picked.next)
-        await self._enter_bulk(AuditAction.DEAD_LETTERS_DISCARD, wanted, counted)
-        return counted
+        self._progress.closed += sum(row["closed"] for row in closed)
+        result = BulkResult(given_up.total(), picked.next is not None, picked.next)
+        await self._audit_bulk(AuditAction.DEAD_LETTERS_DISCARD, filters, result)
+        return result
 
     async def as_of(self) -> datetime:
         """Return a database timestamp just after the transaction's start, for use as an exclusive `until`."""
-        moment: datetime = await self._connection.fetchval(statements.text("moment_of_change"))
-        return moment
+        timestamp: datetime = await self._connection.fetchval(statements.text("moment_of_change"))
+        return timestamp
 
-    async def _enter_bulk(self, action: AuditAction, wanted: DeadLetterFilter, counted: Counted) -> None:
+    async def _audit_bulk(self, action: AuditAction, filters: DeadLetterFilter, result: BulkResult) -> None:
         """Write an audit entry unless the operation matched nothing."""
-        if counted.count:
-            asked = {name: value for name, value in asdict(wanted).items() if value is not None}
-            receipt = asked.pop("receipt", None)
+        if result.count:
+            criteria = {name: value for name, value in asdict(filters).items() if value is not None}
+            receipt = criteria.pop("receipt", None)
             subject = None if receipt is None else ids.write(ids.RECEIPT, receipt)
-            await self._enter(action, subject, {"count": counted.count, **asked})
+            await self._audit(action, subject, {"count": result.count, **criteria})
 
-    async def _enter(self, action: AuditAction, subject: str | None, details: Mapping[str, object]) -> None:
+    async def _audit(self, action: AuditAction, subject: str | None, details: Mapping[str, object]) -> None:
         await audit.append(self._connection, self._author, self._tenant, action, subject, details=details)
 
     async def _redrive_picked(
-        self, picked: Picked, rules: RuleSet, after: DeadPlace | None, until: datetime | None
-    ) -> Counted:
+        self, picked: BulkSelection, rules: RuleSet, after: DeadLetterCursor | None, until: datetime | None
+    ) -> BulkResult:
         rows = await self._connection.fetch(
             statements.text("redrive_deliveries"), self._tenant, list(picked.deliveries), "dead", until
         )
-        held = await self._lock({*(row["receipt_id"] for row in rows), *picked.unrouted})
+        locked = await self._lock({*(row["receipt_id"] for row in rows), *picked.unrouted})
         await self._reopen(rows)
-        routed, left = await self._make([row for row in held if row["unrouted"]], rules)
+        routed, has_more = await self._create_deliveries([row for row in locked if row["unrouted"]], rules)
         # Events that were left for later come before `picked.next`, so keep the old cursor.
-        following = after if left else picked.next
+        next_cursor = after if has_more else picked.next
         count = len(rows) + len({each.receipt_id for each in routed})
-        return Counted(count, left or picked.next is not None, following)
+        return BulkResult(count, has_more or picked.next is not None, next_cursor)
 
-    async def _redrive(self, deliveries: Sequence[UUID], which: str) -> tuple[Redriven, ...]:
+    async def _redrive(self, deliveries: Sequence[UUID], which: str) -> tuple[RedrivenDelivery, ...]:
         rows = await self._connection.fetch(
             statements.text("redrive_deliveries"), self._tenant, list(deliveries), which, None
         )
         await self._lock({row["receipt_id"] for row in rows})
         await self._reopen(rows)
-        return tuple(Redriven(row["id"], row["endpoint_id"], row["consumer"], row["generation"]) for row in rows)
+        return tuple(
+            RedrivenDelivery(row["id"], row["endpoint_id"], row["consumer"], row["generation"]) for row in rows
+        )
 
     async def _reopen(self, rows: Sequence[asyncpg.Record]) -> None:
         """Reopen the receipts of these deliveries and subtract their earlier acks and discards."""
@@ -291,55 +303,57 @@ class Redrive:
             [acks[receipt] for receipt in receipts],
             [discards[receipt] for receipt in receipts],
         )
-        self._notes.redriven.update(receipts)
-        self._notes.owes_anew |= bool(rows)
+        self._progress.redriven.update(receipts)
+        self._progress.has_new_deliveries |= bool(rows)
 
-    async def _route(self, receipt: UUID, endpoints: Sequence[UUID] | None) -> tuple[Redriven, ...]:
+    async def _route(self, receipt: UUID, endpoints: Sequence[UUID] | None) -> tuple[RedrivenDelivery, ...]:
         """Route an unrouted event again, even if it was discarded. `endpoints` restricts the targets."""
         rules = await self._rules()
         if endpoints is not None:
             rules = RuleSet(rules.version, tuple(rule for rule in rules.rules if rule.endpoint_id in endpoints))
-        held = [row for row in await self._lock({receipt}) if row["unrouted"] or row["given_up"]]
-        made, _ = await self._make(held, rules)
-        if endpoints is not None and held and not made:
+        locked = [row for row in await self._lock({receipt}) if row["unrouted"] or row["given_up"]]
+        created, _ = await self._create_deliveries(locked, rules)
+        if endpoints is not None and locked and not created:
             raise NotRedrivable(
-                f"the endpoint does not subscribe to {held[0]['type']}; add that event type to the endpoint first"
+                f"the endpoint does not subscribe to {locked[0]['type']}; add that event type to the endpoint first"
             )
-        return tuple(Redriven(each.id, each.endpoint_id, each.consumer, 0) for each in made)
+        return tuple(RedrivenDelivery(each.id, each.endpoint_id, each.consumer, 0) for each in created)
 
-    async def _make(self, held: Sequence[asyncpg.Record], rules: RuleSet) -> tuple[list[_Owed], bool]:
+    async def _create_deliveries(
+        self, locked: Sequence[asyncpg.Record], rules: RuleSet
+    ) -> tuple[list[_NewDelivery], bool]:
         """Create deliveries for these events. Return them and whether any events were left for another call."""
-        made: list[_Owed] = []
+        created: list[_NewDelivery] = []
         fan_outs: dict[UUID, int] = {}
-        left = False
-        for row in held:
-            wanted = rules.route(self._tenant, row["type"])
-            if fan_outs and len(made) + len(wanted) > self._limits.fan_out:
-                left = True
+        has_more = False
+        for row in locked:
+            matched = rules.route(self._tenant, row["type"])
+            if fan_outs and len(created) + len(matched) > self._limits.fan_out:
+                has_more = True
                 break
-            made += self._owed(row, wanted)
-            if wanted:
-                fan_outs[row["id"]] = len(wanted)
+            created += self._new_deliveries(row, matched)
+            if matched:
+                fan_outs[row["id"]] = len(matched)
         await self._connection.execute(
             statements.text("owe_anew"),
             self._tenant,
-            [each.id for each in made],
-            [each.receipt_id for each in made],
-            [each.endpoint_id for each in made],
-            [each.day for each in made],
+            [each.id for each in created],
+            [each.receipt_id for each in created],
+            [each.endpoint_id for each in created],
+            [each.day for each in created],
         )
         await self._connection.execute(
             statements.text("route_receipts"), self._tenant, list(fan_outs), list(fan_outs.values()), rules.version
         )
-        self._notes.redriven.update(fan_outs)
-        self._notes.owes_anew |= bool(made)
-        return made, left
+        self._progress.redriven.update(fan_outs)
+        self._progress.has_new_deliveries |= bool(created)
+        return created, has_more
 
-    def _owed(self, row: asyncpg.Record, wanted: Sequence[Rule]) -> list[_Owed]:
-        drawn = ids.delivery_ids(row["id"], len(wanted), self._entropy)
+    def _new_deliveries(self, row: asyncpg.Record, matched: Sequence[Rule]) -> list[_NewDelivery]:
+        delivery_ids = ids.delivery_ids(row["id"], len(matched), self._entropy)
         return [
-            _Owed(delivery, row["id"], rule.endpoint_id, rule.consumer, row["journal_day"])
-            for delivery, rule in zip(drawn, wanted, strict=True)
+            _NewDelivery(delivery, row["id"], rule.endpoint_id, rule.consumer, row["journal_day"])
+            for delivery, rule in zip(delivery_ids, matched, strict=True)
         ]
 
     async def _lock(self, receipts: Iterable[UUID]) -> Sequence[asyncpg.Record]:
@@ -362,7 +376,7 @@ class Redrive:
         )
 
 
-class Redrives:
+class RedriveStore:
     """A runner for re-drive and discard requests."""
 
     def __init__(
@@ -382,21 +396,21 @@ class Redrives:
         self,
         tenant: str,
         key: RequestKey | None,
-        work: Callable[[Redrive], Awaitable[KeptAnswer]],
-        author: Author | None = None,
-    ) -> Performed:
+        work: Callable[[RedriveTransaction], Awaitable[StoredResponse]],
+        author: AuditActor | None = None,
+    ) -> RedriveResult:
         """Run `work` in one transaction and attribute its changes to `author`.
 
         If `key` was used before, replay the stored response instead. An exception from `work` rolls back everything,
-        including the key. Can raise `RequestKeyReused`, `RequestUnderWay`, or `StoreBusy` after a lock conflict.
+        including the key. Can raise `RequestKeyReused`, `RequestInProgress`, or `StoreBusy` after a lock conflict.
         """
         async with self._database.transaction() as connection:
             if key is not None:
-                kept = await idempotency.claim(connection, tenant, key, self._key_retention_seconds)
-                if kept is not None:
-                    return Performed(kept, replayed=True, effect=Effect())
-            redrive = Redrive(connection, tenant, self._entropy, author, self._limits)
-            answer = await work(redrive)
+                stored = await idempotency.claim(connection, tenant, key, self._key_retention_seconds)
+                if stored is not None:
+                    return RedriveResult(stored, replayed=True, effect=RedriveEffect())
+            redrive = RedriveTransaction(connection, tenant, self._entropy, author, self._limits)
+            response = await work(redrive)
             if key is not None:
-                await idempotency.keep(connection, tenant, key, answer)
-        return Performed(answer, replayed=False, effect=redrive.effect)
+                await idempotency.store_response(connection, tenant, key, response)
+        return RedriveResult(response, replayed=False, effect=redrive.effect)

@@ -19,22 +19,22 @@ from relay.store.db.database import Connection, Database
 from relay.store.db.errors import KeysRetired
 from relay.store.encryption.vault import Vault
 
-_MARK = Secret("relay")
+_MARKER_PLAINTEXT = Secret("relay")
 
 
-class OtherKeys(Exception):
+class EncryptionKeyMismatch(Exception):
     """Stored secrets may be encrypted with a key that this process does not have."""
 
 
 @dataclass(frozen=True, slots=True)
-class Mark:
+class KeyMarker:
     """A known text encrypted with a key. `key_id` is None for markers that predate fingerprints."""
 
-    sealed: bytes
+    ciphertext: bytes
     key_id: bytes | None
 
 
-class Lacking(Enum):
+class MissingKeys(Enum):
     """How many of the database's active keys a vault may be missing."""
 
     NONE = "none"
@@ -42,7 +42,9 @@ class Lacking(Enum):
     ALL = "all"
 
 
-async def agree_on_keys(database: Database, vault: Vault, *, may_lack: Lacking = Lacking.NONE) -> list[Mark]:
+async def register_keys(
+    database: Database, vault: Vault, *, allow_missing: MissingKeys = MissingKeys.NONE
+) -> list[KeyMarker]:
     """Add a marker for the vault's newest key if needed, and return the markers of missing keys.
 
     Raise `EncryptionKeyMismatch` if more active keys are missing than `allow_missing` permits. Can raise
@@ -52,20 +54,22 @@ async def agree_on_keys(database: Database, vault: Vault, *, may_lack: Lacking =
         await connection.execute(statements.text("lock_key_marks"))
         rows = await connection.fetch(statements.text("list_key_marks"))
         known = {row["key_id"] for row in rows}
-        locked = []
-        for mark in _in_force(rows):
-            key_id = vault.key_of(mark.sealed)
+        missing = []
+        for marker in _active_markers(rows):
+            key_id = vault.key_of(marker.ciphertext)
             if key_id is None:
-                locked.append(mark)
-            elif mark.key_id is None:
-                await connection.execute(statements.text("name_key_mark"), mark.sealed, key_id)
+                missing.append(marker)
+            elif marker.key_id is None:
+                await connection.execute(statements.text("name_key_mark"), marker.ciphertext, key_id)
                 known.add(key_id)
-        marks = len(_in_force(rows))
-        if locked and (may_lack is Lacking.NONE or (may_lack is Lacking.SOME and len(locked) == marks)):
-            raise _other_keys(len(locked), marks)
+        markers = len(_active_markers(rows))
+        if missing and (
+            allow_missing is MissingKeys.NONE or (allow_missing is MissingKeys.SOME and len(missing) == markers)
+        ):
+            raise _key_mismatch(len(missing), markers)
         if vault.newest not in known:
-            await connection.execute(statements.text("insert_key_mark"), vault.seal(_MARK), vault.newest)
-    return locked
+            await connection.execute(statements.text("insert_key_mark"), vault.encrypt(_MARKER_PLAINTEXT), vault.newest)
+    return missing
 
 
 async def check_keys(database: Database, vault: Vault) -> bool:
@@ -75,14 +79,14 @@ async def check_keys(database: Database, vault: Vault) -> bool:
     """
     async with database.connection() as connection:
         rows = await connection.fetch(statements.text("list_key_marks"))
-    marks = _in_force(rows)
-    locked = sum(vault.key_of(mark.sealed) is None for mark in marks)
-    if locked:
-        raise _other_keys(locked, len(marks))
+    markers = _active_markers(rows)
+    missing = sum(vault.key_of(marker.ciphertext) is None for marker in markers)
+    if missing:
+        raise _key_mismatch(missing, len(markers))
     return bool(rows)
 
 
-async def marked(database: Database, vault: Vault) -> dict[bytes, bool]:
+async def registered_keys(database: Database, vault: Vault) -> dict[bytes, bool]:
     """Map each of the vault's keys that has a marker to whether it is retired. Can raise `StoreUnavailable`."""
     async with database.connection() as connection:
         rows = await connection.fetch(statements.text("list_key_marks"))
@@ -90,7 +94,7 @@ async def marked(database: Database, vault: Vault) -> dict[bytes, bool]:
     return {key_id: found[key_id] for key_id in vault.key_ids if key_id in found}
 
 
-async def put_away(connection: Connection, vault: Vault, secret_id: UUID, secret: Secret) -> None:
+async def store_secret(connection: Connection, vault: Vault, secret_id: UUID, secret: Secret) -> None:
     """Encrypt a secret with the newest key that is not retired, and store it in the caller's transaction.
 
     Raise `KeysRetired` if all keys are retired.
@@ -102,29 +106,31 @@ async def put_away(connection: Connection, vault: Vault, secret_id: UUID, secret
         raise KeysRetired(
             "this process's encryption keys are retired: restart it with the newest key in RELAY_SECRET_KEYS"
         )
-    await connection.execute(statements.text("insert_secret"), secret_id, vault.seal(secret, key_id), key_id)
+    await connection.execute(statements.text("insert_secret"), secret_id, vault.encrypt(secret, key_id), key_id)
 
 
-async def is_sealed(database: Database) -> bool:
+async def has_encrypted_data(database: Database) -> bool:
     """Return whether the database holds encrypted data, at any schema version. Can raise `StoreUnavailable`."""
     async with database.connection() as connection:
-        for question in ("has_secrets", "has_key_marks"):
+        for statement in ("has_secrets", "has_key_marks"):
             try:
-                if await connection.fetchval(statements.text(question)):
+                if await connection.fetchval(statements.text(statement)):
                     return True
             except asyncpg.UndefinedTableError:  # The migration that creates this table has not run yet.
                 continue
     return False
 
 
-def _in_force(rows: list[asyncpg.Record]) -> list[Mark]:
-    return [Mark(row["sealed"], row["key_id"]) for row in rows if not row["is_retired"]]
+def _active_markers(rows: list[asyncpg.Record]) -> list[KeyMarker]:
+    return [KeyMarker(row["sealed"], row["key_id"]) for row in rows if not row["is_retired"]]
 
 
-def _other_keys(locked: int, marks: int) -> OtherKeys:
-    lacking = "RELAY_SECRET_KEYS contains none of the keys" if locked == marks else "RELAY_SECRET_KEYS is missing a key"
-    return OtherKeys(
-        f"{lacking} that this database's secrets were encrypted with. Give every gateway and dispatcher the "
+def _key_mismatch(missing: int, markers: int) -> EncryptionKeyMismatch:
+    problem = (
+        "RELAY_SECRET_KEYS contains none of the keys" if missing == markers else "RELAY_SECRET_KEYS is missing a key"
+    )
+    return EncryptionKeyMismatch(
+        f"{problem} that this database's secrets were encrypted with. Give every gateway and dispatcher the "
         "same RELAY_SECRET_KEYS, including old keys. If a key is permanently lost, run `relay keys reencrypt "
         "--give-up` to start without it."
     )

@@ -14,7 +14,7 @@ from uuid import UUID
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database
 from relay.store.db.errors import KeysRetired
-from relay.store.encryption.keys import Mark, marked
+from relay.store.encryption.keys import KeyMarker, registered_keys
 from relay.store.encryption.vault import Vault
 
 FIRST = UUID(int=0)
@@ -23,17 +23,17 @@ _RETIRED = "the newest key is retired: put the key that replaced it first in REL
 
 
 @dataclass(frozen=True, slots=True)
-class Batch:
+class ReencryptionBatch:
     """The result of one batch. `last` is the id to continue after, or None if no secrets were left."""
 
     last: UUID | None
-    looked_at: int
-    sealed_anew: int
+    scanned: int
+    reencrypted: int
     unreadable: tuple[UUID, ...]
 
 
 @dataclass(frozen=True, slots=True)
-class User:
+class SecretUser:
     """An endpoint or source that signs with a secret. `is_previous` marks a rotated secret in its overlap period."""
 
     kind: str
@@ -44,7 +44,7 @@ class User:
 
 
 @dataclass(frozen=True, slots=True)
-class Sealed:
+class SecretCounts:
     """Counts of stored secrets by key: the newest, an older one, a missing one, or one that was not identified."""
 
     newest: int
@@ -62,7 +62,7 @@ class StoredKey:
 
     position: int
     fingerprint: str
-    has_sealed: bool
+    was_used: bool
     is_retired: bool
 
 
@@ -73,20 +73,20 @@ class Reencryption:
         self._database = database
         self._vault = vault
 
-    async def sealed(self, *, ask: bool = True, window: int = 1_000) -> Sealed:
+    async def count_secrets(self, *, identify_keys: bool = True, window: int = 1_000) -> SecretCounts:
         """Count secrets by key. With `identify_keys`, decrypt those without a fingerprint, `window` at a time."""
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("count_sealed"))
         counts = Counter[bytes | None]({row["key_id"]: row["secrets"] for row in rows})
         unnamed = counts.pop(None, 0)
-        if unnamed and ask:
-            counts.update(await self._unnamed(window))
+        if unnamed and identify_keys:
+            counts.update(await self._identify_keys(window))
             unnamed = 0
         newest = counts.pop(self._vault.newest, 0)
         older = sum(counts.pop(each, 0) for each in self._vault.key_ids)
-        return Sealed(newest, older, counts.total(), unnamed)
+        return SecretCounts(newest, older, counts.total(), unnamed)
 
-    async def _unnamed(self, window: int) -> list[bytes | None]:
+    async def _identify_keys(self, window: int) -> list[bytes | None]:
         """Return the key of each secret that has no stored fingerprint."""
         found: list[bytes | None] = []
         last = FIRST
@@ -103,38 +103,40 @@ class Reencryption:
         async with self._database.connection() as connection:
             return await self._remaining(connection, unreadable)
 
-    async def reseal(self, after: UUID, limit: int) -> Batch:
+    async def reencrypt(self, after: UUID, limit: int) -> ReencryptionBatch:
         """Atomically re-encrypt up to `limit` secrets after the given id.
 
         A secret that changed concurrently is left for the next pass. Can raise `KeysRetired`.
         """
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("sealed_otherwise"), self._vault.newest, after, limit)
-        unreadable, anew = [], []
+        unreadable, replacements = [], []
         for row in rows:
             key_id = self._vault.key_of(row["ciphertext"])
             if key_id is None:
                 unreadable.append(row["id"])
             elif key_id == self._vault.newest:  # Only the fingerprint is missing.
-                anew.append((row["id"], row["ciphertext"], row["ciphertext"]))
+                replacements.append((row["id"], row["ciphertext"], row["ciphertext"]))
             else:
-                anew.append((row["id"], row["ciphertext"], self._vault.seal(self._vault.open(row["ciphertext"]))))
-        written = await self._write(anew) if anew else 0
-        return Batch(rows[-1]["id"] if rows else None, len(rows), written, tuple(unreadable))
+                replacements.append(
+                    (row["id"], row["ciphertext"], self._vault.encrypt(self._vault.decrypt(row["ciphertext"])))
+                )
+        written = await self._write(replacements) if replacements else 0
+        return ReencryptionBatch(rows[-1]["id"] if rows else None, len(rows), written, tuple(unreadable))
 
-    async def _write(self, anew: Sequence[tuple[UUID, bytes, bytes]]) -> int:
+    async def _write(self, replacements: Sequence[tuple[UUID, bytes, bytes]]) -> int:
         async with self._database.transaction() as connection:
             held = await connection.fetch(statements.text("hold_key_marks"), [self._vault.newest])
             if any(row["is_retired"] for row in held):
                 raise KeysRetired(_RETIRED)
-            ids, old, new = zip(*anew, strict=True)
+            ids, old, new = zip(*replacements, strict=True)
             rows = await connection.fetch(
                 statements.text("seal_anew"), self._vault.newest, list(ids), list(old), list(new)
             )
         written = {row["id"] for row in rows}
-        return sum(before is not now for secret_id, before, now in anew if secret_id in written)
+        return sum(before is not now for secret_id, before, now in replacements if secret_id in written)
 
-    async def retire(self, unreadable: Collection[UUID], lost: Collection[Mark]) -> bool:
+    async def retire(self, unreadable: Collection[UUID], lost: Collection[KeyMarker]) -> bool:
         """Atomically retire the vault's older keys and the `lost` keys.
 
         Return False and change nothing if a readable secret still uses an older key. Raise `KeysRetired` if the newest
@@ -142,23 +144,23 @@ class Reencryption:
         """
         async with self._database.transaction() as connection:
             await connection.execute(statements.text("lock_key_marks"))
-            marks = await connection.fetch(statements.text("hold_all_key_marks"))
-            if all(mark["key_id"] != self._vault.newest for mark in marks):
+            markers = await connection.fetch(statements.text("hold_all_key_marks"))
+            if all(marker["key_id"] != self._vault.newest for marker in markers):
                 raise KeysRetired(_RETIRED)
             if await self._remaining(connection, unreadable):
                 return False
-            given_up = {mark.sealed for mark in lost}
-            for mark in marks:
-                ours = mark["key_id"] in self._vault.key_ids
-                if mark["sealed"] in given_up or (ours and mark["key_id"] != self._vault.newest):
-                    await connection.execute(statements.text("retire_key_mark"), mark["sealed"])
+            given_up = {marker.ciphertext for marker in lost}
+            for marker in markers:
+                in_vault = marker["key_id"] in self._vault.key_ids
+                if marker["sealed"] in given_up or (in_vault and marker["key_id"] != self._vault.newest):
+                    await connection.execute(statements.text("retire_key_mark"), marker["sealed"])
         return True
 
     async def keys(self) -> tuple[StoredKey, ...]:
         """Return the vault's keys in order."""
-        marks = await marked(self._database, self._vault)
+        markers = await registered_keys(self._database, self._vault)
         return tuple(
-            StoredKey(position, key_id.hex(), key_id in marks, marks.get(key_id, False))
+            StoredKey(position, key_id.hex(), key_id in markers, markers.get(key_id, False))
             for position, key_id in enumerate(self._vault.key_ids, 1)
         )
 
@@ -168,11 +170,11 @@ class Reencryption:
             rows = await connection.fetch(statements.text("sealed_under_others"), list(self._vault.key_ids))
         return bool(rows) and bool(await self.users([row["id"] for row in rows]))
 
-    async def users(self, secret_ids: Collection[UUID]) -> tuple[User, ...]:
+    async def users(self, secret_ids: Collection[UUID]) -> tuple[SecretUser, ...]:
         """Return the endpoints and sources that still need these secrets."""
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("users_of_secrets"), list(secret_ids))
-        return tuple(User(*row) for row in rows)
+        return tuple(SecretUser(*row) for row in rows)
 
     async def sessions(self, names: Sequence[str]) -> int:
         """Count the sessions whose `application_name` starts with one of `names`."""

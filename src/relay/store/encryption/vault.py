@@ -15,7 +15,7 @@ from cryptography.fernet import Fernet, InvalidToken, MultiFernet
 from relay.domain.auth.secret import Secret
 
 
-class VaultLocked(Exception):
+class DecryptionFailed(Exception):
     """No key in RELAY_SECRET_KEYS can decrypt this secret."""
 
 
@@ -35,10 +35,10 @@ class Vault:
         try:
             self._by_id = {_fingerprint(key): Fernet(key.expose().encode()) for key in keys}
             self._fernet = MultiFernet(list(self._by_id.values()))
-        except ValueError as fault:
+        except ValueError as error:
             raise InvalidKey(
                 "a secret key must be 32 bytes in URL-safe base64; generate one with `relay secret-key`"
-            ) from fault
+            ) from error
 
     @property
     def key_ids(self) -> tuple[bytes, ...]:
@@ -50,18 +50,18 @@ class Vault:
         """The fingerprint of the key used for encryption."""
         return next(iter(self._by_id))
 
-    def seal(self, secret: Secret, key_id: bytes | None = None) -> bytes:
+    def encrypt(self, secret: Secret, key_id: bytes | None = None) -> bytes:
         """Encrypt with the given key, or with the newest key by default."""
         return self._by_id[key_id or self.newest].encrypt(secret.expose().encode())
 
-    def open(self, ciphertext: bytes) -> Secret:
+    def decrypt(self, ciphertext: bytes) -> Secret:
         """Decrypt with any matching key. Raise `DecryptionFailed` if none matches."""
         try:
             return Secret(self._fernet.decrypt(ciphertext).decode())
-        except InvalidToken as fault:
-            raise VaultLocked(
+        except InvalidToken as error:
+            raise DecryptionFailed(
                 "no key in RELAY_SECRET_KEYS can decrypt a stored secret; add the key that encrypted it"
-            ) from fault
+            ) from error
 
     def key_of(self, ciphertext: bytes) -> bytes | None:
         """Return the fingerprint of the key that decrypts the ciphertext, or None."""

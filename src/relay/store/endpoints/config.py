@@ -16,7 +16,7 @@ import asyncpg
 import msgspec
 
 from relay.domain import ids
-from relay.domain.auth.audit import AuditAction, Author, FieldChange, config_changes, config_details
+from relay.domain.auth.audit import AuditAction, AuditActor, FieldChange, config_changes, config_details
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.endpoints.config import (
@@ -33,10 +33,10 @@ from relay.store.auth.tenants import hold_tenant
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database
 from relay.store.db.errors import EndpointChanged, NameTaken
-from relay.store.encryption.keys import put_away
-from relay.store.encryption.vault import Vault, VaultLocked
+from relay.store.encryption.keys import store_secret
+from relay.store.encryption.vault import DecryptionFailed, Vault
 from relay.store.journal import routing_rules
-from relay.store.journal.routing_rules import Snapshot
+from relay.store.journal.routing_rules import RoutingSnapshot
 from relay.transports.registry import DRIVERS
 
 ConfigChange = Callable[[EndpointConfig], EndpointConfig]
@@ -46,17 +46,17 @@ NEWEST = UUID(int=(1 << 128) - 1)
 """The cursor for the first page."""
 
 
-class Endpoints:
+class EndpointStore:
     """Storage for endpoints."""
 
-    def __init__(self, database: Database, vault: Vault, author: Author | None = None) -> None:
+    def __init__(self, database: Database, vault: Vault, author: AuditActor | None = None) -> None:
         self._database = database
         self._vault = vault
         self._author = author
 
-    def by(self, author: Author) -> Endpoints:
+    def with_author(self, author: AuditActor) -> EndpointStore:
         """Return a copy that attributes its changes to `author` in the audit log."""
-        return Endpoints(self._database, self._vault, author)
+        return EndpointStore(self._database, self._vault, author)
 
     async def create(
         self, tenant: str, endpoint_id: UUID, config: EndpointConfig, *, secret_id: UUID, secret: Secret
@@ -64,13 +64,13 @@ class Endpoints:
         """Store a new endpoint and its secret. Raise `NameTaken` or `NoSuchTenant` on failure."""
         async with self._database.transaction() as connection:
             await hold_tenant(connection, tenant)
-            await put_away(connection, self._vault, secret_id, secret)
+            await store_secret(connection, self._vault, secret_id, secret)
             credential = DRIVERS[config.transport].token_fingerprint(secret)
-            row = await _unique(
+            row = await _write_unique(
                 connection, "insert_endpoint", endpoint_id, tenant, _json(config), secret_id, credential
             )
             await connection.execute(statements.text("bump_rules"), endpoint_id)
-            await self._enter(connection, row, AuditAction.ENDPOINT_CREATE, details=config_details(config))
+            await self._audit(connection, row, AuditAction.ENDPOINT_CREATE, details=config_details(config))
         return _endpoint(row)
 
     async def get(self, tenant: str, endpoint_id: UUID) -> Endpoint | None:
@@ -105,11 +105,11 @@ class Endpoints:
             config = change(old)
             if config.url != row["url"]:
                 await connection.execute(statements.text("renew_lane"), tenant, endpoint_id)
-            row = await _unique(connection, "update_endpoint", tenant, endpoint_id, _json(config))
+            row = await _write_unique(connection, "update_endpoint", tenant, endpoint_id, _json(config))
             await connection.execute(statements.text("bump_rules"), endpoint_id)
             changes = config_changes(old, config)
             if changes:
-                await self._enter(connection, row, AuditAction.ENDPOINT_CHANGE, changes=changes)
+                await self._audit(connection, row, AuditAction.ENDPOINT_CHANGE, changes=changes)
         return _endpoint(row)
 
     async def remove(self, tenant: str, endpoint_id: UUID) -> bool:
@@ -118,7 +118,7 @@ class Endpoints:
             removed = await connection.fetchrow(statements.text("remove_endpoint"), tenant, endpoint_id)
             if removed is not None:
                 await connection.execute(statements.text("bump_rules"), endpoint_id)
-                await self._enter(connection, removed, AuditAction.ENDPOINT_REMOVE)
+                await self._audit(connection, removed, AuditAction.ENDPOINT_REMOVE)
         return removed is not None
 
     async def set_state(
@@ -141,7 +141,7 @@ class Endpoints:
             row = await connection.fetchrow(statements.text("set_endpoint_status"), tenant, endpoint_id, state, reason)
             assert row is not None, "the row is locked"
             resumed = state is EndpointState.ACTIVE
-            await self._enter(connection, row, AuditAction.ENDPOINT_RESUME if resumed else AuditAction.ENDPOINT_PAUSE)
+            await self._audit(connection, row, AuditAction.ENDPOINT_RESUME if resumed else AuditAction.ENDPOINT_PAUSE)
         return _endpoint(row)
 
     async def rotate_secret(
@@ -164,20 +164,20 @@ class Endpoints:
             if locked is None:
                 return None
             _require_revision(locked, revisions)
-            await put_away(connection, self._vault, secret_id, secret)
+            await store_secret(connection, self._vault, secret_id, secret)
             credential = DRIVERS[Transport(locked["transport"])].token_fingerprint(secret)
             row = await connection.fetchrow(
                 statements.text("rotate_secret"), tenant, endpoint_id, secret_id, overlap_seconds, credential
             )
             assert row is not None, "the row is locked"
-            await self._enter(connection, row, AuditAction.ENDPOINT_ROTATE)
+            await self._audit(connection, row, AuditAction.ENDPOINT_ROTATE)
         return _endpoint(row)
 
-    async def snapshot(self, known: Snapshot | None = None) -> Snapshot:
+    async def snapshot(self, known: RoutingSnapshot | None = None) -> RoutingSnapshot:
         """Return the current routing rules and their versions. See `routing_rules.snapshot`."""
         return await routing_rules.snapshot(self._database, known)
 
-    async def _enter(
+    async def _audit(
         self,
         connection: Connection,
         row: asyncpg.Record,
@@ -201,31 +201,31 @@ class Destinations:
         vault: Vault,
         *,
         default_retry: RetryPolicy,
-        most_timeout_seconds: float = math.inf,
+        max_timeout_seconds: float = math.inf,
     ) -> None:
         self._database = database
         self._vault = vault
         self._default_retry = default_retry
-        self._most_timeout_seconds = most_timeout_seconds
-        self._opened: dict[UUID, Secret] = {}
+        self._max_timeout_seconds = max_timeout_seconds
+        self._secret_cache: dict[UUID, Secret] = {}
 
-    async def read(self, endpoint_ids: Sequence[UUID]) -> dict[UUID, Destination | VaultLocked]:
-        """Load endpoints, including removed ones. The value is `VaultLocked` if a secret cannot be decrypted."""
+    async def read(self, endpoint_ids: Sequence[UUID]) -> dict[UUID, Destination | DecryptionFailed]:
+        """Load endpoints, including removed ones. The value is `DecryptionFailed` if a secret cannot be decrypted."""
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("destinations"), list(endpoint_ids))
-        return {row["id"]: self._readable(row) for row in rows}
+        return {row["id"]: self._destination_or_error(row) for row in rows}
 
-    async def beyond_timeout(self) -> list[str]:
+    async def exceeding_max_timeout(self) -> list[str]:
         """Return the names of up to ten endpoints whose timeout exceeds the maximum and is therefore capped."""
         async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("longest_timeouts"), self._most_timeout_seconds)
+            rows = await connection.fetch(statements.text("longest_timeouts"), self._max_timeout_seconds)
         return [row[0] for row in rows]
 
-    def _readable(self, row: asyncpg.Record) -> Destination | VaultLocked:
+    def _destination_or_error(self, row: asyncpg.Record) -> Destination | DecryptionFailed:
         try:
             return self._destination(row)
-        except VaultLocked as fault:
-            return fault
+        except DecryptionFailed as error:
+            return error
 
     def _destination(self, row: asyncpg.Record) -> Destination:
         retry = row["retry"]
@@ -238,43 +238,43 @@ class Destinations:
             transport=Transport(row["transport"]),
             signature=SignatureProfile(row["signature"]),
             ack=AckMode(row["ack"]),
-            secret=self._open(row["secret_id"], row["ciphertext"]),
+            secret=self._decrypt(row["secret_id"], row["ciphertext"]),
             previous_secret=(
-                self._open_previous(row["previous_secret_id"], row["previous_ciphertext"])
+                self._decrypt_previous(row["previous_secret_id"], row["previous_ciphertext"])
                 if row["previous_secret_id"]
                 else None
             ),
             headers=tuple(_HEADERS.decode(row["headers"]).items()),
-            retry=self._default_retry.overridden(_RETRY.decode(retry)) if retry else self._default_retry,
-            timeout_seconds=_at_most(self._most_timeout_seconds, row["timeout_seconds"]),
+            retry=self._default_retry.with_overrides(_RETRY.decode(retry)) if retry else self._default_retry,
+            timeout_seconds=_at_most(self._max_timeout_seconds, row["timeout_seconds"]),
         )
 
-    def _open_previous(self, secret_id: UUID, ciphertext: bytes) -> Secret | None:
+    def _decrypt_previous(self, secret_id: UUID, ciphertext: bytes) -> Secret | None:
         """Decrypt a previous secret, or return None if its key is lost. The current secret then signs alone."""
         try:
-            return self._open(secret_id, ciphertext)
-        except VaultLocked:
+            return self._decrypt(secret_id, ciphertext)
+        except DecryptionFailed:
             return None
 
-    def _open(self, secret_id: UUID, ciphertext: bytes) -> Secret:
-        known = self._opened.get(secret_id)
-        if known is None:
-            if len(self._opened) >= _OPENED_LIMIT:
-                self._opened.clear()
-            known = self._opened[secret_id] = self._vault.open(ciphertext)
-        return known
+    def _decrypt(self, secret_id: UUID, ciphertext: bytes) -> Secret:
+        secret = self._secret_cache.get(secret_id)
+        if secret is None:
+            if len(self._secret_cache) >= _SECRET_CACHE_SIZE:
+                self._secret_cache.clear()
+            secret = self._secret_cache[secret_id] = self._vault.decrypt(ciphertext)
+        return secret
 
 
-_OPENED_LIMIT = 50_000
+_SECRET_CACHE_SIZE = 50_000
 _HEADERS = msgspec.json.Decoder(dict[str, str])
 _RETRY = msgspec.json.Decoder(dict[str, object])
 
 
-async def _unique(connection: Connection, statement: str, *arguments: object) -> asyncpg.Record:
+async def _write_unique(connection: Connection, statement: str, *arguments: object) -> asyncpg.Record:
     try:
         row = await connection.fetchrow(statements.text(statement), *arguments)
-    except asyncpg.UniqueViolationError as fault:
-        raise NameTaken("an endpoint with this name already exists") from fault
+    except asyncpg.UniqueViolationError as error:
+        raise NameTaken("an endpoint with this name already exists") from error
     assert row is not None, "the row was locked or created in this transaction"
     return row
 

@@ -19,23 +19,23 @@ from relay.domain.endpoints.health import RecentAttempt
 from relay.store.db import statements
 from relay.store.db.database import Database
 
-MOST_COUNTED = 1_000
+MAX_COUNTED = 1_000
 """Backlog counts stop at this number."""
 
-WITHIN_SECONDS = 86_400.0
+LOOKBACK_SECONDS = 86_400.0
 """How far back to search for attempts."""
 
-MOST_IN_DETAIL = 250
-MOST_IN_LIST = 20
+DETAIL_SAMPLE_SIZE = 250
+LIST_SAMPLE_SIZE = 20
 """Number of deliveries sampled in each category (delivered, in flight, and failed or re-driven), for the detail view
 and for lists. The result includes at least this many of the latest attempts.
 """
 
-_MOST_ATTEMPTS = 1_000
+_MAX_ATTEMPTS = 1_000
 
 
 @dataclass(frozen=True, slots=True)
-class LaneHealth:
+class EndpointQueueHealth:
     """The state of an endpoint's rate limit, circuit breaker and hold, with counts capped at `MAX_COUNTED`."""
 
     endpoint_id: UUID
@@ -60,42 +60,48 @@ class LaneHealth:
 class EndpointHealth:
     """An endpoint's queue state and a sample of its attempts in the last `LOOKBACK_SECONDS`, newest first."""
 
-    lane: LaneHealth
+    queue: EndpointQueueHealth
     attempts: tuple[RecentAttempt, ...]
 
 
-class EndpointsHealth:
+class EndpointHealthReader:
     """Read access to endpoint health."""
 
     def __init__(self, database: Database) -> None:
         self._database = database
 
-    async def of(self, tenant: str, endpoint: UUID) -> EndpointHealth | None:
+    async def get(self, tenant: str, endpoint: UUID) -> EndpointHealth | None:
         """Return the detailed health of the tenant's endpoint, or None if it does not exist."""
-        found = await self._read(tenant, [endpoint], MOST_IN_DETAIL, _MOST_ATTEMPTS, with_deferrals=True)
+        found = await self._read(tenant, [endpoint], DETAIL_SAMPLE_SIZE, _MAX_ATTEMPTS, with_deferrals=True)
         return found[0] if found else None
 
-    async def of_each(self, tenant: str, endpoints: Sequence[UUID]) -> list[EndpointHealth]:
+    async def get_many(self, tenant: str, endpoints: Sequence[UUID]) -> list[EndpointHealth]:
         """Return the health of the tenant's endpoints in the given order, without deferrals."""
-        return await self._read(tenant, endpoints, MOST_IN_LIST, MOST_IN_LIST, with_deferrals=False)
+        return await self._read(tenant, endpoints, LIST_SAMPLE_SIZE, LIST_SAMPLE_SIZE, with_deferrals=False)
 
     async def _read(
-        self, tenant: str, endpoints: Sequence[UUID], deliveries: int, most: int, *, with_deferrals: bool
+        self, tenant: str, endpoints: Sequence[UUID], deliveries: int, max_attempts: int, *, with_deferrals: bool
     ) -> list[EndpointHealth]:
         async with self._database.snapshot() as connection:
-            lanes = await connection.fetch(statements.text("lanes_of"), tenant, endpoints, MOST_COUNTED)
+            queues = await connection.fetch(statements.text("lanes_of"), tenant, endpoints, MAX_COUNTED)
             rows = await connection.fetch(
-                statements.text("recent_attempts"), tenant, endpoints, deliveries, most, WITHIN_SECONDS, with_deferrals
+                statements.text("recent_attempts"),
+                tenant,
+                endpoints,
+                deliveries,
+                max_attempts,
+                LOOKBACK_SECONDS,
+                with_deferrals,
             )
         attempts: dict[UUID, list[RecentAttempt]] = defaultdict(list)
         for row in rows:
             attempts[row["endpoint_id"]].append(_attempt(row))
-        found = {row["id"]: EndpointHealth(_lane(row), tuple(attempts[row["id"]])) for row in lanes}
+        found = {row["id"]: EndpointHealth(_queue_health(row), tuple(attempts[row["id"]])) for row in queues}
         return [found[endpoint] for endpoint in endpoints if endpoint in found]
 
 
-def _lane(row: asyncpg.Record) -> LaneHealth:
-    return LaneHealth(
+def _queue_health(row: asyncpg.Record) -> EndpointQueueHealth:
+    return EndpointQueueHealth(
         endpoint_id=row["id"],
         at=row["at"],
         tokens=row["tokens"],

@@ -14,8 +14,8 @@ from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeliveryStatus
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database
-from relay.store.db.filters import ReceiptFilter, endpoints_of, types
-from relay.store.db.paging import WINDOWS, Page, Stretch, walk
+from relay.store.db.filters import ReceiptFilter, endpoints_named, type_match
+from relay.store.db.paging import WINDOWS, Page, WindowScan, scan_page
 from relay.store.history.receipts import (
     DeliveryView,
     PastGeneration,
@@ -30,14 +30,14 @@ NEWEST = UUID(int=(1 << 128) - 1)
 
 OLDEST = UUID(int=0)
 
-MOST_DELIVERIES = 100
+MAX_DELIVERIES = 100
 """Maximum number of deliveries shown for each receipt in a list."""
 
-_SHOWN = tuple(status for status in DeliveryStatus if status is not DeliveryStatus.VOID)
+_VISIBLE_STATUSES = tuple(status for status in DeliveryStatus if status is not DeliveryStatus.VOID)
 
 
 @dataclass(frozen=True, slots=True)
-class _Walk:
+class _ScanPlan:
     """A scan statement and its filter arguments. `over_deliveries` marks a scan of the deliveries table."""
 
     statement: str
@@ -54,56 +54,56 @@ class History:
     async def receipts(
         self,
         tenant: str,
-        wanted: ReceiptFilter,
+        filters: ReceiptFilter,
         *,
         before: UUID = NEWEST,
         limit: int,
-        deliveries: int = MOST_DELIVERIES,
+        deliveries: int = MAX_DELIVERIES,
     ) -> Page[ReceiptView, UUID]:
         """List the tenant's receipts older than `before`, each with up to `deliveries` of its deliveries.
 
         Can raise `UnknownConsumer`.
         """
-        first = ids.first_at(wanted.since) if wanted.since else OLDEST
-        before = min(before, ids.first_at(wanted.until)) if wanted.until else before
+        first = ids.first_at(filters.since) if filters.since else OLDEST
+        before = min(before, ids.first_at(filters.until)) if filters.until else before
         async with self._database.snapshot() as connection:
-            chosen = _choose(wanted, await endpoints_of(connection, tenant, wanted.consumer))
-            stretch = _stretch(connection, chosen, tenant, first)
-            windows = (limit + 1,) if chosen.arguments == _EVERYTHING else WINDOWS
-            page = await walk(stretch, before, limit, windows)
-            return Page(await _show(connection, tenant, page.items, deliveries), page.next)
+            plan = _choose_scan(filters, await endpoints_named(connection, tenant, filters.consumer))
+            scan = _window_scan(connection, plan, tenant, first)
+            windows = (limit + 1,) if plan.arguments == _NO_FILTERS else WINDOWS
+            page = await scan_page(scan, before, limit, windows)
+            return Page(await _load(connection, tenant, page.items, deliveries), page.next)
 
     async def deliveries(
         self, tenant: str, endpoint: UUID, *, status: DeliveryStatus | None = None, before: UUID = NEWEST, limit: int
     ) -> Page[DeliveryView, UUID]:
         """List the deliveries of the tenant's endpoint, optionally filtered by status."""
-        statuses = [status] if status else list(_SHOWN)
+        statuses = [status] if status else list(_VISIBLE_STATUSES)
         async with self._database.connection() as connection:
             rows = await connection.fetch(
                 statements.text("list_endpoint_deliveries"), tenant, endpoint, before, limit + 1, statuses
             )
-        shown = tuple(delivery_view(row) for row in rows[:limit])
-        return Page(shown, shown[-1].id if len(rows) > limit else None)
+        views = tuple(delivery_view(row) for row in rows[:limit])
+        return Page(views, views[-1].id if len(rows) > limit else None)
 
 
-_EVERYTHING = (None, None, None)
+_NO_FILTERS = (None, None, None)
 
 
-def _choose(wanted: ReceiptFilter, endpoints: list[UUID] | None) -> _Walk:
+def _choose_scan(filters: ReceiptFilter, endpoints: list[UUID] | None) -> _ScanPlan:
     """Choose the scan with the most selective index for the filters."""
-    kind = types(wanted.type)
-    if wanted.event_id is not None:
-        own = _receipt_of(wanted.event_id)
-        rest = (wanted.event_id, own, endpoints or [], endpoints is None)
-        return _Walk("walk_receipts_of_event", (wanted.open, kind.exact, kind.prefix, *rest))
+    match = type_match(filters.type)
+    if filters.event_id is not None:
+        own = _receipt_of(filters.event_id)
+        rest = (filters.event_id, own, endpoints or [], endpoints is None)
+        return _ScanPlan("walk_receipts_of_event", (filters.open, match.exact, match.prefix, *rest))
     if endpoints is not None:
-        arguments = (wanted.open, kind.exact, kind.prefix, endpoints)
-        return _Walk("walk_receipts_of_consumer", arguments, over_deliveries=True)
-    if kind.exact is not None:
-        return _Walk("walk_receipts_of_type", (wanted.open, kind.exact))
-    if wanted.open:
-        return _Walk("walk_open_receipts", (kind.prefix,), over_deliveries=True)
-    return _Walk("walk_receipts", (wanted.open, kind.exact, kind.prefix))
+        arguments = (filters.open, match.exact, match.prefix, endpoints)
+        return _ScanPlan("walk_receipts_of_consumer", arguments, over_deliveries=True)
+    if match.exact is not None:
+        return _ScanPlan("walk_receipts_of_type", (filters.open, match.exact))
+    if filters.open:
+        return _ScanPlan("walk_open_receipts", (match.prefix,), over_deliveries=True)
+    return _ScanPlan("walk_receipts", (filters.open, match.exact, match.prefix))
 
 
 def _receipt_of(event_id: str) -> UUID | None:
@@ -114,16 +114,16 @@ def _receipt_of(event_id: str) -> UUID | None:
         return None
 
 
-def _stretch(connection: Connection, chosen: _Walk, tenant: str, first: UUID) -> Stretch[UUID]:
-    async def read(before: UUID, window: int, wanted: int) -> tuple[UUID | None, Sequence[UUID]]:
+def _window_scan(connection: Connection, plan: _ScanPlan, tenant: str, first: UUID) -> WindowScan[UUID]:
+    async def read(before: UUID, window: int, limit: int) -> tuple[UUID | None, Sequence[UUID]]:
         if before <= first:
             return None, ()
-        arguments = chosen.arguments
-        if chosen.over_deliveries:
+        arguments = plan.arguments
+        if plan.over_deliveries:
             # Add the highest delivery id that a receipt before the cursor can have.
             arguments = (*arguments, ids.delivery_range(UUID(int=before.int - 1))[1])
         row = await connection.fetchrow(
-            statements.text(chosen.statement), tenant, before, first, window, wanted, *arguments
+            statements.text(plan.statement), tenant, before, first, window, limit, *arguments
         )
         assert row is not None, "a window scan returns one row"
         return row["floor"], row["found"]
@@ -131,18 +131,20 @@ def _stretch(connection: Connection, chosen: _Walk, tenant: str, first: UUID) ->
     return read
 
 
-async def _show(connection: Connection, tenant: str, receipts: Sequence[UUID], most: int) -> tuple[ReceiptView, ...]:
+async def _load(
+    connection: Connection, tenant: str, receipts: Sequence[UUID], max_deliveries: int
+) -> tuple[ReceiptView, ...]:
     if not receipts:
         return ()
     rows = await connection.fetch(statements.text("show_receipts"), tenant, receipts)
-    if not most:
+    if not max_deliveries:
         return tuple(receipt_view(row, ()) for row in rows)
     deliveries: dict[UUID, list[DeliveryView]] = defaultdict(list)
-    for row in await connection.fetch(statements.text("show_deliveries_of_receipts"), tenant, receipts, most):
+    for row in await connection.fetch(statements.text("show_deliveries_of_receipts"), tenant, receipts, max_deliveries):
         deliveries[row["receipt_id"]].append(delivery_view(row))
-    of = {delivery.id: receipt for receipt, owed in deliveries.items() for delivery in owed}
+    receipt_by_delivery = {delivery.id: receipt for receipt, views in deliveries.items() for delivery in views}
     past: dict[UUID, list[PastGeneration]] = defaultdict(list)
     for generation in await past_generations(connection, rows):
-        if generation.delivery_id in of:
-            past[of[generation.delivery_id]].append(generation)
+        if generation.delivery_id in receipt_by_delivery:
+            past[receipt_by_delivery[generation.delivery_id]].append(generation)
     return tuple(receipt_view(row, tuple(deliveries[row["id"]]), tuple(past[row["id"]])) for row in rows)

@@ -127,7 +127,7 @@ class Payload:
     body: bytes
 
 
-class Receipts:
+class ReceiptReader:
     """Read access to individual receipts and deliveries."""
 
     def __init__(self, database: Database) -> None:
@@ -163,9 +163,9 @@ class Receipts:
 
     async def attempts(self, delivery: DeliveryView) -> list[AttemptView]:
         """Return up to 1,000 attempts of a delivery, oldest first."""
-        made_at = datetime.fromtimestamp(ids.unix_ms(delivery.id) / 1000, UTC)
+        created_at = datetime.fromtimestamp(ids.unix_ms(delivery.id) / 1000, UTC)
         # The id uses the gateway's clock and attempts use the database's, so allow for clock skew.
-        not_before = made_at - timedelta(days=1)
+        not_before = created_at - timedelta(days=1)
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("delivery_attempts"), delivery.id, not_before)
         return [AttemptView(*row) for row in rows]

@@ -12,62 +12,62 @@ from datetime import UTC, date, datetime, time, timedelta
 from relay.domain.telemetry import signals
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database
-from relay.store.history.signals import forget_tenant
+from relay.store.history.signals import delete_tenant_signals
 
-STRETCH = timedelta(minutes=5)
+INTERVAL = timedelta(minutes=5)
 
 
-class SignalDays:
+class SignalRollup:
     """The daily rollup, which is safe to run in several processes. All methods can raise `StoreUnavailable`."""
 
     def __init__(self, database: Database) -> None:
         self._database = database
 
-    async def condense(self) -> None:
+    async def roll_up(self) -> None:
         """Roll up each completed day that does not yet include all of its minutes."""
-        async with self._alone() as connection:
+        async with self._try_lock() as connection:
             if connection is not None:
-                await connection.execute(statements.text("condense_dead_letters"), *signals.DAYS_RANGE)
+                await connection.execute(statements.text("condense_dead_letters"), *signals.DAILY_QUANTILES)
         async with self._database.connection() as connection:
             days = [row["day"] for row in await connection.fetch(statements.text("days_to_condense"))]
         for day in days:
-            await self._condense_commits(day)
+            await self._roll_up_commits(day)
 
-    async def forget(self, *, batch: int) -> int:
+    async def prune(self, *, batch: int) -> int:
         """Delete up to `batch` expired rows from each table, and all rows of removed tenants.
 
         Return the largest count deleted from one table, or 0 if another process holds the lock.
         """
-        async with self._alone() as connection:
+        async with self._try_lock() as connection:
             if connection is None:
                 return 0
-            gone: int = await connection.fetchval(statements.text("forget_signals"), signals.DAYS, batch)
+            deleted: int = await connection.fetchval(statements.text("forget_signals"), signals.BASELINE_DAYS, batch)
             for (tenant,) in await connection.fetch(statements.text("lately_removed_tenants")):
-                await forget_tenant(connection, tenant)
-            return gone
+                await delete_tenant_signals(connection, tenant)
+            return deleted
 
     @asynccontextmanager
-    async def _alone(self) -> AsyncIterator[Connection | None]:
+    async def _try_lock(self) -> AsyncIterator[Connection | None]:
         """Open a transaction that holds the rollup lock. Yield None if another process holds it."""
         async with self._database.transaction() as connection:
             yield connection if await connection.fetchval(statements.text("try_signal_days")) else None
 
-    async def _condense_commits(self, day: date) -> None:
+    async def _roll_up_commits(self, day: date) -> None:
         """Roll up a day's commit latencies one hour at a time, to avoid blocking the event loop."""
         midnight = datetime.combine(day, time(), UTC)
-        slow, commits = list[float](), 0
+        p99s, commits = list[float](), 0
         for hour in range(24):
-            began = midnight + timedelta(hours=hour)
+            start = midnight + timedelta(hours=hour)
             async with self._database.connection() as connection:
-                rows = await connection.fetch(statements.text("commits_between"), began, began + timedelta(hours=1))
-            stretches: dict[int, list[Sequence[int]]] = {}
+                rows = await connection.fetch(statements.text("commits_between"), start, start + timedelta(hours=1))
+            intervals: dict[int, list[Sequence[int]]] = {}
             for row in rows:
-                stretches.setdefault((row["minute"] - began) // STRETCH, []).append(row["counts"])
+                intervals.setdefault((row["minute"] - start) // INTERVAL, []).append(row["counts"])
                 commits += row["commits"]
-            for counted in map(signals.add_up, stretches.values()):
-                slow += [p99] if (p99 := signals.percentile(counted, 0.99)) is not None else []
-        if not slow:
+            for counted in map(signals.merge_histograms, intervals.values()):
+                p99s += [p99] if (p99 := signals.percentile(counted, 0.99)) is not None else []
+        if not p99s:
             return
-        low, high = (signals.share_of(slow, share) for share in signals.DAYS_RANGE)
+        low, high = (signals.quantile(p99s, quantile) for quantile in signals.DAILY_QUANTILES)
         async with self._database.connection() as connection:
             await connection.execute(statements.text("keep_commit_day"), day, commits, low, high)

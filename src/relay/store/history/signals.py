@@ -16,10 +16,10 @@ from relay.domain import ids
 from relay.domain.delivery.backoff import PATIENT
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.telemetry import signals
-from relay.domain.telemetry.signals import Marks, NormalRange, SignalVerdict
+from relay.domain.telemetry.signals import NormalRange, SignalVerdict, Thresholds
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database
-from relay.store.maintenance.health import DEFAULT_PROMISES, PRESENT_SECONDS, Promises
+from relay.store.maintenance.health import DEFAULT_DEADLINES, PRESENT_SECONDS, DeliveryDeadlines
 
 GATEWAY_SESSION = "relay gateway checks"
 """The `application_name` used to count gateway workers. Each has exactly one such session."""
@@ -27,20 +27,20 @@ GATEWAY_SESSION = "relay gateway checks"
 COMMIT_MINUTES = 5
 """The period covered by the p99 commit latency, which matches the duration of its alert."""
 
-MOST_CONSUMERS = 100
-MOST_OF_YESTERDAY = 20
+MAX_CONSUMERS = 100
+MAX_CONSUMERS_FROM_YESTERDAY = 20
 """Maximum number of endpoints listed, and of extra endpoints that had dead letters yesterday but have none now."""
 
-MOST_COUNTED = 10_000
+MAX_COUNTED = 10_000
 """Delivery counts stop at this number to bound the cost of a read."""
 
 ACCEPTED_SECONDS = 60.0
-MOST_ACCEPTED = 2_000
+MAX_ACCEPTED = 2_000
 """The ingest rate is measured over the last minute or this many events, whichever is shorter."""
 
 ACKED_SECONDS = 60.0
 
-ADDED_UP_AT_ONCE = 10_000
+AGGREGATION_BATCH_SIZE = 10_000
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,12 +49,12 @@ class Signal:
 
     value: float | None
     normal: NormalRange | None
-    marks: Marks
+    marks: Thresholds
     verdict: SignalVerdict
 
 
 @dataclass(frozen=True, slots=True)
-class Inflow:
+class DeadLetterInflow:
     """An endpoint's dead letters in the last 15 minutes, by reason. `consumer` is empty for unrouted events."""
 
     consumer: str
@@ -65,7 +65,7 @@ class Inflow:
 
 
 @dataclass(frozen=True, slots=True)
-class Lane:
+class EndpointRef:
     """An endpoint's name and id."""
 
     consumer: str
@@ -73,25 +73,25 @@ class Lane:
 
 
 @dataclass(frozen=True, slots=True)
-class ClosedLanes:
+class BlockedEndpoints:
     """The number of endpoints with due deliveries that one limit blocks, and the first of them by name."""
 
     lanes: int
-    first: Sequence[Lane]
+    first: Sequence[EndpointRef]
 
 
 @dataclass(frozen=True, slots=True)
-class Lanes:
+class EndpointQueueSummary:
     """A tenant's worst delivery lag, blocked endpoints by limit, and open circuit breakers."""
 
     late_seconds: float
-    gates: Mapping[str, ClosedLanes]
+    gates: Mapping[str, BlockedEndpoints]
     open_breakers: int
-    with_open_breaker: Sequence[Lane]
+    with_open_breaker: Sequence[EndpointRef]
 
 
 @dataclass(frozen=True, slots=True)
-class Depth:
+class QueueDepth:
     """Delivery counts, each capped at `MAX_COUNTED`."""
 
     pending: int
@@ -100,7 +100,7 @@ class Depth:
 
 
 @dataclass(frozen=True, slots=True)
-class SignalsRead:
+class SignalsSnapshot:
     """A tenant's signals and supporting data. Durations are in seconds.
 
     Commit statistics cover all tenants, because they share the journal.
@@ -111,45 +111,45 @@ class SignalsRead:
     commits: int
     oldest_open: Signal
     oldest_receipt: UUID | None
-    inflow: Sequence[Inflow]
+    inflow: Sequence[DeadLetterInflow]
     more_inflow: int
     accepted_per_second: float
     acked_per_second: float
-    depth: Depth
-    lanes: Lanes
+    depth: QueueDepth
+    lanes: EndpointQueueSummary
     gateways: int
     dispatchers: int
 
 
-class Signals:
+class SignalStore:
     """Storage for the health signals. All methods can raise `StoreUnavailable`."""
 
-    def __init__(self, database: Database, promises: Promises = DEFAULT_PROMISES) -> None:
+    def __init__(self, database: Database, deadlines: DeliveryDeadlines = DEFAULT_DEADLINES) -> None:
         self._database = database
-        self._promises = promises
+        self._deadlines = deadlines
 
-    async def read(self, tenant: str) -> SignalsRead:
+    async def read(self, tenant: str) -> SignalsSnapshot:
         """Return the tenant's current signals."""
         async with self._database.connection() as connection:
-            there = await connection.fetchrow(statements.text("processes_now"), GATEWAY_SESSION, PRESENT_SECONDS)
-            assert there is not None, "an aggregate returns one row"
+            processes = await connection.fetchrow(statements.text("processes_now"), GATEWAY_SESSION, PRESENT_SECONDS)
+            assert processes is not None, "an aggregate returns one row"
             commit, commits = await _commit(connection)
             oldest, receipt = await self._oldest_open(connection, tenant)
             inflow, more = await _inflow(connection, tenant)
-            return SignalsRead(
-                at=there["now"],
+            return SignalsSnapshot(
+                at=processes["now"],
                 commit=commit,
                 commits=commits,
                 oldest_open=oldest,
                 oldest_receipt=receipt,
                 inflow=inflow,
                 more_inflow=more,
-                accepted_per_second=await _accepted(connection, tenant, there["now"]),
+                accepted_per_second=await _accepted(connection, tenant, processes["now"]),
                 acked_per_second=await connection.fetchval(statements.text("acked_lately"), tenant) / ACKED_SECONDS,
                 depth=await _depth(connection, tenant),
-                lanes=await _lanes(connection, tenant),
-                gateways=there["gateways"],
-                dispatchers=there["dispatchers"],
+                lanes=await _queue_summary(connection, tenant),
+                gateways=processes["gateways"],
+                dispatchers=processes["dispatchers"],
             )
 
     async def add_commits(self, counts: Sequence[int]) -> None:
@@ -162,50 +162,52 @@ class Signals:
         async with self._database.connection() as connection:
             await connection.execute(statements.text("add_acks"), list(acks), list(acks.values()))
 
-    async def add_up_dead_letters(self) -> int:
+    async def aggregate_dead_letters(self) -> int:
         """Aggregate a batch of newly recorded dead letters by minute, and return the number of rows processed."""
         async with self._database.connection() as connection:
-            added: int = await connection.fetchval(statements.text("add_up_dead_letters"), ADDED_UP_AT_ONCE)
+            added: int = await connection.fetchval(statements.text("add_up_dead_letters"), AGGREGATION_BATCH_SIZE)
         return added
 
     async def _oldest_open(self, connection: Connection, tenant: str) -> tuple[Signal, UUID | None]:
-        promises = self._promises
+        deadlines = self._deadlines
         row = await connection.fetchrow(
             statements.text("oldest_open"),
             tenant,
-            promises.retry_window_seconds,
+            deadlines.retry_window_seconds,
             PATIENT.window_seconds,
-            promises.ack_seconds,
+            deadlines.ack_seconds,
         )
-        days = await connection.fetch(statements.text("normal_open"), tenant, signals.DAYS, *signals.DAYS_RANGE)
+        days = await connection.fetch(
+            statements.text("normal_open"), tenant, signals.BASELINE_DAYS, *signals.DAILY_QUANTILES
+        )
         age = 0.0 if row is None else max(row["age"], 0.0)
         marks = signals.OPEN_SECONDS
         found = Signal(age, signals.normal_range([tuple(day) for day in days]), marks, marks.verdict(age))
         return found, None if row is None else row["receipt_id"]
 
 
-async def forget_tenant(connection: Connection, tenant: str) -> None:
+async def delete_tenant_signals(connection: Connection, tenant: str) -> None:
     """Delete a tenant's signal data."""
     await connection.execute(statements.text("forget_signals_of_tenant"), tenant)
 
 
-async def _depth(connection: Connection, tenant: str) -> Depth:
-    row = await connection.fetchrow(statements.text("depth_of_tenant"), tenant, MOST_COUNTED)
+async def _depth(connection: Connection, tenant: str) -> QueueDepth:
+    row = await connection.fetchrow(statements.text("depth_of_tenant"), tenant, MAX_COUNTED)
     assert row is not None, "an aggregate returns one row"
-    pending, in_flight, dead = (min(row[name], MOST_COUNTED) for name in ("pending", "in_flight", "dead"))
-    return Depth(pending, in_flight, dead)
+    pending, in_flight, dead = (min(row[name], MAX_COUNTED) for name in ("pending", "in_flight", "dead"))
+    return QueueDepth(pending, in_flight, dead)
 
 
 async def _commit(connection: Connection) -> tuple[Signal, int]:
     rows = await connection.fetch(statements.text("recent_commits"), COMMIT_MINUTES)
-    days = await connection.fetch(statements.text("normal_commits"), signals.DAYS)
-    p99 = signals.percentile(signals.add_up(row["counts"] for row in rows), 0.99)
+    days = await connection.fetch(statements.text("normal_commits"), signals.BASELINE_DAYS)
+    p99 = signals.percentile(signals.merge_histograms(row["counts"] for row in rows), 0.99)
     marks = signals.COMMIT_SECONDS
     normal = signals.normal_range([tuple(day) for day in days])
     return Signal(p99, normal, marks, marks.verdict(p99)), sum(row["commits"] for row in rows)
 
 
-async def _inflow(connection: Connection, tenant: str) -> tuple[list[Inflow], int]:
+async def _inflow(connection: Connection, tenant: str) -> tuple[list[DeadLetterInflow], int]:
     """Return the dead-letter inflow per endpoint, and the number of endpoints omitted.
 
     Endpoints with the most dead letters come first, followed by some that had dead letters yesterday.
@@ -213,44 +215,47 @@ async def _inflow(connection: Connection, tenant: str) -> tuple[list[Inflow], in
     found: dict[str, dict[DeadReason, int]] = {}
     for row in await connection.fetch(statements.text("recent_dead_letters"), tenant):
         found.setdefault(row["consumer"], {})[DeadReason(row["reason"])] = row["letters"]
-    named = sorted(found, key=lambda each: (each != "", -sum(found[each].values()), each))[:MOST_CONSUMERS]
-    others = await connection.fetch(statements.text("consumers_of_yesterday"), tenant, MOST_OF_YESTERDAY)
+    named = sorted(found, key=lambda each: (each != "", -sum(found[each].values()), each))[:MAX_CONSUMERS]
+    others = await connection.fetch(statements.text("consumers_of_yesterday"), tenant, MAX_CONSUMERS_FROM_YESTERDAY)
     named += [row["consumer"] for row in others if row["consumer"] not in found]
-    rows = await connection.fetch(statements.text("normal_dead_letters"), tenant, signals.DAYS, named)
+    rows = await connection.fetch(statements.text("normal_dead_letters"), tenant, signals.BASELINE_DAYS, named)
     past = {row["consumer"]: list(zip(row["lows"], row["highs"], strict=True)) for row in rows}
     known = await connection.fetch(statements.text("days_counted"), tenant, named)
-    days = {row["consumer"]: min(row["days"], signals.DAYS) for row in known}
-    inflow = [_of_consumer(each, found.get(each, {}), past.get(each, []), days.get(each, 0)) for each in named]
-    return inflow, max(len(found) - MOST_CONSUMERS, 0)
+    days = {row["consumer"]: min(row["days"], signals.BASELINE_DAYS) for row in known}
+    inflow = [_consumer_inflow(each, found.get(each, {}), past.get(each, []), days.get(each, 0)) for each in named]
+    return inflow, max(len(found) - MAX_CONSUMERS, 0)
 
 
-async def _lanes(connection: Connection, tenant: str) -> Lanes:
-    row = await connection.fetchrow(statements.text("lanes_now"), tenant, MOST_CONSUMERS)
+async def _queue_summary(connection: Connection, tenant: str) -> EndpointQueueSummary:
+    row = await connection.fetchrow(statements.text("lanes_now"), tenant, MAX_CONSUMERS)
     assert row is not None, "an aggregate returns one row"
     gates = {
-        gate: ClosedLanes(lanes, _named(first)) for gate, (lanes, first) in json.loads(row["gates"] or "{}").items()
+        limit: BlockedEndpoints(lanes, _endpoint_refs(first))
+        for limit, (lanes, first) in json.loads(row["gates"] or "{}").items()
     }
-    return Lanes(row["late"] or 0.0, gates, row["open_breakers"], _named(json.loads(row["breakers"] or "[]")))
+    return EndpointQueueSummary(
+        row["late"] or 0.0, gates, row["open_breakers"], _endpoint_refs(json.loads(row["breakers"] or "[]"))
+    )
 
 
-def _named(lanes: Sequence[tuple[str, str]]) -> list[Lane]:
-    return [Lane(consumer, UUID(endpoint)) for consumer, endpoint in lanes]
+def _endpoint_refs(lanes: Sequence[tuple[str, str]]) -> list[EndpointRef]:
+    return [EndpointRef(consumer, UUID(endpoint)) for consumer, endpoint in lanes]
 
 
-def _of_consumer(
+def _consumer_inflow(
     consumer: str, reasons: Mapping[DeadReason, int], past: Sequence[tuple[float, float]], days: int
-) -> Inflow:
+) -> DeadLetterInflow:
     """Build an endpoint's inflow. Days without a row count as days with no dead letters."""
     letters = sum(reasons.values())
     normal = signals.normal_range([*past, *([(0.0, 0.0)] * (days - len(past)))])
-    return Inflow(consumer, letters, reasons, normal, signals.verdict_of_dead_letters(letters, reasons))
+    return DeadLetterInflow(consumer, letters, reasons, normal, signals.dead_letter_verdict(letters, reasons))
 
 
 async def _accepted(connection: Connection, tenant: str, now: datetime) -> float:
     since = ids.first_at(now - timedelta(seconds=ACCEPTED_SECONDS))
-    row = await connection.fetchrow(statements.text("accepted_lately"), tenant, since, MOST_ACCEPTED)
+    row = await connection.fetchrow(statements.text("accepted_lately"), tenant, since, MAX_ACCEPTED)
     assert row is not None, "an aggregate returns one row"
-    if row["events"] < MOST_ACCEPTED:
+    if row["events"] < MAX_ACCEPTED:
         return float(row["events"]) / ACCEPTED_SECONDS
     # Ids use the gateways' clocks, which may be ahead of the database's.
     return float(row["events"]) / max(now.timestamp() - ids.unix_ms(row["first"]) / 1000, 0.1)

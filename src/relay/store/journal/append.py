@@ -15,7 +15,7 @@ from uuid import UUID
 import msgspec
 
 from relay.domain import ids
-from relay.domain.auth.signed_requests import KEPT_SECONDS
+from relay.domain.auth.signed_requests import REPLAY_RETENTION_SECONDS
 from relay.domain.events.envelope import Envelope, JournalPosition
 from relay.store.db import statements
 from relay.store.db.database import Database
@@ -31,13 +31,13 @@ class IdempotencyKey:
 
     key: str
     fingerprint: bytes
-    answer_head: bytes
-    answer_tail: bytes
+    response_head: bytes
+    response_tail: bytes
     signed: bool = False
 
 
 @dataclass(frozen=True, slots=True)
-class Addition:
+class NewEvent:
     """An event to append. `partition` is its tenant's, and `fan_out` holds (delivery id, endpoint id) pairs."""
 
     envelope: Envelope
@@ -76,13 +76,13 @@ class Appended:
 
     result: AppendResult
     position: JournalPosition | None
-    answer: bytes | None
+    response: bytes | None
     earlier: UUID | None = None
-    log_from: int = 0
+    lsn_before: int = 0
     timeline: int = 0
 
 
-class Voided(StrEnum):
+class VoidResult(StrEnum):
     """The result of trying to void an event."""
 
     VOID = "void"
@@ -108,16 +108,16 @@ class Journal:
         self._database = database
         self._key_retention_seconds = key_retention_seconds
 
-    async def append(self, versions: Versions, group: Sequence[Addition]) -> list[Appended]:
+    async def append(self, versions: Versions, group: Sequence[NewEvent]) -> list[Appended]:
         """Append a batch and return one result per event, in order.
 
         No two events may have the same tenant, source and key. Raise `StaleSnapshot` if `versions` is outdated. After
-        `StoreBusy` or `StoreRefused`, nothing was stored. If the database did not respond (`StoreUnavailable`), the
+        `StoreBusy` or `WriteRejected`, nothing was stored. If the database did not respond (`StoreUnavailable`), the
         events may or may not be stored.
         """
         seconds = self._key_retention_seconds
-        if any(addition.key is not None and addition.key.signed for addition in group):
-            seconds = max(seconds, KEPT_SECONDS)
+        if any(event.key is not None and event.key.signed for event in group):
+            seconds = max(seconds, REPLAY_RETENTION_SECONDS)
         arguments = _arguments(versions, seconds, group)
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("append_events"), *arguments)
@@ -125,21 +125,21 @@ class Journal:
             raise StaleSnapshot
         assert len(rows) == len(group), "an existing key stays locked until its row is read"
         results: list[Appended] = [_UNSET] * len(group)
-        for ordinal, result, number, head, tail, earlier, log_from, timeline in rows:
+        for ordinal, result, number, head, tail, earlier, lsn_before, timeline in rows:
             position = None if number is None else JournalPosition(group[ordinal - 1].partition, number)
-            results[ordinal - 1] = _appended(result, position, head, tail, earlier, log_from, timeline)
+            results[ordinal - 1] = _appended(result, position, head, tail, earlier, lsn_before, timeline)
         return results
 
     async def void(
         self,
         receipts: Sequence[UUID],
         *,
-        log_from: int,
+        lsn_before: int,
         timeline: int,
         standbys: int,
         names: Sequence[str],
-        promise: str | None,
-    ) -> dict[UUID, Voided]:
+        standby_setting: str | None,
+    ) -> dict[UUID, VoidResult]:
         """Void events that were committed after `lsn_before` on `timeline` but not confirmed in time.
 
         They count as confirmed if `standbys` of the servers in `names` have now flushed them and
@@ -148,11 +148,17 @@ class Journal:
         """
         async with self._database.connection() as connection:
             rows = await connection.fetch(
-                statements.text("void_events"), list(receipts), log_from, timeline, standbys, list(names), promise
+                statements.text("void_events"),
+                list(receipts),
+                lsn_before,
+                timeline,
+                standbys,
+                list(names),
+                standby_setting,
             )
-        return {receipt: Voided(result) for receipt, result in rows}
+        return {receipt: VoidResult(result) for receipt, result in rows}
 
-    async def standing(self, receipts: Sequence[UUID]) -> set[UUID]:
+    async def not_voided(self, receipts: Sequence[UUID]) -> set[UUID]:
         """Return the receipts that are not void, after waiting for any concurrent attempt to void them."""
         async with self._database.transaction() as connection:
             return {row[0] for row in await connection.fetch(statements.text("lock_standing"), list(receipts))}
@@ -167,19 +173,19 @@ def _appended(
     head: bytes | None,
     tail: bytes | None,
     earlier: UUID | None,
-    log_from: int,
+    lsn_before: int,
     timeline: int,
 ) -> Appended:
     if result == AppendResult.CONFLICT:
         return _UNSET
     assert position is not None, "a day is not dropped while an unexpired key refers to it"
-    answer = None if head is None or tail is None else head + str(position).encode() + tail
-    return Appended(AppendResult(result), position, answer, earlier, log_from, timeline)
+    response = None if head is None or tail is None else head + str(position).encode() + tail
+    return Appended(AppendResult(result), position, response, earlier, lsn_before, timeline)
 
 
-def _arguments(versions: Versions, key_seconds: float, group: Sequence[Addition]) -> tuple[object, ...]:
-    envelopes = [addition.envelope for addition in group]
-    keys = [addition.key for addition in group]
+def _arguments(versions: Versions, key_seconds: float, group: Sequence[NewEvent]) -> tuple[object, ...]:
+    envelopes = [event.envelope for event in group]
+    keys = [event.key for event in group]
     return (
         versions.rules,
         versions.credentials,
@@ -187,7 +193,7 @@ def _arguments(versions: Versions, key_seconds: float, group: Sequence[Addition]
         key_seconds,
         [e.receipt_id for e in envelopes],
         [ids.day_of(e.receipt_id) for e in envelopes],
-        [addition.partition for addition in group],
+        [event.partition for event in group],
         [e.tenant for e in envelopes],
         [e.source for e in envelopes],
         [e.event_id for e in envelopes],
@@ -201,13 +207,13 @@ def _arguments(versions: Versions, key_seconds: float, group: Sequence[Addition]
         [e.hops for e in envelopes],
         [e.checked_us for e in envelopes],
         [e.assigned_us for e in envelopes],
-        [len(addition.fan_out) for addition in group],
+        [len(event.fan_out) for event in group],
         [k.key if k else None for k in keys],
         [k.fingerprint if k else None for k in keys],
-        [k.answer_head if k else None for k in keys],
-        [k.answer_tail if k else None for k in keys],
-        list(chain.from_iterable([n] * len(addition.fan_out) for n, addition in enumerate(group, 1))),
-        [delivery for addition in group for delivery, _ in addition.fan_out],
+        [k.response_head if k else None for k in keys],
+        [k.response_tail if k else None for k in keys],
+        list(chain.from_iterable([n] * len(event.fan_out) for n, event in enumerate(group, 1))),
+        [delivery for event in group for delivery, _ in event.fan_out],
         list(chain.from_iterable([a.envelope.receipt_id] * len(a.fan_out) for a in group)),
-        [endpoint for addition in group for _, endpoint in addition.fan_out],
+        [endpoint for event in group for _, endpoint in event.fan_out],
     )

@@ -17,14 +17,14 @@ from relay.store.db import statements
 from relay.store.db.database import Database
 from relay.store.journal.append import Versions
 
-PAGE = 2_000
+PAGE_SIZE = 2_000
 """Rules per query. A page takes a few milliseconds on the server and on the event loop."""
 
 _FIRST = UUID(int=0)
 
 
 @dataclass(frozen=True, slots=True)
-class Snapshot:
+class RoutingSnapshot:
     """The routing configuration at specific versions.
 
     `partitions` maps tenants to journal partitions. `mark` distinguishes rule versions that have the same number, and
@@ -37,19 +37,21 @@ class Snapshot:
     mark: UUID | None = None
 
 
-async def snapshot(database: Database, known: Snapshot | None = None, *, page_size: int = PAGE) -> Snapshot:
+async def snapshot(
+    database: Database, known: RoutingSnapshot | None = None, *, page_size: int = PAGE_SIZE
+) -> RoutingSnapshot:
     """Return the current rules, updating `known` incrementally if the change log allows it.
 
     Can raise `StoreUnavailable`.
     """
-    found = None if known is None else await _changed(database, known)
+    found = None if known is None else await _apply_changes(database, known)
     while found is None:
         # Applying the changes since the first page makes the paged read consistent.
-        found = await _changed(database, await _whole(database, page_size))
+        found = await _apply_changes(database, await _load_all(database, page_size))
     return found
 
 
-async def _whole(database: Database, page_size: int) -> Snapshot:
+async def _load_all(database: Database, page_size: int) -> RoutingSnapshot:
     """Load all rules in pages, with the versions from before the first page. Later pages may be newer."""
     async with database.connection() as connection:
         row = await connection.fetchrow(statements.text("changed_rules"), None, None, None)
@@ -57,7 +59,7 @@ async def _whole(database: Database, page_size: int) -> Snapshot:
     rules: list[Rule] = []
     # Intern repeated tenants and patterns. This halves the memory used by a million endpoints.
     tenants: dict[str, str] = {}
-    wanted: dict[tuple[str, ...], tuple[str, ...]] = {}
+    interned_patterns: dict[tuple[str, ...], tuple[str, ...]] = {}
     after, rows = _FIRST, page_size
     while rows == page_size:
         async with database.connection() as connection:
@@ -66,15 +68,17 @@ async def _whole(database: Database, page_size: int) -> Snapshot:
             if event_types is None:
                 continue
             patterns = tuple(event_types)
-            rule = Rule(endpoint, name, tenants.setdefault(tenant, tenant), wanted.setdefault(patterns, patterns))
+            rule = Rule(
+                endpoint, name, tenants.setdefault(tenant, tenant), interned_patterns.setdefault(patterns, patterns)
+            )
             rules.append(rule)
         rows = len(page)
         after = page[-1]["id"] if page else after
     versions = Versions(row["rules"], row["credentials"], row["schemas"])
-    return Snapshot(versions, RuleSet(versions.rules, rules), _partitions(row["tenants"]), row["mark"])
+    return RoutingSnapshot(versions, RuleSet(versions.rules, rules), _partitions(row["tenants"]), row["mark"])
 
 
-async def _changed(database: Database, known: Snapshot) -> Snapshot | None:
+async def _apply_changes(database: Database, known: RoutingSnapshot) -> RoutingSnapshot | None:
     """Return `known` with later changes applied, or None if the change log is incomplete."""
     async with database.connection() as connection:
         row = await connection.fetchrow(
@@ -84,7 +88,7 @@ async def _changed(database: Database, known: Snapshot) -> Snapshot | None:
     if not row["follows"]:
         return None
     changes = _CHANGES.decode(row["changes"] or "[]")
-    rules = known.rules.changed(
+    rules = known.rules.with_changes(
         row["rules"],
         [
             Rule(endpoint_id=endpoint, consumer=name, tenant=tenant, patterns=patterns)
@@ -95,7 +99,7 @@ async def _changed(database: Database, known: Snapshot) -> Snapshot | None:
     )
     versions = Versions(row["rules"], row["credentials"], row["schemas"])
     partitions = known.partitions if row["tenants"] is None else _partitions(row["tenants"])
-    return Snapshot(versions, rules, partitions, row["mark"])
+    return RoutingSnapshot(versions, rules, partitions, row["mark"])
 
 
 def _partitions(tenants: str | None) -> Mapping[str, int]:

@@ -13,20 +13,20 @@ from datetime import datetime
 
 import msgspec
 
-from relay.domain.auth.audit import AuditAction, Author, FieldChange
+from relay.domain.auth.audit import AuditAction, AuditActor, FieldChange
 from relay.domain.events.schema import SchemaName
 from relay.store.auth import audit
 from relay.store.auth.tenants import hold_tenant
 from relay.store.db import statements
 from relay.store.db.database import Database
-from relay.store.db.errors import CatalogueFull
+from relay.store.db.errors import SchemaLimitReached
 
-MOST_SCHEMAS = 10_000
+MAX_SCHEMAS = 10_000
 """Maximum number of schemas per tenant, across all types and versions. Every gateway keeps the list in memory."""
 
 
 @dataclass(frozen=True, slots=True)
-class Catalogue:
+class SchemaCatalog:
     """The schemas that exist at one `version` of the catalog.
 
     `numbers` maps (tenant, type) to ascending schema versions. `strict` holds the tenants that reject types without a
@@ -65,45 +65,45 @@ class EventType:
 
 
 @dataclass(frozen=True, slots=True)
-class Put:
+class PutResult:
     """The schema stored under a name, and whether this call created it."""
 
     stored: StoredSchema
     is_new: bool
 
 
-class Schemas:
+class SchemaStore:
     """Storage for event schemas."""
 
-    def __init__(self, database: Database, author: Author | None = None) -> None:
+    def __init__(self, database: Database, author: AuditActor | None = None) -> None:
         self._database = database
         self._author = author
 
-    def by(self, author: Author) -> Schemas:
+    def with_author(self, author: AuditActor) -> SchemaStore:
         """Return a copy that attributes its changes to `author` in the audit log."""
-        return Schemas(self._database, author)
+        return SchemaStore(self._database, author)
 
-    async def put(self, tenant: str, name: SchemaName, text: bytes) -> Put:
+    async def put(self, tenant: str, name: SchemaName, text: bytes) -> PutResult:
         """Store a schema. If the name exists, return the existing schema even if it differs.
 
-        Raise `CatalogueFull` or `NoSuchTenant` on failure.
+        Raise `SchemaLimitReached` or `NoSuchTenant` on failure.
         """
         async with self._database.transaction() as connection:
             await hold_tenant(connection, tenant)
             created_at = await connection.fetchval(
-                statements.text("insert_schema"), tenant, name.type, name.number, text, MOST_SCHEMAS
+                statements.text("insert_schema"), tenant, name.type, name.number, text, MAX_SCHEMAS
             )
             if created_at is not None:
                 await connection.execute(statements.text("bump_schemas"))
-                told = {"size_bytes": len(text), "sha256": hashlib.sha256(text).hexdigest()}
+                details = {"size_bytes": len(text), "sha256": hashlib.sha256(text).hexdigest()}
                 await audit.append(
-                    connection, self._author, tenant, AuditAction.SCHEMA_PUT, str(name), name=name.type, details=told
+                    connection, self._author, tenant, AuditAction.SCHEMA_PUT, str(name), name=name.type, details=details
                 )
-                return Put(StoredSchema(text, created_at), is_new=True)
+                return PutResult(StoredSchema(text, created_at), is_new=True)
             row = await connection.fetchrow(statements.text("read_schema"), tenant, name.type, name.number)
         if row is None:
-            raise CatalogueFull(f"the tenant has reached the limit of {MOST_SCHEMAS:,} schemas")
-        return Put(StoredSchema(row["schema"], row["created_at"]), is_new=False)
+            raise SchemaLimitReached(f"the tenant has reached the limit of {MAX_SCHEMAS:,} schemas")
+        return PutResult(StoredSchema(row["schema"], row["created_at"]), is_new=False)
 
     async def read(self, tenant: str, name: SchemaName) -> StoredSchema | None:
         """Return a schema, or None if it does not exist."""
@@ -141,19 +141,19 @@ class Schemas:
                     connection, self._author, tenant, AuditAction.TENANT_CHANGE, tenant, name=name, changes=changes
                 )
 
-    async def catalogue(self) -> Catalogue:
+    async def catalog(self) -> SchemaCatalog:
         """Load the current catalog."""
         async with self._database.connection() as connection:
             row = await connection.fetchrow(statements.text("load_catalogue"))
         assert row is not None, "the first migration creates the versions row"
         types = _TYPES.decode(row["types"] or "[]")
-        return Catalogue(
+        return SchemaCatalog(
             row["schemas"],
             {(tenant, event_type): numbers for tenant, event_type, numbers in types},
             frozenset(_TENANTS.decode(row["strict"] or "[]")),
         )
 
-    async def look_before_refusing(self, tenant: str, source: str, key: str | None) -> tuple[int, bool]:
+    async def check_before_rejecting(self, tenant: str, source: str, key: str | None) -> tuple[int, bool]:
         """Return the current catalog version and whether the source has already used this idempotency key."""
         async with self._database.connection() as connection:
             row = await connection.fetchrow(statements.text("look_before_refusing"), tenant, source, key)

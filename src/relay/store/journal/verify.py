@@ -14,26 +14,32 @@ import asyncpg
 
 from relay.domain import ids
 from relay.domain.events.envelope import JournalPosition
-from relay.domain.events.verification import Fault, FaultKind, Tally, Verification, stretch
+from relay.domain.events.verification import (
+    VerificationCounts,
+    VerificationReport,
+    Violation,
+    ViolationKind,
+    format_position_range,
+)
 from relay.store.db import statements
 from relay.store.db.database import Database
 
-MOST_STRAYS = 1_000
+MAX_STRAYS = 1_000
 """Maximum number of out-of-range rows reported per partition or day."""
 
-_OF_DELIVERIES = {
-    FaultKind.DELIVERY_WITHOUT_RECEIPT,
-    FaultKind.MISPLACED_DELIVERY,
-    FaultKind.DELIVERY_DIFFERS,
-    FaultKind.DELIVERY_WITHOUT_ENDPOINT,
-    FaultKind.IMPOSSIBLE_STATE,
-    FaultKind.VOID_MISMATCH,
-    FaultKind.LEFTOVER_DELIVERY,
+_DELIVERY_FAULTS = {
+    ViolationKind.DELIVERY_WITHOUT_RECEIPT,
+    ViolationKind.MISPLACED_DELIVERY,
+    ViolationKind.DELIVERY_DIFFERS,
+    ViolationKind.DELIVERY_WITHOUT_ENDPOINT,
+    ViolationKind.IMPOSSIBLE_STATE,
+    ViolationKind.VOID_MISMATCH,
+    ViolationKind.LEFTOVER_DELIVERY,
 }
 
 
 @dataclass(frozen=True, slots=True)
-class Extent:
+class JournalExtent:
     """The journal's size at one time: each partition's next number, and the highest id (None if empty).
 
     `positions` counts the assigned positions that have not been pruned.
@@ -45,7 +51,7 @@ class Extent:
 
 
 @dataclass(frozen=True, slots=True)
-class Positions:
+class PositionScan:
     """The result of checking one partition's positions up to `below` (exclusive)."""
 
     below: int
@@ -53,26 +59,26 @@ class Positions:
     first: int | None
     last: int | None
     pruned: int
-    faults: tuple[Fault, ...]
+    faults: tuple[Violation, ...]
 
 
 @dataclass(frozen=True, slots=True)
-class Strays:
+class StrayScan:
     """Rows that lie outside the ranges covered by the normal scan."""
 
-    faults: tuple[Fault, ...]
+    faults: tuple[Violation, ...]
 
 
 @dataclass(frozen=True, slots=True)
-class Records:
+class RecordScan:
     """The totals and inconsistencies in a range of ids."""
 
-    tally: Tally
-    faults: tuple[Fault, ...]
+    tally: VerificationCounts
+    faults: tuple[Violation, ...]
 
 
 @dataclass(frozen=True, slots=True)
-class KeyPlace:
+class KeyCursor:
     """A position in the scan of idempotency keys."""
 
     tenant: str = ""
@@ -81,20 +87,20 @@ class KeyPlace:
 
 
 @dataclass(frozen=True, slots=True)
-class Keys:
+class KeyScan:
     """The result of checking a window of idempotency keys. `after` is the next cursor, or None at the end."""
 
-    after: KeyPlace | None
-    faults: tuple[Fault, ...]
+    after: KeyCursor | None
+    faults: tuple[Violation, ...]
 
 
-class Verifying:
+class JournalVerifier:
     """Journal consistency checks. All methods can raise `StoreUnavailable`."""
 
     def __init__(self, database: Database) -> None:
         self._database = database
 
-    async def extent(self) -> Extent:
+    async def extent(self) -> JournalExtent:
         """Return the journal's current size.
 
         Every number below a partition's next number is final, because an append locks the partition's head until it
@@ -102,30 +108,30 @@ class Verifying:
         """
         row = await self._row("measure_extent")
         heads = dict(zip(row["partitions"], row["next_numbers"], strict=True))
-        return Extent(heads, row["last_id"], max(sum(heads.values()) - len(heads) - row["pruned"], 0))
+        return JournalExtent(heads, row["last_id"], max(sum(heads.values()) - len(heads) - row["pruned"], 0))
 
-    async def strays(self) -> Strays:
+    async def strays(self) -> StrayScan:
         """Find positions that no partition head has assigned."""
-        rows = await self._rows("stray_positions", MOST_STRAYS)
+        rows = await self._rows("stray_positions", MAX_STRAYS)
         positions = (JournalPosition(row["partition"], row["number"]) for row in rows)
-        return Strays(tuple(Fault(FaultKind.STRAY_POSITION, str(position)) for position in positions))
+        return StrayScan(tuple(Violation(ViolationKind.STRAY_POSITION, str(position)) for position in positions))
 
-    async def positions(self, partition: int, start: int, below: int, window: int) -> Positions:
+    async def positions(self, partition: int, start: int, below: int, window: int) -> PositionScan:
         """Check the next `window` positions of a partition, from `start` up to `below` (exclusive)."""
         row = await self._row("walk_positions", partition, start, below, window)
         missing = list(zip(row["missing_firsts"], row["missing_lasts"], strict=True))
-        risen = list(zip(row["risen_firsts"], row["risen_lasts"], strict=True))
-        twins = [(number, number) for number in row["twins"]]
+        pruned_but_present = list(zip(row["risen_firsts"], row["risen_lasts"], strict=True))
+        duplicates = [(number, number) for number in row["twins"]]
         faults = [
-            Fault(kind, stretch(partition, first, last), last - first + 1)
-            for kind, stretches in (
-                (FaultKind.MISSING_POSITION, missing),
-                (FaultKind.PRUNED_POSITION, risen),
-                (FaultKind.DUPLICATE_POSITION, twins),
+            Violation(kind, format_position_range(partition, first, last), last - first + 1)
+            for kind, ranges in (
+                (ViolationKind.MISSING_POSITION, missing),
+                (ViolationKind.PRUNED_POSITION, pruned_but_present),
+                (ViolationKind.DUPLICATE_POSITION, duplicates),
             )
-            for first, last in stretches
+            for first, last in ranges
         ]
-        return Positions(
+        return PositionScan(
             below=row["below"],
             events=row["rows"],
             first=row["first"],
@@ -142,10 +148,10 @@ class Verifying:
             found.append(row["day"])
         return min(found, default=None)
 
-    async def events_of_other_days(self, day: date) -> Strays:
+    async def events_of_other_days(self, day: date) -> StrayScan:
         """Find events stored under `day` whose ids belong to another day."""
-        rows = await self._rows("events_of_other_days", day, ids.first_of(day), ids.last_of(day), MOST_STRAYS)
-        return Strays(tuple(_fault(FaultKind.WRONG_DAY, row["receipt_id"]) for row in rows))
+        rows = await self._rows("events_of_other_days", day, ids.first_of(day), ids.last_of(day), MAX_STRAYS)
+        return StrayScan(tuple(_fault(ViolationKind.WRONG_DAY, row["receipt_id"]) for row in rows))
 
     async def end_of_window(self, day: date, first: UUID, last: UUID, window: int) -> UUID:
         """Return the last id, at most `last`, of a range with about `window` rows per table.
@@ -161,15 +167,15 @@ class Verifying:
             return min(ids.delivery_range(first)[1], last)
         return UUID(int=start.int - 1)
 
-    async def records(self, day: date, first: UUID, last: UUID) -> Records:
+    async def records(self, day: date, first: UUID, last: UUID) -> RecordScan:
         """Cross-check one day's events, receipts and deliveries in an id range."""
         row = await self._row("examine_records", first, last, day)
         faults = (
-            _fault(FaultKind(kind), identity, deliveries)
+            _fault(ViolationKind(kind), identity, deliveries)
             for kind, identity, deliveries in zip(row["kinds"], row["ids"], row["deliveries"], strict=True)
         )
-        return Records(
-            Tally(
+        return RecordScan(
+            VerificationCounts(
                 events=row["events"],
                 void=row["void"],
                 matched=row["matched"],
@@ -182,16 +188,16 @@ class Verifying:
             tuple(faults),
         )
 
-    async def keys(self, after: KeyPlace, window: int) -> Keys:
+    async def keys(self, after: KeyCursor, window: int) -> KeyScan:
         """Check the next `window` idempotency keys after the cursor."""
         row = await self._row("examine_keys", after.tenant, after.source, after.key, window)
         named = zip(row["tenants"], row["sources"], row["keys"], strict=True)
-        faults = tuple(Fault(FaultKind.KEY_WITHOUT_EVENT, " ".join(parts)) for parts in named)
+        faults = tuple(Violation(ViolationKind.KEY_WITHOUT_EVENT, " ".join(parts)) for parts in named)
         if row["last_tenant"] is None:
-            return Keys(None, faults)
-        return Keys(KeyPlace(row["last_tenant"], row["last_source"], row["last_key"]), faults)
+            return KeyScan(None, faults)
+        return KeyScan(KeyCursor(row["last_tenant"], row["last_source"], row["last_key"]), faults)
 
-    async def keep(self, verification: Verification) -> None:
+    async def save_result(self, verification: VerificationReport) -> None:
         """Store the result of a completed verification for the metrics."""
         async with self._database.connection() as connection:
             await connection.execute(
@@ -211,6 +217,6 @@ class Verifying:
         return row
 
 
-def _fault(kind: FaultKind, identity: UUID, deliveries: int = 0) -> Fault:
-    place = str(identity) if kind in _OF_DELIVERIES else ids.write(ids.RECEIPT, identity)
-    return Fault(kind, place, deliveries=deliveries)
+def _fault(kind: ViolationKind, identity: UUID, deliveries: int = 0) -> Violation:
+    place = str(identity) if kind in _DELIVERY_FAULTS else ids.write(ids.RECEIPT, identity)
+    return Violation(kind, place, deliveries=deliveries)

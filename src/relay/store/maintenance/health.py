@@ -20,22 +20,22 @@ import asyncpg
 from relay.domain.delivery.backoff import DEFAULT, PATIENT
 from relay.domain.telemetry.maintenance import DayTable, QueueMeasured
 from relay.store.db import statements
-from relay.store.db.database import Connection, Database, bound_lock_waits, throw_away
+from relay.store.db.database import Connection, Database, discard_connection, set_lock_timeout
 from relay.store.db.errors import CannotWrite, StoreBusy, StoreUnavailable
-from relay.store.queue.deliveries import FIRST_LANE
+from relay.store.queue.deliveries import FIRST_ENDPOINT
 
 DISPATCHER = "dispatcher"
 GATEWAY = "gateway"
 
 _REPORTING_LOCK = 0x52454C42
 
-REPORTING_EVERY_SECONDS = 5.0
+REPORTING_INTERVAL_SECONDS = 5.0
 """Interval between queue measurements."""
 
-MEASURING_SECONDS = 30.0
+MEASUREMENT_TIMEOUT_SECONDS = 30.0
 """Timeout for each measurement query. It overrides the pool's timeout because counts grow with the queue."""
 
-SILENT_REPORTER_SECONDS = REPORTING_EVERY_SECONDS + MEASURING_SECONDS + 5.0
+REPORTER_IDLE_TIMEOUT_SECONDS = REPORTING_INTERVAL_SECONDS + MEASUREMENT_TIMEOUT_SECONDS + 5.0
 """Idle time after which the server ends the reporter's session and frees the lock. A disconnected reporter has timed
 out by then, and a stalled one serves no metrics, so two processes never report at once.
 """
@@ -43,10 +43,10 @@ out by then, and a stalled one serves no metrics, so two processes never report 
 PRESENT_SECONDS = 30.0
 """A process counts as running if its last heartbeat is this recent. This is twice the longest heartbeat interval."""
 
-FORGOTTEN_AFTER_SECONDS = 3600.0
+HEARTBEAT_RETENTION_SECONDS = 3600.0
 """Heartbeats older than this are deleted."""
 
-MOST_HEARTBEATS = 100
+MAX_HEARTBEATS = 100
 """Maximum number of processes listed."""
 
 
@@ -59,7 +59,7 @@ class ConnectionsAllowed:
 
 
 @dataclass(frozen=True, slots=True)
-class Log:
+class WalStats:
     """The total WAL bytes and write transactions of a server."""
 
     bytes: int
@@ -67,7 +67,7 @@ class Log:
 
 
 @dataclass(frozen=True, slots=True)
-class Promises:
+class DeliveryDeadlines:
     """The default retry window and the explicit-ack deadline, in seconds.
 
     A delivery past these deadlines no longer counts toward the oldest open receipt.
@@ -77,18 +77,18 @@ class Promises:
     ack_seconds: float = 300.0
 
 
-DEFAULT_PROMISES = Promises()
+DEFAULT_DEADLINES = DeliveryDeadlines()
 
 _PROBE_KILOBYTES = 1000
 """Size of the disk space probe. It takes a few milliseconds and exceeds the amount by which a table grows at once."""
 
 
-LANES_AT_ONCE = 20_000
+LAG_SCAN_SIZE = 20_000
 """Number of endpoints per lag query, which takes about 200 ms on the server."""
 
 
 @dataclass(frozen=True, slots=True)
-class LateLook:
+class LagSample:
     """The worst delivery lag in a range of endpoints.
 
     `late` is in seconds, or None if none of them can receive deliveries. `resume_after` is None after the last
@@ -96,14 +96,17 @@ class LateLook:
     """
 
     late: float | None
-    go_on_behind: UUID | None
+    resume_after: UUID | None
 
 
-class Reporting:
+class QueueReporter:
     """Queue measurements on the connection that holds the reporting lock."""
 
     def __init__(
-        self, connection: Connection, lanes_at_once: int = LANES_AT_ONCE, measuring_seconds: float = MEASURING_SECONDS
+        self,
+        connection: Connection,
+        lanes_at_once: int = LAG_SCAN_SIZE,
+        measuring_seconds: float = MEASUREMENT_TIMEOUT_SECONDS,
     ) -> None:
         self._connection = connection
         self._measuring_seconds = measuring_seconds
@@ -116,19 +119,19 @@ class Reporting:
         """Wait until the session ends and the lock is lost."""
         await self._lost.wait()
 
-    async def measure(self, promises: Promises = DEFAULT_PROMISES) -> QueueMeasured:
+    async def measure(self, deadlines: DeliveryDeadlines = DEFAULT_DEADLINES) -> QueueMeasured:
         """Measure the queue."""
-        connection, bound = self._connection, self._measuring_seconds
+        connection, timeout = self._connection, self._measuring_seconds
         row = await connection.fetchrow(
             statements.text("measure_queue"),
-            promises.retry_window_seconds,
+            deadlines.retry_window_seconds,
             PATIENT.window_seconds,
-            promises.ack_seconds,
-            timeout=bound,
+            deadlines.ack_seconds,
+            timeout=timeout,
         )
-        late = await _lateness(connection, self._lanes_at_once, bound)
-        dead = await connection.fetch(statements.text("dead_by_consumer"), timeout=bound)
-        breakers = await connection.fetch(statements.text("open_breakers"), timeout=bound)
+        late = await _max_lag(connection, self._lanes_at_once, timeout)
+        dead = await connection.fetch(statements.text("dead_by_consumer"), timeout=timeout)
+        breakers = await connection.fetch(statements.text("open_breakers"), timeout=timeout)
         assert row is not None, "an aggregate returns one row"
         ages = json.loads(row["oldest_owed_ages"] or "{}")
         self._oldest_open = {tenant: max(age, 0.0) for tenant, age in ages.items()}
@@ -151,7 +154,7 @@ class Reporting:
             unaccounted=row["unaccounted"],
         )
 
-    async def keep_oldest_open(self) -> None:
+    async def save_oldest_open(self) -> None:
         """Store each tenant's oldest open receipt age from the last measurement."""
         oldest = self._oldest_open
         await self._connection.execute(
@@ -173,23 +176,23 @@ class Heartbeat:
         return self.seconds < PRESENT_SECONDS
 
 
-class Health:
+class HealthStore:
     """Heartbeats, health checks and statistics."""
 
     def __init__(
         self,
         database: Database,
         *,
-        lanes_at_once: int = LANES_AT_ONCE,
-        silent_seconds: float = SILENT_REPORTER_SECONDS,
-        measuring_seconds: float = MEASURING_SECONDS,
+        lanes_at_once: int = LAG_SCAN_SIZE,
+        silent_seconds: float = REPORTER_IDLE_TIMEOUT_SECONDS,
+        measuring_seconds: float = MEASUREMENT_TIMEOUT_SECONDS,
     ) -> None:
         self._database = database
         self._lanes_at_once = lanes_at_once
         self._silent_seconds = silent_seconds
         self._measuring_seconds = measuring_seconds
 
-    async def writes(self) -> None:
+    async def check_writable(self) -> None:
         """Check that the database can write to disk, leaving no data behind.
 
         Raise `CannotWrite` or `StoreUnavailable` if it cannot.
@@ -198,8 +201,8 @@ class Health:
             async with self._database.transaction() as connection:
                 await connection.execute("set local work_mem = '64kB'")
                 row = await connection.fetchrow(statements.text("probe_writes"), _PROBE_KILOBYTES)
-        except StoreUnavailable as fault:
-            if not isinstance(fault.__cause__, asyncpg.ConfigurationLimitExceededError):
+        except StoreUnavailable as error:
+            if not isinstance(error.__cause__, asyncpg.ConfigurationLimitExceededError):
                 raise
             return  # The probe hit `temp_file_limit`, which does not indicate a full disk.
         assert row is not None, "an aggregate returns one row"
@@ -213,8 +216,8 @@ class Health:
         assert row is not None, "a session has a role and a database"
         limits = [
             ConnectionsAllowed(row["server"], "max_connections (minus reserved connections)"),
-            ConnectionsAllowed(_unless_none(row["database"]), "connection limit of the database"),
-            ConnectionsAllowed(_unless_none(row["role"]), "connection limit of the role"),
+            ConnectionsAllowed(_limit_or_max(row["database"]), "connection limit of the database"),
+            ConnectionsAllowed(_limit_or_max(row["role"]), "connection limit of the role"),
         ]
         return min(limits, key=lambda limit: limit.connections)
 
@@ -225,19 +228,19 @@ class Health:
         assert row is not None, "a session has a database"
         return row["cluster"], row["database"]
 
-    async def log(self) -> Log:
+    async def wal_stats(self) -> WalStats:
         """Return the server's WAL totals. Can raise `StoreUnavailable`."""
         async with self._database.connection() as connection:
             row = await connection.fetchrow(statements.text("tell_log"))
             assert row is not None, "the query always returns one row"
-            return Log(row["bytes"], row["transactions"])
+            return WalStats(row["bytes"], row["transactions"])
 
-    async def beat(self, process: UUID, kind: str) -> datetime:
+    async def record_heartbeat(self, process: UUID, kind: str) -> datetime:
         """Record a heartbeat and return the database's current time."""
         async with self._database.connection() as connection:
-            instant: datetime = await connection.fetchval(statements.text("report_heartbeat"), process, kind)
-            await connection.execute(statements.text("forget_heartbeats"), FORGOTTEN_AFTER_SECONDS)
-        return instant
+            current_time: datetime = await connection.fetchval(statements.text("report_heartbeat"), process, kind)
+            await connection.execute(statements.text("forget_heartbeats"), HEARTBEAT_RETENTION_SECONDS)
+        return current_time
 
     async def present(self, kind: str) -> int:
         """Count the processes of this kind with a recent heartbeat."""
@@ -248,14 +251,14 @@ class Health:
     async def heartbeats(self) -> tuple[Heartbeat, ...]:
         """Return up to `MAX_HEARTBEATS` processes that sent a heartbeat in the last hour."""
         async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("list_heartbeats"), MOST_HEARTBEATS)
+            rows = await connection.fetch(statements.text("list_heartbeats"), MAX_HEARTBEATS)
         return tuple(Heartbeat(*row) for row in rows)
 
-    async def instant(self) -> datetime:
+    async def current_time(self) -> datetime:
         """Return the database's current time."""
         async with self._database.connection() as connection:
-            instant: datetime = await connection.fetchval(statements.text("tell_instant"))
-        return instant
+            current_time: datetime = await connection.fetchval(statements.text("tell_instant"))
+        return current_time
 
     async def seconds_since(self, kind: str) -> float | None:
         """Return the seconds since the last heartbeat of this kind, or None if there is none."""
@@ -263,24 +266,24 @@ class Health:
             seconds: float | None = await connection.fetchval(statements.text("last_heartbeat"), kind)
         return seconds
 
-    async def look_for_late(self, after: UUID = FIRST_LANE) -> LateLook:
+    async def sample_lag(self, after: UUID = FIRST_ENDPOINT) -> LagSample:
         """Measure the delivery lag of the next `LAG_SCAN_SIZE` endpoints that have pending deliveries."""
         async with self._database.connection() as connection:
-            return await _look_for_late(connection, after, self._lanes_at_once)
+            return await _sample_lag(connection, after, self._lanes_at_once)
 
-    async def owed(self) -> int:
+    async def backlog(self) -> int:
         """Count the pending and in-flight deliveries."""
         async with self._database.connection() as connection:
-            owed: int = await connection.fetchval(statements.text("count_owed"))
-        return owed
+            backlog: int = await connection.fetchval(statements.text("count_owed"))
+        return backlog
 
     @asynccontextmanager
-    async def reporting(self) -> AsyncIterator[Reporting | None]:
+    async def reporting(self) -> AsyncIterator[QueueReporter | None]:
         """Hold the reporting lock for the block. Yield None if another process holds it.
 
         Raise `StoreUnavailable` if the database becomes unavailable.
         """
-        async with self._database.kept_connection() as connection:
+        async with self._database.dedicated_connection() as connection:
             held = await connection.fetchval(statements.text("try_reporting_lock"), _REPORTING_LOCK)
             try:
                 if held:
@@ -289,10 +292,10 @@ class Health:
                         f"{self._silent_seconds:.0f}s",
                         f"{self._measuring_seconds:.0f}s",
                     )
-                yield Reporting(connection, self._lanes_at_once, self._measuring_seconds) if held else None
+                yield QueueReporter(connection, self._lanes_at_once, self._measuring_seconds) if held else None
             except BaseException:
                 # Closing the session releases the lock, whatever state the session is in.
-                throw_away(connection)
+                discard_connection(connection)
                 raise
             if held:
                 await connection.execute(statements.text("unbind_reporter"))
@@ -304,36 +307,36 @@ class Health:
         Each table has its own transaction, so a locked table does not block the others. Raise `StoreBusy` if a lock
         could not be acquired.
         """
-        made = 0
+        created = 0
         busy: list[StoreBusy] = []
         for parent in DayTable:
             try:
                 async with self._database.transaction() as connection:
-                    await bound_lock_waits(connection)
-                    made += await connection.fetchval(statements.text("ensure_partitions"), parent, days_ahead)
-            except StoreBusy as fault:
-                busy.append(fault)
+                    await set_lock_timeout(connection)
+                    created += await connection.fetchval(statements.text("ensure_partitions"), parent, days_ahead)
+            except StoreBusy as error:
+                busy.append(error)
         if busy:
             raise busy[0]
-        return made
+        return created
 
 
-async def _lateness(connection: Connection, lanes: int, within: float) -> float | None:
+async def _max_lag(connection: Connection, lanes: int, timeout: float) -> float | None:
     """Return the worst lag across all endpoints. `timeout` applies to each query."""
     found: list[float] = []
-    after: UUID | None = FIRST_LANE
+    after: UUID | None = FIRST_ENDPOINT
     while after is not None:
-        look = await _look_for_late(connection, after, lanes, within)
-        found += [] if look.late is None else [look.late]
-        after = look.go_on_behind
+        sample = await _sample_lag(connection, after, lanes, timeout)
+        found += [] if sample.late is None else [sample.late]
+        after = sample.resume_after
     return max(found, default=None)
 
 
-async def _look_for_late(connection: Connection, after: UUID, lanes: int, within: float | None = None) -> LateLook:
-    row = await connection.fetchrow(statements.text("measure_lateness"), after, lanes, timeout=within)
+async def _sample_lag(connection: Connection, after: UUID, lanes: int, timeout: float | None = None) -> LagSample:
+    row = await connection.fetchrow(statements.text("measure_lateness"), after, lanes, timeout=timeout)
     assert row is not None, "an aggregate returns one row"
-    return LateLook(row["late"], row["last"])
+    return LagSample(row["late"], row["last"])
 
 
-def _unless_none(limit: int | None) -> int:
+def _limit_or_max(limit: int | None) -> int:
     return sys.maxsize if limit is None else limit

@@ -14,14 +14,14 @@ from uuid import UUID
 from relay.domain import ids
 from relay.domain.telemetry.maintenance import DayTable
 from relay.store.db import statements
-from relay.store.db.database import Database, bound_lock_waits
+from relay.store.db.database import Database, set_lock_timeout
 
-STEP_SECONDS = 30.0
+STEP_TIMEOUT_SECONDS = 30.0
 """Timeout for one step. Pruning a whole day, which can hold millions of events, uses the pool's timeout instead."""
 
 
 @dataclass(frozen=True, slots=True)
-class Windows:
+class RetentionPeriods:
     """Retention in days for events (from receipt closing), dead letters (from failure) and attempts."""
 
     delivered_days: int = 30
@@ -29,10 +29,10 @@ class Windows:
     attempts_days: int = 30
 
 
-DEFAULT_WINDOWS = Windows()
+DEFAULT_RETENTION = RetentionPeriods()
 
 
-class Pruned(StrEnum):
+class PruneResult(StrEnum):
     """The result of pruning one day of the journal."""
 
     DROPPED = "dropped"
@@ -50,13 +50,13 @@ class PrunedDay:
     """The result of pruning a day, with the numbers of deleted and kept events."""
 
     day: date
-    result: Pruned
+    result: PruneResult
     gone: int
     kept: int
 
 
 @dataclass(frozen=True, slots=True)
-class Expired:
+class ExpiredDeadLetters:
     """The number of dead letters that expired and of receipts that closed as a result."""
 
     dead_letters: int
@@ -64,7 +64,7 @@ class Expired:
 
 
 @dataclass(frozen=True, slots=True)
-class Overdue:
+class RetentionBacklog:
     """The numbers of overdue days: attempts not dropped, events not pruned, and pruned days not swept."""
 
     attempts: int
@@ -73,7 +73,7 @@ class Overdue:
 
 
 @dataclass(frozen=True, slots=True)
-class OldDay:
+class UnsweptDay:
     """A pruned day whose receipts and deliveries may still exist."""
 
     day: date
@@ -81,7 +81,7 @@ class OldDay:
 
 
 @dataclass(frozen=True, slots=True)
-class Swept:
+class SweepResult:
     """The numbers of rows deleted by a sweep. `reached` is the next cursor, or None at the end."""
 
     receipts: int
@@ -92,7 +92,7 @@ class Swept:
 class Retention:
     """The retention steps. All methods can raise `StoreUnavailable`, including `StoreBusy` for lock conflicts."""
 
-    def __init__(self, database: Database, *, step_seconds: float = STEP_SECONDS) -> None:
+    def __init__(self, database: Database, *, step_seconds: float = STEP_TIMEOUT_SECONDS) -> None:
         self._database = database
         self._step_seconds = step_seconds
 
@@ -108,13 +108,13 @@ class Retention:
         """Delete up to `batch` signed requests that can no longer be replayed and return the count."""
         return await self._remove("prune_signed_requests", batch)
 
-    async def expire_dead_letters(self, days: float, *, batch: int) -> Expired:
+    async def expire_dead_letters(self, days: float, *, batch: int) -> ExpiredDeadLetters:
         """Discard about `batch` dead letters older than `days`. Receipts with nothing left close as `expired`."""
         async with self._database.transaction(self._step_seconds) as connection:
-            await bound_lock_waits(connection)
+            await set_lock_timeout(connection)
             row = await connection.fetchrow(statements.text("expire_dead_letters"), days, batch)
         assert row is not None, "the function returns one row"
-        return Expired(row["deliveries"] + row["events"], row["closed"])
+        return ExpiredDeadLetters(row["deliveries"] + row["events"], row["closed"])
 
     async def drop_day_of_attempts(self, days: float) -> date | None:
         """Drop and return the oldest day of attempts that ended at least `days` ago.
@@ -122,20 +122,20 @@ class Retention:
         Return None if there is no such day or another process holds the lock.
         """
         async with self._database.transaction(self._step_seconds) as connection:
-            await bound_lock_waits(connection)
+            await set_lock_timeout(connection)
             day: date | None = await connection.fetchval(
                 statements.text("drop_oldest_day"), DayTable.ATTEMPTS.value, days
             )
         return day
 
-    async def forget_secrets(self, *, grace_seconds: float, batch: int) -> int:
+    async def prune_secrets(self, *, grace_seconds: float, batch: int) -> int:
         """Delete about `batch` secrets that have been unused for `grace_seconds`.
 
         Return the number of rows changed or deleted.
         """
         changed = 0
         async with self._database.transaction(self._step_seconds) as connection:
-            await bound_lock_waits(connection)
+            await set_lock_timeout(connection)
             for statement in ("let_go_of_endpoint_secrets", "let_go_of_source_secrets", "forget_secrets"):
                 changed += len(await connection.fetch(statements.text(statement), batch, grace_seconds))
         return changed
@@ -151,43 +151,43 @@ class Retention:
         Keep events that have pending or dead deliveries, were voided recently, or are referenced by an idempotency key.
         """
         async with self._database.transaction() as connection:
-            await bound_lock_waits(connection)
+            await set_lock_timeout(connection)
             row = await connection.fetchrow(
                 statements.text("prune_journal_day"), day, ids.first_of(day), ids.last_of(day), days
             )
         assert row is not None, "the function returns one row"
-        return PrunedDay(day, Pruned(row["result"]), row["gone"], row["kept"])
+        return PrunedDay(day, PruneResult(row["result"]), row["gone"], row["kept"])
 
-    async def days_to_sweep(self) -> list[OldDay]:
+    async def days_to_sweep(self) -> list[UnsweptDay]:
         """Return the pruned days that have not been fully swept, oldest first."""
         async with self._database.connection(self._step_seconds) as connection:
-            return [OldDay(*row) for row in await connection.fetch(statements.text("days_to_sweep"))]
+            return [UnsweptDay(*row) for row in await connection.fetch(statements.text("days_to_sweep"))]
 
-    async def sweep(self, old: OldDay, *, after: UUID | None, batch: int) -> Swept:
+    async def sweep(self, old: UnsweptDay, *, after: UUID | None, batch: int) -> SweepResult:
         """Delete about `batch` receipts and deliveries of pruned events, starting after `after`."""
         first, last = ids.first_of(old.day), ids.last_of(old.day)
         async with self._database.transaction(self._step_seconds) as connection:
-            await bound_lock_waits(connection)
+            await set_lock_timeout(connection)
             row = await connection.fetchrow(statements.text("sweep_pruned_day"), old.day, after or first, last, batch)
         if row is None:
-            return Swept(0, 0, None)
-        return Swept(row["receipts"], row["deliveries"], row["reached"])
+            return SweepResult(0, 0, None)
+        return SweepResult(row["receipts"], row["deliveries"], row["reached"])
 
-    async def mark_swept(self, old: OldDay) -> None:
+    async def mark_swept(self, old: UnsweptDay) -> None:
         """Record that no rows of the day's pruned events remain."""
         async with self._database.connection(self._step_seconds) as connection:
             await connection.execute(statements.text("mark_day_swept"), old.day, old.pruned_at)
 
-    async def overdue(self, windows: Windows) -> Overdue:
+    async def overdue(self, periods: RetentionPeriods) -> RetentionBacklog:
         """Count the days that retention should have processed at least a day ago."""
         async with self._database.connection(self._step_seconds) as connection:
             row = await connection.fetchrow(
                 statements.text("overdue_days"),
-                float(windows.attempts_days),
-                float(min(windows.delivered_days, windows.dead_days)),
+                float(periods.attempts_days),
+                float(min(periods.delivered_days, periods.dead_days)),
             )
         assert row is not None, "an aggregate returns one row"
-        return Overdue(row["attempts"], row["events"], row["unswept"])
+        return RetentionBacklog(row["attempts"], row["events"], row["unswept"])
 
     async def _remove(self, statement: str, batch: int) -> int:
         async with self._database.connection(self._step_seconds) as connection:

@@ -17,7 +17,7 @@ from relay.store.db.database import Database
 
 
 @dataclass(frozen=True, slots=True)
-class AckWanted:
+class AckRequest:
     """A request to acknowledge one of a receipt's deliveries, identified by its id or by its endpoint's name."""
 
     tenant: str
@@ -45,7 +45,7 @@ class Ack:
 
 
 @dataclass(frozen=True, slots=True)
-class Reconciled:
+class ReconcileResult:
     """The numbers of receipts and deliveries that were re-driven, and the new dead letters by endpoint name."""
 
     receipts: int
@@ -53,13 +53,13 @@ class Reconciled:
     dead: Mapping[str, Sequence[UUID]]
 
 
-class Acks:
+class AckStore:
     """Storage for explicit acknowledgments."""
 
     def __init__(self, database: Database) -> None:
         self._database = database
 
-    async def acknowledge(self, wanted: Sequence[AckWanted]) -> list[Ack | None]:
+    async def acknowledge(self, requests: Sequence[AckRequest]) -> list[Ack | None]:
         """Record acks in one transaction. Return the results in order, with None for unknown deliveries.
 
         If several requests name one delivery, the first is the new ack. Only one request is reported as closing a
@@ -68,18 +68,18 @@ class Acks:
         async with self._database.connection() as connection:
             rows = await connection.fetch(
                 statements.text("ack_deliveries"),
-                [each.tenant for each in wanted],
-                [each.receipt_id for each in wanted],
-                [each.delivery_id for each in wanted],
-                [each.consumer for each in wanted],
+                [each.tenant for each in requests],
+                [each.receipt_id for each in requests],
+                [each.delivery_id for each in requests],
+                [each.consumer for each in requests],
             )
-        answers: list[Ack | None] = [None] * len(wanted)
+        results: list[Ack | None] = [None] * len(requests)
         seen: set[UUID] = set()
         closed: set[UUID] = set()
-        for place, delivery, endpoint, consumer, acked_at, is_new, outcome, closes in sorted(rows, key=itemgetter(0)):
-            receipt = wanted[place - 1].receipt_id
-            answers[place - 1] = Ack(
-                tenant=wanted[place - 1].tenant,
+        for ordinal, delivery, endpoint, consumer, acked_at, is_new, outcome, closes in sorted(rows, key=itemgetter(0)):
+            receipt = requests[ordinal - 1].receipt_id
+            results[ordinal - 1] = Ack(
+                tenant=requests[ordinal - 1].tenant,
                 receipt_id=receipt,
                 delivery_id=delivery,
                 endpoint_id=endpoint,
@@ -92,9 +92,9 @@ class Acks:
             seen.add(delivery)
             if closes:
                 closed.add(receipt)
-        return answers
+        return results
 
-    async def reconcile(self, *, batch: int, deadline_seconds: float, most_generations: int) -> Reconciled:
+    async def reconcile(self, *, batch: int, deadline_seconds: float, max_generations: int) -> ReconcileResult:
         """Re-drive up to `batch` received deliveries whose ack deadline has passed.
 
         A delivery is dead-lettered after `max_generations`. A manual re-drive resets that count.
@@ -104,12 +104,12 @@ class Acks:
                 statements.text("reconcile"),
                 batch,
                 deadline_seconds,
-                most_generations,
+                max_generations,
                 f"no ack arrived within {deadline_seconds:g} s of the 2xx response",
             )
-        again = [row["receipt_id"] for row in rows if not row["is_last"]]
+        redriven = [row["receipt_id"] for row in rows if not row["is_last"]]
         dead: dict[str, list[UUID]] = {}
         for row in rows:
             if row["is_last"]:
                 dead.setdefault(row["consumer"], []).append(row["id"])
-        return Reconciled(len(set(again)), len(again), dead)
+        return ReconcileResult(len(set(redriven)), len(redriven), dead)

@@ -19,19 +19,19 @@ from relay.domain.delivery.attempt import AttemptRecord
 from relay.domain.delivery.circuit_breaker import BreakerPolicy, BreakerState, cooldown
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.outcome import DeferralReason, classify
-from relay.domain.delivery.request import ErrorClass, SendFacts
+from relay.domain.delivery.request import ErrorClass, SendResult
 from relay.domain.events.envelope import JournalPosition
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.store.db import statements
 from relay.store.db.database import Database
-from relay.store.replication.quorum import Numbering, Sight, look
+from relay.store.replication.quorum import ReplicationStatus, XidEpoch, read_replication_status
 
-UNNUMBERED = Numbering(timeline=-1, session=-1)
+NO_XID_EPOCH = XidEpoch(timeline=-1, session=-1)
 """The placeholder for an empty claim."""
 
 _WRITTEN_BY, _EVENT_AGE = 22, 23  # Column indexes, which are faster than names.
 
-FIRST_LANE = UUID(int=0)
+FIRST_ENDPOINT = UUID(int=0)
 """The cursor before the first endpoint."""
 
 _LEASE_EXPIRED = (
@@ -68,15 +68,15 @@ class Claim:
 
     deliveries: tuple[ClaimedDelivery, ...]
     resume_after: UUID
-    came_around: bool
+    wrapped_around: bool
     contended: bool = False
-    found_closed: tuple[tuple[str, DeferralReason], ...] = ()
-    doubtful: frozenset[UUID] = frozenset()
+    newly_blocked: tuple[tuple[str, DeferralReason], ...] = ()
+    suspect: frozenset[UUID] = frozenset()
     deferrals: int = 0
     written_by: tuple[int | None, ...] = ()
     event_ages: tuple[float, ...] = ()
     before_xid: int = 0
-    numbering: Numbering = UNNUMBERED
+    numbering: XidEpoch = NO_XID_EPOCH
     left_over: Mapping[UUID, UUID] = field(default_factory=dict)
 
 
@@ -89,31 +89,31 @@ class Allowance:
     enough to record a deferral.
     """
 
-    lanes: Sequence[UUID] = ()
+    endpoints: Sequence[UUID] = ()
     busy: Sequence[int] = ()
     windows: Sequence[int] = ()
     others: int = UNBOUNDED
-    doubtful: int = UNBOUNDED
+    suspect: int = UNBOUNDED
     stuck: Sequence[UUID] = ()
 
 
-EVERYTHING = Allowance()
+FULL_ALLOWANCE = Allowance()
 """The allowance of a process with nothing in flight."""
 
 
 @dataclass(frozen=True, slots=True)
-class Gates:
+class QueueLimits:
     """The circuit breaker policy (None disables it) and the probe timeout for endpoints without their own."""
 
     breaker: BreakerPolicy | None = field(default_factory=BreakerPolicy)
     timeout_seconds: float = 10.0
 
 
-DEFAULT_GATES = Gates()
+DEFAULT_LIMITS = QueueLimits()
 
 
 @dataclass(frozen=True, slots=True)
-class LaneMove:
+class BreakerTransition:
     """A circuit breaker's new state, with its number of consecutive trips and its cooldown."""
 
     endpoint_id: UUID
@@ -123,7 +123,7 @@ class LaneMove:
 
 
 @dataclass(frozen=True, slots=True)
-class Recorded:
+class RecordResult:
     """The result of recording a batch of attempts.
 
     `lost` holds the (delivery, token) pairs whose lease was lost, and `acked_concurrently` holds those that an explicit
@@ -133,18 +133,18 @@ class Recorded:
 
     lost: frozenset[tuple[UUID, UUID]]
     closed: Mapping[UUID, ReceiptOutcome]
-    breakers: tuple[LaneMove, ...] = ()
-    acked_meanwhile: frozenset[tuple[UUID, UUID]] = frozenset()
-    shut: frozenset[UUID] = frozenset()
+    breakers: tuple[BreakerTransition, ...] = ()
+    acked_concurrently: frozenset[tuple[UUID, UUID]] = frozenset()
+    blocked: frozenset[UUID] = frozenset()
 
 
 class Queue:
     """The delivery queue. The `claims` pool may commit asynchronously, but the `records` pool must not."""
 
-    def __init__(self, claims: Database, records: Database, gates: Gates = DEFAULT_GATES) -> None:
+    def __init__(self, claims: Database, records: Database, limits: QueueLimits = DEFAULT_LIMITS) -> None:
         self._claims = claims
         self._records = records
-        self._gates = gates
+        self._limits = limits
 
     async def claim_due(
         self,
@@ -153,7 +153,7 @@ class Queue:
         batch: int,
         token: UUID,
         lease_seconds: float,
-        allowance: Allowance = EVERYTHING,
+        allowance: Allowance = FULL_ALLOWANCE,
         narrow: bool = False,
         announced: Sequence[UUID] | None = None,
     ) -> Claim:
@@ -173,28 +173,28 @@ class Queue:
                 batch,
                 token,
                 lease_seconds,
-                allowance.lanes,
+                allowance.endpoints,
                 allowance.busy,
                 allowance.windows,
                 allowance.others,
-                allowance.doubtful,
+                allowance.suspect,
                 allowance.stuck,
-                self._gates.breaker is not None,
-                self._gates.timeout_seconds,
+                self._limits.breaker is not None,
+                self._limits.timeout_seconds,
                 PROBE_GRACE_SECONDS,
                 narrow,
                 announced,
             )
         return _claim(rows, token, session)
 
-    async def record(self, attempts: Sequence[AttemptRecord]) -> Recorded:
+    async def record(self, attempts: Sequence[AttemptRecord]) -> RecordResult:
         """Store attempts and update their deliveries, receipts and endpoint states in one transaction.
 
         This is idempotent: repeating an attempt changes nothing and reports its original effect. An attempt whose lease
         was lost is stored and reported in `lost`. An attempt can also disable its endpoint, or put a hold on it and on
         all endpoints that share its credential.
         """
-        policy = self._gates.breaker
+        policy = self._limits.breaker
         async with self._records.connection() as connection:
             rows = await connection.fetch(
                 statements.text("record_outcomes"),
@@ -207,18 +207,18 @@ class Queue:
         moved = {(row[0], row[1]) for row in rows if row[2]}
         settled = frozenset((row[0], row[1]) for row in rows if row[2] is None)
         outcomes = {row[0]: ReceiptOutcome(row[3]) for row in rows if row[2] and row[3] is not None}
-        return Recorded(
+        return RecordResult(
             lost=frozenset((a.delivery_id, a.lease_token) for a in attempts) - moved - settled,
             closed={a.receipt_id: outcomes[a.delivery_id] for a in attempts if a.delivery_id in outcomes},
-            acked_meanwhile=settled,
-            breakers=tuple(self._move(row) for row in moves if row["breaker"]),
-            shut=frozenset(row["lane"] for row in moves if row["breaker"] in (None, BreakerState.OPEN)),
+            acked_concurrently=settled,
+            breakers=tuple(self._transition(row) for row in moves if row["breaker"]),
+            blocked=frozenset(row["lane"] for row in moves if row["breaker"] in (None, BreakerState.OPEN)),
         )
 
-    def _move(self, row: asyncpg.Record) -> LaneMove:
-        policy, state = self._gates.breaker, BreakerState(row["breaker"])
+    def _transition(self, row: asyncpg.Record) -> BreakerTransition:
+        policy, state = self._limits.breaker, BreakerState(row["breaker"])
         seconds = 0.0 if policy is None or state is not BreakerState.OPEN else cooldown(policy, row["trips"])
-        return LaneMove(row["lane"], state, row["trips"], seconds)
+        return BreakerTransition(row["lane"], state, row["trips"], seconds)
 
     async def changed_since(self, revisions: Mapping[UUID, int]) -> set[UUID]:
         """Return the endpoints that have changed since the given revisions."""
@@ -226,7 +226,7 @@ class Queue:
             rows = await connection.fetch(statements.text("changed_since"), list(revisions), list(revisions.values()))
         return {row[0] for row in rows}
 
-    async def hand_back(self, leases: Sequence[tuple[UUID, UUID]], *, delay_seconds: float = 0.0) -> int:
+    async def release(self, leases: Sequence[tuple[UUID, UUID]], *, delay_seconds: float = 0.0) -> int:
         """Release unsent (delivery, token) leases without counting an attempt. Return how many were still held."""
         async with self._records.connection() as connection:
             rows = await connection.fetch(
@@ -245,42 +245,47 @@ class Queue:
             )
         return {row[0] for row in rows}
 
-    async def look(self, log_to: int | None = None) -> Sight:
+    async def replication_status(self, lsn: int | None = None) -> ReplicationStatus:
         """Return which standbys have flushed the WAL up to `lsn`, which defaults to the primary's flush position."""
         async with self._claims.connection() as connection:
-            return await look(connection, log_to)
+            return await read_replication_status(connection, lsn)
 
     async def close_breakers(self) -> None:
         """Close all stored circuit breakers if circuit breaking is disabled."""
-        if self._gates.breaker is None:
+        if self._limits.breaker is None:
             async with self._records.connection() as connection:
                 await connection.execute(statements.text("close_breakers"))
 
-    async def reap(self, *, batch: int, on_record: bool = True) -> int:
+    async def reap(self, *, batch: int, record_attempts: bool = True) -> int:
         """Requeue up to `batch` deliveries whose lease has expired, and return the count.
 
-        Each attempt is stored as a lease expiry. If the database rejects those rows (`StoreRefused`), pass
+        Each attempt is stored as a lease expiry. If the database rejects those rows (`WriteRejected`), pass
         `record_attempts=False` to count the attempts without storing them. A late result from the original worker is
         stored as a separate row.
         """
-        facts = SendFacts(error_class=ErrorClass.LEASE_EXPIRED)
+        result = SendResult(error_class=ErrorClass.LEASE_EXPIRED)
         async with self._records.connection() as connection:
             rows = await connection.fetch(
-                statements.text("reap_expired"), batch, classify(facts), facts.error_class, _LEASE_EXPIRED, on_record
+                statements.text("reap_expired"),
+                batch,
+                classify(result),
+                result.error_class,
+                _LEASE_EXPIRED,
+                record_attempts,
             )
         return len(rows)
 
-    async def bury_removed(self, *, batch: int) -> Mapping[str, int]:
+    async def dead_letter_removed(self, *, batch: int) -> Mapping[str, int]:
         """Dead-letter a batch of deliveries to removed endpoints. Return the counts by endpoint name."""
         async with self._records.connection() as connection:
             return Counter(row[0] for row in await connection.fetch(statements.text("bury_removed"), batch))
 
-    async def strangers(self, deliveries: Sequence[UUID]) -> list[UUID]:
+    async def unknown_ids(self, deliveries: Sequence[UUID]) -> list[UUID]:
         """Return the given delivery ids that do not exist in this database."""
         async with self._claims.connection() as connection:
             return [row[0] for row in await connection.fetch(statements.text("strangers"), deliveries)]
 
-    async def seconds_to_next_due(self, allowance: Allowance = EVERYTHING) -> float | None:
+    async def seconds_to_next_due(self, allowance: Allowance = FULL_ALLOWANCE) -> float | None:
         """Return the seconds until a delivery can be claimed: negative if one is due, and None if none is scheduled.
 
         Endpoints with no room in `allowance` are ignored, because time alone does not unblock them. Timed blocks are
@@ -294,39 +299,39 @@ class Queue:
         async with self._claims.connection() as connection:
             seconds: float | None = await connection.fetchval(
                 statements.text("next_due"),
-                allowance.lanes,
+                allowance.endpoints,
                 allowance.busy,
                 allowance.windows,
                 allowance.others,
-                self._gates.breaker is not None,
-                allowance.doubtful,
+                self._limits.breaker is not None,
+                allowance.suspect,
             )
         return seconds
 
 
 def _claim(rows: Sequence[asyncpg.Record], token: UUID, session: int) -> Claim:
     first = rows[0]
-    seen = Claim(
+    claim = Claim(
         deliveries=(),
-        resume_after=first["last_endpoint"] or FIRST_LANE,
-        came_around=first["came_around"],
+        resume_after=first["last_endpoint"] or FIRST_ENDPOINT,
+        wrapped_around=first["came_around"],
         contended=first["contended"],
-        found_closed=tuple(
+        newly_blocked=tuple(
             zip(first["closed_lanes"] or (), map(DeferralReason, first["closed_gates"] or ()), strict=True)
         ),
-        doubtful=frozenset(first["doubtful_lanes"] or ()),
+        suspect=frozenset(first["doubtful_lanes"] or ()),
         deferrals=first["deferrals"],
         left_over=dict(zip(first["left_over"] or (), first["left_lanes"] or (), strict=True)),
     )
     if first["id"] is None:
-        return seen
+        return claim
     return replace(
-        seen,
+        claim,
         deliveries=tuple([_claimed(row, token) for row in rows]),
         written_by=tuple([row[_WRITTEN_BY] for row in rows]),
         event_ages=tuple([row[_EVENT_AGE] for row in rows]),
         before_xid=first["before_xid"],
-        numbering=Numbering(first["timeline"], session),
+        numbering=XidEpoch(first["timeline"], session),
     )
 
 
@@ -404,7 +409,7 @@ def _columns(attempts: Sequence[AttemptRecord]) -> tuple[list[object], ...]:
         [a.phases.total_ms for a in attempts],
         [a.display_url for a in attempts],
         [a.endpoint_id for a in attempts],
-        [None if a.lane is None else a.lane.answered for a in attempts],
+        [None if a.endpoint_feedback is None else a.endpoint_feedback.responded for a in attempts],
         [_hold(a) for a in attempts],
         [_hold_reason(a) for a in attempts],
     )
@@ -412,16 +417,16 @@ def _columns(attempts: Sequence[AttemptRecord]) -> tuple[list[object], ...]:
 
 def _hold(attempt: AttemptRecord) -> float | None:
     """Return the seconds for which the attempt blocks its endpoint. Infinity disables it until it is resumed."""
-    lane = attempt.lane
-    if lane is None or not (lane.disable or lane.hold_seconds):
+    notice = attempt.endpoint_feedback
+    if notice is None or not (notice.disable or notice.hold_seconds):
         return None
-    return math.inf if lane.disable else lane.hold_seconds
+    return math.inf if notice.disable else notice.hold_seconds
 
 
 def _hold_reason(attempt: AttemptRecord) -> str | None:
-    if attempt.lane is None:
+    if attempt.endpoint_feedback is None:
         return None
-    if attempt.lane.disable:
-        answer = "410 Gone" if attempt.status_code == 410 else attempt.reason
-        return f"the endpoint returned {answer or 'a permanent error'}"
-    return DeferralReason.RETRY_AFTER if attempt.lane.hold_seconds else None
+    if attempt.endpoint_feedback.disable:
+        response = "410 Gone" if attempt.status_code == 410 else attempt.reason
+        return f"the endpoint returned {response or 'a permanent error'}"
+    return DeferralReason.RETRY_AFTER if attempt.endpoint_feedback.hold_seconds else None

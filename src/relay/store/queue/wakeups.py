@@ -15,10 +15,10 @@ from relay.store.db.database import CONNECT_TIMEOUT, Database
 
 CHANNEL = "relay_wakeups"
 
-QUIET_SECONDS = 30.0
+PING_INTERVAL_SECONDS = 30.0
 """Interval between the listener's pings, which detect a silently dropped connection."""
 
-ANSWER_SECONDS = 5.0
+PING_TIMEOUT_SECONDS = 5.0
 """Timeout for a ping."""
 
 
@@ -34,7 +34,7 @@ class WakeupSender:
             await connection.execute("select pg_notify($1, '')", CHANNEL)
 
 
-def _nobody() -> None:
+def _noop() -> None:
     """Do nothing."""
 
 
@@ -46,8 +46,8 @@ class WakeupListener:
         dsn: str,
         *,
         name: str,
-        quiet_seconds: float = QUIET_SECONDS,
-        answer_seconds: float = ANSWER_SECONDS,
+        quiet_seconds: float = PING_INTERVAL_SECONDS,
+        answer_seconds: float = PING_TIMEOUT_SECONDS,
         connect_seconds: float = CONNECT_TIMEOUT,
     ) -> None:
         self._dsn = dsn
@@ -56,12 +56,12 @@ class WakeupListener:
         self._answer_seconds = answer_seconds
         self._connect_seconds = connect_seconds
 
-    async def listen(self, on_wakeup: Callable[[], None], on_answer: Callable[[], None] = _nobody) -> None:
+    async def listen(self, on_wakeup: Callable[[], None], on_ping: Callable[[], None] = _noop) -> None:
         """Call `on_wakeup` for each wake-up and `on_ping` after each successful ping, until canceled.
 
         Raise `StoreUnavailable` if the connection is lost.
         """
-        with errors.translated():
+        with errors.translate_errors():
             connection = await connect(
                 self._dsn,
                 timeout=self._connect_seconds,
@@ -71,21 +71,21 @@ class WakeupListener:
         lost = asyncio.Event()
         connection.add_termination_listener(lambda _: lost.set())
         try:
-            with errors.translated():
+            with errors.translate_errors():
                 await connection.add_listener(CHANNEL, lambda *_: on_wakeup())
                 # Deliveries may have become due before the listener was connected.
                 on_wakeup()
-                while not await _is_set(lost, within=self._quiet_seconds):
+                while not await _is_set(lost, timeout=self._quiet_seconds):
                     await connection.execute("select 1")
-                    on_answer()
+                    on_ping()
             raise errors.StoreUnavailable("the connection that listens for wake-ups was lost")
         finally:
             connection.terminate()
 
 
-async def _is_set(event: asyncio.Event, *, within: float) -> bool:
+async def _is_set(event: asyncio.Event, *, timeout: float) -> bool:
     try:
-        async with asyncio.timeout(within):
+        async with asyncio.timeout(timeout):
             await event.wait()
     except TimeoutError:
         return False

@@ -19,28 +19,28 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from typing import Any, NamedTuple
 
-from relay.domain.runtime import Ambient
+from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import DurabilityKnown, Listener, QuorumLost, QuorumRegained
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database
 from relay.store.db.errors import CannotWrite, StoreUnavailable
-from relay.store.replication.quorum import LogPlace, Sight, examine, look
+from relay.store.replication.quorum import Lsn, ReplicationStatus, check_quorum_configuration, read_replication_status
 
 logger = logging.getLogger(__name__)
 
-NAME = "relay gateway barrier"
+APPLICATION_NAME = "relay gateway barrier"
 """The `application_name` of the barrier's connection."""
 
-LONGEST_SECONDS = 5.0
+BARRIER_TIMEOUT_SECONDS = 5.0
 """Time limit for one barrier."""
 
 FORGOTTEN_FACTOR = 2
 """A barrier that is this many times older than its time limit belongs to a process that was killed."""
 
-WATCH_SECONDS = 0.1
+POLL_SECONDS = 0.1
 """How long to poll the standbys before sending a barrier."""
 
-FIRST_LOOK_SECONDS = 0.001
+MIN_POLL_INTERVAL_SECONDS = 0.001
 """The initial poll interval. It then grows to a quarter of the elapsed time, which keeps the added latency small."""
 
 CANCEL_AGAIN_SECONDS = 1.0
@@ -52,15 +52,15 @@ MISSING_PAUSE_SECONDS = 0.25
 """Delay between barriers while the quorum is missing."""
 
 
-async def cross(connection: Connection) -> LogPlace:
+async def commit_barrier(connection: Connection) -> Lsn:
     """Make a synchronous commit, and return a WAL position after everything committed before this call.
 
     The caller must set a timeout, because no server timeout ends this wait. Raise `CannotWrite` on a standby.
     """
-    place: LogPlace | None = await connection.fetchval(statements.text("emit_barrier"), timeout=2 * LONGEST_SECONDS)
-    if place is None:
+    lsn: Lsn | None = await connection.fetchval(statements.text("emit_barrier"), timeout=2 * BARRIER_TIMEOUT_SECONDS)
+    if lsn is None:
         raise CannotWrite("the database cannot write: it is a standby")
-    return place
+    return lsn
 
 
 class Durability(NamedTuple):
@@ -73,7 +73,7 @@ class Durability(NamedTuple):
 class _Waiter(NamedTuple):
     """A caller waiting for confirmation. See `Barrier.confirmed` for `timeline` and `now`."""
 
-    told: asyncio.Future[bool]
+    result: asyncio.Future[bool]
     timeline: int | None
     now: bool
 
@@ -90,26 +90,26 @@ class Barrier:
         *,
         quorum: int,
         seconds: float,
-        ambient: Ambient,
+        runtime: Runtime,
         emit: Listener,
-        longest_seconds: float = LONGEST_SECONDS,
-        watch_seconds: float = WATCH_SECONDS,
+        longest_seconds: float = BARRIER_TIMEOUT_SECONDS,
+        watch_seconds: float = POLL_SECONDS,
     ) -> None:
         self._database = database
         self._longest_seconds = longest_seconds
         self._watch_seconds = watch_seconds
         self._quorum = quorum
         self._seconds = seconds
-        self._ambient = ambient
+        self._runtime = runtime
         self._emit = emit
         self._waiting: list[_Waiter] = []
-        self._called = asyncio.Event()
+        self._wakeup = asyncio.Event()
         self._missing_since: float | None = None
-        self._out: int | None = None  # The backend process that is waiting on a barrier.
+        self._barrier_pid: int | None = None  # The backend process that is waiting on a barrier.
         self.missing: str | None = None
         self.timeline = 0
         self.names: tuple[str, ...] = ()
-        self.promise: str | None = None
+        self.standby_setting: str | None = None
         self.durability = Durability(quorum, quorum)
 
     @property
@@ -128,20 +128,20 @@ class Barrier:
             return True
         waiter = _Waiter(asyncio.get_running_loop().create_future(), timeline, now)
         self._waiting.append(waiter)
-        self._called.set()
+        self._wakeup.set()
         try:
             async with asyncio.timeout(self._seconds):
-                return bool(await waiter.told)
+                return bool(await waiter.result)
         except TimeoutError:
-            self._lose(f"no standby confirmed the write within {self._seconds * 1000:.0f} ms")
+            self._mark_quorum_lost(f"no standby confirmed the write within {self._seconds * 1000:.0f} ms")
             return False
 
     async def check(self) -> None:
-        """Raise `QuorumNotPromised` if the server is not configured for this quorum.
+        """Raise `QuorumNotConfigured` if the server is not configured for this quorum.
 
         The standbys do not need to be connected. Can raise `StoreUnavailable`.
         """
-        self._know(await examine(self._database, self._quorum, awaits=True))
+        self._update_state(await check_quorum_configuration(self._database, self._quorum, check_session=True))
 
     @asynccontextmanager
     async def running(self) -> AsyncIterator[None]:
@@ -154,128 +154,130 @@ class Barrier:
         try:
             yield
         finally:
-            await ended(task)
-            await self._end_waiting()
+            await cancel_and_wait(task)
+            await self._cancel_barriers()
 
     async def _run(self) -> None:
         while True:
-            await self._rest()
+            await self._wait_for_work()
             # Callers that arrive later may have committed after this check began, so they wait for the next one.
             waiters, self._waiting = self._waiting, []
-            self._called.clear()
+            self._wakeup.clear()
             try:
                 async with asyncio.timeout(self._longest_seconds):
-                    sight = await self._ask(probing=self.missing is not None or any(each.now for each in waiters))
-                await self._learn(sight, waiters)
+                    status = await self._check_standbys(
+                        probing=self.missing is not None or any(each.now for each in waiters)
+                    )
+                await self._handle_status(status, waiters)
             except TimeoutError:
                 self._wait_again(waiters)
-                await self._end_waiting()
-            except StoreUnavailable as fault:
-                self._lose(str(fault))
+                await self._cancel_barriers()
+            except StoreUnavailable as error:
+                self._mark_quorum_lost(str(error))
                 self._settle(waiters, confirmed=False)
             except Exception:
                 logger.exception("barrier_met_bug")
-                self._lose("the quorum check failed with an internal error; see the logs")
+                self._mark_quorum_lost("the quorum check failed with an internal error; see the logs")
                 self._settle(waiters, confirmed=False)
 
-    async def _rest(self) -> None:
+    async def _wait_for_work(self) -> None:
         """Wait for a caller. While the quorum is missing, pause only briefly so that probing continues."""
         if self.missing is None:
-            await self._called.wait()
+            await self._wakeup.wait()
         elif not self._waiting:
-            await self._ambient.sleep(MISSING_PAUSE_SECONDS)
+            await self._runtime.sleep(MISSING_PAUSE_SECONDS)
 
-    async def _ask(self, *, probing: bool) -> Sight:
-        async with self._database.kept_connection() as connection:
-            seen = None if probing else await self._watch(connection)
-            if seen is not None:
-                return seen
-            log_to = await self._cross(connection)
-            return await look(connection, log_to, awaits=True)
+    async def _check_standbys(self, *, probing: bool) -> ReplicationStatus:
+        async with self._database.dedicated_connection() as connection:
+            polled = None if probing else await self._poll_standbys(connection)
+            if polled is not None:
+                return polled
+            lsn = await self._commit_barrier(connection)
+            return await read_replication_status(connection, lsn, check_session=True)
 
-    async def _watch(self, connection: Connection) -> Sight | None:
+    async def _poll_standbys(self, connection: Connection) -> ReplicationStatus | None:
         """Poll until the standbys reach the primary's current flush position. Return None if a barrier is needed."""
-        began = self._ambient.monotonic()
-        sight = await look(connection, awaits=True)
-        while not sight.replaces_barrier(self._quorum):
-            watched = self._ambient.monotonic() - began
+        started = self._runtime.monotonic()
+        status = await read_replication_status(connection, check_session=True)
+        while not status.replaces_barrier(self._quorum):
+            elapsed = self._runtime.monotonic() - started
             if (
-                watched > self._watch_seconds
-                or sight.streaming < self.standbys_needed
-                or sight.shortcoming(self._quorum)
+                elapsed > self._watch_seconds
+                or status.streaming < self.standbys_needed
+                or status.configuration_problem(self._quorum)
             ):
                 return None
-            await self._ambient.sleep(max(FIRST_LOOK_SECONDS, watched / 4))
-            sight = await look(connection, sight.log_to, awaits=True)
-        return sight
+            await self._runtime.sleep(max(MIN_POLL_INTERVAL_SECONDS, elapsed / 4))
+            status = await read_replication_status(connection, status.lsn, check_session=True)
+        return status
 
-    async def _cross(self, connection: Connection) -> LogPlace:
-        self._out = connection.get_server_pid()
-        place = await cross(connection)
-        self._out = None
-        return place
+    async def _commit_barrier(self, connection: Connection) -> Lsn:
+        self._barrier_pid = connection.get_server_pid()
+        lsn = await commit_barrier(connection)
+        self._barrier_pid = None
+        return lsn
 
-    async def _learn(self, sight: Sight, waiters: list[_Waiter]) -> None:
-        self._know(sight)
-        if sight.proves(self._quorum):
-            self._regain()
+    async def _handle_status(self, status: ReplicationStatus, waiters: list[_Waiter]) -> None:
+        self._update_state(status)
+        if status.confirms(self._quorum):
+            self._mark_quorum_regained()
             self._settle([each for each in waiters if each.timeline in (None, self.timeline)], confirmed=True)
             self._settle(waiters, confirmed=False)
-        elif sight.shortcoming(self._quorum) is not None:
-            self._lose(sight.missing(self._quorum))
+        elif status.configuration_problem(self._quorum) is not None:
+            self._mark_quorum_lost(status.describe_missing(self._quorum))
             self._settle(waiters, confirmed=False)
         else:  # A standby confirmed and then disconnected. Retry, since each waiter has its own timeout.
-            await self._ambient.sleep(PAUSE_SECONDS)
+            await self._runtime.sleep(PAUSE_SECONDS)
             self._wait_again(waiters)
 
     def _wait_again(self, waiters: list[_Waiter]) -> None:
-        self._waiting = [each for each in waiters if not each.told.done()] + self._waiting
-        self._called.set()
+        self._waiting = [each for each in waiters if not each.result.done()] + self._waiting
+        self._wakeup.set()
 
-    def _know(self, sight: Sight) -> None:
-        self.timeline = sight.horizon.numbering.timeline
-        if sight.shortcoming(self._quorum) is None:
-            self.promise, self.names = sight.said.standby_names, sight.listed.names
+    def _update_state(self, status: ReplicationStatus) -> None:
+        self.timeline = status.horizon.numbering.timeline
+        if status.configuration_problem(self._quorum) is None:
+            self.standby_setting, self.names = status.settings.standby_names, status.listed.names
         else:
-            self.promise = None
-        known = Durability(self._quorum, 1 + len(sight.listed.names))
+            self.standby_setting = None
+        known = Durability(self._quorum, 1 + len(status.listed.names))
         if known != self.durability:
             self.durability = known
             self._emit(DurabilityKnown(*known))
 
-    def _lose(self, why: str) -> None:
+    def _mark_quorum_lost(self, reason: str) -> None:
         if self._missing_since is None:
-            self._missing_since = self._ambient.monotonic()
-            self._emit(QuorumLost(why))
-        self.missing = why
-        self._called.set()  # Start probing, because rejected callers will not trigger barriers.
+            self._missing_since = self._runtime.monotonic()
+            self._emit(QuorumLost(reason))
+        self.missing = reason
+        self._wakeup.set()  # Start probing, because rejected callers will not trigger barriers.
 
-    def _regain(self) -> None:
+    def _mark_quorum_regained(self) -> None:
         if self._missing_since is not None:
-            self._emit(QuorumRegained(self._ambient.monotonic() - self._missing_since))
+            self._emit(QuorumRegained(self._runtime.monotonic() - self._missing_since))
         self._missing_since = self.missing = None
 
-    async def _end_waiting(self) -> None:
+    async def _cancel_barriers(self) -> None:
         """Cancel this process's abandoned barrier and any left by killed processes."""
-        process, self._out = self._out, None
-        if process is None:
+        pid, self._barrier_pid = self._barrier_pid, None
+        if pid is None:
             return
         try:
             async with self._database.connection() as connection:
                 await connection.execute(
-                    statements.text("end_barriers"), NAME, process, FORGOTTEN_FACTOR * self._longest_seconds
+                    statements.text("end_barriers"), APPLICATION_NAME, pid, FORGOTTEN_FACTOR * self._longest_seconds
                 )
-        except StoreUnavailable as fault:
-            logger.warning("barrier_may_wait", extra={"fields": {"detail": str(fault)}})
+        except StoreUnavailable as error:
+            logger.warning("barrier_may_wait", extra={"fields": {"detail": str(error)}})
 
     @staticmethod
     def _settle(waiters: list[_Waiter], *, confirmed: bool) -> None:
         for waiter in waiters:
-            if not waiter.told.done():
-                waiter.told.set_result(confirmed)
+            if not waiter.result.done():
+                waiter.result.set_result(confirmed)
 
 
-async def ended(task: asyncio.Task[Any]) -> None:
+async def cancel_and_wait(task: asyncio.Task[Any]) -> None:
     """Cancel a task repeatedly until it ends. A cancellation that coincides with a timeout can be swallowed."""
     while not task.done():
         task.cancel()

@@ -11,21 +11,21 @@ from typing import NamedTuple
 
 import asyncpg
 
-from relay.domain.quorum import ServerSays, Standbys, read_standbys, shortcoming
+from relay.domain.quorum import ReplicationSettings, SynchronousStandbys, parse_standby_names, quorum_problem
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database
-from relay.store.db.errors import CannotWrite, QuorumNotPromised
+from relay.store.db.errors import CannotWrite, QuorumNotConfigured
 
-LogPlace = int
+Lsn = int
 """A WAL position in bytes."""
 
 VOID_AFTER_SECONDS = 0.05
 """Minimum time between an event's commit and its voiding. An event that is confirmed sooner cannot be void."""
 
-_WHOLE = 1 << 32
+_XID_MODULUS = 1 << 32
 
 
-class Numbering(NamedTuple):
+class XidEpoch(NamedTuple):
     """The scope in which transaction ids are comparable.
 
     Ids can be reused after a failover, or after a crash that lost unflushed transactions. Both end the session that
@@ -37,31 +37,31 @@ class Numbering(NamedTuple):
 
 
 @dataclass(frozen=True, slots=True)
-class Horizon:
+class ReplicatedSnapshot:
     """A PostgreSQL snapshot whose committed transactions have all reached the quorum.
 
     All transactions before `xid` (64 bits) had ended, and so had those before `end` that are not in `running`.
     """
 
-    numbering: Numbering
+    numbering: XidEpoch
     xid: int
     end: int = 0
     running: frozenset[int] = frozenset()
 
-    def covers(self, numbering: Numbering, before_xid: int, written_by: int) -> bool:
+    def covers(self, numbering: XidEpoch, before_xid: int, written_by: int) -> bool:
         """Return whether a committed transaction has reached the quorum.
 
         `written_by` is the low 32 bits of its id, which precedes `before_xid`. An id too old to reconstruct from 32
         bits is treated as newer, which is the safe error.
         """
         newest = before_xid - 1
-        xid = newest - (newest - written_by) % _WHOLE
+        xid = newest - (newest - written_by) % _XID_MODULUS
         has_ended = xid < self.xid or (xid < self.end and xid not in self.running)
         return numbering == self.numbering and has_ended
 
 
 @dataclass(frozen=True, slots=True)
-class Sight:
+class ReplicationStatus:
     """The replication state at one time.
 
     `streaming` counts the connected listed standbys, and `standbys` counts those that have flushed up to `lsn`.
@@ -69,87 +69,93 @@ class Sight:
     of the flushed WAL.
     """
 
-    log_to: LogPlace
+    lsn: Lsn
     standbys: int
     streaming: int
     releasing: int
-    horizon: Horizon
-    said: ServerSays
-    listed: Standbys
+    horizon: ReplicatedSnapshot
+    settings: ReplicationSettings
+    listed: SynchronousStandbys
 
-    def shortcoming(self, quorum: int) -> str | None:
+    def configuration_problem(self, quorum: int) -> str | None:
         """Return why the server's configuration cannot guarantee this quorum, or None if it can."""
-        return shortcoming(self.said, quorum)
+        return quorum_problem(self.settings, quorum)
 
-    def proves(self, quorum: int) -> bool:
+    def confirms(self, quorum: int) -> bool:
         """Return whether the quorum has flushed up to `lsn` and the server is configured for it."""
-        return self.standbys >= quorum - 1 and self.shortcoming(quorum) is None
+        return self.standbys >= quorum - 1 and self.configuration_problem(quorum) is None
 
     def replaces_barrier(self, quorum: int) -> bool:
         """Return whether the quorum is confirmed and a synchronous commit at `lsn` would not have to wait.
 
         The server may be configured to wait for more standbys than the quorum, and failover relies on that setting.
         """
-        return self.proves(quorum) and self.releasing >= self.listed.awaited
+        return self.confirms(quorum) and self.releasing >= self.listed.awaited
 
-    def missing(self, quorum: int) -> str:
+    def describe_missing(self, quorum: int) -> str:
         """Explain why the quorum is not confirmed."""
-        return self.shortcoming(quorum) or (
+        return self.configuration_problem(quorum) or (
             f"{self.standbys} of the standbys {', '.join(self.listed.names)} have the journal on disk, but "
             f"RELAY_JOURNAL_QUORUM={quorum} requires {quorum - 1}: check that they are running and not lagging"
         )
 
 
-async def look(connection: Connection, log_to: LogPlace | None = None, *, awaits: bool = False) -> Sight:
+async def read_replication_status(
+    connection: Connection, lsn: Lsn | None = None, *, check_session: bool = False
+) -> ReplicationStatus:
     """Read the replication state at `lsn`, which defaults to the primary's flush position.
 
     Set `check_session` if this session's commits must wait for standbys, so that its `synchronous_commit` is checked
     too. Raise `CannotWrite` on a standby.
     """
-    row = await connection.fetchrow(statements.text("prove_quorum"), log_to, awaits)
+    row = await connection.fetchrow(statements.text("prove_quorum"), lsn, check_session)
     assert row is not None, "the query always returns one row"
     if row["log_to"] is None:
         raise CannotWrite("the database cannot write: it is a standby")
-    return _sight(row, connection.get_server_pid())
+    return _status(row, connection.get_server_pid())
 
 
-async def see(database: Database) -> Sight:
+async def fetch_replication_status(database: Database) -> ReplicationStatus:
     """Read the replication state without checking the configuration. Can raise `StoreUnavailable`."""
     async with database.connection() as connection:
-        return await look(connection)
+        return await read_replication_status(connection)
 
 
-async def examine(database: Database, quorum: int, *, awaits: bool = False) -> Sight:
-    """Read the replication state. Raise `QuorumNotPromised` if the server is not configured for this quorum."""
+async def check_quorum_configuration(
+    database: Database, quorum: int, *, check_session: bool = False
+) -> ReplicationStatus:
+    """Read the replication state. Raise `QuorumNotConfigured` if the server is not configured for this quorum."""
     async with database.connection() as connection:
-        sight = await look(connection, awaits=awaits)
-    fault = sight.shortcoming(quorum)
-    if fault is not None:
-        raise QuorumNotPromised(fault)
-    return sight
+        status = await read_replication_status(connection, check_session=check_session)
+    problem = status.configuration_problem(quorum)
+    if problem is not None:
+        raise QuorumNotConfigured(problem)
+    return status
 
 
-def _sight(row: asyncpg.Record, session: int) -> Sight:
-    said = ServerSays(
+def _status(row: asyncpg.Record, session: int) -> ReplicationStatus:
+    settings = ReplicationSettings(
         standby_names=row["standby_names"],
         levels=tuple(row["levels"]),
         fsync=row["fsync"],
         sees_standbys=row["sees_standbys"],
     )
-    listed = read_standbys(said.standby_names)
-    return Sight(
-        log_to=row["log_to"],
+    listed = parse_standby_names(settings.standby_names)
+    return ReplicationStatus(
+        lsn=row["log_to"],
         # A changed standby list can reach this session before it reaches the WAL senders.
         standbys=len(set(row["standbys"]).intersection(listed.names)),
         streaming=row["streaming"],
         releasing=row["releasing"],
-        horizon=_horizon(Numbering(row["timeline"], session), row["snapshot"]),
-        said=said,
+        horizon=_horizon(XidEpoch(row["timeline"], session), row["snapshot"]),
+        settings=settings,
         listed=listed,
     )
 
 
-def _horizon(numbering: Numbering, snapshot: str) -> Horizon:
+def _horizon(numbering: XidEpoch, snapshot: str) -> ReplicatedSnapshot:
     """Parse a snapshot in the form `xmin:xmax:running,running`."""
     first, end, running = snapshot.split(":")
-    return Horizon(numbering, int(first), int(end), frozenset(map(int, running.split(","))) if running else frozenset())
+    return ReplicatedSnapshot(
+        numbering, int(first), int(end), frozenset(map(int, running.split(","))) if running else frozenset()
+    )

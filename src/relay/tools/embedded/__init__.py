@@ -6,24 +6,24 @@ password logins over a Unix socket. The permissions of existing directories are 
 
 from relay.tools.embedded.address import running_dsn
 from relay.tools.embedded.errors import (
-    DataFolderRefused,
-    EmbeddedFault,
+    EmbeddedError,
     NoUsableAccount,
     ServerInUse,
     StartFailed,
     StopFailed,
+    UnusableDataDirectory,
 )
 from relay.tools.embedded.replication.replicas import EmbeddedReplicas
 from relay.tools.embedded.server import EmbeddedServer
 
 __all__ = [
-    "DataFolderRefused",
-    "EmbeddedFault",
+    "EmbeddedError",
     "EmbeddedReplicas",
     "EmbeddedServer",
     "NoUsableAccount",
     "ServerInUse",
     "StartFailed",
     "StopFailed",
+    "UnusableDataDirectory",
     "running_dsn",
 ]

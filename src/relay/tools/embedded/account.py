@@ -19,27 +19,27 @@ from pathlib import Path
 from typing import IO, assert_never
 
 from relay.tools.embedded.errors import NoUsableAccount, StartFailed
-from relay.tools.embedded.programs import Programs, environment
+from relay.tools.embedded.programs import PostgresPrograms, program_environment
 
 SERVICE_ACCOUNTS = ("relay", "postgres", "nobody")
 """The accounts that root may use for a new server, in order of preference. Relay never creates one."""
 
-_PROBE_LIMIT = 30.0
-_OUTPUT_SHOWN = 1500
-_LOOK_SECONDS = 0.1
+_PROBE_TIMEOUT_SECONDS = 30.0
+_MAX_OUTPUT_LENGTH = 1500
+_POLL_SECONDS = 0.1
 """How often to check for cancellation while a program runs."""
 
-Heard = Callable[[bytes], None]
+OnOutput = Callable[[bytes], None]
 """Receives all of a program's output so far."""
 
 
-class Way(Enum):
+class RunMode(Enum):
     """How a program is run under the server's account. The last two values are Linux capability names."""
 
-    AS_WE_ARE = "none, since this is the account already"
-    PLAINLY = "none"
-    READING_ANYWHERE = "dac_read_search"
-    ACCESS_ANYWHERE = "dac_override"
+    SAME_USER = "none, since this is the account already"
+    SWITCH_USER = "none"
+    DAC_READ_SEARCH = "dac_read_search"
+    DAC_OVERRIDE = "dac_override"
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,14 +51,14 @@ class Account:
     gid: int
 
     @property
-    def is_us(self) -> bool:
+    def is_current(self) -> bool:
         """Whether this process runs as this account."""
         return self.uid == os.geteuid()
 
     @property
-    def gift(self) -> tuple[int, int] | None:
+    def chown_ids(self) -> tuple[int, int] | None:
         """The (uid, gid) that must own the server's files, or None if that is the current user."""
-        return None if self.is_us else (self.uid, self.gid)
+        return None if self.is_current else (self.uid, self.gid)
 
 
 def current_account() -> Account:
@@ -85,31 +85,31 @@ def account_for(cluster: Path) -> Account:
 
     Raise `NoUsableAccount` if this process cannot run PostgreSQL as that account.
     """
-    ours = current_account()
+    current = current_account()
     try:
         status = cluster.stat()
     except FileNotFoundError:
-        return _account_for_a_new_folder(ours)
+        return _account_for_new_directory(current)
     owner = _account_of(status.st_uid, status.st_gid)
     if owner.uid == 0:
         raise NoUsableAccount(
             f"{cluster} is owned by root, and PostgreSQL cannot run as root. Use `chown -R` to give it to "
             f"another account, such as {SERVICE_ACCOUNTS[-1]}."
         )
-    if ours.uid not in (0, owner.uid):
-        raise NoUsableAccount(f"{cluster} is owned by {owner.name}. Run Relay as {owner.name}, not as {ours.name}.")
+    if current.uid not in (0, owner.uid):
+        raise NoUsableAccount(f"{cluster} is owned by {owner.name}. Run Relay as {owner.name}, not as {current.name}.")
     return owner
 
 
-def _account_for_a_new_folder(ours: Account) -> Account:
-    if ours.uid == 0:
+def _account_for_new_directory(current: Account) -> Account:
+    if current.uid == 0:
         return service_account()
-    if ours.name == str(ours.uid):
+    if current.name == str(current.uid):
         raise NoUsableAccount(
-            f"User {ours.uid} has no name, which PostgreSQL's initdb requires. Add it to /etc/passwd, or run "
+            f"User {current.uid} has no name, which PostgreSQL's initdb requires. Add it to /etc/passwd, or run "
             "Relay as a named user."
         )
-    return ours
+    return current
 
 
 def _account_of(uid: int, gid: int) -> Account:
@@ -120,24 +120,24 @@ def _account_of(uid: int, gid: int) -> Account:
 
 
 @dataclass(frozen=True, slots=True)
-class Runner:
+class ProgramRunner:
     """Runs PostgreSQL's programs under one account."""
 
     account: Account
-    programs: Programs
-    way: Way
-    given_up: Callable[[], bool] = bool
+    programs: PostgresPrograms
+    mode: RunMode
+    is_canceled: Callable[[], bool] = bool
     """Returns true when the caller has canceled. The default never does."""
 
     def command(self, program: str, *arguments: str) -> list[str]:
         """Return the command line that runs a program under the account."""
         plain = [self.programs.path(program), *arguments]
-        match self.way:
-            case Way.AS_WE_ARE | Way.PLAINLY:
+        match self.mode:
+            case RunMode.SAME_USER | RunMode.SWITCH_USER:
                 return plain
-            case Way.READING_ANYWHERE | Way.ACCESS_ANYWHERE:
-                return [*_with_capability(self.account, self.way.value), *plain]
-        assert_never(self.way)
+            case RunMode.DAC_READ_SEARCH | RunMode.DAC_OVERRIDE:
+                return [*_with_capability(self.account, self.mode.value), *plain]
+        assert_never(self.mode)
 
     def spawn(
         self,
@@ -145,22 +145,22 @@ class Runner:
         *arguments: str,
         stdin: int = subprocess.DEVNULL,
         output: IO[bytes] | int = subprocess.PIPE,
-        more_environment: Mapping[str, str] | None = None,
+        extra_environment: Mapping[str, str] | None = None,
     ) -> subprocess.Popen[bytes]:
         """Start a program in its own session, so that it does not receive Ctrl-C. May raise `OSError`."""
-        plainly = self.way is Way.PLAINLY
+        switch_user = self.mode is RunMode.SWITCH_USER
         return subprocess.Popen(
             self.command(program, *arguments),
             stdin=stdin,
             stdout=output,
             stderr=subprocess.STDOUT,
             cwd="/",
-            env=environment(**(more_environment or {})),
+            env=program_environment(**(extra_environment or {})),
             umask=0o077,
             start_new_session=True,
-            user=self.account.uid if plainly else None,
-            group=self.account.gid if plainly else None,
-            extra_groups=[] if plainly else None,
+            user=self.account.uid if switch_user else None,
+            group=self.account.gid if switch_user else None,
+            extra_groups=[] if switch_user else None,
         )
 
     def run(
@@ -168,44 +168,46 @@ class Runner:
         program: str,
         *arguments: str,
         text: str = "",
-        seconds: float,
-        more_environment: Mapping[str, str] | None = None,
-        heard: Heard | None = None,
+        timeout: float,
+        extra_environment: Mapping[str, str] | None = None,
+        on_output: OnOutput | None = None,
     ) -> str:
         """Run a program with `text` as its input and return its output. `on_output` is called periodically.
 
         Raise `StartFailed` if the program fails, times out or is canceled. In the last two cases it is killed.
         """
         try:
-            process = self.spawn(program, *arguments, stdin=subprocess.PIPE, more_environment=more_environment)
-        except (OSError, subprocess.SubprocessError) as fault:
-            raise StartFailed(f"Cannot start {program} as {self.account.name}: {fault}") from fault
+            process = self.spawn(program, *arguments, stdin=subprocess.PIPE, extra_environment=extra_environment)
+        except (OSError, subprocess.SubprocessError) as error:
+            raise StartFailed(f"Cannot start {program} as {self.account.name}: {error}") from error
         with process:
             try:
-                output = self._output_of(process, program, text, seconds, heard).decode(errors="replace")
+                output = self._read_output(process, program, text, timeout, on_output).decode(errors="replace")
             finally:
                 if process.poll() is None:
                     os.killpg(process.pid, signal.SIGKILL)
         if process.returncode != 0:
-            raise StartFailed(f"{program} failed with status {process.returncode}:\n{output[-_OUTPUT_SHOWN:].strip()}")
+            raise StartFailed(
+                f"{program} failed with status {process.returncode}:\n{output[-_MAX_OUTPUT_LENGTH:].strip()}"
+            )
         return output
 
-    def _output_of(
-        self, process: subprocess.Popen[bytes], program: str, text: str, seconds: float, heard: Heard | None
+    def _read_output(
+        self, process: subprocess.Popen[bytes], program: str, text: str, timeout: float, on_output: OnOutput | None
     ) -> bytes:
-        ends = time.monotonic() + seconds
-        given: bytes | None = text.encode()
+        deadline = time.monotonic() + timeout
+        pending_input: bytes | None = text.encode()
         while True:
             try:
-                return process.communicate(given, timeout=min(_LOOK_SECONDS, seconds))[0]
-            except subprocess.TimeoutExpired as fault:
-                given = None  # `communicate` keeps the input from the first call.
-                if heard is not None:
-                    heard(fault.output or b"")
-                if self.given_up():
-                    raise StartFailed(f"{program} was canceled.") from fault
-                if time.monotonic() >= ends:
-                    raise StartFailed(f"{program} timed out after {seconds:.0f} s.") from fault
+                return process.communicate(pending_input, timeout=min(_POLL_SECONDS, timeout))[0]
+            except subprocess.TimeoutExpired as error:
+                pending_input = None  # `communicate` keeps the input from the first call.
+                if on_output is not None:
+                    on_output(error.output or b"")
+                if self.is_canceled():
+                    raise StartFailed(f"{program} was canceled.") from error
+                if time.monotonic() >= deadline:
+                    raise StartFailed(f"{program} timed out after {timeout:.0f} s.") from error
 
 
 def _with_capability(account: Account, capability: str) -> list[str]:
@@ -227,49 +229,51 @@ def _with_capability(account: Account, capability: str) -> list[str]:
     ]
 
 
-def find_runner(account: Account, programs: Programs, probe: Path) -> Runner:
+def find_runner(account: Account, programs: PostgresPrograms, probe: Path) -> ProgramRunner:
     """Find the least privileged mode in which the account can run PostgreSQL and read `probe`.
 
     `probe` is a directory that the account owns, containing an empty `postgresql.conf`. If no mode works, raise
     `NoUsableAccount` naming the inaccessible directory.
     """
-    if account.is_us:
-        return Runner(account, programs, Way.AS_WE_ARE)
-    troubles = []
-    for way in (Way.PLAINLY, Way.READING_ANYWHERE, Way.ACCESS_ANYWHERE):
-        runner = Runner(account, programs, way)
+    if account.is_current:
+        return ProgramRunner(account, programs, RunMode.SAME_USER)
+    errors = []
+    for mode in (RunMode.SWITCH_USER, RunMode.DAC_READ_SEARCH, RunMode.DAC_OVERRIDE):
+        runner = ProgramRunner(account, programs, mode)
         try:
-            runner.run("postgres", "-D", str(probe), "-C", "port", seconds=_PROBE_LIMIT)
-        except StartFailed as trouble:
-            troubles.append(f"With capability {way.value}: {trouble}")
+            runner.run("postgres", "-D", str(probe), "-C", "port", timeout=_PROBE_TIMEOUT_SECONDS)
+        except StartFailed as error:
+            errors.append(f"With capability {mode.value}: {error}")
         else:
             return runner
-    raise NoUsableAccount(_in_the_way(account, programs, probe) + "\n" + "\n".join(troubles))
+    raise NoUsableAccount(_access_error_message(account, programs, probe) + "\n" + "\n".join(errors))
 
 
-def _in_the_way(account: Account, programs: Programs, probe: Path) -> str:
-    closed = closed_folder(probe, account) or closed_folder(programs.folder / "postgres", account)
-    if closed is None:
+def _access_error_message(account: Account, programs: PostgresPrograms, probe: Path) -> str:
+    blocked = blocking_directory(probe, account) or blocking_directory(programs.directory / "postgres", account)
+    if blocked is None:
         return f"PostgreSQL cannot run as root, and running it as {account.name} failed:"
     return (
-        f"PostgreSQL cannot run as root, and its account {account.name} cannot enter {closed}. Relay does not "
+        f"PostgreSQL cannot run as root, and its account {account.name} cannot enter {blocked}. Relay does not "
         f"change permissions there. Put Relay and its data directory where {account.name} can reach them (such "
         "as /opt and /var/lib), run Relay as a non-root user, or grant this process the capabilities "
         "DAC_READ_SEARCH and SETPCAP and install setpriv (package util-linux)."
     )
 
 
-def closed_folder(path: Path, account: Account) -> Path | None:
+def blocking_directory(path: Path, account: Account) -> Path | None:
     """Return the outermost ancestor of `path` whose mode bits block the account, if any. May raise `OSError`."""
-    return next((folder for folder in reversed(path.parents) if not lets_through(folder.stat(), account)), None)
+    return next(
+        (directory for directory in reversed(path.parents) if not can_traverse(directory.stat(), account)), None
+    )
 
 
-def lets_through(folder: os.stat_result, account: Account) -> bool:
+def can_traverse(directory: os.stat_result, account: Account) -> bool:
     """Return whether the account has execute permission. Only the most specific of user, group and other applies."""
-    if folder.st_uid == account.uid:
+    if directory.st_uid == account.uid:
         bit = 0o100
-    elif folder.st_gid == account.gid:
+    elif directory.st_gid == account.gid:
         bit = 0o010
     else:
         bit = 0o001
-    return bool(folder.st_mode & bit)
+    return bool(directory.st_mode & bit)

@@ -9,11 +9,11 @@ from pathlib import Path
 
 from relay.tools.embedded.account import account_for
 from relay.tools.embedded.credentials import read_credentials
-from relay.tools.embedded.errors import DataFolderRefused
-from relay.tools.embedded.layout import Layout, told_in_words
-from relay.tools.embedded.postgres.postmaster import Postmaster, answers
-from relay.tools.embedded.replication.configuration import REPLICAS, replicas_there
-from relay.tools.embedded.sockets import choose_sockets
+from relay.tools.embedded.errors import UnusableDataDirectory
+from relay.tools.embedded.layout import ServerPaths, translate_os_errors
+from relay.tools.embedded.postgres.postmaster import Postmaster, is_listening
+from relay.tools.embedded.replication.configuration import REPLICAS, existing_replicas
+from relay.tools.embedded.sockets import choose_socket_dir
 
 
 def running_dsn(data_dir: Path) -> str | None:
@@ -22,30 +22,30 @@ def running_dsn(data_dir: Path) -> str | None:
     The server may have been started by another process and may still be recovering. Raise `EmbeddedFault` if the
     directory is inaccessible.
     """
-    layout = Layout(data_dir)
-    with told_in_words(layout):
-        there = replicas_there(data_dir)
-        if not any(_answers(Layout(data_dir, name)) for name in there):
+    layout = ServerPaths(data_dir)
+    with translate_os_errors(layout):
+        existing = existing_replicas(data_dir)
+        if not any(_is_listening(ServerPaths(data_dir, name)) for name in existing):
             return None
         credentials = read_credentials(layout.credentials)
         if credentials is None:
-            raise DataFolderRefused(f"{layout.credentials} is missing. Restart Relay to set new passwords.")
+            raise UnusableDataDirectory(f"{layout.credentials} is missing. Restart Relay to set new passwords.")
         # Include replicas that are still being built, because one may become the primary.
-        names = REPLICAS if there != REPLICAS[:1] else there
-        return credentials.url(*(_sockets(Layout(data_dir, name), there) for name in names))
+        names = REPLICAS if existing != REPLICAS[:1] else existing
+        return credentials.url(*(_socket_dir(ServerPaths(data_dir, name), existing) for name in names))
 
 
-def _answers(layout: Layout) -> bool:
+def _is_listening(layout: ServerPaths) -> bool:
     running = Postmaster.running(layout.cluster)
-    said = running.said() if running is not None else None
-    return said is not None and answers(said.sockets)
+    pid_file = running.read_status() if running is not None else None
+    return pid_file is not None and is_listening(pid_file.sockets)
 
 
-def _sockets(layout: Layout, there: tuple[str, ...]) -> Path:
+def _socket_dir(layout: ServerPaths, existing: tuple[str, ...]) -> Path:
     """Return a running server's socket directory, or the one it will use."""
     running = Postmaster.running(layout.cluster)
-    said = running.said() if running is not None else None
-    if said is not None and said.sockets:
-        return Path(said.sockets)
-    owner = layout.replica if layout.replica in there else there[0]
-    return choose_sockets(layout, account_for(Layout(layout.data_dir, owner).cluster))
+    pid_file = running.read_status() if running is not None else None
+    if pid_file is not None and pid_file.sockets:
+        return Path(pid_file.sockets)
+    owner = layout.replica if layout.replica in existing else existing[0]
+    return choose_socket_dir(layout, account_for(ServerPaths(layout.data_dir, owner).cluster))

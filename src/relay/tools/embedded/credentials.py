@@ -9,8 +9,8 @@ from pathlib import Path
 from urllib.parse import quote
 
 from relay.domain.auth.secret import Secret
-from relay.tools.embedded.errors import DataFolderRefused
-from relay.tools.embedded.files import place
+from relay.tools.embedded.errors import UnusableDataDirectory
+from relay.tools.embedded.files import write_atomically
 
 OWNER = "relay"
 """The role that owns the database, and the database's name."""
@@ -23,14 +23,14 @@ PORT = 5432
 
 
 @dataclass(frozen=True, slots=True)
-class Credentials:
+class DatabasePasswords:
     """One password for each role that may log in."""
 
     owner: Secret
     superuser: Secret
 
     @classmethod
-    def new(cls) -> Credentials:
+    def new(cls) -> DatabasePasswords:
         """Generate 192-bit passwords in hexadecimal, which never needs quoting."""
         return cls(Secret(secrets.token_hex(24)), Secret(secrets.token_hex(24)))
 
@@ -40,25 +40,25 @@ class Credentials:
         `sockets` lists each server's socket directory. With several, the URL selects the one that accepts writes.
         """
         role, password = (SUPERUSER, self.superuser) if superuser else (OWNER, self.owner)
-        folders = ",".join(quote(str(folder)) for folder in sockets)
-        which = "&target_session_attrs=read-write" if len(sockets) > 1 else ""
-        return f"postgresql://{role}:{password.expose()}@/{OWNER}?host={folders}&port={PORT}{which}"
+        directories = ",".join(quote(str(directory)) for directory in sockets)
+        target = "&target_session_attrs=read-write" if len(sockets) > 1 else ""
+        return f"postgresql://{role}:{password.expose()}@/{OWNER}?host={directories}&port={PORT}{target}"
 
 
-def read_credentials(path: Path) -> Credentials | None:
+def read_credentials(path: Path) -> DatabasePasswords | None:
     """Read the file, or return None if it is missing. May raise `DataFolderRefused` or `OSError`."""
     try:
         fields = json.loads(path.read_text(encoding="utf-8"))
-        return Credentials(Secret(fields["owner"]), Secret(fields["superuser"]))
+        return DatabasePasswords(Secret(fields["owner"]), Secret(fields["superuser"]))
     except FileNotFoundError:
         return None
-    except (ValueError, TypeError, KeyError) as fault:
-        raise DataFolderRefused(
+    except (ValueError, TypeError, KeyError) as error:
+        raise UnusableDataDirectory(
             f"{path} is not a valid password file. Delete it, and the next start sets new passwords."
-        ) from fault
+        ) from error
 
 
-def write_credentials(path: Path, credentials: Credentials) -> None:
+def write_credentials(path: Path, credentials: DatabasePasswords) -> None:
     """Write the password file atomically. May raise `OSError`."""
     fields = {"owner": credentials.owner.expose(), "superuser": credentials.superuser.expose()}
-    place(path, json.dumps(fields) + "\n")
+    write_atomically(path, json.dumps(fields) + "\n")

@@ -3,25 +3,25 @@
 from __future__ import annotations
 
 
-class EmbeddedFault(Exception):
+class EmbeddedError(Exception):
     """The base class for failures to start, query or stop the embedded server."""
 
 
-class DataFolderRefused(EmbeddedFault):
+class UnusableDataDirectory(EmbeddedError):
     """The data directory cannot be used. Nothing in it was changed."""
 
 
-class ServerInUse(EmbeddedFault):
+class ServerInUse(EmbeddedError):
     """Another process is managing this server, or may be."""
 
 
-class NoUsableAccount(EmbeddedFault):
+class NoUsableAccount(EmbeddedError):
     """No account is available to run PostgreSQL, which cannot run as root."""
 
 
-class StartFailed(EmbeddedFault):
+class StartFailed(EmbeddedError):
     """A PostgreSQL program failed or timed out. The message ends with its output."""
 
 
-class StopFailed(EmbeddedFault):
+class StopFailed(EmbeddedError):
     """The server did not exit, even after SIGKILL."""

@@ -9,22 +9,22 @@ import os
 from pathlib import Path
 
 
-def place(path: Path, text: str, *, owner: tuple[int, int] | None = None) -> None:
+def write_atomically(path: Path, text: str, *, owner: tuple[int, int] | None = None) -> None:
     """Atomically and durably replace `path` with a file of mode 0600.
 
     `owner` is the (uid, gid) to assign. May raise `OSError`.
     """
-    draft = path.with_name(f"{path.name}.new")
-    draft.unlink(missing_ok=True)
-    descriptor = os.open(draft, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_NOFOLLOW, 0o600)
+    temporary = path.with_name(f"{path.name}.new")
+    temporary.unlink(missing_ok=True)
+    descriptor = os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_NOFOLLOW, 0o600)
     with os.fdopen(descriptor, "w", encoding="utf-8") as file:
         if owner is not None:
             os.fchown(descriptor, *owner)
         file.write(text)
         file.flush()
         os.fsync(descriptor)
-    draft.replace(path)
-    settle(path.parent)
+    temporary.replace(path)
+    fsync_directory(path.parent)
 
 
 def append(path: Path, text: str) -> None:
@@ -36,9 +36,9 @@ def append(path: Path, text: str) -> None:
         os.fsync(descriptor)
 
 
-def settle(folder: Path) -> None:
+def fsync_directory(directory: Path) -> None:
     """Flush a directory, so that a rename in it survives a power loss. May raise `OSError`."""
-    descriptor = os.open(folder, os.O_RDONLY | os.O_DIRECTORY)
+    descriptor = os.open(directory, os.O_RDONLY | os.O_DIRECTORY)
     try:
         os.fsync(descriptor)
     finally:

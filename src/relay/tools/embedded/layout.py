@@ -8,11 +8,11 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from relay.tools.embedded.errors import DataFolderRefused
+from relay.tools.embedded.errors import UnusableDataDirectory
 
 
 @dataclass(frozen=True, slots=True)
-class Layout:
+class ServerPaths:
     """The paths of one server. A `replica` other than `r1` to `r9` raises `ValueError`."""
 
     data_dir: Path
@@ -34,7 +34,7 @@ class Layout:
         return self.home / self.replica
 
     @property
-    def scratch_prefix(self) -> str:
+    def staging_prefix(self) -> str:
         """The prefix of staging directories. Only the lock's holder creates, renames or removes them."""
         return f"{self.replica}.new-"
 
@@ -63,24 +63,26 @@ class Layout:
         """The password file, which all replicas share."""
         return self.home / "credentials.json"
 
-    def make_folders(self, *, passable: bool) -> None:
+    def make_directories(self, *, traversable: bool) -> None:
         """Create the data directory and its `pg` subdirectory if they are missing. May raise `OSError`.
 
         New directories have mode 0700, or 0711 if `traversable`, which lets the server's account reach its files
         without a capability.
         """
         self.data_dir.parent.mkdir(parents=True, exist_ok=True)
-        for folder in (self.data_dir, self.home):
-            if not folder.is_dir():
-                folder.mkdir(mode=0o700)
-                folder.chmod(0o711 if passable else 0o700)
+        for directory in (self.data_dir, self.home):
+            if not directory.is_dir():
+                directory.mkdir(mode=0o700)
+                directory.chmod(0o711 if traversable else 0o700)
 
 
 @contextlib.contextmanager
-def told_in_words(layout: Layout) -> Iterator[None]:
+def translate_os_errors(layout: ServerPaths) -> Iterator[None]:
     """Convert `OSError` into a `DataFolderRefused` that names the data directory."""
     try:
         yield
-    except OSError as fault:
-        where = fault.filename or layout.home
-        raise DataFolderRefused(f"Cannot use {layout.data_dir} for a database: {where}: {fault.strerror}.") from fault
+    except OSError as error:
+        path = error.filename or layout.home
+        raise UnusableDataDirectory(
+            f"Cannot use {layout.data_dir} for a database: {path}: {error.strerror}."
+        ) from error

@@ -13,7 +13,7 @@ from pathlib import Path
 from relay.tools.embedded.errors import ServerInUse
 
 
-class Lock:
+class FileLock:
     """An exclusive lock, acquired on construction."""
 
     def __init__(self, path: Path) -> None:
@@ -22,13 +22,13 @@ class Lock:
         self._descriptor = os.open(path, os.O_RDWR | os.O_CREAT | os.O_NOFOLLOW | os.O_CLOEXEC, 0o600)
         try:
             fcntl.flock(self._descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except BlockingIOError as fault:
+        except BlockingIOError as error:
             holder = os.read(self._descriptor, 20).decode(errors="replace").strip() or "unknown"
             os.close(self._descriptor)
             raise ServerInUse(
                 f"The database in {path.with_suffix('')} is in use by another Relay (process {holder}). Stop "
                 "it first, or use another data directory."
-            ) from fault
+            ) from error
         os.ftruncate(self._descriptor, 0)
         os.pwrite(self._descriptor, f"{os.getpid()}\n".encode(), 0)
 

@@ -7,18 +7,18 @@ import threading
 from collections.abc import Callable, Mapping
 from pathlib import Path
 
-from relay.tools.embedded.errors import EmbeddedFault
-from relay.tools.embedded.layout import Layout, told_in_words
-from relay.tools.embedded.postgres.configuration import CONNECTIONS
-from relay.tools.embedded.postgres.launch import Waiting, abort, end
-from relay.tools.embedded.postgres.startup import Model, Running, Start, Wish
-from relay.tools.embedded.query import Line
-from relay.tools.embedded.replication.configuration import Group
-from relay.tools.embedded.sockets import discard_sockets
+from relay.tools.embedded.errors import EmbeddedError
+from relay.tools.embedded.layout import ServerPaths, translate_os_errors
+from relay.tools.embedded.postgres.configuration import DEFAULT_MAX_CONNECTIONS
+from relay.tools.embedded.postgres.launch import StartupProgress, abort_server, stop_server
+from relay.tools.embedded.postgres.startup import CopySource, RunningServer, ServerSpec, ServerStartup
+from relay.tools.embedded.query import PsqlClient
+from relay.tools.embedded.replication.configuration import ReplicationGroup
+from relay.tools.embedded.sockets import remove_socket_dir
 from relay.tools.embedded.timing import DEFAULT_TIMING, Timing
 
 
-def silently(_: str) -> None:
+def ignore_progress(_: str) -> None:
     """Discard a progress message."""
 
 
@@ -34,14 +34,14 @@ class EmbeddedServer:
         data_dir: Path,
         replica: str = "r1",
         *,
-        connections: int = CONNECTIONS,
+        connections: int = DEFAULT_MAX_CONNECTIONS,
         settings: Mapping[str, str] | None = None,
-        group: Group | None = None,
+        group: ReplicationGroup | None = None,
         timing: Timing = DEFAULT_TIMING,
     ) -> None:
-        self._layout = Layout(data_dir, replica)
-        self._wish = Wish(self._layout, connections, dict(settings or {}), group, timing)
-        self._running: Running | None = None
+        self._layout = ServerPaths(data_dir, replica)
+        self._spec = ServerSpec(self._layout, connections, dict(settings or {}), group, timing)
+        self._running: RunningServer | None = None
 
     @property
     def dsn(self) -> str:
@@ -60,17 +60,17 @@ class EmbeddedServer:
         """The server's process id. Raises `EmbeddedFault` if the server is not started."""
         return self._require().postmaster.pid
 
-    def line(self) -> Line:
+    def client(self) -> PsqlClient:
         """Return a superuser client. Raise `EmbeddedFault` if the server is not started."""
-        return self._require().line()
+        return self._require().client()
 
     def start(
         self,
-        on_progress: Callable[[str], None] = silently,
+        on_progress: Callable[[str], None] = ignore_progress,
         *,
-        give_up: threading.Event | None = None,
-        model: EmbeddedServer | None = None,
-        anew: bool = False,
+        cancel: threading.Event | None = None,
+        source: EmbeddedServer | None = None,
+        rebuild: bool = False,
     ) -> None:
         """Start the server, if it is not started yet, and return when it accepts queries. May raise `EmbeddedFault`.
 
@@ -78,17 +78,21 @@ class EmbeddedServer:
         replaces an existing directory. A crashed server recovers first, and one left running by a killed Relay is
         adopted. Set `cancel` from another thread to abort.
         """
-        self.start_for(Waiting(on_progress, give_up.is_set if give_up is not None else bool), model=model, anew=anew)
+        self.start_with(
+            StartupProgress(on_progress, cancel.is_set if cancel is not None else bool), source=source, rebuild=rebuild
+        )
 
-    def start_for(self, waiting: Waiting, *, model: EmbeddedServer | None = None, anew: bool = False) -> None:
+    def start_with(
+        self, progress: StartupProgress, *, source: EmbeddedServer | None = None, rebuild: bool = False
+    ) -> None:
         """Like `start`, but with an existing `Waiting`."""
         if self._running is None:
-            copied = None if model is None else Model(model._layout.cluster, model._require())
-            with told_in_words(self._layout), contextlib.ExitStack() as undo:
-                self._running = Start(self._wish, waiting, undo).run(copied, anew=anew)
+            copy_source = None if source is None else CopySource(source._layout.cluster, source._require())
+            with translate_os_errors(self._layout), contextlib.ExitStack() as undo:
+                self._running = ServerStartup(self._spec, progress, undo).run(copy_source, rebuild=rebuild)
                 undo.pop_all()
 
-    def stop(self, *, hard: bool = False) -> None:
+    def stop(self, *, immediate: bool = False) -> None:
         """Stop the server if it is started. Raise `EmbeddedFault` if it does not exit.
 
         A fast shutdown is tried first, unless `immediate` is set.
@@ -96,11 +100,11 @@ class EmbeddedServer:
         running, self._running = self._running, None
         if running is None:
             return
-        with told_in_words(self._layout), contextlib.ExitStack() as last:
-            last.callback(running.lock.release)
+        with translate_os_errors(self._layout), contextlib.ExitStack() as cleanup:
+            cleanup.callback(running.lock.release)
             running.trimmer.stop()
-            (abort if hard else end)(running.postmaster, self._wish.timing)
-            discard_sockets(running.sockets)
+            (abort_server if immediate else stop_server)(running.postmaster, self._spec.timing)
+            remove_socket_dir(running.sockets)
 
     @property
     def started(self) -> bool:
@@ -111,7 +115,7 @@ class EmbeddedServer:
         """Return whether the server was started and is still running."""
         return self._running is not None and self._running.postmaster.alive()
 
-    def _require(self) -> Running:
+    def _require(self) -> RunningServer:
         if self._running is None:
-            raise EmbeddedFault(f"The server in {self._layout.cluster} is not started.")
+            raise EmbeddedError(f"The server in {self._layout.cluster} is not started.")
         return self._running

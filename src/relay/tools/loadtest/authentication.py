@@ -16,24 +16,24 @@ from typing import Any
 from relay.domain.auth.credentials import Proof
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import SignatureProfile
-from relay.domain.endpoints.signing import Headers, Signer, prepare
+from relay.domain.endpoints.signing import Headers, Signer, create_signer
 from relay.tools.loadtest import backlog
 
 SOURCE = "bench"
-SECRET = "RELAY_LOADTEST_SECRET"  # noqa: S105 - the name of a variable, not a secret
+SECRET_VARIABLE = "RELAY_LOADTEST_SECRET"  # noqa: S105 - the name of a variable, not a secret
 """The variable that passes the source's secret to the generator. Arguments would be visible to other users."""
 
 _TIMEOUT_SECONDS = 10.0
 
 
-def make_source(url: str, proof: Proof) -> str:
+def create_source(url: str, method: Proof) -> str:
     """Create an admin key, which disables anonymous access, then create a source and return its secret.
 
     Raise `RuntimeError` if the gateway rejects either request.
     """
     admin = _post(f"{url}/v1/keys", {"name": "bench-admin", "scopes": ["admin"]}, {})["secret"]
-    made = _post(f"{url}/v1/sources", {"name": SOURCE, "auth": [proof]}, {"Authorization": f"Bearer {admin}"})
-    return str(made["secret"])
+    source = _post(f"{url}/v1/sources", {"name": SOURCE, "auth": [method]}, {"Authorization": f"Bearer {admin}"})
+    return str(source["secret"])
 
 
 def _post(url: str, document: Mapping[str, Any], headers: Mapping[str, str]) -> dict[str, Any]:
@@ -41,40 +41,40 @@ def _post(url: str, document: Mapping[str, Any], headers: Mapping[str, str]) -> 
     request = urllib.request.Request(url, body, {"Content-Type": "application/json", **headers})  # noqa: S310 - our own gateway
     try:
         with urllib.request.urlopen(request, timeout=_TIMEOUT_SECONDS) as response:  # noqa: S310 - our own gateway
-            answer: dict[str, Any] = json.load(response)
-    except OSError as fault:
-        raise RuntimeError(f"could not create a credential: {fault}") from fault
-    return answer
+            result: dict[str, Any] = json.load(response)
+    except OSError as error:
+        raise RuntimeError(f"could not create a credential: {error}") from error
+    return result
 
 
 @dataclass(frozen=True, slots=True)
-class Prover:
+class RequestAuthenticator:
     """A builder of authenticated requests. `secret` is None for anonymous requests."""
 
-    proof: Proof | None
+    method: Proof | None
     secret: Secret | None
     signer: Signer | None
 
     @property
-    def is_alike(self) -> bool:
+    def is_reusable(self) -> bool:
         """Return whether requests with the same body are identical, so that they can be built in advance."""
         return self.signer is None
 
-    def post(self, body: bytes, place: int) -> tuple[Headers, bytes]:
+    def authenticate(self, body: bytes, index: int) -> tuple[Headers, bytes]:
         """Return the headers and body of the request at this index."""
         if self.secret is None:
             return (), body
         if self.signer is None:
             return (("Authorization", f"Bearer {self.secret.expose()}"),), body
-        numbered = backlog.numbered(body, place)
+        numbered = backlog.numbered(body, index)
         signed = self.signer.headers(int(time.time()), backlog.new_id(), backlog.EVENT_TYPE, numbered)
         return (("Relay-Source", SOURCE), *signed), numbered
 
 
-def prover(proof: Proof | None) -> Prover:
+def build_authenticator(method: Proof | None) -> RequestAuthenticator:
     """Build an authenticator with the secret from the environment. Raise `KeyError` if it is not set."""
-    if proof is None:
-        return Prover(None, None, None)
-    secret = Secret(os.environ[SECRET])
-    signer = prepare(SignatureProfile.RELAY, (secret,)) if proof is Proof.HMAC else None
-    return Prover(proof, secret, signer)
+    if method is None:
+        return RequestAuthenticator(None, None, None)
+    secret = Secret(os.environ[SECRET_VARIABLE])
+    signer = create_signer(SignatureProfile.RELAY, (secret,)) if method is Proof.HMAC else None
+    return RequestAuthenticator(method, secret, signer)

@@ -16,19 +16,19 @@ from relay.domain.endpoints.config import EndpointConfig
 from relay.domain.events.envelope import Envelope
 from relay.store.db.database import Database
 from relay.store.encryption.vault import Vault
-from relay.store.endpoints.config import Endpoints
-from relay.store.journal.append import Addition, Journal
+from relay.store.endpoints.config import EndpointStore
+from relay.store.journal.append import Journal, NewEvent
 from relay.store.queue.deliveries import Queue
 
 TENANT = "acct_default"
 SOURCE = "anonymous"
 EVENT_TYPE = "bench.event"
-GROUP = 500
-BURIED = 5_000
+APPEND_BATCH_SIZE = 500
+DEAD_LETTER_BATCH_SIZE = 5_000
 
 
 @dataclass(frozen=True, slots=True)
-class Shape:
+class BacklogShape:
     """The size of a backlog. Each event goes to `fan_out` endpoints, chosen round-robin."""
 
     events: int
@@ -42,9 +42,9 @@ class Shape:
         return self.events * self.fan_out
 
 
-def event_type(place: int) -> str:
+def event_type(index: int) -> str:
     """Return the event type that only the endpoint group at this index subscribes to."""
-    return f"{EVENT_TYPE}.{place}"
+    return f"{EVENT_TYPE}.{index}"
 
 
 def payload(size: int, event_type: str = EVENT_TYPE) -> bytes:
@@ -71,57 +71,59 @@ async def add_endpoints(
     *,
     name: str,
     max_in_flight: int,
-    of_a_type: int | None = None,
+    endpoints_per_type: int | None = None,
 ) -> list[UUID]:
     """Create one endpoint per URL, limited only by `max_in_flight`.
 
     With `endpoints_per_type`, each group of that size subscribes to its own event type. Otherwise all share one type.
     """
-    store = Endpoints(database, vault)
-    made = []
-    for place, url in enumerate(urls):
+    store = EndpointStore(database, vault)
+    endpoint_ids = []
+    for index, url in enumerate(urls):
         config = EndpointConfig(
-            name=f"{name}-{place}",
+            name=f"{name}-{index}",
             url=url,
-            event_types=(event_type(place // of_a_type) if of_a_type else EVENT_TYPE,),
+            event_types=(event_type(index // endpoints_per_type) if endpoints_per_type else EVENT_TYPE,),
             rate_per_second=100_000,
             burst=100_000,
             max_in_flight=max_in_flight,
         )
         secret = Secret("whsec_" + "A" * 43 + "=")
-        made.append((await store.create(TENANT, new_id(), config, secret_id=new_id(), secret=secret)).id)
-    return made
+        endpoint_ids.append((await store.create(TENANT, new_id(), config, secret_id=new_id(), secret=secret)).id)
+    return endpoint_ids
 
 
 async def remove_endpoints(database: Database, vault: Vault) -> None:
     """Remove all endpoints and dead-letter their backlog, so that nothing else is routed or claimed."""
-    store = Endpoints(database, vault)
-    while found := await store.list(TENANT, limit=100):
-        for endpoint in found:
+    store = EndpointStore(database, vault)
+    while page := await store.list(TENANT, limit=100):
+        for endpoint in page:
             await store.remove(TENANT, endpoint.id)
-    while await Queue(database, database).bury_removed(batch=BURIED):
+    while await Queue(database, database).dead_letter_removed(batch=DEAD_LETTER_BATCH_SIZE):
         pass
 
 
-async def fill(database: Database, vault: Vault, endpoints: Sequence[UUID], shape: Shape) -> None:
+async def fill(database: Database, vault: Vault, endpoints: Sequence[UUID], shape: BacklogShape) -> None:
     """Append the events, assigning endpoints round-robin."""
-    snapshot = await Endpoints(database, vault).snapshot()
+    snapshot = await EndpointStore(database, vault).snapshot()
     journal = Journal(database, key_retention_seconds=86_400)
     body = payload(shape.payload_bytes)
     digest = hashlib.sha256(body).digest()
-    at_once = max(1, GROUP // shape.fan_out)
-    for start in range(0, shape.events, at_once):
-        numbers = range(start, min(start + at_once, shape.events))
-        group = [_addition(_owed(endpoints, n, shape), body, digest, snapshot.partitions[TENANT]) for n in numbers]
+    batch_size = max(1, APPEND_BATCH_SIZE // shape.fan_out)
+    for start in range(0, shape.events, batch_size):
+        numbers = range(start, min(start + batch_size, shape.events))
+        group = [
+            _addition(_recipients(endpoints, n, shape), body, digest, snapshot.partitions[TENANT]) for n in numbers
+        ]
         await journal.append(snapshot.versions, group)
 
 
-def _owed(endpoints: Sequence[UUID], number: int, shape: Shape) -> list[UUID]:
+def _recipients(endpoints: Sequence[UUID], number: int, shape: BacklogShape) -> list[UUID]:
     first = number * shape.fan_out
-    return [endpoints[place % len(endpoints)] for place in range(first, first + shape.fan_out)]
+    return [endpoints[index % len(endpoints)] for index in range(first, first + shape.fan_out)]
 
 
-def _addition(endpoints: Sequence[UUID], body: bytes, digest: bytes, partition: int) -> Addition:
+def _addition(endpoints: Sequence[UUID], body: bytes, digest: bytes, partition: int) -> NewEvent:
     receipt = new_id()
     envelope = Envelope(
         receipt_id=receipt,
@@ -135,5 +137,5 @@ def _addition(endpoints: Sequence[UUID], body: bytes, digest: bytes, partition: 
         payload=body,
         payload_sha256=digest,
     )
-    owed = zip(ids.delivery_ids(receipt, len(endpoints), os.urandom), endpoints, strict=True)
-    return Addition(envelope, partition, None, tuple(owed))
+    deliveries = zip(ids.delivery_ids(receipt, len(endpoints), os.urandom), endpoints, strict=True)
+    return NewEvent(envelope, partition, None, tuple(deliveries))

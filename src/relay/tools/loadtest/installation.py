@@ -13,42 +13,42 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 
 from relay.store.db.database import Database
-from relay.store.db.inspection import Examination
+from relay.store.db.inspection import DatabaseInspector
 from relay.store.db.migrate import migrate
 from relay.store.encryption.vault import Vault, new_key
-from relay.store.maintenance.health import Health
-from relay.tools.embedded import EmbeddedFault, EmbeddedReplicas, running_dsn
+from relay.store.maintenance.health import HealthStore
+from relay.tools.embedded import EmbeddedError, EmbeddedReplicas, running_dsn
 from relay.tools.loadtest import backlog
-from relay.tools.loadtest.backlog import Shape
-from relay.tools.loadtest.measurement.cpu import MACHINE, POSTGRES, Spent, machine_seconds, tree_seconds
-from relay.tools.loadtest.processes import Child, child
+from relay.tools.loadtest.backlog import BacklogShape
+from relay.tools.loadtest.measurement.cpu import MACHINE, POSTGRES, ResourceUsage, machine_seconds, tree_seconds
+from relay.tools.loadtest.processes import ChildProcess, child_process
 
-Tell = Callable[[str], None]
+ProgressCallback = Callable[[str], None]
 
-NOWHERE = "http://127.0.0.1:1/none"
+UNUSED_URL = "http://127.0.0.1:1/none"
 """The URL of endpoints that never receive a request."""
 
-IN_FLIGHT = 256
+MAX_IN_FLIGHT = 256
 """The highest `max_in_flight` that Relay allows, per endpoint and dispatcher."""
 
 DEFAULT_IN_FLIGHT = 32
 """The `max_in_flight` of an endpoint with default settings."""
 
 
-class Installation:
+class BenchEnvironment:
     """A database to run load tests against. Create one with `bench_environment`.
 
     `settings` adds environment variables to the processes that it starts. `in_flight` is the `max_in_flight` of the
     endpoints that it creates.
     """
 
-    def __init__(self, servers: EmbeddedReplicas, dsn: str, folder: Path, tell: Tell) -> None:
+    def __init__(self, servers: EmbeddedReplicas, dsn: str, directory: Path, report: ProgressCallback) -> None:
         self._servers = servers
         self.dsn = dsn
-        self.folder = folder
-        self.tell = tell
+        self.directory = directory
+        self.report = report
         self.settings: dict[str, str] = {}
-        self.in_flight = IN_FLIGHT
+        self.in_flight = MAX_IN_FLIGHT
         self._key = new_key()
         self._vault = Vault([self._key])
 
@@ -61,67 +61,67 @@ class Installation:
         """Return the CPU time that the database servers have used so far."""
         return sum(tree_seconds(pid) for pid in self._servers.pids)
 
-    async def spent(self, **parties: Child) -> Spent:
+    async def usage(self, **components: ChildProcess) -> ResourceUsage:
         """Sample the resource usage of these process trees, the database and the whole machine."""
-        database = await self.looking()
+        database = await self.connect()
         try:
-            return await self.spent_by(
-                {name: tree_seconds(party.pid) for name, party in parties.items()}, Health(database)
+            return await self.usage_with(
+                {name: tree_seconds(process.pid) for name, process in components.items()}, HealthStore(database)
             )
         finally:
             await database.close()
 
-    async def spent_by(self, cpu: Mapping[str, float], health: Health) -> Spent:
+    async def usage_with(self, cpu: Mapping[str, float], health: HealthStore) -> ResourceUsage:
         """Sample the resource usage of the database and machine, and add the given CPU times."""
-        log = await health.log()
+        wal = await health.wal_stats()
         servers = {POSTGRES: self.postgres_seconds(), MACHINE: machine_seconds()}
-        return Spent(time.monotonic(), {**cpu, **servers}, log)
+        return ResourceUsage(time.monotonic(), {**cpu, **servers}, wal)
 
-    async def looking(self) -> Database:
+    async def connect(self) -> Database:
         """Open a single connection, which the caller must close."""
         return await Database.connect(self.dsn, name="relay-bench", size=1)
 
     @contextlib.contextmanager
-    def dispatcher(self, workers: int, *, quorum: int = 1) -> Iterator[Child]:
+    def dispatcher(self, workers: int, *, quorum: int = 1) -> Iterator[ChildProcess]:
         """Run dispatcher processes for the duration of the block."""
-        log = self.folder / "dispatcher.log"
+        log_path = self.directory / "dispatcher.log"
         environ = self._environ(RELAY_METRICS_BIND="127.0.0.1:0", RELAY_JOURNAL_QUORUM=str(quorum))
-        with child("relay", "dispatcher", "--workers", str(workers), environ=environ, log=log) as running:
+        with child_process("relay", "dispatcher", "--workers", str(workers), environ=environ, log=log_path) as running:
             yield running
 
     @contextlib.contextmanager
-    def gateway(self, bind: str, workers: int, *, quorum: int = 1) -> Iterator[Child]:
+    def gateway(self, bind: str, workers: int, *, quorum: int = 1) -> Iterator[ChildProcess]:
         """Run gateway processes for the duration of the block."""
-        log = self.folder / "gateway.log"
+        log_path = self.directory / "gateway.log"
         environ = self._environ(RELAY_BIND=bind, RELAY_JOURNAL_QUORUM=str(quorum))
-        with child("relay", "gateway", "--workers", str(workers), environ=environ, log=log) as running:
+        with child_process("relay", "gateway", "--workers", str(workers), environ=environ, log=log_path) as running:
             yield running
 
-    async def subscribe(self, urls: Sequence[str], *, of_a_type: int | None = None) -> None:
+    async def subscribe(self, urls: Sequence[str], *, endpoints_per_type: int | None = None) -> None:
         """Replace all endpoints with one per URL, optionally in groups that each have their own event type."""
-        await self._prepare(urls, None, of_a_type=of_a_type)
+        await self._prepare(urls, None, endpoints_per_type=endpoints_per_type)
 
-    async def owe(self, urls: Sequence[str], events: int, payload_bytes: int) -> None:
+    async def add_backlog(self, urls: Sequence[str], events: int, payload_bytes: int) -> None:
         """Add one endpoint per URL, each with a backlog of `events`. The generated load does not go to them."""
         database = await Database.connect(self.dsn, name="relay-bench", size=2)
         try:
             added = await backlog.add_endpoints(
                 database, self._vault, urls, name="owed", max_in_flight=DEFAULT_IN_FLIGHT
             )
-            shape = Shape(events * len(urls), len(urls), payload_bytes)
+            shape = BacklogShape(events * len(urls), len(urls), payload_bytes)
             await backlog.fill(database, self._vault, added, shape)
         finally:
             await database.close()
 
-    async def fill(self, url: str, shape: Shape) -> None:
+    async def fill(self, url: str, shape: BacklogShape) -> None:
         """Replace all endpoints and give the new ones a backlog."""
         await self._prepare([url] * shape.endpoints, shape)
 
-    async def owed(self) -> int:
+    async def count_pending(self) -> int:
         """Return the number of deliveries that are pending or in flight."""
-        database = await self.looking()
+        database = await self.connect()
         try:
-            return await Health(database).owed()
+            return await HealthStore(database).backlog()
         finally:
             await database.close()
 
@@ -129,28 +129,35 @@ class Installation:
         """Return the PostgreSQL version."""
         database = await Database.connect(self.dsn, name="relay-bench", size=1)
         try:
-            return (await Examination(database).server()).version
+            return (await DatabaseInspector(database).server()).version
         finally:
             await database.close()
 
     async def migrate(self) -> None:
         """Run database migrations."""
-        database = await self.looking()
+        database = await self.connect()
         try:
             await migrate(database)
         finally:
             await database.close()
 
-    async def _prepare(self, urls: Sequence[str], shape: Shape | None, *, of_a_type: int | None = None) -> None:
+    async def _prepare(
+        self, urls: Sequence[str], shape: BacklogShape | None, *, endpoints_per_type: int | None = None
+    ) -> None:
         await self.migrate()
         database = await Database.connect(self.dsn, name="relay-bench", size=2)
         try:
             await backlog.remove_endpoints(database, self._vault)
             endpoints = await backlog.add_endpoints(
-                database, self._vault, urls, name="sink", max_in_flight=self.in_flight, of_a_type=of_a_type
+                database,
+                self._vault,
+                urls,
+                name="sink",
+                max_in_flight=self.in_flight,
+                endpoints_per_type=endpoints_per_type,
             )
             if shape is not None:
-                self.tell(f"creating a backlog of {shape.events:,} events")
+                self.report(f"creating a backlog of {shape.events:,} events")
                 await backlog.fill(database, self._vault, endpoints, shape)
         finally:
             await database.close()
@@ -167,26 +174,26 @@ class Installation:
 
 
 @contextlib.contextmanager
-def installation(tell: Tell, *, servers: int = 1, quorum: int = 1) -> Iterator[Installation]:
+def bench_environment(report: ProgressCallback, *, servers: int = 1, quorum: int = 1) -> Iterator[BenchEnvironment]:
     """Start a temporary environment, and remove it after the block. Raise `EmbeddedFault` if it cannot start.
 
     With three servers, a commit is confirmed once `quorum` of them have it.
     """
     with contextlib.ExitStack() as stack:
-        with uninterrupted():  # An interrupt here could otherwise leak the directory.
-            folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="relay-bench-")))
-        data = folder / "data"
+        with defer_interrupts():  # An interrupt here could otherwise leak the directory.
+            directory = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="relay-bench-")))
+        data = directory / "data"
         replicas = EmbeddedReplicas(data, servers, quorum=quorum)
         stack.callback(replicas.stop)
-        replicas.start(tell)
+        replicas.start(report)
         dsn = running_dsn(data)
         if dsn is None:
-            raise EmbeddedFault("the load test's database exited unexpectedly")
-        yield Installation(replicas, dsn, folder, tell)
+            raise EmbeddedError("the load test's database exited unexpectedly")
+        yield BenchEnvironment(replicas, dsn, directory, report)
 
 
 @contextlib.contextmanager
-def uninterrupted() -> Iterator[None]:
+def defer_interrupts() -> Iterator[None]:
     """Delay SIGINT until the end of the block, which must be short."""
     signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGINT})
     try:
@@ -195,7 +202,7 @@ def uninterrupted() -> Iterator[None]:
         signal.pthread_sigmask(signal.SIG_UNBLOCK, {signal.SIGINT})
 
 
-def sink_url(sink: Child) -> str:
+def sink_url(sink: ChildProcess) -> str:
     """Read the URL of a sink that has just started."""
-    address = sink.line()
+    address = sink.read_json()
     return f"http://{address['host']}:{address['port']}/sink"

@@ -13,11 +13,11 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-STOP_SECONDS = 20.0
+STOP_TIMEOUT_SECONDS = 20.0
 
 
 @dataclass(slots=True)
-class Child:
+class ChildProcess:
     """A running child process that prints JSON lines on stdout."""
 
     process: subprocess.Popen[str]
@@ -26,7 +26,7 @@ class Child:
     def pid(self) -> int:
         return self.process.pid
 
-    def line(self) -> dict[str, Any]:
+    def read_json(self) -> dict[str, Any]:
         """Read the next JSON line. Raise `RuntimeError` if the process exits first."""
         assert self.process.stdout is not None, "children are started with a pipe"
         text = self.process.stdout.readline()
@@ -35,16 +35,16 @@ class Child:
         document: dict[str, Any] = json.loads(text)
         return document
 
-    def ask(self) -> dict[str, Any]:
+    def request_counts(self) -> dict[str, Any]:
         """Send SIGUSR1 to a sink and return the counts that it prints."""
         self.process.send_signal(signal.SIGUSR1)
-        return self.line()
+        return self.read_json()
 
 
 @contextlib.contextmanager
-def child(
+def child_process(
     module: str, *arguments: str, environ: Mapping[str, str] | None = None, log: Path | None = None
-) -> Iterator[Child]:
+) -> Iterator[ChildProcess]:
     """Run `python -m module arguments` for the duration of the block. Its stderr goes to `log`, or to ours."""
     with contextlib.ExitStack() as stack:
         errors = stack.enter_context(log.open("ab")) if log else None
@@ -56,11 +56,11 @@ def child(
             env={**os.environ, **(environ or {})},
         )
         try:
-            yield Child(process)
+            yield ChildProcess(process)
         finally:
             process.terminate()
             try:
-                process.wait(STOP_SECONDS)
+                process.wait(STOP_TIMEOUT_SECONDS)
             except subprocess.TimeoutExpired:
                 process.kill()
                 process.wait()

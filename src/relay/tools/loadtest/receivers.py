@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 
 @dataclass(frozen=True, slots=True)
-class Share:
+class TimedShare:
     """A fraction of requests, from 0 to 1, and an associated delay in seconds."""
 
     share: float = 0.0
@@ -14,7 +14,7 @@ class Share:
 
 
 @dataclass(frozen=True, slots=True)
-class Receivers:
+class ReceiverBehavior:
     """The failure rates of the receivers.
 
     `failing` requests get a 500, `throttled` requests a 429 with Retry-After, and `slow` requests a delayed 200. `dead`
@@ -22,8 +22,8 @@ class Receivers:
     """
 
     failing: float = 0.0
-    throttled: Share = Share()
-    slow: Share = Share()
+    throttled: TimedShare = TimedShare()
+    slow: TimedShare = TimedShare()
     dead: float = 0.0
     seed: int = 0
 
@@ -38,13 +38,13 @@ class Receivers:
             raise ValueError("At least one endpoint must be reachable")
 
     @property
-    def answer_alike(self) -> bool:
+    def always_succeed(self) -> bool:
         """Return whether every request gets an immediate 200."""
         return not (self.failing or self.throttled.share or self.slow.share)
 
     def arguments(self) -> tuple[str, ...]:
         """Return the sink's command-line arguments for this behavior."""
-        if self.answer_alike:
+        if self.always_succeed:
             return ()
         return (
             *("--fail", str(self.failing), "--seed", str(self.seed)),
@@ -52,11 +52,11 @@ class Receivers:
             *("--slow", f"{self.slow.share}:{self.slow.seconds}"),
         )
 
-    def is_dead(self, place: int) -> bool:
+    def is_dead(self, index: int) -> bool:
         """Return whether the endpoint at this index is dead. Dead endpoints are spread evenly and exclude the first."""
-        return int((place + 1) * self.dead) > int(place * self.dead)
+        return int((index + 1) * self.dead) > int(index * self.dead)
 
-    def told(self) -> str:
+    def describe(self) -> str:
         """Describe the failures, or return an empty string if there are none."""
         parts = [
             (self.failing, f"{self.failing:.1%} of requests get a 500"),
@@ -70,12 +70,12 @@ class Receivers:
         return ", ".join(text for share, text in parts if share)
 
 
-ALL_WELL = Receivers()
+ALL_HEALTHY = ReceiverBehavior()
 
 
-def read_share(text: str) -> Share:
+def parse_share(text: str) -> TimedShare:
     """Parse `SHARE:SECONDS`. Raise `ValueError` if it is malformed."""
     share, colon, seconds = text.partition(":")
     if not colon:
         raise ValueError(f"{text!r} is not of the form SHARE:SECONDS, such as 0.05:2")
-    return Share(float(share), float(seconds))
+    return TimedShare(float(share), float(seconds))

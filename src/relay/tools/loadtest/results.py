@@ -8,20 +8,20 @@ import tempfile
 from pathlib import Path
 
 
-def write_whole(path: Path, text: str, *, replace: bool = False) -> None:
+def write_atomically(path: Path, text: str, *, replace: bool = False) -> None:
     """Write a file atomically. Raise `FileExistsError` if it exists and `replace` is false, or another `OSError`."""
     descriptor, name = tempfile.mkstemp(prefix=f".{path.name}.", dir=path.parent)
-    draft = Path(name)
+    temporary = Path(name)
     try:
         with os.fdopen(descriptor, "w", encoding="utf-8") as file:
             file.write(text)
             file.flush()
             os.fsync(descriptor)
-        draft.chmod(0o644)
+        temporary.chmod(0o644)
         if replace:
-            draft.replace(path)
+            temporary.replace(path)
         else:
-            os.link(draft, path)
+            os.link(temporary, path)
     finally:
         with contextlib.suppress(FileNotFoundError):
-            draft.unlink()
+            temporary.unlink()

@@ -30,7 +30,7 @@ import httptools
 import msgspec
 import uvloop
 
-from relay.tools.loadtest.receivers import ALL_WELL, Receivers, Share, read_share
+from relay.tools.loadtest.receivers import ALL_HEALTHY, ReceiverBehavior, TimedShare, parse_share
 
 RESPONSE = b"HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: 2\r\n\r\nok"
 BACKLOG = 4096
@@ -44,7 +44,7 @@ _ROW = struct.Struct("<36sd")
 
 
 @dataclass(slots=True)
-class Counts:
+class SinkCounts:
     """The sink's counters.
 
     `bytes_in` includes headers. `malformed` requests got a 400. Among `requests`, `failed` got a 500, `throttled` got a
@@ -70,7 +70,7 @@ class Counts:
     monotonic: float = 0.0
 
 
-class Record:
+class ArrivalLog:
     """A preallocated log of delivery IDs and their arrival times."""
 
     def __init__(self, capacity: int) -> None:
@@ -79,7 +79,7 @@ class Record:
         self._capacity = capacity
         self.count = 0
 
-    def note(self, delivery_id: bytes, at: float) -> None:
+    def add(self, delivery_id: bytes, at: float) -> None:
         """Record an arrival at the monotonic time `at`. Ignore it if the ID is invalid or the log is full."""
         position = self.count
         if len(delivery_id) == _ID_LENGTH and position < self._capacity:
@@ -96,7 +96,7 @@ class Record:
                 file.write(_ROW.pack(self._ids[offset : offset + _ID_LENGTH], self._times[position]))
 
 
-def read_record(path: Path) -> Iterator[tuple[str, float]]:
+def read_arrivals(path: Path) -> Iterator[tuple[str, float]]:
     """Read the delivery IDs and monotonic times that a sink wrote. Raise `struct.error` if the file is truncated."""
     return ((text.decode("latin-1"), at) for text, at in _ROW.iter_unpack(path.read_bytes()))
 
@@ -104,41 +104,41 @@ def read_record(path: Path) -> Iterator[tuple[str, float]]:
 class _Sink:
     """The state that all connections share."""
 
-    def __init__(self, counts: Counts, record: Record | None, receivers: Receivers) -> None:
+    def __init__(self, counts: SinkCounts, record: ArrivalLog | None, receivers: ReceiverBehavior) -> None:
         self.counts = counts
         self.record = record
         self.connections: set[_Connection] = set()
-        self.fate = None if receivers.answer_alike else _Fate(receivers)
+        self.picker = None if receivers.always_succeed else _ResponsePicker(receivers)
 
     def protocol(self) -> _Connection:
-        if self.fate is not None:
-            return _MixedConnection(self, self.record or Record(0), self.fate)
+        if self.picker is not None:
+            return _MixedConnection(self, self.record or ArrivalLog(0), self.picker)
         return _Connection(self) if self.record is None else _RecordingConnection(self, self.record)
 
     def close(self) -> None:
         """Abort all connections."""
         for connection in tuple(self.connections):
-            connection.cut()
+            connection.abort()
 
 
-class _Fate:
+class _ResponsePicker:
     """A random choice of each request's response and delay."""
 
-    def __init__(self, receivers: Receivers) -> None:
-        self._chance = random.Random(receivers.seed)  # noqa: S311 - must be reproducible, not secure
+    def __init__(self, receivers: ReceiverBehavior) -> None:
+        self._rng = random.Random(receivers.seed)  # noqa: S311 - must be reproducible, not secure
         self._failing = receivers.failing
         self._throttled = self._failing + receivers.throttled.share
         self._slow = self._throttled + receivers.slow.share
         self._delay = receivers.slow.seconds
-        self._refusal = _THROTTLED.format(receivers.throttled.seconds).encode()
+        self._throttled_response = _THROTTLED.format(receivers.throttled.seconds).encode()
 
     def next(self) -> tuple[bytes, float]:
-        drawn = self._chance.random()
-        if drawn >= self._slow:
+        roll = self._rng.random()
+        if roll >= self._slow:
             return RESPONSE, 0.0
-        if drawn < self._failing:
+        if roll < self._failing:
             return _FAILED, 0.0
-        return (self._refusal, 0.0) if drawn < self._throttled else (RESPONSE, self._delay)
+        return (self._throttled_response, 0.0) if roll < self._throttled else (RESPONSE, self._delay)
 
 
 class _Connection(asyncio.Protocol):
@@ -171,8 +171,8 @@ class _Connection(asyncio.Protocol):
         except httptools.HttpParserUpgrade:
             self._is_last = True
         except httptools.HttpParserError:
-            self._refuse(transport)
-        self._answer(transport)
+            self._reject(transport)
+        self._respond(transport)
         self._close_at_end(transport)
 
     def on_message_complete(self) -> None:
@@ -193,19 +193,19 @@ class _Connection(asyncio.Protocol):
         if self._transport is not None:
             self._transport.resume_reading()
 
-    def cut(self) -> None:
+    def abort(self) -> None:
         if self._transport is not None:
             self._transport.abort()
 
-    def _refuse(self, transport: asyncio.Transport) -> None:
+    def _reject(self, transport: asyncio.Transport) -> None:
         """Respond to the complete requests, then send a 400 unless the invalid data follows the final request."""
-        self._answer(transport)
+        self._respond(transport)
         if not self._is_last:
             self._counts.malformed += 1
             transport.write(_BAD_REQUEST)
             self._is_last = True
 
-    def _answer(self, transport: asyncio.Transport) -> None:
+    def _respond(self, transport: asyncio.Transport) -> None:
         complete = self._complete
         if not complete:
             return
@@ -217,7 +217,7 @@ class _Connection(asyncio.Protocol):
 class _RecordingConnection(_Connection):
     """A connection that also records each request's delivery ID."""
 
-    def __init__(self, sink: _Sink, record: Record) -> None:
+    def __init__(self, sink: _Sink, record: ArrivalLog) -> None:
         self._record = record
         self._headers: dict[bytes, bytes] = {}
         # The parser calls this for every header. Using the dictionary's own method avoids a Python call.
@@ -227,76 +227,78 @@ class _RecordingConnection(_Connection):
     def on_message_complete(self) -> None:
         super().on_message_complete()
         headers = self._headers
-        self._arrived(headers.get(_DELIVERY_ID) or _in_any_case(headers))
+        self._arrived(headers.get(_DELIVERY_ID) or _find_delivery_id(headers))
         headers.clear()
 
     def _arrived(self, delivery: bytes) -> None:
-        self._record.note(delivery, time.monotonic())
+        self._record.add(delivery, time.monotonic())
 
 
 class _MixedConnection(_RecordingConnection):
     """A connection that fails or delays some requests. A delayed response holds up the ones behind it."""
 
-    def __init__(self, sink: _Sink, record: Record, fate: _Fate) -> None:
-        self._fate = fate
-        self._unanswered: deque[bytes] = deque()
-        self._waits = False
+    def __init__(self, sink: _Sink, record: ArrivalLog, picker: _ResponsePicker) -> None:
+        self._picker = picker
+        self._pending: deque[bytes] = deque()
+        self._is_delayed = False
         super().__init__(sink, record)
 
     def connection_lost(self, exc: Exception | None) -> None:
         super().connection_lost(exc)
-        self._counts.cut += len(self._unanswered)
-        self._unanswered.clear()
+        self._counts.cut += len(self._pending)
+        self._pending.clear()
 
     def _arrived(self, delivery: bytes) -> None:
-        self._unanswered.append(delivery)
+        self._pending.append(delivery)
 
-    def _answer(self, transport: asyncio.Transport) -> None:
+    def _respond(self, transport: asyncio.Transport) -> None:
         self._counts.requests += self._complete
         self._complete = 0
-        while self._unanswered and not self._waits:
-            answer, seconds = self._fate.next()
+        while self._pending and not self._is_delayed:
+            response, seconds = self._picker.next()
             if seconds:
-                self._waits = True
-                asyncio.get_running_loop().call_later(seconds, self._answer_late, answer)
+                self._is_delayed = True
+                asyncio.get_running_loop().call_later(seconds, self._respond_after_delay, response)
             else:
-                self._write(transport, answer)
+                self._write(transport, response)
 
-    def _answer_late(self, answer: bytes) -> None:
-        self._waits = False
+    def _respond_after_delay(self, response: bytes) -> None:
+        self._is_delayed = False
         transport = self._transport
         if transport is not None:
             self._counts.slow += 1
-            self._write(transport, answer)
-            self._answer(transport)
+            self._write(transport, response)
+            self._respond(transport)
             self._close_at_end(transport)
 
-    def _write(self, transport: asyncio.Transport, answer: bytes) -> None:
-        delivery = self._unanswered.popleft()
-        transport.write(answer)
-        if answer is RESPONSE:
-            self._record.note(delivery, time.monotonic())
-        elif answer is _FAILED:
+    def _write(self, transport: asyncio.Transport, response: bytes) -> None:
+        delivery = self._pending.popleft()
+        transport.write(response)
+        if response is RESPONSE:
+            self._record.add(delivery, time.monotonic())
+        elif response is _FAILED:
             self._counts.failed += 1
         else:
             self._counts.throttled += 1
 
     def _close_at_end(self, transport: asyncio.Transport) -> None:
-        if not self._unanswered:
+        if not self._pending:
             super()._close_at_end(transport)
 
 
-def _in_any_case(headers: dict[bytes, bytes]) -> bytes:
+def _find_delivery_id(headers: dict[bytes, bytes]) -> bytes:
     """Find the delivery ID header case-insensitively. Return empty bytes if it is missing."""
     return next((value for name, value in headers.items() if name.lower() == _DELIVERY_ID.lower()), b"")
 
 
-async def run(bind: tuple[str, int], record_to: Path | None, capacity: int, receivers: Receivers = ALL_WELL) -> None:
+async def run(
+    bind: tuple[str, int], record_to: Path | None, capacity: int, receivers: ReceiverBehavior = ALL_HEALTHY
+) -> None:
     """Serve until SIGTERM or SIGINT, printing JSON lines to stdout. Write the arrival log on exit."""
     loop = asyncio.get_running_loop()
     stop = asyncio.Event()
-    record = None if record_to is None else Record(capacity)
-    counts = Counts(unix=time.time(), monotonic=time.monotonic())
+    record = None if record_to is None else ArrivalLog(capacity)
+    counts = SinkCounts(unix=time.time(), monotonic=time.monotonic())
     sink = _Sink(counts, record, receivers)
     server = await loop.create_server(sink.protocol, *bind, backlog=BACKLOG)
     cpu_at_start = _cpu_seconds()
@@ -332,21 +334,21 @@ def main(arguments: list[str] | None = None) -> None:
     parser.add_argument("--fail", type=float, default=0.0, metavar="SHARE", help="fraction of requests that get a 500")
     parser.add_argument(
         "--throttle",
-        type=read_share,
-        default=Share(),
+        type=parse_share,
+        default=TimedShare(),
         metavar="SHARE:SECONDS",
         help="fraction of requests that get a 429, and their Retry-After",
     )
     parser.add_argument(
         "--slow",
-        type=read_share,
-        default=Share(),
+        type=parse_share,
+        default=TimedShare(),
         metavar="SHARE:SECONDS",
         help="fraction of requests that get a delayed 200, and the delay",
     )
     parser.add_argument("--seed", type=int, default=0, help="random seed")
     options = parser.parse_args(arguments)
-    receivers = Receivers(options.fail, options.throttle, options.slow, seed=options.seed)
+    receivers = ReceiverBehavior(options.fail, options.throttle, options.slow, seed=options.seed)
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
         runner.run(run(options.bind, options.record, options.capacity, receivers))
 

@@ -14,10 +14,10 @@ import httpx
 
 from relay.domain.auth.secret import Secret
 
-WAITING = 10_000
-AT_ONCE = 8
-CALL_SECONDS = 5.0
-PAUSES_SECONDS = (0.2, 1.0, 5.0)
+MAX_PENDING = 10_000
+MAX_CONCURRENCY = 8
+REQUEST_TIMEOUT_SECONDS = 5.0
+RETRY_DELAYS_SECONDS = (0.2, 1.0, 5.0)
 """The delays before each retry of a failed ack."""
 
 
@@ -39,25 +39,25 @@ class Acknowledger:
         relay_url: str,
         api_key: Secret | None = None,
         *,
-        waiting: int = WAITING,
-        pauses: Sequence[float] = PAUSES_SECONDS,
+        max_pending: int = MAX_PENDING,
+        retry_delays: Sequence[float] = RETRY_DELAYS_SECONDS,
     ) -> None:
         self._relay_url = relay_url.rstrip("/")
         self._authorization = {} if api_key is None else {"authorization": f"Bearer {api_key.expose()}"}
-        self._most = waiting
-        self._pauses = pauses
+        self._max_pending = max_pending
+        self._retry_delays = retry_delays
         self._tasks: set[asyncio.Task[None]] = set()
-        self._calls = asyncio.Semaphore(AT_ONCE)
+        self._calls = asyncio.Semaphore(MAX_CONCURRENCY)
         self._client: httpx.AsyncClient | None = None
         self._sent = 0
         self._failed = 0
         self._last_failure: str | None = None
 
-    def promise(self, receipt_id: str, delivery_id: str, seconds: float) -> bool:
+    def schedule(self, receipt_id: str, delivery_id: str, seconds: float) -> bool:
         """Schedule an ack. Return False, without scheduling it, if too many are pending."""
-        if len(self._tasks) >= self._most:
+        if len(self._tasks) >= self._max_pending:
             return False
-        task = asyncio.create_task(self._keep_promise(receipt_id, delivery_id, seconds))
+        task = asyncio.create_task(self._send_later(receipt_id, delivery_id, seconds))
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
         return True
@@ -65,7 +65,7 @@ class Acknowledger:
     def counts(self) -> AckCounts:
         return AckCounts(len(self._tasks), self._sent, self._failed, self._last_failure)
 
-    async def settle(self) -> None:
+    async def wait_until_idle(self) -> None:
         """Wait until every scheduled ack has been sent or has failed."""
         while self._tasks:
             await asyncio.wait(self._tasks)
@@ -79,25 +79,27 @@ class Acknowledger:
         if self._client is not None:
             await self._client.aclose()
 
-    async def _keep_promise(self, receipt_id: str, delivery_id: str, seconds: float) -> None:
+    async def _send_later(self, receipt_id: str, delivery_id: str, seconds: float) -> None:
         await asyncio.sleep(seconds)
-        for pause in (*self._pauses, None):
+        for delay in (*self._retry_delays, None):
             async with self._calls:
-                trouble, is_worth_retrying = await self._call(receipt_id, delivery_id)
-            if trouble is None:
+                failure, is_retryable = await self._call(receipt_id, delivery_id)
+            if failure is None:
                 self._sent += 1
                 return
-            self._last_failure = trouble
-            if pause is None or not is_worth_retrying:
+            self._last_failure = failure
+            if delay is None or not is_retryable:
                 break
-            await asyncio.sleep(pause)
+            await asyncio.sleep(delay)
         self._failed += 1
 
     async def _call(self, receipt_id: str, delivery_id: str) -> tuple[str | None, bool]:
         """Send one ack. Return the error (None on success) and whether it is retryable."""
         if self._client is None:
             # Ignore proxy environment variables.
-            self._client = httpx.AsyncClient(timeout=CALL_SECONDS, trust_env=False, headers=self._authorization)
+            self._client = httpx.AsyncClient(
+                timeout=REQUEST_TIMEOUT_SECONDS, trust_env=False, headers=self._authorization
+            )
         url = f"{self._relay_url}/v1/receipts/{receipt_id}/acks"
         try:
             response = await self._client.post(url, json={"delivery_id": delivery_id})

@@ -14,20 +14,20 @@ from urllib.parse import parse_qsl
 
 from relay.domain.auth.secret import Secret
 from relay.tools.testkit.acks import Acknowledger
-from relay.tools.testkit.arrivals import Arrival, ArrivalLog, Incoming
-from relay.tools.testkit.chat.router import Chats, shown_path
-from relay.tools.testkit.control import Control, Document, Question
+from relay.tools.testkit.arrivals import Arrival, ArrivalLog, IncomingRequest
+from relay.tools.testkit.chat.router import ChatRouter, redact_path
+from relay.tools.testkit.control import ControlRequest, ControlRoutes, StreamedJson
 from relay.tools.testkit.keyring import Keyring
-from relay.tools.testkit.modes import BadOption, ModeRequest, Reply, plan, problem
-from relay.tools.testkit.responses import Message, Receive, Responder, Send, answer
-from relay.tools.testkit.verification import Refusal, verify
+from relay.tools.testkit.modes import InvalidOption, ModeRequest, Reply, plan_reply, problem
+from relay.tools.testkit.responses import Message, Receive, Responder, Send, send_response
+from relay.tools.testkit.verification import VerificationFailure, verify
 
-LARGEST_BODY = 64 * 1024 * 1024
-PATHS_COUNTED = 10_000
-_OPTIONS_AT_MOST = 50
+MAX_BODY_BYTES = 64 * 1024 * 1024
+MAX_COUNTED_PATHS = 10_000
+_MAX_OPTIONS = 50
 
 
-class _Gone(Exception):
+class _Disconnected(Exception):
     """The client disconnected before its request was complete."""
 
 
@@ -51,16 +51,16 @@ class _Request:
         return tuple(filter(None, self.path.split("/")))
 
     def options(self) -> Mapping[str, str]:
-        """Return the last value of each query option. Raise `BadOption` if there are too many."""
+        """Return the last value of each query option. Raise `InvalidOption` if there are too many."""
         if not self.query:
             return {}
         try:
-            return dict(parse_qsl(self.query, keep_blank_values=True, max_num_fields=_OPTIONS_AT_MOST))
+            return dict(parse_qsl(self.query, keep_blank_values=True, max_num_fields=_MAX_OPTIONS))
         except ValueError:
-            raise BadOption(f"The query has more than {_OPTIONS_AT_MOST} options.") from None
+            raise InvalidOption(f"The query has more than {_MAX_OPTIONS} options.") from None
 
 
-class ReceivingApp:
+class ReceiverApp:
     """The application that `create_app` returns. It must be used from a single event loop."""
 
     def __init__(
@@ -79,10 +79,10 @@ class ReceivingApp:
         self._acknowledger = acknowledger
         self._keep_bodies = keep_bodies
         self._on_arrival = on_arrival
-        self._visits: OrderedDict[str, int] = OrderedDict()
+        self._request_counts: OrderedDict[str, int] = OrderedDict()
         self._responder = Responder(acknowledger)
-        self._chats = Chats(clock)
-        self._control = Control(log, keyring, acknowledger, self._start_over)
+        self._chats = ChatRouter(clock)
+        self._control = ControlRoutes(log, keyring, acknowledger, self._reset)
 
     async def __call__(self, scope: Message, receive: Receive, send: Send) -> None:
         """Handle one HTTP request."""
@@ -90,12 +90,12 @@ class ReceivingApp:
             raise NotImplementedError(f"The receiver supports only HTTP, not {scope['type']}.")
         try:
             request = await _read(scope, receive)
-        except _Gone:
-            self._log.note_incomplete()
+        except _Disconnected:
+            self._log.count_incomplete()
             return
         except _TooLarge:
-            self._log.note_incomplete()
-            await answer(problem(413, "too_large", f"The body exceeds {LARGEST_BODY} bytes."), send)
+            self._log.count_incomplete()
+            await send_response(problem(413, "too_large", f"The body exceeds {MAX_BODY_BYTES} bytes."), send)
             return
         await self._respond(request, scope, receive, send)
 
@@ -111,12 +111,12 @@ class ReceivingApp:
         segments = request.segments
         try:
             options = request.options()
-            document = self._control.respond(Question(request.method, segments, options, request.body))
-            document = document or self._chats.told(request.method, segments, options)
-        except BadOption as bad:
-            await answer(problem(400, "bad_option", str(bad)), send)
+            document = self._control.respond(ControlRequest(request.method, segments, options, request.body))
+            document = document or self._chats.handle_control(request.method, segments, options)
+        except InvalidOption as error:
+            await send_response(problem(400, "bad_option", str(error)), send)
             return
-        if isinstance(document, Document):
+        if isinstance(document, StreamedJson):
             await _send_document(document, send)
             return
         reply: Reply | None = document or self._send_message(request, segments, options)
@@ -125,44 +125,47 @@ class ReceivingApp:
             reply = problem(404, "no_such_mode", "Unknown mode. GET / lists the modes.")
         await self._responder.perform(reply, scope, receive, send)
 
-    def _start_over(self) -> None:
-        self._visits.clear()
+    def _reset(self) -> None:
+        self._request_counts.clear()
         self._chats.clear()
 
     def _send_message(self, request: _Request, segments: tuple[str, ...], options: Mapping[str, str]) -> Reply | None:
         """Handle and record a request to a chat service, or return None for any other path."""
-        reply = self._chats.sent(request.method, segments, options, request.body)
+        reply = self._chats.handle_message(request.method, segments, options, request.body)
         if reply is not None:
-            shown = replace(request, path=shown_path(request.path))
-            self._record(shown, options, self._clock(), reply.status, None)
+            redacted = replace(request, path=redact_path(request.path))
+            self._record(redacted, options, self._clock(), reply.status, None)
         return reply
 
     def _deliver(self, request: _Request, segments: tuple[str, ...], options: Mapping[str, str]) -> Reply | None:
         """Choose the reply to a delivery and record it, or return None for an unknown mode."""
         now = self._clock()
-        refused: Refusal | None = None
+        failure: VerificationFailure | None = None
         headers = dict(request.headers)
         mode, rest = segments[0], segments[1:]
 
-        def refusal() -> Refusal | None:
-            nonlocal refused
-            refused = verify(headers, request.body, self.keyring.secrets_for("/".join(rest)), now=now)
-            return refused
+        def verify_request() -> VerificationFailure | None:
+            nonlocal failure
+            failure = verify(headers, request.body, self.keyring.secrets_for("/".join(rest)), now=now)
+            return failure
 
         try:
-            reply = plan(mode, ModeRequest(request.path, rest, options, headers, self._visit(request.path), refusal))
-        except BadOption as bad:
-            reply = problem(400, "bad_option", str(bad))
+            reply = plan_reply(
+                mode,
+                ModeRequest(request.path, rest, options, headers, self._count_request(request.path), verify_request),
+            )
+        except InvalidOption as error:
+            reply = problem(400, "bad_option", str(error))
         if reply is not None:
-            self._record(request, options, now, reply.status, refused)
+            self._record(request, options, now, reply.status, failure)
         return reply
 
-    def _visit(self, path: str) -> int:
-        visit = self._visits.get(path, 0) + 1
-        self._visits[path] = visit
-        if len(self._visits) > PATHS_COUNTED:
-            self._visits.popitem(last=False)
-        return visit
+    def _count_request(self, path: str) -> int:
+        count = self._request_counts.get(path, 0) + 1
+        self._request_counts[path] = count
+        if len(self._request_counts) > MAX_COUNTED_PATHS:
+            self._request_counts.popitem(last=False)
+        return count
 
     def _record(
         self,
@@ -170,10 +173,10 @@ class ReceivingApp:
         options: Mapping[str, str],
         now: float,
         status: int | None,
-        refused: Refusal | None,
+        failure: VerificationFailure | None,
     ) -> None:
         arrival = self._log.add(
-            Incoming(
+            IncomingRequest(
                 at=now,
                 method=request.method,
                 path=request.path,
@@ -181,7 +184,7 @@ class ReceivingApp:
                 headers=request.headers,
                 body=request.body,
                 status=status,
-                refusal=None if refused is None else refused.reason,
+                refusal=None if failure is None else failure.reason,
                 keep_body=self._keep_bodies or options.get("body") == "1",
             )
         )
@@ -198,14 +201,14 @@ def create_app(
     keep_bodies: bool = False,
     log: ArrivalLog | None = None,
     on_arrival: Callable[[Arrival], None] | None = None,
-) -> ReceivingApp:
+) -> ReceiverApp:
     """Create a receiver.
 
     `clock` returns Unix seconds, and `keyring` holds the secrets for `/verify`. Explicit acks are sent to `relay_url`
     with `api_key`. Bodies are kept if `keep_bodies` is set or the URL has `?body=1`. Pass `log` to change the log's
     limits. `on_arrival` is called on the event loop for each recorded request and must not block.
     """
-    return ReceivingApp(
+    return ReceiverApp(
         clock=clock,
         keyring=Keyring() if keyring is None else keyring,
         log=ArrivalLog() if log is None else log,
@@ -225,18 +228,18 @@ async def _read(scope: Message, receive: Receive) -> _Request:
             message = await receive()
             chunks.append(message.get("body", b""))
             size += len(chunks[-1])
-            if size > LARGEST_BODY:
+            if size > MAX_BODY_BYTES:
                 raise _TooLarge
         body = b"".join(chunks)
     if message["type"] == "http.disconnect":
-        raise _Gone
+        raise _Disconnected
     return _Request(scope["method"], scope["path"], scope["query_string"].decode("latin-1"), scope["headers"], body)
 
 
-async def _send_document(document: Document, send: Send) -> None:
+async def _send_document(document: StreamedJson, send: Send) -> None:
     """Send a document in chunks, yielding to the event loop between them."""
     await send({"type": "http.response.start", "status": document.status, "headers": [*document.headers]})
-    for piece in document.pieces:
-        await send({"type": "http.response.body", "body": piece, "more_body": True})
+    for chunk in document.chunks:
+        await send({"type": "http.response.body", "body": chunk, "more_body": True})
         await asyncio.sleep(0)
     await send({"type": "http.response.body"})

@@ -11,12 +11,12 @@ from collections import OrderedDict, deque
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
-KEEP = 100_000
-KEEP_BYTES = 256 * 1024 * 1024
-KEEP_IDS = 500_000
+MAX_ARRIVALS = 100_000
+MAX_BYTES = 256 * 1024 * 1024
+MAX_IDS = 500_000
 
 _ID_HEADERS = (b"relay-delivery-id", b"webhook-id", b"x-github-delivery")
-_LONGEST_ID = 200
+_MAX_ID_LENGTH = 200
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,13 +55,13 @@ class Arrival:
         return ", ".join(values) if values else None
 
     @property
-    def weight(self) -> int:
+    def stored_bytes(self) -> int:
         """The bytes that count toward the log's size limit."""
         return len(self.header_lines) + len(self.query) + len(self.path) + len(self.body or b"")
 
 
 @dataclass(frozen=True, slots=True)
-class Incoming:
+class IncomingRequest:
     """A request to be recorded. See `Arrival` for the fields."""
 
     at: float
@@ -79,7 +79,7 @@ def delivery_id_of(headers: Iterable[tuple[bytes, bytes]]) -> str | None:
     """Return the delivery id from the header of any signature profile."""
     found = {name: value for name, value in headers if name in _ID_HEADERS}
     for name in _ID_HEADERS:
-        if 0 < len(found.get(name, b"")) <= _LONGEST_ID:
+        if 0 < len(found.get(name, b"")) <= _MAX_ID_LENGTH:
             return found[name].decode("latin-1")
     return None
 
@@ -87,7 +87,7 @@ def delivery_id_of(headers: Iterable[tuple[bytes, bytes]]) -> str | None:
 class ArrivalLog:
     """An in-memory log of received requests. It is not thread-safe."""
 
-    def __init__(self, *, keep: int = KEEP, keep_bytes: int = KEEP_BYTES, keep_ids: int = KEEP_IDS) -> None:
+    def __init__(self, *, keep: int = MAX_ARRIVALS, keep_bytes: int = MAX_BYTES, keep_ids: int = MAX_IDS) -> None:
         self._keep, self._keep_bytes, self._keep_ids = keep, keep_bytes, keep_ids
         self.clear()
 
@@ -101,7 +101,7 @@ class ArrivalLog:
         self.forgotten_ids = 0
         self.incomplete = 0
 
-    def add(self, incoming: Incoming) -> Arrival:
+    def add(self, incoming: IncomingRequest) -> Arrival:
         """Record a request, and evict the oldest ones if a limit is exceeded."""
         delivery_id = delivery_id_of(incoming.headers)
         self.total += 1
@@ -121,14 +121,14 @@ class ArrivalLog:
             header_lines=b"\r\n".join([b"%b: %b" % header for header in incoming.headers]),
         )
         self._kept.append(arrival)
-        self._kept_bytes += arrival.weight
+        self._kept_bytes += arrival.stored_bytes
         if delivery_id is not None:
             self._latest[delivery_id] = arrival
         while len(self._kept) > self._keep or self._kept_bytes > self._keep_bytes:
-            self._let_go()
+            self._evict_oldest()
         return arrival
 
-    def note_incomplete(self) -> None:
+    def count_incomplete(self) -> None:
         """Count a request whose client disconnected early or whose body was too large."""
         self.incomplete += 1
 
@@ -157,9 +157,9 @@ class ArrivalLog:
             self.forgotten_ids += 1
         return count
 
-    def _let_go(self) -> None:
+    def _evict_oldest(self) -> None:
         oldest = self._kept.popleft()
-        self._kept_bytes -= oldest.weight
+        self._kept_bytes -= oldest.stored_bytes
         self.dropped += 1
         if oldest.delivery_id is not None and self._latest.get(oldest.delivery_id) is oldest:
             del self._latest[oldest.delivery_id]

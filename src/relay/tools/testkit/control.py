@@ -18,15 +18,15 @@ from relay.domain.auth.secret import Secret
 from relay.tools.testkit.acks import Acknowledger
 from relay.tools.testkit.arrivals import Arrival, ArrivalLog
 from relay.tools.testkit.chat.router import USAGE
-from relay.tools.testkit.keyring import EVERYONE, Keyring
-from relay.tools.testkit.modes import MODES, Answer, BadOption, HeaderLines, problem
+from relay.tools.testkit.keyring import DEFAULT_NAME, Keyring
+from relay.tools.testkit.modes import MODES, HeaderLines, InvalidOption, PlainResponse, problem
 
-PIECE = 50
+CHUNK_SIZE = 50
 """The number of arrivals to render before yielding to the event loop."""
 
 _NUMBER = re.compile(r"[0-9]{1,15}(\.[0-9]{1,9})?")
-_FIRST_INSTANT = 1e9
-_FIRST_INSTANT_MS = 1e12
+_MIN_TIMESTAMP = 1e9
+_MIN_TIMESTAMP_MS = 1e12
 _JSON: HeaderLines = ((b"content-type", b"application/json"),)
 _BYTES: HeaderLines = (
     (b"content-type", b"application/octet-stream"),
@@ -48,20 +48,20 @@ Add ?body=1 to keep the request body.
   DELETE /received                 clear the log and reset the modes
 
 {chats}"""
-_TRUTHS = {"1": True, "true": True, "0": False, "false": False}
+_BOOLEANS = {"1": True, "true": True, "0": False, "false": False}
 
 
 @dataclass(frozen=True, slots=True)
-class Document:
+class StreamedJson:
     """A JSON response that is sent in chunks."""
 
-    pieces: Iterator[bytes]
+    chunks: Iterator[bytes]
     status: int = 200
     headers: HeaderLines = _JSON
 
 
 @dataclass(frozen=True, slots=True)
-class Question:
+class ControlRequest:
     """A request to a control route. `query` has the last value of each option."""
 
     method: str
@@ -74,46 +74,46 @@ class Question:
 class _Selection:
     """The filter and output options of `/received`."""
 
-    is_wanted: Callable[[Arrival], bool]
+    matches: Callable[[Arrival], bool]
     limit: int | None
     with_headers: bool
 
 
-class Control:
+class ControlRoutes:
     """The control routes. `on_reset` is called when the log is cleared."""
 
     def __init__(
-        self, log: ArrivalLog, keyring: Keyring, acknowledger: Acknowledger, start_over: Callable[[], None]
+        self, log: ArrivalLog, keyring: Keyring, acknowledger: Acknowledger, on_reset: Callable[[], None]
     ) -> None:
         self._log = log
         self._keyring = keyring
         self._acknowledger = acknowledger
-        self._start_over = start_over
+        self._on_reset = on_reset
 
-    def respond(self, question: Question) -> Answer | Document | None:
-        """Handle a control request, or return None for any other path. May raise `BadOption`."""
-        match question.segments:
+    def respond(self, request: ControlRequest) -> PlainResponse | StreamedJson | None:
+        """Handle a control request, or return None for any other path. May raise `InvalidOption`."""
+        match request.segments:
             case ():
-                routes: Mapping[str, Callable[[], Answer | Document]] = {"GET": _front_page}
+                routes: Mapping[str, Callable[[], PlainResponse | StreamedJson]] = {"GET": _front_page}
             case ("received",):
-                routes = {"GET": lambda: self._received(question.query), "DELETE": self._clear}
+                routes = {"GET": lambda: self._received(request.query), "DELETE": self._clear}
             case ("received", "counts"):
                 routes = {"GET": self._counts}
             case ("received", delivery_id, "body"):
                 routes = {"GET": lambda: self._body(delivery_id)}
             case ("secret", *name):
                 routes = {
-                    "POST": lambda: self._trust("/".join(name), question.body),
-                    "DELETE": lambda: self._distrust("/".join(name)),
+                    "POST": lambda: self._add_secret("/".join(name), request.body),
+                    "DELETE": lambda: self._remove_secrets("/".join(name)),
                 }
             case _:
                 return None
-        respond = routes.get("GET" if question.method == "HEAD" else question.method)
+        respond = routes.get("GET" if request.method == "HEAD" else request.method)
         return _method_not_allowed(routes) if respond is None else respond()
 
-    def _received(self, query: Mapping[str, str]) -> Document:
+    def _received(self, query: Mapping[str, str]) -> StreamedJson:
         selection = _selection(query)
-        chosen = filter(selection.is_wanted, self._log.kept())
+        chosen = filter(selection.matches, self._log.kept())
         arrivals = list(islice(chosen, selection.limit))
         head = {
             "total": self._log.total,
@@ -124,9 +124,9 @@ class Control:
         }
         ids = dict.fromkeys(arrival.delivery_id for arrival in arrivals if arrival.delivery_id is not None)
         counts = {delivery_id: self._log.count(delivery_id) for delivery_id in ids}
-        return Document(_pieces(head, arrivals, counts, with_headers=selection.with_headers))
+        return StreamedJson(_received_chunks(head, arrivals, counts, with_headers=selection.with_headers))
 
-    def _counts(self) -> Document:
+    def _counts(self) -> StreamedJson:
         counts = self._log.counts()
         head = {
             "total": self._log.total,
@@ -134,70 +134,70 @@ class Control:
             "forgotten": self._log.forgotten_ids,
             "duplicates": sum(counts.values()) - len(counts),
         }
-        return Document(_count_pieces(head, counts))
+        return StreamedJson(_count_chunks(head, counts))
 
-    def _body(self, delivery_id: str) -> Answer:
+    def _body(self, delivery_id: str) -> PlainResponse:
         arrival = self._log.latest(delivery_id)
         if arrival is None:
             return problem(404, "not_found", "No request with this delivery id is recorded.")
         if arrival.body is None:
             return problem(404, "body_not_kept", "The body was not kept. Add ?body=1 to the endpoint's URL.")
-        return Answer(200, _BYTES, arrival.body)
+        return PlainResponse(200, _BYTES, arrival.body)
 
-    def _clear(self) -> Answer:
+    def _clear(self) -> PlainResponse:
         self._log.clear()
-        self._start_over()
-        return Answer(204, ())
+        self._on_reset()
+        return PlainResponse(204, ())
 
-    def _trust(self, name: str, body: bytes) -> Answer:
+    def _add_secret(self, name: str, body: bytes) -> PlainResponse:
         text = body.decode("ascii", "replace").strip()
         if not _SECRET_TEXT.fullmatch(text):
-            raise BadOption("The body must be the secret: 1 to 512 visible ASCII characters.")
-        return _kept(lambda: self._keyring.add(Secret(text), name))
+            raise InvalidOption("The body must be the secret: 1 to 512 visible ASCII characters.")
+        return _change_keyring(lambda: self._keyring.add(Secret(text), name))
 
-    def _distrust(self, name: str) -> Answer:
-        return _kept(lambda: self._keyring.forget(None if name == EVERYONE else name))
+    def _remove_secrets(self, name: str) -> PlainResponse:
+        return _change_keyring(lambda: self._keyring.forget(None if name == DEFAULT_NAME else name))
 
 
-def _kept(change: Callable[[], None]) -> Answer:
+def _change_keyring(change: Callable[[], None]) -> PlainResponse:
     """Apply a change to the keyring. Return 500 if it could not be saved."""
     try:
         change()
-    except OSError as fault:
+    except OSError as error:
         return problem(
-            500, "not_kept", f"The change could not be saved and lasts only until the receiver stops: {fault.strerror}."
+            500, "not_kept", f"The change could not be saved and lasts only until the receiver stops: {error.strerror}."
         )
-    return Answer(204, ())
+    return PlainResponse(204, ())
 
 
-def _front_page() -> Answer:
+def _front_page() -> PlainResponse:
     modes = "\n".join(f"  {mode.usage:<32} {mode.summary}" for mode in MODES.values())
-    return Answer(200, body=_FRONT_PAGE.format(modes=modes, chats=USAGE).encode())
+    return PlainResponse(200, body=_FRONT_PAGE.format(modes=modes, chats=USAGE).encode())
 
 
-def _method_not_allowed(methods: Iterable[str]) -> Answer:
+def _method_not_allowed(methods: Iterable[str]) -> PlainResponse:
     allowed = ", ".join(methods)
-    refusal = problem(405, "method_not_allowed", f"Allowed methods: {allowed}.")
-    return Answer(405, (*refusal.headers, (b"allow", allowed.encode())), refusal.body)
+    response = problem(405, "method_not_allowed", f"Allowed methods: {allowed}.")
+    return PlainResponse(405, (*response.headers, (b"allow", allowed.encode())), response.body)
 
 
-def _pieces(
+def _received_chunks(
     head: Mapping[str, object], arrivals: Sequence[Arrival], counts: Mapping[str, int], *, with_headers: bool
 ) -> Iterator[bytes]:
     """Yield the JSON of `/received`, `CHUNK_SIZE` arrivals at a time."""
     yield msgspec.json.encode(head)[:-1] + b',"data":['
-    for start in range(0, len(arrivals), PIECE):
-        rendered = [_render(arrival, with_headers=with_headers) for arrival in arrivals[start : start + PIECE]]
+    for start in range(0, len(arrivals), CHUNK_SIZE):
+        rendered = [_render(arrival, with_headers=with_headers) for arrival in arrivals[start : start + CHUNK_SIZE]]
         yield (b"," if start else b"") + msgspec.json.encode(rendered)[1:-1]
-    yield from _count_pieces(None, counts)
+    yield from _count_chunks(None, counts)
 
 
-def _count_pieces(head: Mapping[str, object] | None, counts: Mapping[str, int]) -> Iterator[bytes]:
+def _count_chunks(head: Mapping[str, object] | None, counts: Mapping[str, int]) -> Iterator[bytes]:
     """Yield the `counts` that end a document, or a complete document if `head` is given."""
     yield (b"]" if head is None else msgspec.json.encode(head)[:-1]) + b',"counts":{'
     remaining, separator = iter(counts.items()), b""
-    while piece := dict(islice(remaining, 10 * PIECE)):
-        yield separator + msgspec.json.encode(piece)[1:-1]
+    while chunk := dict(islice(remaining, 10 * CHUNK_SIZE)):
+        yield separator + msgspec.json.encode(chunk)[1:-1]
         separator = b","
     yield b"}}"
 
@@ -229,17 +229,17 @@ def _render(arrival: Arrival, *, with_headers: bool) -> dict[str, object]:
 
 
 def _selection(query: Mapping[str, str]) -> _Selection:
-    """Parse the options of `/received`. May raise `BadOption`."""
+    """Parse the options of `/received`. May raise `InvalidOption`."""
     known = ("since", "path", "delivery_id", "limit", "headers")
     for name in query:
         if name not in known:
-            raise BadOption(f"Unknown option {name[:40]!r}. Allowed: {', '.join(known)}.")
+            raise InvalidOption(f"Unknown option {name[:40]!r}. Allowed: {', '.join(known)}.")
     limit = query.get("limit")
     if limit is not None and not re.fullmatch(r"[0-9]{1,9}", limit):
-        raise BadOption("`limit` must be a whole number.")
-    headers = _TRUTHS.get(query.get("headers", "1"))
+        raise InvalidOption("`limit` must be a whole number.")
+    headers = _BOOLEANS.get(query.get("headers", "1"))
     if headers is None:
-        raise BadOption("`headers` must be 1 or 0.")
+        raise InvalidOption("`headers` must be 1 or 0.")
     return _Selection(_filter(query), None if limit is None else int(limit), headers)
 
 
@@ -259,22 +259,22 @@ def _since(text: str) -> Callable[[Arrival], bool]:
     A time is RFC 3339, Unix seconds or Unix milliseconds.
     """
     if not _NUMBER.fullmatch(text):
-        return _since_instant(text)
+        return _since_timestamp(text)
     number = float(text)
-    if number < _FIRST_INSTANT:
+    if number < _MIN_TIMESTAMP:
         return lambda arrival: arrival.number > number
-    instant = number / 1000 if number >= _FIRST_INSTANT_MS else number
-    return lambda arrival: arrival.at >= instant
+    timestamp = number / 1000 if number >= _MIN_TIMESTAMP_MS else number
+    return lambda arrival: arrival.at >= timestamp
 
 
-def _since_instant(text: str) -> Callable[[Arrival], bool]:
+def _since_timestamp(text: str) -> Callable[[Arrival], bool]:
     try:
         # A plus sign that was not escaped in the query arrives as a space.
-        moment = datetime.fromisoformat(text.replace(" ", "+"))
+        parsed = datetime.fromisoformat(text.replace(" ", "+"))
     except ValueError:
-        raise BadOption("`since` must be an arrival number, an RFC 3339 time or Unix seconds.") from None
-    instant = (moment if moment.tzinfo else moment.replace(tzinfo=UTC)).timestamp()
-    return lambda arrival: arrival.at >= instant
+        raise InvalidOption("`since` must be an arrival number, an RFC 3339 time or Unix seconds.") from None
+    timestamp = (parsed if parsed.tzinfo else parsed.replace(tzinfo=UTC)).timestamp()
+    return lambda arrival: arrival.at >= timestamp
 
 
 def _always(_: Arrival) -> bool:

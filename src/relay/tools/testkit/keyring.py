@@ -10,16 +10,16 @@ from collections.abc import Callable, Mapping
 
 from relay.domain.auth.secret import Secret
 
-SECRETS_PER_NAME = 100
-NAMES = 1_000
-EVERYONE = ""
+MAX_SECRETS_PER_NAME = 100
+MAX_NAMES = 1_000
+DEFAULT_NAME = ""
 """The name whose secrets apply to every path without its own."""
 
-Taught = Mapping[str, tuple[Secret, ...]]
+RegisteredSecrets = Mapping[str, tuple[Secret, ...]]
 """Secrets by name, newest first."""
 
 
-def _nowhere(_: Taught) -> None:
+def _no_persistence(_: RegisteredSecrets) -> None:
     """Do nothing."""
 
 
@@ -30,35 +30,40 @@ class Keyring:
     is called after each change. If it raises, the exception propagates but the change still applies.
     """
 
-    def __init__(self, *given: Secret, taught: Taught | None = None, keep: Callable[[Taught], None] = _nowhere) -> None:
-        self._given = given
-        self._by_name: dict[str, tuple[Secret, ...]] = {EVERYONE: (), **(taught or {})}
-        self._keep = keep
+    def __init__(
+        self,
+        *configured: Secret,
+        registered: RegisteredSecrets | None = None,
+        persist: Callable[[RegisteredSecrets], None] = _no_persistence,
+    ) -> None:
+        self._configured = configured
+        self._by_name: dict[str, tuple[Secret, ...]] = {DEFAULT_NAME: (), **(registered or {})}
+        self._persist = persist
 
-    def add(self, secret: Secret, name: str = EVERYONE) -> None:
+    def add(self, secret: Secret, name: str = DEFAULT_NAME) -> None:
         """Register a secret as the newest for a name."""
         older = tuple(known for known in self._by_name.get(name, ()) if known != secret)
-        self._by_name[name] = (secret, *older)[:SECRETS_PER_NAME]
-        if len(self._by_name) > NAMES:
-            del self._by_name[next(known for known in self._by_name if known != EVERYONE)]
-        self._keep(self._by_name)
+        self._by_name[name] = (secret, *older)[:MAX_SECRETS_PER_NAME]
+        if len(self._by_name) > MAX_NAMES:
+            del self._by_name[next(known for known in self._by_name if known != DEFAULT_NAME)]
+        self._persist(self._by_name)
 
     def secrets_for(self, name: str) -> tuple[Secret, ...]:
         """Return the secrets that apply to a name, newest first."""
         own = self._by_name.get(name)
-        if own and name != EVERYONE:
+        if own and name != DEFAULT_NAME:
             return own
-        taught = self._by_name[EVERYONE]
-        return (*taught, *(each for each in self._given if each not in taught))
+        registered = self._by_name[DEFAULT_NAME]
+        return (*registered, *(each for each in self._configured if each not in registered))
 
     def forget(self, name: str | None = None) -> None:
         """Remove the secrets of one name, or all secrets."""
         if name is None:
-            self._by_name = {EVERYONE: ()}
-        elif name == EVERYONE:
-            self._by_name[EVERYONE] = ()
+            self._by_name = {DEFAULT_NAME: ()}
+        elif name == DEFAULT_NAME:
+            self._by_name[DEFAULT_NAME] = ()
         else:
             self._by_name.pop(name, None)
-        if name is None or name == EVERYONE:
-            self._given = ()
-        self._keep(self._by_name)
+        if name is None or name == DEFAULT_NAME:
+            self._configured = ()
+        self._persist(self._by_name)

@@ -17,11 +17,11 @@ from uuid import UUID
 import msgspec
 
 from relay.domain import ids
-from relay.tools.testkit.verification import Refusal
+from relay.tools.testkit.verification import VerificationFailure
 
-LONGEST_WAIT_MS = 600_000
-LARGEST_BODY_KB = 1024 * 1024
-LARGEST_BOMB_MB = 1024
+MAX_WAIT_MS = 600_000
+MAX_BODY_KB = 1024 * 1024
+MAX_BOMB_MB = 1024
 
 HeaderLines = tuple[tuple[bytes, bytes], ...]
 
@@ -31,12 +31,12 @@ _TEXT: HeaderLines = ((b"content-type", b"text/plain; charset=utf-8"),)
 _PROBLEM: HeaderLines = ((b"content-type", b"application/problem+json"),)
 
 
-class BadOption(ValueError):
+class InvalidOption(ValueError):
     """A request has an invalid path or query option. The message says what is allowed."""
 
 
 @dataclass(frozen=True, slots=True)
-class Answer:
+class PlainResponse:
     """An ordinary response that is sent immediately."""
 
     status: int
@@ -45,19 +45,19 @@ class Answer:
 
 
 @dataclass(frozen=True, slots=True)
-class Later:
+class DelayedResponse:
     """An ordinary response that is sent after a delay."""
 
     seconds: float
-    answer: Answer
+    response: PlainResponse
 
     @property
     def status(self) -> int:
-        return self.answer.status
+        return self.response.status
 
 
 @dataclass(frozen=True, slots=True)
-class Flood:
+class LargeBody:
     """A body of `size` bytes, sent as fast as the client reads it."""
 
     status: int
@@ -73,7 +73,7 @@ class Trickle:
 
 
 @dataclass(frozen=True, slots=True)
-class Bomb:
+class GzipBomb:
     """A small gzip body that expands to `mebibytes` of zeros."""
 
     mebibytes: int
@@ -104,7 +104,7 @@ class AckLater:
     status: int = 202
 
 
-Reply = Answer | Later | Flood | Trickle | Bomb | Hang | Reset | AckLater
+Reply = PlainResponse | DelayedResponse | LargeBody | Trickle | GzipBomb | Hang | Reset | AckLater
 
 
 @dataclass(frozen=True, slots=True)
@@ -120,8 +120,8 @@ class ModeRequest:
     rest: tuple[str, ...]
     query: Mapping[str, str]
     headers: Mapping[bytes, bytes]
-    visit: int
-    refusal: Callable[[], Refusal | None]
+    request_number: int
+    verify: Callable[[], VerificationFailure | None]
 
 
 @dataclass(frozen=True, slots=True)
@@ -130,22 +130,22 @@ class Mode:
 
     usage: str
     summary: str
-    plan: Callable[[ModeRequest], Reply]
+    plan_reply: Callable[[ModeRequest], Reply]
 
 
-def plan(mode: str, request: ModeRequest) -> Reply | None:
+def plan_reply(mode: str, request: ModeRequest) -> Reply | None:
     """Return the mode's reply, or None for an unknown mode. May raise `InvalidOption`."""
     known = MODES.get(mode)
-    return None if known is None else known.plan(request)
+    return None if known is None else known.plan_reply(request)
 
 
-def problem(status: int, code: str, detail: str) -> Answer:
+def problem(status: int, code: str, detail: str) -> PlainResponse:
     """Return an RFC 9457 problem response."""
     document = {"title": HTTPStatus(status).phrase, "status": status, "code": code, "detail": detail}
-    return Answer(status, _PROBLEM, msgspec.json.encode(document))
+    return PlainResponse(status, _PROBLEM, msgspec.json.encode(document))
 
 
-_OK = Answer(200, body=b"ok\n")
+_OK = PlainResponse(200, body=b"ok\n")
 
 
 def _ok(_: ModeRequest) -> Reply:
@@ -153,8 +153,8 @@ def _ok(_: ModeRequest) -> Reply:
 
 
 def _verify(request: ModeRequest) -> Reply:
-    refusal = request.refusal()
-    return _OK if refusal is None else problem(401, refusal.reason, refusal.detail)
+    rejection = request.verify()
+    return _OK if rejection is None else problem(401, rejection.reason, rejection.detail)
 
 
 def _always500(_: ModeRequest) -> Reply:
@@ -164,34 +164,34 @@ def _always500(_: ModeRequest) -> Reply:
 def _status(request: ModeRequest) -> Reply:
     code = request.rest[0] if request.rest else ""
     if not re.fullmatch(r"[2-5][0-9]{2}", code):
-        raise BadOption("Give a status from 200 to 599, for example /status/503.")
+        raise InvalidOption("Give a status from 200 to 599, for example /status/503.")
     return _plain(int(code))
 
 
 def _slow(request: ModeRequest) -> Reply:
-    return Later(_seconds(request, 1_000), _plain(_status_option(request, 200)))
+    return DelayedResponse(_seconds(request, 1_000), _plain(_status_option(request, 200)))
 
 
 def _flaky(request: ModeRequest) -> Reply:
-    share = _number(request, "pct", 50, most=100) / 100
+    failure_rate = _number(request, "pct", 50, maximum=100) / 100
     seed = request.query.get("seed", "")
-    drawn = blake2b(f"{seed}\0{request.path}\0{request.visit}".encode(), digest_size=8).digest()
-    fails = int.from_bytes(drawn, "big") < share * 2**64
+    digest = blake2b(f"{seed}\0{request.path}\0{request.request_number}".encode(), digest_size=8).digest()
+    fails = int.from_bytes(digest, "big") < failure_rate * 2**64
     return _plain(_status_option(request, 500)) if fails else _OK
 
 
 def _too_many(request: ModeRequest) -> Reply:
     value = request.query.get("retry_after", "1")
-    return Answer(429, (*_TEXT, (b"retry-after", _header_value("retry_after", value))), b"too many requests\n")
+    return PlainResponse(429, (*_TEXT, (b"retry-after", _header_value("retry_after", value))), b"too many requests\n")
 
 
 def _bigbody(request: ModeRequest) -> Reply:
-    kibibytes = _number(request, "kb", 1024, most=LARGEST_BODY_KB)
-    return Flood(_status_option(request, 200), int(kibibytes * 1024))
+    kibibytes = _number(request, "kb", 1024, maximum=MAX_BODY_KB)
+    return LargeBody(_status_option(request, 200), int(kibibytes * 1024))
 
 
 def _trickle(request: ModeRequest) -> Reply:
-    return Trickle(_status_option(request, 200), _seconds(request, 50, least=1))
+    return Trickle(_status_option(request, 200), _seconds(request, 50, minimum=1))
 
 
 def _hang(_: ModeRequest) -> Reply:
@@ -201,7 +201,7 @@ def _hang(_: ModeRequest) -> Reply:
 def _reset(request: ModeRequest) -> Reply:
     at = request.query.get("at", "body")
     if at not in ("body", "start"):
-        raise BadOption("`at` must be body (mid-response) or start (before the first byte).")
+        raise InvalidOption("`at` must be body (mid-response) or start (before the first byte).")
     return Reset(200 if at == "body" else None)
 
 
@@ -209,17 +209,17 @@ def _redirect(request: ModeRequest) -> Reply:
     to = request.query.get("to", "/ok")
     status = _status_option(request, 302)
     if not 300 <= status <= 399:
-        raise BadOption("`status` must be from 300 to 399.")
-    return Answer(status, (*_TEXT, (b"location", quote(to, safe=_URL_CHARACTERS).encode())))
+        raise InvalidOption("`status` must be from 300 to 399.")
+    return PlainResponse(status, (*_TEXT, (b"location", quote(to, safe=_URL_CHARACTERS).encode())))
 
 
 def _gzipbomb(request: ModeRequest) -> Reply:
-    return Bomb(int(_number(request, "mb", 100, least=1, most=LARGEST_BOMB_MB)))
+    return GzipBomb(int(_number(request, "mb", 100, minimum=1, maximum=MAX_BOMB_MB)))
 
 
 def _toggle(request: ModeRequest) -> Reply:
-    every = int(_number(request, "every", 1, least=1, most=1_000_000))
-    is_up = (request.visit - 1) // every % 2 == 0
+    every = int(_number(request, "every", 1, minimum=1, maximum=1_000_000))
+    is_up = (request.request_number - 1) // every % 2 == 0
     return _OK if is_up else _plain(_status_option(request, 500))
 
 
@@ -230,7 +230,7 @@ def _ack_later(request: ModeRequest) -> Reply:
         ids.parse(ids.RECEIPT, receipt_id)
         delivery = UUID(delivery_id)
     except ValueError:
-        raise BadOption("An ack requires the Relay-Receipt-Id and Relay-Delivery-Id headers.") from None
+        raise InvalidOption("An ack requires the Relay-Receipt-Id and Relay-Delivery-Id headers.") from None
     return AckLater(_seconds(request, 1_000), receipt_id, str(delivery))
 
 
@@ -253,18 +253,18 @@ MODES: Mapping[str, Mode] = {
 }
 
 
-def _plain(status: int) -> Answer:
+def _plain(status: int) -> PlainResponse:
     """Return a response whose body is the status phrase, if the status allows a body."""
     if status in (204, 205, 304):
-        return Answer(status, ())
+        return PlainResponse(status, ())
     try:
         phrase = HTTPStatus(status).phrase
     except ValueError:
         phrase = "Unknown Status"
-    return Answer(status, body=f"{status} {phrase}\n".encode())
+    return PlainResponse(status, body=f"{status} {phrase}\n".encode())
 
 
-def _number(request: ModeRequest, name: str, default: float, *, most: float, least: float = 0) -> float:
+def _number(request: ModeRequest, name: str, default: float, *, maximum: float, minimum: float = 0) -> float:
     text = request.query.get(name)
     if text is None:
         return default
@@ -272,20 +272,20 @@ def _number(request: ModeRequest, name: str, default: float, *, most: float, lea
         number = float(text)
     except ValueError:
         number = math.nan
-    if not least <= number <= most:
-        raise BadOption(f"`{name}` must be a number from {least:g} to {most:g}.")
+    if not minimum <= number <= maximum:
+        raise InvalidOption(f"`{name}` must be a number from {minimum:g} to {maximum:g}.")
     return number
 
 
-def _seconds(request: ModeRequest, default_ms: float, *, least: float = 0) -> float:
-    return _number(request, "ms", default_ms, least=least, most=LONGEST_WAIT_MS) / 1000
+def _seconds(request: ModeRequest, default_ms: float, *, minimum: float = 0) -> float:
+    return _number(request, "ms", default_ms, minimum=minimum, maximum=MAX_WAIT_MS) / 1000
 
 
 def _status_option(request: ModeRequest, default: int) -> int:
-    return int(_number(request, "status", default, least=200, most=599))
+    return int(_number(request, "status", default, minimum=200, maximum=599))
 
 
 def _header_value(name: str, value: str) -> bytes:
     if not _HEADER_VALUE.fullmatch(value):
-        raise BadOption(f"`{name}` must be printable ASCII or empty.")
+        raise InvalidOption(f"`{name}` must be printable ASCII or empty.")
     return value.encode("ascii")

@@ -18,12 +18,12 @@ from typing import Any, assert_never
 from relay.tools.testkit.acks import Acknowledger
 from relay.tools.testkit.modes import (
     AckLater,
-    Answer,
-    Bomb,
-    Flood,
+    DelayedResponse,
+    GzipBomb,
     Hang,
     HeaderLines,
-    Later,
+    LargeBody,
+    PlainResponse,
     Reply,
     Reset,
     Trickle,
@@ -33,7 +33,7 @@ from relay.tools.testkit.modes import (
 TRANSPORT = "relay.testkit.transport"
 """The ASGI extension whose `transport` entry exposes the asyncio transport."""
 
-LONGEST_HOLD_SECONDS = 3600.0
+MAX_HOLD_SECONDS = 3600.0
 
 Message = MutableMapping[str, Any]
 Receive = Callable[[], Awaitable[Message]]
@@ -41,11 +41,11 @@ Send = Callable[[Message], Awaitable[None]]
 
 _MEBIBYTE = 1024 * 1024
 _CHUNK = bytes(range(32, 127)).ljust(64, b"-") * 690
-_PAUSE_EVERY = 16
+_YIELD_EVERY = 16
 """The number of chunks to send before yielding to the event loop."""
 
 _GZIP_HEAD = bytes((0x1F, 0x8B, 8, 0, 0, 0, 0, 0, 2, 255))
-_LINGER_NOT = struct.pack("ii", 1, 0)
+_NO_LINGER = struct.pack("ii", 1, 0)
 _BINARY: HeaderLines = ((b"content-type", b"application/octet-stream"),)
 _GZIP: HeaderLines = ((b"content-type", b"text/plain"), (b"content-encoding", b"gzip"))
 
@@ -60,22 +60,22 @@ class Responder:
 
     async def perform(self, reply: Reply, scope: Message, receive: Receive, send: Send) -> None:
         """Send the reply. The request body must already have been read."""
-        if isinstance(reply, Answer):
-            await answer(reply, send)
+        if isinstance(reply, PlainResponse):
+            await send_response(reply, send)
             return
         with self._holding(transport_of(scope)) as transport:
             match reply:
-                case Later():
-                    if not await _left_within(reply.seconds, receive):
-                        await answer(reply.answer, send)
-                case Flood():
+                case DelayedResponse():
+                    if not await _wait_for_disconnect(reply.seconds, receive):
+                        await send_response(reply.response, send)
+                case LargeBody():
                     await _stream(reply.status, _BINARY, reply.size, _flood(reply.size), send)
-                case Bomb():
+                case GzipBomb():
                     await _stream(reply.status, _GZIP, _bomb_size(reply.mebibytes), _bomb(reply.mebibytes), send)
                 case Trickle():
                     await _trickle(reply, receive, send, transport)
                 case Hang():
-                    await _left_within(LONGEST_HOLD_SECONDS, receive)
+                    await _wait_for_disconnect(MAX_HOLD_SECONDS, receive)
                     await _abort(transport, receive)
                 case Reset():
                     await _reset(reply, receive, send, transport)
@@ -104,10 +104,10 @@ class Responder:
             self._held.discard(transport)
 
     async def _ack_later(self, reply: AckLater, send: Send) -> None:
-        if self._acknowledger.promise(reply.receipt_id, reply.delivery_id, reply.seconds):
-            await answer(Answer(reply.status, body=b"the ack follows\n"), send)
+        if self._acknowledger.schedule(reply.receipt_id, reply.delivery_id, reply.seconds):
+            await send_response(PlainResponse(reply.status, body=b"the ack follows\n"), send)
         else:
-            await answer(problem(503, "too_many_acks", "Too many acks are pending."), send)
+            await send_response(problem(503, "too_many_acks", "Too many acks are pending."), send)
 
 
 def transport_of(scope: Message) -> asyncio.Transport | None:
@@ -116,7 +116,7 @@ def transport_of(scope: Message) -> asyncio.Transport | None:
     return None if extension is None else extension["transport"]
 
 
-async def answer(reply: Answer, send: Send) -> None:
+async def send_response(reply: PlainResponse, send: Send) -> None:
     """Send a complete response."""
     headers = [*reply.headers]
     if reply.status not in (204, 304):
@@ -125,7 +125,7 @@ async def answer(reply: Answer, send: Send) -> None:
     await send({"type": "http.response.body", "body": reply.body})
 
 
-async def _left_within(seconds: float, receive: Receive) -> bool:
+async def _wait_for_disconnect(seconds: float, receive: Receive) -> bool:
     """Return whether the client disconnected within `seconds`."""
     try:
         async with asyncio.timeout(seconds):
@@ -140,7 +140,7 @@ async def _abort(transport: asyncio.Transport | None, receive: Receive) -> None:
     """Abort the connection and wait for the server to notice, so that it does not send its own response."""
     if transport is not None:
         transport.abort()
-        await _left_within(LONGEST_HOLD_SECONDS, receive)
+        await _wait_for_disconnect(MAX_HOLD_SECONDS, receive)
 
 
 async def _stream(status: int, headers: HeaderLines, size: int, chunks: Iterator[bytes], send: Send) -> None:
@@ -149,7 +149,7 @@ async def _stream(status: int, headers: HeaderLines, size: int, chunks: Iterator
     await send({"type": "http.response.start", "status": status, "headers": [*headers, length]})
     for number, chunk in enumerate(chunks, start=1):
         await send({"type": "http.response.body", "body": chunk, "more_body": True})
-        if number % _PAUSE_EVERY == 0:
+        if number % _YIELD_EVERY == 0:
             await asyncio.sleep(0)
     await send({"type": "http.response.body"})
 
@@ -161,9 +161,9 @@ def _flood(size: int) -> Iterator[bytes]:
 
 async def _trickle(reply: Trickle, receive: Receive, send: Send, transport: asyncio.Transport | None) -> None:
     await send({"type": "http.response.start", "status": reply.status, "headers": [*_BINARY]})
-    for _ in range(int(LONGEST_HOLD_SECONDS / reply.seconds) + 1):
+    for _ in range(int(MAX_HOLD_SECONDS / reply.seconds) + 1):
         await send({"type": "http.response.body", "body": b".", "more_body": True})
-        if await _left_within(reply.seconds, receive):
+        if await _wait_for_disconnect(reply.seconds, receive):
             return
     await _abort(transport, receive)
 
@@ -171,14 +171,14 @@ async def _trickle(reply: Trickle, receive: Receive, send: Send, transport: asyn
 async def _reset(reply: Reset, receive: Receive, send: Send, transport: asyncio.Transport | None) -> None:
     """Close the connection with a TCP RST, optionally after sending part of a response."""
     if transport is None:
-        await answer(problem(501, "no_transport", "This server cannot reset connections."), send)
+        await send_response(problem(501, "no_transport", "This server cannot reset connections."), send)
         return
     if reply.status is not None:
         length = (b"content-length", b"%d" % len(_CHUNK))
         await send({"type": "http.response.start", "status": reply.status, "headers": [*_BINARY, length]})
         await send({"type": "http.response.body", "body": _CHUNK[:1024], "more_body": True})
         await _flushed(transport)
-    transport.get_extra_info("socket").setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, _LINGER_NOT)
+    transport.get_extra_info("socket").setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, _NO_LINGER)
     await _abort(transport, receive)
 
 

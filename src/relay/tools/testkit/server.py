@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, cast
 import uvicorn
 from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol
 
-from relay.tools.testkit.app import ReceivingApp
+from relay.tools.testkit.app import ReceiverApp
 from relay.tools.testkit.responses import TRANSPORT
 
 if TYPE_CHECKING:
@@ -47,10 +47,10 @@ class _Server(uvicorn.Server):
     """A uvicorn server that waits for an event to stop, instead of handling signals and polling."""
 
     def __init__(
-        self, config: uvicorn.Config, app: ReceivingApp, stop: asyncio.Event, ready: Callable[[], None]
+        self, config: uvicorn.Config, app: ReceiverApp, stop: asyncio.Event, ready: Callable[[], None]
     ) -> None:
         super().__init__(config)
-        self._receiving = app
+        self._app = app
         self._stop = stop
         self._ready = ready
 
@@ -64,17 +64,17 @@ class _Server(uvicorn.Server):
             server.close()
         for listener in sockets or ():
             listener.close()
-        self._receiving.release()
+        self._app.release()
         for connection in tuple(self.server_state.connections):
             connection.shutdown()
-        await self._tasks_end_within(GRACE_SECONDS)
+        await self._wait_for_tasks(GRACE_SECONDS)
         for connection in tuple(self.server_state.connections):
             connection.transport.abort()
-        await self._tasks_end_within(GRACE_SECONDS)
+        await self._wait_for_tasks(GRACE_SECONDS)
 
-    async def _tasks_end_within(self, seconds: float) -> None:
+    async def _wait_for_tasks(self, timeout: float) -> None:
         if self.server_state.tasks:
-            await asyncio.wait(self.server_state.tasks, timeout=seconds)
+            await asyncio.wait(self.server_state.tasks, timeout=timeout)
 
     @contextmanager
     def capture_signals(self) -> Iterator[None]:
@@ -88,7 +88,7 @@ def listen(host: str, port: int) -> socket.socket:
 
 
 async def serve(
-    app: ReceivingApp,
+    app: ReceiverApp,
     listener: socket.socket,
     *,
     stop: asyncio.Event,
@@ -108,7 +108,7 @@ async def serve(
         await app.close()
 
 
-def _config(app: ReceivingApp, tls: Tls | None) -> uvicorn.Config:
+def _config(app: ReceiverApp, tls: Tls | None) -> uvicorn.Config:
     return uvicorn.Config(
         cast("ASGI3Application", app),
         http=_TransportInScope,

@@ -17,7 +17,7 @@ from enum import StrEnum
 
 from relay.domain.auth.secret import Secret
 
-FRESHNESS_SECONDS = 300.0
+TOLERANCE_SECONDS = 300.0
 """The maximum difference between a timestamp and now, which matches common receiver libraries."""
 
 _TIMESTAMP = re.compile(rb"[0-9]{1,12}")
@@ -28,7 +28,7 @@ _STRIPE_SIGNATURE = re.compile(rb"t=([0-9]{1,12})((?:,v[0-9]+=[0-9a-f]{64})+)")
 _CONTENT_DIGEST = re.compile(rb"sha-256=:([A-Za-z0-9+/]+={0,2}):")
 
 
-class RefusalReason(StrEnum):
+class VerificationFailureReason(StrEnum):
     """The reason for a 401 response."""
 
     SIGNATURE_MISSING = "signature_missing"
@@ -43,19 +43,19 @@ class RefusalReason(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Refusal:
+class VerificationFailure:
     """The reason that a request failed verification, with a readable explanation."""
 
-    reason: RefusalReason
+    reason: VerificationFailureReason
     detail: str
 
 
-class _Refused(Exception):
+class _Rejected(Exception):
     """Carries a failure from a check to `verify`."""
 
-    def __init__(self, reason: RefusalReason, detail: str) -> None:
+    def __init__(self, reason: VerificationFailureReason, detail: str) -> None:
         super().__init__(detail)
-        self.refusal = Refusal(reason, detail)
+        self.failure = VerificationFailure(reason, detail)
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,32 +72,36 @@ class _Received:
         """Return a required header's value."""
         value = self.headers.get(name)
         if not value:
-            raise _Refused(RefusalReason.HEADER_MISSING, f"The {name.decode()} header is missing or empty.")
+            raise _Rejected(
+                VerificationFailureReason.HEADER_MISSING, f"The {name.decode()} header is missing or empty."
+            )
         return value
 
-    def demand_fresh(self, timestamp: bytes) -> None:
+    def require_fresh(self, timestamp: bytes) -> None:
         """Reject a timestamp that is malformed or too far from now."""
         if not _TIMESTAMP.fullmatch(timestamp):
-            raise _Refused(
-                RefusalReason.TIMESTAMP_MALFORMED, f"The timestamp {timestamp[:40]!r} is not in Unix seconds."
+            raise _Rejected(
+                VerificationFailureReason.TIMESTAMP_MALFORMED,
+                f"The timestamp {timestamp[:40]!r} is not in Unix seconds.",
             )
-        off = self.now - int(timestamp)
-        if abs(off) > self.window:
-            side = "old" if off > 0 else "ahead"
-            raise _Refused(
-                RefusalReason.TIMESTAMP_STALE,
-                f"The timestamp is {abs(off):.0f} s {side}. The tolerance is {self.window:.0f} s.",
+        age = self.now - int(timestamp)
+        if abs(age) > self.window:
+            side = "old" if age > 0 else "ahead"
+            raise _Rejected(
+                VerificationFailureReason.TIMESTAMP_STALE,
+                f"The timestamp is {abs(age):.0f} s {side}. The tolerance is {self.window:.0f} s.",
             )
 
-    def demand_match(self, offered: Sequence[bytes], expected: Iterable[bytes]) -> None:
+    def require_match(self, offered: Sequence[bytes], expected: Iterable[bytes]) -> None:
         """Reject the request unless an offered signature matches. Every pair is compared in constant time."""
         known = list(expected)
         if not known:
-            raise _Refused(RefusalReason.SECRET_MISSING, "No secret is registered. POST one to /secret.")
-        matches = [hmac.compare_digest(theirs, ours) for theirs in offered for ours in known]
+            raise _Rejected(VerificationFailureReason.SECRET_MISSING, "No secret is registered. POST one to /secret.")
+        matches = [hmac.compare_digest(candidate, correct) for candidate in offered for correct in known]
         if not any(matches):
-            raise _Refused(
-                RefusalReason.SIGNATURE_MISMATCH, f"The signature matches none of the {len(known)} registered secrets."
+            raise _Rejected(
+                VerificationFailureReason.SIGNATURE_MISMATCH,
+                f"The signature matches none of the {len(known)} registered secrets.",
             )
 
 
@@ -107,8 +111,8 @@ def verify(
     secrets: Sequence[Secret],
     *,
     now: float,
-    window: float = FRESHNESS_SECONDS,
-) -> Refusal | None:
+    window: float = TOLERANCE_SECONDS,
+) -> VerificationFailure | None:
     """Check every signature and the `Content-Digest`. Return None if the request is valid.
 
     Header names are lowercase, and `now` and `window` are in seconds. GitHub's scheme has no timestamp to check.
@@ -117,13 +121,15 @@ def verify(
     checks = [check for name, check in _CHECKS.items() if name in headers]
     if not checks:
         names = ", ".join(name.decode() for name in _CHECKS)
-        return Refusal(RefusalReason.SIGNATURE_MISSING, f"The request has none of these headers: {names}.")
+        return VerificationFailure(
+            VerificationFailureReason.SIGNATURE_MISSING, f"The request has none of these headers: {names}."
+        )
     try:
         for check in checks:
             check(received)
         _check_digest(received)
-    except _Refused as refused:
-        return refused.refusal
+    except _Rejected as rejected:
+        return rejected.failure
     return None
 
 
@@ -133,10 +139,12 @@ def _check_relay(received: _Received) -> None:
     signature = received.header(b"relay-signature")
     received.header(b"relay-delivery-id")
     if not _RELAY_SIGNATURE.fullmatch(signature):
-        raise _Refused(RefusalReason.SIGNATURE_MALFORMED, "Expected the format v1=<64 hexadecimal digits>[,v1=…].")
-    received.demand_fresh(timestamp)
+        raise _Rejected(
+            VerificationFailureReason.SIGNATURE_MALFORMED, "Expected the format v1=<64 hexadecimal digits>[,v1=…]."
+        )
+    received.require_fresh(timestamp)
     signed = timestamp + b"." + received.body
-    received.demand_match(
+    received.require_match(
         [part[3:] for part in signature.split(b",")],
         (_hex_hmac(secret, signed) for secret in received.secrets),
     )
@@ -146,11 +154,13 @@ def _check_stripe(received: _Received) -> None:
     """Check `t=<seconds>,v1=<hex>[,v1=<hex>][,v0=<hex>]` over `<t>.<body>`. The key is the secret's full text."""
     match = _STRIPE_SIGNATURE.fullmatch(received.header(b"stripe-signature"))
     if match is None:
-        raise _Refused(RefusalReason.SIGNATURE_MALFORMED, "Expected the format t=<seconds>,v1=<64 hexadecimal digits>.")
+        raise _Rejected(
+            VerificationFailureReason.SIGNATURE_MALFORMED, "Expected the format t=<seconds>,v1=<64 hexadecimal digits>."
+        )
     timestamp, pairs = match[1], match[2][1:].split(b",")
-    received.demand_fresh(timestamp)
+    received.require_fresh(timestamp)
     signed = timestamp + b"." + received.body
-    received.demand_match(
+    received.require_match(
         [pair[3:] for pair in pairs if pair.startswith(b"v1=")],
         (_hex_hmac(secret, signed) for secret in received.secrets),
     )
@@ -162,8 +172,10 @@ def _check_github(received: _Received) -> None:
     received.header(b"x-github-delivery")
     scheme, _, digest = received.header(b"x-hub-signature-256").partition(b"=")
     if scheme != b"sha256" or not _HEX_DIGEST.fullmatch(digest):
-        raise _Refused(RefusalReason.SIGNATURE_MALFORMED, "Expected the format sha256=<64 hexadecimal digits>.")
-    received.demand_match([digest], (_hex_hmac(secret, received.body) for secret in received.secrets))
+        raise _Rejected(
+            VerificationFailureReason.SIGNATURE_MALFORMED, "Expected the format sha256=<64 hexadecimal digits>."
+        )
+    received.require_match([digest], (_hex_hmac(secret, received.body) for secret in received.secrets))
 
 
 def _check_standard(received: _Received) -> None:
@@ -172,15 +184,17 @@ def _check_standard(received: _Received) -> None:
     timestamp = received.header(b"webhook-timestamp")
     signature = received.header(b"webhook-signature")
     if b"." in message_id:
-        raise _Refused(RefusalReason.SIGNATURE_MALFORMED, "webhook-id must not contain a period.")
+        raise _Rejected(VerificationFailureReason.SIGNATURE_MALFORMED, "webhook-id must not contain a period.")
     if not _STANDARD_SIGNATURE.fullmatch(signature):
-        raise _Refused(RefusalReason.SIGNATURE_MALFORMED, "Expected the format v1,<base64>[ v1,<base64>].")
-    received.demand_fresh(timestamp)
+        raise _Rejected(VerificationFailureReason.SIGNATURE_MALFORMED, "Expected the format v1,<base64>[ v1,<base64>].")
+    received.require_fresh(timestamp)
     signed = message_id + b"." + timestamp + b"." + received.body
     keys = [key for secret in received.secrets if (key := _standard_key(secret)) is not None]
     if received.secrets and not keys:
-        raise _Refused(RefusalReason.SECRET_UNUSABLE, "No registered secret has the format whsec_<base64>.")
-    received.demand_match(
+        raise _Rejected(
+            VerificationFailureReason.SECRET_UNUSABLE, "No registered secret has the format whsec_<base64>."
+        )
+    received.require_match(
         [item[3:] for item in signature.split(b" ") if item.startswith(b"v1,")],
         (base64.b64encode(hmac.digest(key, signed, "sha256")) for key in keys),
     )
@@ -193,8 +207,9 @@ def _check_digest(received: _Received) -> None:
         return
     actual = base64.b64encode(hashlib.sha256(received.body).digest())
     if match[1] != actual:
-        raise _Refused(
-            RefusalReason.DIGEST_MISMATCH, f"Content-Digest does not match. The body's sha-256 is {actual.decode()}."
+        raise _Rejected(
+            VerificationFailureReason.DIGEST_MISMATCH,
+            f"Content-Digest does not match. The body's sha-256 is {actual.decode()}.",
         )
 
 

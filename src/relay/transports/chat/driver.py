@@ -19,24 +19,24 @@ from urllib.parse import unquote
 import msgspec
 
 from relay.domain.auth.secret import Secret
-from relay.domain.delivery.backoff import FOR_A_DAY
+from relay.domain.delivery.backoff import CHAT_RETRY_OVERRIDES
 from relay.domain.delivery.lifecycle import ClaimedDelivery
-from relay.domain.delivery.request import OutboundRequest, SendFacts
+from relay.domain.delivery.request import OutboundRequest, SendResult
 from relay.domain.egress.policy import EgressPolicy, check_url
-from relay.domain.egress.rejection import Refusal, RefusalReason
-from relay.domain.egress.url import Target, read_target
+from relay.domain.egress.rejection import EgressRejection, EgressRejectionReason
+from relay.domain.egress.url import ParsedUrl, parse_url
 from relay.domain.endpoints.config import AckMode, Destination, SignatureProfile, Transport
 from relay.domain.endpoints.signing import InvalidSecret
-from relay.transports.base import Platforms, Prepared, TransportDriver, ValidUrl
-from relay.transports.redaction import STARS, Hidden
+from relay.transports.base import Platforms, PreparedDestination, TransportDriver, ValidUrl
+from relay.transports.redaction import STARS, Redactor
 
-LONGEST_TOKEN = 256
+MAX_TOKEN_LENGTH = 256
 
 CHAT_DEFAULTS: Mapping[str, object] = {
     "max_in_flight": 1,
     "rate_per_second": 2.0,
     "burst": 3,
-    "retry": dict(FOR_A_DAY),
+    "retry": dict(CHAT_RETRY_OVERRIDES),
     "signature": SignatureProfile.NONE,
 }
 """With one message in flight, a rate-limiting platform returns one 429 instead of many, and messages arrive in order
@@ -78,35 +78,35 @@ class ChatDriver(TransportDriver):
         """Return the JSON body of a delivery."""
 
     @abstractmethod
-    def interpret(self, result: SendFacts) -> SendFacts:
+    def interpret(self, result: SendResult) -> SendResult:
         """Add the meaning of the platform's response to the result."""
 
     def has_scheme(self, url: str) -> bool:
         scheme = _SCHEME.match(url)
         return scheme is not None and scheme[1].lower() == self.name
 
-    def parse_url(self, url: str) -> str | Refusal:
+    def parse_url(self, url: str) -> str | EgressRejection:
         """Return the chat ID in an endpoint's URL. Never raises."""
         if not self.has_scheme(url):
-            return Refusal(RefusalReason.SCHEME, self.url_help)
+            return EgressRejection(EgressRejectionReason.SCHEME, self.url_help)
         chat_id = url.partition("://")[2]
-        return chat_id if self.is_chat_id(chat_id) else Refusal(RefusalReason.HOST, self.url_help)
+        return chat_id if self.is_chat_id(chat_id) else EgressRejection(EgressRejectionReason.HOST, self.url_help)
 
     def parse_token(self, text: str) -> str:
         """Return the secret part of a token, or raise `InvalidSecret` without quoting it."""
-        match = self.token_format.fullmatch(text) if len(text) <= LONGEST_TOKEN else None
+        match = self.token_format.fullmatch(text) if len(text) <= MAX_TOKEN_LENGTH else None
         if match is None:
-            raise InvalidSecret(f"{self.credential_help}; at most {LONGEST_TOKEN} characters")
+            raise InvalidSecret(f"{self.credential_help}; at most {MAX_TOKEN_LENGTH} characters")
         return match["secret"]
 
-    def reject_token_in_url(self, target: Target, platforms: Platforms) -> Refusal | None:
+    def reject_token_in_url(self, target: ParsedUrl, platforms: Platforms) -> EgressRejection | None:
         """Reject an HTTP URL that points to this platform and contains a token."""
         path = unquote(target.path.partition("?")[0])
-        for base in map(read_target, (*self.public_urls, getattr(platforms, self.name))):
-            if isinstance(base, Target) and (target.host == base.host or target.host.endswith(f".{base.host}")):
+        for base in map(parse_url, (*self.public_urls, getattr(platforms, self.name))):
+            if isinstance(base, ParsedUrl) and (target.host == base.host or target.host.endswith(f".{base.host}")):
                 prefix = base.path.rstrip("/")
                 if path.startswith(prefix) and (error := self.exposed_token_error(path.removeprefix(prefix))):
-                    return Refusal(RefusalReason.CREDENTIAL, error)
+                    return EgressRejection(EgressRejectionReason.CREDENTIAL, error)
         return None
 
     def option_errors(self, given: Mapping[str, object]) -> Iterator[tuple[str, str]]:
@@ -117,13 +117,15 @@ class ChatDriver(TransportDriver):
         if given.get("ack", AckMode.RESPONSE) is not AckMode.RESPONSE:
             yield "ack", f"Explicit acknowledgments are not supported for {self.name}. Use `response`."
 
-    def validate_url(self, url: str, policy: EgressPolicy, platforms: Platforms) -> ValidUrl | Refusal:
+    def validate_url(self, url: str, policy: EgressPolicy, platforms: Platforms) -> ValidUrl | EgressRejection:
         chat_id = self.parse_url(url)
-        if isinstance(chat_id, Refusal):
+        if isinstance(chat_id, EgressRejection):
             return chat_id
         target = check_url(policy, self._request_url(platforms, chat_id, STARS))
-        if isinstance(target, Refusal):
-            return Refusal(target.reason, f"RELAY_{self.name.upper()}_URL points to a blocked address: {target.detail}")
+        if isinstance(target, EgressRejection):
+            return EgressRejection(
+                target.reason, f"RELAY_{self.name.upper()}_URL points to a blocked address: {target.detail}"
+            )
         return ValidUrl(f"{self.name}://{chat_id}", self.name)
 
     def validate_secret(self, text: str | None, signature: SignatureProfile) -> Secret:
@@ -137,15 +139,15 @@ class ChatDriver(TransportDriver):
 
     def server_url(self, url: str, platforms: Platforms) -> str:
         chat_id = self.parse_url(url)
-        return url if isinstance(chat_id, Refusal) else self._request_url(platforms, chat_id, STARS)
+        return url if isinstance(chat_id, EgressRejection) else self._request_url(platforms, chat_id, STARS)
 
     def prepare(
         self, destination: Destination, *, user_agent: str, timeout_seconds: float, platforms: Platforms, traces: bool
-    ) -> Prepared:
+    ) -> PreparedDestination:
         token = destination.secret.expose()
-        redactor = Hidden([self.parse_token(token)])
+        redactor = Redactor([self.parse_token(token)])
         chat_id = self.parse_url(destination.url)
-        if isinstance(chat_id, Refusal):
+        if isinstance(chat_id, EgressRejection):
             raise ValueError(chat_id.detail)  # noqa: TRY004 - the URL's value is wrong, not its type
         return ChatDestination(
             driver=self,
@@ -170,7 +172,7 @@ class ChatDestination:
     chat_id: str
     url: str = field(repr=False)
     display_url: str
-    redactor: Hidden = field(repr=False)
+    redactor: Redactor = field(repr=False)
     headers: tuple[tuple[str, str], ...]
     timeout_seconds: float
     silence_seconds: float
@@ -185,5 +187,5 @@ class ChatDestination:
             silence_seconds=self.silence_seconds,
         )
 
-    def read(self, facts: SendFacts) -> SendFacts:
-        return facts if facts.status_code is None else self.redactor.taken_out_of(self.driver.interpret(facts))
+    def read(self, result: SendResult) -> SendResult:
+        return result if result.status_code is None else self.redactor.redact(self.driver.interpret(result))

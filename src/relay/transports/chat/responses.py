@@ -7,7 +7,7 @@ from collections.abc import Mapping
 
 import msgspec
 
-from relay.domain.delivery.request import Meaning, SendFacts
+from relay.domain.delivery.request import PlatformStatus, SendResult
 
 _MAX_DETAIL_LENGTH = 300
 """Maximum number of characters kept from a platform's error message."""
@@ -18,7 +18,7 @@ _MAX_RETRY_AFTER_SECONDS = 1e9
 _decode = msgspec.json.Decoder(dict[str, object]).decode
 
 
-def json_body(result: SendFacts) -> Mapping[str, object]:
+def json_body(result: SendResult) -> Mapping[str, object]:
     """Return the response's JSON object, or an empty one if it is missing or truncated."""
     try:
         return _decode(result.snippet)
@@ -26,7 +26,7 @@ def json_body(result: SendFacts) -> Mapping[str, object]:
         return {}
 
 
-def with_retry_after(result: SendFacts, requested: object) -> SendFacts:
+def with_retry_after(result: SendResult, requested: object) -> SendResult:
     """Add the requested seconds, rounded up, as the first `Retry-After`, unless a header already asks for as long."""
     if isinstance(requested, bool) or not isinstance(requested, int | float) or not requested > 0:
         return result
@@ -37,9 +37,11 @@ def with_retry_after(result: SendFacts, requested: object) -> SendFacts:
     return result._replace(headers=(("retry-after", str(seconds)), *result.headers))
 
 
-def with_detail(result: SendFacts, message: object, *, status: Meaning | None = None, advice: str = "") -> SendFacts:
+def with_detail(
+    result: SendResult, message: object, *, status: PlatformStatus | None = None, advice: str = ""
+) -> SendResult:
     """Set the result's detail to the platform's message followed by `advice`, and set its platform status."""
     text = message if isinstance(message, str) else ""
     text = "".join(character if character.isprintable() else " " for character in text[:_MAX_DETAIL_LENGTH]).strip()
     detail = "; ".join(filter(None, (text or result.detail, advice)))
-    return result._replace(detail=detail, meaning=status or result.meaning)
+    return result._replace(detail=detail, platform_status=status or result.platform_status)

@@ -14,7 +14,7 @@ from enum import Enum
 
 import msgspec
 
-MARK = "\N{HORIZONTAL ELLIPSIS}"
+ELLIPSIS = "\N{HORIZONTAL ELLIPSIS}"
 
 _MAX_PAYLOAD_BYTES = 64 * 1024
 """How much of a payload is read. This is far more than fits in any message."""
@@ -32,27 +32,27 @@ _JSON_TOKEN = re.compile(r'"(?:[^"\\]|\\.)*"?|[{}\[\]:,]|[^\s"{}\[\]:,]+')
 _CONTROL_PICTURES = {code: 0x2400 + code for code in range(32) if chr(code) not in "\t\n"} | {0x7F: 0x2421}
 
 
-class Unit(Enum):
+class LengthUnit(Enum):
     """The unit of a platform's length limit."""
 
     UTF16 = "UTF-16 code units"
     CODE_POINTS = "code points"
 
 
-def width(text: str, unit: Unit) -> int:
-    return len(text) if unit is Unit.CODE_POINTS else len(text) + sum(character > "\uffff" for character in text)
+def text_length(text: str, unit: LengthUnit) -> int:
+    return len(text) if unit is LengthUnit.CODE_POINTS else len(text) + sum(character > "\uffff" for character in text)
 
 
-def fitted(text: str, limit: int, unit: Unit, *, is_whole: bool = True) -> str:
+def truncate(text: str, limit: int, unit: LengthUnit, *, is_whole: bool = True) -> str:
     """Truncate text to the limit. Add an ellipsis if it is too long or was already incomplete."""
-    if is_whole and width(text, unit) <= limit:
+    if is_whole and text_length(text, unit) <= limit:
         return text
-    end = _fitting_length(text, limit - width(MARK, unit), unit)
-    return text[: _boundary(text, end)] + MARK
+    end = _fitting_length(text, limit - text_length(ELLIPSIS, unit), unit)
+    return text[: _boundary(text, end)] + ELLIPSIS
 
 
 @dataclass(frozen=True, slots=True)
-class Readable:
+class PayloadText:
     """A payload rendered as text. `is_note` means that the text describes an empty or binary payload."""
 
     text: str
@@ -61,24 +61,24 @@ class Readable:
     is_note: bool = False
 
 
-def readable(payload: bytes, content_type: str) -> Readable:
+def render_payload(payload: bytes, content_type: str) -> PayloadText:
     """Decode a payload for display, or describe it if it is empty or binary."""
     if not payload:
-        return Readable("(no payload)", is_note=True)
+        return PayloadText("(no payload)", is_note=True)
     media_type = content_type.partition(";")[0].strip().lower()
     head = payload[:_MAX_PAYLOAD_BYTES]
     try:
         text = head.decode("utf-8-sig")
     except UnicodeDecodeError as error:
         if len(head) == len(payload) or error.reason != "unexpected end of data":
-            return Readable(
+            return PayloadText(
                 f"({len(payload)} bytes, not UTF-8, {_show_controls(media_type) or 'of no type'})", is_note=True
             )
         text = head[: error.start].decode("utf-8-sig")
     is_whole = len(head) == len(payload)
     if media_type.endswith(("/json", "+json")) and _is_json(payload):
-        return Readable(_indent_json(text), is_whole, is_json=True)
-    return Readable(_show_controls(text), is_whole)
+        return PayloadText(_indent_json(text), is_whole, is_json=True)
+    return PayloadText(_show_controls(text), is_whole)
 
 
 def _show_controls(text: str) -> str:
@@ -118,9 +118,9 @@ def _newline(depth: int) -> str:
     return "\n" + "  " * min(depth, _MAX_INDENT)
 
 
-def _fitting_length(text: str, limit: int, unit: Unit) -> int:
+def _fitting_length(text: str, limit: int, unit: LengthUnit) -> int:
     """Return how many of the text's code points fit within the limit."""
-    if unit is Unit.CODE_POINTS:
+    if unit is LengthUnit.CODE_POINTS:
         return min(limit, len(text))
     used = 0
     for index, character in enumerate(text):

@@ -9,7 +9,7 @@ import re
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.endpoints.config import Transport
 from relay.transports.chat.driver import CHAT_DEFAULTS, ChatDriver
-from relay.transports.chat.text import Unit, fitted, readable
+from relay.transports.chat.text import LengthUnit, render_payload, truncate
 from relay.transports.discord import responses
 
 _MAX_CONTENT_LENGTH = 2000
@@ -59,13 +59,13 @@ class DiscordDriver(ChatDriver):
 
 def _content(claimed: ClaimedDelivery) -> str:
     """Return the event type, followed by the payload in a code block so that Discord does not format it."""
-    payload = readable(claimed.payload, claimed.content_type)
+    payload = render_payload(claimed.payload, claimed.content_type)
     # An underscore at the edge of a word would start italics or underlining.
     heading = re.sub(r"(?<![A-Za-z0-9])_|_(?![A-Za-z0-9])", r"\\_", claimed.type)
     if payload.is_note:
-        return fitted(f"{heading}\n{payload.text}", _MAX_CONTENT_LENGTH, Unit.CODE_POINTS)
+        return truncate(f"{heading}\n{payload.text}", _MAX_CONTENT_LENGTH, LengthUnit.CODE_POINTS)
     before, after = f"{heading}\n{_FENCE}{'json' if payload.is_json else ''}\n", f"\n{_FENCE}"
     # A fence in the payload would end the block, so separate its backticks with zero-width spaces.
     text = _FENCES.sub(lambda match: "\N{ZERO WIDTH SPACE}".join(match[0]), payload.text)
     limit = _MAX_CONTENT_LENGTH - len(before) - len(after)
-    return before + fitted(text, limit, Unit.CODE_POINTS, is_whole=payload.is_whole) + after
+    return before + truncate(text, limit, LengthUnit.CODE_POINTS, is_whole=payload.is_whole) + after

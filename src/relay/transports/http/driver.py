@@ -8,10 +8,10 @@ from collections.abc import Iterable, Mapping
 
 from relay.domain.auth.secret import Secret
 from relay.domain.egress.policy import EgressPolicy, check_url
-from relay.domain.egress.rejection import Refusal
+from relay.domain.egress.rejection import EgressRejection
 from relay.domain.endpoints.config import Destination, SignatureProfile
 from relay.domain.endpoints.signing import check_secret
-from relay.transports.base import Platforms, Prepared, TransportDriver, ValidUrl
+from relay.transports.base import Platforms, PreparedDestination, TransportDriver, ValidUrl
 from relay.transports.chat.driver import ChatDriver
 from relay.transports.http import request
 
@@ -28,9 +28,9 @@ class HttpDriver(TransportDriver):
     def option_errors(self, given: Mapping[str, object]) -> Iterable[tuple[str, str]]:
         return ()
 
-    def validate_url(self, url: str, policy: EgressPolicy, platforms: Platforms) -> ValidUrl | Refusal:
+    def validate_url(self, url: str, policy: EgressPolicy, platforms: Platforms) -> ValidUrl | EgressRejection:
         target = check_url(policy, url)
-        if isinstance(target, Refusal):
+        if isinstance(target, EgressRejection):
             return target
         for chat in self._chats:
             if rejection := chat.reject_token_in_url(target, platforms):
@@ -48,5 +48,5 @@ class HttpDriver(TransportDriver):
 
     def prepare(
         self, destination: Destination, *, user_agent: str, timeout_seconds: float, platforms: Platforms, traces: bool
-    ) -> Prepared:
+    ) -> PreparedDestination:
         return request.prepare(destination, user_agent=user_agent, timeout_seconds=timeout_seconds, traces=traces)

@@ -6,7 +6,7 @@ import re
 from urllib.parse import unquote
 
 from relay.domain.endpoints.config import Destination
-from relay.transports.redaction import Hidden
+from relay.transports.redaction import Redactor
 
 _MIN_CREDENTIAL_LENGTH = 8
 """Shorter values are not redacted from responses. They make poor credentials and are often ordinary words."""
@@ -21,7 +21,7 @@ SIGNATURE = re.compile(
 cut off by the snippet's end also matches, because the rest might be guessed."""
 
 
-def build_redactor(destination: Destination) -> Hidden:
+def build_redactor(destination: Destination) -> Redactor:
     """Return a redactor for the secrets, custom header values, query values and any token in the URL's path."""
     values = [destination.secret.expose()]
     if destination.previous_secret is not None:
@@ -33,7 +33,7 @@ def build_redactor(destination: Destination) -> Hidden:
     for parameter in query.split("&"):
         name, equals, value = parameter.partition("=")
         values += [value, unquote(value)] if equals else [name]
-    return Hidden(each for each in values if len(each) >= _MIN_CREDENTIAL_LENGTH)
+    return Redactor(each for each in values if len(each) >= _MIN_CREDENTIAL_LENGTH)
 
 
 def display_url(url: str) -> str:

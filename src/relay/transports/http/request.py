@@ -11,15 +11,15 @@ from dataclasses import dataclass, field
 from datetime import UTC, datetime
 
 from relay.domain import ids
-from relay.domain.delivery.headers import wire_id, wire_value
+from relay.domain.delivery.headers import encode_header_id, encode_header_value
 from relay.domain.delivery.lifecycle import ClaimedDelivery
-from relay.domain.delivery.request import OutboundRequest, SendFacts
-from relay.domain.delivery.trace_context import next_traceparent, read_traceparent
+from relay.domain.delivery.request import OutboundRequest, SendResult
+from relay.domain.delivery.trace_context import next_traceparent, parse_traceparent
 from relay.domain.endpoints.config import Destination
 from relay.domain.endpoints.signing import Signer
-from relay.domain.endpoints.signing import prepare as prepare_signer
+from relay.domain.endpoints.signing import create_signer as prepare_signer
 from relay.transports.http.redaction import SIGNATURE, build_redactor, display_url
-from relay.transports.redaction import Hidden
+from relay.transports.redaction import Redactor
 
 Headers = tuple[tuple[str, str], ...]
 
@@ -39,20 +39,20 @@ class HttpDestination:
     overlap_signer: Signer
     timeout_seconds: float
     silence_seconds: float
-    redactor: Hidden = field(repr=False)
+    redactor: Redactor = field(repr=False)
     traces: bool = False
 
     def request(self, claimed: ClaimedDelivery, *, timestamp: int, entropy: bytes) -> OutboundRequest:
         return build(claimed, self, timestamp=timestamp, entropy=entropy)
 
-    def read(self, facts: SendFacts) -> SendFacts:
+    def read(self, result: SendResult) -> SendResult:
         """Redact any credentials and signatures that the receiver echoed."""
-        facts = self.redactor.taken_out_of(facts)
-        snippet = facts.snippet
+        result = self.redactor.redact(result)
+        snippet = result.snippet
         if b"v1" not in snippet and b"sha256=" not in snippet:
-            return facts
+            return result
         unsigned = SIGNATURE.sub(rb"\g<kept>***", snippet)
-        return facts if unsigned == snippet else facts._replace(snippet=unsigned)
+        return result if unsigned == snippet else result._replace(snippet=unsigned)
 
 
 def prepare(
@@ -86,11 +86,11 @@ def build(claimed: ClaimedDelivery, prepared: HttpDestination, *, timestamp: int
         url=prepared.url,
         display_url=prepared.display_url,
         headers=(
-            ("Content-Type", wire_value(claimed.content_type)),
+            ("Content-Type", encode_header_value(claimed.content_type)),
             *signer.headers(timestamp, claimed.id, claimed.type, claimed.payload),
             ("Relay-Delivery-Id", str(claimed.id)),
             ("Relay-Receipt-Id", ids.write(ids.RECEIPT, claimed.receipt_id)),
-            ("Relay-Event-Id", wire_id(claimed.event_id)),
+            ("Relay-Event-Id", encode_header_id(claimed.event_id)),
             ("Relay-Event-Type", claimed.type),
             ("Relay-Received-At", _rfc3339(claimed.received_at)),
             ("Relay-Journal-Position", str(claimed.position)),
@@ -116,9 +116,9 @@ def _forwarded_headers(forwarded: Headers, entropy: bytes, traces: bool) -> Head
     if not forwarded:
         return (("traceparent", next_traceparent(None, entropy, roots_sampled=traces)),)
     by_name = dict(forwarded)
-    parent = read_traceparent(by_name.get("traceparent", ""))
+    parent = parse_traceparent(by_name.get("traceparent", ""))
     headers = [("traceparent", next_traceparent(parent, entropy, roots_sampled=traces))]
     for name, value in forwarded:
         if name.startswith("ce-") or (name == "tracestate" and parent is not None):
-            headers.append((name, wire_value(value)))
+            headers.append((name, encode_header_value(value)))
     return tuple(headers)

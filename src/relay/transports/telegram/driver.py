@@ -9,7 +9,7 @@ import re
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.endpoints.config import Transport
 from relay.transports.chat.driver import CHAT_DEFAULTS, ChatDriver
-from relay.transports.chat.text import Unit, fitted, readable
+from relay.transports.chat.text import LengthUnit, render_payload, truncate
 from relay.transports.telegram import responses
 
 _MAX_TEXT_LENGTH = 4096
@@ -53,11 +53,11 @@ class TelegramDriver(ChatDriver):
 
     def message(self, chat_id: str, claimed: ClaimedDelivery) -> object:
         # Without `parse_mode`, Telegram shows the text exactly as written.
-        payload = readable(claimed.payload, claimed.content_type)
+        payload = render_payload(claimed.payload, claimed.content_type)
         return {
             "chat_id": chat_id if chat_id[0] == "@" else int(chat_id),
-            "text": fitted(
-                f"{claimed.type}\n\n{payload.text}", _MAX_TEXT_LENGTH, Unit.UTF16, is_whole=payload.is_whole
+            "text": truncate(
+                f"{claimed.type}\n\n{payload.text}", _MAX_TEXT_LENGTH, LengthUnit.UTF16, is_whole=payload.is_whole
             ),
             "link_preview_options": {"is_disabled": True},
         }

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from relay.domain.delivery.request import Meaning, SendFacts
+from relay.domain.delivery.request import PlatformStatus, SendResult
 from relay.transports.chat.responses import json_body, with_detail, with_retry_after
 
 _OK = re.compile(rb'\s*\{\s*"ok"\s*:\s*true\b')
@@ -30,7 +30,7 @@ _NO_SUCH_CHAT = (
 )
 
 
-def interpret(result: SendFacts) -> SendFacts:
+def interpret(result: SendResult) -> SendResult:
     status = result.status_code
     if status == 200 and _OK.match(result.snippet):
         return result
@@ -38,7 +38,9 @@ def interpret(result: SendFacts) -> SendFacts:
     if status is not None and 200 <= status < 300:
         code = body.get("error_code")
         if not isinstance(code, int) or code not in _ERROR_STATUSES:
-            return with_detail(result, "", status=Meaning.UNPROVEN, advice='expected a 200 response with "ok": true')
+            return with_detail(
+                result, "", status=PlatformStatus.UNPROVEN, advice='expected a 200 response with "ok": true'
+            )
         # The Bot API uses its error code as the status, so a proxy must have changed it.
         result, status = result._replace(status_code=code), code
     parameters = body.get("parameters")
@@ -51,4 +53,4 @@ def interpret(result: SendFacts) -> SendFacts:
         advice = _NO_SUCH_CHAT
     else:
         advice = _GONE.get(status or 0, "")
-    return with_detail(result, message, status=Meaning.GONE if advice else None, advice=advice)
+    return with_detail(result, message, status=PlatformStatus.GONE if advice else None, advice=advice)

@@ -13,25 +13,25 @@ from dataclasses import dataclass, replace
 from typing import assert_never
 
 from relay.domain.auth.credentials import (
-    KEY_ACTOR,
-    NOTHING,
-    OPERATOR_SOURCE,
-    CredentialFault,
-    Credentials,
+    KEY_ACTOR_PREFIX,
+    NO_CREDENTIALS,
+    OPERATOR_SOURCE_PREFIX,
+    AuthFailure,
+    AuthFailureReason,
+    CredentialSet,
     Identity,
-    Proofs,
+    PresentedCredentials,
     Scope,
-    Unproven,
-    digest_of,
-    held,
+    effective_scopes,
+    hash_secret,
 )
 from relay.store.db.errors import StoreUnavailable
-from relay.web.problems import ErrorCode, Problem, refuse
+from relay.web.problems import ErrorCode, Problem, reject
 
 _BEARER = re.compile(rb"bearer +([A-Za-z0-9._~+/-]+=*)", re.IGNORECASE)
 """RFC 6750, section 2.1."""
 
-Read = Callable[[int | None], Awaitable[Credentials | None]]
+LoadCredentials = Callable[[int | None], Awaitable[CredentialSet | None]]
 """A function that loads the active credentials, or returns None if they are still at the given version."""
 
 
@@ -48,7 +48,7 @@ class Caller:
     source: str
     actor: str
     scopes: frozenset[Scope]
-    proofs: Proofs = NOTHING
+    presented: PresentedCredentials = NO_CREDENTIALS
     version: int = 0
     home: str | None = None
 
@@ -58,96 +58,100 @@ class Caller:
         return self.home or self.tenant
 
 
-ANONYMOUS = Caller("acct_default", "anonymous", "anonymous", held({Scope.OPERATOR}))
+ANONYMOUS = Caller("acct_default", "anonymous", "anonymous", effective_scopes({Scope.OPERATOR}))
 """The caller of every request until a credential is configured. The first migration creates its tenant and source."""
 
 
-class Register:
+class CredentialCache:
     """One process's cache of credentials.
 
     `is_private` means that only this machine can connect. Requests are then anonymous as long as no credential exists.
     """
 
-    def __init__(self, read: Read, *, monotonic: Callable[[], float], is_private: bool) -> None:
-        self._read = read
+    def __init__(self, load: LoadCredentials, *, monotonic: Callable[[], float], is_private: bool) -> None:
+        self._load = load
         self._monotonic = monotonic
         self._is_private = is_private
-        self._known: Credentials | None = None
+        self._cached: CredentialSet | None = None
         self._by_key: dict[bytes, Caller] = {}
         self._anonymous = ANONYMOUS
-        self._reading = asyncio.Lock()
-        self.changing = asyncio.Lock()
+        self._load_lock = asyncio.Lock()
+        self.change_lock = asyncio.Lock()
         """Held while changing credentials, so that changes from one process do not conflict with each other."""
-        self._asked = self._answered = 0
-        self._failed: StoreUnavailable | None = None
+        self._requested = self._completed = 0
+        self._error: StoreUnavailable | None = None
 
-    async def known(self) -> Credentials:
+    async def cached(self) -> CredentialSet:
         """Return the cached credentials, loading them on first use. Raises `StoreUnavailable`."""
-        return self._known or await self.newest()
+        return self._cached or await self.latest()
 
-    async def newest(self) -> Credentials:
+    async def latest(self) -> CredentialSet:
         """Return credentials that are at least as new as this call. Raises `StoreUnavailable`.
 
         One query runs at a time. Callers that arrive during a query share the next one, because the current one may
         have started too early for them.
         """
-        self._asked += 1
-        mine = self._asked
-        async with self._reading:
-            if self._answered < mine:
-                await self._look()
-            if self._failed is not None:
-                raise self._failed
-            assert self._known is not None, "a successful refresh sets the credentials"
-            return self._known
+        self._requested += 1
+        ticket = self._requested
+        async with self._load_lock:
+            if self._completed < ticket:
+                await self._refresh()
+            if self._error is not None:
+                raise self._error
+            assert self._cached is not None, "a successful refresh sets the credentials"
+            return self._cached
 
-    async def _look(self) -> None:
-        answers, self._failed = self._asked, None
+    async def _refresh(self) -> None:
+        covered, self._error = self._requested, None
         try:
-            newer = await self._read(None if self._known is None else self._known.version)
-        except StoreUnavailable as fault:
-            self._failed = fault
+            newer = await self._load(None if self._cached is None else self._cached.version)
+        except StoreUnavailable as error:
+            self._error = error
         else:
             if newer is not None:
-                self._known = newer
+                self._cached = newer
                 self._by_key = {}
                 self._anonymous = replace(ANONYMOUS, version=newer.version)
-        self._answered = answers
+        self._completed = covered
 
     def by_key(self, bearer: bytes) -> Caller | None:
         """Return the cached caller for an API key's digest, if any."""
         return self._by_key.get(bearer)
 
-    def judge(self, credentials: Credentials, proofs: Proofs) -> Caller | Problem:
+    def identify(self, credentials: CredentialSet, presented: PresentedCredentials) -> Caller | Problem:
         """Return the caller for the presented credentials, or the authentication error."""
         if credentials.is_empty and self._is_private:
             return self._anonymous
-        judged = credentials.judge(proofs, self._monotonic())
-        match judged:
+        result = credentials.authenticate(presented, self._monotonic())
+        match result:
             case Identity(tenant, source, actor, scopes):
-                caller = Caller(tenant, source, actor, scopes, proofs, credentials.version)
-                bearer = proofs.bearer
+                caller = Caller(tenant, source, actor, scopes, presented, credentials.version)
+                bearer = presented.bearer
                 # Cache only API keys, because a source's secret can expire without a version change.
-                lasts = proofs == Proofs(bearer) and actor.startswith(KEY_ACTOR) and credentials is self._known
-                if bearer is not None and lasts:
+                is_cacheable = (
+                    presented == PresentedCredentials(bearer)
+                    and actor.startswith(KEY_ACTOR_PREFIX)
+                    and credentials is self._cached
+                )
+                if bearer is not None and is_cacheable:
                     self._by_key[bearer] = caller
                 return caller
-            case Unproven():
-                return _refusal(judged)
+            case AuthFailure():
+                return _auth_problem(result)
             case _:
-                assert_never(judged)
+                assert_never(result)
 
-    def still_holds(self, credentials: Credentials, caller: Caller) -> Problem | None:
+    def recheck(self, credentials: CredentialSet, caller: Caller) -> Problem | None:
         """Return why these credentials reject an already authenticated caller, or None if they accept it."""
-        judged = self.judge(credentials, caller.proofs)
-        if isinstance(judged, Problem):
-            return judged
+        result = self.identify(credentials, caller.presented)
+        if isinstance(result, Problem):
+            return result
         if caller.home is not None:
-            inside = in_tenant(judged, credentials, caller.tenant)
-            if isinstance(inside, Problem):
+            switched = in_tenant(result, credentials, caller.tenant)
+            if isinstance(switched, Problem):
                 return REVOKED
-            judged = inside
-        same = (judged.source, judged.actor, judged.scopes) == (caller.source, caller.actor, caller.scopes)
+            result = switched
+        same = (result.source, result.actor, result.scopes) == (caller.source, caller.actor, caller.scopes)
         if not same or caller.tenant not in credentials.tenants:
             return REVOKED
         return None
@@ -161,30 +165,30 @@ MISSING = Problem(
         "present a client certificate."
     ),
 )
-FROM_ELSEWHERE = Problem(
+CROSS_SITE = Problem(
     ErrorCode.CREDENTIAL_MISSING,
     (
         "Without an API key, Relay accepts browser requests only from its own pages at a local hostname or IP "
         "address. Create an API key and send it with the request."
     ),
 )
-ELSEWHERE = Problem(ErrorCode.SCOPE_MISSING, "The credential does not have access to that tenant.")
-UNSIGNED = Problem(ErrorCode.SIGNATURE_INVALID, "The signature does not match this source, timestamp and body.")
+WRONG_TENANT = Problem(ErrorCode.SCOPE_MISSING, "The credential does not have access to that tenant.")
+BAD_SIGNATURE = Problem(ErrorCode.SIGNATURE_INVALID, "The signature does not match this source, timestamp and body.")
 
 
-def _refusal(judged: Unproven) -> Problem:
-    match judged.fault:
-        case CredentialFault.INVALID:
+def _auth_problem(result: AuthFailure) -> Problem:
+    match result.reason:
+        case AuthFailureReason.INVALID:
             return REVOKED
-        case CredentialFault.UNSIGNED:
-            return UNSIGNED
-        case CredentialFault.MISSING if judged.lacking:
-            lacking = " and ".join(sorted(judged.lacking))
-            return Problem(ErrorCode.CREDENTIAL_MISSING, f"This source must also authenticate with {lacking}.")
-        case CredentialFault.MISSING:
+        case AuthFailureReason.UNSIGNED:
+            return BAD_SIGNATURE
+        case AuthFailureReason.MISSING if result.missing:
+            missing = " and ".join(sorted(result.missing))
+            return Problem(ErrorCode.CREDENTIAL_MISSING, f"This source must also authenticate with {missing}.")
+        case AuthFailureReason.MISSING:
             return MISSING
         case _:
-            assert_never(judged.fault)
+            assert_never(result.reason)
 
 
 def read_bearer(authorization: bytes | None) -> bytes | None:
@@ -194,28 +198,28 @@ def read_bearer(authorization: bytes | None) -> bytes | None:
     """
     if authorization is None or authorization[:6].lower() != b"bearer":
         return None
-    found = _BEARER.fullmatch(authorization.strip())
-    if found is None:
-        raise refuse(
+    match = _BEARER.fullmatch(authorization.strip())
+    if match is None:
+        raise reject(
             ErrorCode.CREDENTIAL_INVALID,
             "Send exactly one Authorization header, in the form `Authorization: Bearer <secret>`.",
         )
-    return digest_of(found[1])
+    return hash_secret(match[1])
 
 
-def in_tenant(caller: Caller, credentials: Credentials, wanted: str | None) -> Caller | Problem:
+def in_tenant(caller: Caller, credentials: CredentialSet, tenant: str | None) -> Caller | Problem:
     """Return the caller acting in `tenant` (by default its own), or a problem if it has no access."""
-    if wanted is None or wanted == caller.tenant:
+    if tenant is None or tenant == caller.tenant:
         return caller
-    if Scope.OPERATOR not in caller.scopes or wanted not in credentials.tenants:
-        return ELSEWHERE
+    if Scope.OPERATOR not in caller.scopes or tenant not in credentials.tenants:
+        return WRONG_TENANT
     source = caller.source
-    if source.startswith(KEY_ACTOR):
-        source = OPERATOR_SOURCE + source.removeprefix(KEY_ACTOR)
-    return replace(caller, tenant=wanted, source=source, home=caller.tenant)
+    if source.startswith(KEY_ACTOR_PREFIX):
+        source = OPERATOR_SOURCE_PREFIX + source.removeprefix(KEY_ACTOR_PREFIX)
+    return replace(caller, tenant=tenant, source=source, home=caller.tenant)
 
 
-def require(caller: Caller, scope: Scope) -> None:
+def require_scope(caller: Caller, scope: Scope) -> None:
     """Raise `Refused` (`scope_missing`) unless the caller has the scope."""
     if scope not in caller.scopes:
-        raise refuse(ErrorCode.SCOPE_MISSING, f"The credential does not have the {scope} scope.", scope=str(scope))
+        raise reject(ErrorCode.SCOPE_MISSING, f"The credential does not have the {scope} scope.", scope=str(scope))

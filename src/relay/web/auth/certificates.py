@@ -22,25 +22,25 @@ from urllib.parse import unquote_to_bytes
 from cryptography import x509
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
-from relay.domain.auth.certificate import Alternatives, fingerprint_of, names_of
-from relay.web.problems import ErrorCode, refuse
+from relay.domain.auth.certificate import SubjectAltNames, certificate_subjects, fingerprint_subject
+from relay.web.problems import ErrorCode, reject
 
 CLIENT_CERT = b"client-cert"
 """RFC 9440."""
 
-LONGEST_HEADER = 16 * 1024
+MAX_HEADER_BYTES = 16 * 1024
 """A typical certificate is one or two kilobytes."""
 
 PEER = "relay.peer"
 """The key of the `Peer` in an ASGI scope's `state`. It is absent for a direct client without a certificate."""
 
-_BYTES = re.compile(rb":([A-Za-z0-9+/]*={0,2}):")
+_BYTE_SEQUENCE = re.compile(rb":([A-Za-z0-9+/]*={0,2}):")
 """A byte sequence (RFC 8941, section 3.3.5)."""
 
 _BEGIN, _END = b"-----BEGIN CERTIFICATE-----", b"-----END CERTIFICATE-----"
 """PEM boundaries (RFC 7468)."""
 
-_TROUBLES = (
+_PARSE_ERRORS = (
     ValueError,
     TypeError,
     x509.DuplicateExtension,
@@ -49,18 +49,18 @@ _TROUBLES = (
 )
 """The exceptions that parsing a certificate can raise."""
 
-_FOR_CLIENTS = {ExtendedKeyUsageOID.CLIENT_AUTH, ExtendedKeyUsageOID.ANY_EXTENDED_KEY_USAGE}
+_CLIENT_USAGES = {ExtendedKeyUsageOID.CLIENT_AUTH, ExtendedKeyUsageOID.ANY_EXTENDED_KEY_USAGE}
 
-_READ_BEFORE = 256
+_CACHE_SIZE = 256
 """Number of parsed `Client-Cert` headers to cache."""
 
 
-class Unreadable(ValueError):
+class InvalidCertificate(ValueError):
     """The data is not a valid certificate."""
 
 
 @dataclass(frozen=True, slots=True)
-class Certificate:
+class ClientCertificate:
     """A client certificate's names and its validity period in Unix seconds.
 
     `is_for_clients` is False if its extended key usage excludes client authentication.
@@ -72,7 +72,7 @@ class Certificate:
     is_for_clients: bool = True
 
 
-UNREADABLE = Certificate((), math.inf, -math.inf)
+UNREADABLE = ClientCertificate((), math.inf, -math.inf)
 """A placeholder for a certificate that passed the handshake but cannot be parsed. It is never valid."""
 
 
@@ -81,87 +81,87 @@ class Peer:
     """The other end of a connection: a trusted proxy, or a client with a certificate."""
 
     is_proxy: bool
-    certificate: Certificate | None = None
+    certificate: ClientCertificate | None = None
 
 
-def peer_in(scope: Mapping[str, Any]) -> Peer | None:
+def get_peer(scope: Mapping[str, Any]) -> Peer | None:
     """Return the request's peer, or None for a direct client without a certificate."""
     peer: Peer | None = scope.get("state", {}).get(PEER)
     return peer
 
 
-def subjects_of(peer: Peer, headers: Mapping[bytes, bytes], now: float) -> tuple[str, ...]:
+def client_subjects(peer: Peer, headers: Mapping[bytes, bytes], now: float) -> tuple[str, ...]:
     """Return the names in the client's certificate, if it has one. `now` is in Unix seconds.
 
     Raises `Refused`: `malformed` if the proxy's header is invalid, or `credential_invalid` if the certificate is
     outside its validity period or not issued for clients.
     """
-    certificate = _handed_on(headers.get(CLIENT_CERT)) if peer.is_proxy else peer.certificate
+    certificate = _forwarded_certificate(headers.get(CLIENT_CERT)) if peer.is_proxy else peer.certificate
     if certificate is None:
         return ()
     if not certificate.not_before <= now <= certificate.not_after:
-        raise refuse(ErrorCode.CREDENTIAL_INVALID, "The client certificate has expired or is not valid yet.")
+        raise reject(ErrorCode.CREDENTIAL_INVALID, "The client certificate has expired or is not valid yet.")
     if not certificate.is_for_clients:
-        raise refuse(ErrorCode.CREDENTIAL_INVALID, "The client certificate was not issued for client authentication.")
+        raise reject(ErrorCode.CREDENTIAL_INVALID, "The client certificate was not issued for client authentication.")
     return certificate.names
 
 
-def read_certificate(der: bytes) -> Certificate:
+def parse_certificate(der: bytes) -> ClientCertificate:
     """Parse a DER certificate. Raises `InvalidCertificate`."""
     try:
         with warnings.catch_warnings():
             warnings.simplefilter("ignore")  # These are deprecation warnings about nonconforming certificates.
             parsed = x509.load_der_x509_certificate(der)
-            names = names_of(_alternatives(parsed), _common_names(parsed))
-            return Certificate(
-                (*names, fingerprint_of(hashlib.sha256(der).digest())),
+            names = certificate_subjects(_alt_names(parsed), _common_names(parsed))
+            return ClientCertificate(
+                (*names, fingerprint_subject(hashlib.sha256(der).digest())),
                 _seconds(parsed.not_valid_before_utc),
                 _seconds(parsed.not_valid_after_utc),
                 _is_for_clients(parsed),
             )
-    except _TROUBLES as fault:
-        raise Unreadable(str(fault)) from fault
+    except _PARSE_ERRORS as error:
+        raise InvalidCertificate(str(error)) from error
 
 
-def _handed_on(value: bytes | None) -> Certificate | None:
+def _forwarded_certificate(value: bytes | None) -> ClientCertificate | None:
     if value is None or value in (b"", b"::"):
         return None
     try:
-        return _read_header(value)
-    except Unreadable:
-        raise refuse(
+        return _parse_header(value)
+    except InvalidCertificate:
+        raise reject(
             ErrorCode.MALFORMED,
             "The proxy's Client-Cert header must contain one certificate, in RFC 9440 or PEM format.",
         ) from None
 
 
-@lru_cache(_READ_BEFORE)
-def _read_header(value: bytes) -> Certificate:
+@lru_cache(_CACHE_SIZE)
+def _parse_header(value: bytes) -> ClientCertificate:
     """Parse a DER byte sequence or percent-encoded PEM. Raises `InvalidCertificate`."""
-    if len(value) > LONGEST_HEADER:
-        raise Unreadable("the header is too long")
-    found = _BYTES.fullmatch(value)
+    if len(value) > MAX_HEADER_BYTES:
+        raise InvalidCertificate("the header is too long")
+    match = _BYTE_SEQUENCE.fullmatch(value)
     try:
-        der = b64decode(_inside(unquote_to_bytes(value)) if found is None else found[1], validate=True)
-    except ValueError as fault:
-        raise Unreadable("the header is not valid Base64") from fault
-    return read_certificate(der)
+        der = b64decode(_pem_body(unquote_to_bytes(value)) if match is None else match[1], validate=True)
+    except ValueError as error:
+        raise InvalidCertificate("the header is not valid Base64") from error
+    return parse_certificate(der)
 
 
-def _inside(pem: bytes) -> bytes:
+def _pem_body(pem: bytes) -> bytes:
     """Return the Base64 between the PEM boundaries. With several certificates, the result fails to decode."""
     pem = pem.strip()
     if not (pem.startswith(_BEGIN) and pem.endswith(_END)):
-        raise Unreadable("the header is neither a byte sequence nor PEM")
+        raise InvalidCertificate("the header is neither a byte sequence nor PEM")
     return b"".join(pem[len(_BEGIN) : -len(_END)].split())
 
 
-def _alternatives(certificate: x509.Certificate) -> Alternatives | None:
+def _alt_names(certificate: x509.Certificate) -> SubjectAltNames | None:
     try:
         names = certificate.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
     except x509.ExtensionNotFound:
         return None
-    return Alternatives(
+    return SubjectAltNames(
         names.get_values_for_type(x509.DNSName),
         names.get_values_for_type(x509.UniformResourceIdentifier),
         names.get_values_for_type(x509.RFC822Name),
@@ -178,8 +178,8 @@ def _is_for_clients(certificate: x509.Certificate) -> bool:
         usages = certificate.extensions.get_extension_for_class(x509.ExtendedKeyUsage).value
     except x509.ExtensionNotFound:
         return True
-    return not _FOR_CLIENTS.isdisjoint(usages)
+    return not _CLIENT_USAGES.isdisjoint(usages)
 
 
-def _seconds(instant: datetime) -> float:
-    return instant.timestamp()
+def _seconds(time: datetime) -> float:
+    return time.timestamp()

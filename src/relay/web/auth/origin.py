@@ -21,23 +21,23 @@ LANGUAGE = b"accept-language"
 HEADERS = frozenset({HOST, ORIGIN, SITE, LANGUAGE})
 """The lowercase names of all headers that this module reads."""
 
-_OF_BROWSERS = frozenset({LANGUAGE, ORIGIN, SITE})
+_BROWSER_HEADERS = frozenset({LANGUAGE, ORIGIN, SITE})
 
-_NOBODYS_ZONES = (".localhost", ".internal")
+_RESERVED_ZONES = (".localhost", ".internal")
 """Zones that cannot exist in public DNS (RFC 6761, section 6.3; ICANN resolution 2024.07.29.06)."""
 
-_OWN_PAGES = frozenset({b"same-origin", b"none"})
+_SAME_ORIGIN_VALUES = frozenset({b"same-origin", b"none"})
 """The request came from one of Relay's pages, or the user entered the URL."""
 
 
-def is_own_name(host: str) -> bool:
+def is_local_host(host: str) -> bool:
     """Return whether `host` is an IP address, a name in a reserved zone, or a name without a dot.
 
     The owner of any other name could have pointed it at this machine.
     """
     try:
         name = urlsplit(f"//{host}").hostname or ""
-        if name.endswith(_NOBODYS_ZONES) or (name and "." not in name and ":" not in name):
+        if name.endswith(_RESERVED_ZONES) or (name and "." not in name and ":" not in name):
             return True
         ip_address(name)
     except ValueError:
@@ -45,7 +45,7 @@ def is_own_name(host: str) -> bool:
     return True
 
 
-def is_of_own_page(headers: Mapping[bytes, bytes]) -> bool:
+def is_same_origin(headers: Mapping[bytes, bytes]) -> bool:
     """Return False if the browser reports that the request came from another origin.
 
     Browsers send `Sec-Fetch-Site` only over TLS or to localhost. `Origin` is the fallback, because comparing it with
@@ -53,7 +53,7 @@ def is_of_own_page(headers: Mapping[bytes, bytes]) -> bool:
     """
     site = headers.get(SITE)
     if site is not None:
-        return site in _OWN_PAGES
+        return site in _SAME_ORIGIN_VALUES
     origin = headers.get(ORIGIN)
     if origin is None:
         return True
@@ -63,9 +63,9 @@ def is_of_own_page(headers: Mapping[bytes, bytes]) -> bool:
         return False
 
 
-def is_from_elsewhere(headers: Mapping[bytes, bytes]) -> bool:
+def is_cross_site(headers: Mapping[bytes, bytes]) -> bool:
     """Return whether another site may have made a browser send this request."""
-    if not is_of_own_page(headers):
+    if not is_same_origin(headers):
         return True
-    is_browser = not headers.keys().isdisjoint(_OF_BROWSERS)
-    return is_browser and not is_own_name(headers.get(HOST, b"").decode("latin-1"))
+    is_browser = not headers.keys().isdisjoint(_BROWSER_HEADERS)
+    return is_browser and not is_local_host(headers.get(HOST, b"").decode("latin-1"))

@@ -12,10 +12,10 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from relay.store.auth.signed_requests import SignedRequest, SignedRequests
-from relay.web.auth.authenticator import Proven
-from relay.web.problems import ErrorCode, Problem, Refused
+from relay.web.auth.authenticator import Authenticated
+from relay.web.problems import ErrorCode, Problem, ProblemError
 
-REPEATED = Problem(
+SIGNATURE_REUSED = Problem(
     ErrorCode.SIGNATURE_INVALID,
     (
         "This signature was already used with a different Idempotency-Key, event type or path. Sign each request "
@@ -25,12 +25,12 @@ REPEATED = Problem(
 
 
 class _Claim(NamedTuple):
-    mark: bytes
-    names: Sequence[str]
+    fingerprint: bytes
+    keys: Sequence[str]
     first: asyncio.Future[bytes]
 
 
-class Once:
+class ReplayGuard:
     """One process's replay check. Requests that arrive during a query share the next one."""
 
     def __init__(self, requests: SignedRequests) -> None:
@@ -38,22 +38,22 @@ class Once:
         self._waiting: dict[SignedRequest, _Claim] = {}
         self._claiming: asyncio.Task[None] | None = None
 
-    async def take(self, proven: Proven, mark: bytes, names: Sequence[str] = ()) -> None:
+    async def check(self, authenticated: Authenticated, fingerprint: bytes, keys: Sequence[str] = ()) -> None:
         """Accept a request that is unsigned, the first with its signature, or a repeat with the same `fingerprint`.
 
         Any of its idempotency `keys` that already exist are retained as long as the signature is. Raises `Refused`
         (`signature_invalid`) or `StoreUnavailable`.
         """
-        if proven.digest is None:
+        if authenticated.digest is None:
             return
-        request = SignedRequest(proven.caller.tenant, proven.caller.source, proven.digest)
-        if await self._claim(request, mark, names) != mark:
-            raise Refused(REPEATED)
+        request = SignedRequest(authenticated.caller.tenant, authenticated.caller.source, authenticated.digest)
+        if await self._claim(request, fingerprint, keys) != fingerprint:
+            raise ProblemError(SIGNATURE_REUSED)
 
-    async def _claim(self, request: SignedRequest, mark: bytes, names: Sequence[str]) -> bytes:
+    async def _claim(self, request: SignedRequest, fingerprint: bytes, keys: Sequence[str]) -> bytes:
         """Return the fingerprint of the first request with this signature, which may be this one."""
         future = asyncio.get_running_loop().create_future()
-        first = self._waiting.setdefault(request, _Claim(mark, names, future)).first
+        first = self._waiting.setdefault(request, _Claim(fingerprint, keys, future)).first
         if self._claiming is None:
             self._claiming = asyncio.create_task(self._claim_all(), name="claim signed requests")
         return await asyncio.shield(first)
@@ -61,18 +61,18 @@ class Once:
     async def _claim_all(self) -> None:
         try:
             while self._waiting:
-                taken, self._waiting = self._waiting, {}
+                batch, self._waiting = self._waiting, {}
                 try:
-                    found = await self._requests.claim(
-                        [(request, claim.mark) for request, claim in taken.items()],
-                        {(each.tenant, each.source, name) for each, claim in taken.items() for name in claim.names},
+                    fingerprints = await self._requests.claim(
+                        [(request, claim.fingerprint) for request, claim in batch.items()],
+                        {(each.tenant, each.source, key) for each, claim in batch.items() for key in claim.keys},
                     )
-                except Exception as fault:  # noqa: BLE001 - every waiter receives the exception
-                    for claim in taken.values():
-                        claim.first.set_exception(fault)
+                except Exception as error:  # noqa: BLE001 - every waiter receives the exception
+                    for claim in batch.values():
+                        claim.first.set_exception(error)
                         claim.first.exception()  # Mark it as retrieved, in case no waiter is left.
                 else:
-                    for request, claim in taken.items():
-                        claim.first.set_result(found[request])
+                    for request, claim in batch.items():
+                        claim.first.set_result(fingerprints[request])
         finally:
             self._claiming = None

@@ -46,28 +46,28 @@ class Acceptor:
         listener.setblocking(False)
         self._resume()
 
-    def take_rest(self) -> None:
+    def accept_backlog(self) -> None:
         """Stop listening and accept the pending connections, so that closing the socket does not reset them.
 
         This is skipped for TLS, because a client cannot have sent a request before its handshake.
         """
-        self._rest()
+        self._stop_accepting()
         try:
             # Bound the loop, so that new connections cannot delay the shutdown forever.
             for _ in range(BACKLOG):
-                if self._tls is not None or not self._take():
+                if self._tls is not None or not self._accept_one():
                     break
-        except OSError as fault:
-            _tell_of(fault)
+        except OSError as error:
+            _log_accept_error(error)
 
-    async def opened(self) -> None:
+    async def wait_opened(self) -> None:
         """Wait until every accepted connection has a protocol. TLS handshakes are not awaited."""
         if self._tls is None:
             await self.wait_closed()
 
     def close(self) -> None:
         """Stop accepting and cancel unfinished handshakes. Established connections stay open."""
-        self._rest()
+        self._stop_accepting()
         for handshake in self._opening:
             handshake.cancel()
 
@@ -79,7 +79,7 @@ class Acceptor:
         self._pause = None
         self._loop.add_reader(self._listener, self._accept)
 
-    def _rest(self) -> None:
+    def _stop_accepting(self) -> None:
         if self._pause is not None:
             self._pause.cancel()
             self._pause = None
@@ -88,13 +88,13 @@ class Acceptor:
 
     def _accept(self) -> None:
         try:
-            self._take()
-        except OSError as fault:
-            _tell_of(fault)
-            self._rest()
+            self._accept_one()
+        except OSError as error:
+            _log_accept_error(error)
+            self._stop_accepting()
             self._pause = self._loop.call_later(self._pause_seconds, self._resume)
 
-    def _take(self) -> bool:
+    def _accept_one(self) -> bool:
         """Accept a connection, and return whether one was pending. Raises `OSError` if resources are exhausted."""
         try:
             connection, _ = self._listener.accept()
@@ -112,13 +112,13 @@ class Acceptor:
             await self._loop.connect_accepted_socket(
                 self._make_protocol, connection, ssl=self._tls, ssl_handshake_timeout=self._handshake_seconds
             )
-        except OSError as fault:  # The client disconnected, did not use TLS, or sent an untrusted certificate.
-            logger.debug("connection_not_made", extra={"fields": {"detail": str(fault)}})
+        except OSError as error:  # The client disconnected, did not use TLS, or sent an untrusted certificate.
+            logger.debug("connection_not_made", extra={"fields": {"detail": str(error)}})
             connection.close()
         except asyncio.CancelledError:
             connection.close()
             raise
 
 
-def _tell_of(fault: OSError) -> None:
-    logger.error("connections_not_accepted", extra={"fields": {"detail": fault.strerror}})
+def _log_accept_error(error: OSError) -> None:
+    logger.error("connections_not_accepted", extra={"fields": {"detail": error.strerror}})

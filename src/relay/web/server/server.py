@@ -23,8 +23,8 @@ from relay.process.sockets import BACKLOG
 from relay.web.auth.certificates import PEER
 from relay.web.problems import ErrorCode, Problem
 from relay.web.server.acceptor import Acceptor
-from relay.web.server.peers import Peers
-from relay.web.server.tls import Tls
+from relay.web.server.peers import PeerIdentifier
+from relay.web.server.tls import TlsConfig
 
 if TYPE_CHECKING:
     from uvicorn._types import ASGI3Application
@@ -57,7 +57,7 @@ TICK_SECONDS = 1.0
 """Interval between updates of the `Date` header."""
 
 
-NOBODYS = Peers()
+NO_PROXIES = PeerIdentifier()
 """The default, for listeners that trust no proxies."""
 
 
@@ -81,8 +81,8 @@ async def serve(
     stop: asyncio.Event,
     ready: Callable[[], None],
     drain_seconds: float,
-    tls: Tls | None = None,
-    peers: Peers = NOBODYS,
+    tls: TlsConfig | None = None,
+    peers: PeerIdentifier = NO_PROXIES,
     timeouts: ConnectionTimeouts = DEFAULT_TIMEOUTS,
 ) -> None:
     """Serve until `stop` is set, then close the socket and give active requests `drain_seconds` to finish.
@@ -91,7 +91,7 @@ async def serve(
     """
     config = uvicorn.Config(
         cast("ASGI3Application", app),
-        http=BoundedHead,
+        http=BoundedHttpProtocol,
         ws="none",
         lifespan="off",
         interface="asgi3",
@@ -116,8 +116,8 @@ class _Server(uvicorn.Server):
         stop: asyncio.Event,
         ready: Callable[[], None],
         *,
-        tls: Tls | None,
-        peers: Peers,
+        tls: TlsConfig | None,
+        peers: PeerIdentifier,
         timeouts: ConnectionTimeouts,
     ) -> None:
         super().__init__(config)
@@ -128,7 +128,7 @@ class _Server(uvicorn.Server):
         self._timeouts = timeouts
 
     async def startup(self, sockets: list[socket.socket] | None = None) -> None:
-        make_protocol = partial(BoundedHead, self._peers, self._timeouts, self.config, self.server_state)
+        make_protocol = partial(BoundedHttpProtocol, self._peers, self._timeouts, self.config, self.server_state)
         self.servers = [Acceptor(each, make_protocol, self._tls, self._timeouts.head) for each in sockets or ()]  # type: ignore[misc] # Acceptor has the methods that uvicorn's shutdown calls
         self.started = True
 
@@ -146,11 +146,11 @@ class _Server(uvicorn.Server):
         """Accept the pending connections, close the sockets, and wait for all connections to finish."""
         acceptors = cast("list[Acceptor]", self.servers)
         for each in acceptors:
-            each.take_rest()
+            each.accept_backlog()
         for listener in sockets or ():
             listener.close()
         for each in acceptors:
-            await each.opened()
+            await each.wait_opened()
         await super().shutdown(sockets)
 
     @contextmanager
@@ -158,23 +158,23 @@ class _Server(uvicorn.Server):
         yield
 
 
-class BoundedHead(HttpToolsProtocol):
+class BoundedHttpProtocol(HttpToolsProtocol):
     """uvicorn's HTTP protocol, with limits on non-body data and problem documents for errors.
 
     Headers, trailers and chunk extensions share one counter: the bytes read since the last body chunk or completed
     request. In the usual case, where the headers arrive in one read, the check is a single comparison.
     """
 
-    _beside_bytes = 0
+    _overhead_bytes = 0
     _advanced = False
     _in_head = True
     _resuming = False
-    _leaving = False
-    _parted = False
+    _shutting_down = False
+    _half_closed = False
     _head_timer: asyncio.TimerHandle | None = None
 
     def __init__(
-        self, peers: Peers, timeouts: ConnectionTimeouts, config: uvicorn.Config, server_state: ServerState
+        self, peers: PeerIdentifier, timeouts: ConnectionTimeouts, config: uvicorn.Config, server_state: ServerState
     ) -> None:
         super().__init__(config, server_state, app_state={})
         self._peers = peers
@@ -183,13 +183,13 @@ class BoundedHead(HttpToolsProtocol):
     def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override] # same signature as in uvicorn
         """Identify the peer once per connection, and start the header timeout."""
         super().connection_made(transport)
-        peer = self._peers.look(transport, None if self.client is None else self.client[0])
+        peer = self._peers.identify(transport, None if self.client is None else self.client[0])
         if peer is not None:
             self.app_state[PEER] = peer  # Each request gets a copy of this state.
-        self._watch_head()
+        self._start_head_timer()
 
     def connection_lost(self, exc: Exception | None) -> None:
-        self._forget_head()
+        self._cancel_head_timer()
         super().connection_lost(exc)
 
     def eof_received(self) -> bool | None:  # type: ignore[override] # uvicorn's version always closes
@@ -198,7 +198,7 @@ class BoundedHead(HttpToolsProtocol):
         if cycle is None or cycle.response_complete or self.scheme == "https":
             return None
         if cycle.more_body:
-            self._refuse("The connection was closed before the request body was complete.")
+            self._reject("The connection was closed before the request body was complete.")
             return None
         cycle.keep_alive = False
         self.loop.call_later(self._timeouts.half_closed, self.transport.close)
@@ -208,17 +208,17 @@ class BoundedHead(HttpToolsProtocol):
 
     def shutdown(self) -> None:
         """Close the connection after the current response, or after the next if a request arrives soon."""
-        self._leaving = True
+        self._shutting_down = True
         cycle: RequestResponseCycle | None = self.cycle
         if cycle is None or cycle.response_started:
-            self.loop.call_later(self._timeouts.grace, self._part)
+            self.loop.call_later(self._timeouts.grace, self._close_gracefully)
         else:
             cycle.keep_alive = False
 
     def timeout_keep_alive_handler(self) -> None:
-        self._part()
+        self._close_gracefully()
 
-    def _part(self) -> None:
+    def _close_gracefully(self) -> None:
         """Close a keep-alive connection with a FIN instead of a reset.
 
         A client whose request is in transit then knows that it was not read. TLS has its own close notification.
@@ -231,8 +231,8 @@ class BoundedHead(HttpToolsProtocol):
         elif self.scheme == "https":
             self.transport.close()
         else:
-            self._parted = True
-            self._forget_head()
+            self._half_closed = True
+            self._cancel_head_timer()
             self.transport.write_eof()
             self.loop.call_later(LINGER_SECONDS, self.transport.close)
 
@@ -261,7 +261,7 @@ class BoundedHead(HttpToolsProtocol):
         if not self._resuming:
             self._in_head = False
             super().on_headers_complete()
-            if self._leaving:
+            if self._shutting_down:
                 self.cycle.keep_alive = False
 
     def on_body(self, body: bytes) -> None:
@@ -279,21 +279,21 @@ class BoundedHead(HttpToolsProtocol):
 
     def data_received(self, data: bytes) -> None:
         """Feed the parser, and enforce the limits on non-body data."""
-        if self._parted:
+        if self._half_closed:
             return
         self._unset_keepalive_if_required()
         self._advanced = False
         if not self._parse(data):
-            self._refuse("The request is not valid HTTP.")
+            self._reject("The request is not valid HTTP.")
             return
-        self._beside_bytes = 0 if self._advanced else self._beside_bytes + len(data)
-        if self._beside_bytes > HEAD_BYTES:
-            what = "The request line and headers" if self._in_head else "Trailers and chunk extensions"
-            self._refuse(f"{what} can total at most {HEAD_BYTES} bytes.")
+        self._overhead_bytes = 0 if self._advanced else self._overhead_bytes + len(data)
+        if self._overhead_bytes > HEAD_BYTES:
+            subject = "The request line and headers" if self._in_head else "Trailers and chunk extensions"
+            self._reject(f"{subject} can total at most {HEAD_BYTES} bytes.")
         elif not self._in_head:
-            self._forget_head()
+            self._cancel_head_timer()
         elif self._head_timer is None:
-            self._watch_head()
+            self._start_head_timer()
 
     def _parse(self, data: bytes) -> bool:
         """Parse all the data. Return False if it is not valid HTTP.
@@ -304,16 +304,16 @@ class BoundedHead(HttpToolsProtocol):
         while data:
             try:
                 self.parser.feed_data(data)
-            except httptools.HttpParserUpgrade as offer:
-                self._read_on()
-                data = data[offer.args[0] :]
+            except httptools.HttpParserUpgrade as upgrade:
+                self._resume_after_upgrade()
+                data = data[upgrade.args[0] :]
             except httptools.HttpParserError:
                 return False
             else:
                 break
         return True
 
-    def _read_on(self) -> None:
+    def _resume_after_upgrade(self) -> None:
         """Start a new parser for the body of a request that offered an upgrade."""
         framing = self._framing()
         if not framing:
@@ -328,26 +328,26 @@ class BoundedHead(HttpToolsProtocol):
         lines = (b"%b: %b\r\n" % header for header in self.headers if header[0] in _FRAMING and header[1] != b"0")
         return b"".join(lines)
 
-    def _watch_head(self) -> None:
-        self._head_timer = self.loop.call_later(self._timeouts.head, self._give_up)
+    def _start_head_timer(self) -> None:
+        self._head_timer = self.loop.call_later(self._timeouts.head, self._on_head_timeout)
 
-    def _forget_head(self) -> None:
+    def _cancel_head_timer(self) -> None:
         if self._head_timer is not None:
             self._head_timer.cancel()
             self._head_timer = None
 
-    def _give_up(self) -> None:
+    def _on_head_timeout(self) -> None:
         """Close a connection that has not sent complete headers in time."""
         self._head_timer = None
         self.transport.close()
 
-    def _refuse(self, detail: str) -> None:
+    def _reject(self, detail: str) -> None:
         """Respond with a 400 problem document and close the connection.
 
         If the invalid data belongs to a request whose response has not started, this is its response. If it follows
         complete requests, their responses are sent first and the connection then closes.
         """
-        self._forget_head()
+        self._cancel_head_timer()
         if self.transport.is_closing():
             return
         cycle: RequestResponseCycle | None = self.cycle
@@ -358,7 +358,7 @@ class BoundedHead(HttpToolsProtocol):
             cycle.disconnected = True
             cycle.message_event.set()
         if cycle is None or cycle.response_complete or not (cycle.response_started or self.pipeline):
-            answer = Problem(ErrorCode.MALFORMED, detail).answer()
+            response = Problem(ErrorCode.MALFORMED, detail).to_response()
             head = b"HTTP/1.1 400 Bad Request\r\ncontent-type: %b\r\ncontent-length: %d\r\nconnection: close\r\n\r\n"
-            self.transport.write(head % (answer.media_type, len(answer.body)) + answer.body)
+            self.transport.write(head % (response.media_type, len(response.body)) + response.body)
         self.transport.close()

@@ -15,7 +15,7 @@ from relay.settings import Settings
 
 
 @dataclass(frozen=True, slots=True)
-class Tls:
+class TlsConfig:
     """Paths to the PEM certificate chain, its key, and the CA bundle for client certificates."""
 
     certificate: Path
@@ -28,58 +28,58 @@ class Tls:
         context.options |= ssl.OP_NO_RENEGOTIATION  # Renegotiation would let a client change its identity.
         try:
             context.load_cert_chain(self.certificate, self.key)
-        except OSError as fault:  # ssl.SSLError is a subclass of OSError.
+        except OSError as error:  # ssl.SSLError is a subclass of OSError.
             raise CannotRun(
-                f"Cannot load the certificate {self.certificate} with the key {self.key}: {_words(fault)}. Set "
+                f"Cannot load the certificate {self.certificate} with the key {self.key}: {_describe_error(error)}. Set "
                 "RELAY_TLS_CERT and RELAY_TLS_KEY to a matching pair of PEM files."
-            ) from fault
+            ) from error
         if self.client_ca is not None:
-            _ask_for_certificates(context, self.client_ca)
+            _request_client_certificates(context, self.client_ca)
         return context
 
 
-def tls_of(settings: Settings) -> Tls | None:
+def tls_from_settings(settings: Settings) -> TlsConfig | None:
     """Return the TLS configuration, or None for plain HTTP. Raises `CannotRun` if it is unusable."""
     if settings.tls_cert is None or settings.tls_key is None:
         return None
-    tls = Tls(settings.tls_cert, settings.tls_key, settings.tls_client_ca)
+    tls = TlsConfig(settings.tls_cert, settings.tls_key, settings.tls_client_ca)
     tls.context()
     return tls
 
 
-_DO_NOT_FIT = "the key does not match the certificate"
+_KEY_MISMATCH = "the key does not match the certificate"
 _UNREADABLE = "PEM lib"
 """OpenSSL's message when it fails to read a file and gives no reason."""
 
 _REASONS = {
-    "KEY_VALUES_MISMATCH": _DO_NOT_FIT,
-    "NO_CERTIFICATE_ASSIGNED": _DO_NOT_FIT,  # OpenSSL reports this for a key of another type.
+    "KEY_VALUES_MISMATCH": _KEY_MISMATCH,
+    "NO_CERTIFICATE_ASSIGNED": _KEY_MISMATCH,  # OpenSSL reports this for a key of another type.
     "NO_START_LINE": "one of the files is not in PEM format",
     _UNREADABLE: "one of the files is not in PEM format",
 }
 
 
-def _words(fault: OSError) -> str:
+def _describe_error(error: OSError) -> str:
     """Return a readable message in place of OpenSSL's."""
-    if isinstance(fault, ssl.SSLError):
-        return _REASONS.get(fault.reason or _UNREADABLE, str(fault))
-    return fault.strerror or str(fault)
+    if isinstance(error, ssl.SSLError):
+        return _REASONS.get(error.reason or _UNREADABLE, str(error))
+    return error.strerror or str(error)
 
 
-def _ask_for_certificates(context: ssl.SSLContext, client_ca: Path) -> None:
+def _request_client_certificates(context: ssl.SSLContext, client_ca: Path) -> None:
     """Request an optional client certificate signed by these CAs. Raises `CannotRun`."""
     try:
         context.load_verify_locations(client_ca)
-    except OSError as fault:
-        raise _useless(client_ca, f"cannot be loaded: {fault}") from fault
+    except OSError as error:
+        raise _client_ca_error(client_ca, f"cannot be loaded: {error}") from error
     if not context.cert_store_stats()["x509"]:
-        raise _useless(client_ca, "contains no certificates")
+        raise _client_ca_error(client_ca, "contains no certificates")
     # Trust an intermediate CA in the file even without its root.
     context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
     context.verify_mode = ssl.CERT_OPTIONAL
 
 
-def _useless(client_ca: Path, what: str) -> CannotRun:
+def _client_ca_error(client_ca: Path, problem: str) -> CannotRun:
     return CannotRun(
-        f"{client_ca} {what}. Set RELAY_TLS_CLIENT_CA to a PEM file with the CA certificates of your clients."
+        f"{client_ca} {problem}. Set RELAY_TLS_CLIENT_CA to a PEM file with the CA certificates of your clients."
     )

@@ -14,7 +14,7 @@ TICKS = (
 """Round durations in milliseconds and their labels, for a logarithmic axis."""
 
 
-def span(milliseconds: float) -> str:
+def format_duration(milliseconds: float) -> str:
     """Format a duration with one decimal and a suitable unit."""
     if milliseconds < _SECOND:
         return f"{milliseconds:.1f} ms"
@@ -24,14 +24,14 @@ def span(milliseconds: float) -> str:
     return f"{milliseconds / _SECOND:.1f} s"
 
 
-def between(start: datetime, end: datetime) -> float:
+def milliseconds_between(start: datetime, end: datetime) -> float:
     return (end - start) / timedelta(milliseconds=1)
 
 
-def read_instant(text: str) -> datetime:
+def parse_timestamp(text: str) -> datetime:
     return datetime.fromisoformat(text)
 
 
-def instant_words(text: str) -> str:
+def format_timestamp(text: str) -> str:
     """Format an RFC 3339 timestamp in UTC, to the second."""
-    return f"{read_instant(text).astimezone(UTC):%Y-%m-%d %H:%M:%S} UTC"
+    return f"{parse_timestamp(text).astimezone(UTC):%Y-%m-%d %H:%M:%S} UTC"

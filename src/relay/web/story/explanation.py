@@ -10,9 +10,9 @@ from collections.abc import Mapping, Sequence
 from datetime import datetime
 from typing import Any, Protocol
 
-from relay.web.story.durations import between, instant_words, read_instant, span
-from relay.web.story.limits import PAUSED, gate_words
-from relay.web.story.stages import has_no_endpoint, is_missing
+from relay.web.story.durations import format_duration, format_timestamp, milliseconds_between, parse_timestamp
+from relay.web.story.limits import PAUSED, describe_limit
+from relay.web.story.stages import has_no_endpoint, is_outstanding
 
 Json = Mapping[str, Any]
 
@@ -33,42 +33,42 @@ class Advice(Protocol):
         ...
 
 
-def why(receipt: Json, endpoints: Mapping[str, Json], now: datetime, advice: Advice) -> str:
+def explain(receipt: Json, endpoints: Mapping[str, Json], now: datetime, advice: Advice) -> str:
     """Return the explanation. `endpoints` holds the endpoints that were looked up, by id."""
     if receipt["state"] == "closed":
-        return _closed(receipt)
+        return _explain_closed(receipt)
     if not receipt["deliveries"]:
         again = advice.redrive(receipt, None)
-        return f"Not delivered because {unrouted(receipt)}. Subscribe an endpoint, then use {again}."
-    missing = sorted((each for each in receipt["deliveries"] if is_missing(each)), key=_urgency)
+        return f"Not delivered because {no_route_reason(receipt)}. Subscribe an endpoint, then use {again}."
+    missing = sorted((each for each in receipt["deliveries"] if is_outstanding(each)), key=_urgency)
     if not missing:
         return "Every delivery is acknowledged or discarded. The receipt is about to close."
     first = missing[0]
     where = f"to {first['consumer']}"
     if len(missing) > 1:
         where = (
-            f"to {len(missing)} of {receipt['delivery_count']} endpoints ({_kinds(missing)}), including "
+            f"to {len(missing)} of {receipt['delivery_count']} endpoints ({_count_by_status(missing)}), including "
             f"{first['consumer']}"
         )
-    return f"Not delivered {where}: {_cause(receipt, first, endpoints, now, advice)}{_other(missing, first, now)}."
+    return f"Not delivered {where}: {_cause(receipt, first, endpoints, now, advice)}{_earliest_other_attempt(missing, first, now)}."
 
 
-def unrouted(receipt: Json) -> str:
+def no_route_reason(receipt: Json) -> str:
     """Explain why an event has no deliveries. An endpoint may have subscribed since."""
     return f"no endpoint was subscribed to {receipt['type']} when the event arrived"
 
 
-def _closed(receipt: Json) -> str:
-    of = receipt["delivery_count"]
+def _explain_closed(receipt: Json) -> str:
+    count = receipt["delivery_count"]
     match receipt["outcome"]:
         case "delivered" | "delivered_after_redrive":
             last = max((each["at_ms"] for each in receipt["timeline"] if each["what"] == "acked"), default=0.0)
-            who = "1 endpoint" if of == 1 else f"all {of} endpoints"
+            endpoints = "1 endpoint" if count == 1 else f"all {count} endpoints"
             after = " after a re-drive" if receipt["outcome"] == "delivered_after_redrive" else ""
-            return f"Delivered to {who}{after}. The last acknowledgment came {span(last)} after the request."
+            return f"Delivered to {endpoints}{after}. The last acknowledgment came {format_duration(last)} after the request."
         case "closed_incomplete":
-            given_up = f"{receipt['discarded']} of {max(of, 1)} deliveries discarded"
-            return f"Not fully delivered: {given_up}. Relay will make no more attempts."
+            discarded = f"{receipt['discarded']} of {max(count, 1)} deliveries discarded"
+            return f"Not fully delivered: {discarded}. Relay will make no more attempts."
         case outcome:
             return f"The receipt is closed ({outcome}). Relay will make no more attempts."
 
@@ -82,12 +82,12 @@ def _urgency(delivery: Json) -> int:
     return 2 if delivery["waiting_for"] else 3
 
 
-def _kinds(missing: Sequence[Json]) -> str:
-    kinds = Counter(map(_kind, missing))
+def _count_by_status(missing: Sequence[Json]) -> str:
+    kinds = Counter(map(_status, missing))
     return ", ".join(f"{count} {kind}" for kind, count in kinds.items())
 
 
-def _kind(delivery: Json) -> str:
+def _status(delivery: Json) -> str:
     if delivery["status"] == "dead":
         return "dead"
     return f"waiting: {delivery['waiting_for']}" if delivery["waiting_for"] else "in progress"
@@ -95,7 +95,9 @@ def _kind(delivery: Json) -> str:
 
 def _cause(receipt: Json, delivery: Json, endpoints: Mapping[str, Json], now: datetime, advice: Advice) -> str:
     error = delivery["last_error"]
-    failed = f'attempt {delivery["attempts"]} failed with "{_brief(error)}"' if error and delivery["attempts"] else ""
+    failed = (
+        f'attempt {delivery["attempts"]} failed with "{_truncate(error)}"' if error and delivery["attempts"] else ""
+    )
     match delivery["status"], delivery["waiting_for"]:
         case "dead", _ if has_no_endpoint(delivery):
             return (
@@ -116,43 +118,45 @@ def _cause(receipt: Json, delivery: Json, endpoints: Mapping[str, Json], now: da
             return f"{failed or 'its last attempt failed'}; {next_attempt(delivery, now)}"
         case "pending", None:
             return f"the delivery is queued; {next_attempt(delivery, now)}"
-        case "pending", gate:
+        case "pending", limit:
             before = f"{failed}, and " if failed else ""
-            return f"{before}the delivery is blocked by {gate} ({gate_words(gate)}); {next_attempt(delivery, now)}"
+            return (
+                f"{before}the delivery is blocked by {limit} ({describe_limit(limit)}); {next_attempt(delivery, now)}"
+            )
         case _, "ack":
             return (
                 f"the endpoint received attempt {delivery['attempts']} but has not acknowledged it. Relay will "
                 "retry if no acknowledgment arrives in time"
             )
         case _:
-            before = f', after "{_brief(error)}"' if error else ""
+            before = f', after "{_truncate(error)}"' if error else ""
             return f"attempt {delivery['attempts']} is in progress{before}"
 
 
-def _brief(text: str, most: int = 80) -> str:
-    return text if len(text) <= most else text[: most - 3] + "..."
+def _truncate(text: str, max_length: int = 80) -> str:
+    return text if len(text) <= max_length else text[: max_length - 3] + "..."
 
 
 def next_attempt(delivery: Json, now: datetime) -> str:
     if not delivery["next_attempt_at"]:
         return "the next attempt starts as soon as the endpoint is available"
-    left = between(now, read_instant(delivery["next_attempt_at"]))
-    if left <= 0:
-        return f"the next attempt has been due since {instant_words(delivery['next_attempt_at'])}"
+    remaining = milliseconds_between(now, parse_timestamp(delivery["next_attempt_at"]))
+    if remaining <= 0:
+        return f"the next attempt has been due since {format_timestamp(delivery['next_attempt_at'])}"
     return f"the next attempt is at {', '.join(due_time(delivery['next_attempt_at'], now))}"
 
 
 def due_time(timestamp: str, now: datetime) -> tuple[str, str]:
     """Format a future time as absolute and relative text, such as `("2026-11-30 09:05:00 UTC", "in 5.0 min")`."""
-    return instant_words(timestamp), f"in {span(between(now, read_instant(timestamp)))}"
+    return format_timestamp(timestamp), f"in {format_duration(milliseconds_between(now, parse_timestamp(timestamp)))}"
 
 
-def _other(missing: Sequence[Json], told: Json, now: datetime) -> str:
+def _earliest_other_attempt(missing: Sequence[Json], explained: Json, now: datetime) -> str:
     """Describe the earliest next attempt if it belongs to another delivery."""
     waiting = [each for each in missing if each["next_attempt_at"] and each["status"] == "pending"]
     if not waiting:
         return ""
-    earliest = min(waiting, key=lambda each: read_instant(each["next_attempt_at"]))
-    if earliest is told:
+    earliest = min(waiting, key=lambda each: parse_timestamp(each["next_attempt_at"]))
+    if earliest is explained:
         return ""
     return f"; for {earliest['consumer']}, {next_attempt(earliest, now)}"

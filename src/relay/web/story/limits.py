@@ -8,7 +8,7 @@ from typing import Any
 PAUSED = "paused"
 """The `waiting_for` value of a delivery whose endpoint is paused or disabled."""
 
-GATES = {
+LIMIT_DESCRIPTIONS = {
     "breaker": "the circuit breaker is open after repeated failures",
     "rate_limit": "the rate limit (rate_per_second and burst) is reached",
     "retry_after": "the endpoint asked Relay to slow down",
@@ -16,19 +16,19 @@ GATES = {
 }
 
 
-def gate_words(gate: str) -> str:
-    return GATES.get(gate, "the endpoint is blocked")
+def describe_limit(limit: str) -> str:
+    return LIMIT_DESCRIPTIONS.get(limit, "the endpoint is blocked")
 
 
-def lane_note(endpoint: Mapping[str, Any], resume: str) -> str | None:
+def blocked_note(endpoint: Mapping[str, Any], resume: str) -> str | None:
     """Explain why deliveries to an endpoint are waiting, or return None. `resume` names the action that resumes it."""
     name = endpoint["name"]
     if endpoint["state"] == PAUSED:
         return f"{name} is paused. To continue its deliveries, use {resume}"
     if endpoint["state"] == "disabled":
         return f"{name} is disabled ({endpoint['state_reason']}). Fix the cause, then use {resume}"
-    gate = endpoint["closed_by"]
-    if gate is None:
+    limit = endpoint["closed_by"]
+    if limit is None:
         return None
     until = f" until {endpoint['opens_at']}" if endpoint["opens_at"] else ""
-    return f"{name} is blocked by {gate}{until}: {gate_words(gate)}"
+    return f"{name} is blocked by {limit}{until}: {describe_limit(limit)}"

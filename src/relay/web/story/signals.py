@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from relay.web.story.durations import span
+from relay.web.story.durations import format_duration
 
 Json = Mapping[str, Any]
 
@@ -17,30 +17,30 @@ NOT_KNOWN_YET = "not known yet"
 """Shown in place of the normal range until there is enough data."""
 
 
-def whole(number: float) -> str:
+def format_count(number: float) -> str:
     """Format a count with thousands separators."""
     return f"{number:,.0f}".replace(",", "\N{NARROW NO-BREAK SPACE}")
 
 
-def seconds(value: float) -> str:
+def format_seconds(value: float) -> str:
     """Format a duration, omitting decimals that add nothing."""
     if value == 0 or 1.0 <= value < 120.0:
         return f"{value:.0f} s"
-    return span(value * 1000).replace(".0 ", " ")
+    return format_duration(value * 1000).replace(".0 ", " ")
 
 
-def letters(value: float) -> str:
-    return whole(value) if value == int(value) else f"{value:.1f}"
+def format_dead_letters(value: float) -> str:
+    return format_count(value) if value == int(value) else f"{value:.1f}"
 
 
-def normal_range(normal: Json, words: Callable[[float], str]) -> str:
-    low, high = words(normal["low"]), words(normal["high"])
+def normal_range(normal: Json, formatter: Callable[[float], str]) -> str:
+    low, high = formatter(normal["low"]), formatter(normal["high"])
     if low == high:
         return low
     return f"up to {high}" if normal["low"] == 0 else f"{low} to {high}"
 
 
-def inflow_marks(row: Json, marks: Json) -> Json:
+def inflow_thresholds(row: Json, marks: Json) -> Json:
     """Return a row's thresholds. One unrouted event is critical, and one blocked address is a warning."""
     if row["consumer"] is None:
         return {"warn": None, "page": 1.0}

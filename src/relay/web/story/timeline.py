@@ -12,22 +12,22 @@ from enum import StrEnum
 from typing import Any
 
 from relay.domain.delivery.lifecycle import DeadReason
-from relay.web.story.durations import between, read_instant, span
+from relay.web.story.durations import format_duration, milliseconds_between, parse_timestamp
 
 Json = Mapping[str, Any]
 
 
-class Line(StrEnum):
+class Interval(StrEnum):
     """The state of a delivery during a period of time."""
 
     NOTHING = "nothing"
-    ON_ITS_WAY = "in progress"
+    IN_PROGRESS = "in progress"
     BACKOFF = "backoff"
-    GATE = "endpoint blocked"
-    AWAITED = "waiting for ack"
+    BLOCKED = "endpoint blocked"
+    AWAITING_ACK = "waiting for ack"
 
 
-class Mark(StrEnum):
+class Milestone(StrEnum):
     """Something that happened at one point in time."""
 
     FAILED = "failed attempt"
@@ -39,18 +39,18 @@ class Mark(StrEnum):
     NOW = "now"
 
 
-_WAITS = {Line.BACKOFF: "backoff", Line.GATE: "gate", Line.AWAITED: "waiting for ack"}
-_MARKS = {"acked": Mark.ACKED, "dead_lettered": Mark.DEAD, "redriven": Mark.REDRIVEN}
+_WAITS = {Interval.BACKOFF: "backoff", Interval.BLOCKED: "gate", Interval.AWAITING_ACK: "waiting for ack"}
+_MARKS = {"acked": Milestone.ACKED, "dead_lettered": Milestone.DEAD, "redriven": Milestone.REDRIVEN}
 _AFTER = {
-    Mark.ACKED: Line.NOTHING,
-    Mark.DEAD: Line.NOTHING,
-    Mark.REDRIVEN: Line.ON_ITS_WAY,
-    Mark.FAILED: Line.BACKOFF,
-    Mark.RECEIVED: Line.AWAITED,
+    Milestone.ACKED: Interval.NOTHING,
+    Milestone.DEAD: Interval.NOTHING,
+    Milestone.REDRIVEN: Interval.IN_PROGRESS,
+    Milestone.FAILED: Interval.BACKOFF,
+    Milestone.RECEIVED: Interval.AWAITING_ACK,
 }
 
 
-CLOCKS_DISAGREE_MS = 100.0
+MAX_CLOCK_SKEW_MS = 100.0
 """Maximum expected difference between the clocks of processes on one machine."""
 
 
@@ -63,40 +63,40 @@ class Step:
 
     start: float
     end: float
-    line: Line
-    mark: Mark | None
-    then: Line
+    line: Interval
+    mark: Milestone | None
+    then: Interval
     facts: tuple[str, ...] = ()
     attempt: Json | None = None
 
 
 def steps(receipt: Json, delivery: Json, attempts: Iterable[Json], now: datetime) -> list[Step]:
     """Return a delivery's history and its current wait, oldest first. The gaps between steps are omitted."""
-    received_at = read_instant(receipt["received_at"])
-    moments = list(_moments(receipt, delivery))
-    tried = (_before_its_end(step, moments) for step in _attempts(attempts, received_at))
-    told = sorted((*(moment for _, moment in moments), *tried), key=_order)
-    begun = max(_begin(receipt), 0.0)
-    made = [Step(begun, begun, Line.ON_ITS_WAY, None, Line.ON_ITS_WAY)]
-    for step in told:
-        if _is_judged_dead(made[-1], step, delivery):
+    received_at = parse_timestamp(receipt["received_at"])
+    milestones = list(_milestones(receipt, delivery))
+    attempted = (_clip_attempt(step, milestones) for step in _attempts(attempts, received_at))
+    ordered = sorted((*(milestone for _, milestone in milestones), *attempted), key=_order)
+    begun = max(_start_ms(receipt), 0.0)
+    result = [Step(begun, begun, Interval.IN_PROGRESS, None, Interval.IN_PROGRESS)]
+    for step in ordered:
+        if _caused_dead_letter(result[-1], step, delivery):
             # The gap is the time taken to record the dead letter, not a backoff.
-            made[-1] = replace(made[-1], then=Line.ON_ITS_WAY)
-        made.append(_not_before(step, made[-1].end))
-    made += _tail(delivery, made[-1], received_at, now)
-    return made
+            result[-1] = replace(result[-1], then=Interval.IN_PROGRESS)
+        result.append(_not_before(step, result[-1].end))
+    result += _current_wait(delivery, result[-1], received_at, now)
+    return result
 
 
-def _is_judged_dead(attempt: Step, step: Step, delivery: Json) -> bool:
+def _caused_dead_letter(attempt: Step, step: Step, delivery: Json) -> bool:
     """Return whether this attempt caused the dead letter, as opposed to the endpoint's removal."""
     is_removal = delivery["reason"] == DeadReason.ENDPOINT_REMOVED
-    return attempt.mark is Mark.FAILED and step.mark is Mark.DEAD and not is_removal
+    return attempt.mark is Milestone.FAILED and step.mark is Milestone.DEAD and not is_removal
 
 
-def waits(told: Iterable[Step]) -> Iterator[tuple[Step, float, str]]:
+def waits(ordered: Iterable[Step]) -> Iterator[tuple[Step, float, str]]:
     """Yield each step with the length of the gap before it and the reason, which is empty if it was not a wait."""
     before: Step | None = None
-    for step in told:
+    for step in ordered:
         gap = step.start - before.end if before else 0.0
         why = _WAITS.get(before.then, "") if before and gap > 0 else ""
         yield step, gap, why
@@ -105,10 +105,10 @@ def waits(told: Iterable[Step]) -> Iterator[tuple[Step, float, str]]:
 
 def _order(step: Step) -> tuple[float, bool, bool]:
     """Sort by time. On a tie, a response comes before its consequence, and a re-drive comes last."""
-    return step.end, step.mark in (Mark.ACKED, Mark.DEAD), step.mark is Mark.REDRIVEN
+    return step.end, step.mark in (Milestone.ACKED, Milestone.DEAD), step.mark is Milestone.REDRIVEN
 
 
-def _begin(receipt: Json) -> float:
+def _start_ms(receipt: Json) -> float:
     """Return the time of routing or, if no endpoint matched then, of acceptance."""
     for what in ("routed", "committed", "receipt_assigned"):
         for entry in receipt["timeline"]:
@@ -121,7 +121,7 @@ def _not_before(step: Step, limit: float) -> Step:
     return replace(step, start=max(step.start, limit), end=max(step.end, limit))
 
 
-def _before_its_end(step: Step, moments: Iterable[tuple[int, Step]]) -> Step:
+def _clip_attempt(step: Step, milestones: Iterable[tuple[int, Step]]) -> Step:
     """Shorten an attempt that appears to end after its outcome was recorded.
 
     The dispatcher measures the duration, but PostgreSQL timestamps the outcome. An ack that is earlier by more than the
@@ -129,55 +129,59 @@ def _before_its_end(step: Step, moments: Iterable[tuple[int, Step]]) -> Step:
     """
     if step.attempt is None or step.mark is None:
         return step
-    for generation, moment in moments:
-        if generation == step.attempt["generation"] and _is_cut_by(step, moment):
-            return replace(step, start=min(step.start, moment.end), end=moment.end)
+    for generation, milestone in milestones:
+        if generation == step.attempt["generation"] and _is_clipped_by(step, milestone):
+            return replace(step, start=min(step.start, milestone.end), end=milestone.end)
     return step
 
 
-def _is_cut_by(step: Step, moment: Step) -> bool:
-    over = step.end - moment.end
-    if moment.mark not in (Mark.ACKED, Mark.DEAD) or over <= 0 or step.start - moment.end >= CLOCKS_DISAGREE_MS:
+def _is_clipped_by(step: Step, milestone: Step) -> bool:
+    over = step.end - milestone.end
+    if (
+        milestone.mark not in (Milestone.ACKED, Milestone.DEAD)
+        or over <= 0
+        or step.start - milestone.end >= MAX_CLOCK_SKEW_MS
+    ):
         return False
-    return over < CLOCKS_DISAGREE_MS or (moment.mark is Mark.DEAD and step.mark is Mark.FAILED)
+    return over < MAX_CLOCK_SKEW_MS or (milestone.mark is Milestone.DEAD and step.mark is Milestone.FAILED)
 
 
-def _is_about(entry: Json, delivery: Json) -> bool:
+def _belongs_to(entry: Json, delivery: Json) -> bool:
     """Return whether a timeline entry belongs to the delivery. Older gateways omit `delivery_id`."""
     return entry["consumer"] == delivery["consumer"] and entry.get("delivery_id") in (None, delivery["id"])
 
 
-def _moments(receipt: Json, delivery: Json) -> Iterator[tuple[int, Step]]:
+def _milestones(receipt: Json, delivery: Json) -> Iterator[tuple[int, Step]]:
     """Yield the acks, dead letters and re-drives, each with the generation that it ends or begins."""
     generation = 0
     for entry in receipt["timeline"]:
         mark = _MARKS.get(entry["what"])
-        if mark is None or not _is_about(entry, delivery):
+        if mark is None or not _belongs_to(entry, delivery):
             continue
-        if mark is Mark.REDRIVEN:
+        if mark is Milestone.REDRIVEN:
             generation += 1
-        words = {
-            Mark.ACKED: "acked",
-            Mark.DEAD: "dead letter",
-            Mark.REDRIVEN: f"re-driven: generation {generation}",
+        text = {
+            Milestone.ACKED: "acked",
+            Milestone.DEAD: "dead letter",
+            Milestone.REDRIVEN: f"re-driven: generation {generation}",
         }[mark]
-        yield generation, Step(entry["at_ms"], entry["at_ms"], Line.NOTHING, mark, _AFTER[mark], (words,))
+        yield generation, Step(entry["at_ms"], entry["at_ms"], Interval.NOTHING, mark, _AFTER[mark], (text,))
 
 
 def _attempts(attempts: Iterable[Json], received_at: datetime) -> Iterator[Step]:
     for each in attempts:
-        at = between(received_at, read_instant(each["at"]))
+        at = milliseconds_between(received_at, parse_timestamp(each["at"]))
         if each["outcome_class"] == "deferred":
             waited = float(each["deferred_for_ms"] or 0)
-            words = (f"waited {span(waited)}: {each['reason']}",)
-            yield Step(at - waited, at, Line.GATE, None, Line.ON_ITS_WAY, words, each)
+            text = (f"waited {format_duration(waited)}: {each['reason']}",)
+            yield Step(at - waited, at, Interval.BLOCKED, None, Interval.IN_PROGRESS, text, each)
         else:
-            mark = Mark.RECEIVED if each["outcome_class"] == "success" else Mark.FAILED
+            mark = Milestone.RECEIVED if each["outcome_class"] == "success" else Milestone.FAILED
             claimed, ended = at - (each["wait_ms"] or 0.0), at + (each["total_ms"] or 0.0)
-            yield Step(claimed, ended, Line.ON_ITS_WAY, mark, _AFTER[mark], tuple(_facts(each)), each)
+            yield Step(claimed, ended, Interval.IN_PROGRESS, mark, _AFTER[mark], tuple(_facts(each)), each)
 
 
-def what_came(attempt: Json) -> str:
+def attempt_result(attempt: Json) -> str:
     """Format an attempt's status code, error and reason, omitting any that the reason already contains."""
     reason = attempt["reason"] or ""
     facts = (str(each) for each in (attempt["status_code"], attempt["error_class"]) if each is not None)
@@ -187,7 +191,7 @@ def what_came(attempt: Json) -> str:
 def _facts(attempt: Json) -> Iterator[str]:
     """Yield an attempt's number, result and timings."""
     yield f"attempt {attempt['attempt']}"
-    yield what_came(attempt)
+    yield attempt_result(attempt)
     yield str(attempt["outcome_class"])
     phases = (
         *(("claimed for", "wait_ms"), ("connect", "connect_ms"), ("send", "send_ms")),
@@ -195,22 +199,31 @@ def _facts(attempt: Json) -> Iterator[str]:
     )
     for name, field in phases:
         if attempt[field] is not None:
-            yield f"{name} {span(attempt[field])}"
+            yield f"{name} {format_duration(attempt[field])}"
 
 
-def _tail(delivery: Json, last: Step, received_at: datetime, now: datetime) -> Iterator[Step]:
-    here = max(between(received_at, now), last.end)
+def _current_wait(delivery: Json, last: Step, received_at: datetime, now: datetime) -> Iterator[Step]:
+    here = max(milliseconds_between(received_at, now), last.end)
     if delivery["status"] == "in_flight":
         awaits = delivery["waiting_for"] == "ack"
-        words = "waiting for ack" if awaits else "attempt in progress"
-        yield Step(last.end, here, Line.AWAITED if awaits else Line.ON_ITS_WAY, Mark.NOW, Line.NOTHING, (words,))
+        text = "waiting for ack" if awaits else "attempt in progress"
+        yield Step(
+            last.end,
+            here,
+            Interval.AWAITING_ACK if awaits else Interval.IN_PROGRESS,
+            Milestone.NOW,
+            Interval.NOTHING,
+            (text,),
+        )
     elif delivery["status"] == "pending":
-        line = {"retry": Line.BACKOFF, None: Line.ON_ITS_WAY}.get(delivery["waiting_for"], Line.GATE)
+        line = {"retry": Interval.BACKOFF, None: Interval.IN_PROGRESS}.get(delivery["waiting_for"], Interval.BLOCKED)
         why = delivery["waiting_for"] or "due"
         at = delivery["next_attempt_at"]
         if at is None:
-            words = "on hold until resumed" if why == "paused" else "next attempt once unblocked"
-            yield Step(last.end, here, line, Mark.NOW, Line.NOTHING, (f"waiting: {why}", words))
+            text = "on hold until resumed" if why == "paused" else "next attempt once unblocked"
+            yield Step(last.end, here, line, Milestone.NOW, Interval.NOTHING, (f"waiting: {why}", text))
         else:
-            due = max(between(received_at, read_instant(at)), last.end)
-            yield Step(last.end, due, line, Mark.NEXT, Line.NOTHING, (f"waiting: {why}", "next attempt at", at))
+            due = max(milliseconds_between(received_at, parse_timestamp(at)), last.end)
+            yield Step(
+                last.end, due, line, Milestone.NEXT, Interval.NOTHING, (f"waiting: {why}", "next attempt at", at)
+            )

@@ -10,8 +10,8 @@ from relay.cli.errors import WRONG_USAGE, CommandFailed
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
 from relay.cli.output.streams import Streams
-from relay.cli.output.tables import facts, show, table, words
-from relay.settings import Effective, Origin, SettingsError, cautions, effective
+from relay.cli.output.tables import escaped_text, key_values, show, table
+from relay.settings import EffectiveSetting, Origin, SettingsError, effective_settings, security_warnings
 
 
 @click.command("config", epilog=example("RELAY_WORKERS=2 relay config"))
@@ -25,19 +25,19 @@ def command(streams: Streams) -> None:
     settings = read_settings()
     try:
         broker_address(settings)  # Report the errors that a dispatcher would report at startup.
-    except SettingsError as fault:
-        raise CommandFailed(str(fault), WRONG_USAGE) from fault
-    for caution in cautions(settings):
-        streams.note(caution)
-    rows = effective(settings)
+    except SettingsError as error:
+        raise CommandFailed(str(error), WRONG_USAGE) from error
+    for warning in security_warnings(settings):
+        streams.note(warning)
+    rows = effective_settings(settings)
     if streams.json:
         streams.document([{"name": row.name, "value": row.value or None, "origin": row.origin} for row in rows])
         return
-    lines = facts((row.name, Text.assemble(words(row.value), "  ", _origin(row))) for row in rows)
+    lines = key_values((row.name, Text.assemble(escaped_text(row.value), "  ", _origin(row))) for row in rows)
     cells = [(row.name, row.value, _origin(row)) for row in rows]
-    show(streams, table(("setting", "value", "from"), cells, prose=("from",), otherwise=lines))
+    show(streams, table(("setting", "value", "from"), cells, wrappable=("from",), fallback=lines))
 
 
-def _origin(row: Effective) -> Text:
+def _origin(row: EffectiveSetting) -> Text:
     quiet = (Origin.DEFAULT, Origin.FOLLOWS)
-    return words(row.origin, "dim" if row.origin in quiet else "bold")
+    return escaped_text(row.origin, "dim" if row.origin in quiet else "bold")

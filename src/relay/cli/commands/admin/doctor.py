@@ -7,12 +7,12 @@ import os
 
 import click
 
-from relay.admin.doctor import Findings, Level, examine, fault
-from relay.cli.api.client import is_this_machine, trusted
+from relay.admin.doctor import Findings, Level, failure, run_checks
+from relay.cli.api.client import is_loopback_url, tls_verification
 from relay.cli.errors import DONE, FAILED, CommandFailed
 from relay.cli.input.options import example, json_option
 from relay.cli.output.streams import Streams
-from relay.cli.output.tables import show, words
+from relay.cli.output.tables import escaped_text, show
 from relay.settings import SettingsError, read
 
 _STYLES = {Level.OK: "green", Level.WARNING: "yellow", Level.FAULT: "bold red"}
@@ -31,28 +31,28 @@ def command(streams: Streams, endpoint: str | None) -> int:
     Changes nothing and sends no requests to endpoints. Exits with 1 if a check fails.
     """
     findings = _findings(endpoint)
-    faulty = any(finding.level is Level.FAULT for finding in findings)
+    has_errors = any(finding.level is Level.FAULT for finding in findings)
     if streams.json:
         checks = [{"check": each.check, "level": each.level, "text": each.text} for each in findings]
-        streams.document({"ok": not faulty, "checks": checks})
+        streams.document({"ok": not has_errors, "checks": checks})
     else:
         width = max(len(finding.check) for finding in findings)
         for finding in findings:
-            level = words(f"{finding.level:<9}", _STYLES[finding.level])
-            show(streams, level + words(f"{finding.check:<{width}}  ", "bold") + words(finding.text))
-    return FAILED if faulty else DONE
+            level = escaped_text(f"{finding.level:<9}", _STYLES[finding.level])
+            show(streams, level + escaped_text(f"{finding.check:<{width}}  ", "bold") + escaped_text(finding.text))
+    return FAILED if has_errors else DONE
 
 
 def _findings(endpoint: str | None) -> Findings:
     try:
         settings = read(os.environ)
-    except SettingsError as faults:
-        told = tuple(fault("settings", line) for line in str(faults).splitlines())
-        return (*told, fault("settings", "Fix these settings to run the remaining checks."))
-    is_here = is_this_machine(settings.url)
+    except SettingsError as errors:
+        findings = tuple(failure("settings", line) for line in str(errors).splitlines())
+        return (*findings, failure("settings", "Fix these settings to run the remaining checks."))
+    is_local = is_loopback_url(settings.url)
     try:
-        verify = trusted(settings.url)
-    except CommandFailed as unreadable:
-        named = (fault("authorities", str(unreadable)),)
-        return (*named, *asyncio.run(examine(settings, endpoint=endpoint, is_here=is_here)))
-    return asyncio.run(examine(settings, endpoint=endpoint, is_here=is_here, verify=verify))
+        verify = tls_verification(settings.url)
+    except CommandFailed as error:
+        ca_findings = (failure("authorities", str(error)),)
+        return (*ca_findings, *asyncio.run(run_checks(settings, endpoint=endpoint, is_local=is_local)))
+    return asyncio.run(run_checks(settings, endpoint=endpoint, is_local=is_local, verify=verify))

@@ -6,7 +6,7 @@ import asyncio
 
 import click
 
-from relay.app.installation import find
+from relay.app.installation import find_installation
 from relay.app.migration import migrate_database
 from relay.cli.errors import WRONG_USAGE, CommandFailed
 from relay.cli.input.options import example, json_option
@@ -35,12 +35,12 @@ def command(streams: Streams) -> None:
     """
     settings = read_settings()
     try:
-        applied = asyncio.run(migrate_database(find(settings), streams.note))
-    except SettingsError as fault:
-        raise CommandFailed(str(fault), WRONG_USAGE) from fault
-    except CannotRun as fault:
-        raise CommandFailed(str(fault)) from fault
-    streams.done("the database was migrated")
+        applied = asyncio.run(migrate_database(find_installation(settings), streams.note))
+    except SettingsError as error:
+        raise CommandFailed(str(error), WRONG_USAGE) from error
+    except CannotRun as error:
+        raise CommandFailed(str(error)) from error
+    streams.mark_done("the database was migrated")
     if streams.json:
         streams.document({"applied": applied})
     else:

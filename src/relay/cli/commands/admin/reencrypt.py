@@ -10,23 +10,23 @@ from typing import Any
 
 import click
 
-from relay.admin.reencryption import Reencrypted, reencrypt
-from relay.app.wiring.key_warnings import called
+from relay.admin.reencryption import ReencryptionResult, reencrypt
+from relay.app.wiring.key_warnings import describe_key
 from relay.cli.errors import DONE, FAILED, WRONG_USAGE, CommandFailed
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
 from relay.cli.output.escaping import printable
-from relay.cli.output.progress import LateBar
+from relay.cli.output.progress import LazyProgressBar
 from relay.cli.output.streams import Streams
 from relay.domain import ids
 from relay.process.errors import CannotRun
 from relay.settings import SettingsError
-from relay.store.encryption.reencryption import StoredKey, User
+from relay.store.encryption.reencryption import SecretUser, StoredKey
 
-_QUICK = 2_000
+_PROGRESS_THRESHOLD = 2_000
 """Up to this many secrets are re-encrypted too quickly to need a progress bar."""
 
-_NAMED = 20
+_MAX_LISTED = 20
 """Maximum number of unreadable secrets listed on stderr. The JSON output lists all of them."""
 
 _KINDS = {"endpoint": ids.ENDPOINT, "source": ids.SOURCE}
@@ -49,55 +49,55 @@ def reencrypt_secrets(streams: Streams, give_up: bool) -> int:
     with 1. If their key is lost, use --give-up to let Relay start without it, then rotate those secrets.
     """
     settings = read_settings()
-    bar = LateBar(streams, "re-encrypted", short=_QUICK)
+    bar = LazyProgressBar(streams, "re-encrypted", threshold=_PROGRESS_THRESHOLD)
     try:
-        found = asyncio.run(reencrypt(settings, give_up=give_up, tell=bar.tell, say=streams.note))
-    except SettingsError as fault:
-        raise CommandFailed(str(fault), WRONG_USAGE) from fault
-    except CannotRun as fault:
-        raise CommandFailed(str(fault)) from fault
+        result = asyncio.run(reencrypt(settings, give_up=give_up, on_progress=bar.update, log=streams.note))
+    except SettingsError as error:
+        raise CommandFailed(str(error), WRONG_USAGE) from error
+    except CannotRun as error:
+        raise CommandFailed(str(error)) from error
     finally:
         bar.close()
-    streams.done("the secrets were re-encrypted")
+    streams.mark_done("the secrets were re-encrypted")
     if streams.json:
-        streams.document(_document(found))
+        streams.document(_document(result))
     else:
-        for line in _lines(found):
+        for line in _summary_lines(result):
             streams.line(line)
-    if advice := _advice(found):
+    if advice := _unused_key_advice(result):
         streams.note(advice)
-    if found.unreadable or found.lost:
-        streams.fault(_trouble(found))
-    return DONE if give_up or not (found.unreadable or found.lost) else FAILED
+    if result.unreadable or result.lost:
+        streams.error(_unreadable_message(result))
+    return DONE if give_up or not (result.unreadable or result.lost) else FAILED
 
 
-def _lines(found: Reencrypted) -> list[str]:
+def _summary_lines(result: ReencryptionResult) -> list[str]:
     """Describe the result and list the keys that can be removed."""
-    retired = [called(key) for key in found.keys if key.is_retired]
-    if len(found.keys) == 1 and not found.given_up:
+    retired = [describe_key(key) for key in result.keys if key.is_retired]
+    if len(result.keys) == 1 and not result.given_up:
         return ["Nothing to do: RELAY_SECRET_KEYS or the key file contains only one key."]
-    lines = [f"Re-encrypted {_number(found.sealed_anew)}. All readable secrets now use key 1."]
+    lines = [f"Re-encrypted {_count_secrets(result.reencrypted)}. All readable secrets now use key 1."]
     if retired:
-        rest = "Remove only this key from RELAY_SECRET_KEYS or the key file."
-        lines += [f"No longer needed: {each}. {rest}" for each in retired]
-    if found.given_up:
-        lines.append(f"Gave up {found.given_up} lost key{'' if found.given_up == 1 else 's'}. Relay can now start.")
+        hint = "Remove only this key from RELAY_SECRET_KEYS or the key file."
+        lines += [f"No longer needed: {each}. {hint}" for each in retired]
+    if result.given_up:
+        lines.append(f"Gave up {result.given_up} lost key{'' if result.given_up == 1 else 's'}. Relay can now start.")
     return lines
 
 
-def _advice(found: Reencrypted) -> str | None:
+def _unused_key_advice(result: ReencryptionResult) -> str | None:
     """Return advice about keys that have never encrypted anything, or None if there are none."""
-    if not found.never_used:
+    if not result.never_used:
         return None
-    names = " and ".join(called(key) for key in found.never_used)
-    if found.sealed_anew:
+    names = " and ".join(describe_key(key) for key in result.never_used)
+    if result.reencrypted:
         return f"Never used: {names}. Keep it if you plan to rotate to it next."
     return f"The first key was already in use. Never used: {names}. Check that the new key is listed first."
 
 
-def _document(found: Reencrypted) -> dict[str, Any]:
+def _document(result: ReencryptionResult) -> dict[str, Any]:
     return {
-        "reencrypted": found.sealed_anew,
+        "reencrypted": result.reencrypted,
         "unreadable": [
             {
                 "kind": each.kind,
@@ -106,13 +106,13 @@ def _document(found: Reencrypted) -> dict[str, Any]:
                 "name": each.name,
                 "secret": "previous" if each.is_previous else "current",
             }
-            for each in found.unreadable
+            for each in result.unreadable
         ],
-        "unreadable_unused": found.unused,
-        "lost_keys": found.lost + found.given_up,
-        "given_up_keys": found.given_up,
+        "unreadable_unused": result.unused,
+        "lost_keys": result.lost + result.given_up,
+        "given_up_keys": result.given_up,
         "keys": [
-            {"position": key.position, "fingerprint": key.fingerprint, "state": _state(key)} for key in found.keys
+            {"position": key.position, "fingerprint": key.fingerprint, "state": _state(key)} for key in result.keys
         ],
     }
 
@@ -122,26 +122,26 @@ def _state(key: StoredKey) -> str:
         return "retired"
     if key.position == 1:
         return "in_force"
-    return "sealed" if key.has_sealed else "never_used"
+    return "sealed" if key.was_used else "never_used"
 
 
-def _trouble(found: Reencrypted) -> str:
+def _unreadable_message(result: ReencryptionResult) -> str:
     """List the unreadable secrets and the remedy in one line."""
-    users = [printable(_called(each)) for each in found.unreadable[:_NAMED]]
-    more = ", …" if len(found.unreadable) > _NAMED else ""
-    what = f"No key can decrypt {_number(len(found.unreadable))} ({', '.join(users)}{more})"
-    if not found.lost:
-        return f"{what}. Replace each with `relay endpoints rotate-secret` or `relay sources rotate`."
+    users = [printable(_describe_user(each)) for each in result.unreadable[:_MAX_LISTED]]
+    more = ", …" if len(result.unreadable) > _MAX_LISTED else ""
+    summary = f"No key can decrypt {_count_secrets(len(result.unreadable))} ({', '.join(users)}{more})"
+    if not result.lost:
+        return f"{summary}. Replace each with `relay endpoints rotate-secret` or `relay sources rotate`."
     return (
-        f"{what}. Add the key that encrypted them to RELAY_SECRET_KEYS. If it is lost, run `relay keys "
+        f"{summary}. Add the key that encrypted them to RELAY_SECRET_KEYS. If it is lost, run `relay keys "
         "reencrypt --give-up`, then replace each secret with `relay endpoints rotate-secret` or `relay "
         "sources rotate`."
     )
 
 
-def _called(user: User) -> str:
+def _describe_user(user: SecretUser) -> str:
     return f"{user.kind} {user.name} of {user.tenant}{', previous secret' if user.is_previous else ''}"
 
 
-def _number(secrets: int) -> str:
+def _count_secrets(secrets: int) -> str:
     return f"{secrets:,} secret{'' if secrets == 1 else 's'}"

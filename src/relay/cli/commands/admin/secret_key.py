@@ -37,7 +37,7 @@ def command(streams: Streams, add: bool) -> None:
         _add(streams)
         return
     key = new_key().expose()
-    if streams.json_asked:
+    if streams.json_requested:
         streams.document({"key": key})
     else:
         streams.line(key)
@@ -49,13 +49,13 @@ def _add(streams: Streams) -> None:
         raise click.UsageError(
             "Cannot use --add when DATABASE_URL or RELAY_SECRET_KEYS is set. Add the key to RELAY_SECRET_KEYS instead."
         )
-    folder = settings.data_dir.expanduser().absolute()
+    directory = settings.data_dir.expanduser().absolute()
     try:
-        keys = add_key(folder)
-    except CannotRun as fault:
-        raise CommandFailed(str(fault)) from fault
-    streams.done("the key was added")
-    if streams.json_asked:
-        streams.document({"file": str(folder / KEY_FILE), "keys": keys})
+        keys = add_key(directory)
+    except CannotRun as error:
+        raise CommandFailed(str(error)) from error
+    streams.mark_done("the key was added")
+    if streams.json_requested:
+        streams.document({"file": str(directory / KEY_FILE), "keys": keys})
     else:
-        streams.line(f"Added a new key as the first of {keys} in {folder / KEY_FILE}. Restart `relay up` to use it.")
+        streams.line(f"Added a new key as the first of {keys} in {directory / KEY_FILE}. Restart `relay up` to use it.")

@@ -9,21 +9,21 @@ from typing import Any
 import click
 
 from relay.admin.verify import verify
-from relay.app.installation import Installation, find
+from relay.app.installation import Installation, find_installation
 from relay.cli.errors import DONE, FAILED, WRONG_USAGE, CommandFailed
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
-from relay.cli.output.progress import LateBar
+from relay.cli.output.progress import LazyProgressBar
 from relay.cli.output.streams import Streams
-from relay.cli.output.tables import facts, show, table, words
-from relay.domain.events.verification import MEANINGS, FaultKind, FaultsFound, Verification
+from relay.cli.output.tables import escaped_text, key_values, show, table
+from relay.domain.events.verification import VIOLATION_DESCRIPTIONS, VerificationReport, ViolationKind, ViolationSummary
 from relay.process.errors import CannotRun
 from relay.settings import SettingsError
 
-_SHOWN = 5
+_MAX_EXAMPLES = 5
 """Maximum number of locations shown for each kind of violation. The JSON output has more."""
 
-_QUICK = 100_000
+_PROGRESS_THRESHOLD = 100_000
 """Up to this many steps take only a second or two and need no progress bar."""
 
 
@@ -46,35 +46,35 @@ def command(streams: Streams, data: Path | None) -> int:
     """
     settings = read_settings(command_line={} if data is None else {"RELAY_DATA_DIR": str(data)})
     try:
-        found = _verified(find(settings), streams)
-    except SettingsError as fault:
-        raise CommandFailed(str(fault), WRONG_USAGE) from fault
-    except CannotRun as fault:
-        raise CommandFailed(str(fault)) from fault
+        report = _run_verification(find_installation(settings), streams)
+    except SettingsError as error:
+        raise CommandFailed(str(error), WRONG_USAGE) from error
+    except CannotRun as error:
+        raise CommandFailed(str(error)) from error
     if streams.json:
-        streams.document(document(found))
+        streams.document(document(report))
     else:
-        _show(found, streams)
-    if not found.ok:
-        kinds = ", ".join(f"{each.kind} {each.count}" for each in found.faults)
-        streams.fault(f"Verification failed: {kinds or 'the totals do not match'}.")
-    return DONE if found.ok else FAILED
+        _show(report, streams)
+    if not report.ok:
+        kinds = ", ".join(f"{each.kind} {each.count}" for each in report.faults)
+        streams.error(f"Verification failed: {kinds or 'the totals do not match'}.")
+    return DONE if report.ok else FAILED
 
 
-def _verified(installation: Installation, streams: Streams) -> Verification:
-    bar = LateBar(streams, "verified", short=_QUICK)
+def _run_verification(installation: Installation, streams: Streams) -> VerificationReport:
+    bar = LazyProgressBar(streams, "verified", threshold=_PROGRESS_THRESHOLD)
     try:
-        return asyncio.run(verify(installation, bar.tell, streams.note))
+        return asyncio.run(verify(installation, bar.update, streams.note))
     finally:
         bar.close()
 
 
-def document(found: Verification) -> dict[str, Any]:
+def document(report: VerificationReport) -> dict[str, Any]:
     """Convert the report to its JSON form."""
-    tally = found.tally
+    counts = report.tally
     return {
-        "ok": found.ok,
-        "events": tally.events,
+        "ok": report.ok,
+        "events": counts.events,
         "partitions": [
             {
                 "partition": each.partition,
@@ -84,51 +84,56 @@ def document(found: Verification) -> dict[str, Any]:
                 "missing": each.missing,
                 "pruned": each.pruned,
             }
-            for each in found.partitions
+            for each in report.partitions
         ],
-        "gapless": found.gapless,
-        "hash_mismatches": found.count(FaultKind.HASH_MISMATCH),
-        "unaccounted": found.unaccounted,
-        "matched": tally.matched,
-        "delivered": tally.delivered,
-        "waiting": tally.waiting,
-        "dead": tally.dead,
-        "discarded": tally.discarded,
-        "no_route": tally.no_route,
-        "void": tally.void,
-        "faults": [{"fault": each.kind, "count": each.count, "first": each.first} for each in found.faults],
+        "gapless": report.gapless,
+        "hash_mismatches": report.count(ViolationKind.HASH_MISMATCH),
+        "unaccounted": report.unaccounted,
+        "matched": counts.matched,
+        "delivered": counts.delivered,
+        "waiting": counts.waiting,
+        "dead": counts.dead,
+        "discarded": counts.discarded,
+        "no_route": counts.no_route,
+        "void": counts.void,
+        "faults": [{"fault": each.kind, "count": each.count, "first": each.first} for each in report.faults],
     }
 
 
-def _show(found: Verification, streams: Streams) -> None:
-    tally = found.tally
-    dead = f"{tally.dead:,} dead" + (f" ({tally.discarded:,} discarded)" if tally.discarded else "")
-    pruned = sum(each.pruned for each in found.partitions)
+def _show(report: VerificationReport, streams: Streams) -> None:
+    counts = report.tally
+    dead = f"{counts.dead:,} dead" + (f" ({counts.discarded:,} discarded)" if counts.discarded else "")
+    pruned = sum(each.pruned for each in report.partitions)
     rows = [
-        ("events", f"{tally.events:,}" + (f", and {tally.void:,} void" if tally.void else "")),
-        ("positions", _positions(found) + (f"; {pruned:,} pruned" if pruned else "")),
-        ("payloads", _number(found.count(FaultKind.HASH_MISMATCH), "hash mismatch", "hash mismatches")),
-        ("deliveries", f"{tally.matched:,} = {tally.delivered:,} delivered + {tally.waiting:,} waiting + {dead}"),
-        ("unaccounted", f"{found.unaccounted:,}"),
+        ("events", f"{counts.events:,}" + (f", and {counts.void:,} void" if counts.void else "")),
+        ("positions", _positions(report) + (f"; {pruned:,} pruned" if pruned else "")),
+        ("payloads", _pluralize(report.count(ViolationKind.HASH_MISMATCH), "hash mismatch", "hash mismatches")),
+        ("deliveries", f"{counts.matched:,} = {counts.delivered:,} delivered + {counts.waiting:,} waiting + {dead}"),
+        ("unaccounted", f"{report.unaccounted:,}"),
     ]
-    show(streams, facts(rows))
-    if found.faults:
+    show(streams, key_values(rows))
+    if report.faults:
         streams.line("")
-        named = [(each.kind, f"{each.count:,}", MEANINGS[each.kind], _first(each)) for each in found.faults]
-        show(streams, table(("problem", "count", "description", "where"), named, prose=("description", "where")))
-    if found.ok:
+        violation_rows = [
+            (each.kind, f"{each.count:,}", VIOLATION_DESCRIPTIONS[each.kind], _examples(each)) for each in report.faults
+        ]
+        show(
+            streams,
+            table(("problem", "count", "description", "where"), violation_rows, wrappable=("description", "where")),
+        )
+    if report.ok:
         streams.line("")
-        show(streams, words("All events are intact and accounted for.", "bold green"))
+        show(streams, escaped_text("All events are intact and accounted for.", "bold green"))
 
 
-def _positions(found: Verification) -> str:
-    spans = ", ".join(f"p{each.partition:02d}:{each.first}-{each.last}" for each in found.partitions if each.first)
-    return ("gapless" if found.gapless else "with gaps") + (f" ({spans})" if spans else "")
+def _positions(report: VerificationReport) -> str:
+    spans = ", ".join(f"p{each.partition:02d}:{each.first}-{each.last}" for each in report.partitions if each.first)
+    return ("gapless" if report.gapless else "with gaps") + (f" ({spans})" if spans else "")
 
 
-def _number(count: int, one: str, many: str) -> str:
-    return f"{count:,} {one if count == 1 else many}"
+def _pluralize(count: int, singular: str, plural: str) -> str:
+    return f"{count:,} {singular if count == 1 else plural}"
 
 
-def _first(each: FaultsFound) -> str:
-    return " ".join(each.first[:_SHOWN]) + (" …" if each.count > _SHOWN else "")
+def _examples(each: ViolationSummary) -> str:
+    return " ".join(each.first[:_MAX_EXAMPLES]) + (" …" if each.count > _MAX_EXAMPLES else "")

@@ -12,23 +12,23 @@ from typing import Any, TypedDict, TypeVar, Unpack
 import click
 
 from relay.cli.errors import CommandFailed
-from relay.cli.input.options import Finite, example, json_option
+from relay.cli.input.options import FiniteFloat, example, json_option
 from relay.cli.output.streams import Streams
 from relay.domain.auth.credentials import Proof
-from relay.tools.embedded import EmbeddedFault
-from relay.tools.loadtest.backlog import Shape
+from relay.tools.embedded import EmbeddedError
+from relay.tools.loadtest.backlog import BacklogShape
 from relay.tools.loadtest.generator.schedule import Arrivals
-from relay.tools.loadtest.receivers import Receivers, Share, read_share
+from relay.tools.loadtest.receivers import ReceiverBehavior, TimedShare, parse_share
 from relay.tools.loadtest.reports import bench as bench_report
 from relay.tools.loadtest.reports import steady as steady_report
 from relay.tools.loadtest.reports import sweep as sweep_report
-from relay.tools.loadtest.results import write_whole
+from relay.tools.loadtest.results import write_atomically
 from relay.tools.loadtest.scenarios import bench, fairness, fanout, quorum, steady, sweep
 
 F = TypeVar("F", bound=Callable[..., Any])
 
 
-class _Wanted(TypedDict):
+class _SteadyOptions(TypedDict):
     """Options of `relay loadtest steady`."""
 
     rate: float
@@ -38,8 +38,8 @@ class _Wanted(TypedDict):
     fan_out: int | None
     payload_bytes: tuple[int, ...]
     fail: float
-    throttle: Share | None
-    slow: Share | None
+    throttle: TimedShare | None
+    slow: TimedShare | None
     dead: float
     seed: int
     gateways: int
@@ -47,7 +47,7 @@ class _Wanted(TypedDict):
     auth: str | None
 
 
-class _Turned(TypedDict):
+class _SweepOptions(TypedDict):
     """Options of `relay loadtest sweep`."""
 
     knobs: tuple[str, ...]
@@ -57,26 +57,26 @@ class _Turned(TypedDict):
     seconds: float
 
 
-class _Timed(click.ParamType[Share]):
+class _TimedShareType(click.ParamType[TimedShare]):
     """A SHARE:SECONDS option: a fraction of requests and a duration."""
 
     name = "share:seconds"
 
-    def convert(self, value: str | Share, param: click.Parameter | None, ctx: click.Context | None) -> Share:
+    def convert(self, value: str | TimedShare, param: click.Parameter | None, ctx: click.Context | None) -> TimedShare:
         try:
-            return value if isinstance(value, Share) else read_share(value)
-        except ValueError as fault:
-            self.fail(f"{fault}.", param, ctx)
+            return value if isinstance(value, TimedShare) else parse_share(value)
+        except ValueError as error:
+            self.fail(f"{error}.", param, ctx)
 
 
-SHARE = Finite(0, 1)
-TIMED = _Timed()
+SHARE = FiniteFloat(0, 1)
+TIMED_SHARE = _TimedShareType()
 
 
 def output_option(measurement: F) -> F:
     """Add `--output` and `--force`. The path is validated before the measurement starts."""
 
-    def look(ctx: click.Context, _: click.Parameter, path: Path | None) -> Path | None:
+    def check_path(ctx: click.Context, _: click.Parameter, path: Path | None) -> Path | None:
         if path is not None and not path.parent.is_dir():
             raise click.BadParameter(f"Directory {path.parent} does not exist.")
         if path is not None and path.exists() and not ctx.params.get("force"):
@@ -87,7 +87,7 @@ def output_option(measurement: F) -> F:
     output = click.option(
         "--output",
         type=click.Path(dir_okay=False, path_type=Path),
-        callback=look,
+        callback=check_path,
         metavar="FILE",
         help="Write the results, including histograms, to this file.",
     )
@@ -107,10 +107,10 @@ def command() -> None:
 @click.option("--payload-bytes", type=click.IntRange(40), default=500, show_default=True, help="Payload size in bytes.")
 @click.option("--workers", type=click.IntRange(1), default=2, show_default=True, help="Dispatcher processes.")
 @click.option("--gateways", type=click.IntRange(1), default=1, show_default=True, help="Gateway processes.")
-@click.option("--rate", type=Finite(1), default=4_000.0, show_default=True, help="Events sent per second.")
+@click.option("--rate", type=FiniteFloat(1), default=4_000.0, show_default=True, help="Events sent per second.")
 @click.option(
     "--seconds",
-    type=Finite(0),
+    type=FiniteFloat(0),
     default=15.0,
     show_default=True,
     help="Duration of the steady load. Use 0 to skip it.",
@@ -133,19 +133,23 @@ def bench_command(
     CPU time per component. The targets assume an idle two-core machine. Compare results only from the same machine.
     Uses its own temporary database and receiver.
     """
-    load = steady.Load(rate, seconds, endpoints, payload_bytes, gateways, workers, in_turn=True) if seconds else None
-    with measuring():
-        report = bench.run(bench.Plan(Shape(events, endpoints, payload_bytes), workers, load), told(streams))
-    streams.done("the measurement finished")
+    load = (
+        steady.LoadSpec(rate, seconds, endpoints, payload_bytes, gateways, workers, in_turn=True) if seconds else None
+    )
+    with measurement_errors():
+        report = bench.run(
+            bench.BenchPlan(BacklogShape(events, endpoints, payload_bytes), workers, load), progress_printer(streams)
+        )
+    streams.mark_done("the measurement finished")
     streams.line(bench_report.as_json(report) if streams.json else bench_report.text(report))
-    faults = [f"{report.drain.lost:,} backlog deliveries were lost"] if report.drain.lost else []
-    if faults := faults + (report.sustained.steady.faults() if report.sustained else []):
-        raise CommandFailed("; ".join(faults))
+    errors = [f"{report.drain.lost:,} backlog deliveries were lost"] if report.drain.lost else []
+    if errors := errors + (report.sustained.steady.errors() if report.sustained else []):
+        raise CommandFailed("; ".join(errors))
 
 
 @command.command("steady", epilog=example("relay loadtest steady --rate 500 --seconds 10"))
-@click.option("--rate", type=Finite(1), default=500.0, show_default=True, help="Events sent per second.")
-@click.option("--seconds", type=Finite(1), default=10.0, show_default=True, help="Duration of the load.")
+@click.option("--rate", type=FiniteFloat(1), default=500.0, show_default=True, help="Events sent per second.")
+@click.option("--seconds", type=FiniteFloat(1), default=10.0, show_default=True, help="Duration of the load.")
 @click.option(
     "--arrivals",
     type=click.Choice([each.value for each in Arrivals]),
@@ -166,12 +170,15 @@ def bench_command(
 @click.option("--fail", type=SHARE, default=0.0, metavar="SHARE", help="Fraction of delivery requests that return 500.")
 @click.option(
     "--throttle",
-    type=TIMED,
+    type=TIMED_SHARE,
     metavar="SHARE:SECONDS",
     help="Fraction of requests that return 429, and their Retry-After.",
 )
 @click.option(
-    "--slow", type=TIMED, metavar="SHARE:SECONDS", help="Fraction of requests that return 200 late, and their delay."
+    "--slow",
+    type=TIMED_SHARE,
+    metavar="SHARE:SECONDS",
+    help="Fraction of requests that return 200 late, and their delay.",
 )
 @click.option("--dead", type=SHARE, default=0.0, metavar="SHARE", help="Fraction of endpoints that refuse connections.")
 @click.option("--seed", type=int, default=0, show_default=True, help="Random seed.")
@@ -185,7 +192,7 @@ def bench_command(
 @output_option
 @json_option
 @click.pass_obj
-def steady_command(streams: Streams, /, output: Path | None, force: bool, **wanted: Unpack[_Wanted]) -> None:
+def steady_command(streams: Streams, /, output: Path | None, force: bool, **wanted: Unpack[_SteadyOptions]) -> None:
     """Send events at a constant rate and measure ingest and delivery latency.
 
     The load is open-loop: requests follow a fixed schedule, so a stall shows up as latency instead of reducing the
@@ -193,37 +200,41 @@ def steady_command(streams: Streams, /, output: Path | None, force: bool, **want
     fails if an accepted event is lost. Uses its own temporary database and receiver.
     """
     load = _load(wanted)
-    with measuring():
-        report, machine = steady.run(load, told(streams))
+    with measurement_errors():
+        report, machine = steady.run(load, progress_printer(streams))
     if output is not None:
-        with _files("Cannot write the results"):
-            write_whole(output, steady_report.result(report, machine), replace=force)
-    streams.done("the measurement finished")
+        with _file_errors("Cannot write the results"):
+            write_atomically(output, steady_report.result(report, machine), replace=force)
+    streams.mark_done("the measurement finished")
     streams.line(steady_report.as_json(report) if streams.json else steady_report.text(report))
-    if faults := report.faults():
-        raise CommandFailed("\n".join(faults))
+    if errors := report.errors():
+        raise CommandFailed("\n".join(errors))
 
 
-def _load(wanted: _Wanted) -> steady.Load:
-    sizes, auth = wanted["payload_bytes"], wanted["auth"]
+def _load(options: _SteadyOptions) -> steady.LoadSpec:
+    sizes, auth = options["payload_bytes"], options["auth"]
     try:
-        return steady.Load(
-            rate=wanted["rate"],
-            seconds=wanted["seconds"],
-            endpoints=wanted["endpoints"],
+        return steady.LoadSpec(
+            rate=options["rate"],
+            seconds=options["seconds"],
+            endpoints=options["endpoints"],
             payload_bytes=sizes[0],
-            gateways=wanted["gateways"],
-            dispatchers=wanted["dispatchers"],
+            gateways=options["gateways"],
+            dispatchers=options["dispatchers"],
             auth=None if auth is None else Proof(auth),
-            fan_out=wanted["fan_out"],
+            fan_out=options["fan_out"],
             payload_mix=sizes if len(sizes) > 1 else (),
-            receivers=Receivers(
-                wanted["fail"], wanted["throttle"] or Share(), wanted["slow"] or Share(), wanted["dead"], wanted["seed"]
+            receivers=ReceiverBehavior(
+                options["fail"],
+                options["throttle"] or TimedShare(),
+                options["slow"] or TimedShare(),
+                options["dead"],
+                options["seed"],
             ),
-            arrivals=Arrivals(wanted["arrivals"]),
+            arrivals=Arrivals(options["arrivals"]),
         )
-    except ValueError as fault:
-        raise click.UsageError(f"{fault}.") from fault
+    except ValueError as error:
+        raise click.UsageError(f"{error}.") from error
 
 
 @command.command("sweep", epilog=example("relay loadtest sweep --output sweep.json"))
@@ -247,7 +258,7 @@ def _load(wanted: _Wanted) -> steady.Load:
 @click.option(
     "--rate",
     "rates",
-    type=Finite(1),
+    type=FiniteFloat(1),
     multiple=True,
     default=[500.0, 2000.0, 4000.0],
     show_default=True,
@@ -255,7 +266,7 @@ def _load(wanted: _Wanted) -> steady.Load:
 )
 @click.option(
     "--seconds",
-    type=Finite(0),
+    type=FiniteFloat(0),
     default=8.0,
     show_default=True,
     help="Duration of each steady load. Use 0 to skip them.",
@@ -270,7 +281,7 @@ def _load(wanted: _Wanted) -> steady.Load:
 @json_option
 @click.pass_obj
 def sweep_command(
-    streams: Streams, /, page: Path | None, output: Path | None, force: bool, **wanted: Unpack[_Turned]
+    streams: Streams, /, page: Path | None, output: Path | None, force: bool, **wanted: Unpack[_SweepOptions]
 ) -> None:
     """Compare configurations and recommend which setting to tune first.
 
@@ -282,53 +293,53 @@ def sweep_command(
     """
     plan = _plan(wanted)
     if page is not None:
-        with _files("Cannot write the page"):
-            sweep_report.look_at_page(page)
+        with _file_errors("Cannot write the page"):
+            sweep_report.check_page(page)
 
-    def keep(measured: sweep.Sweep) -> None:
+    def save(measured: sweep.SweepResult) -> None:
         if output is not None:
-            with _files("Cannot write the results"):
-                write_whole(output, sweep.written(measured), replace=force or len(measured.measured) > 1)
+            with _file_errors("Cannot write the results"):
+                write_atomically(output, sweep.encode(measured), replace=force or len(measured.measured) > 1)
 
-    with measuring():
-        measured = sweep.run(plan, told(streams), keep)
+    with measurement_errors():
+        measured = sweep.run(plan, progress_printer(streams), save)
     if page is not None:
-        with _files("Cannot write the page"):
+        with _file_errors("Cannot write the page"):
             sweep_report.write_page(page, measured)
-    streams.done("the measurement finished")
-    streams.line(sweep.written(measured) if streams.json else sweep_report.text(measured))
-    if not measured.is_whole:
+    streams.mark_done("the measurement finished")
+    streams.line(sweep.encode(measured) if streams.json else sweep_report.text(measured))
+    if not measured.is_complete:
         raise click.Abort
-    if faults := measured.faults():
-        raise CommandFailed("\n".join(faults))
+    if errors := measured.errors():
+        raise CommandFailed("\n".join(errors))
 
 
-def _plan(wanted: _Turned) -> sweep.Plan:
-    knobs = tuple(each for each in sweep.KNOBS if not wanted["knobs"] or each.name in wanted["knobs"])
-    if wanted["values"]:
+def _plan(options: _SweepOptions) -> sweep.SweepPlan:
+    knobs = tuple(each for each in sweep.KNOBS if not options["knobs"] or each.name in options["knobs"])
+    if options["values"]:
         if len(knobs) > 1:
             raise click.UsageError("--value requires exactly one --knob.")
-        knobs = (replace(knobs[0], values=wanted["values"]),)
-    return sweep.Plan(
+        knobs = (replace(knobs[0], values=options["values"]),)
+    return sweep.SweepPlan(
         knobs=knobs,
-        events=wanted["events"],
-        rates=wanted["rates"] if wanted["seconds"] else (),
-        seconds=wanted["seconds"],
+        events=options["events"],
+        rates=options["rates"] if options["seconds"] else (),
+        seconds=options["seconds"],
     )
 
 
 @contextmanager
-def _files(what: str) -> Iterator[None]:
+def _file_errors(message: str) -> Iterator[None]:
     """Convert file errors to `CommandFailed`."""
     try:
         yield
-    except (OSError, LookupError) as fault:
-        raise CommandFailed(f"{what}: {fault}") from fault
+    except (OSError, LookupError) as error:
+        raise CommandFailed(f"{message}: {error}") from error
 
 
 @command.command("quorum", epilog=example("relay loadtest quorum --rate 200 --seconds 10"))
-@click.option("--rate", type=Finite(1), default=500.0, show_default=True, help="Events sent per second.")
-@click.option("--seconds", type=Finite(1), default=30.0, show_default=True, help="Duration of each run.")
+@click.option("--rate", type=FiniteFloat(1), default=500.0, show_default=True, help="Events sent per second.")
+@click.option("--seconds", type=FiniteFloat(1), default=30.0, show_default=True, help="Duration of each run.")
 @click.option("--payload-bytes", type=click.IntRange(40), default=500, show_default=True, help="Payload size in bytes.")
 @json_option
 @click.pass_obj
@@ -338,15 +349,15 @@ def quorum_command(streams: Streams, rate: float, seconds: float, payload_bytes:
     Compares it with the same load confirmed by one server, and with a replicated commit without Relay. The latency
     target for the 202 response assumes an idle machine. Uses its own temporary servers on this machine.
     """
-    with measuring():
-        report = quorum.run(quorum.Plan(rate, seconds, payload_bytes), told(streams))
-    streams.done("the measurement finished")
+    with measurement_errors():
+        report = quorum.run(quorum.QuorumPlan(rate, seconds, payload_bytes), progress_printer(streams))
+    streams.mark_done("the measurement finished")
     streams.line(quorum.as_json(report) if streams.json else quorum.text(report))
 
 
 @command.command("fairness", epilog=example("relay loadtest fairness --rate 100 --rounds 1"))
-@click.option("--rate", type=Finite(1), default=200.0, show_default=True, help="Events sent per second.")
-@click.option("--seconds", type=Finite(1), default=10.0, show_default=True, help="Duration of each run.")
+@click.option("--rate", type=FiniteFloat(1), default=200.0, show_default=True, help="Events sent per second.")
+@click.option("--seconds", type=FiniteFloat(1), default=10.0, show_default=True, help="Duration of each run.")
 @click.option("--healthy", type=click.IntRange(1), default=100, show_default=True, help="Number of healthy endpoints.")
 @click.option(
     "--owed",
@@ -369,10 +380,10 @@ def fairness_command(
     backlog, and next to unreachable endpoints (refused connections, dropped connections and unresolvable hostnames).
     The target assumes an idle machine. Uses its own temporary database and receivers.
     """
-    plan = fairness.Plan(rate, seconds, healthy, owed, dead, rounds, payload_bytes)
-    with measuring():
-        report = fairness.run(plan, told(streams))
-    streams.done("the measurement finished")
+    plan = fairness.FairnessPlan(rate, seconds, healthy, owed, dead, rounds, payload_bytes)
+    with measurement_errors():
+        report = fairness.run(plan, progress_printer(streams))
+    streams.mark_done("the measurement finished")
     streams.line(fairness.as_json(report) if streams.json else fairness.text(report))
 
 
@@ -389,26 +400,26 @@ def fan_out_command(streams: Streams, endpoints: int, events: int, workers: int,
     Several processes claim and record deliveries concurrently, without HTTP. Fails unless every receipt closes exactly
     once. The target assumes an idle machine. Uses its own temporary database.
     """
-    with measuring():
-        report = fanout.run(fanout.Plan(endpoints, events, workers, rounds), told(streams))
-    streams.done("the measurement finished")
+    with measurement_errors():
+        report = fanout.run(fanout.FanOutPlan(endpoints, events, workers, rounds), progress_printer(streams))
+    streams.mark_done("the measurement finished")
     streams.line(fanout.as_json(report) if streams.json else fanout.text(report))
 
 
-def told(streams: Streams) -> Callable[[str], None]:
+def progress_printer(streams: Streams) -> Callable[[str], None]:
     """Return a callback that prints progress if stderr is a terminal."""
 
-    def tell(line: str) -> None:
+    def report(line: str) -> None:
         if sys.stderr.isatty():
             streams.note(line)
 
-    return tell
+    return report
 
 
 @contextmanager
-def measuring() -> Iterator[None]:
+def measurement_errors() -> Iterator[None]:
     """Convert measurement errors to `CommandFailed`."""
     try:
         yield
-    except (RuntimeError, EmbeddedFault) as fault:
-        raise CommandFailed(f"The measurement failed: {fault}") from fault
+    except (RuntimeError, EmbeddedError) as error:
+        raise CommandFailed(f"The measurement failed: {error}") from error

@@ -9,13 +9,13 @@ import asyncio
 
 import click
 
-from relay.app.service import crew_of, socket_of
-from relay.cli.foreground import for_workers, notice, prepare_log, run
+from relay.app.service import bind_socket, worker_pool
+from relay.cli.foreground import configure_logging, log_notice, run, worker_environment
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
 from relay.cli.output.streams import Streams
 from relay.process.roles import Role
-from relay.process.sockets import address_of, url_of
+from relay.process.sockets import bound_address, local_url
 
 
 @click.command("testkit", epilog=example("relay testkit", "curl http://127.0.0.1:9099/"))
@@ -31,13 +31,15 @@ def command(streams: Streams) -> None:
     RELAY_DISCORD_URL to its address followed by /api.
     """
     settings = read_settings()
-    prepare_log(settings)
+    configure_logging(settings)
 
     async def body(hurry: asyncio.Event) -> None:
-        listener = socket_of(Role.RECEIVER, settings)
-        url = url_of(address_of(listener))
-        crew = crew_of(Role.RECEIVER, settings, for_workers({}), listener=listener, notice=notice, hurry=hurry)
-        async with crew as running:
+        listener = bind_socket(Role.RECEIVER, settings)
+        url = local_url(bound_address(listener))
+        pool = worker_pool(
+            Role.RECEIVER, settings, worker_environment({}), listener=listener, warn=log_notice, force_stop=hurry
+        )
+        async with pool as running:
             if streams.json:
                 streams.record({"running": "testkit", "url": url})
             else:

@@ -8,13 +8,13 @@ from pathlib import Path
 
 import click
 
-from relay.app.up import Site, everything
-from relay.cli.demo import Demonstration, tell_of_key
-from relay.cli.foreground import for_workers, notice, prepare_log, run
+from relay.app.up import LocalStack, run_local_stack
+from relay.cli.demo import Demo, report_missing_key
+from relay.cli.foreground import configure_logging, log_notice, run, worker_environment
 from relay.cli.input.options import example, json_option, workers_option
 from relay.cli.input.settings import read_settings
 from relay.cli.output.streams import Streams
-from relay.cli.output.welcome import welcome
+from relay.cli.output.welcome import print_welcome
 from relay.settings import Settings
 
 DEFAULTS = {"RELAY_METRICS_BIND": "127.0.0.1:9091"}
@@ -59,26 +59,26 @@ def command(streams: Streams, dev: bool, demo: bool, workers: int | None, data: 
         command_line["RELAY_DATA_DIR"] = str(data)
     defaults = DEFAULTS if replicas == "1" else {**DEFAULTS, "RELAY_JOURNAL_QUORUM": QUORUM_OF_THREE}
     settings = read_settings(command_line=command_line, command_defaults=defaults)
-    prepare_log(settings)
+    configure_logging(settings)
     if replicas != "1":
         command_line["RELAY_JOURNAL_QUORUM"] = str(settings.journal_quorum)
     command_line["RELAY_DATA_DIR"] = str(settings.data_dir.expanduser().absolute())
 
-    def say(text: str) -> None:
+    def report(text: str) -> None:
         if streams.json:
             streams.record({"progress": text})
         else:
             streams.line(text)
 
     async def body(hurry: asyncio.Event) -> None:
-        site = everything(
+        site = run_local_stack(
             settings,
-            for_workers(command_line),
+            worker_environment(command_line),
             receiver=dev,
             replicas=int(replicas),
-            say=say,
-            notice=notice,
-            hurry=hurry,
+            log=report,
+            warn=log_notice,
+            force_stop=hurry,
         )
         async with site as running:
             await _greet(running, settings, streams, demo=demo)
@@ -87,23 +87,23 @@ def command(streams: Streams, dev: bool, demo: bool, workers: int | None, data: 
             await running.watch()
 
     run(body)
-    say("stopped")
+    report("stopped")
 
 
-async def _greet(site: Site, settings: Settings, streams: Streams, *, demo: bool) -> None:
+async def _greet(site: LocalStack, settings: Settings, streams: Streams, *, demo: bool) -> None:
     """Print the welcome message, then run the demo if it was requested and no API key is missing."""
-    lacks_key = site.asks_for_keys and settings.api_key is None
-    welcome(site, streams, with_demo=demo and not lacks_key)
+    lacks_key = site.requires_auth and settings.api_key is None
+    print_welcome(site, streams, with_demo=demo and not lacks_key)
     if demo and lacks_key:
-        tell_of_key(streams)
+        report_missing_key(streams)
     elif demo:
-        await _demonstrate(site, settings, streams)
+        await _run_demo(site, settings, streams)
 
 
-async def _demonstrate(site: Site, settings: Settings, streams: Streams) -> None:
+async def _run_demo(site: LocalStack, settings: Settings, streams: Streams) -> None:
     """Run the demo in a thread, and signal it to stop on cancellation."""
     stopped = threading.Event()
     try:
-        await asyncio.to_thread(Demonstration(site, settings, streams, stopped).run)
+        await asyncio.to_thread(Demo(site, settings, streams, stopped).run)
     finally:
         stopped.set()

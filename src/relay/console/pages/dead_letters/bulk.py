@@ -17,19 +17,19 @@ from starlette.datastructures import QueryParams
 from starlette.responses import Response
 from starlette.routing import Route
 
-from relay.console.lists import Asked, moment, wrong_fields
+from relay.console.lists import ListRequest, filter_errors, to_rfc3339
 from relay.console.pages.dead_letters.routes import (
     DISCARD,
     FIELDS,
-    MOMENTS,
     PATH,
     REDRIVE,
-    Group,
-    Letter,
-    groups_of,
-    letter_of,
+    TIME_FIELDS,
+    DeadLetterGroup,
+    DeadLetterRow,
+    dead_letter_row,
+    merge_groups,
 )
-from relay.console.requests import Form, Visit, visited
+from relay.console.requests import Form, PageVisit, page_endpoint
 from relay.domain.auth.credentials import Scope
 from relay.domain.endpoints.config import EndpointState
 from relay.services.context import UseCase
@@ -40,20 +40,20 @@ from relay.services.endpoints.service import EndpointQuery, list_endpoints
 from relay.services.fields import Idempotent, PageQuery
 from relay.services.parsing import parse_filter
 from relay.store.dead_letters.idempotency import RequestKey
-from relay.web.auth.caller import require
-from relay.web.problems import ErrorCode, Refused, refuse
+from relay.web.auth.caller import require_scope
+from relay.web.problems import ErrorCode, ProblemError, reject
 
-SHOWN = 10
-MOST_HELD = 100
+PREVIEW_SIZE = 10
+MAX_HELD_ENDPOINTS = 100
 
 _RUN = re.compile(r"[0-9a-f]{32}")
 _RUN_BYTES = 16
-_MOST = 10**12
-_OF_A_COURSE = ("as_of", "run", "total", "more", "step", "done", "cursor", "clock", "base")
+_MAX_NUMBER = 10**12
+_JOB_PARAMETERS = ("as_of", "run", "total", "more", "step", "done", "cursor", "clock", "base")
 
 
 @dataclass(frozen=True, slots=True)
-class Kind:
+class BulkAction:
     """A bulk action with its path, its service and the forms of its verb."""
 
     path: str
@@ -63,14 +63,14 @@ class Kind:
     past: str
 
 
-KINDS = (
-    Kind(REDRIVE, redrive_dead_letters, "Re-drive", "Re-driving", "re-driven"),
-    Kind(DISCARD, discard_dead_letters, "Discard", "Discarding", "discarded"),
+ACTIONS = (
+    BulkAction(REDRIVE, redrive_dead_letters, "Re-drive", "Re-driving", "re-driven"),
+    BulkAction(DISCARD, discard_dead_letters, "Discard", "Discarding", "discarded"),
 )
 
 
 @dataclass(frozen=True, slots=True)
-class Course:
+class BulkJob:
     """The progress of a bulk action. `total` is the number counted so far, and `more` means that the count was capped.
 
     `clock` is when the job last started or resumed, and `base` is the value of `done` at that time.
@@ -88,7 +88,7 @@ class Course:
     base: int = 0
 
     @classmethod
-    def read(cls, values: Form | QueryParams) -> Course:
+    def read(cls, values: Form | QueryParams) -> BulkJob:
         """Parse a form or query string. Raise `Refused` if it does not describe a job."""
 
         def text(name: str) -> str:
@@ -96,7 +96,7 @@ class Course:
 
         run, until = text("run"), text("as_of")
         if not _RUN.fullmatch(run) or not until:
-            raise refuse(ErrorCode.MALFORMED, "The form is invalid. Start again from the dead letters page.")
+            raise reject(ErrorCode.MALFORMED, "The form is invalid. Start again from the dead letters page.")
         return cls(
             fields={name: text(name) for name in FIELDS},
             until=until,
@@ -113,7 +113,7 @@ class Course:
     @property
     def values(self) -> dict[str, str]:
         """Return the form fields needed to continue the job."""
-        own = {
+        state = {
             "as_of": self.until,
             "run": self.run,
             "total": str(self.total),
@@ -124,144 +124,146 @@ class Course:
             "clock": self.clock,
             "base": str(self.base),
         }
-        return {name: text for name, text in {**self.fields, **own}.items() if text}
+        return {name: text for name, text in {**self.fields, **state}.items() if text}
 
     @property
     def body(self) -> dict[str, str]:
         """Return the selection of the remaining dead letters."""
-        place = {"cursor": self.cursor} if self.cursor else {}
-        return {**filter_of(self.fields), "until": self.until, **place}
+        position = {"cursor": self.cursor} if self.cursor else {}
+        return {**filter_of(self.fields), "until": self.until, **position}
 
     @property
     def key(self) -> str:
         """Return the idempotency key of the next batch."""
         return f"console-{self.run}-{self.step}"
 
-    def after(self, answer: DeadLettersCounted) -> Course:
+    def after(self, result: DeadLettersCounted) -> BulkJob:
         """Return the job's state after a batch."""
-        done = self.done + answer.count
-        cursor = answer.next_cursor or ""
+        done = self.done + result.count
+        cursor = result.next_cursor or ""
         return replace(self, step=self.step + 1, done=done, total=max(self.total, done), cursor=cursor)
 
 
 @dataclass(frozen=True, slots=True)
-class Pace:
+class Throughput:
     """A job's rate and remaining time, each None while unknown."""
 
     per_second: float | None
     seconds_left: float | None
 
 
-def pace_of(job: Course, now: datetime) -> Pace:
+def throughput(job: BulkJob, now: datetime) -> Throughput:
     """Measure the throughput since the job last started or resumed, so that pauses do not distort it."""
     try:
-        took = (now - datetime.fromisoformat(job.clock)).total_seconds()
+        elapsed = (now - datetime.fromisoformat(job.clock)).total_seconds()
     except (ValueError, TypeError):
-        return Pace(None, None)
+        return Throughput(None, None)
     moved = job.done - job.base
-    if took <= 0 or moved <= 0:
-        return Pace(None, None)
-    left = None if job.more else max(job.total - job.done, 0) * took / moved
-    return Pace(moved / took, left)
+    if elapsed <= 0 or moved <= 0:
+        return Throughput(None, None)
+    left = None if job.more else max(job.total - job.done, 0) * elapsed / moved
+    return Throughput(moved / elapsed, left)
 
 
 def filter_of(fields: Mapping[str, str]) -> dict[str, str]:
     """Return the non-empty fields, with timestamps completed."""
-    return {name: moment(text) if name in MOMENTS else text for name, text in fields.items() if text}
+    return {name: to_rfc3339(text) if name in TIME_FIELDS else text for name, text in fields.items() if text}
 
 
 def _number(text: str) -> int:
-    return int(text) if text.isascii() and text.isdigit() and len(text) <= len(str(_MOST)) else 0
+    return int(text) if text.isascii() and text.isdigit() and len(text) <= len(str(_MAX_NUMBER)) else 0
 
 
-async def _count(visit: Visit, kind: Kind, wanted: Mapping[str, str]) -> DeadLettersCounted:
-    dry_run = parse_filter(DeadLettersWanted, {**wanted, "dry_run": True, "limit": visit.deps.bulk.max_counted})
+async def _count(visit: PageVisit, kind: BulkAction, selection: Mapping[str, str]) -> DeadLettersCounted:
+    dry_run = parse_filter(DeadLettersWanted, {**selection, "dry_run": True, "limit": visit.deps.bulk.max_counted})
     return (await kind.call(visit.client, dry_run, None)).result
 
 
-async def _to_whom(visit: Visit, fields: Mapping[str, str]) -> tuple[list[Group], bool]:
+async def _matching_groups(visit: PageVisit, fields: Mapping[str, str]) -> tuple[list[DeadLetterGroup], bool]:
     """Return the groups that the filter may match, and whether the list of groups was truncated."""
     page = await group_dead_letters(visit.client, PageQuery(limit=visit.deps.bulk.max_groups))
     found = [
         group
-        for group in groups_of(page.data)
+        for group in merge_groups(page.data)
         if fields["consumer"] in {"", group.consumer} and fields["reason"] in {"", group.reason}
     ]
     return found, page.next_cursor is not None
 
 
-async def _held(visit: Visit) -> tuple[dict[str, str], bool]:
+async def _held_endpoints(visit: PageVisit) -> tuple[dict[str, str], bool]:
     """Return the state of each paused or disabled endpoint, and whether the list was truncated."""
     held: dict[str, str] = {}
     has_more_groups = False
     for state in (EndpointState.PAUSED, EndpointState.DISABLED):
-        page = await list_endpoints(visit.client, EndpointQuery(state=state, limit=MOST_HELD))
+        page = await list_endpoints(visit.client, EndpointQuery(state=state, limit=MAX_HELD_ENDPOINTS))
         held |= {each.name: state for each in page.data}
         has_more_groups = has_more_groups or page.next_cursor is not None
     return held, has_more_groups
 
 
-async def _newest(visit: Visit, wanted: Mapping[str, str]) -> list[Letter]:
-    page = await list_dead_letters(visit.client, parse_filter(DeadLetterQuery, {**wanted, "limit": SHOWN}))
-    return [letter_of(each) for each in page.data]
+async def _preview(visit: PageVisit, selection: Mapping[str, str]) -> list[DeadLetterRow]:
+    page = await list_dead_letters(visit.client, parse_filter(DeadLetterQuery, {**selection, "limit": PREVIEW_SIZE}))
+    return [dead_letter_row(each) for each in page.data]
 
 
-async def _begin(visit: Visit, kind: Kind, listing: Asked) -> dict[str, Any]:
-    wanted = filter_of(listing.fields)
-    counted = await _count(visit, kind, wanted)
-    groups, has_more_groups = await _to_whom(visit, listing.fields)
+async def _confirmation_context(visit: PageVisit, kind: BulkAction, listing: ListRequest) -> dict[str, Any]:
+    selection = filter_of(listing.fields)
+    counted = await _count(visit, kind, selection)
+    groups, has_more_groups = await _matching_groups(visit, listing.fields)
     # A second count is needed to find how many dead letters a re-drive skips.
-    is_dear = _is_dear(wanted, groups, visit.deps.bulk.max_counted, has_more_groups=has_more_groups)
-    is_told = kind is KINDS[0] and not counted.more and not is_dear
-    of_all = await _count(visit, KINDS[1], wanted) if is_told else counted
-    held, has_more_held = await _held(visit) if kind is KINDS[0] else ({}, False)
+    is_expensive = _is_count_expensive(selection, groups, visit.deps.bulk.max_counted, has_more_groups=has_more_groups)
+    can_count_skipped = kind is ACTIONS[0] and not counted.more and not is_expensive
+    all_matching = await _count(visit, ACTIONS[1], selection) if can_count_skipped else counted
+    held, has_more_held = await _held_endpoints(visit) if kind is ACTIONS[0] else ({}, False)
     run = visit.deps.ambient.entropy(_RUN_BYTES).hex()
     return {
         "held": held,
         "has_more_held": has_more_held,
         "counted": counted,
-        "job": Course(listing.fields, _end(wanted, counted), run, counted.count, more=counted.more),
-        "skipped_count": of_all.count - counted.count,
-        "is_exact": is_told and not of_all.more,
+        "job": BulkJob(listing.fields, _cutoff(selection, counted), run, counted.count, more=counted.more),
+        "skipped_count": all_matching.count - counted.count,
+        "is_exact": can_count_skipped and not all_matching.more,
         "groups": groups,
         "has_more_groups": has_more_groups,
-        "letters": await _newest(visit, wanted) if kind is KINDS[1] and counted.count else [],
+        "letters": await _preview(visit, selection) if kind is ACTIONS[1] and counted.count else [],
     }
 
 
-def _is_dear(wanted: Mapping[str, str], groups: Sequence[Group], max_counted: int, *, has_more_groups: bool) -> bool:
+def _is_count_expensive(
+    selection: Mapping[str, str], groups: Sequence[DeadLetterGroup], max_counted: int, *, has_more_groups: bool
+) -> bool:
     """Return whether a count may read many receipts, which are the only source of a dead letter's event type."""
-    are_many = has_more_groups or any(each.more for each in groups) or sum(each.count for each in groups) > max_counted
-    return "type" in wanted and "receipt_id" not in wanted and are_many
+    is_large = has_more_groups or any(each.more for each in groups) or sum(each.count for each in groups) > max_counted
+    return "type" in selection and "receipt_id" not in selection and is_large
 
 
-def _end(wanted: Mapping[str, str], counted: DeadLettersCounted) -> str:
+def _cutoff(selection: Mapping[str, str], counted: DeadLettersCounted) -> str:
     """Return the time of the count or the filter's `until`, whichever is earlier."""
     now = counted.as_of
-    until = wanted.get("until")
+    until = selection.get("until")
     try:
         return now if until is None or datetime.fromisoformat(until) > datetime.fromisoformat(now) else until
     except ValueError:
         # The service accepts a few forms that Python does not, such as a space in place of the plus sign.
-        raise refuse(ErrorCode.BAD_FILTER, "until: End the time with Z or an offset such as +01:00.") from None
+        raise reject(ErrorCode.BAD_FILTER, "until: End the time with Z or an offset such as +01:00.") from None
 
 
-async def _ask(visit: Visit, kind: Kind, listing: Asked, errors: Mapping[str, str]) -> Response:
-    require(visit.caller, Scope.ADMIN)
-    faults, found = dict(errors), dict[str, Any](job=None)
+async def _confirm(visit: PageVisit, kind: BulkAction, listing: ListRequest, errors: Mapping[str, str]) -> Response:
+    require_scope(visit.caller, Scope.ADMIN)
+    all_errors, found = dict(errors), dict[str, Any](job=None)
     try:
-        found = await _begin(visit, kind, listing)
-    except Refused as refused:
-        faults |= wrong_fields(refused, FIELDS)
+        found = await _confirmation_context(visit, kind, listing)
+    except ProblemError as rejection:
+        all_errors |= filter_errors(rejection, FIELDS)
     chosen_by = {name for name, text in listing.fields.items() if text}
     return visit.page(
         "dead_letters/confirm.html",
-        status=400 if faults else 200,
+        status=400 if all_errors else 200,
         title=f"{kind.verb} dead letters",
         kind=kind,
-        is_redrive=kind is KINDS[0],
+        is_redrive=kind is ACTIONS[0],
         listing=listing,
-        errors=faults,
+        errors=all_errors,
         is_by_group=chosen_by <= {"consumer", "reason"},
         step=visit.deps.bulk.step,
         back=listing.url(),
@@ -269,47 +271,47 @@ async def _ask(visit: Visit, kind: Kind, listing: Asked, errors: Mapping[str, st
     )
 
 
-async def _take_step(visit: Visit, kind: Kind) -> Response:
+async def _take_step(visit: PageVisit, kind: BulkAction) -> Response:
     """Run one batch. A repeated request returns the original result."""
-    job = Course.read(visit.form)
-    if kind is KINDS[1] and not visit.form.has("sure"):
-        listing = Asked(PATH, job.fields, moments=frozenset(MOMENTS))
-        return await _ask(visit, kind, listing, {"sure": "Select this checkbox to confirm."})
+    job = BulkJob.read(visit.form)
+    if kind is ACTIONS[1] and not visit.form.has("sure"):
+        listing = ListRequest(PATH, job.fields, moments=frozenset(TIME_FIELDS))
+        return await _confirm(visit, kind, listing, {"sure": "Select this checkbox to confirm."})
     if not job.clock:
         job = replace(job, clock=visit.deps.ambient.now().isoformat(), base=job.done)
     try:
         selection = parse_filter(DeadLettersWanted, {**job.body, "limit": visit.deps.bulk.step})
         key = request_key(job.key, kind.path.encode(), selection.model_dump_json().encode())
-        answer = (await kind.call(visit.client, selection, key)).result
-        following = job.after(answer)
-        is_done = not answer.more
+        result = (await kind.call(visit.client, selection, key)).result
+        next_job = job.after(result)
+        is_done = not result.more
         # Without this check, the page would repeat forever a batch that makes no progress.
-        is_stuck = not is_done and not answer.count and following.cursor == job.cursor
-        if not is_done and following.done >= following.total:
-            following = await _count_on(visit, kind, following)
-    except Refused as refused:
-        if refused.problem.code is ErrorCode.BAD_FILTER:
+        is_stuck = not is_done and not result.count and next_job.cursor == job.cursor
+        if not is_done and next_job.done >= next_job.total:
+            next_job = await _count_remaining(visit, kind, next_job)
+    except ProblemError as rejection:
+        if rejection.problem.code is ErrorCode.BAD_FILTER:
             raise
-        return _course(visit, kind, job, error=refused.problem.detail, status=refused.problem.kind.status)
-    return _course(visit, kind, following, is_done=is_done, is_stuck=is_stuck)
+        return _progress_page(visit, kind, job, error=rejection.problem.detail, status=rejection.problem.kind.status)
+    return _progress_page(visit, kind, next_job, is_done=is_done, is_stuck=is_stuck)
 
 
-async def _count_on(visit: Visit, kind: Kind, job: Course) -> Course:
-    ahead = await _count(visit, kind, job.body)
-    return replace(job, total=job.done + ahead.count, more=ahead.more)
+async def _count_remaining(visit: PageVisit, kind: BulkAction, job: BulkJob) -> BulkJob:
+    remaining = await _count(visit, kind, job.body)
+    return replace(job, total=job.done + remaining.count, more=remaining.more)
 
 
-async def _show_stopped(visit: Visit, kind: Kind) -> Response:
+async def _show_stopped(visit: PageVisit, kind: BulkAction) -> Response:
     """Show a stopped job. Anyone can forge its URL, so recount the remainder and ask again to confirm a discard."""
-    require(visit.caller, Scope.ADMIN)
-    job = await _count_on(visit, kind, Course.read(visit.request.query_params))
-    return _course(visit, kind, replace(job, clock=""), is_stopped=True)
+    require_scope(visit.caller, Scope.ADMIN)
+    job = await _count_remaining(visit, kind, BulkJob.read(visit.request.query_params))
+    return _progress_page(visit, kind, replace(job, clock=""), is_stopped=True)
 
 
-def _course(
-    visit: Visit,
-    kind: Kind,
-    job: Course,
+def _progress_page(
+    visit: PageVisit,
+    kind: BulkAction,
+    job: BulkJob,
     *,
     is_done: bool = False,
     is_stuck: bool = False,
@@ -319,15 +321,15 @@ def _course(
 ) -> Response:
     """Render the job's progress. Requests from htmx always get 200, because htmx ignores error responses."""
     is_running = not (is_done or is_stuck or is_stopped or error)
-    listing = Asked(PATH, job.fields)
+    listing = ListRequest(PATH, job.fields)
     return visit.page(
         "dead_letters/progress.html",
         status=200 if visit.request.headers.get("hx-request") else status,
         title=f"{kind.progressive} dead letters" if is_running else f"{kind.verb} dead letters",
         kind=kind,
-        is_redrive=kind is KINDS[0],
+        is_redrive=kind is ACTIONS[0],
         job=job,
-        pace=pace_of(job, visit.deps.ambient.now()),
+        pace=throughput(job, visit.deps.ambient.now()),
         is_running=is_running,
         is_done=is_done,
         is_stuck=is_stuck,
@@ -335,26 +337,28 @@ def _course(
         error=error,
         missing=max(job.total - job.done, 0),
         listing=listing,
-        stop=Asked(f"{kind.path}/stopped", job.values).url(),
+        stop=ListRequest(f"{kind.path}/stopped", job.values).url(),
         back=listing.url(),
     )
 
 
-def _routes_of(kind: Kind) -> list[Route]:
-    async def ask(visit: Visit) -> Response:
-        return await _ask(visit, kind, Asked.read(PATH, visit.request.query_params, FIELDS, moments=MOMENTS), {})
+def _routes_for(kind: BulkAction) -> list[Route]:
+    async def confirm(visit: PageVisit) -> Response:
+        return await _confirm(
+            visit, kind, ListRequest.read(PATH, visit.request.query_params, FIELDS, time_fields=TIME_FIELDS), {}
+        )
 
-    async def take_step(visit: Visit) -> Response:
+    async def take_step(visit: PageVisit) -> Response:
         return await _take_step(visit, kind)
 
-    async def show_stopped(visit: Visit) -> Response:
+    async def show_stopped(visit: PageVisit) -> Response:
         return await _show_stopped(visit, kind)
 
     return [
-        Route(kind.path, visited(ask, *FIELDS), methods=["GET"]),
-        Route(kind.path, visited(take_step), methods=["POST"]),
-        Route(f"{kind.path}/stopped", visited(show_stopped, *FIELDS, *_OF_A_COURSE), methods=["GET"]),
+        Route(kind.path, page_endpoint(confirm, *FIELDS), methods=["GET"]),
+        Route(kind.path, page_endpoint(take_step), methods=["POST"]),
+        Route(f"{kind.path}/stopped", page_endpoint(show_stopped, *FIELDS, *_JOB_PARAMETERS), methods=["GET"]),
     ]
 
 
-routes = [route for kind in KINDS for route in _routes_of(kind)]
+routes = [route for kind in ACTIONS for route in _routes_for(kind)]

@@ -8,22 +8,22 @@ from dataclasses import dataclass
 from starlette.responses import Response
 from starlette.routing import Route
 
-from relay.console.lists import FROM, Asked, Ways, wrong_fields
-from relay.console.requests import Visit, visited
+from relay.console.lists import FROM, ListRequest, PageLinks, filter_errors
+from relay.console.requests import PageVisit, page_endpoint
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.services.dead_letters.models import DeadGroupShown, DeadLetterQuery, DeadLetterShown
 from relay.services.dead_letters.service import group_dead_letters, list_dead_letters
 from relay.services.fields import PageQuery
-from relay.web.problems import Refused
+from relay.web.problems import ProblemError
 
 PATH = "/console/dead-letters"
 REDRIVE = f"{PATH}/redrive"
 DISCARD = f"{PATH}/discard"
 FIELDS = ("consumer", "reason", "type", "since", "until", "receipt_id")
-MOMENTS = ("since", "until")
+TIME_FIELDS = ("since", "until")
 
-PAGE = 50
-MOST_GROUPS = 50
+PAGE_SIZE = 50
+MAX_GROUPS = 50
 
 REASONS: Mapping[str, str] = {
     DeadReason.EXHAUSTED: "all attempts failed, or the acknowledgment never arrived",
@@ -35,11 +35,11 @@ REASONS: Mapping[str, str] = {
 }
 
 _GROUPS = "groups"
-_LONGEST = 300
+_MAX_CURSOR_CHARACTERS = 300
 
 
 @dataclass(frozen=True, slots=True)
-class Group:
+class DeadLetterGroup:
     """The dead letters of one endpoint and reason. `more` means that `count` was capped."""
 
     consumer: str | None
@@ -50,11 +50,11 @@ class Group:
     is_removed: bool
     oldest_at: str
     newest_at: str
-    listing: Asked
+    listing: ListRequest
 
 
 @dataclass(frozen=True, slots=True)
-class Letter:
+class DeadLetterRow:
     """A row in the list of dead letters."""
 
     dead_at: str
@@ -67,33 +67,33 @@ class Letter:
     attempts: int
     receipt_id: str
     can_be_redriven: bool
-    listing: Asked
+    listing: ListRequest
 
 
-def groups_of(listed: Iterable[DeadGroupShown]) -> list[Group]:
+def merge_groups(listed: Iterable[DeadGroupShown]) -> list[DeadLetterGroup]:
     """Merge the groups that share an endpoint name and reason, and sort them newest first."""
-    found: dict[tuple[str | None, str], Group] = {}
+    found: dict[tuple[str | None, str], DeadLetterGroup] = {}
     for each in listed:
         key = (each.consumer, each.reason)
-        before = found.get(key)
-        found[key] = Group(
+        previous = found.get(key)
+        found[key] = DeadLetterGroup(
             consumer=each.consumer,
             reason=each.reason,
             meaning=REASONS[each.reason],
-            count=each.count + (before.count if before else 0),
-            more=each.more or (before is not None and before.more),
-            is_removed=each.removed and (before is None or before.is_removed),
-            oldest_at=min(each.oldest_at, before.oldest_at) if before else each.oldest_at,
-            newest_at=max(each.newest_at, before.newest_at) if before else each.newest_at,
-            listing=Asked(PATH, {"consumer": each.consumer or "", "reason": each.reason}),
+            count=each.count + (previous.count if previous else 0),
+            more=each.more or (previous is not None and previous.more),
+            is_removed=each.removed and (previous is None or previous.is_removed),
+            oldest_at=min(each.oldest_at, previous.oldest_at) if previous else each.oldest_at,
+            newest_at=max(each.newest_at, previous.newest_at) if previous else each.newest_at,
+            listing=ListRequest(PATH, {"consumer": each.consumer or "", "reason": each.reason}),
         )
     return sorted(found.values(), key=lambda group: group.newest_at, reverse=True)
 
 
-def letter_of(letter: DeadLetterShown) -> Letter:
+def dead_letter_row(letter: DeadLetterShown) -> DeadLetterRow:
     """Build a row whose action links select only this dead letter."""
-    one = {"receipt_id": letter.receipt_id, "consumer": letter.consumer or ""}
-    return Letter(
+    receipt_filter = {"receipt_id": letter.receipt_id, "consumer": letter.consumer or ""}
+    return DeadLetterRow(
         dead_at=letter.dead_at,
         type=letter.type,
         consumer=letter.consumer,
@@ -104,26 +104,26 @@ def letter_of(letter: DeadLetterShown) -> Letter:
         attempts=letter.attempts,
         receipt_id=letter.receipt_id,
         can_be_redriven=letter.reason != DeadReason.ENDPOINT_REMOVED,
-        listing=Asked(PATH, {**one, "reason": letter.reason}),
+        listing=ListRequest(PATH, {**receipt_filter, "reason": letter.reason}),
     )
 
 
-async def show_dead_letters(visit: Visit) -> Response:
+async def show_dead_letters(visit: PageVisit) -> Response:
     """Show the list, preceded by the groups if no filter is set."""
-    listing = Asked.read(PATH, visit.request.query_params, FIELDS, moments=MOMENTS)
-    at_group = (visit.query(_GROUPS) or "")[:_LONGEST]
-    groups: list[Group] = []
-    following, letters, links = None, [], Ways()
+    listing = ListRequest.read(PATH, visit.request.query_params, FIELDS, time_fields=TIME_FIELDS)
+    group_cursor = (visit.query(_GROUPS) or "")[:_MAX_CURSOR_CHARACTERS]
+    groups: list[DeadLetterGroup] = []
+    next_cursor, letters, links = None, [], PageLinks()
     errors: dict[str, str] = {}
     try:
         if not listing.given and not listing.cursors:
-            page = await group_dead_letters(visit.client, PageQuery(limit=MOST_GROUPS, cursor=at_group or None))
-            groups, following = groups_of(page.data), page.next_cursor
-        answer = await list_dead_letters(visit.client, listing.params(DeadLetterQuery, limit=PAGE))
-    except Refused as refused:
-        errors = wrong_fields(refused, FIELDS)
+            page = await group_dead_letters(visit.client, PageQuery(limit=MAX_GROUPS, cursor=group_cursor or None))
+            groups, next_cursor = merge_groups(page.data), page.next_cursor
+        result = await list_dead_letters(visit.client, listing.params(DeadLetterQuery, limit=PAGE_SIZE))
+    except ProblemError as rejection:
+        errors = filter_errors(rejection, FIELDS)
     else:
-        letters, links = [letter_of(each) for each in answer.data], listing.links(answer.next_cursor)
+        letters, links = [dead_letter_row(each) for each in result.data], listing.links(result.next_cursor)
     return visit.page(
         "dead_letters/list.html",
         status=400 if errors else 200,
@@ -131,8 +131,8 @@ async def show_dead_letters(visit: Visit) -> Response:
         listing=listing,
         errors=errors,
         groups=groups,
-        more_groups=None if following is None else listing.url(**{_GROUPS: following}),
-        first_groups=listing.url() if at_group else None,
+        more_groups=None if next_cursor is None else listing.url(**{_GROUPS: next_cursor}),
+        first_groups=listing.url() if group_cursor else None,
         letters=letters,
         links=links,
         reasons=[("", "any"), *((reason.value, reason.value) for reason in DeadReason)],
@@ -142,4 +142,4 @@ async def show_dead_letters(visit: Visit) -> Response:
     )
 
 
-routes = [Route(PATH, visited(show_dead_letters, *FIELDS, _GROUPS, FROM), methods=["GET"])]
+routes = [Route(PATH, page_endpoint(show_dead_letters, *FIELDS, _GROUPS, FROM), methods=["GET"])]

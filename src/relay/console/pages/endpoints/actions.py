@@ -14,9 +14,9 @@ from starlette.routing import Route
 
 from relay.console.lists import form_errors
 from relay.console.pages.endpoints.snippets import snippets
-from relay.console.pages.endpoints.view import PATH, counted, endpoint_url
+from relay.console.pages.endpoints.view import PATH, endpoint_url, format_capped
 from relay.console.pages.events.routes import receipt_url
-from relay.console.requests import Visit, visited
+from relay.console.requests import PageVisit, page_endpoint
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
 from relay.services.endpoints.health import get_endpoint_health
@@ -33,16 +33,16 @@ from relay.services.ingest import send_test_event
 from relay.services.parsing import parse_body, parse_id
 from relay.services.receipts.service import get_receipt
 from relay.transports.registry import CHAT_TRANSPORTS
-from relay.web.auth.caller import require
-from relay.web.problems import ErrorCode, Refused, refuse
+from relay.web.auth.caller import require_scope
+from relay.web.problems import ErrorCode, ProblemError, reject
 
-_ROTATED_MEANWHILE = (
+_STALE_FORM = (
     "The secret was not rotated because the endpoint changed after you opened this page. Review it and try again."
 )
 
 
 @dataclass(frozen=True, slots=True)
-class Deed:
+class Confirmation:
     """The content of a confirmation page. `danger` marks an action that cannot be undone."""
 
     verb: str
@@ -50,13 +50,13 @@ class Deed:
     danger: bool = False
 
 
-def page_of(visit: Visit, action: str = "") -> str:
+def current_endpoint_url(visit: PageVisit, action: str = "") -> str:
     return endpoint_url(visit.request.path_params["id"], action)
 
 
-async def current_endpoint(visit: Visit) -> Versioned[EndpointShown]:
+async def current_endpoint(visit: PageVisit) -> Versioned[EndpointShown]:
     """Load the endpoint named in the path. Only administrators may open the pages that change it."""
-    require(visit.caller, Scope.ADMIN)
+    require_scope(visit.caller, Scope.ADMIN)
     return await get_endpoint(visit.client, visit.path_id(ids.ENDPOINT))
 
 
@@ -69,26 +69,28 @@ def is_chat(endpoint: EndpointShown) -> bool:
     return endpoint.transport in CHAT_TRANSPORTS
 
 
-async def show_pause(visit: Visit) -> Response:
+async def show_pause(visit: PageVisit) -> Response:
     endpoint = (await current_endpoint(visit)).value
     if endpoint.state == "disabled":
-        held = "This endpoint is disabled, so its deliveries are already on hold. It will remain disabled."
+        effect = "This endpoint is disabled, so its deliveries are already on hold. It will remain disabled."
     else:
-        held = "Attempts in progress will finish. All other deliveries are held until you resume the endpoint."
-    confirmation = Deed(
-        "Pause", (held, "New events still create deliveries. Held deliveries use no attempts and are not lost.")
+        effect = "Attempts in progress will finish. All other deliveries are held until you resume the endpoint."
+    confirmation = Confirmation(
+        "Pause", (effect, "New events still create deliveries. Held deliveries use no attempts and are not lost.")
     )
     return _confirm(visit, endpoint, "pause", confirmation)
 
 
-async def pause(visit: Visit) -> Response:
+async def pause(visit: PageVisit) -> Response:
     state = (await pause_endpoint(visit.client, visit.path_id(ids.ENDPOINT))).value.state
-    return visit.say(page_of(visit), "endpoint_paused" if state == "paused" else "endpoint_still_disabled")
+    return visit.redirect_with_notice(
+        current_endpoint_url(visit), "endpoint_paused" if state == "paused" else "endpoint_still_disabled"
+    )
 
 
-async def show_resume(visit: Visit) -> Response:
+async def show_resume(visit: PageVisit) -> Response:
     endpoint = (await current_endpoint(visit)).value
-    confirmation = Deed(
+    confirmation = Confirmation(
         "Resume",
         (
             "Relay starts sending held deliveries immediately, within the endpoint's rate limit.",
@@ -98,16 +100,16 @@ async def show_resume(visit: Visit) -> Response:
     return _confirm(visit, endpoint, "resume", confirmation)
 
 
-async def resume(visit: Visit) -> Response:
+async def resume(visit: PageVisit) -> Response:
     await resume_endpoint(visit.client, visit.path_id(ids.ENDPOINT))
-    return visit.say(page_of(visit), "endpoint_resumed")
+    return visit.redirect_with_notice(current_endpoint_url(visit), "endpoint_resumed")
 
 
-async def show_rotate(visit: Visit) -> Response:
-    return await _rotation(visit, {})
+async def show_rotate(visit: PageVisit) -> Response:
+    return await _rotation_page(visit, {})
 
 
-async def _rotation(visit: Visit, errors: dict[str, str]) -> Response:
+async def _rotation_page(visit: PageVisit, errors: dict[str, str]) -> Response:
     current = await current_endpoint(visit)
     endpoint = current.value
     if is_chat(endpoint):
@@ -127,32 +129,34 @@ async def _rotation(visit: Visit, errors: dict[str, str]) -> Response:
             )
         if endpoint.previous_secret_expires_at:
             paragraphs += ("The secret from before the last rotation is still valid. Rotating again invalidates it.",)
-    return _confirm(visit, endpoint, "rotate", Deed("Rotate secret for", paragraphs), errors, seen=etag(current))
+    return _confirm(
+        visit, endpoint, "rotate", Confirmation("Rotate secret for", paragraphs), errors, seen=etag(current)
+    )
 
 
-async def rotate(visit: Visit) -> Response:
+async def rotate(visit: PageVisit) -> Response:
     current = await current_endpoint(visit)
     if visit.form.text("seen") != etag(current):
-        return await _rotation(visit, {"": _ROTATED_MEANWHILE})
-    await visit.take_once()
+        return await _rotation_page(visit, {"": _STALE_FORM})
+    await visit.reject_duplicate()
     try:
         given = parse_body(SecretGiven, visit.form.filled("secret"))
         rotated = (
             await rotate_secret(visit.client, visit.path_id(ids.ENDPOINT), given, frozenset({current.revision}))
         ).value
-    except Refused as refused:
-        if refused.problem.code is ErrorCode.PRECONDITION_FAILED:
-            return await _rotation(visit, {"": _ROTATED_MEANWHILE})
-        return await _rotation(visit, form_errors(refused, ("secret",)))
+    except ProblemError as rejection:
+        if rejection.problem.code is ErrorCode.PRECONDITION_FAILED:
+            return await _rotation_page(visit, {"": _STALE_FORM})
+        return await _rotation_page(visit, form_errors(rejection, ("secret",)))
     endpoint = current.value
     if is_chat(endpoint):
-        return visit.say(page_of(visit), "endpoint_token_changed")
+        return visit.redirect_with_notice(current_endpoint_url(visit), "endpoint_token_changed")
     until = rotated.previous_secret_expires_at
     return show_secret(visit, endpoint, f"New secret for {endpoint.name}", rotated.secret, until=until)
 
 
 def show_secret(
-    visit: Visit, endpoint: EndpointShown, title: str, secret: str, *, until: str | None = None
+    visit: PageVisit, endpoint: EndpointShown, title: str, secret: str, *, until: str | None = None
 ) -> Response:
     """Show a new secret. A chat token came from the user, so it is not shown."""
     return visit.page(
@@ -166,11 +170,11 @@ def show_secret(
     )
 
 
-async def show_test(visit: Visit) -> Response:
+async def show_test(visit: PageVisit) -> Response:
     """Show the confirmation page, with the result of the last test if there is one."""
     endpoint = (await current_endpoint(visit)).value
     receipt_id = visit.query("receipt")
-    confirmation = Deed(
+    confirmation = Confirmation(
         "Test",
         (
             "Relay sends an event of type relay.test to this endpoint only, regardless of its subscriptions.",
@@ -178,29 +182,29 @@ async def show_test(visit: Visit) -> Response:
             "If the endpoint is paused or blocked, the test event waits too.",
         ),
     )
-    test_result = None if receipt_id is None else await _tested(visit, receipt_id, endpoint.id)
+    test_result = None if receipt_id is None else await _test_result(visit, receipt_id, endpoint.id)
     return _confirm(visit, endpoint, "test", confirmation, test_result=test_result)
 
 
-async def test(visit: Visit) -> Response:
-    await visit.take_once()
+async def test(visit: PageVisit) -> Response:
+    await visit.reject_duplicate()
     accepted = (await send_test_event(visit.client, visit.path_id(ids.ENDPOINT))).result
-    return visit.keep(RedirectResponse(tested_url(visit, accepted.receipt_id), 303))
+    return visit.with_cookie(RedirectResponse(test_result_url(visit, accepted.receipt_id), 303))
 
 
-def tested_url(visit: Visit, receipt_id: str) -> str:
-    return f"{page_of(visit, 'test')}?{urlencode({'receipt': receipt_id})}"
+def test_result_url(visit: PageVisit, receipt_id: str) -> str:
+    return f"{current_endpoint_url(visit, 'test')}?{urlencode({'receipt': receipt_id})}"
 
 
-async def _tested(visit: Visit, receipt_id: str, endpoint_id: str) -> dict[str, object]:
+async def _test_result(visit: PageVisit, receipt_id: str, endpoint_id: str) -> dict[str, object]:
     receipt = await get_receipt(visit.client, parse_id(ids.RECEIPT, receipt_id))
-    mine = [each for each in receipt.deliveries if each.endpoint_id == endpoint_id]
-    if not mine:
-        raise refuse(ErrorCode.NOT_FOUND, "No such test event was sent to this endpoint.")
-    delivery = mine[0]
+    deliveries = [each for each in receipt.deliveries if each.endpoint_id == endpoint_id]
+    if not deliveries:
+        raise reject(ErrorCode.NOT_FOUND, "No such test event was sent to this endpoint.")
+    delivery = deliveries[0]
     return {
         "href": receipt_url(receipt_id),
-        "here": tested_url(visit, receipt_id),
+        "here": test_result_url(visit, receipt_id),
         "receipt_id": receipt_id,
         "status": delivery.status,
         "attempts": delivery.attempts,
@@ -210,13 +214,13 @@ async def _tested(visit: Visit, receipt_id: str, endpoint_id: str) -> dict[str, 
     }
 
 
-async def show_remove(visit: Visit) -> Response:
+async def show_remove(visit: PageVisit) -> Response:
     endpoint = (await current_endpoint(visit)).value
     health = await get_endpoint_health(visit.client, visit.path_id(ids.ENDPOINT))
-    confirmation = Deed(
+    confirmation = Confirmation(
         "Remove",
         (
-            owed_words(health.pending + health.in_flight),
+            backlog_warning(health.pending + health.in_flight),
             "The delivery history is kept. You cannot restore a removed endpoint.",
         ),
         True,
@@ -224,31 +228,31 @@ async def show_remove(visit: Visit) -> Response:
     return _confirm(visit, endpoint, "remove", confirmation)
 
 
-def owed_words(owed: int) -> str:
-    if not owed:
+def backlog_warning(backlog: int) -> str:
+    if not backlog:
         return (
             "It has no pending deliveries. Any that are created before the removal become dead letters "
             "(endpoint_removed)."
         )
-    if owed == 1:
+    if backlog == 1:
         return "It has 1 pending delivery, which becomes a dead letter (endpoint_removed) unless it completes first."
     return (
-        f"It has {counted(owed)} pending deliveries, which become dead letters (endpoint_removed) unless they "
+        f"It has {format_capped(backlog)} pending deliveries, which become dead letters (endpoint_removed) unless they "
         "complete first."
     )
 
 
-async def remove(visit: Visit) -> Response:
+async def remove(visit: PageVisit) -> Response:
     clean_up = await remove_endpoint(visit.client, visit.path_id(ids.ENDPOINT))
     await clean_up()
-    return visit.say(PATH, "endpoint_removed")
+    return visit.redirect_with_notice(PATH, "endpoint_removed")
 
 
 def _confirm(
-    visit: Visit,
+    visit: PageVisit,
     endpoint: EndpointShown,
     action: str,
-    confirmation: Deed,
+    confirmation: Confirmation,
     errors: dict[str, str] | None = None,
     test_result: dict[str, object] | None = None,
     *,
@@ -259,8 +263,8 @@ def _confirm(
         status=422 if errors else 200,
         title=f"{confirmation.verb} {endpoint.name}",
         endpoint=endpoint,
-        action=page_of(visit, action),
-        back=page_of(visit),
+        action=current_endpoint_url(visit, action),
+        back=current_endpoint_url(visit),
         confirmation=confirmation,
         seen=seen,
         asks_token=action == "rotate" and is_chat(endpoint),
@@ -269,7 +273,7 @@ def _confirm(
     )
 
 
-_DEEDS = {
+_ACTIONS = {
     "pause": (show_pause, pause),
     "resume": (show_resume, resume),
     "rotate": (show_rotate, rotate),
@@ -277,10 +281,10 @@ _DEEDS = {
     "remove": (show_remove, remove),
 }
 
-_KNOWS = {("GET", "test"): ("receipt",)}
+_PARAMETERS = {("GET", "test"): ("receipt",)}
 
 routes = [
-    Route(f"{PATH}/{{id}}/{name}", visited(handler, *_KNOWS.get((method, name), ())), methods=[method])
-    for name, handlers in _DEEDS.items()
+    Route(f"{PATH}/{{id}}/{name}", page_endpoint(handler, *_PARAMETERS.get((method, name), ())), methods=[method])
+    for name, handlers in _ACTIONS.items()
     for method, handler in zip(("GET", "POST"), handlers, strict=True)
 ]

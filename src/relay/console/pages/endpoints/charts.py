@@ -8,11 +8,11 @@ from dataclasses import dataclass
 from relay.services.endpoints.health import BucketShown, SlotShown
 
 WIDTH, HEIGHT = 600.0, 96.0
-CLASSES = ("success", "deferred", "retryable", "permanent")
+OUTCOME_CLASSES = ("success", "deferred", "retryable", "permanent")
 """The stacking order, from bottom to top."""
 
-_GAP, _LEAST = 3.0, 2.0
-_BUCKET = 200.0
+_GAP, _MIN_HEIGHT = 3.0, 2.0
+_BUCKET_WIDTH = 200.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,25 +35,25 @@ class Chart:
     label: str
 
 
-def chart_of(slots: Sequence[SlotShown]) -> Chart:
+def attempts_chart(slots: Sequence[SlotShown]) -> Chart:
     """Draw one stacked bar per time slot."""
-    counts = [{kind: getattr(slot, kind) for kind in CLASSES} for slot in slots]
+    counts = [{kind: getattr(slot, kind) for kind in OUTCOME_CLASSES} for slot in slots]
     peak = max((sum(each.values()) for each in counts), default=0)
-    totals = ", ".join(f"{sum(each[kind] for each in counts)} {kind}" for kind in CLASSES)
-    bars = [bar for place, each in enumerate(counts) for bar in _bars(each, place, WIDTH / len(slots), peak)]
+    totals = ", ".join(f"{sum(each[kind] for each in counts)} {kind}" for kind in OUTCOME_CLASSES)
+    bars = [bar for index, each in enumerate(counts) for bar in _bars(each, index, WIDTH / len(slots), peak)]
     return Chart(bars, peak, f"Attempts over time: {totals}")
 
 
-def _bars(slot: Mapping[str, int], place: int, pitch: float, peak: int) -> Iterator[Bar]:
+def _bars(slot: Mapping[str, int], index: int, pitch: float, peak: int) -> Iterator[Bar]:
     y = HEIGHT
-    for kind in CLASSES:
+    for kind in OUTCOME_CLASSES:
         if slot[kind]:
-            height = max(HEIGHT * slot[kind] / peak, _LEAST)
+            height = max(HEIGHT * slot[kind] / peak, _MIN_HEIGHT)
             y = max(y - height, 0.0)
-            yield Bar(round(place * pitch, 1), round(y, 1), round(pitch - _GAP, 1), round(height, 1), kind)
+            yield Bar(round(index * pitch, 1), round(y, 1), round(pitch - _GAP, 1), round(height, 1), kind)
 
 
 def bucket_width(bucket: BucketShown) -> float:
     """Return the width of the filled part of the token bucket."""
     share = bucket.tokens / bucket.burst
-    return round(_BUCKET * min(max(share, 0.0), 1.0), 1)
+    return round(_BUCKET_WIDTH * min(max(share, 0.0), 1.0), 1)

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from relay.console.requests import Form
-from relay.domain.delivery.headers import HIDDEN, shown_headers
+from relay.domain.delivery.headers import MASK, mask_headers
 from relay.domain.endpoints.config import OPTIONS
 from relay.domain.endpoints.options import Option, format_value
 from relay.transports.http.redaction import display_url
@@ -21,10 +21,10 @@ RETRY_NUMBERS = ("max_attempts", "base_seconds", "max_seconds", "window_seconds"
 _OPTION_NAMES = tuple(option.name for option in OPTIONS)
 FIELDS = ("name", "url", "transport", *_OPTION_NAMES, "event_types", "retry", *RETRY_NUMBERS, "headers", "secret")
 
-DEFAULT, OWN = "", "own"
+DEFAULT, CUSTOM = "", "own"
 """The retry choices other than the presets: the installation's policy, or custom values."""
 
-AGAIN = f"{HIDDEN}type-again{HIDDEN}"
+REENTER = f"{MASK}type-again{MASK}"
 """Replaces a hidden part of a submitted URL. Asterisks alone could be mistaken for the stored URL."""
 
 _AFTER_CHAT_SCHEME = "|".join(f"(?<=^{name}://)" for name in CHAT_TRANSPORTS)
@@ -54,10 +54,10 @@ FORM_CONTEXT: Mapping[str, object] = {
 """The values from which the form's template renders the options and transports."""
 
 
-def filled(endpoint: Mapping[str, Any]) -> dict[str, str]:
+def form_values(endpoint: Mapping[str, Any]) -> dict[str, str]:
     """Return the form values for an existing endpoint."""
     retry = endpoint["retry"] or {}
-    rule = DEFAULT if not retry else str(retry["preset"]) if "preset" in retry else OWN
+    rule = DEFAULT if not retry else str(retry["preset"]) if "preset" in retry else CUSTOM
     return {
         **{name: str(endpoint[name]) for name in ("name", "transport")},
         "url": display_url(str(endpoint["url"])),
@@ -70,15 +70,15 @@ def filled(endpoint: Mapping[str, Any]) -> dict[str, str]:
     }
 
 
-def typed(form: Form) -> dict[str, str]:
+def submitted_values(form: Form) -> dict[str, str]:
     """Return the submitted values for redisplay, without credentials."""
     values = {name: form.text(name) for name in FIELDS}
     return {**values, "url": _redact_url(values["url"]), "headers": "\n".join(_without_credentials(form)), "secret": ""}
 
 
 def _redact_url(url: str) -> str:
-    redacted = display_url(_URL_CREDENTIALS.sub(HIDDEN, url))
-    return url if redacted == url else redacted.replace(HIDDEN, AGAIN)
+    redacted = display_url(_URL_CREDENTIALS.sub(MASK, url))
+    return url if redacted == url else redacted.replace(MASK, REENTER)
 
 
 def _without_credentials(form: Form) -> Iterator[str]:
@@ -86,7 +86,7 @@ def _without_credentials(form: Form) -> Iterator[str]:
         name, colon, value = (part.strip() for part in line.partition(":"))
         if not colon:
             yield _first_word(line)
-        elif value != HIDDEN and shown_headers({name: value})[name] != value:
+        elif value != MASK and mask_headers({name: value})[name] != value:
             # Without a colon, the line is rejected unless the user enters the value again.
             yield name
         else:
@@ -121,7 +121,7 @@ def new_body(form: Form) -> tuple[dict[str, Any], dict[str, str]]:
 
 def change_body(form: Form, endpoint: Mapping[str, Any]) -> tuple[dict[str, Any], dict[str, str]]:
     """Return the request body with the edited fields, and any errors by field."""
-    before = filled(endpoint)
+    before = form_values(endpoint)
     body: dict[str, Any] = {} if form.text("name") == before["name"] else {"name": form.text("name")}
     for option in OPTIONS:
         if (text := form.text(option.name)) != before[option.name]:
@@ -143,14 +143,14 @@ def change_body(form: Form, endpoint: Mapping[str, Any]) -> tuple[dict[str, Any]
 def _url_error(form: Form) -> dict[str, str]:
     """Reject a URL that still contains the asterisks that replaced a hidden part."""
     url = form.text("url")
-    return {"url": f"Enter the full URL. {HIDDEN} marks a hidden part."} if HIDDEN in url else {}
+    return {"url": f"Enter the full URL. {MASK} marks a hidden part."} if MASK in url else {}
 
 
 def _retry(form: Form, before: Mapping[str, str]) -> tuple[dict[str, Any] | None, dict[str, str]]:
     """Return the selected retry policy, and an error if the user entered values that it would ignore."""
     choice = form.text("retry")
     numbers = {name: form.text(name) for name in RETRY_NUMBERS if form.text(name)}
-    if choice == OWN:
+    if choice == CUSTOM:
         return {name: _number(text) for name, text in numbers.items()}, {}
     ignored = any(before.get(name, "") != text for name, text in numbers.items())
     errors = {"retry": "Select the custom policy, or clear the values below."} if ignored else {}
@@ -193,6 +193,6 @@ def _parse_option(option: Option, text: str) -> object:
     return _number(text) if option.value_type in (int, float) else text
 
 
-def told(errors: Mapping[str, str]) -> dict[str, str]:
+def with_summary(errors: Mapping[str, str]) -> dict[str, str]:
     """Add the message above the form to the field errors."""
     return {"": "Nothing was changed. Correct the errors below.", **errors}

@@ -12,96 +12,98 @@ from starlette.responses import Response
 from starlette.routing import Route
 
 from relay.console.lists import form_errors
-from relay.console.pages.endpoints.actions import current_endpoint, etag, page_of, show_secret
+from relay.console.pages.endpoints.actions import current_endpoint, current_endpoint_url, etag, show_secret
 from relay.console.pages.endpoints.fields import (
+    CUSTOM,
     DEFAULT,
     FIELDS,
     FORM_CONTEXT,
-    OWN,
     change_body,
-    filled,
+    form_values,
     new_body,
-    told,
-    typed,
+    submitted_values,
+    with_summary,
 )
 from relay.console.pages.endpoints.view import PATH
 from relay.console.rendering import as_json
-from relay.console.requests import Form, Visit, visited
+from relay.console.requests import Form, PageVisit, page_endpoint
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
 from relay.domain.delivery.backoff import PRESETS
 from relay.services.endpoints.models import EndpointChange, EndpointNew, EndpointShown
 from relay.services.endpoints.service import change_endpoint, create_endpoint
 from relay.services.parsing import parse_body
-from relay.web.auth.caller import require
-from relay.web.problems import ErrorCode, Refused
+from relay.web.auth.caller import require_scope
+from relay.web.problems import ErrorCode, ProblemError
 
 NEW = f"{PATH}/new"
 
 _RETRIES = (
     (DEFAULT, "default policy"),
     *((name, f"preset: {name}") for name in PRESETS),
-    (OWN, "custom: use the values below"),
+    (CUSTOM, "custom: use the values below"),
 )
-_CHANGED_MEANWHILE = (
-    "Nothing was saved because the endpoint changed while you were editing. These are its current values."
-)
+_STALE_FORM = "Nothing was saved because the endpoint changed while you were editing. These are its current values."
 
 
-async def show_new(visit: Visit) -> Response:
-    require(visit.caller, Scope.ADMIN)
-    return _form(visit, typed(Form({})), {})
+async def show_new(visit: PageVisit) -> Response:
+    require_scope(visit.caller, Scope.ADMIN)
+    return _form(visit, submitted_values(Form({})), {})
 
 
-async def create(visit: Visit) -> Response:
+async def create(visit: PageVisit) -> Response:
     body, errors = new_body(visit.form)
     if not errors:
         try:
-            made = (await create_endpoint(visit.client, parse_body(EndpointNew, body))).value
-        except Refused as refused:
-            errors = _faults(refused)
+            created = (await create_endpoint(visit.client, parse_body(EndpointNew, body))).value
+        except ProblemError as rejection:
+            errors = _errors_by_field(rejection)
         else:
-            return show_secret(visit, made, f"Endpoint {made.name} created", made.secret)
-    return _form(visit, typed(visit.form), told(errors))
+            return show_secret(visit, created, f"Endpoint {created.name} created", created.secret)
+    return _form(visit, submitted_values(visit.form), with_summary(errors))
 
 
-async def show_edit(visit: Visit) -> Response:
-    return await _as_it_is(visit, {})
+async def show_edit(visit: PageVisit) -> Response:
+    return await _edit_form(visit, {})
 
 
-async def _as_it_is(visit: Visit, errors: dict[str, str]) -> Response:
+async def _edit_form(visit: PageVisit, errors: dict[str, str]) -> Response:
     current = await current_endpoint(visit)
-    return _form(visit, filled(as_json(current.value)), errors, current.value, etag(current))
+    return _form(visit, form_values(as_json(current.value)), errors, current.value, etag(current))
 
 
-async def change(visit: Visit) -> Response:
+async def change(visit: PageVisit) -> Response:
     current = await current_endpoint(visit)
     # The changed fields are found by comparison, so the form must have been filled from this revision.
     if visit.form.text("seen") != etag(current):
-        return await _as_it_is(visit, {"": _CHANGED_MEANWHILE})
+        return await _edit_form(visit, {"": _STALE_FORM})
     body, errors = change_body(visit.form, as_json(current.value))
     if not errors:
         try:
             changes = parse_body(EndpointChange, body)
             await change_endpoint(visit.client, visit.path_id(ids.ENDPOINT), changes, frozenset({current.revision}))
-        except Refused as refused:
-            if refused.problem.code is ErrorCode.PRECONDITION_FAILED:
-                return await _as_it_is(visit, {"": _CHANGED_MEANWHILE})
-            errors = _faults(refused)
+        except ProblemError as rejection:
+            if rejection.problem.code is ErrorCode.PRECONDITION_FAILED:
+                return await _edit_form(visit, {"": _STALE_FORM})
+            errors = _errors_by_field(rejection)
         else:
-            return visit.say(page_of(visit), "endpoint_changed")
-    return _form(visit, typed(visit.form), told(errors), current.value, etag(current))
+            return visit.redirect_with_notice(current_endpoint_url(visit), "endpoint_changed")
+    return _form(visit, submitted_values(visit.form), with_summary(errors), current.value, etag(current))
 
 
-def _faults(refused: Refused) -> dict[str, str]:
+def _errors_by_field(rejection: ProblemError) -> dict[str, str]:
     """Return the errors by field. A rejected URL has no JSON Pointer."""
-    if refused.problem.code is ErrorCode.URL_REFUSED:
-        return {"url": refused.problem.detail}
-    return form_errors(refused, FIELDS, nested="/retry/")
+    if rejection.problem.code is ErrorCode.URL_REFUSED:
+        return {"url": rejection.problem.detail}
+    return form_errors(rejection, FIELDS, nested="/retry/")
 
 
 def _form(
-    visit: Visit, fields: dict[str, str], errors: dict[str, str], endpoint: EndpointShown | None = None, seen: str = ""
+    visit: PageVisit,
+    fields: dict[str, str],
+    errors: dict[str, str],
+    endpoint: EndpointShown | None = None,
+    seen: str = "",
 ) -> Response:
     choices: dict[str, Any] = {**FORM_CONTEXT, "retries": _RETRIES}
     return visit.page(
@@ -109,8 +111,8 @@ def _form(
         status=422 if errors else 200,
         title="New endpoint" if endpoint is None else f"Edit {endpoint.name}",
         endpoint=endpoint,
-        action=NEW if endpoint is None else page_of(visit, "edit"),
-        back=PATH if endpoint is None else page_of(visit),
+        action=NEW if endpoint is None else current_endpoint_url(visit, "edit"),
+        back=PATH if endpoint is None else current_endpoint_url(visit),
         seen=seen,
         fields=fields,
         errors=errors,
@@ -119,8 +121,8 @@ def _form(
 
 
 routes = [
-    Route(NEW, visited(show_new), methods=["GET"]),
-    Route(NEW, visited(create), methods=["POST"]),
-    Route(f"{PATH}/{{id}}/edit", visited(show_edit), methods=["GET"]),
-    Route(f"{PATH}/{{id}}/edit", visited(change), methods=["POST"]),
+    Route(NEW, page_endpoint(show_new), methods=["GET"]),
+    Route(NEW, page_endpoint(create), methods=["POST"]),
+    Route(f"{PATH}/{{id}}/edit", page_endpoint(show_edit), methods=["GET"]),
+    Route(f"{PATH}/{{id}}/edit", page_endpoint(change), methods=["POST"]),
 ]

@@ -5,49 +5,49 @@ from __future__ import annotations
 from starlette.responses import Response
 from starlette.routing import Route
 
-from relay.console.lists import FROM, Asked, Ways, wrong_fields
-from relay.console.pages.endpoints.charts import bucket_width, chart_of
+from relay.console.lists import FROM, ListRequest, PageLinks, filter_errors
+from relay.console.pages.endpoints.charts import attempts_chart, bucket_width
 from relay.console.pages.endpoints.snippets import snippets
 from relay.console.pages.endpoints.view import (
     PATH,
-    breaker_words,
-    counted,
+    blocked_reason,
+    configuration_rows,
     dead_letters_url,
-    delivery_of,
+    delivery_row,
+    describe_breaker,
+    endpoint_row,
+    endpoint_status,
     endpoint_url,
-    facts_of,
-    failure_of,
-    milliseconds,
-    rate_words,
-    row_of,
-    state_of,
-    why_of,
+    failure_row,
+    format_capped,
+    format_milliseconds,
+    format_rate,
 )
-from relay.console.requests import Visit, visited
+from relay.console.requests import PageVisit, page_endpoint
 from relay.domain import ids
 from relay.services.endpoints.health import EndpointHealthShown, get_endpoint_health, list_endpoint_health
 from relay.services.endpoints.service import DeliveryQuery, EndpointQuery, get_endpoint, list_deliveries, list_endpoints
-from relay.web.problems import Refused
+from relay.web.problems import ProblemError
 
 STATES = ("active", "paused", "disabled")
-PAGE = 25
+PAGE_SIZE = 25
 
-_OF_DELIVERIES = 25
+_DELIVERIES_PAGE_SIZE = 25
 
 
-async def show_endpoints(visit: Visit) -> Response:
-    listing = Asked.read(PATH, visit.request.query_params, ("state",))
+async def show_endpoints(visit: PageVisit) -> Response:
+    listing = ListRequest.read(PATH, visit.request.query_params, ("state",))
     errors: dict[str, str] = {}
-    rows, links = [], Ways()
+    rows, links = [], PageLinks()
     try:
-        params = listing.params(EndpointQuery, limit=PAGE)
-        answer = await list_endpoints(visit.client, params)
+        params = listing.params(EndpointQuery, limit=PAGE_SIZE)
+        result = await list_endpoints(visit.client, params)
         health = {each.id: each for each in (await list_endpoint_health(visit.client, params)).data}
-    except Refused as refused:
-        errors = wrong_fields(refused, ("state",))
+    except ProblemError as rejection:
+        errors = filter_errors(rejection, ("state",))
     else:
-        rows = [row_of(each, health.get(each.id)) for each in answer.data]
-        links = listing.links(answer.next_cursor)
+        rows = [endpoint_row(each, health.get(each.id)) for each in result.data]
+        links = listing.links(result.next_cursor)
     return visit.page(
         "endpoints/list.html",
         status=400 if errors else 200,
@@ -61,29 +61,31 @@ async def show_endpoints(visit: Visit) -> Response:
     )
 
 
-async def show_endpoint(visit: Visit) -> Response:
+async def show_endpoint(visit: PageVisit) -> Response:
     endpoint_id = visit.path_id(ids.ENDPOINT)
     endpoint = (await get_endpoint(visit.client, endpoint_id)).value
     health = await get_endpoint_health(visit.client, endpoint_id)
-    listing = Asked.read(endpoint_url(endpoint.id), visit.request.query_params, ("status",))
+    listing = ListRequest.read(endpoint_url(endpoint.id), visit.request.query_params, ("status",))
     errors: dict[str, str] = {}
-    deliveries, links = [], Ways()
+    deliveries, links = [], PageLinks()
     try:
-        answer = await list_deliveries(visit.client, endpoint_id, listing.params(DeliveryQuery, limit=_OF_DELIVERIES))
-    except Refused as refused:
-        errors = wrong_fields(refused, ("status",))
+        result = await list_deliveries(
+            visit.client, endpoint_id, listing.params(DeliveryQuery, limit=_DELIVERIES_PAGE_SIZE)
+        )
+    except ProblemError as rejection:
+        errors = filter_errors(rejection, ("status",))
     else:
-        deliveries = [delivery_of(each) for each in answer.data]
-        links = listing.links(answer.next_cursor)
+        deliveries = [delivery_row(each) for each in result.data]
+        links = listing.links(result.next_cursor)
     return visit.page(
         "endpoints/detail.html",
         status=400 if errors else 200,
         title=endpoint.name,
         endpoint=endpoint,
         url=endpoint_url(endpoint.id),
-        state=state_of(endpoint),
-        why=why_of(endpoint),
-        facts=facts_of(endpoint),
+        state=endpoint_status(endpoint),
+        why=blocked_reason(endpoint),
+        facts=configuration_rows(endpoint),
         snippets=snippets(endpoint.signature),
         dead_href=dead_letters_url(endpoint.name),
         **_health_view(health),
@@ -98,20 +100,20 @@ def _health_view(health: EndpointHealthShown) -> dict[str, object]:
     rates = health.rates
     return {
         "health": health,
-        "pending": counted(health.pending),
-        "in_flight": counted(health.in_flight),
-        "dead": counted(health.dead),
-        "success": rate_words(rates.success_rate),
-        "p50": milliseconds(rates.p50_ms),
-        "p95": milliseconds(rates.p95_ms),
-        "chart": chart_of(rates.slots),
-        "breaker_summary": breaker_words(health.breaker),
+        "pending": format_capped(health.pending),
+        "in_flight": format_capped(health.in_flight),
+        "dead": format_capped(health.dead),
+        "success": format_rate(rates.success_rate),
+        "p50": format_milliseconds(rates.p50_ms),
+        "p95": format_milliseconds(rates.p95_ms),
+        "chart": attempts_chart(rates.slots),
+        "breaker_summary": describe_breaker(health.breaker),
         "bucket_width": bucket_width(health.bucket),
-        "failures": [failure_of(each) for each in health.failures],
+        "failures": [failure_row(each) for each in health.failures],
     }
 
 
 routes = [
-    Route(PATH, visited(show_endpoints, "state", FROM), methods=["GET"]),
-    Route(f"{PATH}/{{id}}", visited(show_endpoint, "status", FROM), methods=["GET"]),
+    Route(PATH, page_endpoint(show_endpoints, "state", FROM), methods=["GET"]),
+    Route(f"{PATH}/{{id}}", page_endpoint(show_endpoint, "status", FROM), methods=["GET"]),
 ]

@@ -13,7 +13,7 @@ from importlib.resources import files
 
 from relay.domain.endpoints.config import SignatureProfile
 
-BLANK = "whsec_…"
+SECRET_PLACEHOLDER = "whsec_…"
 
 FILES: Mapping[str, tuple[str, str]] = {
     "by-hand.py.txt": ("docs/guides/receiving.md", "def receive(headers"),
@@ -27,7 +27,7 @@ FILES: Mapping[str, tuple[str, str]] = {
 }
 """For each file, its source document and the start of a line that identifies its code block."""
 
-_PLAIN = re.compile(r"[A-Za-z0-9_+/=.-]+", re.ASCII)
+_SAFE_SECRET = re.compile(r"[A-Za-z0-9_+/=.-]+", re.ASCII)
 _LANGUAGES = {
     "py": "Python",
     "js": "Node",
@@ -52,31 +52,31 @@ class Snippet:
     text: str
 
 
-def snippets(profile: str, secret: str = BLANK) -> list[Snippet]:
+def snippets(profile: str, secret: str = SECRET_PLACEHOLDER) -> list[Snippet]:
     """Return the snippets for a signature profile.
 
     A secret with characters that could end a string literal is replaced with the placeholder.
     """
-    secret = secret if _PLAIN.fullmatch(secret) else BLANK
+    secret = secret if _SAFE_SECRET.fullmatch(secret) else SECRET_PLACEHOLDER
     if profile == SignatureProfile.NONE:
         return []
-    return list(_by_hand(secret) if profile == SignatureProfile.RELAY else _by_library(profile, secret))
+    return list(_manual_snippets(secret) if profile == SignatureProfile.RELAY else _library_snippets(profile, secret))
 
 
-def _by_hand(secret: str) -> Iterator[Snippet]:
+def _manual_snippets(secret: str) -> Iterator[Snippet]:
     for name in FILES:
         if name.startswith("by-hand."):
-            yield Snippet(_LANGUAGES[name.split(".")[1]], _read(name).replace(BLANK, secret))
+            yield Snippet(_LANGUAGES[name.split(".")[1]], _read(name).replace(SECRET_PLACEHOLDER, secret))
 
 
-def _by_library(profile: str, secret: str) -> Iterator[Snippet]:
-    for name, given in (
+def _library_snippets(profile: str, secret: str) -> Iterator[Snippet]:
+    for name, assignment in (
         ("libraries.py.txt", f'secret = "{secret}"\n'),
         ("libraries.js.txt", f'const secret = "{secret}";\n'),
     ):
         lines = [line for line in _read(name).splitlines() if line.startswith(_LIBRARIES[profile])]
         if lines:
-            yield Snippet(_LANGUAGES[name.split(".")[1]], given + "\n".join(lines))
+            yield Snippet(_LANGUAGES[name.split(".")[1]], assignment + "\n".join(lines))
 
 
 @cache

@@ -6,37 +6,37 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from urllib.parse import quote, urlencode
 
-from relay.console.pages.events.routes import State, receipt_url
+from relay.console.pages.events.routes import StatusBadge, receipt_url
 from relay.console.rendering import as_json
 from relay.domain.endpoints.config import OPTIONS, Transport
 from relay.domain.endpoints.options import format_value
 from relay.services.endpoints.health import BreakerShown, EndpointHealthListed, FailuresShown
 from relay.services.endpoints.models import EndpointShown
 from relay.services.receipts.models import DeliveryListed
-from relay.store.endpoints.health import MOST_COUNTED
+from relay.store.endpoints.health import MAX_COUNTED
 from relay.transports.http.redaction import display_url
-from relay.web.story.limits import gate_words
-from relay.web.story.signals import whole
-from relay.web.story.timeline import what_came
+from relay.web.story.limits import describe_limit
+from relay.web.story.signals import format_count
+from relay.web.story.timeline import attempt_result
 
 PATH = "/console/endpoints"
 
 
-NOTHING = "\N{EN DASH}"
+NO_VALUE = "\N{EN DASH}"
 
-_GATES: Mapping[str, State] = {
-    "breaker": State("✗ active, circuit breaker open", "bad"),
-    "retry_after": State("… active, held by Retry-After", "warn"),
-    "rate_limit": State("… active, rate limited", "wait"),
-    "endpoint_concurrency": State("… active, at concurrency limit", "wait"),
+_BLOCKED_STATES: Mapping[str, StatusBadge] = {
+    "breaker": StatusBadge("✗ active, circuit breaker open", "bad"),
+    "retry_after": StatusBadge("… active, held by Retry-After", "warn"),
+    "rate_limit": StatusBadge("… active, rate limited", "wait"),
+    "endpoint_concurrency": StatusBadge("… active, at concurrency limit", "wait"),
 }
-_STATUSES: Mapping[str, State] = {
-    "delivered": State("✓ delivered", "good"),
-    "pending": State("… pending", "wait"),
-    "in_flight": State("… in flight", "wait"),
-    "dead": State("✗ dead", "bad"),
+_STATUSES: Mapping[str, StatusBadge] = {
+    "delivered": StatusBadge("✓ delivered", "good"),
+    "pending": StatusBadge("… pending", "wait"),
+    "in_flight": StatusBadge("… in flight", "wait"),
+    "dead": StatusBadge("✗ dead", "bad"),
 }
-_ALL_WELL, _HALF = 1.0, 0.5
+_HEALTHY_RATE, _DEGRADED_RATE = 1.0, 0.5
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,12 +48,12 @@ class EndpointRow:
     href: str
     url: str
     event_types: str
-    state: State
+    state: StatusBadge
     why: str
     pending: str
     dead: str
     dead_href: str
-    success: State
+    success: StatusBadge
     times: str
     last_at: str | None
 
@@ -63,7 +63,7 @@ class FailureRow:
     """The failed attempts that share a cause."""
 
     cause: str
-    outcome: State
+    outcome: StatusBadge
     count: int
     last_at: str
     href: str
@@ -75,7 +75,7 @@ class DeliveryRow:
 
     receipt_id: str
     href: str
-    state: State
+    state: StatusBadge
     attempts: int
     summary: str
     at: str | None
@@ -91,22 +91,26 @@ def dead_letters_url(consumer: str) -> str:
     return f"/console/dead-letters?{urlencode({'consumer': consumer})}"
 
 
-def shown_url(endpoint: EndpointShown) -> str:
+def redacted_url(endpoint: EndpointShown) -> str:
     """Return the endpoint's URL without anything that may be a credential."""
     url = endpoint.url
     return display_url(url) if endpoint.transport == Transport.HTTP else url
 
 
-def state_of(endpoint: EndpointShown) -> State:
+def endpoint_status(endpoint: EndpointShown) -> StatusBadge:
     if endpoint.state == "disabled":
-        return State("✗ disabled", "bad")
+        return StatusBadge("✗ disabled", "bad")
     if endpoint.state == "paused":
-        return State("‖ paused", "warn")
-    gate = endpoint.closed_by
-    return State("✓ active", "good") if gate is None else _GATES.get(gate, State("… active, blocked", "wait"))
+        return StatusBadge("‖ paused", "warn")
+    limit = endpoint.closed_by
+    return (
+        StatusBadge("✓ active", "good")
+        if limit is None
+        else _BLOCKED_STATES.get(limit, StatusBadge("… active, blocked", "wait"))
+    )
 
 
-def why_of(endpoint: EndpointShown) -> str:
+def blocked_reason(endpoint: EndpointShown) -> str:
     """Explain why the endpoint receives no deliveries, or return "" if it does."""
     if endpoint.state == "paused":
         return "This endpoint is paused. Its deliveries are on hold until you resume it."
@@ -115,104 +119,104 @@ def why_of(endpoint: EndpointShown) -> str:
             f"Relay disabled this endpoint because of its response ({endpoint.state_reason}). Its deliveries "
             "are on hold until you resume it."
         )
-    gate = endpoint.closed_by
-    return "" if gate is None else f"Deliveries are waiting because {gate_words(gate)}."
+    limit = endpoint.closed_by
+    return "" if limit is None else f"Deliveries are waiting because {describe_limit(limit)}."
 
 
-def counted(number: int) -> str:
-    return f"{whole(MOST_COUNTED)} or more" if number >= MOST_COUNTED else whole(number)
+def format_capped(number: int) -> str:
+    return f"{format_count(MAX_COUNTED)} or more" if number >= MAX_COUNTED else format_count(number)
 
 
-def milliseconds(value: float | None) -> str:
+def format_milliseconds(value: float | None) -> str:
     if value is None:
-        return NOTHING
+        return NO_VALUE
     return f"{value / 1000:.2f} s" if value >= 1000 else f"{value:.0f} ms" if value >= 10 else f"{value:.1f} ms"
 
 
-def success_of(attempts: int, succeeded: int) -> State:
+def success_status(attempts: int, succeeded: int) -> StatusBadge:
     if not attempts:
-        return State("no attempts in 24 h", "wait")
+        return StatusBadge("no attempts in 24 h", "wait")
     share = succeeded / attempts
     label = f"{succeeded} of {attempts}"
-    if share >= _ALL_WELL:
-        return State(f"✓ {label}", "good")
-    return State(f"! {label}", "warn") if share >= _HALF else State(f"✗ {label}", "bad")
+    if share >= _HEALTHY_RATE:
+        return StatusBadge(f"✓ {label}", "good")
+    return StatusBadge(f"! {label}", "warn") if share >= _DEGRADED_RATE else StatusBadge(f"✗ {label}", "bad")
 
 
-def rate_words(share: float | None) -> str:
+def format_rate(share: float | None) -> str:
     """Format a success rate without ever rounding it up to 100%."""
     if share is None:
-        return NOTHING
+        return NO_VALUE
     return f"{min(share * 100, 99.9) if share < 1 else 100:.3g} %"
 
 
-def row_of(endpoint: EndpointShown, health: EndpointHealthListed | None) -> EndpointRow:
+def endpoint_row(endpoint: EndpointShown, health: EndpointHealthListed | None) -> EndpointRow:
     """Build a row. `health` is None if the endpoint was created or removed between the two queries."""
     return EndpointRow(
         id=endpoint.id,
         name=endpoint.name,
         href=endpoint_url(endpoint.id),
-        url=shown_url(endpoint),
+        url=redacted_url(endpoint),
         event_types=", ".join(endpoint.event_types),
-        state=state_of(endpoint),
-        why=why_of(endpoint),
-        pending=counted(health.pending) if health else NOTHING,
-        dead=counted(health.dead) if health else NOTHING,
+        state=endpoint_status(endpoint),
+        why=blocked_reason(endpoint),
+        pending=format_capped(health.pending) if health else NO_VALUE,
+        dead=format_capped(health.dead) if health else NO_VALUE,
         dead_href=dead_letters_url(endpoint.name),
-        success=success_of(health.attempts, health.succeeded) if health else State(NOTHING, "wait"),
-        times=f"{milliseconds(health.p50_ms)} / {milliseconds(health.p95_ms)}" if health else NOTHING,
+        success=success_status(health.attempts, health.succeeded) if health else StatusBadge(NO_VALUE, "wait"),
+        times=f"{format_milliseconds(health.p50_ms)} / {format_milliseconds(health.p95_ms)}" if health else NO_VALUE,
         last_at=health.last_attempt_at if health else None,
     )
 
 
-def failure_of(group: FailuresShown) -> FailureRow:
+def failure_row(group: FailuresShown) -> FailureRow:
     is_final = group.outcome_class == "permanent"
     return FailureRow(
-        cause=what_came(as_json(group)) or "failed",
-        outcome=State("✗ permanent", "bad") if is_final else State("! retryable", "warn"),
+        cause=attempt_result(as_json(group)) or "failed",
+        outcome=StatusBadge("✗ permanent", "bad") if is_final else StatusBadge("! retryable", "warn"),
         count=group.count,
         last_at=group.last_at,
         href=receipt_url(group.receipt_id),
     )
 
 
-def delivery_of(delivery: DeliveryListed) -> DeliveryRow:
+def delivery_row(delivery: DeliveryListed) -> DeliveryRow:
     at, means = delivery.acked_at, "acked"
     if at is None and delivery.status in {"pending", "in_flight"}:
         at, means = delivery.next_attempt_at, "due"
-    waits = delivery.waiting_for
+    waiting_for = delivery.waiting_for
     summary = delivery.last_error or delivery.reason or ""
     return DeliveryRow(
         receipt_id=delivery.receipt_id,
         href=receipt_url(delivery.receipt_id),
-        state=State("✗ discarded", "bad") if delivery.discarded_at else _STATUSES[delivery.status],
+        state=StatusBadge("✗ discarded", "bad") if delivery.discarded_at else _STATUSES[delivery.status],
         attempts=delivery.attempts,
-        summary=f"waiting for {waits}{f'; {summary}' if summary else ''}" if waits else summary,
+        summary=f"waiting for {waiting_for}{f'; {summary}' if summary else ''}" if waiting_for else summary,
         at=at,
         time_label=means if at else "",
     )
 
 
-def facts_of(endpoint: EndpointShown) -> Sequence[tuple[str, str]]:
+def configuration_rows(endpoint: EndpointShown) -> Sequence[tuple[str, str]]:
     """Return the label and value of each setting, in the order of the form."""
     headers = "; ".join(f"{name}: {value}" for name, value in endpoint.headers.items())
     return [
-        ("URL", shown_url(endpoint)),
+        ("URL", redacted_url(endpoint)),
         ("Transport", endpoint.transport),
         ("Event types", ", ".join(endpoint.event_types)),
         *((option.label, format_value(getattr(endpoint, option.name)) or "default") for option in OPTIONS),
-        ("Retry", retry_words(endpoint.retry)),
+        ("Retry", describe_retry(endpoint.retry)),
         ("Headers", headers or "none"),
     ]
 
 
-def retry_words(rule: Mapping[str, object] | None) -> str:
+def describe_retry(rule: Mapping[str, object] | None) -> str:
     if rule is None:
         return "default"
     return ", ".join(f"{name.replace('_', ' ')} {value}" for name, value in rule.items())
 
 
-def breaker_words(breaker: BreakerShown) -> str:
+def describe_breaker(breaker: BreakerShown) -> str:
     failed = breaker.failures
     if breaker.state == "open":
         return "Open. Consecutive attempts got a 5xx or no response, so deliveries wait until a probe gets through."

@@ -9,29 +9,29 @@ from urllib.parse import quote
 from starlette.responses import RedirectResponse, Response
 from starlette.routing import Route
 
-from relay.console.lists import FROM, Asked, Ways, wrong_fields
-from relay.console.requests import Visit, if_found, visited
+from relay.console.lists import FROM, ListRequest, PageLinks, filter_errors
+from relay.console.requests import PageVisit, if_found, page_endpoint
 from relay.domain import ids
 from relay.services.context import Client
 from relay.services.parsing import parse_delivery_id, parse_id
 from relay.services.receipts.models import ReceiptShown
 from relay.services.receipts.service import ReceiptQuery, get_delivery, get_receipt, list_receipts
-from relay.store.journal.tail import Became
-from relay.web.problems import ErrorCode, Refused
-from relay.web.story.limits import GATES, PAUSED
+from relay.store.journal.tail import EventStatus
+from relay.web.problems import ErrorCode, ProblemError
+from relay.web.story.limits import LIMIT_DESCRIPTIONS, PAUSED
 
 PATH = "/console/events"
 FIELDS = ("state", "type", "event_id", "consumer", "since", "until")
-MOMENTS = ("since", "until")
+TIME_FIELDS = ("since", "until")
 
-PAGE = 50
+PAGE_SIZE = 50
 
 _SEARCH = "q"
-_LONGEST = 300
+_MAX_SEARCH_CHARACTERS = 300
 
 
 @dataclass(frozen=True, slots=True)
-class State:
+class StatusBadge:
     """A status label. `tone` is its CSS class."""
 
     label: str
@@ -47,93 +47,95 @@ class EventRow:
     receipt_id: str
     event_id: str
     source: str
-    state: State
+    state: StatusBadge
     acked: str
 
 
-OUTCOMES: Mapping[str, State] = {
-    "delivered": State("✓ delivered", "good"),
-    "delivered_after_redrive": State("✓ delivered after a re-drive", "good"),
-    "closed_incomplete": State("✗ closed incomplete", "bad"),
-    "expired": State("✗ expired", "bad"),
+OUTCOMES: Mapping[str, StatusBadge] = {
+    "delivered": StatusBadge("✓ delivered", "good"),
+    "delivered_after_redrive": StatusBadge("✓ delivered after a re-drive", "good"),
+    "closed_incomplete": StatusBadge("✗ closed incomplete", "bad"),
+    "expired": StatusBadge("✗ expired", "bad"),
 }
 """The statuses of closed receipts."""
 
 
-_ON_ITS_WAY = State("… open: in progress", "wait")
+_IN_PROGRESS = StatusBadge("… open: in progress", "wait")
 
-_WAITS: Mapping[str, State] = {
-    PAUSED: State("‖ open: paused", "warn"),
-    **{gate: State(f"… open: waiting for {gate}", "warn") for gate in GATES},
-    "retry": State("… open: waiting for retry", "warn"),
-    "ack": State("… open: waiting for ack", "wait"),
+_WAITING_STATES: Mapping[str, StatusBadge] = {
+    PAUSED: StatusBadge("‖ open: paused", "warn"),
+    **{limit: StatusBadge(f"… open: waiting for {limit}", "warn") for limit in LIMIT_DESCRIPTIONS},
+    "retry": StatusBadge("… open: waiting for retry", "warn"),
+    "ack": StatusBadge("… open: waiting for ack", "wait"),
 }
 """The statuses of open receipts. The first one that applies to any delivery is shown."""
 
 
-def state_of(receipt: ReceiptShown) -> State:
+def receipt_status(receipt: ReceiptShown) -> StatusBadge:
     dead = sum(each.status == "dead" and each.discarded_at is None for each in receipt.deliveries)
-    waits = {each.waiting_for for each in receipt.deliveries if each.status in {"pending", "in_flight"}}
-    return _state(receipt.outcome, receipt.reason, dead, waits)
+    waiting_for = {each.waiting_for for each in receipt.deliveries if each.status in {"pending", "in_flight"}}
+    return _status(receipt.outcome, receipt.reason, dead, waiting_for)
 
 
-def _state(outcome: str | None, reason: str | None, dead: int, waits: Collection[str | None]) -> State:
+def _status(outcome: str | None, reason: str | None, dead: int, waiting_for: Collection[str | None]) -> StatusBadge:
     if outcome is not None:
         return OUTCOMES[outcome]
     if reason is not None:
-        return State("✗ open: no matching endpoint", "bad")
+        return StatusBadge("✗ open: no matching endpoint", "bad")
     if dead:
-        return State(f"✗ open: {dead} dead letter{'s' if dead > 1 else ''}", "bad")
-    return next((state for wait, state in _WAITS.items() if wait in waits), _ON_ITS_WAY)
+        return StatusBadge(f"✗ open: {dead} dead letter{'s' if dead > 1 else ''}", "bad")
+    return next((state for wait, state in _WAITING_STATES.items() if wait in waiting_for), _IN_PROGRESS)
 
 
-async def _rows(visit: Visit, receipts: Sequence[ReceiptShown]) -> list[EventRow]:
+async def _rows(visit: PageVisit, receipts: Sequence[ReceiptShown]) -> list[EventRow]:
     """Build the rows. The database aggregates the deliveries, because one page can have thousands."""
     tail, tenant = visit.deps.tail, visit.caller.tenant
     listed = {ids.parse(ids.RECEIPT, each.receipt_id): each for each in receipts}
-    became = await tail.became(tenant, listed)
-    gates = await tail.gates(tenant, [key for key, each in became.items() if each.outcome is None and not each.dead])
-    return [_row(each, became[key], gates.get(key, ())) for key, each in listed.items() if key in became]
+    statuses = await tail.statuses(tenant, listed)
+    limits = await tail.blocking_limits(
+        tenant, [key for key, each in statuses.items() if each.outcome is None and not each.dead]
+    )
+    return [_row(each, statuses[key], limits.get(key, ())) for key, each in listed.items() if key in statuses]
 
 
-def _row(receipt: ReceiptShown, became: Became, gates: Collection[str]) -> EventRow:
-    waits = set(gates)
-    if became.next_at is not None:
-        waits.add("retry")
-    if became.received:
-        waits.add("ack")
+def _row(receipt: ReceiptShown, statuses: EventStatus, limits: Collection[str]) -> EventRow:
+    waiting_for = set(limits)
+    if statuses.next_at is not None:
+        waiting_for.add("retry")
+    if statuses.received:
+        waiting_for.add("ack")
     return EventRow(
         received_at=receipt.received_at,
         type=receipt.type,
         receipt_id=receipt.receipt_id,
         event_id=receipt.event_id,
         source=receipt.source,
-        state=_state(became.outcome, became.reason, became.dead, waits),
-        acked=f"{became.acked} of {became.expected}",
+        state=_status(statuses.outcome, statuses.reason, statuses.dead, waiting_for),
+        acked=f"{statuses.acked} of {statuses.expected}",
     )
 
 
-async def show_events(visit: Visit) -> Response:
-    search_text = (visit.query(_SEARCH) or "").strip()[:_LONGEST]
-    listing = Asked.read(PATH, visit.request.query_params, FIELDS, moments=MOMENTS)
+async def show_events(visit: PageVisit) -> Response:
+    search_text = (visit.query(_SEARCH) or "").strip()[:_MAX_SEARCH_CHARACTERS]
+    listing = ListRequest.read(PATH, visit.request.query_params, FIELDS, time_fields=TIME_FIELDS)
     if not search_text:
         return await _show(visit, listing)
     found = await find(visit.client, search_text)
     if found is not None:
-        return visit.keep(RedirectResponse(found, 303))
+        return visit.with_cookie(RedirectResponse(found, 303))
     unknown = f"No receipt, delivery, event id or event type matches {search_text}"
     return await _show(visit, listing, search_text, unknown)
 
 
-async def _show(visit: Visit, listing: Asked, search_text: str = "", unknown: str | None = None) -> Response:
+async def _show(visit: PageVisit, listing: ListRequest, search_text: str = "", unknown: str | None = None) -> Response:
     errors: dict[str, str] = {} if unknown is None else {"q": unknown}
-    rows, links = list[EventRow](), Ways()
+    rows, links = list[EventRow](), PageLinks()
     try:
-        answer = await list_receipts(visit.client, listing.params(ReceiptQuery, limit=PAGE, deliveries=0))
-    except Refused as refused:
-        errors |= wrong_fields(refused, FIELDS)
+        result = await list_receipts(visit.client, listing.params(ReceiptQuery, limit=PAGE_SIZE, deliveries=0))
+    except ProblemError as rejection:
+        errors |= filter_errors(rejection, FIELDS)
     else:
-        rows, links = await _rows(visit, answer.data), listing.links(answer.next_cursor)
+        rows, links = await _rows(visit, result.data), listing.links(result.next_cursor)
     return visit.page(
         "events/list.html",
         status=400 if errors else 200,
@@ -150,7 +152,11 @@ async def _show(visit: Visit, listing: Asked, search_text: str = "", unknown: st
 async def find(client: Client, search_text: str) -> str | None:
     """Return the URL of the matching receipt or of the list of matches, or None if nothing matches."""
     found = await if_found(_find_by_id(client, search_text))
-    return found or await _list(client, {"event_id": search_text}) or await _list(client, {"type": search_text})
+    return (
+        found
+        or await _find_in_list(client, {"event_id": search_text})
+        or await _find_in_list(client, {"type": search_text})
+    )
 
 
 async def _find_by_id(client: Client, text: str) -> str:
@@ -159,13 +165,13 @@ async def _find_by_id(client: Client, text: str) -> str:
     return receipt_url((await get_delivery(client, parse_delivery_id(text))).receipt_id)
 
 
-async def _list(client: Client, fields: dict[str, str]) -> str | None:
+async def _find_in_list(client: Client, fields: dict[str, str]) -> str | None:
     """Search by event id or type. Senders choose event ids, so any text can be one."""
-    listing = Asked(PATH, fields)
+    listing = ListRequest(PATH, fields)
     try:
         found = await list_receipts(client, listing.params(ReceiptQuery, limit=2, deliveries=0))
-    except Refused as refused:
-        if refused.problem.code is not ErrorCode.BAD_FILTER:
+    except ProblemError as rejection:
+        if rejection.problem.code is not ErrorCode.BAD_FILTER:
             raise
         return None
     if "event_id" in fields and len(found.data) == 1 and found.next_cursor is None:
@@ -177,4 +183,4 @@ def receipt_url(receipt_id: str) -> str:
     return f"/console/receipts/{quote(receipt_id, safe='')}"
 
 
-routes = [Route(PATH, visited(show_events, *FIELDS, _SEARCH, FROM), methods=["GET"])]
+routes = [Route(PATH, page_endpoint(show_events, *FIELDS, _SEARCH, FROM), methods=["GET"])]

@@ -10,7 +10,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from urllib.parse import quote, urlencode
 
-from relay.console.pages.events.routes import State
+from relay.console.pages.events.routes import StatusBadge
 from relay.console.rendering import as_json
 from relay.services.signals.service import (
     ClosedLanesShown,
@@ -22,7 +22,7 @@ from relay.services.signals.service import (
     OldestOpenShown,
     SignalsShown,
 )
-from relay.web.story.limits import PAUSED, gate_words
+from relay.web.story.limits import PAUSED, describe_limit
 from relay.web.story.signals import (
     COMMIT,
     NO_ROUTE,
@@ -30,11 +30,11 @@ from relay.web.story.signals import (
     OLDEST,
     VERDICTS,
     Json,
-    inflow_marks,
-    letters,
+    format_count,
+    format_dead_letters,
+    format_seconds,
+    inflow_thresholds,
     normal_range,
-    seconds,
-    whole,
 )
 
 DEAD_LETTERS, ENDPOINTS = "/console/dead-letters", "/console/endpoints"
@@ -42,19 +42,19 @@ DEAD_LETTERS, ENDPOINTS = "/console/dead-letters", "/console/endpoints"
 COMMIT_END, OPEN_END, LETTERS_END = 0.060, 1200.0, 30.0
 """The maximum of each gauge, in its signal's unit. Larger values are clamped."""
 
-_LEAST = 0.01
+_MIN_RANGE_WIDTH = 0.01
 """Minimum width of the normal range, as a fraction of the gauge."""
 
-_NEAR_THE_EDGE = 0.1
+_EDGE_MARGIN = 0.1
 """A centered label closer than this to the left edge would be clipped."""
 
-MOST_CONSUMERS, FEW_CONSUMERS = 12, 4
+MAX_ENDPOINTS, MIN_ENDPOINTS = 12, 4
 """Bounds on the number of endpoints listed under dead-letter inflow."""
 
-MOST_NAMES = 12
+MAX_NAMES = 12
 """Maximum number of endpoint names in one list."""
 
-MOST_ALARMS = 5
+MAX_ALERTS = 5
 """Maximum number of alerts listed. The rest are counted."""
 
 DISABLED = "disabled"
@@ -65,16 +65,16 @@ _TONES = {"normal": "good", "warn": "warn", "page": "bad", "unknown": "wait"}
 
 
 @dataclass(frozen=True, slots=True)
-class Alarm:
+class Alert:
     """A critical or warning condition, with a link to the details."""
 
-    state: State
+    state: StatusBadge
     label: str
     url: str
 
 
 @dataclass(frozen=True, slots=True)
-class Mark:
+class Threshold:
     """A threshold on a gauge, with its position in percent, its label and the label's SVG anchor."""
 
     at: str
@@ -83,27 +83,27 @@ class Mark:
 
 
 @dataclass(frozen=True, slots=True)
-class Bar:
+class Gauge:
     """A signal on its scale. Positions are percentages of the width, and `summary` is the text alternative."""
 
     value_at: str | None
     is_beyond: bool
     normal_at: str | None
     normal_width: str
-    warn: Mark | None
-    page: Mark
+    warn: Threshold | None
+    page: Threshold
     end: str
     summary: str
 
 
 @dataclass(frozen=True, slots=True)
-class Card:
+class SignalCard:
     """A signal's value, normal range, status and gauge."""
 
     value: str
     normal: str
-    state: State
-    bar: Bar
+    state: StatusBadge
+    bar: Gauge
 
 
 @dataclass(frozen=True, slots=True)
@@ -113,11 +113,11 @@ class ConsumerRow:
     name: str
     url: str
     reasons: str
-    card: Card
+    card: SignalCard
 
 
 @dataclass(frozen=True, slots=True)
-class Fact:
+class Statistic:
     """A figure that gives context to the signals."""
 
     name: str
@@ -126,7 +126,7 @@ class Fact:
 
 
 @dataclass(frozen=True, slots=True)
-class Named:
+class EndpointLink:
     """An endpoint's name and the URL of its page."""
 
     name: str
@@ -134,12 +134,12 @@ class Named:
 
 
 @dataclass(frozen=True, slots=True)
-class Gate:
+class BlockedGroup:
     """The first endpoints that one limit blocks, and the number of others."""
 
     name: str
     label: str
-    first: Sequence[Named]
+    first: Sequence[EndpointLink]
     more: int
 
 
@@ -147,112 +147,114 @@ class Gate:
 class Overview:
     """The content of the overview page."""
 
-    alerts: Sequence[Alarm]
+    alerts: Sequence[Alert]
     more_alerts: int
-    commit: Card
+    commit: SignalCard
     commit_events: int
-    oldest: Card
+    oldest: SignalCard
     oldest_url: str | None
-    inflow: State
+    inflow: StatusBadge
     consumers: Sequence[ConsumerRow]
     more_consumers: int
     waiting: str | None
-    facts: Sequence[Fact]
-    blocked: Sequence[Gate]
-    breakers: Sequence[Named]
+    facts: Sequence[Statistic]
+    blocked: Sequence[BlockedGroup]
+    breakers: Sequence[EndpointLink]
     more_breakers: int
 
 
 def overview(signals: SignalsShown) -> Overview:
     commit, oldest, inflow = signals.commit_latency, signals.oldest_open_receipt, signals.dead_letter_inflow
     rows = inflow.data
-    shown = min(max(sum(each.letters > 0 for each in rows), FEW_CONSUMERS), MOST_CONSUMERS)
+    shown = min(max(sum(each.letters > 0 for each in rows), MIN_ENDPOINTS), MAX_ENDPOINTS)
     breakers = signals.open_breakers
     receipt = oldest.receipt_id
     oldest_url = None if receipt is None else f"/console/receipts/{receipt}"
-    alerts = [*_nobody(signals), *_alarms(commit, oldest, oldest_url, rows, signals.closed_lanes)]
+    alerts = [*_dispatcher_alerts(signals), *_alerts(commit, oldest, oldest_url, rows, signals.closed_lanes)]
     dead = signals.depth.dead
     return Overview(
-        alerts=alerts[:MOST_ALARMS],
-        more_alerts=max(len(alerts) - MOST_ALARMS, 0),
-        commit=_card(commit.p99_seconds, commit, as_json(commit.marks), seconds, COMMIT_END),
+        alerts=alerts[:MAX_ALERTS],
+        more_alerts=max(len(alerts) - MAX_ALERTS, 0),
+        commit=_card(commit.p99_seconds, commit, as_json(commit.marks), format_seconds, COMMIT_END),
         commit_events=commit.events,
-        oldest=_card(oldest.seconds, oldest, as_json(oldest.marks), seconds, OPEN_END),
+        oldest=_card(oldest.seconds, oldest, as_json(oldest.marks), format_seconds, OPEN_END),
         oldest_url=oldest_url,
         inflow=_state(inflow.verdict),
         consumers=[_consumer(each, inflow.marks) for each in rows[:shown]],
         more_consumers=inflow.more + max(sum(each.letters > 0 for each in rows) - shown, 0),
         waiting=_waiting(dead, signals.depth.counted_up_to),
         facts=_facts(signals),
-        blocked=[_gate(name, closed) for name, closed in sorted(signals.closed_lanes.items())],
-        breakers=_named(breakers),
-        more_breakers=max(signals.open_breaker_count - MOST_NAMES, 0),
+        blocked=[_blocked_group(name, blocked) for name, blocked in sorted(signals.closed_lanes.items())],
+        breakers=_endpoint_links(breakers),
+        more_breakers=max(signals.open_breaker_count - MAX_NAMES, 0),
     )
 
 
-def _nobody(signals: SignalsShown) -> list[Alarm]:
+def _dispatcher_alerts(signals: SignalsShown) -> list[Alert]:
     """Alert if there is a backlog but no dispatcher. The signals would show this only after deliveries are late."""
     depth = signals.depth
     if signals.processes.dispatchers or not depth.pending + depth.in_flight:
         return []
     label = "No dispatcher is running. Start one to resume deliveries."
-    return [Alarm(_state("page"), label, "/console/settings")]
+    return [Alert(_state("page"), label, "/console/settings")]
 
 
-def _alarms(
+def _alerts(
     commit: CommitShown,
     oldest: OldestOpenShown,
     oldest_url: str | None,
     inflow: Sequence[InflowShown],
-    closed: Mapping[str, ClosedLanesShown],
-) -> list[Alarm]:
+    blocked: Mapping[str, ClosedLanesShown],
+) -> list[Alert]:
     """Return the critical alerts, then the warnings, then one warning per disabled endpoint."""
-    told: list[tuple[_Signal, str, str]] = [
-        (commit, f"{COMMIT}: {seconds(commit.p99_seconds or 0.0)}, {_events(commit.events)}", "#commit"),
-        (oldest, f"{OLDEST}: {seconds(oldest.seconds)}", oldest_url or "#oldest"),
-        *((each, _inflow_words(each), _url_of(each)) for each in inflow),
+    candidates: list[tuple[_Signal, str, str]] = [
+        (commit, f"{COMMIT}: {format_seconds(commit.p99_seconds or 0.0)}, {_events(commit.events)}", "#commit"),
+        (oldest, f"{OLDEST}: {format_seconds(oldest.seconds)}", oldest_url or "#oldest"),
+        *((each, _describe_inflow(each), _dead_letters_url(each)) for each in inflow),
     ]
-    disabled = closed[DISABLED].first if DISABLED in closed else []
+    disabled = blocked[DISABLED].first if DISABLED in blocked else []
     return [
         *(
-            Alarm(_state(verdict), label, url)
+            Alert(_state(verdict), label, url)
             for verdict in ("page", "warn")
-            for each, label, url in told
+            for each, label, url in candidates
             if each.verdict == verdict
         ),
         *(
-            Alarm(
+            Alert(
                 _state("warn"),
                 f"{each.name} was disabled because of its response. Its deliveries are on hold.",
                 each.url,
             )
-            for each in _named(disabled)
+            for each in _endpoint_links(disabled)
         ),
     ]
 
 
 def _events(number: int) -> str:
-    return f"over {whole(number)} {'event' if number == 1 else 'events'}"
+    return f"over {format_count(number)} {'event' if number == 1 else 'events'}"
 
 
-def _inflow_words(row: InflowShown) -> str:
+def _describe_inflow(row: InflowShown) -> str:
     number, name = row.letters, row.consumer
-    what = f"{whole(number)} {'dead letter' if number == 1 else 'dead letters'} in 15 minutes"
-    return f"No route: {what}" if name is None else f"{name}: {what} ({_reasons(row)})"
+    description = f"{format_count(number)} {'dead letter' if number == 1 else 'dead letters'} in 15 minutes"
+    return f"No route: {description}" if name is None else f"{name}: {description} ({_reasons(row)})"
 
 
-def _state(verdict: str) -> State:
-    return State(VERDICTS[verdict], _TONES[verdict])
+def _state(verdict: str) -> StatusBadge:
+    return StatusBadge(VERDICTS[verdict], _TONES[verdict])
 
 
-def _card(value: float | None, signal: _Signal, marks: Json, formatter: Callable[[float], str], end: float) -> Card:
+def _card(
+    value: float | None, signal: _Signal, marks: Json, formatter: Callable[[float], str], end: float
+) -> SignalCard:
     normal = signal.normal
     if normal is None:
-        usual = "The normal range appears after three days of data"
+        normal_text = "The normal range appears after three days of data"
     else:
-        usual = f"Normal: {normal_range(as_json(normal), formatter)}, based on the last {normal.days} days"
+        normal_text = f"Normal: {normal_range(as_json(normal), formatter)}, based on the last {normal.days} days"
     shown = "none" if value is None else formatter(value)
-    return Card(shown, usual, _state(signal.verdict), _bar(value, normal, marks, formatter, end, shown))
+    return SignalCard(shown, normal_text, _state(signal.verdict), _bar(value, normal, marks, formatter, end, shown))
 
 
 def _bar(
@@ -262,28 +264,28 @@ def _bar(
     formatter: Callable[[float], str],
     end: float,
     shown: str,
-) -> Bar:
+) -> Gauge:
     warn, page = marks["warn"], marks["page"]
     warning = "" if warn is None else f"warning at {formatter(warn)}, "
     low, high = (0.0, 0.0) if normal is None else (normal.low, normal.high)
-    usual = NOT_KNOWN_YET if normal is None else normal_range(as_json(normal), formatter)
-    return Bar(
-        value_at=None if value is None else _at(value, end),
+    normal_text = NOT_KNOWN_YET if normal is None else normal_range(as_json(normal), formatter)
+    return Gauge(
+        value_at=None if value is None else _position(value, end),
         is_beyond=value is not None and value > end,
-        normal_at=None if normal is None else _at(low, end),
-        normal_width=_percent(max(min(high, end) - min(low, end), end * _LEAST) / end),
-        warn=None if warn is None else _mark(warn / end, f"warning {formatter(warn)}"),
-        page=_mark(page / end, f"critical {formatter(page)}"),
+        normal_at=None if normal is None else _position(low, end),
+        normal_width=_percent(max(min(high, end) - min(low, end), end * _MIN_RANGE_WIDTH) / end),
+        warn=None if warn is None else _threshold(warn / end, f"warning {formatter(warn)}"),
+        page=_threshold(page / end, f"critical {formatter(page)}"),
         end=formatter(end),
-        summary=f"{shown}, normal range {usual}; {warning}critical at {formatter(page)}",
+        summary=f"{shown}, normal range {normal_text}; {warning}critical at {formatter(page)}",
     )
 
 
-def _mark(share: float, label: str) -> Mark:
-    return Mark(_percent(share), label, "start" if share < _NEAR_THE_EDGE else "middle")
+def _threshold(share: float, label: str) -> Threshold:
+    return Threshold(_percent(share), label, "start" if share < _EDGE_MARGIN else "middle")
 
 
-def _at(value: float, end: float) -> str:
+def _position(value: float, end: float) -> str:
     return _percent(min(max(value, 0.0), end) / end)
 
 
@@ -292,51 +294,57 @@ def _percent(share: float) -> str:
 
 
 def _consumer(row: InflowShown, marks: MarksShown) -> ConsumerRow:
-    card = _card(float(row.letters), row, inflow_marks(as_json(row), as_json(marks)), letters, LETTERS_END)
-    return ConsumerRow(row.consumer or NO_ROUTE, _url_of(row), _reasons(row), card)
+    card = _card(
+        float(row.letters), row, inflow_thresholds(as_json(row), as_json(marks)), format_dead_letters, LETTERS_END
+    )
+    return ConsumerRow(row.consumer or NO_ROUTE, _dead_letters_url(row), _reasons(row), card)
 
 
-def _url_of(row: InflowShown) -> str:
+def _dead_letters_url(row: InflowShown) -> str:
     name = row.consumer
     return f"{DEAD_LETTERS}?{urlencode({'reason': 'no_route'} if name is None else {'consumer': name})}"
 
 
 def _reasons(row: InflowShown) -> str:
     counts = sorted(row.reasons.items())
-    return counts[0][0] if len(counts) == 1 else ", ".join(f"{whole(count)} {reason}" for reason, count in counts)
+    return (
+        counts[0][0] if len(counts) == 1 else ", ".join(f"{format_count(count)} {reason}" for reason, count in counts)
+    )
 
 
-def _counted(number: int, most: int) -> str:
-    return f"{whole(most)} or more" if number >= most else whole(number)
+def _format_capped(number: int, cap: int) -> str:
+    return f"{format_count(cap)} or more" if number >= cap else format_count(number)
 
 
-def _waiting(dead: int, most: int) -> str | None:
+def _waiting(dead: int, cap: int) -> str | None:
     if not dead:
         return None
-    return "1 dead letter needs attention" if dead == 1 else f"{_counted(dead, most)} dead letters need attention"
+    return "1 dead letter needs attention" if dead == 1 else f"{_format_capped(dead, cap)} dead letters need attention"
 
 
-def _facts(signals: SignalsShown) -> list[Fact]:
-    depth, pace, there = signals.depth, signals.throughput, signals.processes
-    most = depth.counted_up_to
+def _facts(signals: SignalsShown) -> list[Statistic]:
+    depth, throughput, processes = signals.depth, signals.throughput, signals.processes
+    cap = depth.counted_up_to
     return [
-        Fact("Accepted", f"{pace.accepted_per_second:.1f}", "events per second, last minute"),
-        Fact("Acked", f"{pace.acked_per_second:.1f}", "deliveries per second, in the minute ending 20 s ago"),
-        Fact("Lag", seconds(round(signals.late_seconds, 1)), "longest delay at an unblocked endpoint"),
-        Fact("Pending", _counted(depth.pending, most), "deliveries"),
-        Fact("In flight", _counted(depth.in_flight, most), "deliveries"),
-        Fact("Dispatchers", str(there.dispatchers), "processes"),
-        Fact("Gateways", str(there.gateways), "processes"),
+        Statistic("Accepted", f"{throughput.accepted_per_second:.1f}", "events per second, last minute"),
+        Statistic(
+            "Acked", f"{throughput.acked_per_second:.1f}", "deliveries per second, in the minute ending 20 s ago"
+        ),
+        Statistic("Lag", format_seconds(round(signals.late_seconds, 1)), "longest delay at an unblocked endpoint"),
+        Statistic("Pending", _format_capped(depth.pending, cap), "deliveries"),
+        Statistic("In flight", _format_capped(depth.in_flight, cap), "deliveries"),
+        Statistic("Dispatchers", str(processes.dispatchers), "processes"),
+        Statistic("Gateways", str(processes.gateways), "processes"),
     ]
 
 
-def _gate(gate: str, closed: ClosedLanesShown) -> Gate:
-    first = _named(closed.first)
-    label = {PAUSED: "paused by an operator", DISABLED: "disabled because of its response"}.get(gate) or gate_words(
-        gate
-    )
-    return Gate(gate, label, first, closed.lanes - len(first))
+def _blocked_group(limit: str, blocked: ClosedLanesShown) -> BlockedGroup:
+    first = _endpoint_links(blocked.first)
+    label = {PAUSED: "paused by an operator", DISABLED: "disabled because of its response"}.get(
+        limit
+    ) or describe_limit(limit)
+    return BlockedGroup(limit, label, first, blocked.lanes - len(first))
 
 
-def _named(lanes: Sequence[LaneShown]) -> list[Named]:
-    return [Named(each.consumer, f"{ENDPOINTS}/{quote(each.endpoint_id)}") for each in lanes[:MOST_NAMES]]
+def _endpoint_links(endpoints: Sequence[LaneShown]) -> list[EndpointLink]:
+    return [EndpointLink(each.consumer, f"{ENDPOINTS}/{quote(each.endpoint_id)}") for each in endpoints[:MAX_NAMES]]

@@ -15,34 +15,34 @@ from starlette.responses import Response
 from starlette.routing import Route
 
 from relay.console.pages.events.routes import receipt_url
-from relay.console.pages.receipts.loader import endpoints_among, require_consumer
+from relay.console.pages.receipts.loader import load_endpoints, require_consumer
 from relay.console.pages.receipts.routes import PATH
 from relay.console.pages.receipts.view import can_redrive, redrive_button
 from relay.console.rendering import as_json
-from relay.console.requests import Visit, visited
+from relay.console.requests import PageVisit, page_endpoint
 from relay.console.sessions import new_token
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
-from relay.services.dead_letters.models import LARGEST_LIMIT, DeadLettersWanted
+from relay.services.dead_letters.models import MAX_LIMIT, DeadLettersWanted
 from relay.services.dead_letters.redrive import discard_dead_letters, redrive_receipt, request_key
 from relay.services.parsing import parse_body, parse_filter
 from relay.services.receipts.models import AckGiven, DeliveryShown, ReceiptShown, ReceiptToRedrive
 from relay.services.receipts.service import acknowledge, get_receipt
 from relay.store.dead_letters.idempotency import RequestKey
-from relay.web.auth.caller import require
-from relay.web.story.limits import gate_words
+from relay.web.auth.caller import require_scope
+from relay.web.story.limits import describe_limit
 from relay.web.story.stages import has_no_endpoint, is_dead
 
-MOST_NAMED = 50
+MAX_LISTED = 50
 """Maximum number of deliveries listed. The rest are counted."""
 
 
-_LASTING = ("breaker", "retry_after")
+_LONG_LIMITS = ("breaker", "retry_after")
 """Limits that can block an endpoint for longer than a user would wait."""
 
 
 @dataclass(frozen=True, slots=True)
-class Named:
+class DeliveryEffect:
     """A delivery and the action's effect on it."""
 
     consumer: str
@@ -51,54 +51,58 @@ class Named:
 
 
 @dataclass(frozen=True, slots=True)
-class Plan:
+class ActionPreview:
     """The deliveries that an action affects and skips, and how many of each are not listed."""
 
-    affected: tuple[Named, ...]
-    unaffected: tuple[Named, ...]
+    affected: tuple[DeliveryEffect, ...]
+    unaffected: tuple[DeliveryEffect, ...]
     more_affected: int
     more_unaffected: int
 
 
-def redrive_plan(receipt: ReceiptShown, consumer: str | None, gates: Mapping[str, str | None]) -> Plan:
+def redrive_plan(receipt: ReceiptShown, consumer: str | None, limits: Mapping[str, str | None]) -> ActionPreview:
     """Preview a re-drive. `limits` maps endpoint ids to the limit that blocks them."""
     affected, unaffected = [], []
     for each in receipt.deliveries:
         if consumer in (None, each.consumer) and can_redrive(each):
-            affected.append(Named(each.consumer, each.id, _again(each, gates.get(each.endpoint_id, each.waiting_for))))
+            affected.append(
+                DeliveryEffect(
+                    each.consumer, each.id, _redrive_effect(each, limits.get(each.endpoint_id, each.waiting_for))
+                )
+            )
         else:
-            unaffected.append(Named(each.consumer, each.id, _left(each, consumer)))
+            unaffected.append(DeliveryEffect(each.consumer, each.id, _redrive_skip_reason(each, consumer)))
     return _plan(affected, unaffected)
 
 
-def _plan(affected: list[Named], unaffected: list[Named]) -> Plan:
-    return Plan(
-        tuple(affected[:MOST_NAMED]),
-        tuple(unaffected[:MOST_NAMED]),
-        max(len(affected) - MOST_NAMED, 0),
-        max(len(unaffected) - MOST_NAMED, 0),
+def _plan(affected: list[DeliveryEffect], unaffected: list[DeliveryEffect]) -> ActionPreview:
+    return ActionPreview(
+        tuple(affected[:MAX_LISTED]),
+        tuple(unaffected[:MAX_LISTED]),
+        max(len(affected) - MAX_LISTED, 0),
+        max(len(unaffected) - MAX_LISTED, 0),
     )
 
 
-def _when(delivery: DeliveryShown, gate: str | None) -> str:
+def _send_time(delivery: DeliveryShown, limit: str | None) -> str:
     """Describe when the delivery will be sent. A re-drive does not unblock an endpoint."""
     state = delivery.endpoint_state
     if state != "active":
         return f"on hold until you resume the endpoint, which is {state}"
-    if gate in _LASTING:
-        return f"delayed because {gate_words(gate)}; resume the endpoint to send it now"
+    if limit in _LONG_LIMITS:
+        return f"delayed because {describe_limit(limit)}; resume the endpoint to send it now"
     return "due immediately"
 
 
-def _again(delivery: DeliveryShown, gate: str | None) -> str:
-    now = f"generation {delivery.generation + 1}, {_when(delivery, gate)}"
+def _redrive_effect(delivery: DeliveryShown, limit: str | None) -> str:
+    now = f"generation {delivery.generation + 1}, {_send_time(delivery, limit)}"
     if delivery.status == "dead":
-        given_up = "previously discarded" if delivery.discarded_at else f"dead letter: {delivery.reason}"
-        return f"{given_up}; {now}"
+        before = "previously discarded" if delivery.discarded_at else f"dead letter: {delivery.reason}"
+        return f"{before}; {now}"
     return f"waiting for {delivery.waiting_for or 'a dispatcher'}; {now}"
 
 
-def _left(delivery: DeliveryShown, consumer: str | None) -> str:
+def _redrive_skip_reason(delivery: DeliveryShown, consumer: str | None) -> str:
     if consumer not in (None, delivery.consumer):
         return "not selected"
     if delivery.status == "delivered":
@@ -110,50 +114,52 @@ def _left(delivery: DeliveryShown, consumer: str | None) -> str:
     return "first attempt already scheduled"
 
 
-async def ask_redrive(visit: Visit) -> Response:
-    require(visit.caller, Scope.ADMIN)
-    receipt, consumer = await _asked(visit)
-    return _ask(
+async def confirm_redrive(visit: PageVisit) -> Response:
+    require_scope(visit.caller, Scope.ADMIN)
+    receipt, consumer = await _load_selection(visit)
+    return _confirm(
         visit,
         receipt,
         consumer,
         title=redrive_button(consumer),
         action="redrive",
         button=redrive_button(consumer),
-        plan=redrive_plan(receipt, consumer, await _gates(visit, receipt, consumer)),
+        plan=redrive_plan(receipt, consumer, await _blocking_limits(visit, receipt, consumer)),
     )
 
 
-async def _gates(visit: Visit, receipt: ReceiptShown, consumer: str | None) -> dict[str, str | None]:
+async def _blocking_limits(visit: PageVisit, receipt: ReceiptShown, consumer: str | None) -> dict[str, str | None]:
     """Look up the limits that block the dead letters' endpoints. Only pending deliveries report their own."""
-    meant = [each for each in receipt.deliveries if consumer in (None, each.consumer)]
-    dead = [each.endpoint_id for each in meant if each.status == "dead" and can_redrive(each)]
-    return {name: each.closed_by for name, each in (await endpoints_among(visit.client, dead)).items()}
+    selected = [each for each in receipt.deliveries if consumer in (None, each.consumer)]
+    dead = [each.endpoint_id for each in selected if each.status == "dead" and can_redrive(each)]
+    return {name: each.closed_by for name, each in (await load_endpoints(visit.client, dead)).items()}
 
 
-async def redrive(visit: Visit) -> Response:
+async def redrive(visit: PageVisit) -> Response:
     receipt_id = visit.path_id(ids.RECEIPT)
     target = parse_filter(ReceiptToRedrive, visit.form.filled("consumer"))
     result = (await redrive_receipt(visit.client, receipt_id, target, _idempotency_key(visit, target))).result
-    return visit.say(receipt_url(result.receipt_id), "redriven" if result.redriven else "nothing_redriven")
+    return visit.redirect_with_notice(
+        receipt_url(result.receipt_id), "redriven" if result.redriven else "nothing_redriven"
+    )
 
 
-def discard_plan(receipt: ReceiptShown, consumer: str | None) -> Plan:
+def discard_plan(receipt: ReceiptShown, consumer: str | None) -> ActionPreview:
     affected, unaffected = [], []
     for each in receipt.deliveries:
         if consumer in (None, each.consumer) and is_dead(as_json(each)):
-            affected.append(Named(each.consumer, each.id, _given_up(each)))
+            affected.append(DeliveryEffect(each.consumer, each.id, _discard_effect(each)))
         else:
-            unaffected.append(Named(each.consumer, each.id, _kept(each, consumer)))
+            unaffected.append(DeliveryEffect(each.consumer, each.id, _discard_skip_reason(each, consumer)))
     return _plan(affected, unaffected)
 
 
-def _given_up(delivery: DeliveryShown) -> str:
-    for_good = "; permanent, because the endpoint was removed" if has_no_endpoint(as_json(delivery)) else ""
-    return f"dead letter: {delivery.reason}{for_good}"
+def _discard_effect(delivery: DeliveryShown) -> str:
+    permanence = "; permanent, because the endpoint was removed" if has_no_endpoint(as_json(delivery)) else ""
+    return f"dead letter: {delivery.reason}{permanence}"
 
 
-def _kept(delivery: DeliveryShown, consumer: str | None) -> str:
+def _discard_skip_reason(delivery: DeliveryShown, consumer: str | None) -> str:
     if consumer not in (None, delivery.consumer):
         return "not selected"
     if delivery.status == "dead":
@@ -161,64 +167,64 @@ def _kept(delivery: DeliveryShown, consumer: str | None) -> str:
     return "already acknowledged" if delivery.status == "delivered" else "still in progress"
 
 
-async def ask_discard(visit: Visit) -> Response:
-    require(visit.caller, Scope.ADMIN)
-    receipt, consumer = await _asked(visit)
+async def confirm_discard(visit: PageVisit) -> Response:
+    require_scope(visit.caller, Scope.ADMIN)
+    receipt, consumer = await _load_selection(visit)
     title = "Discard" if consumer is None else f"Discard the dead letter for {consumer}"
-    dry_run = parse_filter(DeadLettersWanted, {**_letters(receipt.receipt_id, consumer), "dry_run": True})
+    dry_run = parse_filter(DeadLettersWanted, {**_dead_letter_filter(receipt.receipt_id, consumer), "dry_run": True})
     counted = (await discard_dead_letters(visit.client, dry_run)).result
     # Read the receipt again, so that the page lists every dead letter created before the cutoff.
     until, plan = counted.as_of, discard_plan(await _receipt(visit), consumer)
-    return _ask(visit, receipt, consumer, title=title, action="discard", button="Discard", plan=plan, until=until)
+    return _confirm(visit, receipt, consumer, title=title, action="discard", button="Discard", plan=plan, until=until)
 
 
-async def discard(visit: Visit) -> Response:
+async def discard(visit: PageVisit) -> Response:
     receipt_id = (await _receipt(visit)).receipt_id
-    matching = _letters(receipt_id, visit.form.text("consumer"))
-    selection = parse_filter(DeadLettersWanted, {**matching, "until": visit.form.text("until"), "limit": LARGEST_LIMIT})
+    matching = _dead_letter_filter(receipt_id, visit.form.text("consumer"))
+    selection = parse_filter(DeadLettersWanted, {**matching, "until": visit.form.text("until"), "limit": MAX_LIMIT})
     result = (await discard_dead_letters(visit.client, selection, _idempotency_key(visit, selection))).result
-    return visit.say(receipt_url(receipt_id), "discarded" if result.count else "nothing_discarded")
+    return visit.redirect_with_notice(receipt_url(receipt_id), "discarded" if result.count else "nothing_discarded")
 
 
-def _letters(receipt_id: str, consumer: str | None) -> dict[str, object]:
+def _dead_letter_filter(receipt_id: str, consumer: str | None) -> dict[str, object]:
     return {"receipt_id": receipt_id, "consumer": consumer} if consumer else {"receipt_id": receipt_id}
 
 
-async def ask_ack(visit: Visit) -> Response:
-    require(visit.caller, Scope.INGEST)
-    receipt, consumer = await _asked(visit)
+async def confirm_ack(visit: PageVisit) -> Response:
+    require_scope(visit.caller, Scope.INGEST)
+    receipt, consumer = await _load_selection(visit)
     # A removed endpoint may have had the same name.
     named = [each for each in receipt.deliveries if each.consumer == consumer]
-    meant = sorted(named, key=lambda each: (has_no_endpoint(as_json(each)), each.status == "delivered"))[:1]
+    selected = sorted(named, key=lambda each: (has_no_endpoint(as_json(each)), each.status == "delivered"))[:1]
     affected, unaffected = [], []
     for each in receipt.deliveries:
-        if each in meant and each.status != "delivered":
-            affected.append(Named(each.consumer, each.id, "acknowledged manually and not sent again"))
+        if each in selected and each.status != "delivered":
+            affected.append(DeliveryEffect(each.consumer, each.id, "acknowledged manually and not sent again"))
         else:
             summary = "already acknowledged" if each.status == "delivered" else "not selected"
-            unaffected.append(Named(each.consumer, each.id, summary))
+            unaffected.append(DeliveryEffect(each.consumer, each.id, summary))
     plan = _plan(affected, unaffected)
     title = "Acknowledge" if consumer is None else f"Acknowledge for {consumer}"
-    return _ask(visit, receipt, consumer, title=title, action="ack", button="Acknowledge", plan=plan)
+    return _confirm(visit, receipt, consumer, title=title, action="ack", button="Acknowledge", plan=plan)
 
 
-async def ack(visit: Visit) -> Response:
+async def ack(visit: PageVisit) -> Response:
     receipt_id = visit.path_id(ids.RECEIPT)
     result = await acknowledge(
         visit.client, receipt_id, parse_body(AckGiven, {"delivery_id": visit.form.text("delivery_id")})
     )
-    return visit.say(receipt_url(result.receipt_id), "acked")
+    return visit.redirect_with_notice(receipt_url(result.receipt_id), "acked")
 
 
-def _ask(
-    visit: Visit,
+def _confirm(
+    visit: PageVisit,
     receipt: ReceiptShown,
     consumer: str | None,
     *,
     title: str,
     action: str,
     button: str,
-    plan: Plan,
+    plan: ActionPreview,
     until: str = "",
 ) -> Response:
     url = receipt_url(receipt.receipt_id)
@@ -238,34 +244,34 @@ def _ask(
     )
 
 
-async def _asked(visit: Visit) -> tuple[ReceiptShown, str | None]:
+async def _load_selection(visit: PageVisit) -> tuple[ReceiptShown, str | None]:
     """Return the receipt and the selected endpoint name. Raise `Refused` if either is unknown."""
     receipt, consumer = await _receipt(visit), visit.query("consumer")
     require_consumer(receipt, consumer)
     return receipt, consumer
 
 
-async def _receipt(visit: Visit) -> ReceiptShown:
+async def _receipt(visit: PageVisit) -> ReceiptShown:
     return await get_receipt(visit.client, visit.path_id(ids.RECEIPT))
 
 
-def _idempotency_key(visit: Visit, body: BaseModel) -> RequestKey:
+def _idempotency_key(visit: PageVisit, body: BaseModel) -> RequestKey:
     """Derive the key from the form's one-time token."""
     token = quote(visit.form.text("once")[:100], safe="") or new_token(visit.deps)
     return request_key(token, visit.request.url.path.encode(), body.model_dump_json().encode())
 
 
 _ACTIONS = (
-    ("redrive", ask_redrive, redrive, Scope.ADMIN),
-    ("discard", ask_discard, discard, Scope.ADMIN),
-    ("ack", ask_ack, ack, Scope.INGEST),
+    ("redrive", confirm_redrive, redrive, Scope.ADMIN),
+    ("discard", confirm_discard, discard, Scope.ADMIN),
+    ("ack", confirm_ack, ack, Scope.INGEST),
 )
 
 
 def _routes() -> Iterator[Route]:
-    for name, ask, do, scope in _ACTIONS:
-        yield Route(f"{PATH}/{name}", visited(ask, "consumer"), methods=["GET"])
-        yield Route(f"{PATH}/{name}", visited(do, form_scope=scope), methods=["POST"])
+    for name, confirm, perform, scope in _ACTIONS:
+        yield Route(f"{PATH}/{name}", page_endpoint(confirm, "consumer"), methods=["GET"])
+        yield Route(f"{PATH}/{name}", page_endpoint(perform, form_scope=scope), methods=["POST"])
 
 
 routes = list(_routes())

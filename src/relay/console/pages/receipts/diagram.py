@@ -11,30 +11,30 @@ from dataclasses import dataclass, replace
 from itertools import pairwise
 from typing import Any
 
-from relay.console.pages.receipts.time_scale import LEFT, RIGHT, Scale, Tick, fitting
-from relay.web.story.durations import span
-from relay.web.story.stages import Boundary, Passage, boundaries
-from relay.web.story.timeline import Line, Mark, Step
+from relay.console.pages.receipts.time_scale import LEFT, RIGHT, Tick, TimeScale, fit_scale
+from relay.web.story.durations import format_duration
+from relay.web.story.stages import Stage, StageStatus, stages
+from relay.web.story.timeline import Interval, Milestone, Step
 
 Json = Mapping[str, Any]
 
 WIDTH = 1000.0
 
 STATIONS = (40.0, 280.0, 520.0, 760.0)
-STATION_Y, LEADER_Y, AXIS_Y, LANES_Y = 66.0, 158.0, 196.0, 214.0
-LANE_HEIGHT, LANE_LINE, LANE_NAME, LANE_WORDS = 70.0, 50.0, 20.0, 40.0
+STATION_Y, LEADER_Y, AXIS_Y, SWIMLANES_Y = 66.0, 158.0, 196.0, 214.0
+SWIMLANE_HEIGHT, SWIMLANE_LINE, SWIMLANE_NAME, SWIMLANE_LABEL = 70.0, 50.0, 20.0, 40.0
 BELOW = 44.0
 
-_LETTER = 7.8
+_CHAR_WIDTH = 7.8
 """Width of one character of small text."""
 
-_NEAR, _ATTEMPT_WIDTH = 9.0, 3.0
+_MERGE_DISTANCE, _ATTEMPT_WIDTH = 9.0, 3.0
 """Markers of one kind closer than the first value are merged. The second is an attempt's minimum width."""
 
-_SIGN, _MOST_MOVED = 15.0, 30.0
+_MARKER_WIDTH, _MAX_MARKER_SHIFT = 15.0, 30.0
 """A marker's width, and how far it may be shifted to avoid an overlap."""
 
-_NAME_LETTER, _FEWEST_LETTERS, _GAP = 8.8, 12, 9.0
+_NAME_CHAR_WIDTH, _MIN_NAME_CHARS, _GAP = 8.8, 12, 9.0
 """Character width, minimum length and left margin of an endpoint's name."""
 
 PHASES = (
@@ -46,24 +46,24 @@ PHASES = (
 """The CSS class, label, field and bar height of each phase of an attempt."""
 
 _LINES = {
-    Line.ON_ITS_WAY: "went",
-    Line.BACKOFF: "backoff",
-    Line.GATE: "gate",
-    Line.AWAITED: "awaited",
+    Interval.IN_PROGRESS: "went",
+    Interval.BACKOFF: "backoff",
+    Interval.BLOCKED: "gate",
+    Interval.AWAITING_ACK: "awaited",
 }
-_SIGNS = {
-    Mark.FAILED: "failed",
-    Mark.RECEIVED: "received",
-    Mark.ACKED: "acked",
-    Mark.DEAD: "dead",
-    Mark.REDRIVEN: "redriven",
-    Mark.NEXT: "next",
+_MARKER_KINDS = {
+    Milestone.FAILED: "failed",
+    Milestone.RECEIVED: "received",
+    Milestone.ACKED: "acked",
+    Milestone.DEAD: "dead",
+    Milestone.REDRIVEN: "redriven",
+    Milestone.NEXT: "next",
 }
 _COVERED = {("received", "acked"), ("failed", "dead")}
 """Pairs of markers in which the second replaces the first at the same position."""
 
-_PASSAGES = {Passage.PASSED: "passed", Passage.STOPPED: "stopped", Passage.AHEAD: "ahead"}
-_DOES = {
+_PASSAGES = {StageStatus.PASSED: "passed", StageStatus.STOPPED: "stopped", StageStatus.AHEAD: "ahead"}
+_STAGE_ROLES = {
     "B1": "Gateway authenticates the sender",
     "B2": "Journal stores the event",
     "B3": "Dispatcher sends it",
@@ -90,7 +90,7 @@ class Station:
 
 
 @dataclass(frozen=True, slots=True)
-class Piece:
+class Segment:
     """A line (`height` 0) or a phase of an attempt. `label` is empty if it would not fit."""
 
     x: float
@@ -106,7 +106,7 @@ class Piece:
 
 
 @dataclass(frozen=True, slots=True)
-class Sign:
+class Marker:
     """An icon for something that happened at one point in time."""
 
     x: float
@@ -125,8 +125,8 @@ class Swimlane:
     full_name: str
     status_text: str
     is_stopped: bool
-    segments: tuple[Piece, ...]
-    markers: tuple[Sign, ...]
+    segments: tuple[Segment, ...]
+    markers: tuple[Marker, ...]
 
     def kinds(self) -> Iterator[str]:
         """Yield the kind of every segment and marker."""
@@ -135,7 +135,7 @@ class Swimlane:
 
 
 @dataclass(frozen=True, slots=True)
-class Told:
+class DeliveryTimeline:
     """A delivery with its steps and a short status."""
 
     delivery: Json
@@ -144,11 +144,11 @@ class Told:
 
 
 @dataclass(frozen=True, slots=True)
-class Drawing:
+class Diagram:
     """The complete layout. The line branches into the rows at `trunk_x`, and they rejoin at `closed_x`."""
 
     height: float
-    scale: Scale
+    scale: TimeScale
     ticks: tuple[Tick, ...]
     stations: tuple[Station, ...]
     swimlanes: tuple[Swimlane, ...]
@@ -168,42 +168,46 @@ class Drawing:
         return any(kind in self.kinds for kind, *_ in PHASES)
 
 
-def draw(receipt: Json, told: Sequence[Told], now_ms: float) -> Drawing:
+def draw(receipt: Json, timelines: Sequence[DeliveryTimeline], now_ms: float) -> Diagram:
     at = {entry["what"]: float(entry["at_ms"]) for entry in reversed(receipt["timeline"])}
-    is_moving = any(_is_moving(each.steps) for each in told)
+    is_in_progress = any(_is_in_progress(each.steps) for each in timelines)
     begin = at.get("routed", at.get("committed", 0.0))
-    moments = [*(step.end for each in told for step in each.steps), *at.values(), *([now_ms] if is_moving else ())]
-    scale = fitting(begin, max(moments, default=0.0))
+    moments = [
+        *(step.end for each in timelines for step in each.steps),
+        *at.values(),
+        *([now_ms] if is_in_progress else ()),
+    ]
+    scale = fit_scale(begin, max(moments, default=0.0))
     closed_x = scale.x(at["closed"]) if "closed" in at else None
-    swimlanes = tuple(_lane(each, number, scale, closed_x) for number, each in enumerate(told))
-    swimlanes_end = LANES_Y + LANE_HEIGHT * len(swimlanes)
-    return Drawing(
+    swimlanes = tuple(_swimlane(each, number, scale, closed_x) for number, each in enumerate(timelines))
+    swimlanes_end = SWIMLANES_Y + SWIMLANE_HEIGHT * len(swimlanes)
+    return Diagram(
         height=swimlanes_end + BELOW,
         scale=scale,
         ticks=scale.ticks(),
         stations=tuple(_stations(receipt, scale)),
         swimlanes=swimlanes,
         swimlanes_end=swimlanes_end,
-        routed_x=_place(scale, at, "routed", "committed"),
-        accepted_x=_place(scale, at, "accepted"),
-        trunk_x=scale.x(told[0].steps[0].end) if told else None,
+        routed_x=_first_position(scale, at, "routed", "committed"),
+        accepted_x=_first_position(scale, at, "accepted"),
+        trunk_x=scale.x(timelines[0].steps[0].end) if timelines else None,
         closed_x=closed_x,
         is_whole=str(receipt["outcome"]).startswith("delivered"),
-        now_x=scale.x(now_ms) if is_moving else None,
+        now_x=scale.x(now_ms) if is_in_progress else None,
         redriven=len({entry["at_ms"] for entry in receipt["timeline"] if entry["what"] == "redriven"}),
         kinds=frozenset(kind for swimlane in swimlanes for kind in swimlane.kinds()),
     )
 
 
-def _is_moving(steps: Sequence[Step]) -> bool:
-    return steps[-1].mark in (Mark.NEXT, Mark.NOW)
+def _is_in_progress(steps: Sequence[Step]) -> bool:
+    return steps[-1].mark in (Milestone.NEXT, Milestone.NOW)
 
 
-def _place(scale: Scale, at: Mapping[str, float], *whats: str) -> float | None:
-    return next((scale.x(at[what]) for what in whats if what in at), None)
+def _first_position(scale: TimeScale, at: Mapping[str, float], *entry_types: str) -> float | None:
+    return next((scale.x(at[what]) for what in entry_types if what in at), None)
 
 
-def _stations(receipt: Json, scale: Scale) -> Iterator[Station]:
+def _stations(receipt: Json, scale: TimeScale) -> Iterator[Station]:
     count = receipt["delivery_count"]
     details = {
         "B1": str(receipt["source"]),
@@ -211,111 +215,115 @@ def _stations(receipt: Json, scale: Scale) -> Iterator[Station]:
         "B3": f"rules v{receipt['rules_version']}, {count} endpoint{'' if count == 1 else 's'}",
         "B4": str(receipt["outcome"] or (f"closes at {count}/{count} acks" if count else "open")),
     }
-    for x, boundary in zip(STATIONS, boundaries(receipt), strict=True):
+    for x, boundary in zip(STATIONS, stages(receipt), strict=True):
         # A dead letter stops at B3, but any routed event has reached that stage.
         was_reached = boundary.code == "B3" and count > 0
         yield _station(x, boundary, details[boundary.code], scale, was_reached=was_reached)
 
 
-def _station(x: float, boundary: Boundary, detail: str, scale: Scale, *, was_reached: bool) -> Station:
-    is_time = boundary.passage is Passage.PASSED and boundary.at_ms is not None
+def _station(x: float, boundary: Stage, detail: str, scale: TimeScale, *, was_reached: bool) -> Station:
+    is_time = boundary.passage is StageStatus.PASSED and boundary.at_ms is not None
     return Station(
         x=x,
         name=f"{boundary.code} {boundary.name}",
-        role=_DOES[boundary.code],
+        role=_STAGE_ROLES[boundary.code],
         passage=_PASSAGES[boundary.passage],
         reached="passed" if was_reached else _PASSAGES[boundary.passage],
-        summary=f"+{boundary.said}" if is_time else boundary.said,
-        detail=_cut(detail, 28),
+        summary=f"+{boundary.summary}" if is_time else boundary.summary,
+        detail=_truncate(detail, 28),
         at_x=None if boundary.at_ms is None else scale.x(boundary.at_ms),
     )
 
 
-def _cut(text: str, most: int) -> str:
-    return text if len(text) <= most else text[: most - 1] + "\N{HORIZONTAL ELLIPSIS}"
+def _truncate(text: str, max_length: int) -> str:
+    return text if len(text) <= max_length else text[: max_length - 1] + "\N{HORIZONTAL ELLIPSIS}"
 
 
-def _lane(told: Told, number: int, scale: Scale, closed_x: float | None) -> Swimlane:
-    top = LANES_Y + LANE_HEIGHT * number
-    name = str(told.delivery["consumer"])
-    segments = list(_merged(_pieces(told.steps, scale)))
-    last = told.steps[-1]
-    trunk_x = scale.x(told.steps[0].end)
+def _swimlane(timeline: DeliveryTimeline, number: int, scale: TimeScale, closed_x: float | None) -> Swimlane:
+    top = SWIMLANES_Y + SWIMLANE_HEIGHT * number
+    name = str(timeline.delivery["consumer"])
+    segments = list(_merged(_segments(timeline.steps, scale)))
+    last = timeline.steps[-1]
+    trunk_x = scale.x(timeline.steps[0].end)
     name_x = trunk_x + _GAP if trunk_x < WIDTH / 2 else LEFT + _GAP
-    room = (RIGHT - _LETTER * (len(told.status_text) + 3) if trunk_x < WIDTH / 2 else trunk_x) - name_x
-    if last.mark is Mark.ACKED and closed_x is not None and closed_x > scale.x(last.end):
+    available_width = (
+        RIGHT - _CHAR_WIDTH * (len(timeline.status_text) + 3) if trunk_x < WIDTH / 2 else trunk_x
+    ) - name_x
+    if last.mark is Milestone.ACKED and closed_x is not None and closed_x > scale.x(last.end):
         at = scale.x(last.end)
-        segments.append(Piece(at, closed_x - at, 0.0, "proved", "acked; waiting for the other endpoints"))
+        segments.append(Segment(at, closed_x - at, 0.0, "proved", "acked; waiting for the other endpoints"))
     return Swimlane(
         top=top,
-        y=top + LANE_LINE,
+        y=top + SWIMLANE_LINE,
         name_x=name_x,
-        name=_cut(name, max(int(room / _NAME_LETTER), _FEWEST_LETTERS)),
+        name=_truncate(name, max(int(available_width / _NAME_CHAR_WIDTH), _MIN_NAME_CHARS)),
         full_name=name,
-        status_text=told.status_text,
-        is_stopped=told.delivery["status"] == "dead",
+        status_text=timeline.status_text,
+        is_stopped=timeline.delivery["status"] == "dead",
         segments=tuple(segments),
-        markers=tuple(_thinned(_signs(told.steps, scale))),
+        markers=tuple(_deduplicate(_markers(timeline.steps, scale))),
     )
 
 
-def _pieces(steps: Sequence[Step], scale: Scale) -> Iterator[Piece]:
+def _segments(steps: Sequence[Step], scale: TimeScale) -> Iterator[Segment]:
     for before, step in pairwise(steps):
-        if before.mark is Mark.FAILED and before.then is Line.ON_ITS_WAY:
+        if before.mark is Milestone.FAILED and before.then is Interval.IN_PROGRESS:
             # The last attempt is followed by the dead-letter record, not by a backoff.
-            until_dead = _stretch(before.end, step.start, before.then, "stopped; recorded after", scale)
+            until_dead = _line_segment(before.end, step.start, before.then, "stopped; recorded after", scale)
             yield from (replace(piece, kind="stopped") for piece in until_dead)
         else:
-            yield from _stretch(before.end, step.start, before.then, "", scale)
+            yield from _line_segment(before.end, step.start, before.then, "", scale)
         if step.attempt is not None and step.mark is not None:
             yield from _phases(step, step.attempt, scale)
         else:
             why = str(step.attempt["reason"]) if step.attempt is not None else ""
-            yield from _stretch(step.start, step.end, step.line, why or _why(step), scale)
+            yield from _line_segment(step.start, step.end, step.line, why or _wait_reason(step), scale)
 
 
-def _why(step: Step) -> str:
+def _wait_reason(step: Step) -> str:
     """Return the reason for the current wait, which is the step's first fact."""
-    return step.facts[0].removeprefix("waiting: ") if step.line is Line.GATE and step.facts else ""
+    return step.facts[0].removeprefix("waiting: ") if step.line is Interval.BLOCKED and step.facts else ""
 
 
-def _stretch(start: float, end: float, line: Line, why: str, scale: Scale) -> Iterator[Piece]:
+def _line_segment(start: float, end: float, line: Interval, why: str, scale: TimeScale) -> Iterator[Segment]:
     kind = _LINES.get(line)
     x, width = scale.x(start), scale.x(end) - scale.x(start)
     if kind is None or width <= 0:
         return
-    label = f"{why or line.value} {span(end - start)}"
-    shown = label if kind != "went" and width > _LETTER * (len(label) + 2) else ""
-    yield Piece(x, width, 0.0, kind, label, shown)
+    label = f"{why or line.value} {format_duration(end - start)}"
+    shown = label if kind != "went" and width > _CHAR_WIDTH * (len(label) + 2) else ""
+    yield Segment(x, width, 0.0, kind, label, shown)
 
 
-def _phases(step: Step, attempt: Json, scale: Scale) -> Iterator[Piece]:
+def _phases(step: Step, attempt: Json, scale: TimeScale) -> Iterator[Segment]:
     """Yield an attempt's phases in order, or one segment if they are too short to see."""
     title = ", ".join(fact for fact in step.facts if fact)
     start, end = scale.x(step.start), scale.x(step.end)
     if end - start < _ATTEMPT_WIDTH:
         begin = min(start, RIGHT - _ATTEMPT_WIDTH)
-        yield Piece(begin, _ATTEMPT_WIDTH, PHASES[-1][3], "attempt", title)
+        yield Segment(begin, _ATTEMPT_WIDTH, PHASES[-1][3], "attempt", title)
         return
     at = step.start
     for kind, name, field, height in PHASES:
-        took = float(attempt[field] or 0.0)
-        x, until = scale.x(at), scale.x(min(at + took, step.end))
+        duration = float(attempt[field] or 0.0)
+        x, until = scale.x(at), scale.x(min(at + duration, step.end))
         if until > x:
-            yield Piece(x, until - x, height, kind, f"attempt {attempt['attempt']}: {name} {span(took)}")
-        at = min(at + took, step.end)
+            yield Segment(
+                x, until - x, height, kind, f"attempt {attempt['attempt']}: {name} {format_duration(duration)}"
+            )
+        at = min(at + duration, step.end)
     if (x := scale.x(at)) < end:
-        yield Piece(x, end - x, PHASES[1][3], "rest", title)
+        yield Segment(x, end - x, PHASES[1][3], "rest", title)
 
 
-def _merged(segments: Iterable[Piece]) -> Iterator[Piece]:
+def _merged(segments: Iterable[Segment]) -> Iterator[Segment]:
     """Merge overlapping segments, which bounds their number."""
-    kept: Piece | None = None
+    kept: Segment | None = None
     for piece in segments:
         if kept is not None and piece.end - kept.x < _ATTEMPT_WIDTH + 1:
             end = max(kept.end, piece.end)
             stronger = piece if piece.height > kept.height else kept
-            kept = Piece(kept.x, end - kept.x, stronger.height, stronger.kind, stronger.title, stronger.label)
+            kept = Segment(kept.x, end - kept.x, stronger.height, stronger.kind, stronger.title, stronger.label)
             continue
         if kept is not None:
             yield kept
@@ -324,36 +332,36 @@ def _merged(segments: Iterable[Piece]) -> Iterator[Piece]:
         yield kept
 
 
-def _signs(steps: Sequence[Step], scale: Scale) -> Iterator[Sign]:
+def _markers(steps: Sequence[Step], scale: TimeScale) -> Iterator[Marker]:
     for step in steps:
-        kind = _SIGNS.get(step.mark) if step.mark is not None else None
+        kind = _MARKER_KINDS.get(step.mark) if step.mark is not None else None
         if kind is not None:
-            title = ", ".join((*(fact for fact in step.facts if fact), f"+{span(step.end)}"))
-            yield Sign(scale.x(step.end), kind, title)
+            title = ", ".join((*(fact for fact in step.facts if fact), f"+{format_duration(step.end)}"))
+            yield Marker(scale.x(step.end), kind, title)
 
 
-def _thinned(markers: Iterable[Sign]) -> list[Sign]:
+def _deduplicate(markers: Iterable[Marker]) -> list[Marker]:
     """Keep the first marker of each kind at each position, and drop superseded markers."""
-    kept: list[Sign] = []
+    kept: list[Marker] = []
     for sign in markers:
-        near = [each for each in kept[-len(_SIGNS) :] if sign.x - each.x < _NEAR]
+        near = [each for each in kept[-len(_MARKER_KINDS) :] if sign.x - each.x < _MERGE_DISTANCE]
         if any(each.kind == sign.kind for each in near):
             continue
         if near and (near[-1].kind, sign.kind) in _COVERED:
             kept.pop()
         kept.append(sign)
-    return _side_by_side(kept)
+    return _spread_out(kept)
 
 
-def _side_by_side(markers: list[Sign]) -> list[Sign]:
+def _spread_out(markers: list[Marker]) -> list[Marker]:
     """Shift the earlier of two overlapping markers to the left."""
     moved = markers[-1:]
     for sign in reversed(markers[:-1]):
         follower = moved[0]
-        is_covered = follower.x - sign.x < _SIGN and follower.kind != sign.kind
-        x = max(follower.x - _SIGN, LEFT) if is_covered else min(sign.x, follower.x)
-        if sign.x - x > _MOST_MOVED:
+        is_covered = follower.x - sign.x < _MARKER_WIDTH and follower.kind != sign.kind
+        x = max(follower.x - _MARKER_WIDTH, LEFT) if is_covered else min(sign.x, follower.x)
+        if sign.x - x > _MAX_MARKER_SHIFT:
             x = sign.x
         x = min(x, follower.x)
-        moved.insert(0, Sign(x, sign.kind, sign.title))
+        moved.insert(0, Marker(x, sign.kind, sign.title))
     return moved

@@ -19,11 +19,11 @@ from relay.services.endpoints.models import EndpointShown
 from relay.services.endpoints.service import get_endpoint
 from relay.services.receipts.models import AttemptShown, DeliveryShown, ReceiptShown
 from relay.services.receipts.service import get_delivery, get_receipt
-from relay.web.problems import ErrorCode, Refused, refuse
+from relay.web.problems import ErrorCode, ProblemError, reject
 from relay.web.story.limits import PAUSED
-from relay.web.story.stages import MOST_LANES, is_missing, status_rank
+from relay.web.story.stages import MAX_TIMELINES, is_outstanding, status_rank
 
-MOST_ENDPOINTS = 5
+MAX_ENDPOINTS = 5
 """Maximum number of blocked endpoints to look up."""
 
 FIELDS = ("consumer", "show", "start")
@@ -32,17 +32,17 @@ FIELDS = ("consumer", "show", "start")
 ROWS = 50
 """Deliveries per page."""
 
-SHOWS: Mapping[str, Callable[[DeliveryShown], bool]] = {
+DELIVERY_FILTERS: Mapping[str, Callable[[DeliveryShown], bool]] = {
     "dead": lambda each: each.status == "dead",
-    "missing": lambda each: is_missing(as_json(each)),
+    "missing": lambda each: is_outstanding(as_json(each)),
     "acked": lambda each: each.status == "delivered",
 }
 """The values of the `show` parameter."""
 
-_LONGEST_START = 6
-_NAMED = 5
-_SHOWN_CHARACTERS = 64
-_PATIENCE, _SELDOM = 15, 5
+_MAX_START_DIGITS = 6
+_MAX_SUGGESTIONS = 5
+_MAX_ECHOED_CHARACTERS = 64
+_IDLE_POLLS, _IDLE_SLOWDOWN = 15, 5
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,28 +54,28 @@ class Selection:
     start: int = 0
 
     @classmethod
-    def read(cls, asked: Mapping[str, str]) -> Selection:
+    def read(cls, params: Mapping[str, str]) -> Selection:
         """Parse the query parameters. Raise `Refused` if one is invalid."""
-        show, start = asked.get("show") or None, asked.get("start") or "0"
-        if show is not None and show not in SHOWS:
-            raise refuse(ErrorCode.BAD_FILTER, f"show: Must be one of {', '.join(SHOWS)}.")
-        if not (start.isascii() and start.isdigit() and len(start) <= _LONGEST_START):
-            raise refuse(ErrorCode.BAD_FILTER, f"start: Must be a number of at most {_LONGEST_START} digits.")
-        return cls(asked.get("consumer") or None, show, int(start))
+        show, start = params.get("show") or None, params.get("start") or "0"
+        if show is not None and show not in DELIVERY_FILTERS:
+            raise reject(ErrorCode.BAD_FILTER, f"show: Must be one of {', '.join(DELIVERY_FILTERS)}.")
+        if not (start.isascii() and start.isdigit() and len(start) <= _MAX_START_DIGITS):
+            raise reject(ErrorCode.BAD_FILTER, f"start: Must be a number of at most {_MAX_START_DIGITS} digits.")
+        return cls(params.get("consumer") or None, show, int(start))
 
-    def of(self, receipt: ReceiptShown) -> list[DeliveryShown]:
+    def matching(self, receipt: ReceiptShown) -> list[DeliveryShown]:
         """Return the selected deliveries, unacknowledged ones first."""
-        wanted = [each for each in receipt.deliveries if self.consumer in (None, each.consumer)]
-        wanted.sort(key=lambda each: status_rank(each.status))
-        return wanted if self.show is None else list(filter(SHOWS[self.show], wanted))
+        matching = [each for each in receipt.deliveries if self.consumer in (None, each.consumer)]
+        matching.sort(key=lambda each: status_rank(each.status))
+        return matching if self.show is None else list(filter(DELIVERY_FILTERS[self.show], matching))
 
     def page(self, receipt: ReceiptShown) -> list[DeliveryShown]:
         """Return the selected deliveries on the current page."""
-        return self.of(receipt)[self.start : self.start + ROWS]
+        return self.matching(receipt)[self.start : self.start + ROWS]
 
 
 @dataclass(frozen=True, slots=True)
-class Seen:
+class ReceiptSnapshot:
     """A receipt, the attempts of the deliveries in the diagram by delivery id, and the paused endpoints by id."""
 
     receipt: ReceiptShown
@@ -83,10 +83,10 @@ class Seen:
     endpoints: Mapping[str, EndpointShown]
 
 
-class Watched(NamedTuple):
+class TimedSnapshot(NamedTuple):
     """A snapshot and the monotonic time by which its receipt had been read."""
 
-    seen: Seen
+    snapshot: ReceiptSnapshot
     read_by: float
 
 
@@ -95,37 +95,37 @@ def require_consumer(receipt: ReceiptShown, consumer: str | None) -> None:
     names = [each.consumer for each in receipt.deliveries]
     if consumer is None or consumer in names:
         return
-    more = " and others" if len(names) > _NAMED else ""
-    there = f"Its endpoints are {', '.join(names[:_NAMED])}{more}." if names else "It has no deliveries."
-    raise refuse(
-        ErrorCode.BAD_FILTER, f"consumer: This event has no delivery to {consumer[:_SHOWN_CHARACTERS]!a}. {there}"
+    more = " and others" if len(names) > _MAX_SUGGESTIONS else ""
+    hint = f"Its endpoints are {', '.join(names[:_MAX_SUGGESTIONS])}{more}." if names else "It has no deliveries."
+    raise reject(
+        ErrorCode.BAD_FILTER, f"consumer: This event has no delivery to {consumer[:_MAX_ECHOED_CHARACTERS]!a}. {hint}"
     )
 
 
-async def look(client: Client, receipt_id: UUID, selection: Selection) -> Seen:
+async def load_snapshot(client: Client, receipt_id: UUID, selection: Selection) -> ReceiptSnapshot:
     """Load a snapshot. Raise `Refused` if the receipt or the selected endpoint is unknown."""
     receipt = await get_receipt(client, receipt_id)
     require_consumer(receipt, selection.consumer)
-    return await _closer(client, receipt, selection)
+    return await _load_details(client, receipt, selection)
 
 
-async def _closer(client: Client, receipt: ReceiptShown, selection: Selection) -> Seen:
-    drawn = selection.page(receipt)[:MOST_LANES]
-    held = [each.endpoint_id for each in selection.of(receipt) if each.waiting_for == PAUSED]
+async def _load_details(client: Client, receipt: ReceiptShown, selection: Selection) -> ReceiptSnapshot:
+    drawn = selection.page(receipt)[:MAX_TIMELINES]
+    held = [each.endpoint_id for each in selection.matching(receipt) if each.waiting_for == PAUSED]
     # A delivery may have been pruned since the receipt was read.
     details = await asyncio.gather(*(if_found(get_delivery(client, UUID(each.id))) for each in drawn))
     attempts = {each.id: each.attempts for each in details if each is not None}
-    return Seen(receipt, attempts, await endpoints_among(client, held))
+    return ReceiptSnapshot(receipt, attempts, await load_endpoints(client, held))
 
 
-async def endpoints_among(client: Client, endpoint_ids: Iterable[str]) -> dict[str, EndpointShown]:
+async def load_endpoints(client: Client, endpoint_ids: Iterable[str]) -> dict[str, EndpointShown]:
     """Load the first `MAX_ENDPOINTS` endpoints by id, skipping removed ones."""
-    first = [ids.parse(ids.ENDPOINT, each) for each in list(dict.fromkeys(endpoint_ids))[:MOST_ENDPOINTS]]
+    first = [ids.parse(ids.ENDPOINT, each) for each in list(dict.fromkeys(endpoint_ids))[:MAX_ENDPOINTS]]
     endpoints = await asyncio.gather(*(if_found(get_endpoint(client, each)) for each in first))
     return {each.value.id: each.value for each in endpoints if each is not None}
 
 
-class Watch:
+class ReceiptPoller:
     """Polls one receipt for a live page."""
 
     def __init__(self, client: Client, receipt_id: UUID, selection: Selection, monotonic: Callable[[], float]) -> None:
@@ -134,21 +134,21 @@ class Watch:
         self._receipt_id = receipt_id
         self._selection = selection
         self._receipt: ReceiptShown | None = None
-        self._in_vain = 0
+        self._unchanged_polls = 0
 
-    async def __call__(self) -> Watched | None:
+    async def __call__(self) -> TimedSnapshot | None:
         """Return a snapshot, or None if nothing changed. Most polls of an idle receipt are skipped."""
-        self._in_vain += 1
-        if self._in_vain > _PATIENCE and self._in_vain % _SELDOM:
+        self._unchanged_polls += 1
+        if self._unchanged_polls > _IDLE_POLLS and self._unchanged_polls % _IDLE_SLOWDOWN:
             return None
         try:
             receipt = await get_receipt(self._client, self._receipt_id)
             if receipt == self._receipt:
                 return None
             read_by = self._monotonic()
-            seen = await _closer(self._client, receipt, self._selection)
-        except Refused:
-            self._in_vain = 0  # A skipped poll would look like a recovered database.
+            snapshot = await _load_details(self._client, receipt, self._selection)
+        except ProblemError:
+            self._unchanged_polls = 0  # A skipped poll would look like a recovered database.
             raise
-        self._receipt, self._in_vain = receipt, 0
-        return Watched(seen, read_by)
+        self._receipt, self._unchanged_polls = receipt, 0
+        return TimedSnapshot(snapshot, read_by)

@@ -12,21 +12,21 @@ import unicodedata
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-MOST_SHOWN = 64 * 1024
+MAX_TEXT_BYTES = 64 * 1024
 
-MOST_HEX = 4 * 1024
+MAX_HEX_BYTES = 4 * 1024
 
-_DEEPEST = 64
-_MOST_PRETTY = 4 * MOST_SHOWN
+_MAX_INDENT = 64
+_MAX_PRETTY_CHARACTERS = 4 * MAX_TEXT_BYTES
 _HEX_ROW = 16
 
 _TOKEN = re.compile(r'"(?:[^"\\]|\\.)*"|[\[\]{},:]|[^\s\[\]{},:"]+')
-_STEERS = {"Cc", "Cf", "Co", "Cs", "Zl", "Zp"}
+_CONTROL_CATEGORIES = {"Cc", "Cf", "Co", "Cs", "Zl", "Zp"}
 _HARMLESS = "\t\n\r\u200c\u200d"
 
 
 @dataclass(frozen=True, slots=True)
-class Shown:
+class PayloadView:
     """A payload of `size` bytes, of which `shown` are displayed: `pretty` for JSON, `raw` for text, otherwise `hex`."""
 
     size: int
@@ -40,28 +40,30 @@ class Shown:
         return self.shown == self.size
 
 
-def shown(body: bytes) -> Shown:
-    part = body[:MOST_SHOWN]
-    text = _text(part, is_whole=len(part) == len(body))
+def shown(body: bytes) -> PayloadView:
+    part = body[:MAX_TEXT_BYTES]
+    text = _decode(part, is_whole=len(part) == len(body))
     if text is None:
-        part = body[:MOST_HEX]
-        return Shown(len(body), len(part), hex="\n".join(_hex(part)))
+        part = body[:MAX_HEX_BYTES]
+        return PayloadView(len(body), len(part), hex="\n".join(_hex(part)))
     pretty = _pretty(text) if len(part) == len(body) else None
-    return Shown(len(body), len(part), pretty=None if pretty is None else visible(pretty), raw=visible(text))
+    return PayloadView(
+        len(body), len(part), pretty=None if pretty is None else escape_controls(pretty), raw=escape_controls(text)
+    )
 
 
-def visible(text: str) -> str:
+def escape_controls(text: str) -> str:
     """Replace control and formatting characters, such as bidirectional overrides, with their code points."""
     if text.isascii() and text.isprintable():
         return text
     return "".join(each if _is_harmless(each) else f"[U+{ord(each):04X}]" for each in text)
 
 
-def _is_harmless(letter: str) -> bool:
-    return letter in _HARMLESS or unicodedata.category(letter) not in _STEERS
+def _is_harmless(character: str) -> bool:
+    return character in _HARMLESS or unicodedata.category(character) not in _CONTROL_CATEGORIES
 
 
-def _text(part: bytes, *, is_whole: bool) -> str | None:
+def _decode(part: bytes, *, is_whole: bool) -> str | None:
     """Decode UTF-8, or return None for binary data. A truncated payload may end inside a character."""
     for cut in range(1 if is_whole else 4):
         try:
@@ -75,44 +77,44 @@ def _text(part: bytes, *, is_whole: bool) -> str | None:
 def _pretty(text: str) -> str | None:
     """Indent JSON. Return None if the text is not JSON, is nested too deeply or would become too long."""
     try:
-        json.loads(text, parse_int=str, parse_float=str, parse_constant=_refuse)
+        json.loads(text, parse_int=str, parse_float=str, parse_constant=_reject_constant)
     except (ValueError, RecursionError):
         return None
-    made: list[str] = []
+    pieces: list[str] = []
     size = 0
-    for piece in _laid_out(_TOKEN.findall(text)):
+    for piece in _indent(_TOKEN.findall(text)):
         size += len(piece)
-        if size > _MOST_PRETTY:
+        if size > _MAX_PRETTY_CHARACTERS:
             return None
-        made.append(piece)
-    return "".join(made)
+        pieces.append(piece)
+    return "".join(pieces)
 
 
-def _refuse(name: str) -> str:
+def _reject_constant(name: str) -> str:
     raise ValueError(name)
 
 
-def _laid_out(label: list[str]) -> Iterator[str]:
+def _indent(label: list[str]) -> Iterator[str]:
     """Yield the tokens unchanged, with new whitespace between them."""
-    depth, before = 0, ","
-    for word in label:
-        if word in ("]", "}"):
+    depth, previous = 0, ","
+    for token in label:
+        if token in ("]", "}"):
             depth -= 1
-            if before not in ("[", "{"):
-                yield _line(depth)
-        elif depth and before in ("[", "{", ","):
-            yield _line(depth)
-        yield f"{word} " if word == ":" else word
-        depth += word in ("[", "{")
-        before = word
+            if previous not in ("[", "{"):
+                yield _newline(depth)
+        elif depth and previous in ("[", "{", ","):
+            yield _newline(depth)
+        yield f"{token} " if token == ":" else token
+        depth += token in ("[", "{")
+        previous = token
 
 
-def _line(depth: int) -> str:
-    return "\n" + "  " * min(depth, _DEEPEST)
+def _newline(depth: int) -> str:
+    return "\n" + "  " * min(depth, _MAX_INDENT)
 
 
 def _hex(part: bytes) -> Iterator[str]:
     for start in range(0, len(part), _HEX_ROW):
         row = part[start : start + _HEX_ROW]
-        letters = "".join(chr(each) if 32 <= each < 127 else "." for each in row)
-        yield f"{start:06x}  {row.hex(' '):<{3 * _HEX_ROW - 1}}  {letters}"
+        characters = "".join(chr(each) if 32 <= each < 127 else "." for each in row)
+        yield f"{start:06x}  {row.hex(' '):<{3 * _HEX_ROW - 1}}  {characters}"

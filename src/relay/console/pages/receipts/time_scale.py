@@ -11,13 +11,13 @@ from relay.web.story.durations import TICKS
 LEFT, RIGHT = 26.0, 974.0
 """The ends of the axis."""
 
-LINEAR_WITHIN = 50.0
+MAX_LINEAR_RATIO = 50.0
 """The scale is linear if the total time is at most this multiple of the time to reach B3."""
 
 _LOG_UNIT_MS = 1.0
-_SHORTEST_MS = 1.0
-_TICKS_WANTED = 8
-_TICK_ROOM = 64.0
+_MIN_SPAN_MS = 1.0
+_TARGET_TICKS = 8
+_MIN_TICK_GAP = 64.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,7 +29,7 @@ class Tick:
 
 
 @dataclass(frozen=True, slots=True)
-class Scale:
+class TimeScale:
     """A time axis whose right end is at `last` milliseconds."""
 
     last: float
@@ -49,24 +49,24 @@ class Scale:
     def ticks(self) -> tuple[Tick, ...]:
         """Return as many ticks at round times as fit."""
         kept: list[Tick] = [Tick(self.x(0.0), "0")]
-        for at, name in self._round():
+        for at, name in self._round_times():
             tick = Tick(self.x(at), name)
-            if tick.x - kept[-1].x >= _TICK_ROOM and at <= self.last:
+            if tick.x - kept[-1].x >= _MIN_TICK_GAP and at <= self.last:
                 kept.append(tick)
         return tuple(kept)
 
-    def _round(self) -> Iterator[tuple[float, str]]:
+    def _round_times(self) -> Iterator[tuple[float, str]]:
         if not self.is_linear:
             yield from TICKS
             return
-        rough = self.last / _TICKS_WANTED
+        rough = self.last / _TARGET_TICKS
         power = 10.0 ** floor(log10(rough))
         step = next(power * times for times in (1, 2, 5, 10) if power * times >= rough)
         for number in range(1, int(self.last / step) + 1):
             yield number * step, f"{number * step:g} ms" if self.last < 1000 else f"{number * step / 1000:g} s"
 
 
-def fitting(begin: float, last: float) -> Scale:
+def fit_scale(begin: float, last: float) -> TimeScale:
     """Choose the scale for an event that was routed at `begin` and last changed at `last`."""
-    last = max(last, _SHORTEST_MS)
-    return Scale(last, last <= LINEAR_WITHIN * max(begin, _SHORTEST_MS))
+    last = max(last, _MIN_SPAN_MS)
+    return TimeScale(last, last <= MAX_LINEAR_RATIO * max(begin, _MIN_SPAN_MS))

@@ -13,36 +13,36 @@ from datetime import datetime
 from typing import Any
 from urllib.parse import quote, urlencode
 
-from relay.console.pages.events.routes import State, receipt_url, state_of
-from relay.console.pages.receipts.diagram import PHASES, Drawing, Told, draw
-from relay.console.pages.receipts.loader import ROWS, SHOWS, Seen, Selection
-from relay.console.pages.receipts.payloads import visible
+from relay.console.pages.events.routes import StatusBadge, receipt_status, receipt_url
+from relay.console.pages.receipts.diagram import PHASES, DeliveryTimeline, Diagram, draw
+from relay.console.pages.receipts.loader import DELIVERY_FILTERS, ROWS, ReceiptSnapshot, Selection
+from relay.console.pages.receipts.payloads import escape_controls
 from relay.console.rendering import as_json
 from relay.services.receipts.models import AttemptShown, DeliveryShown, ReceiptShown
 from relay.web import timestamps
-from relay.web.story.durations import between, read_instant, span
-from relay.web.story.explanation import due_time, why
-from relay.web.story.limits import PAUSED, gate_words
-from relay.web.story.stages import has_no_endpoint, is_dead, is_missing
-from relay.web.story.timeline import steps, what_came
+from relay.web.story.durations import format_duration, milliseconds_between, parse_timestamp
+from relay.web.story.explanation import due_time, explain
+from relay.web.story.limits import PAUSED, describe_limit
+from relay.web.story.stages import has_no_endpoint, is_dead, is_outstanding
+from relay.web.story.timeline import attempt_result, steps
 
 Json = Mapping[str, Any]
 
-MOST_MOMENTS = 200
+MAX_TIMELINE_ROWS = 200
 
 FIRST_ATTEMPTS, LAST_ATTEMPTS = 4, 12
-FIRST_OF_ONE, LAST_OF_ONE = 20, 80
+FIRST_ATTEMPTS_SINGLE, LAST_ATTEMPTS_SINGLE = 20, 80
 """The number of first and last attempts listed per delivery. More are listed if a single endpoint is selected."""
 
-STRIP = 120.0
+PHASE_BAR_WIDTH = 120.0
 """Width of the phase bar of the longest attempt."""
 
-_GENTLE = {"retry", "ack"}
-_SHOWN = {"missing": "not acked", "dead": "dead letters", "acked": "acked"}
+_ROUTINE_WAITS = {"retry", "ack"}
+_FILTER_LABELS = {"missing": "not acked", "dead": "dead letters", "acked": "acked"}
 
 
 @dataclass(frozen=True, slots=True)
-class Way:
+class FilterLink:
     """A link that filters the deliveries. The active filter has no URL."""
 
     name: str
@@ -58,7 +58,7 @@ class ConsumerRow:
     url: str
     endpoint_url: str
     delivery_id: str
-    state: State
+    state: StatusBadge
     attempts: int
     generation: int
     acked: str
@@ -90,7 +90,7 @@ class AttemptRow:
     generation: int
     at: str
     after: str
-    state: State
+    state: StatusBadge
     is_wait: bool
     summary: str
     phases: tuple[Phase, ...]
@@ -100,12 +100,12 @@ class AttemptRow:
 
 
 @dataclass(frozen=True, slots=True)
-class LaneView:
+class AttemptList:
     """A delivery's first and last attempts. `left_out` attempts are omitted after the first `before` rows."""
 
     consumer: str
     delivery_id: str
-    state: State
+    state: StatusBadge
     rows: tuple[AttemptRow, ...]
     before: int
     left_out: int
@@ -113,7 +113,7 @@ class LaneView:
 
 
 @dataclass(frozen=True, slots=True)
-class MomentRow:
+class TimelineRow:
     """A row in the timeline table."""
 
     boundary: str
@@ -123,7 +123,7 @@ class MomentRow:
 
 
 @dataclass(frozen=True, slots=True)
-class Field:
+class EnvelopeField:
     """An envelope field, with its origin and purpose."""
 
     name: str
@@ -137,21 +137,21 @@ class StoryView:
     """The part of the page that changes while the receipt is open."""
 
     url: str
-    state: State
+    state: StatusBadge
     why: tuple[tuple[str, str | None], ...]
     is_stopped: bool
     is_open: bool
     as_of: str
-    drawing: Drawing
+    drawing: Diagram
     text_alternative: str
-    moments: tuple[MomentRow, ...]
+    moments: tuple[TimelineRow, ...]
     timeline_left_out: int
-    links: tuple[Way, ...]
+    links: tuple[FilterLink, ...]
     consumers: tuple[ConsumerRow, ...]
     consumer: str | None
     newer: str | None
     older: str | None
-    swimlanes: tuple[LaneView, ...]
+    swimlanes: tuple[AttemptList, ...]
     swimlanes_left_out: int
     can_redrive: bool
     can_discard: bool
@@ -175,46 +175,46 @@ def redrive_button(consumer: str | None) -> str:
     return "Re-drive" if consumer is None else f"Re-drive to {consumer}"
 
 
-def story(seen: Seen, selection: Selection, now: datetime) -> StoryView:
-    receipt = seen.receipt
+def story(snapshot: ReceiptSnapshot, selection: Selection, now: datetime) -> StoryView:
+    receipt = snapshot.receipt
     document = as_json(receipt)
-    endpoints = {key: as_json(each) for key, each in seen.endpoints.items()}
-    received_at = read_instant(receipt.received_at)
+    endpoints = {key: as_json(each) for key, each in snapshot.endpoints.items()}
+    received_at = parse_timestamp(receipt.received_at)
     chosen = selection.page(receipt)
-    laned = [each for each in chosen if each.id in seen.attempts]
-    acked = {each.delivery_id: f"+{span(each.at_ms)}" for each in receipt.timeline if each.what == "acked"}
-    told = [
-        Told(
+    drawn = [each for each in chosen if each.id in snapshot.attempts]
+    acked = {each.delivery_id: f"+{format_duration(each.at_ms)}" for each in receipt.timeline if each.what == "acked"}
+    timelines = [
+        DeliveryTimeline(
             as_json(each),
-            steps(document, as_json(each), map(as_json, seen.attempts[each.id]), now),
+            steps(document, as_json(each), map(as_json, snapshot.attempts[each.id]), now),
             status_text(each, acked.get(each.id)),
         )
-        for each in laned
+        for each in drawn
     ]
-    drawing = draw(document, told, between(received_at, now))
-    total = len(selection.of(receipt))
-    moments = list(_moments(receipt, {each.consumer for each in chosen}))
+    drawing = draw(document, timelines, milliseconds_between(received_at, now))
+    total = len(selection.matching(receipt))
+    moments = list(_timeline_rows(receipt, {each.consumer for each in chosen}))
     url = receipt_url(receipt.receipt_id)
     return StoryView(
         url=url,
-        state=state_of(receipt),
-        why=tuple(_with_countdowns(why(document, endpoints, now, Buttons()), receipt, now)),
+        state=receipt_status(receipt),
+        why=tuple(_with_countdowns(explain(document, endpoints, now, Buttons()), receipt, now)),
         is_stopped=_is_stopped(receipt),
         is_open=receipt.state == "open",
         as_of=timestamps.write(now),
         drawing=drawing,
-        text_alternative=_described(drawing),
-        moments=tuple(moments[:MOST_MOMENTS]),
-        timeline_left_out=max(len(moments) - MOST_MOMENTS, 0),
-        links=tuple(_ways(receipt, selection, url)),
+        text_alternative=_text_alternative(drawing),
+        moments=tuple(moments[:MAX_TIMELINE_ROWS]),
+        timeline_left_out=max(len(moments) - MAX_TIMELINE_ROWS, 0),
+        links=tuple(_filter_links(receipt, selection, url)),
         consumers=tuple(_consumer(each, acked.get(each.id), url) for each in chosen),
         consumer=selection.consumer,
-        newer=_place(url, selection, selection.start - ROWS) if selection.start else None,
-        older=_place(url, selection, selection.start + ROWS) if selection.start + ROWS < total else None,
-        swimlanes=tuple(_lanes(laned, seen, selection, received_at)),
-        swimlanes_left_out=total - len(laned),
+        newer=_page_url(url, selection, selection.start - ROWS) if selection.start else None,
+        older=_page_url(url, selection, selection.start + ROWS) if selection.start + ROWS < total else None,
+        swimlanes=tuple(_attempt_lists(drawn, snapshot, selection, received_at)),
+        swimlanes_left_out=total - len(drawn),
         can_redrive=not receipt.deliveries or any(map(can_redrive, receipt.deliveries)),
-        can_discard=_waits_for_somebody(receipt),
+        can_discard=_has_dead_letters(receipt),
     )
 
 
@@ -231,7 +231,7 @@ def _with_countdowns(explanation: str, receipt: ReceiptShown, now: datetime) -> 
             yield part, None
 
 
-def _waits_for_somebody(receipt: ReceiptShown) -> bool:
+def _has_dead_letters(receipt: ReceiptShown) -> bool:
     """Return whether the event or any of its deliveries is in the dead-letter queue."""
     is_unrouted = not receipt.deliveries and receipt.state == "open"
     return is_unrouted or any(is_dead(as_json(each)) for each in receipt.deliveries)
@@ -263,20 +263,20 @@ def status_text(delivery: DeliveryShown, acked: str | None) -> str:
             return f"attempt {delivery.attempts} in progress"
         case _, None:
             return "in progress"
-        case _, gate:
+        case _, limit:
             due = delivery.next_attempt_at
-            return f"waiting: {gate}" + (f", next attempt at {due[11:19]}" if due else "")
+            return f"waiting: {limit}" + (f", next attempt at {due[11:19]}" if due else "")
 
 
-def _state(delivery: DeliveryShown) -> State:
+def _state(delivery: DeliveryShown) -> StatusBadge:
     if delivery.status == "delivered":
-        return State("✓ acked", "good")
+        return StatusBadge("✓ acked", "good")
     if delivery.status == "dead":
-        return State("✗ discarded" if delivery.discarded_at else "✗ dead letter", "bad")
+        return StatusBadge("✗ discarded" if delivery.discarded_at else "✗ dead letter", "bad")
     if delivery.waiting_for == PAUSED:
-        return State("‖ held", "warn")
+        return StatusBadge("‖ held", "warn")
     waits = delivery.waiting_for
-    return State(f"… waiting: {waits}", "warn") if waits else State("… in progress", "wait")
+    return StatusBadge(f"… waiting: {waits}", "warn") if waits else StatusBadge("… in progress", "wait")
 
 
 def _is_stopped(receipt: ReceiptShown) -> bool:
@@ -301,95 +301,98 @@ def _consumer(delivery: DeliveryShown, acked: str | None, url: str) -> ConsumerR
         acked=acked if is_done and acked is not None else "",
         acked_at=delivery.acked_at,
         next_attempt_at=delivery.next_attempt_at,
-        waits=dead or str(waits or "") + ("" if waits is None or waits in _GENTLE else f": {_gate(waits)}"),
-        error="" if is_done else visible(delivery.last_error or ""),
+        waits=dead
+        or str(waits or "") + ("" if waits is None or waits in _ROUTINE_WAITS else f": {_describe_limit(waits)}"),
+        error="" if is_done else escape_controls(delivery.last_error or ""),
         can_redrive=can_redrive(delivery),
         can_discard=is_dead(as_json(delivery)),
         can_ack=not is_done and waits == "ack",
     )
 
 
-def _gate(gate: str) -> str:
-    return "the endpoint is paused or disabled" if gate == PAUSED else gate_words(gate)
+def _describe_limit(limit: str) -> str:
+    return "the endpoint is paused or disabled" if limit == PAUSED else describe_limit(limit)
 
 
-def _ways(receipt: ReceiptShown, selection: Selection, url: str) -> Iterator[Way]:
+def _filter_links(receipt: ReceiptShown, selection: Selection, url: str) -> Iterator[FilterLink]:
     plain = selection == Selection(start=selection.start)
-    yield Way("all", len(receipt.deliveries), None if plain else url)
-    for show, holds in SHOWS.items():
+    yield FilterLink("all", len(receipt.deliveries), None if plain else url)
+    for show, matches in DELIVERY_FILTERS.items():
         is_here = selection.show == show and selection.consumer is None
-        count = sum(map(holds, receipt.deliveries))
-        yield Way(_SHOWN[show], count, None if is_here else f"{url}?{urlencode({'show': show})}")
+        count = sum(map(matches, receipt.deliveries))
+        yield FilterLink(_FILTER_LABELS[show], count, None if is_here else f"{url}?{urlencode({'show': show})}")
 
 
-def _place(url: str, selection: Selection, start: int) -> str:
-    asked = {"consumer": selection.consumer, "show": selection.show, "start": str(max(start, 0))}
-    return f"{url}?{urlencode({name: value for name, value in asked.items() if value})}#consumers"
+def _page_url(url: str, selection: Selection, start: int) -> str:
+    params = {"consumer": selection.consumer, "show": selection.show, "start": str(max(start, 0))}
+    return f"{url}?{urlencode({name: value for name, value in params.items() if value})}#consumers"
 
 
-def _moments(receipt: ReceiptShown, consumers: set[str]) -> Iterator[MomentRow]:
+def _timeline_rows(receipt: ReceiptShown, consumers: set[str]) -> Iterator[TimelineRow]:
     """Yield the timeline entries of the event itself and of the given endpoints."""
     for entry in receipt.timeline:
         if entry.consumer is None or entry.consumer in consumers:
             what = str(entry.what).replace("_", " ")
-            yield MomentRow(entry.boundary, what, f"+{span(entry.at_ms)}", entry.consumer or "")
+            yield TimelineRow(entry.boundary, what, f"+{format_duration(entry.at_ms)}", entry.consumer or "")
 
 
-def _described(drawing: Drawing) -> str:
+def _text_alternative(drawing: Diagram) -> str:
     """Describe the diagram for screen readers."""
     passed = (f"{each.name}: {each.passage}, {each.summary}" for each in drawing.stations)
     swimlanes = (f"{each.full_name}: {each.status_text}" for each in drawing.swimlanes)
     return ". ".join([*passed, *swimlanes]) + ". The tables below contain the same information."
 
 
-def _lanes(
-    laned: Sequence[DeliveryShown], seen: Seen, selection: Selection, received_at: datetime
-) -> Iterator[LaneView]:
-    first, last = (FIRST_OF_ONE, LAST_OF_ONE) if selection.consumer else (FIRST_ATTEMPTS, LAST_ATTEMPTS)
-    longest = max((_length(each) for swimlane in laned for each in seen.attempts[swimlane.id]), default=0.0)
-    for delivery in laned:
-        attempts = seen.attempts[delivery.id]
+def _attempt_lists(
+    drawn: Sequence[DeliveryShown], snapshot: ReceiptSnapshot, selection: Selection, received_at: datetime
+) -> Iterator[AttemptList]:
+    first, last = (
+        (FIRST_ATTEMPTS_SINGLE, LAST_ATTEMPTS_SINGLE) if selection.consumer else (FIRST_ATTEMPTS, LAST_ATTEMPTS)
+    )
+    longest = max((_duration_ms(each) for swimlane in drawn for each in snapshot.attempts[swimlane.id]), default=0.0)
+    for delivery in drawn:
+        attempts = snapshot.attempts[delivery.id]
         left_out = max(len(attempts) - first - last, 0)
         kept = attempts if not left_out else [*attempts[:first], *attempts[-last:]]
-        yield LaneView(
+        yield AttemptList(
             consumer=delivery.consumer,
             delivery_id=delivery.id,
             state=_state(delivery),
             rows=tuple(_attempt(each, received_at, longest) for each in kept),
             before=first,
             left_out=left_out,
-            is_open=is_missing(as_json(delivery)) or len(laned) == 1,
+            is_open=is_outstanding(as_json(delivery)) or len(drawn) == 1,
         )
 
 
-def _length(attempt: AttemptShown) -> float:
+def _duration_ms(attempt: AttemptShown) -> float:
     return float((attempt.wait_ms or 0.0) + (attempt.total_ms or 0.0))
 
 
 _OUTCOMES = {
-    "success": State("✓ 2xx", "good"),
-    "retryable": State("✗ failed, retryable", "warn"),
-    "permanent": State("✗ failed permanently", "bad"),
-    "deferred": State("‖ deferred", "wait"),
+    "success": StatusBadge("✓ 2xx", "good"),
+    "retryable": StatusBadge("✗ failed, retryable", "warn"),
+    "permanent": StatusBadge("✗ failed permanently", "bad"),
+    "deferred": StatusBadge("‖ deferred", "wait"),
 }
 
 
 def _attempt(attempt: AttemptShown, received_at: datetime, longest: float) -> AttemptRow:
     is_wait = attempt.outcome_class == "deferred"
-    summary = what_came(as_json(attempt))
+    summary = attempt_result(as_json(attempt))
     if is_wait:
-        summary = f"{attempt.reason} for {span(float(attempt.deferred_for_ms or 0))}"
+        summary = f"{attempt.reason} for {format_duration(float(attempt.deferred_for_ms or 0))}"
     return AttemptRow(
         number=attempt.attempt,
         generation=attempt.generation,
         at=attempt.at,
-        after=f"+{span(max(between(received_at, read_instant(attempt.at)), 0.0))}",
-        state=_OUTCOMES.get(attempt.outcome_class, State(str(attempt.outcome_class), "wait")),
+        after=f"+{format_duration(max(milliseconds_between(received_at, parse_timestamp(attempt.at)), 0.0))}",
+        state=_OUTCOMES.get(attempt.outcome_class, StatusBadge(str(attempt.outcome_class), "wait")),
         is_wait=is_wait,
-        summary=visible(summary),
+        summary=escape_controls(summary),
         phases=tuple(_phases(attempt, longest)),
-        total="" if attempt.total_ms is None else span(float(attempt.total_ms)),
-        snippet=None if attempt.snippet is None else visible(attempt.snippet),
+        total="" if attempt.total_ms is None else format_duration(float(attempt.total_ms)),
+        snippet=None if attempt.snippet is None else escape_controls(attempt.snippet),
         display_url=attempt.display_url,
     )
 
@@ -398,33 +401,33 @@ def _phases(attempt: AttemptShown, longest: float) -> Iterator[Phase]:
     """Yield the attempt's phases, scaled to the longest attempt."""
     x = 0.0
     for kind, name, field, height in PHASES:
-        took = getattr(attempt, field)
-        if took is None:
+        duration = getattr(attempt, field)
+        if duration is None:
             continue
-        width = round(STRIP * took / longest, 2) if longest else 0.0
-        yield Phase(kind, f"{name} {span(took)}", round(x, 2), width, height)
+        width = round(PHASE_BAR_WIDTH * duration / longest, 2) if longest else 0.0
+        yield Phase(kind, f"{name} {format_duration(duration)}", round(x, 2), width, height)
         x += width
 
 
-def envelope(receipt: ReceiptShown) -> list[Field]:
+def envelope(receipt: ReceiptShown) -> list[EnvelopeField]:
     return [
-        Field("receipt_id", receipt.receipt_id, "B1", "Relay's unique id for the event"),
-        Field("event_id", receipt.event_id, "sender", "The sender's id, or one that Relay generated"),
-        Field("type", receipt.type, "sender", "Used for routing"),
-        Field("schema", receipt.schema_ or "none", "B1", "Used to validate the payload"),
-        Field("tenant", receipt.tenant, "B1", "Taken from the credential and used for routing"),
-        Field("source", receipt.source, "B1", "Taken from the credential"),
-        Field("received_at", receipt.received_at, "B1", "Time on the gateway's clock"),
-        Field("journal_pos", receipt.journal_pos, "B2", "Partition and sequence number, assigned at commit"),
-        Field("content_type", receipt.content_type, "sender", "Forwarded unchanged"),
-        Field("payload_sha256", receipt.payload_sha256, "B1", "Lets receivers verify the payload"),
-        Field("payload", f"{receipt.payload_bytes:,} bytes".replace(",", " "), "sender", "Opaque to Relay"),
+        EnvelopeField("receipt_id", receipt.receipt_id, "B1", "Relay's unique id for the event"),
+        EnvelopeField("event_id", receipt.event_id, "sender", "The sender's id, or one that Relay generated"),
+        EnvelopeField("type", receipt.type, "sender", "Used for routing"),
+        EnvelopeField("schema", receipt.schema_ or "none", "B1", "Used to validate the payload"),
+        EnvelopeField("tenant", receipt.tenant, "B1", "Taken from the credential and used for routing"),
+        EnvelopeField("source", receipt.source, "B1", "Taken from the credential"),
+        EnvelopeField("received_at", receipt.received_at, "B1", "Time on the gateway's clock"),
+        EnvelopeField("journal_pos", receipt.journal_pos, "B2", "Partition and sequence number, assigned at commit"),
+        EnvelopeField("content_type", receipt.content_type, "sender", "Forwarded unchanged"),
+        EnvelopeField("payload_sha256", receipt.payload_sha256, "B1", "Lets receivers verify the payload"),
+        EnvelopeField("payload", f"{receipt.payload_bytes:,} bytes".replace(",", " "), "sender", "Opaque to Relay"),
     ]
 
 
 def durability(receipt: ReceiptShown) -> str:
     """Describe when the event became durable."""
-    at: dict[str, str] = {entry.what: span(entry.at_ms) for entry in receipt.timeline}
+    at: dict[str, str] = {entry.what: format_duration(entry.at_ms) for entry in receipt.timeline}
     if "committed" not in at:
         return "Not recorded."
     if "confirmed" in at:

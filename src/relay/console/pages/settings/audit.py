@@ -9,26 +9,26 @@ from dataclasses import dataclass
 from starlette.responses import Response
 from starlette.routing import Route
 
-from relay.console.lists import FROM, Asked, Ways, wrong_fields
+from relay.console.lists import FROM, ListRequest, PageLinks, filter_errors
 from relay.console.pages.settings.durability import PAGES, PATH
-from relay.console.requests import Visit, visited
+from relay.console.requests import PageVisit, page_endpoint
 from relay.domain.auth.audit import AuditAction
 from relay.domain.auth.credentials import Scope
 from relay.services.audit import AuditQuery, AuditShown, list_audit
-from relay.web.auth.caller import require
-from relay.web.problems import Refused
+from relay.web.auth.caller import require_scope
+from relay.web.problems import ProblemError
 
 AUDIT = f"{PATH}/audit"
 FIELDS = ("actor", "action", "subject", "since", "until")
-MOMENTS = ("since", "until")
+TIME_FIELDS = ("since", "until")
 
-PAGE = 50
+PAGE_SIZE = 50
 
 _ACTIONS = [("", "any action"), *((each.value, each.value) for each in AuditAction)]
 
 
 @dataclass(frozen=True, slots=True)
-class Entry:
+class AuditRow:
     """A formatted audit entry. `actor` includes its tenant if that differs. `facts` lists the changes and details."""
 
     at: str
@@ -39,43 +39,43 @@ class Entry:
     facts: tuple[str, ...]
 
 
-def entry_of(shown: AuditShown) -> Entry:
-    elsewhere = shown.actor_tenant != shown.tenant
-    return Entry(
-        at=shown.at,
-        actor=f"{shown.actor} of {shown.actor_tenant}" if elsewhere else shown.actor,
-        action=shown.action,
-        subject=shown.subject or "",
-        name=shown.name or "",
-        facts=tuple(_facts(shown)),
+def audit_row(entry: AuditShown) -> AuditRow:
+    is_other_tenant = entry.actor_tenant != entry.tenant
+    return AuditRow(
+        at=entry.at,
+        actor=f"{entry.actor} of {entry.actor_tenant}" if is_other_tenant else entry.actor,
+        action=entry.action,
+        subject=entry.subject or "",
+        name=entry.name or "",
+        facts=tuple(_facts(entry)),
     )
 
 
-def _facts(shown: AuditShown) -> Iterator[str]:
-    for each in shown.changes:
+def _facts(entry: AuditShown) -> Iterator[str]:
+    for each in entry.changes:
         if each.hidden:
             yield f"{each.field}: changed (values not recorded)"
         else:
-            yield f"{each.field}: {_value(each.old)} → {_value(each.new)}"
-    for name, value in shown.details.items():
-        yield f"{name}: {_value(value)}"
+            yield f"{each.field}: {_format_value(each.old)} → {_format_value(each.new)}"
+    for name, value in entry.details.items():
+        yield f"{name}: {_format_value(value)}"
 
 
-def _value(value: object) -> str:
+def _format_value(value: object) -> str:
     return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
 
 
-async def show_audit(visit: Visit) -> Response:
-    require(visit.caller, Scope.ADMIN)
-    listing = Asked.read(AUDIT, visit.request.query_params, FIELDS, moments=MOMENTS)
+async def show_audit(visit: PageVisit) -> Response:
+    require_scope(visit.caller, Scope.ADMIN)
+    listing = ListRequest.read(AUDIT, visit.request.query_params, FIELDS, time_fields=TIME_FIELDS)
     errors: dict[str, str] = {}
-    entries, links = [], Ways()
+    entries, links = [], PageLinks()
     try:
-        answer = await list_audit(visit.client, listing.params(AuditQuery, limit=PAGE))
-    except Refused as refused:
-        errors = wrong_fields(refused, FIELDS)
+        result = await list_audit(visit.client, listing.params(AuditQuery, limit=PAGE_SIZE))
+    except ProblemError as rejection:
+        errors = filter_errors(rejection, FIELDS)
     else:
-        entries, links = [entry_of(each) for each in answer.data], listing.links(answer.next_cursor)
+        entries, links = [audit_row(each) for each in result.data], listing.links(result.next_cursor)
     return visit.page(
         "settings/audit.html",
         status=400 if errors else 200,
@@ -89,4 +89,4 @@ async def show_audit(visit: Visit) -> Response:
     )
 
 
-routes = [Route(AUDIT, visited(show_audit, *FIELDS, FROM), methods=["GET"])]
+routes = [Route(AUDIT, page_endpoint(show_audit, *FIELDS, FROM), methods=["GET"])]

@@ -7,11 +7,11 @@ from dataclasses import dataclass
 from starlette.responses import Response
 from starlette.routing import Route
 
-from relay.console.requests import Visit, visited
+from relay.console.requests import PageVisit, page_endpoint
 from relay.services.readiness import OK
 from relay.services.status import check_readiness
 from relay.store.db.errors import StoreUnavailable
-from relay.store.replication.quorum import Sight
+from relay.store.replication.quorum import ReplicationStatus
 
 PATH = "/console/settings"
 
@@ -42,27 +42,27 @@ class Durability:
     fsync: str
 
 
-def durability_of(sight: Sight, quorum: int) -> Durability:
+def describe_durability(replication: ReplicationStatus, quorum: int) -> Durability:
     if quorum == 1:
         guarantee = "Relay returns 202 once the event is on disk on one server."
-        shortcoming = None if sight.said.fsync == "on" else "the server runs with fsync off"
+        shortcoming = None if replication.settings.fsync == "on" else "the server runs with fsync off"
     else:
         guarantee = f"Relay returns 202 once the event is on disk on {quorum} servers."
-        shortcoming = None if sight.proves(quorum) else sight.missing(quorum)
+        shortcoming = None if replication.confirms(quorum) else replication.describe_missing(quorum)
     return Durability(
         guarantee=guarantee,
         shortcoming=shortcoming,
-        standby_names=sight.said.standby_names,
-        streaming=sight.streaming,
-        caught_up=sight.standbys,
-        fsync=sight.said.fsync,
+        standby_names=replication.settings.standby_names,
+        streaming=replication.streaming,
+        caught_up=replication.standbys,
+        fsync=replication.settings.fsync,
     )
 
 
-async def show_durability(visit: Visit) -> Response:
+async def show_durability(visit: PageVisit) -> Response:
     health = await check_readiness(visit.deps.services)
     try:
-        durability = durability_of(await visit.deps.sight(), visit.deps.quorum)
+        durability = describe_durability(await visit.deps.sight(), visit.deps.quorum)
         heartbeats = await visit.deps.services.health.heartbeats()
     except StoreUnavailable:
         durability, heartbeats = None, ()
@@ -79,4 +79,4 @@ async def show_durability(visit: Visit) -> Response:
     )
 
 
-routes = [Route(PATH, visited(show_durability), methods=["GET"])]
+routes = [Route(PATH, page_endpoint(show_durability), methods=["GET"])]

@@ -6,67 +6,67 @@ import msgspec
 from starlette.responses import Response
 from starlette.routing import Route
 
-from relay.console.lists import FROM, Asked, form_errors
+from relay.console.lists import FROM, ListRequest, form_errors
 from relay.console.pages.settings.durability import PAGES, PATH
-from relay.console.requests import Visit, visited
+from relay.console.requests import PageVisit, page_endpoint
 from relay.services.fields import PageQuery
 from relay.services.schemas import get_schema, list_event_types, put_schema
 from relay.web.json_bodies import decode_json
-from relay.web.problems import ErrorCode, Refused, refuse
+from relay.web.problems import ErrorCode, ProblemError, reject
 
 SCHEMAS = f"{PATH}/schemas"
 
-PAGE = 50
+PAGE_SIZE = 50
 
 
-async def show_schemas(visit: Visit) -> Response:
-    return await _schemas(visit)
+async def show_schemas(visit: PageVisit) -> Response:
+    return await _schemas_page(visit)
 
 
-async def _schemas(visit: Visit, errors: dict[str, str] | None = None) -> Response:
-    listing = Asked.read(SCHEMAS, visit.request.query_params, ())
-    answer = await list_event_types(visit.client, listing.params(PageQuery, limit=PAGE))
+async def _schemas_page(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
+    listing = ListRequest.read(SCHEMAS, visit.request.query_params, ())
+    result = await list_event_types(visit.client, listing.params(PageQuery, limit=PAGE_SIZE))
     return visit.page(
         "settings/schemas.html",
         status=422 if errors else 200,
         title="Schemas",
         pages=PAGES,
-        types=answer.data,
-        links=listing.links(answer.next_cursor),
+        types=result.data,
+        links=listing.links(result.next_cursor),
         form=visit.form,
         errors=errors or {},
     )
 
 
-async def show_schema(visit: Visit) -> Response:
+async def show_schema(visit: PageVisit) -> Response:
     name = visit.request.path_params["name"]
     event_type, _, version = name.rpartition("/")
     text = await get_schema(visit.client, event_type, version)
     return visit.page("settings/schema.html", title=name, pages=PAGES, name=name, text=text.decode("utf-8", "replace"))
 
 
-async def add_schema(visit: Visit) -> Response:
+async def add_schema(visit: PageVisit) -> Response:
     event_type, version = visit.form.text("type"), visit.form.text("version")
     if not (event_type and version):
-        return await _schemas(visit, {"type": "Enter an event type and a version, such as invoice.paid and v1."})
+        return await _schemas_page(visit, {"type": "Enter an event type and a version, such as invoice.paid and v1."})
     text = visit.form.raw("schema").encode()
     try:
         _require_json(text)
         await put_schema(visit.client, event_type, version, text)
-    except Refused as refused:
-        return await _schemas(visit, form_errors(refused, ()))
-    return visit.say(SCHEMAS, "schema_put")
+    except ProblemError as rejection:
+        return await _schemas_page(visit, form_errors(rejection, ()))
+    return visit.redirect_with_notice(SCHEMAS, "schema_put")
 
 
 def _require_json(text: bytes) -> None:
     try:
         decode_json(msgspec.json.decode, text)
     except msgspec.ValidationError:
-        raise refuse(ErrorCode.MALFORMED, "A number in the schema is too large.") from None
+        raise reject(ErrorCode.MALFORMED, "A number in the schema is too large.") from None
 
 
 routes = [
-    Route(SCHEMAS, visited(show_schemas, FROM), methods=["GET"]),
-    Route(SCHEMAS, visited(add_schema), methods=["POST"]),
-    Route(f"{SCHEMAS}/{{name:path}}", visited(show_schema), methods=["GET"]),
+    Route(SCHEMAS, page_endpoint(show_schemas, FROM), methods=["GET"]),
+    Route(SCHEMAS, page_endpoint(add_schema), methods=["POST"]),
+    Route(f"{SCHEMAS}/{{name:path}}", page_endpoint(show_schema), methods=["GET"]),
 ]

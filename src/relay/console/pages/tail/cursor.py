@@ -11,17 +11,17 @@ from dataclasses import dataclass
 
 from relay.domain.events.envelope import JournalPosition
 
-ON_PAGE = 200
+MAX_ROWS = 200
 """The number of rows that a page keeps. It must match the table's `data-max-rows` attribute."""
 
 NO_EVENT = 0
 """The placeholder for a summary row, which also counts toward the limit."""
 
-_DISTANCE = re.compile("[0-9]{0,18}")
+_OFFSET = re.compile("[0-9]{0,18}")
 
 
 @dataclass(frozen=True, slots=True)
-class Bookmark:
+class TailCursor:
     """A journal position and the sequence numbers of the visible rows, oldest first.
 
     Each row is encoded as its offset from the position, and `NO_EVENT` as an empty string. `p07:90.40..1.0` has the
@@ -32,21 +32,21 @@ class Bookmark:
     rows: tuple[int, ...] = ()
 
     def __str__(self) -> str:
-        behind = ("" if row == NO_EVENT else str(self.place.number - row) for row in self.rows)
-        return ".".join((str(self.place), *behind))
+        offsets = ("" if row == NO_EVENT else str(self.place.number - row) for row in self.rows)
+        return ".".join((str(self.place), *offsets))
 
     @classmethod
-    def parse(cls, text: str) -> Bookmark:
+    def parse(cls, text: str) -> TailCursor:
         """Parse a cursor, whose position may be 0. Raise `ValueError` if it is invalid."""
-        position, *behind = text.split(".")
-        if len(behind) > ON_PAGE or not all(map(_DISTANCE.fullmatch, behind)):
+        position, *offsets = text.split(".")
+        if len(offsets) > MAX_ROWS or not all(map(_OFFSET.fullmatch, offsets)):
             raise ValueError("invalid list of rows")
         partition, _, number = position.partition(":")
         if number == "0":
             return cls(JournalPosition(JournalPosition.parse(f"{partition}:1").partition, 0))
         place = JournalPosition.parse(position)
-        return cls(place, tuple(place.number - int(each) if each else NO_EVENT for each in behind))
+        return cls(place, tuple(place.number - int(each) if each else NO_EVENT for each in offsets))
 
-    def moved(self, place: JournalPosition, rows: Iterable[int]) -> Bookmark:
+    def advance(self, place: JournalPosition, rows: Iterable[int]) -> TailCursor:
         """Return the cursor at a later position, with `rows` added."""
-        return Bookmark(place, (*self.rows, *rows)[-ON_PAGE:])
+        return TailCursor(place, (*self.rows, *rows)[-MAX_ROWS:])

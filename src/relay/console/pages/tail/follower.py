@@ -11,43 +11,43 @@ from dataclasses import dataclass
 from datetime import date, datetime, timedelta
 from functools import cached_property
 
-from relay.console.feeds import Event
-from relay.console.pages.tail.cursor import NO_EVENT, ON_PAGE, Bookmark
-from relay.console.pages.tail.rows import Row, row_of
+from relay.console.feeds import ServerSentEvent
+from relay.console.pages.tail.cursor import MAX_ROWS, NO_EVENT, TailCursor
+from relay.console.pages.tail.rows import TailRow, tail_row
 from relay.console.rendering import render_macro
 from relay.domain.events.envelope import JournalPosition
 from relay.domain.events.routing import matching_patterns
-from relay.domain.runtime import Ambient
-from relay.domain.telemetry.maintenance import rest_seconds
-from relay.store.journal.tail import MOST_EVENTS, Arrival, Became, Followed, Tail
+from relay.domain.runtime import Runtime
+from relay.domain.telemetry.maintenance import poll_delay
+from relay.store.journal.tail import MAX_EVENTS, EventStatus, JournalEntry, JournalTail, TailPage
 
 _ROWS = "tail/rows.html"
 
-TOLD_AT_ONCE = 50
+MAX_ROWS_PER_POLL = 50
 """Maximum number of new rows that one poll sends to a page. The rest are counted."""
 
 WATCHED_FOR = timedelta(minutes=10)
 """How long an event's status is kept up to date after it arrives."""
 
-LONGEST_REST_SECONDS = 10.0
+MAX_REST_SECONDS = 10.0
 """Maximum pause after an expensive poll."""
 
 
-class Line:
+class TailEntry:
     """An event in the tail. Its HTML is rendered once and shared by all listeners.
 
     `read_at` is a monotonic time. Of two entries for one event, the later is current.
     """
 
-    def __init__(self, arrival: Arrival, became: Became, gates: frozenset[str], read_at: float) -> None:
+    def __init__(self, arrival: JournalEntry, became: EventStatus, limits: frozenset[str], read_at: float) -> None:
         self.arrival = arrival
         self.became = became
-        self.gates = gates
+        self.limits = limits
         self.read_at = read_at
 
     @cached_property
-    def row(self) -> Row:
-        return row_of(self.arrival, self.became, self.gates)
+    def row(self) -> TailRow:
+        return tail_row(self.arrival, self.became, self.limits)
 
     @cached_property
     def markup(self) -> str:
@@ -64,13 +64,13 @@ class Line:
 
 
 @dataclass(frozen=True, slots=True)
-class Wanted:
+class TailFilter:
     """The filter of a tail page."""
 
     type: str | None = None
     consumer: str | None = None
 
-    def among(self, found: Followed) -> list[Arrival]:
+    def matching(self, found: TailPage) -> list[JournalEntry]:
         """Return the matching events. `found` must have been read with this filter's consumer."""
         return [
             each
@@ -80,7 +80,7 @@ class Wanted:
 
 
 @dataclass(frozen=True, slots=True, eq=False)
-class Seen:
+class TailSnapshot:
     """The result of a poll.
 
     `numbers` are the retained matching events, and `lines` are the entries that a page may show. The poll covered
@@ -88,127 +88,133 @@ class Seen:
     """
 
     numbers: tuple[int, ...]
-    lines: Mapping[int, Line]
+    lines: Mapping[int, TailEntry]
     since: int
     place: JournalPosition
     left_out: int
     changed: frozenset[int]
 
 
-class Following:
+class TailPoller:
     """Polls a tenant's journal for the events that match a filter."""
 
-    def __init__(self, tail: Tail, tenant: str, wanted: Wanted, ambient: Ambient) -> None:
+    def __init__(self, tail: JournalTail, tenant: str, tail_filter: TailFilter, runtime: Runtime) -> None:
         self._tail = tail
         self._tenant = tenant
-        self._wanted = wanted
-        self._ambient = ambient
+        self._filter = tail_filter
+        self._runtime = runtime
         self._numbers: tuple[int, ...] = ()
-        self._lines: dict[int, Line] = {}
+        self._lines: dict[int, TailEntry] = {}
         self._at: int | None = None
-        self._rests_until = ambient.monotonic()
+        self._rests_until = runtime.monotonic()
 
-    async def look(self) -> Seen | None:
+    async def poll(self) -> TailSnapshot | None:
         """Return the changes since the last poll, or None if there are none or polling is paused."""
-        if self._ambient.monotonic() < self._rests_until:
+        if self._runtime.monotonic() < self._rests_until:
             return None
-        found = await self.behind(self._at or 0)
+        found = await self.read_after(self._at or 0)
         if found is None:
             return None
         # Waiting for the quorum uses no resources, so it does not count toward the pause.
-        began = self._ambient.monotonic()
-        seen = await self._take(found)
-        now = self._ambient.monotonic()
-        self._rests_until = now + rest_seconds(now - began, every=0.0, longest=LONGEST_REST_SECONDS)
-        return seen
+        began = self._runtime.monotonic()
+        snapshot = await self._apply(found)
+        now = self._runtime.monotonic()
+        self._rests_until = now + poll_delay(now - began, interval=0.0, maximum=MAX_REST_SECONDS)
+        return snapshot
 
-    async def missed(self, bookmark: Bookmark) -> Seen:
+    async def missed(self, cursor: TailCursor) -> TailSnapshot:
         """Return the events after one page's cursor, and the current status of that page's rows."""
-        since = bookmark.place.number
-        found = await self.behind(since) or Followed(bookmark.place, 0, ())
-        new = self._wanted.among(found)
-        had = await self._tail.at(self._tenant, bookmark.rows, from_day=first_day(self._ambient.now()))
-        lines = await self.lines([*had, *new[-TOLD_AT_ONCE:]][-ON_PAGE:])
+        since = cursor.place.number
+        found = await self.read_after(since) or TailPage(cursor.place, 0, ())
+        new = self._filter.matching(found)
+        visible = await self._tail.at(self._tenant, cursor.rows, from_day=first_day(self._runtime.now()))
+        lines = await self.lines([*visible, *new[-MAX_ROWS_PER_POLL:]][-MAX_ROWS:])
         numbers = tuple(each.number for each in new)
-        return Seen(numbers, lines, since, found.place, found.came - len(found.arrivals), frozenset(bookmark.rows))
-
-    async def behind(self, number: int, most: int = MOST_EVENTS) -> Followed | None:
-        """Read the events after a sequence number. See `Tail.follow`."""
-        from_day = first_day(self._ambient.now())
-        return await self._tail.follow(
-            self._tenant, number, from_day=from_day, most=most, consumer=self._wanted.consumer
+        return TailSnapshot(
+            numbers, lines, since, found.position, found.total - len(found.arrivals), frozenset(cursor.rows)
         )
 
-    async def lines(self, arrivals: Collection[Arrival]) -> dict[int, Line]:
+    async def read_after(self, number: int, limit: int = MAX_EVENTS) -> TailPage | None:
+        """Read the events after a sequence number. See `JournalTail.follow`."""
+        from_day = first_day(self._runtime.now())
+        return await self._tail.follow(
+            self._tenant, number, from_day=from_day, limit=limit, consumer=self._filter.consumer
+        )
+
+    async def lines(self, arrivals: Collection[JournalEntry]) -> dict[int, TailEntry]:
         """Return the events' current entries by sequence number, in order."""
-        at = self._ambient.monotonic()
-        became = await self._tail.became(self._tenant, [each.receipt_id for each in arrivals])
-        gates = await self._tail.gates(self._tenant, [key for key, each in became.items() if each.outcome is None])
+        at = self._runtime.monotonic()
+        became = await self._tail.statuses(self._tenant, [each.receipt_id for each in arrivals])
+        limits = await self._tail.blocking_limits(
+            self._tenant, [key for key, each in became.items() if each.outcome is None]
+        )
         return {
-            each.number: Line(each, became[each.receipt_id], frozenset(gates.get(each.receipt_id, ())), at)
+            each.number: TailEntry(each, became[each.receipt_id], frozenset(limits.get(each.receipt_id, ())), at)
             for each in arrivals
             if each.receipt_id in became
         }
 
-    async def _take(self, found: Followed) -> Seen | None:
-        now, since, new = self._ambient.now(), self._at, self._wanted.among(found)
-        numbers = (*self._numbers, *(each.number for each in new))[-MOST_EVENTS:]
-        kept = {number: self._lines[number] for number in numbers[-ON_PAGE:] if number in self._lines}
-        read = await self.lines([*(line.arrival for line in kept.values() if line.is_watched(now)), *new[-ON_PAGE:]])
-        news = {n: line for n, line in read.items() if n not in kept or line.row != kept[n].row}
-        self._numbers, self._lines, self._at = numbers, kept | news, found.place.number
-        if since == self._at and not news:
+    async def _apply(self, found: TailPage) -> TailSnapshot | None:
+        now, since, new = self._runtime.now(), self._at, self._filter.matching(found)
+        numbers = (*self._numbers, *(each.number for each in new))[-MAX_EVENTS:]
+        kept = {number: self._lines[number] for number in numbers[-MAX_ROWS:] if number in self._lines}
+        read = await self.lines([*(line.arrival for line in kept.values() if line.is_watched(now)), *new[-MAX_ROWS:]])
+        updated = {n: line for n, line in read.items() if n not in kept or line.row != kept[n].row}
+        self._numbers, self._lines, self._at = numbers, kept | updated, found.position.number
+        if since == self._at and not updated:
             return None
-        left_out = 0 if since is None else found.came - len(found.arrivals)
-        return Seen(numbers, self._lines, since or 0, found.place, left_out, frozenset(news))
+        left_out = 0 if since is None else found.total - len(found.arrivals)
+        return TailSnapshot(numbers, self._lines, since or 0, found.position, left_out, frozenset(updated))
 
 
 class Listener:
     """One client's position in the tail. `missed` covers the gap between its cursor and the start of this stream."""
 
-    def __init__(self, wanted: Wanted, at: Bookmark | None = None, missed: Seen | None = None) -> None:
-        self._wanted = wanted
+    def __init__(
+        self, tail_filter: TailFilter, at: TailCursor | None = None, missed: TailSnapshot | None = None
+    ) -> None:
+        self._filter = tail_filter
         self._at = at
         self._missed = missed
 
-    def write(self, seen: Seen) -> Iterator[Event]:
+    def write(self, snapshot: TailSnapshot) -> Iterator[ServerSentEvent]:
         """Yield the events for a snapshot. Status changes are sent only for rows that the page has."""
-        at, looks = self._at or Bookmark(seen.place), [seen]
-        lines, changed = seen.lines, seen.changed
+        at, snapshots = self._at or TailCursor(snapshot.place), [snapshot]
+        lines, changed = snapshot.lines, snapshot.changed
         if self._missed is not None:
-            looks.insert(0, self._missed)
-            lines, changed, self._missed = _latest(looks), self._missed.changed, None
+            snapshots.insert(0, self._missed)
+            lines, changed, self._missed = _latest(snapshots), self._missed.changed, None
         changed = changed.intersection(at.rows)
-        for look in looks:
-            if look.place.number > at.place.number:
-                rows = self._rows(look, lines, at.place.number)
-                at = at.moved(look.place, rows)
-                yield Event("rows" if rows else "passed", "".join(reversed(rows.values())), str(at))
+        for each_snapshot in snapshots:
+            if each_snapshot.place.number > at.place.number:
+                rows = self._rows(each_snapshot, lines, at.place.number)
+                at = at.advance(each_snapshot.place, rows)
+                yield ServerSentEvent("rows" if rows else "passed", "".join(reversed(rows.values())), str(at))
         self._at = at
         yield from _changes(lines[number] for number in at.rows if number in changed and number in lines)
 
-    def _rows(self, seen: Seen, lines: Mapping[int, Line], after: int) -> dict[int, str]:
+    def _rows(self, snapshot: TailSnapshot, lines: Mapping[int, TailEntry], after: int) -> dict[int, str]:
         """Render the new rows by sequence number, oldest first. The summary of skipped events precedes them."""
-        fresh = [number for number in seen.numbers if number > after]
-        told = {number: lines[number].markup for number in fresh[-TOLD_AT_ONCE:] if number in lines}
+        fresh = [number for number in snapshot.numbers if number > after]
+        rendered = {number: lines[number].markup for number in fresh[-MAX_ROWS_PER_POLL:] if number in lines}
         # Events skipped before this listener's cursor do not count.
-        more, left_out = len(fresh) - len(told), seen.left_out if after <= seen.since else 0
-        if self._wanted == Wanted():
+        more, left_out = len(fresh) - len(rendered), snapshot.left_out if after <= snapshot.since else 0
+        if self._filter == TailFilter():
             more, left_out = more + left_out, 0
         if not (more or left_out):
-            return told
-        return {NO_EVENT: render_macro(_ROWS, "summary_row", more, left_out, seen.place), **told}
+            return rendered
+        return {NO_EVENT: render_macro(_ROWS, "summary_row", more, left_out, snapshot.place), **rendered}
 
 
-def _latest(looks: Iterable[Seen]) -> dict[int, Line]:
-    lines = sorted((line for look in looks for line in look.lines.values()), key=lambda line: line.read_at)
+def _latest(snapshots: Iterable[TailSnapshot]) -> dict[int, TailEntry]:
+    lines = sorted((line for snapshot in snapshots for line in snapshot.lines.values()), key=lambda line: line.read_at)
     return {line.arrival.number: line for line in lines}
 
 
-def _changes(lines: Iterator[Line]) -> Iterator[Event]:
+def _changes(lines: Iterator[TailEntry]) -> Iterator[ServerSentEvent]:
     changes = [line.change for line in lines]
     if changes:
-        yield Event("became", "".join(changes))
+        yield ServerSentEvent("became", "".join(changes))
 
 
 def first_day(now: datetime) -> date:

@@ -8,30 +8,30 @@ from urllib.parse import urlencode
 from starlette.responses import Response
 from starlette.routing import Route
 
-from relay.console.lists import Asked, wrong_fields
-from relay.console.pages.tail.cursor import Bookmark
-from relay.console.pages.tail.follower import Following, Listener, Wanted
-from relay.console.pages.tail.rows import Row, arrival_of
-from relay.console.requests import Visit, visited
+from relay.console.lists import ListRequest, filter_errors
+from relay.console.pages.tail.cursor import TailCursor
+from relay.console.pages.tail.follower import Listener, TailFilter, TailPoller
+from relay.console.pages.tail.rows import TailRow, to_arrival
+from relay.console.requests import PageVisit, page_endpoint
 from relay.services.receipts.service import ReceiptQuery, list_receipts
-from relay.web.problems import ErrorCode, Refused, refuse
+from relay.web.problems import ErrorCode, ProblemError, reject
 
 PATH = "/console/tail"
 LIVE = f"{PATH}/live"
 FIELDS = ("type", "consumer")
 
-SHOWN = 50
+INITIAL_ROWS = 50
 
-EVERY_SECONDS = 1.0
+POLL_SECONDS = 1.0
 
 
-async def show_tail(visit: Visit) -> Response:
-    listing = Asked.read(PATH, visit.request.query_params, FIELDS)
+async def show_tail(visit: PageVisit) -> Response:
+    listing = ListRequest.read(PATH, visit.request.query_params, FIELDS)
     errors: dict[str, str] = {}
     try:
         rows, at = await _rows(visit, listing)
-    except Refused as refused:
-        rows, at, errors = [], None, wrong_fields(refused, FIELDS)
+    except ProblemError as rejection:
+        rows, at, errors = [], None, filter_errors(rejection, FIELDS)
     live = None if at is None else f"{LIVE}?{urlencode({**listing.given, 'after': str(at)})}"
     return visit.page(
         "tail/page.html",
@@ -45,49 +45,51 @@ async def show_tail(visit: Visit) -> Response:
     )
 
 
-async def _rows(visit: Visit, listing: Asked) -> tuple[list[Row], Bookmark | None]:
+async def _rows(visit: PageVisit, listing: ListRequest) -> tuple[list[TailRow], TailCursor | None]:
     """Return the latest events and the cursor for the stream. Without a quorum there is no cursor.
 
     The receipt list supplies older events and validates the filter. Events after the cursor are left to the stream.
     """
-    wanted = wanted_of(listing.fields)
-    following = Following(visit.deps.tail, visit.caller.tenant, wanted, visit.deps.ambient)
-    now = await following.behind(0, SHOWN)
-    answer = await list_receipts(visit.client, listing.params(ReceiptQuery, limit=SHOWN, deliveries=0))
-    found = {each.number: each for each in map(arrival_of, answer.data)}
+    tail_filter = parse_tail_filter(listing.fields)
+    poller = TailPoller(visit.deps.tail, visit.caller.tenant, tail_filter, visit.deps.ambient)
+    now = await poller.read_after(0, INITIAL_ROWS)
+    result = await list_receipts(visit.client, listing.params(ReceiptQuery, limit=INITIAL_ROWS, deliveries=0))
+    found = {each.number: each for each in map(to_arrival, result.data)}
     if now is not None:
-        found = {number: each for number, each in found.items() if number <= now.place.number}
-        found |= {each.number: each for each in wanted.among(now)}
-    lines = await following.lines([found[number] for number in sorted(found)[-SHOWN:]])
-    return [line.row for line in reversed(lines.values())], None if now is None else Bookmark(now.place, tuple(lines))
+        found = {number: each for number, each in found.items() if number <= now.position.number}
+        found |= {each.number: each for each in tail_filter.matching(now)}
+    lines = await poller.lines([found[number] for number in sorted(found)[-INITIAL_ROWS:]])
+    return [line.row for line in reversed(lines.values())], None if now is None else TailCursor(
+        now.position, tuple(lines)
+    )
 
 
-async def stream_tail(visit: Visit) -> Response:
+async def stream_tail(visit: PageVisit) -> Response:
     """Stream the changes after the browser's cursor."""
-    wanted = wanted_of(Asked.read(LIVE, visit.request.query_params, FIELDS).fields)
-    following = Following(visit.deps.tail, visit.caller.tenant, wanted, visit.deps.ambient)
-    listener = Listener(wanted)
-    at = _bookmark(visit.request.headers.get("last-event-id") or visit.query("after"))
+    tail_filter = parse_tail_filter(ListRequest.read(LIVE, visit.request.query_params, FIELDS).fields)
+    poller = TailPoller(visit.deps.tail, visit.caller.tenant, tail_filter, visit.deps.ambient)
+    listener = Listener(tail_filter)
+    at = _parse_cursor(visit.request.headers.get("last-event-id") or visit.query("after"))
     if at is not None:
-        missed = await following.missed(at)
+        missed = await poller.missed(at)
         if missed.place.partition == at.place.partition:
-            listener = Listener(wanted, at, missed)
-    return visit.stream(("tail", wanted), following.look, every=EVERY_SECONDS, write=listener.write)
+            listener = Listener(tail_filter, at, missed)
+    return visit.stream(("tail", tail_filter), poller.poll, interval=POLL_SECONDS, write=listener.write)
 
 
-def wanted_of(fields: Mapping[str, str]) -> Wanted:
+def parse_tail_filter(fields: Mapping[str, str]) -> TailFilter:
     # PostgreSQL rejects NUL in text. No endpoint name contains NUL or the replacement character.
-    return Wanted(fields["type"] or None, fields["consumer"].replace("\0", "\N{REPLACEMENT CHARACTER}") or None)
+    return TailFilter(fields["type"] or None, fields["consumer"].replace("\0", "\N{REPLACEMENT CHARACTER}") or None)
 
 
-def _bookmark(text: str | None) -> Bookmark | None:
+def _parse_cursor(text: str | None) -> TailCursor | None:
     try:
-        return None if text is None else Bookmark.parse(text)
+        return None if text is None else TailCursor.parse(text)
     except ValueError:
-        raise refuse(ErrorCode.BAD_FILTER, "Invalid journal position. Use the form p07:18442913.") from None
+        raise reject(ErrorCode.BAD_FILTER, "Invalid journal position. Use the form p07:18442913.") from None
 
 
 routes = [
-    Route(PATH, visited(show_tail, *FIELDS), methods=["GET"]),
-    Route(LIVE, visited(stream_tail, *FIELDS, "after"), methods=["GET"]),
+    Route(PATH, page_endpoint(show_tail, *FIELDS), methods=["GET"]),
+    Route(LIVE, page_endpoint(stream_tail, *FIELDS, "after"), methods=["GET"]),
 ]

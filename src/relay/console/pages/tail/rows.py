@@ -5,18 +5,18 @@ from __future__ import annotations
 from dataclasses import dataclass
 from datetime import datetime
 
-from relay.console.pages.events.routes import OUTCOMES, State
+from relay.console.pages.events.routes import OUTCOMES, StatusBadge
 from relay.domain import ids
 from relay.domain.events.envelope import JournalPosition
 from relay.services.receipts.models import ReceiptShown
-from relay.store.journal.tail import Arrival, Became
+from relay.store.journal.tail import EventStatus, JournalEntry
 from relay.web.story.limits import PAUSED
 
-_LONGEST = 160
+_MAX_ERROR_CHARACTERS = 160
 
 
 @dataclass(frozen=True, slots=True)
-class Row:
+class TailRow:
     """A row in the live tail. `key` is the event's sequence number in the journal."""
 
     key: int
@@ -25,12 +25,12 @@ class Row:
     receipt_id: str
     source: str
     payload_bytes: int
-    became: Became
-    gates: frozenset[str]
+    became: EventStatus
+    limits: frozenset[str]
 
     @property
-    def state(self) -> State:
-        return state_of(self.became, self.gates)
+    def state(self) -> StatusBadge:
+        return event_status(self.became, self.limits)
 
     @property
     def acked(self) -> str:
@@ -39,18 +39,18 @@ class Row:
     @property
     def why(self) -> str | None:
         """Return the last error if the receipt is still open."""
-        trouble = self.became.trouble
-        return trouble[:_LONGEST] if trouble and self.became.outcome is None else None
+        error = self.became.trouble
+        return error[:_MAX_ERROR_CHARACTERS] if error and self.became.outcome is None else None
 
     @property
     def next_at(self) -> str | None:
         """Return the time of the next attempt, or None if the endpoint is blocked and the time would mislead."""
         at = self.became.next_at
-        return at.isoformat() if at and self.became.outcome is None and not self.gates else None
+        return at.isoformat() if at and self.became.outcome is None and not self.limits else None
 
 
-def row_of(arrival: Arrival, became: Became, gates: frozenset[str]) -> Row:
-    return Row(
+def tail_row(arrival: JournalEntry, became: EventStatus, limits: frozenset[str]) -> TailRow:
+    return TailRow(
         arrival.number,
         arrival.received_at.isoformat(),
         arrival.type,
@@ -58,13 +58,13 @@ def row_of(arrival: Arrival, became: Became, gates: frozenset[str]) -> Row:
         arrival.source,
         arrival.payload_bytes,
         became,
-        gates,
+        limits,
     )
 
 
-def arrival_of(receipt: ReceiptShown) -> Arrival:
+def to_arrival(receipt: ReceiptShown) -> JournalEntry:
     """Convert a receipt from a list that was already filtered by consumer."""
-    return Arrival(
+    return JournalEntry(
         JournalPosition.parse(receipt.journal_pos).number,
         ids.parse(ids.RECEIPT, receipt.receipt_id),
         receipt.type,
@@ -75,15 +75,15 @@ def arrival_of(receipt: ReceiptShown) -> Arrival:
     )
 
 
-def state_of(became: Became, gates: frozenset[str]) -> State:
+def event_status(became: EventStatus, limits: frozenset[str]) -> StatusBadge:
     if became.outcome is not None:
         return OUTCOMES[became.outcome]
     if became.reason is not None:
-        return State("✗ no matching endpoint", "bad")
+        return StatusBadge("✗ no matching endpoint", "bad")
     if became.dead:
-        return State(f"✗ {became.dead} dead letter{'s' if became.dead > 1 else ''}", "bad")
-    if gates:
-        return State("‖ paused" if PAUSED in gates else f"… waiting for {min(gates)}", "warn")
+        return StatusBadge(f"✗ {became.dead} dead letter{'s' if became.dead > 1 else ''}", "bad")
+    if limits:
+        return StatusBadge("‖ paused" if PAUSED in limits else f"… waiting for {min(limits)}", "warn")
     if became.retrying:
-        return State("… retrying", "warn")
-    return State("… received, waiting for ack" if became.received else "… pending", "wait")
+        return StatusBadge("… retrying", "warn")
+    return StatusBadge("… received, waiting for ack" if became.received else "… pending", "wait")

@@ -12,11 +12,11 @@ import shutil
 import tempfile
 from pathlib import Path
 
-from relay.tools.embedded.account import Account, Runner
-from relay.tools.embedded.credentials import OWNER, SUPERUSER, Credentials
-from relay.tools.embedded.errors import DataFolderRefused
-from relay.tools.embedded.files import append, read_or_none, settle
-from relay.tools.embedded.layout import Layout
+from relay.tools.embedded.account import Account, ProgramRunner
+from relay.tools.embedded.credentials import OWNER, SUPERUSER, DatabasePasswords
+from relay.tools.embedded.errors import UnusableDataDirectory
+from relay.tools.embedded.files import append, fsync_directory, read_or_none
+from relay.tools.embedded.layout import ServerPaths
 from relay.tools.embedded.postgres.configuration import INCLUDE
 
 
@@ -28,37 +28,37 @@ def exists(cluster: Path, major: str) -> bool:
     if not cluster.exists():
         return False
     if not cluster.is_dir():
-        raise DataFolderRefused(f"{cluster} is not a directory. Move it, or use another data directory.")
+        raise UnusableDataDirectory(f"{cluster} is not a directory. Move it, or use another data directory.")
     version = read_or_none(cluster / "PG_VERSION")
     if version is None:
         if any(cluster.iterdir()):
-            raise DataFolderRefused(
+            raise UnusableDataDirectory(
                 f"{cluster} is not empty and is not a PostgreSQL data directory. Move it, or use another data "
                 "directory."
             )
         return False
     if version.strip() != major:
-        raise DataFolderRefused(
+        raise UnusableDataDirectory(
             f"{cluster} was created by PostgreSQL {version.strip()[:20]}, but this Relay runs PostgreSQL "
             f"{major}. Migrate the data with pg_dump or pg_upgrade, or use another data directory."
         )
     if not (cluster / "global" / "pg_control").is_file():
-        raise DataFolderRefused(
+        raise UnusableDataDirectory(
             f"{cluster} is incomplete: global/pg_control is missing. Restore it from a backup, or move it."
         )
     return True
 
 
-def scratch_folder(layout: Layout, account: Account) -> Path:
+def create_staging_directory(layout: ServerPaths, account: Account) -> Path:
     """Create an empty directory, owned by the account, next to the data directory. May raise `OSError`."""
-    folder = Path(tempfile.mkdtemp(prefix=layout.scratch_prefix, dir=layout.home))
-    if account.gift is not None:
+    directory = Path(tempfile.mkdtemp(prefix=layout.staging_prefix, dir=layout.home))
+    if account.chown_ids is not None:
         # Changing the owner is safe here, because the directory is still empty and private.
-        os.chown(folder, *account.gift)
-    return folder
+        os.chown(directory, *account.chown_ids)
+    return directory
 
 
-def initialise(folder: Path, runner: Runner, seconds: float) -> None:
+def initialize(directory: Path, runner: ProgramRunner, timeout: float) -> None:
     """Run `initdb` in an empty directory. May raise `StartFailed` or `OSError`.
 
     The builtin locale provider sorts by code point and supports Unicode case mapping without system locales. All logins
@@ -66,7 +66,7 @@ def initialise(folder: Path, runner: Runner, seconds: float) -> None:
     """
     runner.run(
         "initdb",
-        f"--pgdata={folder}",
+        f"--pgdata={directory}",
         f"--username={SUPERUSER}",
         "--auth=reject",
         "--encoding=UTF8",
@@ -75,17 +75,17 @@ def initialise(folder: Path, runner: Runner, seconds: float) -> None:
         "--locale=C",
         "--data-checksums",
         "--no-instructions",
-        seconds=seconds,
+        timeout=timeout,
     )
-    append(folder / "postgresql.conf", INCLUDE)
+    append(directory / "postgresql.conf", INCLUDE)
 
 
-def create_roles(folder: Path, runner: Runner, credentials: Credentials, seconds: float) -> None:
+def create_roles(directory: Path, runner: ProgramRunner, credentials: DatabasePasswords, timeout: float) -> None:
     """Create the owner role and its database. May raise `StartFailed`."""
     _in_single_user_mode(
-        folder,
+        directory,
         runner,
-        seconds,
+        timeout,
         f"CREATE ROLE {OWNER} LOGIN NOSUPERUSER",
         f"GRANT pg_monitor TO {OWNER}",
         f"CREATE DATABASE {OWNER} OWNER {OWNER}",
@@ -93,19 +93,19 @@ def create_roles(folder: Path, runner: Runner, credentials: Credentials, seconds
     )
 
 
-def set_passwords(cluster: Path, runner: Runner, credentials: Credentials, seconds: float) -> None:
+def set_passwords(cluster: Path, runner: ProgramRunner, credentials: DatabasePasswords, timeout: float) -> None:
     """Set new passwords while the server is stopped. May raise `StartFailed`."""
-    _in_single_user_mode(cluster, runner, seconds, *_passwords(credentials))
+    _in_single_user_mode(cluster, runner, timeout, *_passwords(credentials))
 
 
-def _passwords(credentials: Credentials) -> tuple[str, ...]:
+def _passwords(credentials: DatabasePasswords) -> tuple[str, ...]:
     return (
         f"ALTER ROLE {OWNER} PASSWORD '{credentials.owner.expose()}'",
         f"ALTER ROLE {SUPERUSER} PASSWORD '{credentials.superuser.expose()}'",
     )
 
 
-def _in_single_user_mode(cluster: Path, runner: Runner, seconds: float, *statements: str) -> None:
+def _in_single_user_mode(cluster: Path, runner: ProgramRunner, timeout: float, *statements: str) -> None:
     """Run one-line statements in single-user mode, which needs no login."""
     runner.run(
         "postgres",
@@ -120,26 +120,26 @@ def _in_single_user_mode(cluster: Path, runner: Runner, seconds: float, *stateme
         "synchronous_standby_names=",  # No standby can connect in this mode.
         SUPERUSER,
         text="".join(f"{statement}\n" for statement in statements),
-        seconds=seconds,
+        timeout=timeout,
     )
 
 
-def publish(folder: Path, layout: Layout) -> None:
+def publish(directory: Path, layout: ServerPaths) -> None:
     """Rename a complete staging directory into place. Raise `DataFolderRefused` if the name is taken.
 
     May also raise `OSError`.
     """
     try:
-        folder.rename(layout.cluster)
-    except OSError as fault:
-        if fault.errno not in (errno.ENOTEMPTY, errno.EEXIST, errno.ENOTDIR, errno.EBUSY):
+        directory.rename(layout.cluster)
+    except OSError as error:
+        if error.errno not in (errno.ENOTEMPTY, errno.EEXIST, errno.ENOTDIR, errno.EBUSY):
             raise
-        raise DataFolderRefused(f"Cannot create {layout.cluster}: {fault.strerror}.") from fault
-    settle(layout.home)
+        raise UnusableDataDirectory(f"Cannot create {layout.cluster}: {error.strerror}.") from error
+    fsync_directory(layout.home)
 
 
-def discard(layout: Layout) -> None:
+def discard(layout: ServerPaths) -> None:
     """Delete a stopped server's data directory, renaming it first so that it vanishes atomically."""
-    aside = Path(tempfile.mkdtemp(prefix=layout.scratch_prefix, dir=layout.home))
-    layout.cluster.rename(aside)
-    shutil.rmtree(aside)
+    trash = Path(tempfile.mkdtemp(prefix=layout.staging_prefix, dir=layout.home))
+    layout.cluster.rename(trash)
+    shutil.rmtree(trash)

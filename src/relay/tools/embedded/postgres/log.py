@@ -17,8 +17,8 @@ from typing import IO
 
 logger = logging.getLogger(__name__)
 
-KEEP_BYTES = 8 * 1024 * 1024
-TRIM_SECONDS = 60.0
+MAX_LOG_BYTES = 8 * 1024 * 1024
+TRIM_INTERVAL_SECONDS = 60.0
 _TAIL_BYTES = 4000
 
 # The log lines that show the progress of crash recovery.
@@ -50,7 +50,7 @@ class LogFile:
         The log is copied and truncated, because the server keeps it open. Lines written in between are lost. If the
         disk has no space for the copy, the old content is discarded.
         """
-        if self.size() <= KEEP_BYTES:
+        if self.size() <= MAX_LOG_BYTES:
             return
         older = self.path.with_name(f"{self.path.name}.1")
         try:
@@ -67,35 +67,35 @@ class LogFile:
             return file.read().decode(errors="replace").strip()
 
 
-class Follower:
+class LogFollower:
     """A reader of the lines appended to a log."""
 
     def __init__(self, log: LogFile, since: int) -> None:
         self._log = log
         self._position = since
 
-    def news(self) -> Iterator[str]:
+    def new_lines(self) -> Iterator[str]:
         """Yield the complete lines written since the last call."""
         with self._log.path.open("rb") as file:
             if self._log.size() < self._position:  # The log was rotated.
                 self._position = 0
             file.seek(self._position)
-            whole, _, _ = file.read().rpartition(b"\n")
-        if whole:
-            self._position += len(whole) + 1
-            yield from whole.decode(errors="replace").splitlines()
+            complete, _, _ = file.read().rpartition(b"\n")
+        if complete:
+            self._position += len(complete) + 1
+            yield from complete.decode(errors="replace").splitlines()
 
 
-def progress_in(line: str) -> str | None:
+def recovery_progress(line: str) -> str | None:
     """Return the recovery progress in a log line, if any."""
-    found = _PROGRESS.search(line)
-    return found[1] if found else None
+    match = _PROGRESS.search(line)
+    return match[1] if match else None
 
 
-class Trimmer:
+class LogTrimmer:
     """A background thread that rotates a log until it is stopped."""
 
-    def __init__(self, log: LogFile, interval: float = TRIM_SECONDS) -> None:
+    def __init__(self, log: LogFile, interval: float = TRIM_INTERVAL_SECONDS) -> None:
         self._log = log
         self._interval = interval
         self._stopped = threading.Event()
@@ -107,9 +107,9 @@ class Trimmer:
         while not self._stopped.wait(self._interval):
             try:
                 self._log.trim()
-            except OSError as fault:
-                told = {"path": str(self._log.path), "detail": str(fault)}
-                logger.warning("log_not_cut", extra={"fields": told})
+            except OSError as error:
+                fields = {"path": str(self._log.path), "detail": str(error)}
+                logger.warning("log_not_cut", extra={"fields": fields})
 
     def stop(self) -> None:
         """Stop the thread and wait for it."""

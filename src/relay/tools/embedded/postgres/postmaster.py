@@ -21,7 +21,7 @@ from relay.tools.embedded.files import read_or_none
 from relay.tools.embedded.sockets import SOCKET_NAME
 
 POLL_SECONDS = 0.02
-_CONNECT_LIMIT = 5.0
+_CONNECT_TIMEOUT_SECONDS = 5.0
 _PROC = Path("/proc")
 
 
@@ -57,71 +57,71 @@ def read_pid_file(cluster: Path) -> PidFile | None:
 
 
 @dataclass(frozen=True, slots=True)
-class Process:
+class ProcessInfo:
     """An entry in the process table. `args` holds the arguments, or the title that replaced them."""
 
     pid: int
     parent: int
-    words: tuple[str, ...]
+    args: tuple[str, ...]
 
 
-def look_up(pid: int) -> Process | None:
+def read_process(pid: int) -> ProcessInfo | None:
     """Return the process with this pid, or None if it does not exist or is a zombie."""
-    folder = _PROC / str(pid)
+    directory = _PROC / str(pid)
     try:
-        words = (folder / "cmdline").read_bytes().rstrip(b"\0").split(b"\0")
+        args = (directory / "cmdline").read_bytes().rstrip(b"\0").split(b"\0")
         # The format is "pid (name) state parent ...", and the name may contain spaces and parentheses.
-        state, parent = (folder / "stat").read_bytes().rpartition(b")")[2].split()[:2]
+        state, parent = (directory / "stat").read_bytes().rpartition(b")")[2].split()[:2]
     except (FileNotFoundError, ProcessLookupError, PermissionError):  # It exited or is hidden.
         return None
     if state in (b"Z", b"X"):
         return None
-    return Process(pid, int(parent), tuple(os.fsdecode(word) for word in words))
+    return ProcessInfo(pid, int(parent), tuple(os.fsdecode(arg) for arg in args))
 
 
-def serves(process: Process, cluster: Path) -> bool:
+def is_server_of(process: ProcessInfo, cluster: Path) -> bool:
     """Return whether the process is, or may be, the server of this data directory.
 
     A server started without an absolute `-D` is identified by its working directory. If that is hidden, it is assumed
     to match, so that a live server is never treated as dead.
     """
-    if Path(process.words[0]).name not in ("postgres", "postmaster") or process.words[0].startswith("postgres:"):
+    if Path(process.args[0]).name not in ("postgres", "postmaster") or process.args[0].startswith("postgres:"):
         return False
-    folder = _folder_of(process)
-    return folder is None or _is_same(folder, cluster)
+    directory = _data_directory(process)
+    return directory is None or _is_same(directory, cluster)
 
 
-def _folder_of(process: Process) -> Path | None:
+def _data_directory(process: ProcessInfo) -> Path | None:
     """Return a server's data directory, or None if it cannot be determined."""
-    return _named_folder(process) or _working_folder(process.pid)
+    return _directory_argument(process) or _working_directory(process.pid)
 
 
-def _named_folder(process: Process) -> Path | None:
+def _directory_argument(process: ProcessInfo) -> Path | None:
     """Return the server's `-D` argument if it is an absolute path."""
-    named = next((after for word, after in zip(process.words, process.words[1:], strict=False) if word == "-D"), None)
+    named = next((after for arg, after in zip(process.args, process.args[1:], strict=False) if arg == "-D"), None)
     return Path(named) if named is not None and Path(named).is_absolute() else None
 
 
-def _working_folder(pid: int) -> Path | None:
+def _working_directory(pid: int) -> Path | None:
     try:
         return (_PROC / str(pid) / "cwd").readlink()
     except OSError:  # It exited or belongs to another user.
         return None
 
 
-def _is_same(folder: Path, cluster: Path) -> bool:
+def _is_same(directory: Path, cluster: Path) -> bool:
     try:
-        return folder.samefile(cluster)
+        return directory.samefile(cluster)
     except OSError:  # A missing or inaccessible directory cannot be the one in use.
         return False
 
 
-def answers(sockets: str) -> bool:
+def is_listening(sockets: str) -> bool:
     """Return whether the socket in this directory accepts connections. Return False for an empty string."""
     if not sockets:
         return False
     with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as client:
-        client.settimeout(_CONNECT_LIMIT)
+        client.settimeout(_CONNECT_TIMEOUT_SECONDS)
         try:
             client.connect(str(Path(sockets) / SOCKET_NAME))
         except OSError:
@@ -136,60 +136,60 @@ class Postmaster:
         self.pid = pid
         self._cluster = cluster
         self._child = child
-        self._astray = False
+        self._is_stray = False
 
     @classmethod
-    def without_folder(cls, pid: int, cluster: Path) -> Postmaster:
+    def for_stray(cls, pid: int, cluster: Path) -> Postmaster:
         """Create a handle for a server from `find_strays`, which is identified by its arguments."""
         found = cls(pid, cluster)
-        found._astray = True
+        found._is_stray = True
         return found
 
     @classmethod
     def running(cls, cluster: Path) -> Postmaster | None:
         """Return the server running in this data directory, if any. May raise `OSError`."""
-        said = read_pid_file(cluster)
-        if said is None:
+        read_status = read_pid_file(cluster)
+        if read_status is None:
             return None
-        found = cls(said.pid, cluster)
+        found = cls(read_status.pid, cluster)
         return found if found.alive() else None
 
     def alive(self) -> bool:
         if self._child is not None:
             return self._child.poll() is None
-        if self._astray:
-            return self.pid in strays(self._cluster)
-        process = look_up(self.pid)
-        return process is not None and serves(process, self._cluster)
+        if self._is_stray:
+            return self.pid in find_strays(self._cluster)
+        process = read_process(self.pid)
+        return process is not None and is_server_of(process, self._cluster)
 
-    def said(self) -> PidFile | None:
+    def read_status(self) -> PidFile | None:
         """Return the server's pid file, or None if it has not written one yet. May raise `OSError`."""
-        said = read_pid_file(self._cluster)
-        return said if said is not None and said.pid == self.pid else None
+        read_status = read_pid_file(self._cluster)
+        return read_status if read_status is not None and read_status.pid == self.pid else None
 
-    def end(self, how: signal.Signals, seconds: float) -> bool:
+    def signal_and_wait(self, signum: signal.Signals, timeout: float) -> bool:
         """Send a signal and return whether the server exited within `timeout`.
 
         Raise `ServerInUse` if the process cannot be verified to be this server. May raise `PermissionError`.
         """
         if self.alive():
-            self._prove()
+            self._check_identity()
             with contextlib.suppress(ProcessLookupError):
-                os.kill(self.pid, how)
-        return wait_until(lambda: not self.alive(), seconds)
+                os.kill(self.pid, signum)
+        return wait_until(lambda: not self.alive(), timeout)
 
-    def go_on(self) -> None:
+    def resume(self) -> None:
         """Send SIGCONT to the server and its children. May raise `PermissionError` or `ServerInUse`."""
         if not self.alive():
             return
-        self._prove()
+        self._check_identity()
         for pid in (self.pid, *(found.pid for found in _processes() if found.parent == self.pid)):
             with contextlib.suppress(ProcessLookupError):
                 os.kill(pid, signal.SIGCONT)
 
-    def _prove(self) -> None:
-        process = None if self._child is not None else look_up(self.pid)
-        if process is not None and _folder_of(process) is None:
+    def _check_identity(self) -> None:
+        process = None if self._child is not None else read_process(self.pid)
+        if process is not None and _data_directory(process) is None:
             raise ServerInUse(
                 f"Process {self.pid} is a PostgreSQL server that may be using {self._cluster}, but Relay "
                 f"cannot inspect it. Stop it as its owner, or delete {pid_path(self._cluster)} if it uses "
@@ -197,19 +197,19 @@ class Postmaster:
             )
 
 
-def strays(cluster: Path) -> list[int]:
+def find_strays(cluster: Path) -> list[int]:
     """Return servers that were started at this path but whose directory has since been deleted or replaced."""
     return [
         found.pid
         for found in _processes()
-        if Path(found.words[0]).name in ("postgres", "postmaster")
-        and _has_the_name(_named_folder(found), cluster)
+        if Path(found.args[0]).name in ("postgres", "postmaster")
+        and _is_same_path(_directory_argument(found), cluster)
         and _works_elsewhere(found.pid, cluster)
     ]
 
 
-def _has_the_name(folder: Path | None, cluster: Path) -> bool:
-    return folder is not None and folder.name == cluster.name and _is_same(folder.parent, cluster.parent)
+def _is_same_path(directory: Path | None, cluster: Path) -> bool:
+    return directory is not None and directory.name == cluster.name and _is_same(directory.parent, cluster.parent)
 
 
 def _works_elsewhere(pid: int, cluster: Path) -> bool:
@@ -221,44 +221,44 @@ def _works_elsewhere(pid: int, cluster: Path) -> bool:
         return False
 
 
-def _processes() -> list[Process]:
-    return [found for entry in _PROC.iterdir() if entry.name.isdecimal() if (found := look_up(int(entry.name)))]
+def _processes() -> list[ProcessInfo]:
+    return [found for entry in _PROC.iterdir() if entry.name.isdecimal() if (found := read_process(int(entry.name)))]
 
 
-def orphans(cluster_name: str) -> list[int]:
+def find_orphans(cluster_name: str) -> list[int]:
     """Return the children of a killed server that are still running.
 
     Children show the `cluster_name` in their titles. Those whose parent is a live server are excluded.
     """
     processes = _processes()
-    servers = {found.pid for found in processes if Path(found.words[0]).name in ("postgres", "postmaster")}
+    servers = {found.pid for found in processes if Path(found.args[0]).name in ("postgres", "postmaster")}
     title = f"postgres: {cluster_name}: "
-    return [found.pid for found in processes if found.words[0].startswith(title) and found.parent not in servers]
+    return [found.pid for found in processes if found.args[0].startswith(title) and found.parent not in servers]
 
 
-def end_orphans(cluster_name: str, seconds: float) -> bool:
+def stop_orphans(cluster_name: str, timeout: float) -> bool:
     """Wait for orphans to exit, then send SIGQUIT, then SIGKILL, allowing `timeout` for each step.
 
     Return whether all have exited. No data is lost, because the next start recovers from the WAL.
     """
 
     def gone() -> bool:
-        return not orphans(cluster_name)
+        return not find_orphans(cluster_name)
 
-    if wait_until(gone, seconds):
+    if wait_until(gone, timeout):
         return True
-    for how in (signal.SIGQUIT, signal.SIGKILL):
-        for pid in orphans(cluster_name):
+    for signum in (signal.SIGQUIT, signal.SIGKILL):
+        for pid in find_orphans(cluster_name):
             with contextlib.suppress(ProcessLookupError):
-                os.kill(pid, how)
-        if wait_until(gone, seconds):
+                os.kill(pid, signum)
+        if wait_until(gone, timeout):
             return True
     return False
 
 
-def wait_until(condition: Callable[[], bool], seconds: float) -> bool:
+def wait_until(condition: Callable[[], bool], timeout: float) -> bool:
     """Return whether the condition became true within `timeout` seconds."""
-    deadline = time.monotonic() + seconds
+    deadline = time.monotonic() + timeout
     while not condition():
         if time.monotonic() >= deadline:
             return False

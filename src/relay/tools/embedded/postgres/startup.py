@@ -12,36 +12,44 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from relay.tools.embedded.account import Account, Runner, Way, account_for, find_runner
-from relay.tools.embedded.credentials import PORT, Credentials, read_credentials, write_credentials
-from relay.tools.embedded.errors import DataFolderRefused, NoUsableAccount
-from relay.tools.embedded.files import place, read_or_none
-from relay.tools.embedded.layout import Layout
-from relay.tools.embedded.lock import Lock
+from relay.tools.embedded.account import Account, ProgramRunner, RunMode, account_for, find_runner
+from relay.tools.embedded.credentials import PORT, DatabasePasswords, read_credentials, write_credentials
+from relay.tools.embedded.errors import NoUsableAccount, UnusableDataDirectory
+from relay.tools.embedded.files import read_or_none, write_atomically
+from relay.tools.embedded.layout import ServerPaths
+from relay.tools.embedded.lock import FileLock
 from relay.tools.embedded.postgres import data_directory as cluster
 from relay.tools.embedded.postgres.configuration import (
-    ACCESS,
-    ACCESS_FILE,
+    HBA_FILE,
+    HBA_TEXT,
     SETTINGS_FILE,
-    Place,
+    ServerEnvironment,
     settings_text,
     usable_memory,
 )
-from relay.tools.embedded.postgres.launch import Waiting, await_ready, clear_remains, end, end_strays, launch, prove
-from relay.tools.embedded.postgres.log import LogFile, Trimmer
+from relay.tools.embedded.postgres.launch import (
+    StartupProgress,
+    await_ready,
+    check_login,
+    clean_up_after_crash,
+    launch,
+    stop_server,
+    stop_strays,
+)
+from relay.tools.embedded.postgres.log import LogFile, LogTrimmer
 from relay.tools.embedded.postgres.postmaster import Postmaster
-from relay.tools.embedded.programs import Programs, find_programs
-from relay.tools.embedded.query import Line, superusers_line
+from relay.tools.embedded.programs import PostgresPrograms, find_programs
+from relay.tools.embedded.query import PsqlClient, superuser_client
 from relay.tools.embedded.replication.base_backup import copy_server
 from relay.tools.embedded.replication.configuration import (
     PASSWORD_FILE,
     STANDBY_FILE,
-    Group,
+    ReplicationGroup,
     is_standby,
     password_text,
     replication_settings,
 )
-from relay.tools.embedded.sockets import choose_sockets, prepare_sockets
+from relay.tools.embedded.sockets import choose_socket_dir, prepare_socket_dir
 from relay.tools.embedded.timing import Timing
 
 CATCH_UP_SECONDS = 15.0
@@ -49,221 +57,231 @@ CATCH_UP_SECONDS = 15.0
 
 
 @dataclass(frozen=True, slots=True)
-class Wish:
+class ServerSpec:
     """The configuration of a server. `settings` override Relay's defaults. `group` is None without replication."""
 
-    layout: Layout
+    layout: ServerPaths
     connections: int
     settings: Mapping[str, str]
-    group: Group | None
+    group: ReplicationGroup | None
     timing: Timing
 
 
 @dataclass(frozen=True, slots=True)
-class Running:
+class RunningServer:
     """The resources held while a server runs."""
 
-    lock: Lock
+    lock: FileLock
     postmaster: Postmaster
-    trimmer: Trimmer
+    trimmer: LogTrimmer
     sockets: Path
-    credentials: Credentials
-    programs: Programs
+    credentials: DatabasePasswords
+    programs: PostgresPrograms
 
-    def line(self) -> Line:
+    def client(self) -> PsqlClient:
         """Return a superuser client for the server."""
-        return superusers_line(self.programs, self.sockets, self.credentials)
+        return superuser_client(self.programs, self.sockets, self.credentials)
 
 
 @dataclass(frozen=True, slots=True)
-class Model:
+class CopySource:
     """The running server that a new standby is copied from."""
 
     cluster: Path
-    running: Running
+    running: RunningServer
 
 
-class Start:
+class ServerStartup:
     """One attempt to start a server. Each step registers its cleanup on `undo`, in case a later step fails."""
 
-    def __init__(self, wish: Wish, waiting: Waiting, undo: contextlib.ExitStack) -> None:
-        self._wish = wish
-        self._layout = wish.layout
-        self._timing = wish.timing
-        self._waiting = waiting
-        self._report = waiting.report
+    def __init__(self, spec: ServerSpec, progress: StartupProgress, undo: contextlib.ExitStack) -> None:
+        self._spec = spec
+        self._layout = spec.layout
+        self._timing = spec.timing
+        self._progress = progress
+        self._report = progress.report
         self._undo = undo
         self._programs = find_programs()
 
-    def run(self, model: Model | None, *, anew: bool) -> Running:
+    def run(self, source: CopySource | None, *, rebuild: bool) -> RunningServer:
         """Start the server. May raise `EmbeddedFault` or `OSError`.
 
         If the data directory is missing or `rebuild` is set, it is copied from `source`, or else initialized.
         """
-        there = not anew and cluster.exists(self._layout.cluster, self._programs.major)
+        exists = not rebuild and cluster.exists(self._layout.cluster, self._programs.major)
         # Validate the directory and the account before creating anything.
         account = self._account()
-        self._layout.make_folders(passable=not account.is_us)
-        lock = Lock(self._layout.lock)
+        self._layout.make_directories(traversable=not account.is_current)
+        lock = FileLock(self._layout.lock)
         self._undo.callback(lock.release)
         self._remove_leftovers()
         runner = self._runner(account)
-        sockets = prepare_sockets(self._layout, account)
-        if there:
-            credentials = self._known_credentials(runner, sockets)
+        sockets = prepare_socket_dir(self._layout, account)
+        if exists:
+            credentials = self._load_credentials(runner, sockets)
         else:
-            end_strays(self._layout, self._report, self._timing)
-            credentials = self._create(runner, sockets) if model is None else self._copy(model, runner, sockets)
-        self._waiting.check()
+            stop_strays(self._layout, self._report, self._timing)
+            credentials = self._create(runner, sockets) if source is None else self._copy(source, runner, sockets)
+        self._progress.raise_if_canceled()
         postmaster = self._take_over(sockets, credentials) or self._launch(runner, sockets, credentials)
-        patience = CATCH_UP_SECONDS if is_standby(self._layout.cluster) else 0.0
-        prove(self._programs, sockets, credentials, self._layout.credentials, patience)
+        retry_seconds = CATCH_UP_SECONDS if is_standby(self._layout.cluster) else 0.0
+        check_login(self._programs, sockets, credentials, self._layout.credentials, retry_seconds)
         self._report(f"PostgreSQL {self._programs.version} is ready in {self._layout.cluster}")
-        return Running(lock, postmaster, Trimmer(LogFile(self._layout.log)), sockets, credentials, self._programs)
+        return RunningServer(
+            lock, postmaster, LogTrimmer(LogFile(self._layout.log)), sockets, credentials, self._programs
+        )
 
     def _account(self) -> Account:
         """Return the owner of the data directory or, if it does not exist yet, of another replica's."""
-        names = self._wish.group.others(self._layout.replica) if self._wish.group is not None else ()
-        folders = [self._layout.cluster, *(Layout(self._layout.data_dir, name).cluster for name in names)]
-        return account_for(next((folder for folder in folders if folder.exists()), self._layout.cluster))
+        names = self._spec.group.others(self._layout.replica) if self._spec.group is not None else ()
+        directories = [self._layout.cluster, *(ServerPaths(self._layout.data_dir, name).cluster for name in names)]
+        return account_for(next((directory for directory in directories if directory.exists()), self._layout.cluster))
 
     def _remove_leftovers(self) -> None:
         """Remove staging directories left by interrupted starts."""
-        for path in self._layout.home.glob(f"{self._layout.scratch_prefix}*"):
+        for path in self._layout.home.glob(f"{self._layout.staging_prefix}*"):
             self._report(f"Removing {path.name}, left by an interrupted start")
             try:
                 shutil.rmtree(path)
-            except OSError as fault:  # Its initdb may still be running. A later start removes it.
-                self._report(f"Cannot remove {path.name} yet: {fault.strerror}")
+            except OSError as error:  # Its initdb may still be running. A later start removes it.
+                self._report(f"Cannot remove {path.name} yet: {error.strerror}")
 
-    def _runner(self, account: Account) -> Runner:
+    def _runner(self, account: Account) -> ProgramRunner:
         """Find a way to run programs under the account, by having `postgres` read a test configuration."""
         try:
-            probe = cluster.scratch_folder(self._layout, account)
-            place(probe / "postgresql.conf", "", owner=account.gift)
-        except OSError as fault:
-            if account.is_us:
+            probe = cluster.create_staging_directory(self._layout, account)
+            write_atomically(probe / "postgresql.conf", "", owner=account.chown_ids)
+        except OSError as error:
+            if account.is_current:
                 raise
             raise NoUsableAccount(
-                f"This root user cannot create and read files owned by {account.name} ({fault.strerror}). Run "
+                f"This root user cannot create and read files owned by {account.name} ({error.strerror}). Run "
                 "Relay as a non-root user, or grant it the capabilities CHOWN, DAC_OVERRIDE, SETUID, SETGID "
                 "and KILL."
-            ) from fault
+            ) from error
         try:
             runner = find_runner(account, self._programs, probe)
         finally:
             shutil.rmtree(probe)
-        if runner.way is not Way.AS_WE_ARE:
-            more = "" if runner.way is Way.PLAINLY else f" with the capability {runner.way.value}"
-            self._report(f"PostgreSQL cannot run as root, so it runs as {account.name}{more}")
-        return replace(runner, given_up=self._waiting.given_up)
+        if runner.mode is not RunMode.SAME_USER:
+            capability = "" if runner.mode is RunMode.SWITCH_USER else f" with the capability {runner.mode.value}"
+            self._report(f"PostgreSQL cannot run as root, so it runs as {account.name}{capability}")
+        return replace(runner, is_canceled=self._progress.is_canceled)
 
-    def _create(self, runner: Runner, sockets: Path) -> Credentials:
+    def _create(self, runner: ProgramRunner, sockets: Path) -> DatabasePasswords:
         """Initialize a data directory. The passwords are saved first, so that a crash cannot lose them."""
         self._report(f"Creating a database in {self._layout.cluster}")
-        credentials = read_credentials(self._layout.credentials) or Credentials.new()
+        credentials = read_credentials(self._layout.credentials) or DatabasePasswords.new()
         write_credentials(self._layout.credentials, credentials)
-        folder = self._half_made(runner)
-        cluster.initialise(folder, runner, self._timing.initdb)
-        self._write_settings(folder, runner, sockets, credentials)
-        cluster.create_roles(folder, runner, credentials, self._timing.initdb)
-        cluster.publish(folder, self._layout)
+        directory = self._staging_directory(runner)
+        cluster.initialize(directory, runner, self._timing.initdb)
+        self._write_settings(directory, runner, sockets, credentials)
+        cluster.create_roles(directory, runner, credentials, self._timing.initdb)
+        cluster.publish(directory, self._layout)
         return credentials
 
-    def _copy(self, model: Model, runner: Runner, sockets: Path) -> Credentials:
+    def _copy(self, source: CopySource, runner: ProgramRunner, sockets: Path) -> DatabasePasswords:
         """Create a standby's data directory. An existing one is replaced only when the copy is complete."""
-        self._report(f"Copying {model.cluster} to {self._layout.cluster}")
-        folder = self._half_made(runner)
-        copy_server(model.running.line(), model.cluster, folder, self._layout.replica, runner, self._report)
-        credentials = model.running.credentials
-        self._write_settings(folder, runner, sockets, credentials)
-        place(folder / STANDBY_FILE, "", owner=runner.account.gift)
+        self._report(f"Copying {source.cluster} to {self._layout.cluster}")
+        directory = self._staging_directory(runner)
+        copy_server(source.running.client(), source.cluster, directory, self._layout.replica, runner, self._report)
+        credentials = source.running.credentials
+        self._write_settings(directory, runner, sockets, credentials)
+        write_atomically(directory / STANDBY_FILE, "", owner=runner.account.chown_ids)
         if self._layout.cluster.exists():
-            self._clear_remains(sockets)
+            self._clean_up_after_crash(sockets)
             cluster.discard(self._layout)
-        cluster.publish(folder, self._layout)
+        cluster.publish(directory, self._layout)
         return credentials
 
-    def _half_made(self, runner: Runner) -> Path:
-        folder = cluster.scratch_folder(self._layout, runner.account)
-        self._undo.callback(shutil.rmtree, folder, ignore_errors=True)  # This is a no-op once it is renamed.
-        return folder
+    def _staging_directory(self, runner: ProgramRunner) -> Path:
+        directory = cluster.create_staging_directory(self._layout, runner.account)
+        self._undo.callback(shutil.rmtree, directory, ignore_errors=True)  # This is a no-op once it is renamed.
+        return directory
 
-    def _known_credentials(self, runner: Runner, sockets: Path) -> Credentials:
+    def _load_credentials(self, runner: ProgramRunner, sockets: Path) -> DatabasePasswords:
         """Return the stored passwords. If their file is missing, stop the server and set new ones."""
-        if (known := read_credentials(self._layout.credentials)) is not None:
-            return known
+        if (stored := read_credentials(self._layout.credentials)) is not None:
+            return stored
         if is_standby(self._layout.cluster):
-            raise DataFolderRefused(
+            raise UnusableDataDirectory(
                 f"{self._layout.credentials} is missing, and passwords cannot be reset on a standby. Restore "
                 "the file from a backup."
             )
         self._report(f"{self._layout.credentials} is missing. Setting new passwords")
         if (running := Postmaster.running(self._layout.cluster)) is not None:
-            end(running, self._timing)
-        self._clear_remains(sockets)
-        credentials = Credentials.new()
+            stop_server(running, self._timing)
+        self._clean_up_after_crash(sockets)
+        credentials = DatabasePasswords.new()
         cluster.set_passwords(self._layout.cluster, runner, credentials, self._timing.recovery)
         write_credentials(self._layout.credentials, credentials)
         return credentials
 
-    def _take_over(self, sockets: Path, credentials: Credentials) -> Postmaster | None:
+    def _take_over(self, sockets: Path, credentials: DatabasePasswords) -> Postmaster | None:
         """Adopt a server that a killed Relay left running. Return None if there is none or it needs a restart."""
         running = Postmaster.running(self._layout.cluster)
         if running is None:
             return None
-        said = running.said()
+        pid_file = running.read_status()
         changed = self._changed_settings(self._layout.cluster, sockets, credentials)
-        if said is not None and said.status != "stopping" and not changed:
+        if pid_file is not None and pid_file.status != "stopping" and not changed:
             self._report(f"Taking over the running server (process {running.pid})")
             log = LogFile(self._layout.log)
-            await_ready(running, log, log.size(), self._waiting, self._timing)
+            await_ready(running, log, log.size(), self._progress, self._timing)
             return running
         self._report(f"Stopping the server that was left running (process {running.pid})")
-        end(running, self._timing)
+        stop_server(running, self._timing)
         return None
 
-    def _launch(self, runner: Runner, sockets: Path, credentials: Credentials) -> Postmaster:
+    def _launch(self, runner: ProgramRunner, sockets: Path, credentials: DatabasePasswords) -> Postmaster:
         self._write_settings(self._layout.cluster, runner, sockets, credentials)
         self._report(f"Starting PostgreSQL {self._programs.version} in {self._layout.cluster}")
-        postmaster = launch(self._layout, runner, lambda: self._clear_remains(sockets), self._waiting, self._timing)
-        self._undo.callback(end, postmaster, self._timing)
+        postmaster = launch(
+            self._layout, runner, lambda: self._clean_up_after_crash(sockets), self._progress, self._timing
+        )
+        self._undo.callback(stop_server, postmaster, self._timing)
         return postmaster
 
-    def _clear_remains(self, sockets: Path) -> None:
-        clear_remains(self._layout, sockets, self._cluster_name(self._layout.cluster), self._waiting, self._timing)
+    def _clean_up_after_crash(self, sockets: Path) -> None:
+        clean_up_after_crash(
+            self._layout, sockets, self._cluster_name(self._layout.cluster), self._progress, self._timing
+        )
 
-    def _cluster_name(self, folder: Path) -> str:
+    def _cluster_name(self, directory: Path) -> str:
         """Return a name based on the directory's inode number, which survives a rename and differs in a copy."""
-        return f"relay-{self._layout.replica}-{folder.stat().st_ino:x}"
+        return f"relay-{self._layout.replica}-{directory.stat().st_ino:x}"
 
-    def _files_of(self, folder: Path, sockets: Path, credentials: Credentials) -> Mapping[str, str]:
-        group = self._wish.group
-        facts = Place(
+    def _config_files(self, directory: Path, sockets: Path, credentials: DatabasePasswords) -> Mapping[str, str]:
+        group = self._spec.group
+        environment = ServerEnvironment(
             version=self._programs.version,
             built_with=self._programs.built_with,
             memory=usable_memory() // (len(group.names) if group is not None else 1),
             sockets=sockets,
             port=PORT,
-            cluster_name=self._cluster_name(folder),
-            connections=self._wish.connections,
+            cluster_name=self._cluster_name(directory),
+            connections=self._spec.connections,
         )
         if group is None:
-            return {SETTINGS_FILE: settings_text(facts, self._wish.settings), ACCESS_FILE: ACCESS}
+            return {SETTINGS_FILE: settings_text(environment, self._spec.settings), HBA_FILE: HBA_TEXT}
         name, account = self._layout.replica, self._account()
-        others = {other: choose_sockets(Layout(self._layout.data_dir, other), account) for other in group.others(name)}
+        others = {
+            other: choose_socket_dir(ServerPaths(self._layout.data_dir, other), account) for other in group.others(name)
+        }
         replication = replication_settings(group, name, others)
         return {
-            SETTINGS_FILE: settings_text(facts, self._wish.settings, replication),
-            ACCESS_FILE: ACCESS,
+            SETTINGS_FILE: settings_text(environment, self._spec.settings, replication),
+            HBA_FILE: HBA_TEXT,
             PASSWORD_FILE: password_text(credentials),
         }
 
-    def _changed_settings(self, folder: Path, sockets: Path, credentials: Credentials) -> Mapping[str, str]:
+    def _changed_settings(self, directory: Path, sockets: Path, credentials: DatabasePasswords) -> Mapping[str, str]:
         """Return the desired text of each configuration file that is out of date."""
-        wanted = self._files_of(folder, sockets, credentials)
-        return {name: text for name, text in wanted.items() if read_or_none(folder / name) != text}
+        desired = self._config_files(directory, sockets, credentials)
+        return {name: text for name, text in desired.items() if read_or_none(directory / name) != text}
 
-    def _write_settings(self, folder: Path, runner: Runner, sockets: Path, credentials: Credentials) -> None:
-        for name, text in self._changed_settings(folder, sockets, credentials).items():
-            place(folder / name, text, owner=runner.account.gift)
+    def _write_settings(
+        self, directory: Path, runner: ProgramRunner, sockets: Path, credentials: DatabasePasswords
+    ) -> None:
+        for name, text in self._changed_settings(directory, sockets, credentials).items():
+            write_atomically(directory / name, text, owner=runner.account.chown_ids)

@@ -11,15 +11,15 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-from relay.tools.embedded.account import Runner
+from relay.tools.embedded.account import ProgramRunner
 from relay.tools.embedded.credentials import PORT, SUPERUSER
-from relay.tools.embedded.query import Line
+from relay.tools.embedded.query import PsqlClient
 from relay.tools.embedded.replication.configuration import PASSWORD_FILE
 
 COPY_SECONDS = 6 * 3600.0
 """The timeout for copying the whole database."""
 
-TELL_SECONDS = 2.0
+REPORT_INTERVAL_SECONDS = 2.0
 
 _NEW_SLOT = (
     """
@@ -34,7 +34,7 @@ _NEW_SLOT = (
 
 
 def copy_server(
-    line: Line, cluster: Path, folder: Path, name: str, runner: Runner, report: Callable[[str], None]
+    client: PsqlClient, cluster: Path, directory: Path, name: str, runner: ProgramRunner, report: Callable[[str], None]
 ) -> None:
     """Copy the server in `cluster` into an empty directory for the standby `name`. May raise `EmbeddedFault`.
 
@@ -42,33 +42,33 @@ def copy_server(
     slot, because the named slot must reflect only what the standby has.
     """
     for statement in _NEW_SLOT:
-        line.ask(statement.format(name=name))
+        client.query(statement.format(name=name))
     runner.run(
         "pg_basebackup",
-        f"--pgdata={folder}",
-        f"--host={line.sockets}",
+        f"--pgdata={directory}",
+        f"--host={client.sockets}",
         f"--port={PORT}",
         f"--username={SUPERUSER}",
         "--no-password",
         "--wal-method=stream",
         "--checkpoint=fast",
         "--progress",
-        seconds=COPY_SECONDS,
-        more_environment={"PGPASSFILE": str(cluster / PASSWORD_FILE)},
-        heard=_Teller(name, report),
+        timeout=COPY_SECONDS,
+        extra_environment={"PGPASSFILE": str(cluster / PASSWORD_FILE)},
+        on_output=_ProgressReporter(name, report),
     )
 
 
-class _Teller:
+class _ProgressReporter:
     """Periodically reports the percentage in the output of `pg_basebackup`."""
 
     def __init__(self, name: str, report: Callable[[str], None]) -> None:
         self._name = name
         self._report = report
-        self._next = time.monotonic() + TELL_SECONDS
+        self._next = time.monotonic() + REPORT_INTERVAL_SECONDS
 
     def __call__(self, output: bytes) -> None:
-        shares = re.findall(rb"\((\d+)%\)", output)
-        if shares and time.monotonic() >= self._next:
-            self._next = time.monotonic() + TELL_SECONDS
-            self._report(f"Copying to {self._name}: {int(shares[-1])}%")
+        percentages = re.findall(rb"\((\d+)%\)", output)
+        if percentages and time.monotonic() >= self._next:
+            self._next = time.monotonic() + REPORT_INTERVAL_SECONDS
+            self._report(f"Copying to {self._name}: {int(percentages[-1])}%")

@@ -10,9 +10,9 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from relay.tools.embedded.credentials import PORT, SUPERUSER, Credentials
-from relay.tools.embedded.layout import Layout
-from relay.tools.embedded.postgres.configuration import Setting
+from relay.tools.embedded.credentials import PORT, SUPERUSER, DatabasePasswords
+from relay.tools.embedded.layout import ServerPaths
+from relay.tools.embedded.postgres.configuration import PostgresSetting
 
 REPLICAS = ("r1", "r2", "r3")
 """The names of the servers in a replicated installation."""
@@ -25,7 +25,7 @@ PASSWORD_FILE = "replication.pass"  # noqa: S105 - This is a file name.
 
 
 @dataclass(frozen=True, slots=True)
-class Group:
+class ReplicationGroup:
     """Servers that replicate one database. A commit waits for `quorum` of them, including the primary."""
 
     names: tuple[str, ...]
@@ -39,37 +39,37 @@ def is_standby(cluster: Path) -> bool:
     return (cluster / STANDBY_FILE).is_file()
 
 
-def replicas_there(data_dir: Path) -> tuple[str, ...]:
+def existing_replicas(data_dir: Path) -> tuple[str, ...]:
     """Return the replicas that have a data directory."""
-    return tuple(name for name in REPLICAS if Layout(data_dir, name).cluster.exists())
+    return tuple(name for name in REPLICAS if ServerPaths(data_dir, name).cluster.exists())
 
 
-def replication_settings(group: Group, name: str, sockets: Mapping[str, Path]) -> Sequence[Setting]:
+def replication_settings(group: ReplicationGroup, name: str, sockets: Mapping[str, Path]) -> Sequence[PostgresSetting]:
     """Return one server's replication settings. `sockets` maps the other servers to their socket directories."""
     others = group.others(name)
     return (
-        Setting(
+        PostgresSetting(
             "synchronous_standby_names",
             f"ANY {group.quorum - 1} ({', '.join(others)})" if group.quorum > 1 else "",
             "As primary: the standbys that a commit waits for.",
         ),
-        Setting("hot_standby", "on", "As standby: allow queries about replay progress."),
-        Setting(
+        PostgresSetting("hot_standby", "on", "As standby: allow queries about replay progress."),
+        PostgresSetting(
             "primary_conninfo",
-            _way_to_primary(name, [sockets[other] for other in others]),
+            _primary_conninfo(name, [sockets[other] for other in others]),
             "As standby: find the primary.",
         ),
-        Setting("primary_slot_name", name, "The primary retains the WAL that this server still needs."),
-        Setting("recovery_target_timeline", "latest", "As standby: follow a promoted server."),
-        Setting("wal_keep_size", "256MB", "Keep WAL that other standbys may need after a promotion."),
-        Setting("wal_retrieve_retry_interval", "500ms", "Find a new primary quickly."),
-        Setting("wal_receiver_timeout", "10s", "All servers are local, so silence is not a network delay."),
-        Setting("wal_sender_timeout", "10s", "Match wal_receiver_timeout."),
-        Setting("wal_receiver_status_interval", "1s", "Report the standby's position even when idle."),
+        PostgresSetting("primary_slot_name", name, "The primary retains the WAL that this server still needs."),
+        PostgresSetting("recovery_target_timeline", "latest", "As standby: follow a promoted server."),
+        PostgresSetting("wal_keep_size", "256MB", "Keep WAL that other standbys may need after a promotion."),
+        PostgresSetting("wal_retrieve_retry_interval", "500ms", "Find a new primary quickly."),
+        PostgresSetting("wal_receiver_timeout", "10s", "All servers are local, so silence is not a network delay."),
+        PostgresSetting("wal_sender_timeout", "10s", "Match wal_receiver_timeout."),
+        PostgresSetting("wal_receiver_status_interval", "1s", "Report the standby's position even when idle."),
     )
 
 
-def _way_to_primary(name: str, sockets: Sequence[Path]) -> str:
+def _primary_conninfo(name: str, sockets: Sequence[Path]) -> str:
     """Return a connection string for whichever server accepts writes. `passfile` is relative to the data directory."""
     hosts = ",".join(map(str, sockets))
     return (
@@ -84,7 +84,7 @@ def _quoted(value: str) -> str:
     return f"'{escaped}'"
 
 
-def password_text(credentials: Credentials) -> str:
+def password_text(credentials: DatabasePasswords) -> str:
     """Return the contents of the libpq password file.
 
     Storing the superuser's password exposes nothing, because the server's account already owns all of its files.

@@ -9,12 +9,12 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from enum import Enum
 
-from relay.tools.embedded.query import Line
+from relay.tools.embedded.query import PsqlClient
 
-LONGEST_STANDSTILL_SECONDS = 600.0
+MAX_STALL_SECONDS = 600.0
 """Upper limit of the standstill timeout, which doubles after each rebuild that did not help."""
 
-_FOLLOWERS = """
+_STANDBY_STATUS = """
     SELECT name, coalesce(max(slot.wal_status), ''), coalesce(max(sender.state), '')
     FROM unnest(string_to_array('{names}', ',')) AS name
     LEFT JOIN pg_replication_slots AS slot ON slot.slot_name = name
@@ -30,31 +30,31 @@ _MAKE_SLOTS = """
 
 
 @dataclass(frozen=True, slots=True)
-class Follower:
+class StandbyStatus:
     """The primary's view of a standby. `lost` means that the WAL it needs has been removed."""
 
-    streams: bool
+    streaming: bool
     connected: bool
     lost: bool
 
 
-def make_slots(line: Line, names: tuple[str, ...]) -> None:
+def create_slots(client: PsqlClient, names: tuple[str, ...]) -> None:
     """Create any missing replication slots. A new slot retains no WAL until its standby connects."""
-    line.ask(_MAKE_SLOTS.format(names=",".join(names)))
+    client.query(_MAKE_SLOTS.format(names=",".join(names)))
 
 
-def followers(line: Line, names: tuple[str, ...], seconds: float) -> Mapping[str, Follower]:
-    """Query the primary for the status of each standby. May raise `NoAnswer`."""
-    answers = line.ask(_FOLLOWERS.format(names=",".join(names)), seconds=seconds)
-    return {name: Follower(state == "streaming", state != "", slot == "lost") for name, slot, state in answers}
+def standby_statuses(client: PsqlClient, names: tuple[str, ...], seconds: float) -> Mapping[str, StandbyStatus]:
+    """Query the primary for the status of each standby. May raise `QueryFailed`."""
+    rows = client.query(_STANDBY_STATUS.format(names=",".join(names)), timeout=seconds)
+    return {name: StandbyStatus(state == "streaming", state != "", slot == "lost") for name, slot, state in rows}
 
 
-def position(line: Line, seconds: float) -> str:
-    """Return the last WAL position that a standby has replayed. May raise `NoAnswer`."""
-    return line.ask("SELECT coalesce(pg_last_wal_replay_lsn()::text, '')", seconds=seconds)[0][0]
+def replay_position(client: PsqlClient, seconds: float) -> str:
+    """Return the last WAL position that a standby has replayed. May raise `QueryFailed`."""
+    return client.query("SELECT coalesce(pg_last_wal_replay_lsn()::text, '')", timeout=seconds)[0][0]
 
 
-class Remedy(Enum):
+class RecoveryAction(Enum):
     """The action to take on a standby. The values are used in progress messages."""
 
     NONE = "Leaving it alone"
@@ -62,30 +62,30 @@ class Remedy(Enum):
     REBUILD = "Rebuilding it from the primary"
 
 
-class Patience:
+class StandbyWatchdog:
     """Tracks one standby's progress, and escalates from a restart to a rebuild if it stalls."""
 
     def __init__(self, standstill: float) -> None:
         self._standstill = standstill
         self._limit = standstill
         self._restarted = False
-        self._place: str | None = None
+        self._position: str | None = None
         self._since: float | None = None
 
-    def judge(self, now: float, follower: Follower, place: str | None) -> Remedy:
+    def decide(self, now: float, status: StandbyStatus, lsn: str | None) -> RecoveryAction:
         """Choose an action. `lsn` is the standby's replay position, or None if unknown. `now` is monotonic seconds."""
-        if follower.connected:
+        if status.connected:
             self._limit, self._restarted, self._since = self._standstill, False, None
-            return Remedy.NONE
-        if follower.lost:
-            return Remedy.REBUILD
-        if self._since is None or (place is not None and place != self._place):
-            self._since, self._place = now, place
+            return RecoveryAction.NONE
+        if status.lost:
+            return RecoveryAction.REBUILD
+        if self._since is None or (lsn is not None and lsn != self._position):
+            self._since, self._position = now, lsn
         if now - self._since < self._limit:
-            return Remedy.NONE
+            return RecoveryAction.NONE
         self._since = now
         if not self._restarted:
             self._restarted = True
-            return Remedy.RESTART
-        self._limit = min(self._limit * 2, LONGEST_STANDSTILL_SECONDS)
-        return Remedy.REBUILD
+            return RecoveryAction.RESTART
+        self._limit = min(self._limit * 2, MAX_STALL_SECONDS)
+        return RecoveryAction.REBUILD

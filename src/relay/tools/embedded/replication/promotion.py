@@ -11,14 +11,14 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 from relay.tools.embedded.errors import StartFailed
-from relay.tools.embedded.postgres.launch import Waiting
-from relay.tools.embedded.query import Line
+from relay.tools.embedded.postgres.launch import StartupProgress
+from relay.tools.embedded.query import PsqlClient
 
-SETTLE_SECONDS = 600.0
+REPLAY_TIMEOUT_SECONDS = 600.0
 """How long standbys may take to replay their WAL. It usually takes seconds."""
 
 PROMOTE_SECONDS = 60
-_LOOK_SECONDS = 0.1
+_POLL_SECONDS = 0.1
 
 # The timeline comes from the WAL file names, because the control file lags. The receive position is unknown after a
 # restart, in which case the replay position is used.
@@ -36,7 +36,7 @@ _POSITION = """
 
 
 @dataclass(frozen=True, slots=True, order=True)
-class Position:
+class WalPosition:
     """A position in the WAL, ordered by timeline and then by byte offset."""
 
     timeline: int
@@ -46,37 +46,37 @@ class Position:
         return f"{self.bytes >> 32:X}/{self.bytes & 0xFFFFFFFF:X} of timeline {self.timeline}"
 
 
-def furthest(positions: Mapping[str, Position]) -> str:
+def furthest(positions: Mapping[str, WalPosition]) -> str:
     """Return the standby that is furthest ahead, breaking ties by name."""
     return max(sorted(positions), key=positions.__getitem__)
 
 
-def final_positions(lines: Mapping[str, Line], waiting: Waiting) -> Mapping[str, Position]:
+def final_positions(clients: Mapping[str, PsqlClient], progress: StartupProgress) -> Mapping[str, WalPosition]:
     """Wait until all standbys have finished replaying, and return their positions. May raise `EmbeddedFault`.
 
     Two consecutive samples must agree, because WAL that has just arrived may briefly show in neither position.
     """
-    deadline = time.monotonic() + SETTLE_SECONDS
-    before: Mapping[str, Position] = {}
+    deadline = time.monotonic() + REPLAY_TIMEOUT_SECONDS
+    previous: Mapping[str, WalPosition] = {}
     while True:
-        looks = {name: _look(line) for name, line in lines.items()}
-        positions = {name: position for name, (position, _) in looks.items()}
-        if positions == before and all(settled for _, settled in looks.values()):
+        samples = {name: _sample(client) for name, client in clients.items()}
+        positions = {name: position for name, (position, _) in samples.items()}
+        if positions == previous and all(settled for _, settled in samples.values()):
             return positions
-        before = positions
-        waiting.check()
+        previous = positions
+        progress.raise_if_canceled()
         if time.monotonic() > deadline:
-            raise StartFailed(f"{' and '.join(lines)} are still replaying WAL after {SETTLE_SECONDS:.0f} s.")
-        time.sleep(_LOOK_SECONDS)
+            raise StartFailed(f"{' and '.join(clients)} are still replaying WAL after {REPLAY_TIMEOUT_SECONDS:.0f} s.")
+        time.sleep(_POLL_SECONDS)
 
 
-def _look(line: Line) -> tuple[Position, bool]:
-    ((timeline, position, settled),) = line.ask(_POSITION)
-    return Position(int(timeline, 16), int(position)), settled == "t"
+def _sample(client: PsqlClient) -> tuple[WalPosition, bool]:
+    ((timeline, position, settled),) = client.query(_POSITION)
+    return WalPosition(int(timeline, 16), int(position)), settled == "t"
 
 
-def promote(line: Line) -> None:
+def promote(client: PsqlClient) -> None:
     """Promote a standby to primary. May raise `EmbeddedFault`."""
-    answer = line.ask(f"SELECT pg_promote(true, {PROMOTE_SECONDS})", seconds=PROMOTE_SECONDS + 10.0)
-    if answer != [["t"]]:
-        raise StartFailed(f"The standby at {line.sockets} was not promoted within {PROMOTE_SECONDS} s.")
+    rows = client.query(f"SELECT pg_promote(true, {PROMOTE_SECONDS})", timeout=PROMOTE_SECONDS + 10.0)
+    if rows != [["t"]]:
+        raise StartFailed(f"The standby at {client.sockets} was not promoted within {PROMOTE_SECONDS} s.")

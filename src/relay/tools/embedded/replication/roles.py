@@ -8,11 +8,11 @@ from __future__ import annotations
 from dataclasses import dataclass
 from pathlib import Path
 
-from relay.tools.embedded.errors import DataFolderRefused
-from relay.tools.embedded.files import place, read_or_none
-from relay.tools.embedded.layout import Layout
-from relay.tools.embedded.postgres.control_file import story_of
-from relay.tools.embedded.programs import Programs
+from relay.tools.embedded.errors import UnusableDataDirectory
+from relay.tools.embedded.files import read_or_none, write_atomically
+from relay.tools.embedded.layout import ServerPaths
+from relay.tools.embedded.postgres.control_file import describe_checkpoint
+from relay.tools.embedded.programs import PostgresPrograms
 from relay.tools.embedded.replication.configuration import REPLICAS, is_standby
 
 ALONE_FILE = "r1.alone"
@@ -20,7 +20,7 @@ ALONE_FILE = "r1.alone"
 
 
 @dataclass(frozen=True, slots=True)
-class Standing:
+class ServerRoles:
     """Each server's role, according to its data directory."""
 
     primary: str | None
@@ -33,66 +33,68 @@ def is_gone(cluster: Path) -> bool:
     return not (cluster / "global" / "pg_control").is_file()
 
 
-def look_at(data_dir: Path, names: tuple[str, ...], programs: Programs) -> Standing:
+def read_roles(data_dir: Path, names: tuple[str, ...], programs: PostgresPrograms) -> ServerRoles:
     """Read the servers' roles. Raise `DataFolderRefused` if there is more than one primary."""
-    clusters = {name: Layout(data_dir, name).cluster for name in names}
+    clusters = {name: ServerPaths(data_dir, name).cluster for name in names}
     gone = tuple(name for name, cluster in clusters.items() if is_gone(cluster))
     standbys = tuple(name for name, cluster in clusters.items() if name not in gone and is_standby(cluster))
     primaries = [name for name in names if name not in gone and name not in standbys]
     if len(primaries) > 1:
-        stories = "; ".join(f"{name}: {story_of(programs, clusters[name])}" for name in primaries)
-        raise DataFolderRefused(
-            f"{' and '.join(primaries)} in {Layout(data_dir).home} both claim to be the primary ({stories}). "
+        checkpoints = "; ".join(f"{name}: {describe_checkpoint(programs, clusters[name])}" for name in primaries)
+        raise UnusableDataDirectory(
+            f"{' and '.join(primaries)} in {ServerPaths(data_dir).home} both claim to be the primary ({checkpoints}). "
             "Move away the one whose data you do not want. Relay then rebuilds it from the other."
         )
-    return Standing(primaries[0] if primaries else None, standbys, gone)
+    return ServerRoles(primaries[0] if primaries else None, standbys, gone)
 
 
-def check_alone(data_dir: Path) -> None:
+def check_standalone(data_dir: Path) -> None:
     """Raise `DataFolderRefused` unless r1 can run alone. If other replicas exist, mark them as out of date."""
-    layout = Layout(data_dir)
-    others = [name for name in REPLICAS[1:] if Layout(data_dir, name).cluster.exists()]
+    layout = ServerPaths(data_dir)
+    others = [name for name in REPLICAS[1:] if ServerPaths(data_dir, name).cluster.exists()]
     if not others:
         return
-    with_all = "Start with --replicas 3"
+    advice = "Start with --replicas 3"
     if is_gone(layout.cluster):
-        raise DataFolderRefused(
+        raise UnusableDataDirectory(
             f"{layout.home} contains the replicas {' and '.join(others)}, but {layout.replica} is gone. "
-            f"{with_all} to promote one of them."
+            f"{advice} to promote one of them."
         )
     if is_standby(layout.cluster):
-        raise DataFolderRefused(f"{layout.cluster} is a standby, not the primary. {with_all}.")
-    clusters = {name: Layout(data_dir, name).cluster for name in others}
-    rivals = [name for name, cluster in clusters.items() if not is_gone(cluster) and not is_standby(cluster)]
-    if rivals:
-        raise DataFolderRefused(
-            f"{' and '.join(rivals)} in {layout.home} took over from {layout.replica}, which may lack later "
-            f"writes. {with_all} to compare them, or move away the one whose data you do not want."
+        raise UnusableDataDirectory(f"{layout.cluster} is a standby, not the primary. {advice}.")
+    clusters = {name: ServerPaths(data_dir, name).cluster for name in others}
+    other_primaries = [name for name, cluster in clusters.items() if not is_gone(cluster) and not is_standby(cluster)]
+    if other_primaries:
+        raise UnusableDataDirectory(
+            f"{' and '.join(other_primaries)} in {layout.home} took over from {layout.replica}, which may lack later "
+            f"writes. {advice} to compare them, or move away the one whose data you do not want."
         )
-    place(layout.home / ALONE_FILE, "r1 has run without its standbys, so they may lack some of its writes.\n")
+    write_atomically(
+        layout.home / ALONE_FILE, "r1 has run without its standbys, so they may lack some of its writes.\n"
+    )
 
 
-def check_promotable(data_dir: Path, names: tuple[str, ...], standing: Standing) -> None:
+def check_promotable(data_dir: Path, names: tuple[str, ...], roles: ServerRoles) -> None:
     """Raise `DataFolderRefused` if promoting a standby could lose acknowledged writes.
 
     An acknowledged write may be on only one standby, so all of them must be available for comparison.
     """
-    home = Layout(data_dir).home
+    home = ServerPaths(data_dir).home
     if read_or_none(home / ALONE_FILE) is not None:
-        raise DataFolderRefused(
+        raise UnusableDataDirectory(
             f"r1 in {home} accepted writes without its standbys and is now gone. Restore it from a backup. To "
             f"continue with the standbys' data instead, delete {home / ALONE_FILE}"
         )
-    if len(standing.standbys) < len(names) - 1:
-        (left,) = standing.standbys
-        lost = " and ".join(standing.gone)
-        raise DataFolderRefused(
-            f"{lost} in {home} are gone, and {left} may lack writes that they acknowledged. Restore one of "
-            f"them from a backup. To continue with the data in {left} instead, stop Relay, delete "
-            f"{home / left / 'standby.signal'} and start Relay again."
+    if len(roles.standbys) < len(names) - 1:
+        (survivor,) = roles.standbys
+        lost = " and ".join(roles.gone)
+        raise UnusableDataDirectory(
+            f"{lost} in {home} are gone, and {survivor} may lack writes that they acknowledged. Restore one of "
+            f"them from a backup. To continue with the data in {survivor} instead, stop Relay, delete "
+            f"{home / survivor / 'standby.signal'} and start Relay again."
         )
 
 
-def caught_up(data_dir: Path) -> None:
+def mark_caught_up(data_dir: Path) -> None:
     """Record that the standbys have all writes that r1 accepted while running alone."""
-    (Layout(data_dir).home / ALONE_FILE).unlink(missing_ok=True)
+    (ServerPaths(data_dir).home / ALONE_FILE).unlink(missing_ok=True)

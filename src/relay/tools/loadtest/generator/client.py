@@ -16,21 +16,21 @@ from urllib.parse import urlsplit
 
 import httptools
 
-CONNECTIONS = 1_024
+MAX_CONNECTIONS = 1_024
 """Maximum concurrent requests. Further requests queue here, and the wait counts toward their latency."""
 
 SWEEP_SECONDS = 1.0
 
 CONNECTION_LOST = "connection"
 TIMED_OUT = "timeout"
-NO_HTTP = "protocol"
+PROTOCOL_ERROR = "protocol"
 """Errors that are reported in place of a status code."""
 
-Landed = Callable[[int, str, bytes], None]
+ResultCallback = Callable[[int, str, bytes], None]
 """A callback that receives a request's index, its status code or error, and the response body."""
 
 
-def request(url: str, headers: Sequence[tuple[str, str]], body: bytes) -> bytes:
+def encode_request(url: str, headers: Sequence[tuple[str, str]], body: bytes) -> bytes:
     """Serialize a POST request."""
     parts = urlsplit(url)
     lines = [f"POST {parts.path} HTTP/1.1", f"Host: {parts.netloc}", f"Content-Length: {len(body)}"]
@@ -38,121 +38,123 @@ def request(url: str, headers: Sequence[tuple[str, str]], body: bytes) -> bytes:
     return "\r\n".join((*lines, "", "")).encode() + body
 
 
-class Poster:
+class LoadClient:
     """A pool of connections to one address."""
 
-    def __init__(self, url: str, landed: Landed, *, timeout_seconds: float, connections: int = CONNECTIONS) -> None:
+    def __init__(
+        self, url: str, on_result: ResultCallback, *, timeout_seconds: float, connections: int = MAX_CONNECTIONS
+    ) -> None:
         parts = urlsplit(url)
         self._host, self._port = parts.hostname or "", parts.port or 80
-        self._landed = landed
+        self._on_result = on_result
         self._timeout_seconds = timeout_seconds
         self._max_connections = connections
         self._idle: list[_Connection] = []
         self._all: set[_Connection] = set()
         self._waiting: deque[tuple[int, bytes, float]] = deque()
-        self._dialling: set[asyncio.Task[None]] = set()
+        self._connecting: set[asyncio.Task[None]] = set()
 
-    def post(self, place: int, text: bytes) -> None:
+    def post(self, index: int, data: bytes) -> None:
         """Send a request now, or as soon as a connection is available."""
         if self._idle:
-            self._idle.pop().send(place, text)
+            self._idle.pop().send(index, data)
             return
-        self._waiting.append((place, text, time.monotonic()))
-        self._ask()
+        self._waiting.append((index, data, time.monotonic()))
+        self._start_connection()
 
-    def _ask(self) -> None:
+    def _start_connection(self) -> None:
         """Open another connection unless the pool is full."""
-        if len(self._all) + len(self._dialling) < self._max_connections:
-            dialling = asyncio.create_task(self._dial(), name="connect")
-            self._dialling.add(dialling)
-            dialling.add_done_callback(self._dialling.discard)
+        if len(self._all) + len(self._connecting) < self._max_connections:
+            task = asyncio.create_task(self._connect(), name="connect")
+            self._connecting.add(task)
+            task.add_done_callback(self._connecting.discard)
 
     def sweep(self, now: float) -> None:
         """Time out requests that have waited too long for a connection or a response."""
         while self._waiting and now - self._waiting[0][2] > self._timeout_seconds:
-            place, _, _ = self._waiting.popleft()
-            self._landed(place, TIMED_OUT, b"")
+            index, _, _ = self._waiting.popleft()
+            self._on_result(index, TIMED_OUT, b"")
         for connection in tuple(self._all):
             if now - connection.sent_at > self._timeout_seconds:
-                connection.give_up(TIMED_OUT)
+                connection.abort(TIMED_OUT)
 
     def close(self) -> None:
         """Abort all connections without reporting their requests."""
-        self._landed = _nobody
+        self._on_result = _ignore_result
         self._waiting.clear()
-        for dialling in self._dialling:
-            dialling.cancel()
+        for task in self._connecting:
+            task.cancel()
         for connection in tuple(self._all):
-            connection.give_up(CONNECTION_LOST)
+            connection.abort(CONNECTION_LOST)
 
-    def opened(self, connection: _Connection) -> None:
+    def on_opened(self, connection: _Connection) -> None:
         """Add a new connection to the pool."""
         self._all.add(connection)
-        self.freed(connection)
+        self.on_idle(connection)
 
-    def freed(self, connection: _Connection) -> None:
+    def on_idle(self, connection: _Connection) -> None:
         """Send the next queued request on a free connection, or mark it idle."""
         if self._waiting:
-            place, text, _ = self._waiting.popleft()
-            connection.send(place, text)
+            index, data, _ = self._waiting.popleft()
+            connection.send(index, data)
         else:
             self._idle.append(connection)
 
-    def lost(self, connection: _Connection) -> None:
+    def on_lost(self, connection: _Connection) -> None:
         """Remove a closed connection, and replace it if requests are queued."""
         self._all.discard(connection)
         if connection in self._idle:
             self._idle.remove(connection)
         if self._waiting:
-            self._ask()
+            self._start_connection()
 
-    def landed(self, place: int, answer: str, body: bytes) -> None:
+    def on_result(self, index: int, status: str, body: bytes) -> None:
         """Report a request's result."""
-        self._landed(place, answer, body)
+        self._on_result(index, status, body)
 
-    async def _dial(self) -> None:
+    async def _connect(self) -> None:
         loop = asyncio.get_running_loop()
         try:
             async with asyncio.timeout(self._timeout_seconds):
                 await loop.create_connection(lambda: _Connection(self), self._host, self._port)
         except (OSError, TimeoutError):
             if self._waiting:
-                place, _, _ = self._waiting.popleft()
-                self._landed(place, CONNECTION_LOST, b"")
+                index, _, _ = self._waiting.popleft()
+                self._on_result(index, CONNECTION_LOST, b"")
 
 
 class _Connection(asyncio.Protocol):
     """A connection that carries one request at a time."""
 
-    def __init__(self, poster: Poster) -> None:
-        self._poster = poster
+    def __init__(self, client: LoadClient) -> None:
+        self._client = client
         self._transport: asyncio.Transport | None = None
-        self._place: int | None = None
+        self._index: int | None = None
         self._parser = httptools.HttpResponseParser(self)
         self._body: list[bytes] = []
-        self._whole: tuple[str, bool] | None = None
+        self._completed: tuple[str, bool] | None = None
         self.sent_at = math.inf
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast("asyncio.Transport", transport)
-        self._poster.opened(self)
+        self._client.on_opened(self)
 
-    def send(self, place: int, text: bytes) -> None:
+    def send(self, index: int, data: bytes) -> None:
         """Send a request on this idle connection."""
         assert self._transport is not None, "an idle connection has a transport"
-        self._place = place
+        self._index = index
         self.sent_at = time.monotonic()
-        self._transport.write(text)
+        self._transport.write(data)
 
     def data_received(self, data: bytes) -> None:
         try:
             self._parser.feed_data(data)
         except httptools.HttpParserError:
-            self.give_up(NO_HTTP)
+            self.abort(PROTOCOL_ERROR)
             return
-        if self._whole is not None:
-            (status, is_kept), self._whole = self._whole, None
-            self._answered(status, is_kept=is_kept)
+        if self._completed is not None:
+            (status, keep_alive), self._completed = self._completed, None
+            self._finish_response(status, keep_alive=keep_alive)
 
     def on_body(self, body: bytes) -> None:
         """Collect a body chunk from the parser."""
@@ -160,35 +162,35 @@ class _Connection(asyncio.Protocol):
 
     def on_message_complete(self) -> None:
         """Record that the parser has a complete response."""
-        self._whole = str(self._parser.get_status_code()), self._parser.should_keep_alive()
+        self._completed = str(self._parser.get_status_code()), self._parser.should_keep_alive()
 
-    def _answered(self, status: str, *, is_kept: bool) -> None:
-        place, self._place = self._place, None
+    def _finish_response(self, status: str, *, keep_alive: bool) -> None:
+        index, self._index = self._index, None
         self.sent_at = math.inf
         body = b"".join(self._body)
         self._body.clear()
         # Report the result before reusing the connection, so that a bug in the callback cannot affect another request.
-        if place is not None:
-            self._poster.landed(place, status, body)
-        if is_kept:
-            self._poster.freed(self)
+        if index is not None:
+            self._client.on_result(index, status, body)
+        if keep_alive:
+            self._client.on_idle(self)
         elif self._transport is not None:
             self._transport.close()
 
     def connection_lost(self, exc: Exception | None) -> None:  # noqa: ARG002 - required by asyncio
-        self.give_up(CONNECTION_LOST)
+        self.abort(CONNECTION_LOST)
 
-    def give_up(self, why: str) -> None:
+    def abort(self, reason: str) -> None:
         """Close the connection and fail its request, if any."""
-        place, self._place = self._place, None
+        index, self._index = self._index, None
         self.sent_at = math.inf
         if self._transport is not None:
             transport, self._transport = self._transport, None
             transport.abort()
-            self._poster.lost(self)
-        if place is not None:
-            self._poster.landed(place, why, b"")
+            self._client.on_lost(self)
+        if index is not None:
+            self._client.on_result(index, reason, b"")
 
 
-def _nobody(_: int, __: str, ___: bytes) -> None:
+def _ignore_result(_: int, __: str, ___: bytes) -> None:
     """Discard the result."""

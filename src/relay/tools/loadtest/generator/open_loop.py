@@ -25,23 +25,23 @@ import msgspec
 import uvloop
 
 from relay.domain.auth.credentials import Proof
-from relay.tools.loadtest.authentication import Prover, prover
+from relay.tools.loadtest.authentication import RequestAuthenticator, build_authenticator
 from relay.tools.loadtest.backlog import EVENT_TYPE, event_type, payload
-from relay.tools.loadtest.generator.client import SWEEP_SECONDS, Poster, request
+from relay.tools.loadtest.generator.client import SWEEP_SECONDS, LoadClient, encode_request
 from relay.tools.loadtest.generator.schedule import Arrivals, Schedule
 from relay.tools.loadtest.measurement.histogram import Histogram
-from relay.tools.loadtest.receivers import ALL_WELL, Receivers
+from relay.tools.loadtest.receivers import ALL_HEALTHY, ReceiverBehavior
 
 TICK_SECONDS = 0.001
 TIMEOUT_SECONDS = 30.0
 
 ACCEPTED = "202"
 
-YOUNG_OBJECTS = 50_000
+GC_THRESHOLD = 50_000
 """A high garbage collection threshold keeps the generator's own pauses out of the measurement."""
 
 
-READY_BYTES = 64 * 1024 * 1024
+MAX_PREBUILT_BYTES = 64 * 1024 * 1024
 """Requests are built in advance if their bodies total at most this size."""
 
 
@@ -58,7 +58,7 @@ _ACCEPTED = msgspec.json.Decoder(_Accepted)
 
 
 @dataclass(frozen=True, slots=True)
-class Bodies:
+class EventBodies:
     """A repeating sequence of event bodies that covers every type in every size."""
 
     sizes: tuple[int, ...]
@@ -67,20 +67,20 @@ class Bodies:
     def __len__(self) -> int:
         return max(1, self.types) * len(self.sizes)
 
-    def __getitem__(self, place: int) -> bytes:
+    def __getitem__(self, index: int) -> bytes:
         types = max(1, self.types)
         return payload(
-            self.sizes[place // types % len(self.sizes)], event_type(place % types) if self.types else EVENT_TYPE
+            self.sizes[index // types % len(self.sizes)], event_type(index % types) if self.types else EVENT_TYPE
         )
 
     @property
-    def fit(self) -> bool:
+    def fit_in_memory(self) -> bool:
         """Return whether all bodies are small enough to build in advance."""
-        return sum(self.sizes) * max(1, self.types) <= READY_BYTES
+        return sum(self.sizes) * max(1, self.types) <= MAX_PREBUILT_BYTES
 
 
 @dataclass(slots=True)
-class Posts:
+class LoadResults:
     """The results of a load.
 
     `latencies` are measured from the scheduled time to the 202. `due_at` is each delivery's scheduled time.
@@ -88,101 +88,105 @@ class Posts:
     seconds.
     """
 
-    answered: Histogram = field(default_factory=Histogram)
+    latencies: Histogram = field(default_factory=Histogram)
     due_at: dict[str, float] = field(default_factory=dict)
-    answers: Counter[str] = field(default_factory=Counter)
+    statuses: Counter[str] = field(default_factory=Counter)
     undeliverable: int = 0
-    late: float = 0.0
+    max_lag: float = 0.0
 
 
-class Generator:
+class LoadGenerator:
     """A sender of events that follows a schedule regardless of responses."""
 
     def __init__(
         self,
         url: str,
         schedule: Schedule,
-        bodies: Bodies,
-        prover: Prover,
+        bodies: EventBodies,
+        authenticator: RequestAuthenticator,
         *,
-        receivers: Receivers = ALL_WELL,
+        receivers: ReceiverBehavior = ALL_HEALTHY,
     ) -> None:
         self._url = url
         self._schedule = schedule
         self._bodies = bodies
-        self._prover = prover
-        self._dead = receivers.is_dead if receivers.dead else None
-        self._ready = [self._make(place) for place in range(len(bodies))] if prover.is_alike and bodies.fit else []
-        self._posts = Posts()
-        self._answered = 0
+        self._authenticator = authenticator
+        self._is_dead = receivers.is_dead if receivers.dead else None
+        self._prebuilt = (
+            [self._build_request(index) for index in range(len(bodies))]
+            if authenticator.is_reusable and bodies.fit_in_memory
+            else []
+        )
+        self._results = LoadResults()
+        self._completed = 0
         self._done = asyncio.Event()
-        self._began = 0.0
+        self._started_at = 0.0
 
-    async def run(self, tell: Callable[[dict[str, float]], None], parts: int) -> Posts:
+    async def run(self, report: Callable[[dict[str, float]], None], parts: int) -> LoadResults:
         """Send all requests and wait for their results. Report progress `parts` times."""
-        poster = Poster(self._url, self._landed, timeout_seconds=TIMEOUT_SECONDS)
-        sweeping = asyncio.create_task(_sweep(poster))
+        client = LoadClient(self._url, self._on_result, timeout_seconds=TIMEOUT_SECONDS)
+        sweeping = asyncio.create_task(_sweep(client))
         try:
-            self._began = time.monotonic()
+            self._started_at = time.monotonic()
             sent, number = 0, len(self._schedule)
             while sent < number:
-                elapsed = time.monotonic() - self._began
+                elapsed = time.monotonic() - self._started_at
                 due = self._schedule.until(elapsed, sent)
                 if due > sent:
-                    self._posts.late = max(self._posts.late, elapsed - self._schedule.due(sent))
-                    for place in range(sent, due):
-                        poster.post(place, self._request(place))
+                    self._results.max_lag = max(self._results.max_lag, elapsed - self._schedule.due(sent))
+                    for index in range(sent, due):
+                        client.post(index, self._request(index))
                     if due * parts // number > sent * parts // number:
-                        tell(self._progress(due, elapsed))
+                        report(self._progress(due, elapsed))
                     sent = due
                 await asyncio.sleep(TICK_SECONDS)
             async with asyncio.timeout(TIMEOUT_SECONDS + 5.0):
                 await self._done.wait()
         finally:
             sweeping.cancel()
-            poster.close()
-        return self._posts
+            client.close()
+        return self._results
 
     def _progress(self, posted: int, elapsed: float) -> dict[str, float]:
-        posts = self._posts
+        results = self._results
         return {
             "posted": posted,
             "share": posted / len(self._schedule),
             "elapsed": elapsed,
-            "answered": self._answered,
-            "owed": len(posts.due_at),
-            "undeliverable": posts.undeliverable,
-            "late": posts.late,
+            "answered": self._completed,
+            "owed": len(results.due_at),
+            "undeliverable": results.undeliverable,
+            "late": results.max_lag,
         }
 
-    def _request(self, place: int) -> bytes:
-        return self._ready[place % len(self._ready)] if self._ready else self._make(place)
+    def _request(self, index: int) -> bytes:
+        return self._prebuilt[index % len(self._prebuilt)] if self._prebuilt else self._build_request(index)
 
-    def _make(self, place: int) -> bytes:
-        proofs, body = self._prover.post(self._bodies[place], place)
-        return request(self._url, (("Content-Type", "application/json"), *proofs), body)
+    def _build_request(self, index: int) -> bytes:
+        auth_headers, body = self._authenticator.authenticate(self._bodies[index], index)
+        return encode_request(self._url, (("Content-Type", "application/json"), *auth_headers), body)
 
-    def _landed(self, place: int, answer: str, body: bytes) -> None:
-        posts = self._posts
-        due_at = self._began + self._schedule.due(place)
-        posts.answers[answer] += 1
-        if answer == ACCEPTED:
-            posts.answered.record(time.monotonic() - due_at)
+    def _on_result(self, index: int, status: str, body: bytes) -> None:
+        results = self._results
+        due_at = self._started_at + self._schedule.due(index)
+        results.statuses[status] += 1
+        if status == ACCEPTED:
+            results.latencies.record(time.monotonic() - due_at)
             for delivery in _ACCEPTED.decode(body).deliveries:
-                if self._dead is not None and self._dead(int(delivery.consumer.rpartition("-")[2])):
-                    posts.undeliverable += 1
+                if self._is_dead is not None and self._is_dead(int(delivery.consumer.rpartition("-")[2])):
+                    results.undeliverable += 1
                 else:
-                    posts.due_at[delivery.id] = due_at
-        self._answered += 1
-        if self._answered == len(self._schedule):
+                    results.due_at[delivery.id] = due_at
+        self._completed += 1
+        if self._completed == len(self._schedule):
             self._done.set()
 
 
-async def _sweep(poster: Poster) -> None:
+async def _sweep(client: LoadClient) -> None:
     """Periodically time out overdue requests."""
     while True:
         await asyncio.sleep(SWEEP_SECONDS)
-        poster.sweep(time.monotonic())
+        client.sweep(time.monotonic())
 
 
 def _print(document: Mapping[str, Any]) -> None:
@@ -210,25 +214,25 @@ def _options() -> argparse.Namespace:
 
 def main() -> None:
     options = _options()
-    generator = Generator(
+    generator = LoadGenerator(
         options.url,
         Schedule(options.rate, options.number, options.arrivals, options.seed),
-        Bodies(tuple(options.payload_bytes or [500]), options.types),
-        prover(options.auth),
-        receivers=Receivers(dead=options.dead),
+        EventBodies(tuple(options.payload_bytes or [500]), options.types),
+        build_authenticator(options.auth),
+        receivers=ReceiverBehavior(dead=options.dead),
     )
     gc.freeze()
-    gc.set_threshold(YOUNG_OBJECTS)
+    gc.set_threshold(GC_THRESHOLD)
     before = time.process_time()  # Exclude startup from the reported CPU time.
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
-        posts = runner.run(generator.run(_print, options.parts))
-    options.due_at.write_bytes(msgspec.json.encode(posts.due_at))
+        results = runner.run(generator.run(_print, options.parts))
+    options.due_at.write_bytes(msgspec.json.encode(results.due_at))
     _print(
         {
-            "answers": posts.answers,
-            "answered": posts.answered.encode(),
-            "undeliverable": posts.undeliverable,
-            "late": posts.late,
+            "answers": results.statuses,
+            "answered": results.latencies.encode(),
+            "undeliverable": results.undeliverable,
+            "late": results.max_lag,
             "cpu_seconds": time.process_time() - before,
         }
     )

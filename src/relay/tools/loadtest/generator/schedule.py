@@ -24,21 +24,21 @@ class Schedule:
     def __init__(self, rate: float, number: int, arrivals: Arrivals = Arrivals.CONSTANT, seed: int = 0) -> None:
         """Schedule `number` requests at `rate` per second, evenly spaced or as a Poisson process."""
         if arrivals is Arrivals.CONSTANT:
-            self._due = array("d", (place / rate for place in range(number)))
+            self._due = array("d", (index / rate for index in range(number)))
         else:
-            chance = random.Random(seed)  # noqa: S311 - must be reproducible, not secure
+            rng = random.Random(seed)  # noqa: S311 - must be reproducible, not secure
             at, due = 0.0, array("d")
             for _ in range(number):
-                at += chance.expovariate(rate)
+                at += rng.expovariate(rate)
                 due.append(at)
             self._due = due
 
     def __len__(self) -> int:
         return len(self._due)
 
-    def due(self, place: int) -> float:
+    def due(self, index: int) -> float:
         """Return the scheduled time of the request at this index."""
-        return self._due[place]
+        return self._due[index]
 
     def until(self, elapsed: float, sent: int) -> int:
         """Return how many requests are due after `elapsed` seconds, given that the first `sent` already were."""

@@ -11,14 +11,14 @@ import contextlib
 from collections.abc import AsyncIterator
 from dataclasses import dataclass, field
 
-from relay.store.maintenance.health import Health
-from relay.tools.loadtest.installation import Installation
-from relay.tools.loadtest.measurement.cpu import Spent, child_seconds
+from relay.store.maintenance.health import HealthStore
+from relay.tools.loadtest.installation import BenchEnvironment
+from relay.tools.loadtest.measurement.cpu import ResourceUsage, child_seconds
 
-EVERY_SECONDS = 0.5
+SAMPLE_INTERVAL_SECONDS = 0.5
 
 LOAD = "load"
-PARTIES = {
+COMPONENTS = {
     "gateway": ("relay", "gateway"),
     "dispatcher": ("relay", "dispatcher"),
     "sink": ("relay.tools.loadtest.sink",),
@@ -28,42 +28,42 @@ PARTIES = {
 
 
 @dataclass(frozen=True, slots=True)
-class Sample:
+class UsageSample:
     """Cumulative resource usage, the backlog size, and whether the generator was running."""
 
-    spent: Spent
-    owed: int
+    usage: ResourceUsage
+    backlog: int
     posting: bool
 
 
 @dataclass(slots=True)
-class Watch:
+class UsageRecorder:
     """The samples collected by `record_usage`."""
 
-    samples: list[Sample] = field(default_factory=list)
+    samples: list[UsageSample] = field(default_factory=list)
 
-    def spent(self) -> Spent:
+    def usage(self) -> ResourceUsage:
         """Return the usage from just before the load started until its backlog was drained.
 
         Raise `RuntimeError` if no sample saw the generator.
         """
-        posting = [place for place, each in enumerate(self.samples) if each.posting]
+        posting = [index for index, each in enumerate(self.samples) if each.posting]
         if not posting:
             raise RuntimeError("the load was too short to sample")
         after = self.samples[posting[-1] + 1 :]
-        last = next((each for each in after if not each.owed), self.samples[-1])
-        return last.spent.since(self.samples[max(posting[0] - 1, 0)].spent)
+        last = next((each for each in after if not each.backlog), self.samples[-1])
+        return last.usage.since(self.samples[max(posting[0] - 1, 0)].usage)
 
 
 @contextlib.asynccontextmanager
-async def watching(ground: Installation) -> AsyncIterator[Watch]:
+async def record_usage(env: BenchEnvironment) -> AsyncIterator[UsageRecorder]:
     """Sample resource usage for the duration of the block."""
-    watch = Watch()
-    await ground.migrate()
-    database = await ground.looking()
-    task = asyncio.create_task(_look(watch, ground, Health(database)))
+    recorder = UsageRecorder()
+    await env.migrate()
+    database = await env.connect()
+    task = asyncio.create_task(_sample_forever(recorder, env, HealthStore(database)))
     try:
-        yield watch
+        yield recorder
     finally:
         task.cancel()
         await asyncio.wait([task])
@@ -72,12 +72,12 @@ async def watching(ground: Installation) -> AsyncIterator[Watch]:
         task.result()
 
 
-async def _look(watch: Watch, ground: Installation, health: Health) -> None:
-    seen = dict.fromkeys(PARTIES, 0.0)
+async def _sample_forever(recorder: UsageRecorder, env: BenchEnvironment, health: HealthStore) -> None:
+    seen = dict.fromkeys(COMPONENTS, 0.0)
     while True:
-        now = {party: child_seconds(*arguments) for party, arguments in PARTIES.items()}
+        now = {component: child_seconds(*arguments) for component, arguments in COMPONENTS.items()}
         # Keep the last value of a process that has exited.
-        seen |= {party: seconds for party, seconds in now.items() if seconds is not None}
-        spent = await ground.spent_by(seen, health)
-        watch.samples.append(Sample(spent, await health.owed(), now[LOAD] is not None))
-        await asyncio.sleep(EVERY_SECONDS)
+        seen |= {component: seconds for component, seconds in now.items() if seconds is not None}
+        usage = await env.usage_with(seen, health)
+        recorder.samples.append(UsageSample(usage, await health.backlog(), now[LOAD] is not None))
+        await asyncio.sleep(SAMPLE_INTERVAL_SECONDS)

@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
-from relay.store.maintenance.health import Log
+from relay.store.maintenance.health import WalStats
 
 _TICKS = os.sysconf("SC_CLK_TCK")
 
@@ -20,32 +20,32 @@ MACHINE = "machine"
 
 
 @dataclass(frozen=True, slots=True)
-class Spent:
+class ResourceUsage:
     """Wall-clock seconds, CPU seconds per component, WAL bytes and write transactions."""
 
     seconds: float
     cpu: Mapping[str, float]
-    log: Log
+    wal: WalStats
 
-    def since(self, before: Spent) -> Spent:
+    def since(self, before: ResourceUsage) -> ResourceUsage:
         """Return the usage since an earlier sample."""
-        return Spent(
+        return ResourceUsage(
             self.seconds - before.seconds,
-            {party: seconds - before.cpu[party] for party, seconds in self.cpu.items()},
-            Log(self.log.bytes - before.log.bytes, self.log.transactions - before.log.transactions),
+            {component: seconds - before.cpu[component] for component, seconds in self.cpu.items()},
+            WalStats(self.wal.bytes - before.wal.bytes, self.wal.transactions - before.wal.transactions),
         )
 
-    def each(self, number: int) -> Cost:
+    def per_item(self, number: int) -> DeliveryCost:
         """Return the average cost of each of `number` items."""
-        return Cost(
-            {party: round(seconds / number * 1e6, 1) for party, seconds in self.cpu.items()},
-            round(self.log.bytes / number, 1),
-            round(self.log.transactions / number, 4),
+        return DeliveryCost(
+            {component: round(seconds / number * 1e6, 1) for component, seconds in self.cpu.items()},
+            round(self.wal.bytes / number, 1),
+            round(self.wal.transactions / number, 4),
         )
 
 
 @dataclass(frozen=True, slots=True)
-class Cost:
+class DeliveryCost:
     """The cost of one delivery: CPU microseconds per component, WAL bytes and write commits."""
 
     us: Mapping[str, float]
@@ -85,9 +85,9 @@ def child_seconds(*arguments: str) -> float | None:
     """Return the CPU time of the child process trees started with these consecutive arguments, or None if there are
     none.
     """
-    wanted = b"\0" + b"\0".join(each.encode() for each in arguments) + b"\0"
-    ours = os.getpid()
-    found = [pid for pid, parent in _parents() if parent == ours and wanted in _command_line(pid)]
+    pattern = b"\0" + b"\0".join(each.encode() for each in arguments) + b"\0"
+    own_pid = os.getpid()
+    found = [pid for pid, parent in _parents() if parent == own_pid and pattern in _command_line(pid)]
     return sum(tree_seconds(pid) for pid in found) if found else None
 
 

@@ -35,7 +35,7 @@ _HEAD = struct.Struct(">IIIIQQd")
 _OUTER = struct.Struct(">II")
 
 
-class NotAHistogram(ValueError):
+class InvalidHistogram(ValueError):
     """The text is not an encoded histogram with this module's range and precision."""
 
 
@@ -47,12 +47,12 @@ class Histogram:
         self.total = 0
 
     @classmethod
-    def of(cls, seconds: Iterable[float]) -> Histogram:
+    def from_seconds(cls, seconds: Iterable[float]) -> Histogram:
         """Build a histogram from durations in seconds."""
-        made = cls()
+        result = cls()
         for each in seconds:
-            made.record(each)
-        return made
+            result.record(each)
+        return result
 
     def record(self, seconds: float) -> None:
         """Record a duration, rounded to microseconds and capped at one hour."""
@@ -61,30 +61,30 @@ class Histogram:
 
     def add(self, other: Histogram) -> None:
         """Merge another histogram into this one."""
-        for index, count in other.counted():
+        for index, count in other.nonzero_counts():
             self._counts[index] += count
         self.total += other.total
 
-    def counted(self) -> Iterator[tuple[int, int]]:
+    def nonzero_counts(self) -> Iterator[tuple[int, int]]:
         """Yield the index and count of each non-empty bucket, shortest durations first."""
         return ((index, count) for index, count in enumerate(self._counts) if count)
 
-    def seconds_at(self, share: float) -> float:
+    def seconds_at(self, quantile: float) -> float:
         """Return the duration at a quantile from 0 to 1, or 0 if the histogram is empty."""
-        wanted, seen = max(math.ceil(share * self.total), 1), 0
-        for index, count in self.counted():
+        rank, seen = max(math.ceil(quantile * self.total), 1), 0
+        for index, count in self.nonzero_counts():
             seen += count
-            if seen >= wanted:
-                return _longest(index) * UNIT_SECONDS
+            if seen >= rank:
+                return _highest_value(index) * UNIT_SECONDS
         return 0.0
 
     def percentiles(self) -> dict[str, float]:
         """Return `PERCENTILES` in milliseconds, or zeros if the histogram is empty."""
-        return {name: round(self.seconds_at(share) * 1000, 3) for name, share in PERCENTILES.items()}
+        return {name: round(self.seconds_at(quantile) * 1000, 3) for name, quantile in PERCENTILES.items()}
 
     def encode(self) -> str:
         """Return the compressed V2 encoding in base64, with values in microseconds."""
-        counts = b"".join(_written(self._counts))
+        counts = b"".join(_encode_counts(self._counts))
         head = _HEAD.pack(_COOKIE, len(counts), 0, DIGITS, LOWEST, HIGHEST, 1.0)
         packed = zlib.compress(head + counts)
         return base64.b64encode(_OUTER.pack(_COMPRESSED_COOKIE, len(packed)) + packed).decode("ascii")
@@ -98,25 +98,25 @@ class Histogram:
             packed = outer[_OUTER.size :]
             inner = zlib.decompress(packed)
             head = _HEAD.unpack_from(inner)
-        except (ValueError, struct.error, zlib.error) as fault:
-            raise NotAHistogram(f"not a compressed histogram: {fault}") from fault
+        except (ValueError, struct.error, zlib.error) as error:
+            raise InvalidHistogram(f"not a compressed histogram: {error}") from error
         counts = inner[_HEAD.size :]
         if (cookie, length) != (_COMPRESSED_COOKIE, len(packed)):
-            raise NotAHistogram("not a compressed V2 histogram")
+            raise InvalidHistogram("not a compressed V2 histogram")
         if head != (_COOKIE, len(counts), 0, DIGITS, LOWEST, HIGHEST, 1.0):
-            raise NotAHistogram("the histogram has a different range or precision")
-        made = cls()
-        made._read(counts)
-        return made
+            raise InvalidHistogram("the histogram has a different range or precision")
+        result = cls()
+        result._read(counts)
+        return result
 
-    def _read(self, written: bytes) -> None:
+    def _read(self, encoded: bytes) -> None:
         index = 0
-        for number in _numbers(written):
+        for number in _decode_varints(encoded):
             if number < 0:
                 index -= number
                 continue
             if index >= len(self._counts):
-                raise NotAHistogram("the histogram has more counts than its range allows")
+                raise InvalidHistogram("the histogram has more counts than its range allows")
             self._counts[index] = number
             self.total += number
             index += 1
@@ -124,7 +124,7 @@ class Histogram:
 
 def percentiles(seconds: Iterable[float]) -> dict[str, float]:
     """Return `PERCENTILES` of these durations in milliseconds, or zeros if there are none."""
-    return Histogram.of(seconds).percentiles()
+    return Histogram.from_seconds(seconds).percentiles()
 
 
 def _index(value: int) -> int:
@@ -133,13 +133,13 @@ def _index(value: int) -> int:
     return (bucket << _HALF_BITS) + (value >> bucket)
 
 
-def _longest(index: int) -> int:
+def _highest_value(index: int) -> int:
     """Return the largest value in the bucket at this index."""
     bucket = max(0, (index >> _HALF_BITS) - 1)
     return ((index - (bucket << _HALF_BITS) + 1) << bucket) - 1
 
 
-def _written(counts: array[int]) -> Iterator[bytes]:
+def _encode_counts(counts: array[int]) -> Iterator[bytes]:
     """Encode counts up to the last non-zero one. A run of zeros is encoded as its negated length."""
     zeros = 0
     for count in counts:
@@ -147,29 +147,29 @@ def _written(counts: array[int]) -> Iterator[bytes]:
             zeros += 1
             continue
         if zeros:
-            yield _number(-zeros)
+            yield _encode_varint(-zeros)
             zeros = 0
-        yield _number(count)
+        yield _encode_varint(count)
 
 
-def _number(number: int) -> bytes:
+def _encode_varint(number: int) -> bytes:
     """Encode a signed integer as a ZigZag LEB128 varint."""
-    left = (number << 1) ^ (number >> 63)
-    made = bytearray()
-    while left > 0x7F:
-        made.append(left & 0x7F | 0x80)
-        left >>= 7
-    made.append(left)
-    return bytes(made)
+    remaining = (number << 1) ^ (number >> 63)
+    result = bytearray()
+    while remaining > 0x7F:
+        result.append(remaining & 0x7F | 0x80)
+        remaining >>= 7
+    result.append(remaining)
+    return bytes(result)
 
 
-def _numbers(written: bytes) -> Iterator[int]:
+def _decode_varints(encoded: bytes) -> Iterator[int]:
     number = shift = 0
-    for byte in written:
+    for byte in encoded:
         number |= (byte & 0x7F) << shift
         shift += 7
         if byte < 0x80:
             yield (number >> 1) ^ -(number & 1)
             number = shift = 0
     if shift:
-        raise NotAHistogram("the histogram ends in the middle of a number")
+        raise InvalidHistogram("the histogram ends in the middle of a number")

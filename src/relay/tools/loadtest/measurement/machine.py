@@ -9,12 +9,12 @@ from pathlib import Path
 
 from relay import __version__
 
-QUIET_LOAD = 0.25
+MAX_IDLE_LOAD = 0.25
 """Load average per core above which the machine is too busy for a reliable measurement."""
 
 
 @dataclass(frozen=True, slots=True)
-class Machine:
+class MachineInfo:
     """Hardware and software versions. `busy` is the one-minute load average before the run."""
 
     cores: int
@@ -27,17 +27,17 @@ class Machine:
     busy: float
 
     @property
-    def is_quiet(self) -> bool:
+    def is_idle(self) -> bool:
         """Return whether the machine was idle before the run."""
-        return self.busy <= QUIET_LOAD * self.cores
+        return self.busy <= MAX_IDLE_LOAD * self.cores
 
 
-def this_machine(postgresql: str) -> Machine:
+def this_machine(postgresql: str) -> MachineInfo:
     """Describe this machine, given the PostgreSQL version under test."""
-    return Machine(
+    return MachineInfo(
         cores=len(os.sched_getaffinity(0)),
-        processor=_first("/proc/cpuinfo", "model name") or platform.machine(),
-        memory_gib=round(int((_first("/proc/meminfo", "MemTotal") or "0").split()[0]) / 1024**2, 1),
+        processor=_read_field("/proc/cpuinfo", "model name") or platform.machine(),
+        memory_gib=round(int((_read_field("/proc/meminfo", "MemTotal") or "0").split()[0]) / 1024**2, 1),
         system=f"{platform.system()} {platform.machine()}",
         python=platform.python_version(),
         postgresql=postgresql,
@@ -46,7 +46,7 @@ def this_machine(postgresql: str) -> Machine:
     )
 
 
-def _first(path: str, name: str) -> str:
+def _read_field(path: str, name: str) -> str:
     """Return the value of a file's first `name: value` line, or an empty string."""
     try:
         lines = Path(path).read_text(encoding="utf-8", errors="replace").splitlines()

@@ -12,12 +12,12 @@ from pathlib import Path
 
 from relay.tools.loadtest.measurement.cpu import tree
 
-WARM_SHARE = 0.25
+WARMUP_FRACTION = 0.25
 """Growth is measured only after this fraction of the run, during which caches and pools fill."""
 
 
 @dataclass(frozen=True, slots=True)
-class Memory:
+class MemoryUsage:
     """A process tree's memory in MiB: before, halfway through and at the end of the load, and at its peak.
 
     `slope_per_minute` is the growth after warm-up. `samples` are pairs of elapsed seconds and MiB.
@@ -36,13 +36,15 @@ def tree_mib(root: int) -> float:
     return round(sum(_kib(pid) for pid in tree(root)) / 1024, 2)
 
 
-def judged(samples: Sequence[tuple[float, float]]) -> Memory:
+def summarize_memory(samples: Sequence[tuple[float, float]]) -> MemoryUsage:
     """Summarize samples, the first of which precedes the load. Raise `ValueError` if there are none."""
     if not samples:
         raise ValueError("there are no memory samples")
     sizes = [mib for _, mib in samples]
-    warm = samples[round(len(samples) * WARM_SHARE) :]
-    return Memory(sizes[0], sizes[len(sizes) // 2], sizes[-1], max(sizes), round(60 * slope(warm), 3), tuple(samples))
+    warm = samples[round(len(samples) * WARMUP_FRACTION) :]
+    return MemoryUsage(
+        sizes[0], sizes[len(sizes) // 2], sizes[-1], max(sizes), round(60 * slope(warm), 3), tuple(samples)
+    )
 
 
 def slope(points: Sequence[tuple[float, float]]) -> float:
@@ -50,10 +52,10 @@ def slope(points: Sequence[tuple[float, float]]) -> float:
     number = len(points)
     if number < 2:
         return 0.0
-    middle_x = sum(x for x, _ in points) / number
-    middle_y = sum(y for _, y in points) / number
-    spread = sum((x - middle_x) ** 2 for x, _ in points)
-    return sum((x - middle_x) * (y - middle_y) for x, y in points) / spread if spread else 0.0
+    mean_x = sum(x for x, _ in points) / number
+    mean_y = sum(y for _, y in points) / number
+    spread = sum((x - mean_x) ** 2 for x, _ in points)
+    return sum((x - mean_x) * (y - mean_y) for x, y in points) / spread if spread else 0.0
 
 
 def _kib(pid: int) -> int:

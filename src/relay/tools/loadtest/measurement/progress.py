@@ -12,22 +12,22 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from relay.tools.loadtest.installation import Installation
-from relay.tools.loadtest.measurement.memory import Memory, judged, tree_mib
-from relay.tools.loadtest.processes import Child
+from relay.tools.loadtest.installation import BenchEnvironment
+from relay.tools.loadtest.measurement.memory import MemoryUsage, summarize_memory, tree_mib
+from relay.tools.loadtest.processes import ChildProcess
 
 QUARTERS = 4
-MOST_LOOKS = 240
+MAX_SAMPLES = 240
 """Maximum number of samples per load."""
 
-LEVEL_SECONDS = 0.25
+IN_FLIGHT_SECONDS = 0.25
 """A backlog of up to this many seconds of deliveries is considered in flight."""
 
-LEVEL_RATIO = 1.5
+MAX_GROWTH_RATIO = 1.5
 
 
 @dataclass(frozen=True, slots=True)
-class Queue:
+class BacklogTrend:
     """The backlog at the end of each quarter of the load.
 
     `owed` is the backlog of reachable endpoints. `under_way` is the number of deliveries expected to be in flight at
@@ -42,18 +42,18 @@ class Queue:
     def is_flat(self) -> bool:
         """Return whether the final backlog is close to the halfway backlog, or within the expected in-flight count."""
         return all(
-            waiting[-1] <= max(LEVEL_RATIO * waiting[1], self.under_way)
+            waiting[-1] <= max(MAX_GROWTH_RATIO * waiting[1], self.under_way)
             for waiting in (self.owed, self.unanswered)
             if waiting
         )
 
 
 @dataclass(slots=True)
-class Observer:
+class LoadObserver:
     """An observer of one load of `rate` deliveries per second. `trees` maps names to the PIDs to sample."""
 
-    ground: Installation
-    sink: Child
+    env: BenchEnvironment
+    sink: ChildProcess
     trees: Mapping[str, int]
     seconds: float
     rate: float
@@ -64,46 +64,46 @@ class Observer:
     @property
     def parts(self) -> int:
         """Return the number of progress reports: about one per second, rounded up to a multiple of four."""
-        return QUARTERS * math.ceil(min(self.seconds, MOST_LOOKS) / QUARTERS)
+        return QUARTERS * math.ceil(min(self.seconds, MAX_SAMPLES) / QUARTERS)
 
-    async def until_done(self, posts: Child) -> dict[str, Any]:
+    async def until_done(self, generator: ChildProcess) -> dict[str, Any]:
         """Take samples until all requests have completed, and return the generator's results."""
-        await self._look_at_memory(0.0)
+        await self._sample_memory(0.0)
         part = 0
         while True:
-            line = await asyncio.to_thread(posts.line)
+            line = await asyncio.to_thread(generator.read_json)
             if "answers" in line:
                 return line
             passed = int(line["share"] * self.parts)
             quarters = passed * QUARTERS // self.parts - part * QUARTERS // self.parts
             part = passed
-            self._tell(line)
+            self._report_progress(line)
             if quarters:  # Several quarters can pass at once if the generator was delayed.
-                owed = max(0, await self.ground.owed() - int(line["undeliverable"]))
+                owed = max(0, await self.env.count_pending() - int(line["undeliverable"]))
                 self.owed += [owed] * quarters
                 self.unanswered += [int(line["posted"] - line["answered"])] * quarters
-            await self._look_at_memory(line["elapsed"])
+            await self._sample_memory(line["elapsed"])
 
-    async def _look_at_memory(self, elapsed: float) -> None:
+    async def _sample_memory(self, elapsed: float) -> None:
         for name, pid in self.trees.items():
             mib = await asyncio.to_thread(tree_mib, pid)
             self.samples.setdefault(name, []).append((round(elapsed, 1), mib))
 
-    def _tell(self, line: Mapping[str, float]) -> None:
-        counts = self.sink.ask()
+    def _report_progress(self, line: Mapping[str, float]) -> None:
+        counts = self.sink.request_counts()
         arrived = counts["requests"] - counts["failed"] - counts["throttled"] - counts["cut"]
-        self.ground.tell(
+        self.env.report(
             f"{line['elapsed']:.0f} s of {self.seconds:.0f}: sent {line['posted']:,.0f}, responses "
             f"{line['answered']:,.0f}, delivered {arrived:,}, backlog {max(0, int(line['owed']) - arrived):,}, "
             f"max send lag {line['late'] * 1000:.1f} ms"
         )
 
-    def queue(self) -> Queue | None:
+    def queue(self) -> BacklogTrend | None:
         """Return the backlog trend, or None if the load ended before all quarters were sampled."""
         if len(self.owed) < QUARTERS:
             return None
-        return Queue(tuple(self.owed), round(self.rate * LEVEL_SECONDS), tuple(self.unanswered))
+        return BacklogTrend(tuple(self.owed), round(self.rate * IN_FLIGHT_SECONDS), tuple(self.unanswered))
 
-    def memory(self) -> dict[str, Memory]:
+    def memory(self) -> dict[str, MemoryUsage]:
         """Return the memory usage of each process tree."""
-        return {name: judged(samples) for name, samples in self.samples.items()}
+        return {name: summarize_memory(samples) for name, samples in self.samples.items()}

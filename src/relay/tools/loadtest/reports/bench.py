@@ -9,23 +9,23 @@ import json
 from collections.abc import Iterator
 from dataclasses import asdict, dataclass
 
-from relay.tools.loadtest.measurement.machine import QUIET_LOAD
-from relay.tools.loadtest.reports.latency import times_head, times_row
-from relay.tools.loadtest.scenarios.bench import Floor, Report, Sustained
+from relay.tools.loadtest.measurement.machine import MAX_IDLE_LOAD
+from relay.tools.loadtest.reports.latency import latency_header, latency_row
+from relay.tools.loadtest.scenarios.bench import Baseline, BenchReport, SustainedResult
 
-WANTED_DRAIN = 8_500.0
+TARGET_DRAIN = 8_500.0
 GOAL_DRAIN = 12_000.0
 """Deliveries per second when draining a backlog."""
 
-WANTED_US = 190.0
+TARGET_US = 190.0
 GOAL_US = 130.0
 """Combined dispatcher and PostgreSQL CPU time per backlog delivery."""
 
-WANTED_RATE = 4_000.0
+TARGET_RATE = 4_000.0
 GOAL_RATE = 5_000.0
 """Events per second, sent one per request, that are accepted and delivered without a growing backlog."""
 
-WANTED_P99_MS = 106.0
+TARGET_P99_MS = 106.0
 """The p99 latency from a request's scheduled time to delivery."""
 
 CORES = 2
@@ -43,50 +43,50 @@ class Target:
     met: bool
 
 
-def targets(report: Report) -> list[Target]:
+def targets(report: BenchReport) -> list[Target]:
     """Evaluate the targets that this run measured."""
-    drain, processor = report.drain, report.drain.dispatcher_us + report.drain.postgres_us
-    judged = [
+    drain, cpu_us = report.drain, report.drain.dispatcher_us + report.drain.postgres_us
+    results = [
         Target(
             "drain, deliveries/s",
             round(drain.rate),
-            f"at least {WANTED_DRAIN:,.0f}, goal {GOAL_DRAIN:,.0f}",
-            drain.rate >= WANTED_DRAIN,
+            f"at least {TARGET_DRAIN:,.0f}, goal {GOAL_DRAIN:,.0f}",
+            drain.rate >= TARGET_DRAIN,
         ),
         Target(
             "dispatcher + PostgreSQL, µs per delivery",
-            round(processor, 1),
-            f"at most {WANTED_US:.0f}, goal {GOAL_US:.0f}",
-            processor <= WANTED_US,
+            round(cpu_us, 1),
+            f"at most {TARGET_US:.0f}, goal {GOAL_US:.0f}",
+            cpu_us <= TARGET_US,
         ),
     ]
     if report.sustained:
-        judged += _of_load(report.sustained)
+        results += _load_targets(report.sustained)
     lost = drain.lost + (report.sustained.steady.lost if report.sustained else 0)
-    return [*judged, Target("lost", lost, "0", lost == 0)]
+    return [*results, Target("lost", lost, "0", lost == 0)]
 
 
-def _of_load(sustained: Sustained) -> Iterator[Target]:
+def _load_targets(sustained: SustainedResult) -> Iterator[Target]:
     steady = sustained.steady
-    refused = sum(number for answer, number in steady.answers.items() if answer != "202")
+    rejected = sum(number for status, number in steady.answers.items() if status != "202")
     yield Target(
         "events/s that were all accepted",
         steady.load.rate,
-        f"at least {WANTED_RATE:,.0f}, goal {GOAL_RATE:,.0f}",
-        steady.load.rate >= WANTED_RATE and not refused,
+        f"at least {TARGET_RATE:,.0f}, goal {GOAL_RATE:,.0f}",
+        steady.load.rate >= TARGET_RATE and not rejected,
     )
     p99 = steady.arrived_ms["p99"]
-    yield Target("p99 from due to arrived, ms", p99, f"at most {WANTED_P99_MS:.0f}", p99 <= WANTED_P99_MS)
+    yield Target("p99 from due to arrived, ms", p99, f"at most {TARGET_P99_MS:.0f}", p99 <= TARGET_P99_MS)
     if steady.queue:
         yield Target("owed at the end", steady.queue.owed[-1], "no more than before", steady.queue.is_flat)
 
 
-def is_quiet(report: Report) -> bool:
+def is_reference_machine(report: BenchReport) -> bool:
     """Return whether the run used an idle machine with the number of cores that the targets assume."""
-    return report.cores == CORES and report.busy <= QUIET_LOAD * report.cores
+    return report.cores == CORES and report.busy <= MAX_IDLE_LOAD * report.cores
 
 
-def text(report: Report) -> str:
+def text(report: BenchReport) -> str:
     """Format the report as text."""
     shape, drain = report.plan.shape, report.drain
     title = (
@@ -110,57 +110,57 @@ def text(report: Report) -> str:
     return "\n".join(lines)
 
 
-def _table(report: Report) -> Iterator[str]:
+def _table(report: BenchReport) -> Iterator[str]:
     client, queue, drain = report.client_floor, report.queue_floor, report.drain
-    yield _row("baseline: HTTP client only", client.rate, _parties(client) | {"sink": client.sink_us})
-    yield _row("baseline: queue only", queue.rate, _parties(queue) | {"postgres": queue.postgres_us}, queue)
-    parties = {"dispatcher": drain.dispatcher_us, "postgres": drain.postgres_us, "sink": drain.sink_us}
-    yield _row("drain: claim, sign, send, record", drain.rate, parties | {"machine": drain.machine_us}, drain)
+    yield _row("baseline: HTTP client only", client.rate, _baseline_components(client) | {"sink": client.sink_us})
+    yield _row("baseline: queue only", queue.rate, _baseline_components(queue) | {"postgres": queue.postgres_us}, queue)
+    components = {"dispatcher": drain.dispatcher_us, "postgres": drain.postgres_us, "sink": drain.sink_us}
+    yield _row("drain: claim, sign, send, record", drain.rate, components | {"machine": drain.machine_us}, drain)
     if report.sustained:
         steady, cost = report.sustained.steady, report.sustained.cost
         name = f"steady load for {steady.load.seconds:.0f} s"
         yield _row(name, steady.load.rate, dict(cost.us), report.sustained.cost)
 
 
-def _parties(floor: Floor) -> dict[str, float]:
+def _baseline_components(floor: Baseline) -> dict[str, float]:
     """Return a baseline's CPU times, with its client in the dispatcher column."""
     return {"dispatcher": floor.client_us, "machine": floor.machine_us}
 
 
-def _row(name: str, rate: float, parties: dict[str, float], written: object = None) -> str:
+def _row(name: str, rate: float, components: dict[str, float], wal_usage: object = None) -> str:
     """Format a table row. `wal_usage` provides the WAL bytes and commits, if they were measured."""
-    other = parties.pop("machine") - sum(parties.values())
-    shown = [parties.get(each) for each in ("gateway", "dispatcher", "postgres", "sink", "load")]
-    cells = [f"{rate:12,.0f}", *(_cell(each, ".1f") for each in (*shown, max(other, 0.0)))]
-    cells += [_cell(getattr(written, "wal_bytes", None), ",.0f"), _cell(getattr(written, "commits", None), ".4f")]
+    other = components.pop("machine") - sum(components.values())
+    values = [components.get(each) for each in ("gateway", "dispatcher", "postgres", "sink", "load")]
+    cells = [f"{rate:12,.0f}", *(_cell(each, ".1f") for each in (*values, max(other, 0.0)))]
+    cells += [_cell(getattr(wal_usage, "wal_bytes", None), ",.0f"), _cell(getattr(wal_usage, "commits", None), ".4f")]
     return f"{name:{_WIDTH}}" + "".join(cells)
 
 
-def _cell(value: float | None, form: str) -> str:
-    return f"{'-' if value is None else format(value, form):>12}"
+def _cell(value: float | None, format_spec: str) -> str:
+    return f"{'-' if value is None else format(value, format_spec):>12}"
 
 
-def _load_lines(sustained: Sustained) -> Iterator[str]:
+def _load_lines(sustained: SustainedResult) -> Iterator[str]:
     steady = sustained.steady
-    answers = ", ".join(f"{number:,} x {answer}" for answer, number in sorted(steady.answers.items()))
-    yield f"responses: {answers}; lost {steady.lost}, duplicates {steady.duplicates}"
-    yield times_head("ms from scheduled time to")
-    yield times_row("accepted (202)", steady.answered_ms)
-    yield times_row("delivered", steady.arrived_ms)
+    statuses = ", ".join(f"{number:,} x {status}" for status, number in sorted(steady.answers.items()))
+    yield f"responses: {statuses}; lost {steady.lost}, duplicates {steady.duplicates}"
+    yield latency_header("ms from scheduled time to")
+    yield latency_row("accepted (202)", steady.answered_ms)
+    yield latency_row("delivered", steady.arrived_ms)
     if steady.queue:
-        owed = ", ".join(f"{number:,}" for number in steady.queue.owed)
-        yield f"backlog after each quarter of the load: {owed}"
+        backlog = ", ".join(f"{number:,}" for number in steady.queue.owed)
+        yield f"backlog after each quarter of the load: {backlog}"
 
 
-def _verdicts(report: Report) -> Iterator[str]:
+def _verdicts(report: BenchReport) -> Iterator[str]:
     yield f"targets (for an idle machine with {CORES} cores):"
     for each in targets(report):
         yield f"  {each.name}: {each.measured:,g}, target {each.wanted}: {'met' if each.met else 'missed'}"
-    if not is_quiet(report):
+    if not is_reference_machine(report):
         yield f"  this machine differs: load average {report.busy:.1f} before the run, {report.cores} cores"
 
 
-def as_json(report: Report) -> str:
+def as_json(report: BenchReport) -> str:
     """Format the report as JSON."""
-    judged = {"targets": [asdict(each) for each in targets(report)], "quiet": is_quiet(report)}
-    return json.dumps({**asdict(report), **judged})
+    results = {"targets": [asdict(each) for each in targets(report)], "quiet": is_reference_machine(report)}
+    return json.dumps({**asdict(report), **results})

@@ -38,85 +38,85 @@ _STYLE = """
     .t0 { fill: #6ea5ee; } .t1 { fill: #4cc3a6; } .t2 { fill: #ee9a61; } .t3 { fill: #bd93e4; }
   }
 """
-SERIES = 4
+MAX_SERIES = 4
 """The number of distinct line colors."""
 
 
 @dataclass(frozen=True, slots=True)
-class Column:
+class Bar:
     """A labeled bar, optionally highlighted."""
 
     name: str
     value: float
-    chosen: bool = False
+    highlighted: bool = False
 
 
 @dataclass(frozen=True, slots=True)
-class Line:
+class LineSeries:
     """A labeled line. Each point is a quantile below 1 and a latency in milliseconds."""
 
     name: str
     points: tuple[tuple[float, float], ...]
 
 
-def columns(title: str, below: str, values: Sequence[Column], *, height: int = 280) -> str:
+def bar_chart(title: str, x_label: str, values: Sequence[Bar], *, height: int = 280) -> str:
     """Draw a bar chart that starts at zero, with each value above its bar."""
-    floor, room = height - BOTTOM, height - BOTTOM - TOP
+    axis_y, plot_height = height - BOTTOM, height - BOTTOM - TOP
     top = _round_up(max((each.value for each in values), default=1.0))
     pitch = (WIDTH - LEFT - RIGHT) / max(1, len(values))
-    wide = min(72.0, pitch * 0.62)
+    bar_width = min(72.0, pitch * 0.62)
     parts = [
-        *_ruled([top * quarter / 4 for quarter in range(5)], lambda value: floor - room * value / top),
+        *_grid_lines([top * quarter / 4 for quarter in range(5)], lambda value: axis_y - plot_height * value / top),
     ]
-    for place, each in enumerate(values):
-        middle, tall = LEFT + pitch * (place + 0.5), room * each.value / top
-        kind = "bar chosen" if each.chosen else "bar"
-        size = f'width="{wide:.1f}" height="{tall:.1f}" rx="2"'
+    for index, each in enumerate(values):
+        middle, bar_height = LEFT + pitch * (index + 0.5), plot_height * each.value / top
+        kind = "bar chosen" if each.highlighted else "bar"
+        size = f'width="{bar_width:.1f}" height="{bar_height:.1f}" rx="2"'
         parts += [
-            f'<rect class="{kind}" x="{middle - wide / 2:.1f}" y="{floor - tall:.1f}" {size}/>',
-            _text(middle, floor - tall - 6, f"{each.value:,.0f}", "value", anchor="middle"),
-            _text(middle, floor + 18, each.name, anchor="middle"),
+            f'<rect class="{kind}" x="{middle - bar_width / 2:.1f}" y="{axis_y - bar_height:.1f}" {size}/>',
+            _text(middle, axis_y - bar_height - 6, f"{each.value:,.0f}", "value", anchor="middle"),
+            _text(middle, axis_y + 18, each.name, anchor="middle"),
         ]
-    parts.append(_text((LEFT + WIDTH - RIGHT) / 2, height - 10, below, anchor="middle"))
+    parts.append(_text((LEFT + WIDTH - RIGHT) / 2, height - 10, x_label, anchor="middle"))
     return _svg(title, height, parts)
 
 
-def percentiles(title: str, below: str, lines: Sequence[Line], *, height: int = 320) -> str:
+def percentile_chart(title: str, x_label: str, lines: Sequence[LineSeries], *, height: int = 320) -> str:
     """Draw latency by percentile on logarithmic axes. Up to `MAX_SERIES` lines are drawn, each labeled at its end."""
-    floor, room = height - BOTTOM, height - BOTTOM - TOP
+    axis_y, plot_height = height - BOTTOM, height - BOTTOM - TOP
     values = [value for line in lines for _, value in line.points] or [1.0]
     low, high = 10.0 ** math.floor(math.log10(min(values))), 10.0 ** math.ceil(math.log10(max(values) * 1.001))
-    nines = max((_nines(share) for line in lines for share, _ in line.points), default=3.0)
-    wide = WIDTH - LEFT - RIGHT - 110
+    nines = max((_nines(quantile) for line in lines for quantile, _ in line.points), default=3.0)
+    plot_width = WIDTH - LEFT - RIGHT - 110
 
-    def x(share: float) -> float:
-        return LEFT + wide * _nines(share) / nines
+    def x(quantile: float) -> float:
+        return LEFT + plot_width * _nines(quantile) / nines
 
     def y(value: float) -> float:
-        return floor - room * math.log10(value / low) / math.log10(high / low)
+        return axis_y - plot_height * math.log10(value / low) / math.log10(high / low)
 
     decades = range(round(math.log10(low)), round(math.log10(high)) + 1)
-    parts = _ruled([10.0**decade for decade in decades], y)
-    for share in (0.0, 0.5, 0.9, 0.99, 0.999, 0.9999):
-        if _nines(share) <= nines:
-            parts.append(f'<line class="grid" x1="{x(share):.1f}" x2="{x(share):.1f}" y1="{TOP}" y2="{floor}"/>')
-            parts.append(_text(x(share), floor + 18, f"{share * 100:g} %", anchor="middle"))
+    parts = _grid_lines([10.0**decade for decade in decades], y)
+    for quantile in (0.0, 0.5, 0.9, 0.99, 0.999, 0.9999):
+        if _nines(quantile) <= nines:
+            parts.append(f'<line class="grid" x1="{x(quantile):.1f}" x2="{x(quantile):.1f}" y1="{TOP}" y2="{axis_y}"/>')
+            parts.append(_text(x(quantile), axis_y + 18, f"{quantile * 100:g} %", anchor="middle"))
     ends: list[float] = []
-    for place, line in enumerate(lines[:SERIES]):
-        drawn = " ".join(f"{x(share):.1f},{y(value):.1f}" for share, value in line.points)
+    for index, line in enumerate(lines[:MAX_SERIES]):
+        coordinates = " ".join(f"{x(quantile):.1f},{y(value):.1f}" for quantile, value in line.points)
         end_x, end_y = x(line.points[-1][0]), y(line.points[-1][1])
         while any(abs(end_y - each) < 15 for each in ends):
             end_y += 15
         ends.append(end_y)
-        parts.append(f'<polyline class="line s{place}" points="{drawn}"/>')
-        parts.append(_text(end_x + 8, end_y + 4, line.name, f"t{place}"))
-    parts.append(_text(LEFT + wide / 2, height - 10, below, anchor="middle"))
+        parts.append(f'<polyline class="line s{index}" points="{coordinates}"/>')
+        parts.append(_text(end_x + 8, end_y + 4, line.name, f"t{index}"))
+    parts.append(_text(LEFT + plot_width / 2, height - 10, x_label, anchor="middle"))
     return _svg(title, height, parts)
 
 
-def _nines(share: float) -> float:
+def _nines(quantile: float) -> float:
     """Return a quantile's position on the axis: 0 for 0, 1 for 0.9, 2 for 0.99."""
-    return -math.log10(1 - share)
+    return -math.log10(1 - quantile)
 
 
 def _round_up(value: float) -> float:
@@ -127,19 +127,19 @@ def _round_up(value: float) -> float:
     return next(step * unit for step in (1, 1.2, 1.6, 2, 2.4, 3.2, 4, 6, 8, 10) if step * unit >= value)
 
 
-def _ruled(values: Sequence[float], y: Callable[[float], float]) -> list[str]:
+def _grid_lines(values: Sequence[float], y: Callable[[float], float]) -> list[str]:
     """Draw labeled horizontal grid lines. The first one is the axis."""
     parts = []
-    for place, value in enumerate(values):
-        height, kind = f"{y(value):.1f}", "grid" if place else "axis"
+    for index, value in enumerate(values):
+        height, kind = f"{y(value):.1f}", "grid" if index else "axis"
         parts.append(f'<line class="{kind}" x1="{LEFT}" x2="{WIDTH - RIGHT}" y1="{height}" y2="{height}"/>')
         parts.append(_text(LEFT - 8, y(value) + 4, f"{value:,.10g}", anchor="end"))
     return parts
 
 
 def _text(x: float, y: float, text: str, kind: str = "", anchor: str = "start") -> str:
-    named = f' class="{kind}"' if kind else ""
-    return f'<text{named} x="{x:.1f}" y="{y:.1f}" text-anchor="{anchor}">{escape(text)}</text>'
+    class_attribute = f' class="{kind}"' if kind else ""
+    return f'<text{class_attribute} x="{x:.1f}" y="{y:.1f}" text-anchor="{anchor}">{escape(text)}</text>'
 
 
 def _svg(title: str, height: int, parts: Sequence[str]) -> str:
@@ -147,6 +147,6 @@ def _svg(title: str, height: int, parts: Sequence[str]) -> str:
         f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {height}" width="{WIDTH}" height="{height}"'
         f' role="img" aria-label="{escape(title)}">'
     )
-    ground = f'<rect class="background" width="{WIDTH}" height="{height}" rx="6"/>'
-    inner = [f"<style>{_STYLE}</style>", ground, _text(LEFT - 44, 28, title, "title"), *parts]
+    background = f'<rect class="background" width="{WIDTH}" height="{height}" rx="6"/>'
+    inner = [f"<style>{_STYLE}</style>", background, _text(LEFT - 44, 28, title, "title"), *parts]
     return "\n".join([head, *inner, "</svg>", ""])

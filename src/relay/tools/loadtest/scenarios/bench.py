@@ -13,29 +13,35 @@ import time
 from dataclasses import dataclass
 from pathlib import Path
 
-from relay.tools.loadtest.backlog import Shape
-from relay.tools.loadtest.installation import NOWHERE, Installation, Tell, installation, sink_url
-from relay.tools.loadtest.measurement.costs import watching
-from relay.tools.loadtest.measurement.cpu import MACHINE, POSTGRES, Cost
-from relay.tools.loadtest.processes import Child, child
-from relay.tools.loadtest.scenarios.steady import Load, Steady, measure
-from relay.tools.loadtest.sink import read_record
+from relay.tools.loadtest.backlog import BacklogShape
+from relay.tools.loadtest.installation import (
+    UNUSED_URL,
+    BenchEnvironment,
+    ProgressCallback,
+    bench_environment,
+    sink_url,
+)
+from relay.tools.loadtest.measurement.costs import record_usage
+from relay.tools.loadtest.measurement.cpu import MACHINE, POSTGRES, DeliveryCost
+from relay.tools.loadtest.processes import ChildProcess, child_process
+from relay.tools.loadtest.scenarios.steady import LoadSpec, SteadyResult, measure
+from relay.tools.loadtest.sink import read_arrivals
 
-LIMIT_SECONDS = 600.0
+DRAIN_TIMEOUT_SECONDS = 600.0
 """A drain that takes longer than this fails."""
 
 
 @dataclass(frozen=True, slots=True)
-class Plan:
+class BenchPlan:
     """The backlog to drain, the number of dispatcher processes, and an optional steady load to run afterward."""
 
-    shape: Shape
+    shape: BacklogShape
     workers: int
-    load: Load | None = None
+    load: LoadSpec | None = None
 
 
 @dataclass(frozen=True, slots=True)
-class Floor:
+class Baseline:
     """The throughput of one component in isolation, with its CPU microseconds, WAL bytes and commits per item."""
 
     rate: float
@@ -48,7 +54,7 @@ class Floor:
 
 
 @dataclass(frozen=True, slots=True)
-class Drain:
+class DrainResult:
     """The results of a drain. `lost` deliveries never reached the sink or were not recorded as delivered.
 
     `machine_us` is the whole machine's CPU time per delivery, including the kernel.
@@ -67,93 +73,95 @@ class Drain:
 
 
 @dataclass(frozen=True, slots=True)
-class Sustained:
+class SustainedResult:
     """The results of the steady load, and its cost per event."""
 
-    steady: Steady
-    cost: Cost
+    steady: SteadyResult
+    cost: DeliveryCost
 
 
 @dataclass(frozen=True, slots=True)
-class Report:
+class BenchReport:
     """The results of one run.
 
     `ratio` is the drain rate divided by the slower baseline's rate. `busy` is the one-minute load average before the
     run.
     """
 
-    plan: Plan
+    plan: BenchPlan
     busy: float
     cores: int
-    client_floor: Floor
-    queue_floor: Floor
-    drain: Drain
-    sustained: Sustained | None
+    client_floor: Baseline
+    queue_floor: Baseline
+    drain: DrainResult
+    sustained: SustainedResult | None
     ratio: float
 
 
-def run(plan: Plan, tell: Tell) -> Report:
+def run(plan: BenchPlan, on_progress: ProgressCallback) -> BenchReport:
     """Measure both baselines, the drain and the steady load. Raise `RuntimeError` if a child process fails."""
     busy = os.getloadavg()[0]
-    with installation(tell) as ground:
-        bench = _Bench(plan, ground)
+    with bench_environment(on_progress) as env:
+        bench = _Bench(plan, env)
         client_floor = asyncio.run(bench.client_floor())
         queue_floor = asyncio.run(bench.queue_floor())
         drain = asyncio.run(bench.drain())
-        sustained = asyncio.run(kept_up(plan.load, ground)) if plan.load else None
+        sustained = asyncio.run(measure_sustained(plan.load, env)) if plan.load else None
     ratio = drain.rate / min(client_floor.rate, queue_floor.rate)
-    return Report(plan, busy, os.cpu_count() or 1, client_floor, queue_floor, drain, sustained, ratio)
+    return BenchReport(plan, busy, os.cpu_count() or 1, client_floor, queue_floor, drain, sustained, ratio)
 
 
-async def kept_up(load: Load, ground: Installation) -> Sustained:
+async def measure_sustained(load: LoadSpec, env: BenchEnvironment) -> SustainedResult:
     """Run a steady load and measure its resource usage."""
-    async with watching(ground) as watch:
-        steady = await measure(load, ground)
-    return Sustained(steady, watch.spent().each(load.number))
+    async with record_usage(env) as recorder:
+        steady = await measure(load, env)
+    return SustainedResult(steady, recorder.usage().per_item(load.number))
 
 
 class _Bench:
     """The measurements of one run, against one server with durable defaults."""
 
-    def __init__(self, plan: Plan, ground: Installation) -> None:
+    def __init__(self, plan: BenchPlan, env: BenchEnvironment) -> None:
         self._plan = plan
-        self._ground = ground
+        self._env = env
 
-    async def client_floor(self) -> Floor:
+    async def client_floor(self) -> Baseline:
         """Send as many requests as the backlog has deliveries, without a queue."""
         shape = self._plan.shape
-        await self._ground.migrate()
-        self._ground.tell("baseline: HTTP client only")
-        with child("relay.tools.loadtest.sink") as sink:
-            return await bare_client(
-                self._ground, sink, sink_url(sink), shape.deliveries, shape.payload_bytes, self._plan.workers
+        await self._env.migrate()
+        self._env.report("baseline: HTTP client only")
+        with child_process("relay.tools.loadtest.sink") as sink:
+            return await measure_client_baseline(
+                self._env, sink, sink_url(sink), shape.deliveries, shape.payload_bytes, self._plan.workers
             )
 
-    async def queue_floor(self) -> Floor:
+    async def queue_floor(self) -> Baseline:
         """Claim and record a backlog without sending it."""
-        await self._ground.fill(NOWHERE, self._plan.shape)
-        self._ground.tell("baseline: queue only")
+        await self._env.fill(UNUSED_URL, self._plan.shape)
+        self._env.report("baseline: queue only")
         with contextlib.ExitStack() as stack:
-            environ = {"DATABASE_URL": self._ground.dsn}
+            environ = {"DATABASE_URL": self._env.dsn}
             clients = [
-                stack.enter_context(child("relay.tools.loadtest.scenarios.floors", "queue", environ=environ))
+                stack.enter_context(child_process("relay.tools.loadtest.scenarios.floors", "queue", environ=environ))
                 for _ in range(self._plan.workers)
             ]
-            return await _floor(self._ground, clients)
+            return await _collect_baseline(self._env, clients)
 
-    async def drain(self) -> Drain:
+    async def drain(self) -> DrainResult:
         """Run dispatchers until they have delivered the backlog to the sink."""
-        plan, record = self._plan, self._ground.folder / "arrivals"
-        owed = plan.shape.deliveries
-        with child("relay.tools.loadtest.sink", "--record", str(record), "--capacity", str(owed * 2)) as sink:
-            await self._ground.fill(sink_url(sink), plan.shape)
-            self._ground.tell(f"drain: {plan.workers} dispatcher process(es)")
-            with self._ground.dispatcher(plan.workers) as dispatcher:
-                seconds, cost = await drained(self._ground, owed, sink=sink, dispatcher=dispatcher)
-            deliveries = sink.ask()["requests"]
-        arrived = {delivery for delivery, _ in read_record(record)}
-        return Drain(
-            rate=owed / seconds,
+        plan, record = self._plan, self._env.directory / "arrivals"
+        expected = plan.shape.deliveries
+        with child_process(
+            "relay.tools.loadtest.sink", "--record", str(record), "--capacity", str(expected * 2)
+        ) as sink:
+            await self._env.fill(sink_url(sink), plan.shape)
+            self._env.report(f"drain: {plan.workers} dispatcher process(es)")
+            with self._env.dispatcher(plan.workers) as dispatcher:
+                seconds, cost = await wait_for_drain(self._env, expected, sink=sink, dispatcher=dispatcher)
+            deliveries = sink.request_counts()["requests"]
+        arrived = {delivery for delivery, _ in read_arrivals(record)}
+        return DrainResult(
+            rate=expected / seconds,
             dispatcher_us=cost.us["dispatcher"],
             postgres_us=cost.us[POSTGRES],
             sink_us=cost.us["sink"],
@@ -161,39 +169,40 @@ class _Bench:
             wal_bytes=cost.wal_bytes,
             commits=cost.commits,
             deliveries=deliveries,
-            lost=max(owed - len(arrived), await self._ground.owed()),
+            lost=max(expected - len(arrived), await self._env.count_pending()),
             duplicates=deliveries - len(arrived),
         )
 
 
-async def bare_client(
-    ground: Installation,
-    sink: Child,
+async def measure_client_baseline(
+    env: BenchEnvironment,
+    sink: ChildProcess,
     url: str,
     requests: int,
     payload_bytes: int,
     workers: int,
-    authority: Path | None = None,
-) -> Floor:
+    ca_file: Path | None = None,
+) -> Baseline:
     """Send requests from `workers` processes without a queue. `ca_file` is the CA certificate of a TLS sink."""
     arguments = ["client", "--url", url, "--requests", str(requests // workers), "--payload-bytes", str(payload_bytes)]
-    if authority is not None:
-        arguments += ["--authority", str(authority)]
+    if ca_file is not None:
+        arguments += ["--authority", str(ca_file)]
     with contextlib.ExitStack() as stack:
         clients = [
-            stack.enter_context(child("relay.tools.loadtest.scenarios.floors", *arguments)) for _ in range(workers)
+            stack.enter_context(child_process("relay.tools.loadtest.scenarios.floors", *arguments))
+            for _ in range(workers)
         ]
-        return await _floor(ground, clients, sink=sink)
+        return await _collect_baseline(env, clients, sink=sink)
 
 
-async def _floor(ground: Installation, clients: list[Child], **parties: Child) -> Floor:
+async def _collect_baseline(env: BenchEnvironment, clients: list[ChildProcess], **components: ChildProcess) -> Baseline:
     """Wait for each baseline process's result and combine them."""
-    before = await ground.spent(**parties)
-    lines = [each.line() for each in clients]
-    spent = (await ground.spent(**parties)).since(before)
+    before = await env.usage(**components)
+    lines = [each.read_json() for each in clients]
+    usage = (await env.usage(**components)).since(before)
     done = sum(int(line["done"]) for line in lines)
-    cost = spent.each(done)
-    return Floor(
+    cost = usage.per_item(done)
+    return Baseline(
         rate=sum(float(line["done"]) / max(float(line["seconds"]), 1e-9) for line in lines),
         client_us=sum(float(line["cpu_seconds"]) for line in lines) / done * 1e6,
         postgres_us=cost.us[POSTGRES],
@@ -204,26 +213,28 @@ async def _floor(ground: Installation, clients: list[Child], **parties: Child) -
     )
 
 
-async def drained(ground: Installation, owed: int, *, sink: Child, dispatcher: Child) -> tuple[float, Cost]:
+async def wait_for_drain(
+    env: BenchEnvironment, expected: int, *, sink: ChildProcess, dispatcher: ChildProcess
+) -> tuple[float, DeliveryCost]:
     """Return the seconds from the first delivery until all are recorded, and the cost per delivery.
 
     Raise `RuntimeError` if the dispatcher exits or the drain times out.
     """
-    deadline = time.monotonic() + LIMIT_SECONDS
-    before = await ground.spent(sink=sink, dispatcher=dispatcher)
-    while not sink.ask()["requests"]:
+    deadline = time.monotonic() + DRAIN_TIMEOUT_SECONDS
+    before = await env.usage(sink=sink, dispatcher=dispatcher)
+    while not sink.request_counts()["requests"]:
         await asyncio.sleep(0.005)
-        before = await ground.spent(sink=sink, dispatcher=dispatcher)
+        before = await env.usage(sink=sink, dispatcher=dispatcher)
         _check(dispatcher, deadline)
-    while sink.ask()["requests"] < owed or await ground.owed():
+    while sink.request_counts()["requests"] < expected or await env.count_pending():
         await asyncio.sleep(0.1)
         _check(dispatcher, deadline)
-    spent = (await ground.spent(sink=sink, dispatcher=dispatcher)).since(before)
-    return spent.seconds, spent.each(owed)
+    usage = (await env.usage(sink=sink, dispatcher=dispatcher)).since(before)
+    return usage.seconds, usage.per_item(expected)
 
 
-def _check(dispatcher: Child, deadline: float) -> None:
+def _check(dispatcher: ChildProcess, deadline: float) -> None:
     if dispatcher.process.poll() is not None:
         raise RuntimeError("the dispatcher exited before the backlog was drained")
     if time.monotonic() > deadline:
-        raise RuntimeError(f"the backlog was not drained within {LIMIT_SECONDS:.0f} s")
+        raise RuntimeError(f"the backlog was not drained within {DRAIN_TIMEOUT_SECONDS:.0f} s")

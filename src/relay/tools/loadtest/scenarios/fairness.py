@@ -15,20 +15,20 @@ from collections import Counter
 from collections.abc import Iterator
 from dataclasses import asdict, dataclass
 
-from relay.tools.loadtest.installation import Installation, Tell, installation
-from relay.tools.loadtest.reports.latency import times_head, times_row
-from relay.tools.loadtest.scenarios.steady import Backlog, Load, Steady, measure
+from relay.tools.loadtest.installation import BenchEnvironment, ProgressCallback, bench_environment
+from relay.tools.loadtest.reports.latency import latency_header, latency_row
+from relay.tools.loadtest.scenarios.steady import BacklogSpec, LoadSpec, SteadyResult, measure
 
-WANTED_RATIO = 1.5
+TARGET_RATIO = 1.5
 """Maximum ratio of the healthy endpoints' p99 latency next to failing endpoints to their p99 alone."""
 
 LOOPBACK = "127.0.0.1"
-ACCEPTED = 4096
+LISTEN_BACKLOG = 4096
 """The number of connections that the kernel accepts for a receiver that never reads them."""
 
 
 @dataclass(frozen=True, slots=True)
-class Plan:
+class FairnessPlan:
     """The parameters of a fairness test.
 
     The `healthy` endpoints receive `rate` events per second in total, for `seconds` in each of three cases per round.
@@ -45,30 +45,33 @@ class Plan:
 
 
 @dataclass(frozen=True, slots=True)
-class Round:
+class FairnessRound:
     """The same load measured alone, next to a hanging endpoint, and next to dead endpoints."""
 
-    alone: Steady
-    hanging: Steady
-    dead: Steady
+    alone: SteadyResult
+    hanging: SteadyResult
+    dead: SteadyResult
 
 
 @dataclass(frozen=True, slots=True)
-class Report:
+class FairnessReport:
     """The results of one run. `busy` is the one-minute load average before the run."""
 
-    plan: Plan
+    plan: FairnessPlan
     busy: float
     cores: int
-    rounds: tuple[Round, ...]
+    rounds: tuple[FairnessRound, ...]
 
     def ratios(self) -> dict[str, dict[str, float]]:
         """Return the median ratio of the latency next to failing endpoints to the latency alone."""
-        return {name: {part: self._ratio(name, part) for part in ("p50", "p99")} for name in ("hanging", "dead")}
+        return {
+            name: {percentile: self._ratio(name, percentile) for percentile in ("p50", "p99")}
+            for name in ("hanging", "dead")
+        }
 
-    def _ratio(self, name: str, part: str) -> float:
+    def _ratio(self, name: str, percentile: str) -> float:
         each: list[float] = [
-            getattr(measured, name).arrived_ms[part] / max(measured.alone.arrived_ms[part], 0.001)
+            getattr(measured, name).arrived_ms[percentile] / max(measured.alone.arrived_ms[percentile], 0.001)
             for measured in self.rounds
         ]
         return round(statistics.median(each), 2)
@@ -81,44 +84,44 @@ class Report:
     @property
     def met(self) -> bool:
         """Return whether the target was met."""
-        return self.worst <= WANTED_RATIO
+        return self.worst <= TARGET_RATIO
 
 
-def run(plan: Plan, tell: Tell) -> Report:
+def run(plan: FairnessPlan, on_progress: ProgressCallback) -> FairnessReport:
     """Measure all cases in each round. Raise `RuntimeError` if a child process fails."""
     busy = os.getloadavg()[0]
-    with installation(tell) as ground, _hanging() as hanging, _refused() as refused, _blackhole() as blackhole:
-        dead = tuple((refused, blackhole, f"http://dead-{place}.invalid/")[place % 3] for place in range(plan.dead))
-        beside_dead = Backlog(dead, max(1, plan.owed // max(1, plan.dead)))
+    with bench_environment(on_progress) as env, _hanging() as hanging, _refused() as refused, _blackhole() as blackhole:
+        dead = tuple((refused, blackhole, f"http://dead-{index}.invalid/")[index % 3] for index in range(plan.dead))
+        beside_dead = BacklogSpec(dead, max(1, plan.owed // max(1, plan.dead)))
         rounds = tuple(
-            asyncio.run(_round(plan, ground, Backlog((hanging,), plan.owed), beside_dead)) for _ in range(plan.rounds)
+            asyncio.run(_round(plan, env, BacklogSpec((hanging,), plan.owed), beside_dead)) for _ in range(plan.rounds)
         )
-    return Report(plan, busy, os.cpu_count() or 1, rounds)
+    return FairnessReport(plan, busy, os.cpu_count() or 1, rounds)
 
 
-async def _round(plan: Plan, ground: Installation, hanging: Backlog, dead: Backlog) -> Round:
-    load = Load(plan.rate, plan.seconds, plan.healthy, plan.payload_bytes, gateways=1, dispatchers=1, in_turn=True)
-    ground.tell("healthy endpoints alone")
-    alone = await measure(load, ground)
-    ground.tell(f"with a hanging endpoint and a backlog of {plan.owed:,}")
-    beside_hanging = await measure(load, ground, beside=hanging)
-    ground.tell(f"with {plan.dead} dead endpoints")
-    return Round(alone, beside_hanging, await measure(load, ground, beside=dead))
+async def _round(plan: FairnessPlan, env: BenchEnvironment, hanging: BacklogSpec, dead: BacklogSpec) -> FairnessRound:
+    load = LoadSpec(plan.rate, plan.seconds, plan.healthy, plan.payload_bytes, gateways=1, dispatchers=1, in_turn=True)
+    env.report("healthy endpoints alone")
+    alone = await measure(load, env)
+    env.report(f"with a hanging endpoint and a backlog of {plan.owed:,}")
+    beside_hanging = await measure(load, env, other_backlog=hanging)
+    env.report(f"with {plan.dead} dead endpoints")
+    return FairnessRound(alone, beside_hanging, await measure(load, env, other_backlog=dead))
 
 
 @contextlib.contextmanager
 def _hanging() -> Iterator[str]:
     """Yield a URL that accepts connections but never reads from them."""
-    with socket.create_server((LOOPBACK, 0), backlog=ACCEPTED) as listener:
+    with socket.create_server((LOOPBACK, 0), backlog=LISTEN_BACKLOG) as listener:
         yield _url(listener)
 
 
 @contextlib.contextmanager
 def _refused() -> Iterator[str]:
     """Yield a URL whose port is reserved but refuses connections."""
-    with socket.socket() as held:
-        held.bind((LOOPBACK, 0))
-        yield _url(held)
+    with socket.socket() as bound_socket:
+        bound_socket.bind((LOOPBACK, 0))
+        yield _url(bound_socket)
 
 
 @contextlib.contextmanager
@@ -132,21 +135,21 @@ def _blackhole() -> Iterator[str]:
         yield _url(listener)
 
 
-def _url(held: socket.socket) -> str:
-    return f"http://{LOOPBACK}:{held.getsockname()[1]}/"
+def _url(bound_socket: socket.socket) -> str:
+    return f"http://{LOOPBACK}:{bound_socket.getsockname()[1]}/"
 
 
-def text(report: Report) -> str:
+def text(report: FairnessReport) -> str:
     """Format the report as text."""
     plan, ratios = report.plan, report.ratios()
     title = (
         f"{plan.rate:,.0f} events/s for {plan.seconds:.0f} s to {plan.healthy} healthy endpoints round-robin, "
         f"{plan.payload_bytes} bytes each; backlog of {plan.owed:,} events for the failing endpoints"
     )
-    lines = [title, times_head("delivery latency, ms")]
+    lines = [title, latency_header("delivery latency, ms")]
     for number, measured in enumerate(report.rounds, 1):
         cases = (("alone", measured.alone), ("one hanging", measured.hanging), (f"{plan.dead} dead", measured.dead))
-        lines += [times_row(f"round {number}: {name}", steady.arrived_ms) for name, steady in cases]
+        lines += [latency_row(f"round {number}: {name}", steady.arrived_ms) for name, steady in cases]
     lines.append(_outcome(report))
     for name, key in (("the hanging endpoint", "hanging"), ("the dead endpoints", "dead")):
         lines.append(f"with {name}, relative to alone: p50 {ratios[key]['p50']}, p99 {ratios[key]['p99']}")
@@ -154,24 +157,24 @@ def text(report: Report) -> str:
     return "\n".join(lines)
 
 
-def _outcome(report: Report) -> str:
-    every = [steady for each in report.rounds for steady in (each.alone, each.hanging, each.dead)]
-    answers = sum((Counter(steady.answers) for steady in every), Counter[str]())
-    told = ", ".join(f"{number:,} x {answer}" for answer, number in sorted(answers.items()))
-    lost, duplicates = sum(steady.lost for steady in every), sum(steady.duplicates for steady in every)
-    return f"{told}; lost {lost}, duplicates {duplicates}"
+def _outcome(report: FairnessReport) -> str:
+    results = [steady for each in report.rounds for steady in (each.alone, each.hanging, each.dead)]
+    statuses = sum((Counter(steady.answers) for steady in results), Counter[str]())
+    summary = ", ".join(f"{number:,} x {status}" for status, number in sorted(statuses.items()))
+    lost, duplicates = sum(steady.lost for steady in results), sum(steady.duplicates for steady in results)
+    return f"{summary}; lost {lost}, duplicates {duplicates}"
 
 
-def _verdict(report: Report) -> str:
+def _verdict(report: FairnessReport) -> str:
     verdict = "met" if report.met else "missed"
     busy = f"load average {report.busy:.1f} on {report.cores} cores before the run"
-    return f"target: p99 at most {WANTED_RATIO} x alone: {report.worst} x, {verdict} ({busy})"
+    return f"target: p99 at most {TARGET_RATIO} x alone: {report.worst} x, {verdict} ({busy})"
 
 
-def as_json(report: Report) -> str:
+def as_json(report: FairnessReport) -> str:
     """Format the report as JSON."""
-    judged = {
+    evaluation = {
         "ratios": report.ratios(),
-        "target": {"p99_ratio": report.worst, "wanted_ratio": WANTED_RATIO, "met": report.met},
+        "target": {"p99_ratio": report.worst, "wanted_ratio": TARGET_RATIO, "met": report.met},
     }
-    return json.dumps({**asdict(report), **judged})
+    return json.dumps({**asdict(report), **evaluation})

@@ -12,16 +12,16 @@ import json
 import statistics
 from dataclasses import asdict, dataclass
 
-from relay.tools.loadtest.backlog import Shape
-from relay.tools.loadtest.installation import NOWHERE, Installation, Tell, installation
-from relay.tools.loadtest.processes import child
+from relay.tools.loadtest.backlog import BacklogShape
+from relay.tools.loadtest.installation import UNUSED_URL, BenchEnvironment, ProgressCallback, bench_environment
+from relay.tools.loadtest.processes import child_process
 
-WANTED_RATIO = 1.5
+TARGET_RATIO = 1.5
 """Maximum cost of a delivery with a shared receipt, relative to one with its own."""
 
 
 @dataclass(frozen=True, slots=True)
-class Plan:
+class FanOutPlan:
     """The parameters of a fan-out test. `events` is per endpoint."""
 
     endpoints: int
@@ -32,7 +32,7 @@ class Plan:
 
 
 @dataclass(frozen=True, slots=True)
-class Cost:
+class AckCost:
     """The cost of one delivery in microseconds: wall-clock time, and CPU time in the workers and PostgreSQL."""
 
     clock_us: float
@@ -40,71 +40,73 @@ class Cost:
     postgres_us: float
 
     @property
-    def processor_us(self) -> float:
+    def cpu_us(self) -> float:
         """Return the combined CPU time."""
         return self.worker_us + self.postgres_us
 
 
 @dataclass(frozen=True, slots=True)
-class Round:
+class FanOutRound:
     """The same deliveries measured with one receipt each, and with one receipt for all endpoints."""
 
-    own: Cost
-    shared: Cost
+    own: AckCost
+    shared: AckCost
 
 
 @dataclass(frozen=True, slots=True)
-class Report:
+class FanOutReport:
     """The results of one run."""
 
-    plan: Plan
-    rounds: tuple[Round, ...]
+    plan: FanOutPlan
+    rounds: tuple[FanOutRound, ...]
 
     def ratios(self) -> dict[str, float]:
         """Return the median cost of a shared receipt relative to separate ones."""
         clock = [each.shared.clock_us / each.own.clock_us for each in self.rounds]
-        processor = [each.shared.processor_us / each.own.processor_us for each in self.rounds]
-        return {"clock": round(statistics.median(clock), 2), "processor": round(statistics.median(processor), 2)}
+        cpu = [each.shared.cpu_us / each.own.cpu_us for each in self.rounds]
+        return {"clock": round(statistics.median(clock), 2), "processor": round(statistics.median(cpu), 2)}
 
     @property
     def met(self) -> bool:
         """Return whether the target was met for both wall-clock and CPU time."""
-        return max(self.ratios().values()) <= WANTED_RATIO
+        return max(self.ratios().values()) <= TARGET_RATIO
 
 
-def run(plan: Plan, tell: Tell) -> Report:
+def run(plan: FanOutPlan, on_progress: ProgressCallback) -> FanOutReport:
     """Measure both cases. Raise `RuntimeError` if a receipt does not close exactly once or a process fails."""
-    own = Shape(plan.endpoints * plan.events, plan.endpoints, plan.payload_bytes)
-    shared = Shape(plan.events, plan.endpoints, plan.payload_bytes, fan_out=plan.endpoints)
-    with installation(tell) as ground:
-        rounds = tuple(Round(_drained(plan, own, ground), _drained(plan, shared, ground)) for _ in range(plan.rounds))
-    return Report(plan, rounds)
+    own = BacklogShape(plan.endpoints * plan.events, plan.endpoints, plan.payload_bytes)
+    shared = BacklogShape(plan.events, plan.endpoints, plan.payload_bytes, fan_out=plan.endpoints)
+    with bench_environment(on_progress) as env:
+        rounds = tuple(
+            FanOutRound(_measure_drain(plan, own, env), _measure_drain(plan, shared, env)) for _ in range(plan.rounds)
+        )
+    return FanOutReport(plan, rounds)
 
 
-def _drained(plan: Plan, shape: Shape, ground: Installation) -> Cost:
+def _measure_drain(plan: FanOutPlan, shape: BacklogShape, env: BenchEnvironment) -> AckCost:
     """Measure the cost of claiming and recording a backlog."""
-    asyncio.run(ground.fill(NOWHERE, shape))
-    ground.tell(f"recording with {plan.workers} processes, {shape.fan_out} deliveries per receipt")
+    asyncio.run(env.fill(UNUSED_URL, shape))
+    env.report(f"recording with {plan.workers} processes, {shape.fan_out} deliveries per receipt")
     with contextlib.ExitStack() as stack:
-        environ = {"DATABASE_URL": ground.dsn}
+        environ = {"DATABASE_URL": env.dsn}
         workers = [
-            stack.enter_context(child("relay.tools.loadtest.scenarios.floors", "queue", environ=environ))
+            stack.enter_context(child_process("relay.tools.loadtest.scenarios.floors", "queue", environ=environ))
             for _ in range(plan.workers)
         ]
-        before = ground.postgres_seconds()
-        lines = [each.line() for each in workers]
-        postgres = ground.postgres_seconds() - before
-    done, closed = (sum(int(line[what]) for line in lines) for what in ("done", "closed"))
+        before = env.postgres_seconds()
+        lines = [each.read_json() for each in workers]
+        postgres = env.postgres_seconds() - before
+    done, closed = (sum(int(line[key]) for line in lines) for key in ("done", "closed"))
     if (done, closed) != (shape.deliveries, shape.events):
         raise RuntimeError(
             f"{done} of {shape.deliveries} deliveries recorded, {closed} of {shape.events} receipts closed"
         )
     clock = max(float(line["seconds"]) for line in lines)
-    spent = sum(float(line["cpu_seconds"]) for line in lines)
-    return Cost(*(round(each / done * 1e6, 1) for each in (clock, spent, postgres)))
+    cpu_seconds = sum(float(line["cpu_seconds"]) for line in lines)
+    return AckCost(*(round(each / done * 1e6, 1) for each in (clock, cpu_seconds, postgres)))
 
 
-def text(report: Report) -> str:
+def text(report: FanOutReport) -> str:
     """Format the report as text."""
     plan, ratios = report.plan, report.ratios()
     lines = [
@@ -120,14 +122,14 @@ def text(report: Report) -> str:
     verdict = "met" if report.met else "missed"
     lines.append("each receipt closed once")
     lines.append(
-        f"target: at most {WANTED_RATIO} x: {ratios['clock']} x wall-clock time, {ratios['processor']} x CPU "
+        f"target: at most {TARGET_RATIO} x: {ratios['clock']} x wall-clock time, {ratios['processor']} x CPU "
         f"time, {verdict}"
     )
     return "\n".join(lines)
 
 
-def as_json(report: Report) -> str:
+def as_json(report: FanOutReport) -> str:
     """Format the report as JSON."""
     ratios = report.ratios()
-    target = {"ratio": max(ratios.values()), "wanted_ratio": WANTED_RATIO, "met": report.met}
+    target = {"ratio": max(ratios.values()), "wanted_ratio": TARGET_RATIO, "met": report.met}
     return json.dumps({**asdict(report), "ratios": ratios, "target": target})

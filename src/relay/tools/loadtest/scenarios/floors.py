@@ -19,74 +19,74 @@ from pathlib import Path
 import uvloop
 
 from relay.domain.delivery.attempt import AttemptRecord
-from relay.domain.delivery.lifecycle import ClaimedDelivery, DeliveryMove
-from relay.domain.delivery.outcome import LaneNotice, OutcomeClass
-from relay.domain.delivery.request import OutboundRequest, Phases, SendFacts
+from relay.domain.delivery.lifecycle import ClaimedDelivery, DeliveryTransition
+from relay.domain.delivery.outcome import EndpointFeedback, OutcomeClass
+from relay.domain.delivery.request import OutboundRequest, PhaseTimings, SendResult
 from relay.domain.egress.policy import EgressPolicy
 from relay.net import HttpSender, SendLimits
-from relay.store.db.database import Commits, Database
-from relay.store.queue.deliveries import FIRST_LANE, Queue
+from relay.store.db.database import CommitMode, Database
+from relay.store.queue.deliveries import FIRST_ENDPOINT, Queue
 from relay.tools.loadtest.backlog import new_id, payload
 
-HEADERS = tuple((f"Relay-Filler-{place:02d}", "x" * 32) for place in range(14))
+HEADERS = tuple((f"Relay-Filler-{index:02d}", "x" * 32) for index in range(14))
 """Headers of about the same number and size as a real delivery's."""
 
 
-async def client(url: str, requests: int, in_flight: int, payload_bytes: int, authority: Path | None) -> None:
+async def client(url: str, requests: int, in_flight: int, payload_bytes: int, ca_file: Path | None) -> None:
     """Send identical requests, `in_flight` at a time. `ca_file` is the CA certificate of a TLS server."""
     finished = asyncio.Event()
     request = OutboundRequest(url, url, HEADERS, payload(payload_bytes), 10.0)
-    left = requests
-    under_way = 0
+    remaining = requests
+    active = 0
 
-    def landed(batch: Sequence[tuple[int, SendFacts]]) -> None:
-        nonlocal under_way
-        failed = [facts for _, facts in batch if facts.status_code != 200]
+    def on_results(batch: Sequence[tuple[int, SendResult]]) -> None:
+        nonlocal active
+        failed = [result for _, result in batch if result.status_code != 200]
         if failed:
             raise SystemExit(f"a request to the sink failed: {failed[0]}")
-        under_way -= len(batch)
+        active -= len(batch)
         launch()
-        if not under_way:
+        if not active:
             finished.set()
 
     def launch() -> None:
-        nonlocal left, under_way
-        number = min(in_flight - under_way, left)
+        nonlocal remaining, active
+        number = min(in_flight - active, remaining)
         if number:
-            left -= number
-            under_way += number
+            remaining -= number
+            active += number
             sender.submit([(0, request)] * number)
 
     sender: HttpSender[int] = HttpSender(
         policy=EgressPolicy(allow_private=True, require_https=False, allowed_ports=None),
-        limits=SendLimits(ca_file=authority),
+        limits=SendLimits(ca_file=ca_file),
         clock=time.monotonic,
-        deliver=landed,
+        on_results=on_results,
     )
     await sender.start()
-    began = _Instant()
+    started = _StartTime()
     launch()
     await finished.wait()
-    _report(requests, began)
-    await sender.close(within=1.0)
+    _report(requests, started)
+    await sender.close(timeout=1.0)
 
 
 async def queue(dsn: str, batch: int) -> None:
     """Claim and record deliveries until none are due."""
-    claims = await Database.connect(dsn, name="relay-floor", size=1, commits=Commits.LAZY)
+    claims = await Database.connect(dsn, name="relay-floor", size=1, commits=CommitMode.LAZY)
     records = await Database.connect(dsn, name="relay-floor", size=1)
     store = Queue(claims, records)
-    done, closed, after, began = 0, 0, FIRST_LANE, _Instant()
+    done, closed, after, started = 0, 0, FIRST_ENDPOINT, _StartTime()
     while True:
         claim = await store.claim_due(after=after, batch=batch, token=new_id(), lease_seconds=60)
-        if not claim.deliveries and after == claim.resume_after == FIRST_LANE:
+        if not claim.deliveries and after == claim.resume_after == FIRST_ENDPOINT:
             break
         after = claim.resume_after
         if claim.deliveries:
             recorded = await store.record([delivered(each) for each in claim.deliveries])
             done += len(claim.deliveries)
             closed += len(recorded.closed)
-    _report(done, began, closed)
+    _report(done, started, closed)
     await claims.close()
     await records.close()
 
@@ -102,20 +102,20 @@ def delivered(claimed: ClaimedDelivery) -> AttemptRecord:
         attempt=claimed.attempt,
         generation=claimed.generation,
         outcome_class=OutcomeClass.SUCCESS,
-        move=DeliveryMove.ACK,
+        move=DeliveryTransition.ACK,
         delay_seconds=0.0,
         dead_reason=None,
         reason=None,
         status_code=200,
         error_class=None,
         snippet="ok",
-        phases=Phases(0.1, 0.0, 0.1, 0.5, 0.6),
+        phases=PhaseTimings(0.1, 0.0, 0.1, 0.5, 0.6),
         display_url="http://127.0.0.1:9099/ok",
-        lane=LaneNotice(answered=True),
+        endpoint_feedback=EndpointFeedback(responded=True),
     )
 
 
-class _Instant:
+class _StartTime:
     """The wall-clock and CPU times at the start of the work, so that process startup is excluded."""
 
     def __init__(self) -> None:
@@ -123,8 +123,8 @@ class _Instant:
         self.cpu = time.process_time()
 
 
-def _report(done: int, began: _Instant, closed: int = 0) -> None:
-    seconds, cpu_seconds = time.monotonic() - began.monotonic, time.process_time() - began.cpu
+def _report(done: int, started: _StartTime, closed: int = 0) -> None:
+    seconds, cpu_seconds = time.monotonic() - started.monotonic, time.process_time() - started.cpu
     json.dump({"done": done, "seconds": seconds, "cpu_seconds": cpu_seconds, "closed": closed}, sys.stdout)
     sys.stdout.write("\n")
     sys.stdout.flush()
@@ -146,9 +146,7 @@ def main() -> None:
     options = parser.parse_args()
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
         if options.floor == "client":
-            runner.run(
-                client(options.url, options.requests, options.in_flight, options.payload_bytes, options.authority)
-            )
+            runner.run(client(options.url, options.requests, options.in_flight, options.payload_bytes, options.ca_file))
         else:
             runner.run(queue(os.environ["DATABASE_URL"], options.batch))
 

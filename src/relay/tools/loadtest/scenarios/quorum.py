@@ -13,17 +13,17 @@ from dataclasses import asdict, dataclass
 
 import msgspec
 
-from relay.tools.loadtest.installation import Installation, Tell, installation
-from relay.tools.loadtest.measurement.machine import QUIET_LOAD
-from relay.tools.loadtest.processes import child
-from relay.tools.loadtest.reports.latency import times_head, times_row
-from relay.tools.loadtest.scenarios.quorum_floor import Floor
-from relay.tools.loadtest.scenarios.steady import Load, Steady, measure
+from relay.tools.loadtest.installation import BenchEnvironment, ProgressCallback, bench_environment
+from relay.tools.loadtest.measurement.machine import MAX_IDLE_LOAD
+from relay.tools.loadtest.processes import child_process
+from relay.tools.loadtest.reports.latency import latency_header, latency_row
+from relay.tools.loadtest.scenarios.quorum_floor import QuorumBaseline
+from relay.tools.loadtest.scenarios.steady import LoadSpec, SteadyResult, measure
 
 SERVERS = 3
 QUORUM = 2
 
-WANTED_MS = 30.0
+TARGET_MS = 30.0
 """The required p99 latency of the 202 response on an idle machine."""
 
 GOAL_MS = 12.0
@@ -31,7 +31,7 @@ GOAL_MS = 12.0
 
 
 @dataclass(frozen=True, slots=True)
-class Plan:
+class QuorumPlan:
     """The parameters of a quorum test."""
 
     rate: float
@@ -40,18 +40,18 @@ class Plan:
 
 
 @dataclass(frozen=True, slots=True)
-class Report:
+class QuorumReport:
     """The results of one run: bare replication, the load confirmed by one server, and the load confirmed by two.
 
     `busy` is the one-minute load average before the run.
     """
 
-    plan: Plan
+    plan: QuorumPlan
     busy: float
     cores: int
-    floor: Floor
-    alone: Steady
-    quorum: Steady
+    floor: QuorumBaseline
+    alone: SteadyResult
+    quorum: SteadyResult
 
     @property
     def p99_ms(self) -> float:
@@ -61,37 +61,40 @@ class Report:
     @property
     def met(self) -> bool:
         """Return whether the target was met."""
-        return self.p99_ms <= WANTED_MS
+        return self.p99_ms <= TARGET_MS
 
     @property
-    def quiet(self) -> bool:
+    def is_idle(self) -> bool:
         """Return whether the machine was idle before the run."""
-        return self.busy <= QUIET_LOAD * self.cores
+        return self.busy <= MAX_IDLE_LOAD * self.cores
 
     def ratios(self) -> dict[str, dict[str, float]]:
         """Return the ingest latency with a quorum, relative to one server and to the baseline."""
-        beside = {"to_one_machine": self.alone.answered_ms, "to_floor": self.floor.proven_ms}
+        references = {"to_one_machine": self.alone.answered_ms, "to_floor": self.floor.proven_ms}
         return {
-            name: {part: round(self.quorum.answered_ms[part] / max(times[part], 0.001), 2) for part in ("p50", "p99")}
-            for name, times in beside.items()
+            name: {
+                percentile: round(self.quorum.answered_ms[percentile] / max(times[percentile], 0.001), 2)
+                for percentile in ("p50", "p99")
+            }
+            for name, times in references.items()
         }
 
 
-def run(plan: Plan, tell: Tell) -> Report:
+def run(plan: QuorumPlan, on_progress: ProgressCallback) -> QuorumReport:
     """Measure all three cases. Raise `RuntimeError` if a child process fails."""
     busy = os.getloadavg()[0]
-    with installation(tell, servers=SERVERS, quorum=QUORUM) as ground:
-        tell("baseline: commit, barrier and confirmation without Relay")
-        floor = asyncio.run(_floor(plan, ground))
-        tell("load confirmed by one server")
-        alone = asyncio.run(measure(_load(plan, 1), ground))
-        tell(f"load confirmed by {QUORUM} of {SERVERS} servers")
-        quorum = asyncio.run(measure(_load(plan, QUORUM), ground))
-    return Report(plan, busy, os.cpu_count() or 1, floor, alone, quorum)
+    with bench_environment(on_progress, servers=SERVERS, quorum=QUORUM) as env:
+        on_progress("baseline: commit, barrier and confirmation without Relay")
+        floor = asyncio.run(_measure_baseline(plan, env))
+        on_progress("load confirmed by one server")
+        alone = asyncio.run(measure(_load(plan, 1), env))
+        on_progress(f"load confirmed by {QUORUM} of {SERVERS} servers")
+        quorum = asyncio.run(measure(_load(plan, QUORUM), env))
+    return QuorumReport(plan, busy, os.cpu_count() or 1, floor, alone, quorum)
 
 
-def _load(plan: Plan, quorum: int) -> Load:
-    return Load(
+def _load(plan: QuorumPlan, quorum: int) -> LoadSpec:
+    return LoadSpec(
         plan.rate,
         plan.seconds,
         endpoints=1,
@@ -102,19 +105,19 @@ def _load(plan: Plan, quorum: int) -> Load:
     )
 
 
-async def _floor(plan: Plan, ground: Installation) -> Floor:
-    await ground.migrate()
+async def _measure_baseline(plan: QuorumPlan, env: BenchEnvironment) -> QuorumBaseline:
+    await env.migrate()
     arguments = (
         *("--rate", str(plan.rate), "--number", str(int(plan.rate * plan.seconds))),
         *("--quorum", str(QUORUM)),
     )
-    with child(
-        "relay.tools.loadtest.scenarios.quorum_floor", *arguments, environ={"DATABASE_URL": ground.dsn}
+    with child_process(
+        "relay.tools.loadtest.scenarios.quorum_floor", *arguments, environ={"DATABASE_URL": env.dsn}
     ) as running:
-        return msgspec.convert(await asyncio.to_thread(running.line), Floor)
+        return msgspec.convert(await asyncio.to_thread(running.read_json), QuorumBaseline)
 
 
-def text(report: Report) -> str:
+def text(report: QuorumReport) -> str:
     """Format the report as text."""
     plan, floor, alone, quorum = report.plan, report.floor, report.alone, report.quorum
     ratios = report.ratios()
@@ -124,16 +127,16 @@ def text(report: Report) -> str:
     )
     lines = [
         title,
-        times_head("ms from scheduled time to"),
-        times_row("baseline: confirmed", floor.proven_ms),
-        times_row("1 server: accepted (202)", alone.answered_ms),
-        times_row("1 server: delivered", alone.arrived_ms),
-        times_row(f"{QUORUM} servers: accepted (202)", quorum.answered_ms),
-        times_row(f"{QUORUM} servers: delivered", quorum.arrived_ms),
-        times_head("baseline steps, ms each"),
-        times_row("local commit", floor.commit_ms),
-        times_row("barrier", floor.barrier_ms),
-        times_row("confirmation", floor.proof_ms),
+        latency_header("ms from scheduled time to"),
+        latency_row("baseline: confirmed", floor.proven_ms),
+        latency_row("1 server: accepted (202)", alone.answered_ms),
+        latency_row("1 server: delivered", alone.arrived_ms),
+        latency_row(f"{QUORUM} servers: accepted (202)", quorum.answered_ms),
+        latency_row(f"{QUORUM} servers: delivered", quorum.arrived_ms),
+        latency_header("baseline steps, ms each"),
+        latency_row("local commit", floor.commit_ms),
+        latency_row("barrier", floor.barrier_ms),
+        latency_row("confirmation", floor.proof_ms),
         *(_outcome(steady) for steady in (alone, quorum)),
         *(
             (
@@ -147,30 +150,30 @@ def text(report: Report) -> str:
     return "\n".join(lines)
 
 
-def _outcome(steady: Steady) -> str:
+def _outcome(steady: SteadyResult) -> str:
     machines = f"{steady.load.quorum} server{'s' if steady.load.quorum > 1 else ''}"
-    answers = ", ".join(f"{number:,} x {answer}" for answer, number in sorted(steady.answers.items()))
+    statuses = ", ".join(f"{number:,} x {status}" for status, number in sorted(steady.answers.items()))
     costs = (
         f"gateway {steady.gateway_us:.0f}, dispatcher {steady.dispatcher_us:.0f}, PostgreSQL {steady.postgres_us:.0f}"
     )
     return (
-        f"{machines}: {answers}; lost {steady.lost}, duplicates {steady.duplicates}; CPU time per event in µs: {costs}"
+        f"{machines}: {statuses}; lost {steady.lost}, duplicates {steady.duplicates}; CPU time per event in µs: {costs}"
     )
 
 
-def _verdict(report: Report) -> str:
-    target = f"target: p99 ingest latency at most {WANTED_MS:.0f} ms (goal {GOAL_MS:.0f} ms)"
+def _verdict(report: QuorumReport) -> str:
+    target = f"target: p99 ingest latency at most {TARGET_MS:.0f} ms (goal {GOAL_MS:.0f} ms)"
     verdict = f"{target}: {report.p99_ms:.1f} ms, {'met' if report.met else 'missed'}"
-    if report.quiet:
+    if report.is_idle:
         return verdict
     return f"{verdict}; the machine was not idle (load average {report.busy:.1f} on {report.cores} cores)"
 
 
-def as_json(report: Report) -> str:
+def as_json(report: QuorumReport) -> str:
     """Format the report as JSON."""
-    judged = {
+    evaluation = {
         "ratios": report.ratios(),
-        "target": {"p99_ms": report.p99_ms, "wanted_ms": WANTED_MS, "goal_ms": GOAL_MS, "met": report.met},
-        "quiet": report.quiet,
+        "target": {"p99_ms": report.p99_ms, "wanted_ms": TARGET_MS, "goal_ms": GOAL_MS, "met": report.met},
+        "quiet": report.is_idle,
     }
-    return json.dumps({**asdict(report), **judged})
+    return json.dumps({**asdict(report), **evaluation})

@@ -20,9 +20,9 @@ from dataclasses import asdict, dataclass
 
 import uvloop
 
-from relay.store.db.database import Commits, Database
-from relay.store.replication.barrier import cross
-from relay.store.replication.quorum import look
+from relay.store.db.database import CommitMode, Database
+from relay.store.replication.barrier import commit_barrier
+from relay.store.replication.quorum import read_replication_status
 from relay.tools.loadtest.generator.open_loop import TICK_SECONDS
 from relay.tools.loadtest.measurement.histogram import percentiles
 
@@ -31,7 +31,7 @@ WAIT_SECONDS = 60.0
 
 
 @dataclass(frozen=True, slots=True)
-class Floor:
+class QuorumBaseline:
     """Latencies in milliseconds, from the scheduled time to confirmation and for each step, and the barrier count."""
 
     proven_ms: dict[str, float]
@@ -41,7 +41,7 @@ class Floor:
     barriers: int
 
 
-class _Pace:
+class _PacedCommits:
     """A stream of small commits at a fixed rate, each confirmed on `quorum` servers."""
 
     def __init__(self, commits: Database, barriers: Database, *, rate: float, number: int, quorum: int) -> None:
@@ -50,61 +50,63 @@ class _Pace:
         self._rate = rate
         self._number = number
         self._quorum = quorum
-        self._began = 0.0
+        self._started_at = 0.0
         self._committed = 0
         self._more = asyncio.Event()
-        self._proven, self._commit, self._barrier, self._proof = (array("d") for _ in range(4))
+        self._end_to_end, self._commit, self._barrier, self._confirmation = (array("d") for _ in range(4))
 
-    async def run(self) -> Floor:
-        self._began = time.monotonic()
-        async with asyncio.timeout(self._number / self._rate + WAIT_SECONDS), asyncio.TaskGroup() as both:
-            both.create_task(self._commit_all())
-            both.create_task(self._prove_all())
-        return Floor(
-            percentiles(self._proven),
+    async def run(self) -> QuorumBaseline:
+        self._started_at = time.monotonic()
+        async with asyncio.timeout(self._number / self._rate + WAIT_SECONDS), asyncio.TaskGroup() as tasks:
+            tasks.create_task(self._commit_all())
+            tasks.create_task(self._confirm_all())
+        return QuorumBaseline(
+            percentiles(self._end_to_end),
             percentiles(self._commit),
             percentiles(self._barrier),
-            percentiles(self._proof),
+            percentiles(self._confirmation),
             len(self._barrier),
         )
 
     async def _commit_all(self) -> None:
-        async with self._commits.kept_connection() as connection:
+        async with self._commits.dedicated_connection() as connection:
             while self._committed < self._number:
-                began = time.monotonic()
-                due = min(int((began - self._began) * self._rate) + 1, self._number)
+                started = time.monotonic()
+                due = min(int((started - self._started_at) * self._rate) + 1, self._number)
                 if due == self._committed:
                     await asyncio.sleep(TICK_SECONDS)
                     continue
-                await cross(connection)  # On this connection, it waits only for the primary's disk.
-                self._commit.append(time.monotonic() - began)
+                await commit_barrier(connection)  # On this connection, it waits only for the primary's disk.
+                self._commit.append(time.monotonic() - started)
                 self._committed = due
                 self._more.set()
 
-    async def _prove_all(self) -> None:
-        proven = 0
-        async with self._barriers.kept_connection() as connection:
-            while proven < self._number:
+    async def _confirm_all(self) -> None:
+        confirmed = 0
+        async with self._barriers.dedicated_connection() as connection:
+            while confirmed < self._number:
                 await self._more.wait()
                 self._more.clear()
-                upto, began = self._committed, time.monotonic()
-                log_to = await cross(connection)
+                upto, started = self._committed, time.monotonic()
+                lsn = await commit_barrier(connection)
                 crossed = time.monotonic()
-                while not (await look(connection, log_to, awaits=True)).proves(self._quorum):
+                while not (await read_replication_status(connection, lsn, check_session=True)).confirms(self._quorum):
                     pass  # The barrier already waited for replication, and each poll waits for the server.
                 ended = time.monotonic()
-                self._barrier.append(crossed - began)
-                self._proof.append(ended - crossed)
-                self._proven.extend(ended - self._began - place / self._rate for place in range(proven, upto))
-                proven = upto
+                self._barrier.append(crossed - started)
+                self._confirmation.append(ended - crossed)
+                self._end_to_end.extend(
+                    ended - self._started_at - index / self._rate for index in range(confirmed, upto)
+                )
+                confirmed = upto
 
 
-async def measure(dsn: str, rate: float, number: int, quorum: int) -> Floor:
+async def measure(dsn: str, rate: float, number: int, quorum: int) -> QuorumBaseline:
     """Run until `number` commits are confirmed. Raise `TimeoutError` if that takes too long."""
     commits = await Database.connect(dsn, name="relay-floor", size=1)
-    barriers = await Database.connect(dsn, name="relay-floor", size=1, commits=Commits.AS_SERVER_SAYS)
+    barriers = await Database.connect(dsn, name="relay-floor", size=1, commits=CommitMode.SERVER_DEFAULT)
     try:
-        return await _Pace(commits, barriers, rate=rate, number=number, quorum=quorum).run()
+        return await _PacedCommits(commits, barriers, rate=rate, number=number, quorum=quorum).run()
     finally:
         await commits.close()
         await barriers.close()

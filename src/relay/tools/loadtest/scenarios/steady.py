@@ -19,17 +19,17 @@ import msgspec
 from relay.domain.auth.credentials import Proof
 from relay.tools.loadtest import authentication
 from relay.tools.loadtest.generator.schedule import Arrivals
-from relay.tools.loadtest.installation import Installation, Tell, installation, sink_url
+from relay.tools.loadtest.installation import BenchEnvironment, ProgressCallback, bench_environment, sink_url
 from relay.tools.loadtest.measurement.cpu import tree_seconds
 from relay.tools.loadtest.measurement.histogram import Histogram
-from relay.tools.loadtest.measurement.machine import Machine, this_machine
-from relay.tools.loadtest.measurement.memory import Memory
-from relay.tools.loadtest.measurement.progress import Observer, Queue
-from relay.tools.loadtest.processes import Child, child
-from relay.tools.loadtest.receivers import ALL_WELL, Receivers
-from relay.tools.loadtest.sink import read_record
+from relay.tools.loadtest.measurement.machine import MachineInfo, this_machine
+from relay.tools.loadtest.measurement.memory import MemoryUsage
+from relay.tools.loadtest.measurement.progress import BacklogTrend, LoadObserver
+from relay.tools.loadtest.processes import ChildProcess, child_process
+from relay.tools.loadtest.receivers import ALL_HEALTHY, ReceiverBehavior
+from relay.tools.loadtest.sink import read_arrivals
 
-START_SECONDS = 60.0
+START_TIMEOUT_SECONDS = 60.0
 
 SETTLE_SECONDS = 60.0
 """How long to wait for more deliveries after the last one. This exceeds a retry delay and a circuit breaker's first
@@ -38,7 +38,7 @@ cooldown.
 
 
 @dataclass(frozen=True, slots=True)
-class Load:
+class LoadSpec:
     """The parameters of a steady load.
 
     Each event goes to all `endpoints`, or round-robin to one of them (`in_turn`) or to `fan_out` of them. `quorum`
@@ -57,13 +57,13 @@ class Load:
     auth: Proof | None = None
     fan_out: int | None = None
     payload_mix: tuple[int, ...] = ()
-    receivers: Receivers = ALL_WELL
+    receivers: ReceiverBehavior = ALL_HEALTHY
     arrivals: Arrivals = Arrivals.CONSTANT
 
     def __post_init__(self) -> None:
         """Raise `ValueError` if the endpoints cannot be divided into equal groups."""
-        if self.endpoints % self.owed_to:
-            raise ValueError(f"{self.endpoints} endpoints cannot be divided into groups of {self.owed_to}")
+        if self.endpoints % self.endpoints_per_event:
+            raise ValueError(f"{self.endpoints} endpoints cannot be divided into groups of {self.endpoints_per_event}")
 
     @property
     def number(self) -> int:
@@ -71,14 +71,18 @@ class Load:
         return int(self.rate * self.seconds)
 
     @property
-    def owed_to(self) -> int:
+    def endpoints_per_event(self) -> int:
         """Return the number of endpoints that receive each event."""
         return 1 if self.in_turn else self.fan_out or self.endpoints
 
     @property
     def types(self) -> int:
         """Return the number of event types, one per endpoint group, or 0 if all endpoints receive every event."""
-        return 0 if self.owed_to == self.endpoints and not self.in_turn else self.endpoints // self.owed_to
+        return (
+            0
+            if self.endpoints_per_event == self.endpoints and not self.in_turn
+            else self.endpoints // self.endpoints_per_event
+        )
 
     @property
     def sizes(self) -> tuple[int, ...]:
@@ -87,7 +91,7 @@ class Load:
 
 
 @dataclass(frozen=True, slots=True)
-class Backlog:
+class BacklogSpec:
     """A backlog of `events` for each URL."""
 
     urls: tuple[str, ...]
@@ -95,7 +99,7 @@ class Backlog:
 
 
 @dataclass(frozen=True, slots=True)
-class Steady:
+class SteadyResult:
     """The results of a steady load. Costs are CPU microseconds per event.
 
     `answered_ms` and `arrived_ms` are percentiles of the latency to Relay's 202 and to the endpoint's 200. `answered`
@@ -104,7 +108,7 @@ class Steady:
     is the longest delay in sending a request.
     """
 
-    load: Load
+    load: LoadSpec
     answers: dict[str, int]
     answered_ms: dict[str, float]
     arrived_ms: dict[str, float]
@@ -121,81 +125,85 @@ class Steady:
     refusals: dict[str, int] = field(default_factory=dict)
     late_ms: float = 0.0
     generator_us: float = 0.0
-    queue: Queue | None = None
-    memory: dict[str, Memory] = field(default_factory=dict)
+    queue: BacklogTrend | None = None
+    memory: dict[str, MemoryUsage] = field(default_factory=dict)
 
-    def faults(self) -> list[str]:
+    def errors(self) -> list[str]:
         """Return a message for each failure of the run."""
-        found = []
+        messages = []
         if not self.deliveries:
-            found.append("no accepted event had a delivery")
+            messages.append("no accepted event had a delivery")
         if self.lost > self.owed:
-            found.append(f"{self.lost - self.owed:,} of {self.deliveries:,} accepted deliveries were lost")
+            messages.append(f"{self.lost - self.owed:,} of {self.deliveries:,} accepted deliveries were lost")
         if self.owed:
-            found.append(
+            messages.append(
                 f"{self.owed:,} deliveries were still pending {SETTLE_SECONDS:.0f} s after the last one arrived"
             )
-        return found
+        return messages
 
 
-def run(load: Load, tell: Tell) -> tuple[Steady, Machine]:
+def run(load: LoadSpec, on_progress: ProgressCallback) -> tuple[SteadyResult, MachineInfo]:
     """Run the load in a temporary environment. Raise `RuntimeError` if a child process fails."""
-    with installation(tell) as ground:
-        machine = this_machine(asyncio.run(ground.version()))
-        return asyncio.run(measure(load, ground)), machine
+    with bench_environment(on_progress) as env:
+        machine = this_machine(asyncio.run(env.version()))
+        return asyncio.run(measure(load, env)), machine
 
 
-async def measure(load: Load, ground: Installation, *, beside: Backlog | None = None) -> Steady:
+async def measure(load: LoadSpec, env: BenchEnvironment, *, other_backlog: BacklogSpec | None = None) -> SteadyResult:
     """Run the load and wait until the accepted events are delivered. Raise `RuntimeError` on failure.
 
     `other_backlog` is created before the load starts and is not waited for.
     """
     bind = f"127.0.0.1:{_free_port()}"
-    record, due_at = ground.folder / "arrivals", ground.folder / "due"
+    record, due_at = env.directory / "arrivals", env.directory / "due"
     with contextlib.ExitStack() as stack:
-        sink = stack.enter_context(child("relay.tools.loadtest.sink", *_sink_arguments(load, record)))
-        refused = stack.enter_context(_refusing())
-        urls = [refused if load.receivers.is_dead(place) else "" for place in range(load.endpoints)]
+        sink = stack.enter_context(child_process("relay.tools.loadtest.sink", *_sink_arguments(load, record)))
+        refused = stack.enter_context(_refusing_url())
+        urls = [refused if load.receivers.is_dead(index) else "" for index in range(load.endpoints)]
         alive = sink_url(sink)
-        await ground.subscribe([url or alive for url in urls], of_a_type=load.owed_to if load.types else None)
-        if beside is not None:
-            await ground.owe(beside.urls, beside.events, load.payload_bytes)
-        gateway = stack.enter_context(ground.gateway(bind, load.gateways, quorum=load.quorum))
-        dispatcher = stack.enter_context(ground.dispatcher(load.dispatchers, quorum=load.quorum))
-        await _ready(bind, gateway)
+        await env.subscribe(
+            [url or alive for url in urls], endpoints_per_type=load.endpoints_per_event if load.types else None
+        )
+        if other_backlog is not None:
+            await env.add_backlog(other_backlog.urls, other_backlog.events, load.payload_bytes)
+        gateway = stack.enter_context(env.gateway(bind, load.gateways, quorum=load.quorum))
+        dispatcher = stack.enter_context(env.dispatcher(load.dispatchers, quorum=load.quorum))
+        await _wait_until_ready(bind, gateway)
         environ = {}
         if load.auth is not None:
-            secret = await asyncio.to_thread(authentication.make_source, f"http://{bind}", load.auth)
-            environ = {authentication.SECRET: secret}
-        ground.tell(f"posting {load.number:,} events")
+            secret = await asyncio.to_thread(authentication.create_source, f"http://{bind}", load.auth)
+            environ = {authentication.SECRET_VARIABLE: secret}
+        env.report(f"posting {load.number:,} events")
 
-        def spent() -> tuple[float, float, float]:
-            return tree_seconds(gateway.pid), tree_seconds(dispatcher.pid), ground.postgres_seconds()
+        def cpu_times() -> tuple[float, float, float]:
+            return tree_seconds(gateway.pid), tree_seconds(dispatcher.pid), env.postgres_seconds()
 
         trees = {"gateway": gateway.pid, "dispatcher": dispatcher.pid}
-        observer = Observer(ground, sink, trees, load.seconds, load.rate * load.owed_to)
-        before = spent()
-        arguments = _post_arguments(load, f"http://{bind}/v1/events", due_at, observer.parts)
-        posts = stack.enter_context(child("relay.tools.loadtest.generator.open_loop", *arguments, environ=environ))
-        report = await observer.until_done(posts)
+        observer = LoadObserver(env, sink, trees, load.seconds, load.rate * load.endpoints_per_event)
+        before = cpu_times()
+        arguments = _generator_arguments(load, f"http://{bind}/v1/events", due_at, observer.parts)
+        generator = stack.enter_context(
+            child_process("relay.tools.loadtest.generator.open_loop", *arguments, environ=environ)
+        )
+        report = await observer.until_done(generator)
         due = msgspec.json.decode(due_at.read_bytes(), type=dict[str, float])
         undeliverable = int(report["undeliverable"])
-        owed = await _settled(ground, sink, len(due), undeliverable, all_owed=beside is None)
-        costs = [(after - at_first) / load.number * 1e6 for after, at_first in zip(spent(), before, strict=True)]
-        counts = sink.ask()
-        steady = Steady(
+        backlog = await _wait_until_settled(env, sink, len(due), undeliverable, check_backlog=other_backlog is None)
+        costs = [(after - start) / load.number * 1e6 for after, start in zip(cpu_times(), before, strict=True)]
+        counts = sink.request_counts()
+        steady = SteadyResult(
             load=load,
             answers=report["answers"],
             answered_ms=Histogram.decode(report["answered"]).percentiles(),
             arrived_ms={},
             lost=0,
-            duplicates=_answered_200(counts),
+            duplicates=_count_successes(counts),
             gateway_us=costs[0],
             dispatcher_us=costs[1],
             postgres_us=costs[2],
             answered=report["answered"],
             deliveries=len(due) + undeliverable,
-            owed=owed,
+            owed=backlog,
             undeliverable=undeliverable,
             refusals={name: int(counts[name]) for name in ("failed", "throttled", "slow", "cut")},
             late_ms=round(report["late"] * 1000, 3),
@@ -203,10 +211,10 @@ async def measure(load: Load, ground: Installation, *, beside: Backlog | None = 
             queue=observer.queue(),
             memory=observer.memory(),
         )
-    return with_arrivals(steady, record, due, all_owed=beside is None)
+    return with_arrivals(steady, record, due, check_backlog=other_backlog is None)
 
 
-def with_arrivals(steady: Steady, record: Path, due: Mapping[str, float], *, all_owed: bool) -> Steady:
+def with_arrivals(steady: SteadyResult, record: Path, due: Mapping[str, float], *, check_backlog: bool) -> SteadyResult:
     """Complete the results with the arrivals that the sink wrote on exit.
 
     In the input, `owed` is the total backlog and `duplicates` counts every arrival.
@@ -218,7 +226,7 @@ def with_arrivals(steady: Steady, record: Path, due: Mapping[str, float], *, all
             arrived.record(seconds)
     missing = len(due) - arrived.total
     gone, late = missing, 0
-    if all_owed:
+    if check_backlog:
         # Subtract the dead endpoints' backlog first, because it never shrinks.
         late = min(missing, max(0, steady.owed - steady.undeliverable))
         gone = max(0, missing + steady.undeliverable - steady.owed)
@@ -232,12 +240,12 @@ def with_arrivals(steady: Steady, record: Path, due: Mapping[str, float], *, all
     )
 
 
-def _sink_arguments(load: Load, record: Path) -> tuple[str, ...]:
-    capacity = load.number * load.owed_to * 2
+def _sink_arguments(load: LoadSpec, record: Path) -> tuple[str, ...]:
+    capacity = load.number * load.endpoints_per_event * 2
     return ("--record", str(record), "--capacity", str(capacity), *load.receivers.arguments())
 
 
-def _post_arguments(load: Load, url: str, due_at: Path, parts: int) -> list[str]:
+def _generator_arguments(load: LoadSpec, url: str, due_at: Path, parts: int) -> list[str]:
     arguments = {
         "--url": url,
         "--rate": load.rate,
@@ -258,56 +266,58 @@ def _post_arguments(load: Load, url: str, due_at: Path, parts: int) -> list[str]
 def _first_arrivals(record: Path, due: Mapping[str, float]) -> Iterator[tuple[str, float | None]]:
     """Yield each delivery's ID and the latency of its first arrival, which is None if it was not part of the load."""
     seen = set()
-    for delivery, at in read_record(record):
+    for delivery, at in read_arrivals(record):
         if delivery not in seen:
             seen.add(delivery)
             yield delivery, at - due[delivery] if delivery in due else None
 
 
-def _answered_200(counts: Mapping[str, int]) -> int:
+def _count_successes(counts: Mapping[str, int]) -> int:
     return counts["requests"] - counts["failed"] - counts["throttled"] - counts["cut"]
 
 
 @contextlib.contextmanager
-def _refusing() -> Iterator[str]:
+def _refusing_url() -> Iterator[str]:
     """Yield a URL whose port is reserved but refuses connections."""
-    with socket.socket() as held:
-        held.bind(("127.0.0.1", 0))
-        yield f"http://127.0.0.1:{held.getsockname()[1]}/"
+    with socket.socket() as bound_socket:
+        bound_socket.bind(("127.0.0.1", 0))
+        yield f"http://127.0.0.1:{bound_socket.getsockname()[1]}/"
 
 
-async def _settled(ground: Installation, sink: Child, expected: int, undeliverable: int, *, all_owed: bool) -> int:
+async def _wait_until_settled(
+    env: BenchEnvironment, sink: ChildProcess, expected: int, undeliverable: int, *, check_backlog: bool
+) -> int:
     """Wait until all deliveries have arrived and are recorded, or until they stop arriving.
 
     Return the remaining backlog, which includes deliveries to dead endpoints.
     """
-    arrived, owed = -1, 0
+    arrived, backlog = -1, 0
     deadline = time.monotonic() + SETTLE_SECONDS
     # Poll, because the other processes send no notifications.
     while time.monotonic() < deadline:
-        counted = _answered_200(sink.ask())
-        owed = await ground.owed() if all_owed else 0
-        if counted >= expected and owed <= undeliverable:
+        counted = _count_successes(sink.request_counts())
+        backlog = await env.count_pending() if check_backlog else 0
+        if counted >= expected and backlog <= undeliverable:
             break
         if counted > arrived:
             arrived, deadline = counted, time.monotonic() + SETTLE_SECONDS
         await asyncio.sleep(0.1)
-    return owed
+    return backlog
 
 
-async def _ready(bind: str, gateway: Child) -> None:
+async def _wait_until_ready(bind: str, gateway: ChildProcess) -> None:
     """Wait until the gateway is ready and sees a dispatcher, so that startup is not measured."""
-    deadline = time.monotonic() + START_SECONDS
+    deadline = time.monotonic() + START_TIMEOUT_SECONDS
     while time.monotonic() < deadline:
         if gateway.process.poll() is not None:
             raise RuntimeError("the gateway exited before it was ready")
-        if await asyncio.to_thread(_answers, f"http://{bind}/readyz"):
+        if await asyncio.to_thread(_is_ready, f"http://{bind}/readyz"):
             return
         await asyncio.sleep(0.1)
-    raise RuntimeError(f"the gateway was not ready within {START_SECONDS:.0f} s")
+    raise RuntimeError(f"the gateway was not ready within {START_TIMEOUT_SECONDS:.0f} s")
 
 
-def _answers(url: str) -> bool:
+def _is_ready(url: str) -> bool:
     try:
         with urllib.request.urlopen(url, timeout=5.0) as response:  # noqa: S310 - our own gateway
             return bool(response.status == 200)

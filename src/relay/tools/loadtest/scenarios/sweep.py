@@ -14,21 +14,27 @@ from dataclasses import dataclass, field, replace
 import msgspec
 
 from relay import settings
-from relay.tools.loadtest.backlog import Shape
-from relay.tools.loadtest.installation import IN_FLIGHT, Installation, Tell, installation, sink_url
-from relay.tools.loadtest.measurement.machine import Machine, this_machine
-from relay.tools.loadtest.processes import child
-from relay.tools.loadtest.receivers import ALL_WELL, Receivers, Share
-from relay.tools.loadtest.scenarios.bench import drained
-from relay.tools.loadtest.scenarios.steady import Load, Steady, measure
+from relay.tools.loadtest.backlog import BacklogShape
+from relay.tools.loadtest.installation import (
+    MAX_IN_FLIGHT,
+    BenchEnvironment,
+    ProgressCallback,
+    bench_environment,
+    sink_url,
+)
+from relay.tools.loadtest.measurement.machine import MachineInfo, this_machine
+from relay.tools.loadtest.processes import child_process
+from relay.tools.loadtest.receivers import ALL_HEALTHY, ReceiverBehavior, TimedShare
+from relay.tools.loadtest.scenarios.bench import wait_for_drain
+from relay.tools.loadtest.scenarios.steady import LoadSpec, SteadyResult, measure
 
-FORM = "relay loadtest sweep, 1"
+FORMAT = "relay loadtest sweep, 1"
 
 _DEFAULTS = settings.read({})
 
 
 @dataclass(frozen=True, slots=True, order=True)
-class Configuration:
+class SweepConfiguration:
     """Process counts, settings, and each endpoint's `max_in_flight`."""
 
     gateways: int = 1
@@ -36,7 +42,7 @@ class Configuration:
     claim_batch: int = _DEFAULTS.claim_batch
     pool: int = _DEFAULTS.database_pool
     concurrency: int = _DEFAULTS.global_concurrency
-    in_flight: int = IN_FLIGHT
+    in_flight: int = MAX_IN_FLIGHT
 
     def settings(self) -> dict[str, str]:
         """Return the settings as environment variables."""
@@ -47,7 +53,7 @@ class Configuration:
         }
 
 
-BASE = Configuration()
+BASELINE = SweepConfiguration()
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,12 +66,12 @@ class Knob:
     name: str
     called: str
     values: tuple[int, ...]
-    base: Configuration = BASE
+    base: SweepConfiguration = BASELINE
     endpoints: int = 1
     delay: float = 0.0
     share: float = 1.0
 
-    def configurations(self) -> Iterator[Configuration]:
+    def configurations(self) -> Iterator[SweepConfiguration]:
         """Yield a configuration for each value, including the baseline's."""
         for value in sorted({*self.values, getattr(self.base, self.name)}):
             yield replace(self.base, **{self.name: value})
@@ -80,7 +86,7 @@ KNOBS = (
         "in_flight",
         "`max_in_flight` of the endpoint",
         (16, 32, 64, 128, 256),
-        base=replace(BASE, in_flight=32),
+        base=replace(BASELINE, in_flight=32),
         delay=0.05,
         share=0.2,
     ),
@@ -92,7 +98,7 @@ LOADS = ((1, 1), (1, 2), (2, 2))
 
 
 @dataclass(frozen=True, slots=True)
-class Plan:
+class SweepPlan:
     """The knobs to vary, the backlog size, and the rates and duration of the steady loads."""
 
     knobs: tuple[Knob, ...] = KNOBS
@@ -104,7 +110,7 @@ class Plan:
 
 
 @dataclass(frozen=True, slots=True)
-class Drained:
+class DrainMeasurement:
     """A drain's deliveries per second, with the CPU microseconds, WAL bytes and commits per delivery."""
 
     rate: float
@@ -115,10 +121,10 @@ class Drained:
 
 
 @dataclass(frozen=True, slots=True)
-class Step:
+class SweepStep:
     """One measurement: a drain, or a steady load if `rate` is set. `again` marks a repeat of the baseline."""
 
-    configuration: Configuration
+    configuration: SweepConfiguration
     knob: str = ""
     events: int = 0
     endpoints: int = 1
@@ -128,90 +134,90 @@ class Step:
 
 
 @dataclass(frozen=True, slots=True)
-class Measured:
+class StepResult:
     """The result of a step. `fault` is the error message if the step failed."""
 
-    step: Step
-    drained: Drained | None = None
-    steady: Steady | None = None
+    step: SweepStep
+    drained: DrainMeasurement | None = None
+    steady: SteadyResult | None = None
     fault: str = ""
 
-    def faults(self) -> list[str]:
+    def errors(self) -> list[str]:
         """Return a message for each failure of the step."""
-        lost = [] if self.steady is None else self.steady.faults()
+        lost = [] if self.steady is None else self.steady.errors()
         return [*lost, *([self.fault] if self.fault else [])]
 
 
 @dataclass(slots=True)
-class Sweep:
+class SweepResult:
     """The results of a sweep so far. `seconds` is the elapsed time."""
 
-    plan: Plan
-    machine: Machine
-    measured: list[Measured] = field(default_factory=list)
+    plan: SweepPlan
+    machine: MachineInfo
+    measured: list[StepResult] = field(default_factory=list)
     steps: int = 0
     seconds: float = 0.0
-    form: str = FORM
+    form: str = FORMAT
 
     @property
-    def is_whole(self) -> bool:
+    def is_complete(self) -> bool:
         """Return whether every step was run."""
         return len(self.measured) == self.steps
 
-    def faults(self) -> list[str]:
+    def errors(self) -> list[str]:
         """Return a message for each loss of deliveries and each failed step."""
-        return [f"{told(each.step)}: {fault}" for each in self.measured for fault in each.faults()]
+        return [f"{describe_step(each.step)}: {fault}" for each in self.measured for fault in each.errors()]
 
 
-class NotASweep(ValueError):
+class InvalidSweepFile(ValueError):
     """The file is not a sweep result in the supported format."""
 
 
-def read(text: str | bytes) -> Sweep:
+def decode(text: str | bytes) -> SweepResult:
     """Parse a result file. Raise `InvalidSweepFile` if it is not one."""
     try:
-        sweep = msgspec.json.decode(text, type=Sweep)
-    except msgspec.MsgspecError as fault:
-        raise NotASweep(f"not a sweep result: {fault}") from fault
-    if sweep.form != FORM:
-        raise NotASweep(f"the format is {sweep.form!r}, but {FORM!r} was expected")
+        sweep = msgspec.json.decode(text, type=SweepResult)
+    except msgspec.MsgspecError as error:
+        raise InvalidSweepFile(f"not a sweep result: {error}") from error
+    if sweep.form != FORMAT:
+        raise InvalidSweepFile(f"the format is {sweep.form!r}, but {FORMAT!r} was expected")
     return sweep
 
 
-def written(sweep: Sweep) -> str:
+def encode(sweep: SweepResult) -> str:
     """Return the contents of a result file."""
     return msgspec.json.format(msgspec.json.encode(sweep), indent=1).decode() + "\n"
 
 
-def steps(plan: Plan) -> list[Step]:
+def steps(plan: SweepPlan) -> list[SweepStep]:
     """Return the steps in order. Only the baseline drain repeats: it runs first, halfway and last."""
-    found: list[Step] = []
+    found: list[SweepStep] = []
     for knob in plan.knobs:
         events = max(1, round(plan.events * knob.share))
         for configuration in knob.configurations():
-            step = Step(configuration, knob.name, events, knob.endpoints, knob.delay)
-            if not any(_alike(step, each) for each in found):
+            step = SweepStep(configuration, knob.name, events, knob.endpoints, knob.delay)
+            if not any(_same_measurement(step, each) for each in found):
                 found.append(step)
-    drains = [step for step in found if step.configuration == BASE and not step.delay]
+    drains = [step for step in found if step.configuration == BASELINE and not step.delay]
     base = drains[:1]
     found = base + [step for step in found if step not in base]
-    found += [Step(Configuration(*processes), rate=rate) for processes in plan.loads for rate in plan.rates]
+    found += [SweepStep(SweepConfiguration(*processes), rate=rate) for processes in plan.loads for rate in plan.rates]
     again = [replace(step, again=True) for step in base]
     middle = len(found) // 2
     return [*found[:middle], *again, *found[middle:], *again]
 
 
-def _alike(one: Step, other: Step) -> bool:
+def _same_measurement(one: SweepStep, other: SweepStep) -> bool:
     return replace(one, knob="") == replace(other, knob="")
 
 
-def of_knob(sweep: Sweep, knob: Knob) -> list[Measured]:
+def results_for_knob(sweep: SweepResult, knob: Knob) -> list[StepResult]:
     """Return a knob's results sorted by value, including configurations that it shares with other knobs."""
-    wanted = set(knob.configurations())
+    configurations = set(knob.configurations())
     found = [
         each
         for each in sweep.measured
-        if each.step.configuration in wanted
+        if each.step.configuration in configurations
         and (each.step.endpoints, each.step.delay) == (knob.endpoints, knob.delay)
         and not each.step.rate
         and not each.step.again
@@ -219,24 +225,26 @@ def of_knob(sweep: Sweep, knob: Knob) -> list[Measured]:
     return sorted(found, key=lambda each: int(getattr(each.step.configuration, knob.name)))
 
 
-def run(plan: Plan, tell: Tell, keep: Callable[[Sweep], None]) -> Sweep:
+def run(plan: SweepPlan, on_progress: ProgressCallback, save: Callable[[SweepResult], None]) -> SweepResult:
     """Run all steps, saving the results after each. If interrupted, return the results so far."""
-    to_do = steps(plan)
-    began = time.monotonic()
-    with installation(_silence) as ground:
-        sweep = Sweep(plan, this_machine(asyncio.run(ground.version())), steps=len(to_do))
+    all_steps = steps(plan)
+    started = time.monotonic()
+    with bench_environment(_ignore_progress) as env:
+        sweep = SweepResult(plan, this_machine(asyncio.run(env.version())), steps=len(all_steps))
     try:
-        for place, step in enumerate(to_do):
-            tell(f"{place + 1} of {len(to_do)}: {told(step)}{_left(time.monotonic() - began, place, len(to_do))}")
-            sweep.measured.append(_measured(plan, step))
-            sweep.seconds = round(time.monotonic() - began, 1)
-            keep(sweep)
+        for index, step in enumerate(all_steps):
+            on_progress(
+                f"{index + 1} of {len(all_steps)}: {describe_step(step)}{_time_remaining(time.monotonic() - started, index, len(all_steps))}"
+            )
+            sweep.measured.append(_run_step(plan, step))
+            sweep.seconds = round(time.monotonic() - started, 1)
+            save(sweep)
     except KeyboardInterrupt:
-        tell(f"interrupted after {len(sweep.measured)} of {len(to_do)} steps")
+        on_progress(f"interrupted after {len(sweep.measured)} of {len(all_steps)} steps")
     return sweep
 
 
-def told(step: Step) -> str:
+def describe_step(step: SweepStep) -> str:
     """Describe a step briefly."""
     configuration = step.configuration
     if step.rate:
@@ -246,40 +254,40 @@ def told(step: Step) -> str:
     return f"drain, {step.knob.replace('_', ' ')} {getattr(configuration, step.knob)}"
 
 
-def _left(spent: float, done: int, number: int) -> str:
+def _time_remaining(elapsed: float, done: int, number: int) -> str:
     if not done:
         return ""
-    minutes, seconds = divmod(round(spent / done * (number - done)), 60)
+    minutes, seconds = divmod(round(elapsed / done * (number - done)), 60)
     return f" (about {minutes}:{seconds:02} min left)"
 
 
-def _silence(_: str) -> None:
+def _ignore_progress(_: str) -> None:
     """Discard the environment's progress messages, which are the same for every step."""
 
 
-def _measured(plan: Plan, step: Step) -> Measured:
+def _run_step(plan: SweepPlan, step: SweepStep) -> StepResult:
     """Run one step in its own environment. A failure is recorded in the result instead of being raised."""
     try:
-        with installation(_silence) as ground:
-            ground.settings, ground.in_flight = step.configuration.settings(), step.configuration.in_flight
+        with bench_environment(_ignore_progress) as env:
+            env.settings, env.in_flight = step.configuration.settings(), step.configuration.in_flight
             if step.rate:
-                return Measured(step, steady=asyncio.run(measure(_load(plan, step), ground)))
-            return Measured(step, drained=asyncio.run(_drained(plan, step, ground)))
-    except RuntimeError as fault:
-        return Measured(step, fault=str(fault))
+                return StepResult(step, steady=asyncio.run(measure(_load(plan, step), env)))
+            return StepResult(step, drained=asyncio.run(_measure_drain(plan, step, env)))
+    except RuntimeError as error:
+        return StepResult(step, fault=str(error))
 
 
-def _load(plan: Plan, step: Step) -> Load:
+def _load(plan: SweepPlan, step: SweepStep) -> LoadSpec:
     processes = step.configuration
-    return Load(step.rate, plan.seconds, 1, plan.payload_bytes, processes.gateways, processes.dispatchers)
+    return LoadSpec(step.rate, plan.seconds, 1, plan.payload_bytes, processes.gateways, processes.dispatchers)
 
 
-async def _drained(plan: Plan, step: Step, ground: Installation) -> Drained:
-    receivers = Receivers(slow=Share(1.0, step.delay)) if step.delay else ALL_WELL
-    with child("relay.tools.loadtest.sink", *receivers.arguments()) as sink:
-        await ground.fill(sink_url(sink), Shape(step.events, step.endpoints, plan.payload_bytes))
-        with ground.dispatcher(step.configuration.dispatchers) as dispatcher:
-            seconds, cost = await drained(ground, step.events, sink=sink, dispatcher=dispatcher)
-    return Drained(
+async def _measure_drain(plan: SweepPlan, step: SweepStep, env: BenchEnvironment) -> DrainMeasurement:
+    receivers = ReceiverBehavior(slow=TimedShare(1.0, step.delay)) if step.delay else ALL_HEALTHY
+    with child_process("relay.tools.loadtest.sink", *receivers.arguments()) as sink:
+        await env.fill(sink_url(sink), BacklogShape(step.events, step.endpoints, plan.payload_bytes))
+        with env.dispatcher(step.configuration.dispatchers) as dispatcher:
+            seconds, cost = await wait_for_drain(env, step.events, sink=sink, dispatcher=dispatcher)
+    return DrainMeasurement(
         round(step.events / seconds, 1), cost.us["dispatcher"], cost.us["postgres"], cost.wal_bytes, cost.commits
     )

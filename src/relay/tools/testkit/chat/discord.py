@@ -12,12 +12,12 @@ from collections.abc import Mapping
 
 import msgspec
 
-from relay.tools.testkit.chat.fake import Limit, Message, Script, Service, json_answer
-from relay.tools.testkit.modes import Answer
+from relay.tools.testkit.chat.fake import FakeChatService, Message, RateLimit, ScriptedError, json_response
+from relay.tools.testkit.modes import PlainResponse
 
-LONGEST_CONTENT = 2000
-MOST_EMBEDS = 10
-LONGEST_USERNAME = 80
+MAX_CONTENT_LENGTH = 2000
+MAX_EMBEDS = 10
+MAX_USERNAME_LENGTH = 80
 
 ERRORS: Mapping[str, tuple[int, int, str]] = {
     "unknown_webhook": (404, 10015, "Unknown Webhook"),
@@ -31,7 +31,7 @@ ERRORS: Mapping[str, tuple[int, int, str]] = {
     "bad_gateway": (502, 0, "502: Bad Gateway"),
 }
 
-WEBHOOK_LIMIT = Limit(5, 2.0)
+WEBHOOK_LIMIT = RateLimit(5, 2.0)
 """The rate limit per webhook. Discord does not document it, so this is the observed value."""
 
 _TOKEN = re.compile(r"[A-Za-z0-9_-]+")
@@ -44,11 +44,11 @@ _PINGS = {
 }
 
 
-def make_service() -> Service:
-    return Service(tuple(ERRORS), lambda _: WEBHOOK_LIMIT)
+def make_service() -> FakeChatService:
+    return FakeChatService(tuple(ERRORS), lambda _: WEBHOOK_LIMIT)
 
 
-def webhook_of(segments: tuple[str, ...]) -> tuple[str, str] | None:
+def parse_webhook_path(segments: tuple[str, ...]) -> tuple[str, str] | None:
     """Return the id and token from `[/api[/v10]]/webhooks/<id>/<token>`, or None for any other path."""
     if segments[:1] == ("api",):
         segments = segments[2:] if len(segments) > 1 and _VERSION.fullmatch(segments[1]) else segments[1:]
@@ -57,49 +57,53 @@ def webhook_of(segments: tuple[str, ...]) -> tuple[str, str] | None:
     return segments[1], segments[2]
 
 
-def respond(service: Service, webhook: str, token: str, *, wait: bool, body: bytes, now: float) -> Answer:
+def respond(
+    service: FakeChatService, webhook: str, token: str, *, wait: bool, body: bytes, now: float
+) -> PlainResponse:
     """Handle an Execute Webhook request."""
     if not _SNOWFLAKE.fullmatch(webhook):
         return _invalid("webhook_id", "NUMBER_TYPE_COERCE", "Value is not snowflake.")
     if not _TOKEN.fullmatch(token):
         return _error("invalid_token")
-    script = service.script_of(webhook)
+    script = service.next_scripted_error(webhook)
     if script is not None:
         return _scripted(script, wait=wait)
-    seconds = service.wait_of(webhook, now)
+    seconds = service.rate_limit_delay(webhook, now)
     if seconds:
         return _rate_limited(seconds, header=True)
     try:
-        sent = msgspec.json.decode(body, type=dict[str, object])
+        payload = msgspec.json.decode(body, type=dict[str, object])
     except msgspec.DecodeError:
-        return json_answer(400, {"message": "The request body contains invalid JSON.", "code": 50109})
-    return _check(sent) or _keep(service, webhook, sent, wait=wait, now=now)
+        return json_response(400, {"message": "The request body contains invalid JSON.", "code": 50109})
+    return _validate(payload) or _store(service, webhook, payload, wait=wait, now=now)
 
 
-def _check(sent: Mapping[str, object]) -> Answer | None:
+def _validate(payload: Mapping[str, object]) -> PlainResponse | None:
     """Return an error response if the message is invalid."""
-    content, embeds, username = sent.get("content"), sent.get("embeds"), sent.get("username")
+    content, embeds, username = payload.get("content"), payload.get("embeds"), payload.get("username")
     if content is not None and not isinstance(content, str):
         return _invalid("content", "STRING_TYPE_CONVERT", "Could not interpret as string.")
-    if content is not None and len(content) > LONGEST_CONTENT:
-        return _invalid("content", "BASE_TYPE_MAX_LENGTH", f"Must be {LONGEST_CONTENT} or fewer in length.")
-    if isinstance(embeds, list) and len(embeds) > MOST_EMBEDS:
-        return _invalid("embeds", "BASE_TYPE_MAX_LENGTH", f"Must be {MOST_EMBEDS} or fewer in length.")
-    if isinstance(username, str) and not 0 < len(username) <= LONGEST_USERNAME:
-        return _invalid("username", "BASE_TYPE_BAD_LENGTH", f"Must be between 1 and {LONGEST_USERNAME} in length.")
+    if content is not None and len(content) > MAX_CONTENT_LENGTH:
+        return _invalid("content", "BASE_TYPE_MAX_LENGTH", f"Must be {MAX_CONTENT_LENGTH} or fewer in length.")
+    if isinstance(embeds, list) and len(embeds) > MAX_EMBEDS:
+        return _invalid("embeds", "BASE_TYPE_MAX_LENGTH", f"Must be {MAX_EMBEDS} or fewer in length.")
+    if isinstance(username, str) and not 0 < len(username) <= MAX_USERNAME_LENGTH:
+        return _invalid("username", "BASE_TYPE_BAD_LENGTH", f"Must be between 1 and {MAX_USERNAME_LENGTH} in length.")
     if isinstance(username, str) and re.search("clyde|discord", username.lower()):
         return _invalid("username", "USERNAME_INVALID_CONTAINS", "Username cannot contain that.")
     if not (content or "").strip() and not embeds:
-        return json_answer(400, {"message": "Cannot send an empty message", "code": 50006})
+        return json_response(400, {"message": "Cannot send an empty message", "code": 50006})
     return None
 
 
-def _keep(service: Service, webhook: str, sent: Mapping[str, object], *, wait: bool, now: float) -> Answer:
-    content = str(sent.get("content") or "")
-    number = service.take(Message(webhook, content, _pings(content, sent.get("allowed_mentions")), now))
+def _store(
+    service: FakeChatService, webhook: str, payload: Mapping[str, object], *, wait: bool, now: float
+) -> PlainResponse:
+    content = str(payload.get("content") or "")
+    number = service.store(Message(webhook, content, _pings(content, payload.get("allowed_mentions")), now))
     if not wait:
-        return Answer(204, ())
-    return json_answer(200, {"id": str(number), "type": 0, "content": content, "webhook_id": webhook})
+        return PlainResponse(204, ())
+    return json_response(200, {"id": str(number), "type": 0, "content": content, "webhook_id": webhook})
 
 
 def _pings(content: str, allowed: object) -> tuple[str, ...]:
@@ -108,28 +112,28 @@ def _pings(content: str, allowed: object) -> tuple[str, ...]:
     return tuple(found for kind, pattern in _PINGS.items() if kind in parse for found in pattern.findall(content))
 
 
-def _scripted(script: Script, *, wait: bool) -> Answer:
+def _scripted(script: ScriptedError, *, wait: bool) -> PlainResponse:
     if script.error == "rate_limited":
         return _rate_limited(script.retry_after, header=script.header)
     if script.error == "not_kept" and not wait:
-        return Answer(204, ())
+        return PlainResponse(204, ())
     return _error(script.error)
 
 
-def _rate_limited(seconds: float, *, header: bool) -> Answer:
+def _rate_limited(seconds: float, *, header: bool) -> PlainResponse:
     """Return a 429 with fractional seconds in the body and whole seconds in the header."""
-    status, _, sentence = ERRORS["rate_limited"]
-    document = {"message": sentence, "retry_after": round(seconds, 3), "global": False}
+    status, _, description = ERRORS["rate_limited"]
+    document = {"message": description, "retry_after": round(seconds, 3), "global": False}
     headers = ((b"retry-after", b"%d" % math.ceil(seconds)), (b"x-ratelimit-scope", b"user"))
-    return json_answer(status, document, *(headers if header else ()))
+    return json_response(status, document, *(headers if header else ()))
 
 
-def _error(name: str) -> Answer:
-    status, code, sentence = ERRORS[name]
-    return json_answer(status, {"message": sentence, "code": code})
+def _error(name: str) -> PlainResponse:
+    status, code, description = ERRORS[name]
+    return json_response(status, {"message": description, "code": code})
 
 
-def _invalid(where: str, code: str, sentence: str) -> Answer:
-    errors = {where: {"_errors": [{"code": code, "message": sentence}]}}
+def _invalid(field: str, code: str, description: str) -> PlainResponse:
+    errors = {field: {"_errors": [{"code": code, "message": description}]}}
     status, number, message = ERRORS["invalid_form"]
-    return json_answer(status, {"message": message, "code": number, "errors": errors})
+    return json_response(status, {"message": message, "code": number, "errors": errors})

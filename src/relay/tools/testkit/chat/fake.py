@@ -12,12 +12,12 @@ from dataclasses import asdict, dataclass, field
 
 import msgspec
 
-from relay.tools.testkit.modes import Answer, BadOption, HeaderLines
+from relay.tools.testkit.modes import HeaderLines, InvalidOption, PlainResponse
 
-KEEP_MESSAGES = 10_000
-PLACES_KEPT = 10_000
-MOST_TIMES = 1_000_000
-LONGEST_WAIT_SECONDS = 86_400.0
+MAX_MESSAGES = 10_000
+MAX_CHATS = 10_000
+MAX_TIMES = 1_000_000
+MAX_WAIT_SECONDS = 86_400.0
 
 JSON: HeaderLines = ((b"content-type", b"application/json"),)
 
@@ -27,15 +27,15 @@ _OPTIONS = ("error", "times", "retry_after", "header", "migrate_to", "limit", "s
 
 
 @dataclass(frozen=True, slots=True)
-class Limit:
+class RateLimit:
     """A limit of `requests` per `seconds`. Zero requests means no limit."""
 
-    number: int
+    requests: int
     seconds: float
 
 
 @dataclass(frozen=True, slots=True)
-class Script:
+class ScriptedError:
     """A named error to return, with its retry delay or migration target."""
 
     error: str
@@ -55,117 +55,119 @@ class Message:
 
 
 @dataclass(slots=True)
-class _Place:
+class _ChatState:
     """The state of a chat or webhook. The scripted error repeats forever if `remaining` is None."""
 
-    limit: Limit
-    taken: deque[float] = field(default_factory=deque)
-    script: Script | None = None
-    left: int | None = None
+    limit: RateLimit
+    request_times: deque[float] = field(default_factory=deque)
+    script: ScriptedError | None = None
+    remaining: int | None = None
 
 
-class Service:
+class FakeChatService:
     """The chats of one service. `default_limit` returns the rate limit of a chat that has none configured."""
 
-    def __init__(self, errors: tuple[str, ...], default_limit: Callable[[str], Limit]) -> None:
+    def __init__(self, errors: tuple[str, ...], default_limit: Callable[[str], RateLimit]) -> None:
         self.errors = errors
         self._default_limit = default_limit
-        self.forget(None)
+        self.reset(None)
 
-    def forget(self, place: str | None) -> None:
+    def reset(self, chat_id: str | None) -> None:
         """Reset one chat, or all of them."""
-        if place is None:
-            self._places: dict[str, _Place] = {}
-            self._messages: deque[Message] = deque(maxlen=KEEP_MESSAGES)
+        if chat_id is None:
+            self._chats: dict[str, _ChatState] = {}
+            self._messages: deque[Message] = deque(maxlen=MAX_MESSAGES)
         else:
-            self._places.pop(place, None)
-            self._messages = deque((each for each in self._messages if each.to != place), maxlen=KEEP_MESSAGES)
+            self._chats.pop(chat_id, None)
+            self._messages = deque((each for each in self._messages if each.to != chat_id), maxlen=MAX_MESSAGES)
 
-    def messages(self, place: str | None) -> list[Message]:
+    def messages(self, chat_id: str | None) -> list[Message]:
         """Return the messages of one chat, or of all, oldest first."""
-        return [each for each in self._messages if place is None or each.to == place]
+        return [each for each in self._messages if chat_id is None or each.to == chat_id]
 
-    def take(self, message: Message) -> int:
+    def store(self, message: Message) -> int:
         """Store a message and return its number."""
         self._messages.append(message)
         return len(self._messages)
 
-    def script_of(self, place: str) -> Script | None:
+    def next_scripted_error(self, chat_id: str) -> ScriptedError | None:
         """Return the chat's scripted error, if any, and use up one repetition."""
-        chat = self._place(place)
-        if chat.script is None or chat.left is None:
+        chat = self._get_chat(chat_id)
+        if chat.script is None or chat.remaining is None:
             return chat.script
-        script, chat.left = chat.script, chat.left - 1
-        if not chat.left:
-            chat.script = chat.left = None
+        script, chat.remaining = chat.script, chat.remaining - 1
+        if not chat.remaining:
+            chat.script = chat.remaining = None
         return script
 
-    def wait_of(self, place: str, now: float) -> float:
+    def rate_limit_delay(self, chat_id: str, now: float) -> float:
         """Return the seconds until the chat accepts a request. If that is 0, count this request."""
-        chat = self._place(place)
-        while chat.taken and chat.taken[0] <= now - chat.limit.seconds:
-            chat.taken.popleft()
-        if not chat.limit.number:
+        chat = self._get_chat(chat_id)
+        while chat.request_times and chat.request_times[0] <= now - chat.limit.seconds:
+            chat.request_times.popleft()
+        if not chat.limit.requests:
             return 0.0
-        if len(chat.taken) >= chat.limit.number:
-            return chat.taken[0] + chat.limit.seconds - now
-        chat.taken.append(now)
+        if len(chat.request_times) >= chat.limit.requests:
+            return chat.request_times[0] + chat.limit.seconds - now
+        chat.request_times.append(now)
         return 0.0
 
-    def tell(self, place: str, options: Mapping[str, str]) -> None:
-        """Set a chat's rate limit or scripted error. May raise `BadOption`."""
+    def configure(self, chat_id: str, options: Mapping[str, str]) -> None:
+        """Set a chat's rate limit or scripted error. May raise `InvalidOption`."""
         for name in options:
             if name not in _OPTIONS:
-                raise BadOption(f"Unknown option {name[:40]!r}. Allowed: {', '.join(_OPTIONS)}.")
+                raise InvalidOption(f"Unknown option {name[:40]!r}. Allowed: {', '.join(_OPTIONS)}.")
         if not {"error", "limit"} & set(options):
-            raise BadOption("Specify `error` or `limit`.")
+            raise InvalidOption("Specify `error` or `limit`.")
         error = options.get("error")
         if error is not None and error not in self.errors:
-            raise BadOption(f"Unknown error {error[:40]!r}. Allowed: {', '.join(self.errors)}.")
-        chat = self._place(place)
+            raise InvalidOption(f"Unknown error {error[:40]!r}. Allowed: {', '.join(self.errors)}.")
+        chat = self._get_chat(chat_id)
         if "limit" in options:
-            chat.limit = Limit(int(_number(options, "limit", 0, MOST_TIMES)), _number(options, "seconds", 2.0))
+            chat.limit = RateLimit(int(_number(options, "limit", 0, MAX_TIMES)), _number(options, "seconds", 2.0))
         if error is not None:
             migrate_to = options.get("migrate_to", "-1001")
             if not _CHAT.fullmatch(migrate_to):
-                raise BadOption("`migrate_to` must be a numeric chat id.")
-            chat.script = Script(
+                raise InvalidOption("`migrate_to` must be a numeric chat id.")
+            chat.script = ScriptedError(
                 error, _number(options, "retry_after", 1.0), options.get("header", "1") != "0", int(migrate_to)
             )
-            chat.left = int(_number(options, "times", 1, MOST_TIMES)) if "times" in options else None
+            chat.remaining = int(_number(options, "times", 1, MAX_TIMES)) if "times" in options else None
 
-    def _place(self, place: str) -> _Place:
-        chat = self._places.get(place)
+    def _get_chat(self, chat_id: str) -> _ChatState:
+        chat = self._chats.get(chat_id)
         if chat is None:
-            if len(self._places) >= PLACES_KEPT:
-                self._places.clear()
-            chat = self._places[place] = _Place(self._default_limit(place))
+            if len(self._chats) >= MAX_CHATS:
+                self._chats.clear()
+            chat = self._chats[chat_id] = _ChatState(self._default_limit(chat_id))
         return chat
 
 
-def control(service: Service, method: str, place: str | None, options: Mapping[str, str]) -> Answer | None:
-    """Handle a control request, or return None for an unsupported method. May raise `BadOption`."""
+def control(
+    service: FakeChatService, method: str, chat_id: str | None, options: Mapping[str, str]
+) -> PlainResponse | None:
+    """Handle a control request, or return None for an unsupported method. May raise `InvalidOption`."""
     if method == "GET":
-        return json_answer(200, {"data": [asdict(each) for each in service.messages(place)]})
+        return json_response(200, {"data": [asdict(each) for each in service.messages(chat_id)]})
     if method == "POST":
-        if place is None:
-            raise BadOption("Specify the chat: /telegram/{chat} or /discord/{webhook}.")
-        service.tell(place, options)
-        return Answer(204, ())
+        if chat_id is None:
+            raise InvalidOption("Specify the chat: /telegram/{chat} or /discord/{webhook}.")
+        service.configure(chat_id, options)
+        return PlainResponse(204, ())
     if method == "DELETE":
-        service.forget(place)
-        return Answer(204, ())
+        service.reset(chat_id)
+        return PlainResponse(204, ())
     return None
 
 
-def json_answer(status: int, value: object, *headers: tuple[bytes, bytes]) -> Answer:
-    return Answer(status, (*JSON, *headers), msgspec.json.encode(value))
+def json_response(status: int, value: object, *headers: tuple[bytes, bytes]) -> PlainResponse:
+    return PlainResponse(status, (*JSON, *headers), msgspec.json.encode(value))
 
 
-def _number(options: Mapping[str, str], name: str, default: float, most: float = LONGEST_WAIT_SECONDS) -> float:
+def _number(options: Mapping[str, str], name: str, default: float, maximum: float = MAX_WAIT_SECONDS) -> float:
     text = options.get(name)
     if text is None:
         return default
-    if not _NUMBER.fullmatch(text) or float(text) > most:
-        raise BadOption(f"`{name}` must be a number from 0 to {most:g}.")
+    if not _NUMBER.fullmatch(text) or float(text) > maximum:
+        raise InvalidOption(f"`{name}` must be a number from 0 to {maximum:g}.")
     return float(text)

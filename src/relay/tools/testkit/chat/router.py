@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping
 
 from relay.tools.testkit.chat import discord, telegram
 from relay.tools.testkit.chat.fake import control
-from relay.tools.testkit.modes import Answer, problem
+from relay.tools.testkit.modes import PlainResponse, problem
 
 USAGE = f"""\
   POST /bot<token>/sendMessage     fake Telegram Bot API (set RELAY_TELEGRAM_URL to this server's URL)
@@ -31,12 +31,12 @@ USAGE = f"""\
 _TOKEN = re.compile(r"(?<=^/bot)[^/]+|(?<=/webhooks/)([^/]+)/[^/]+")
 
 
-def shown_path(path: str) -> str:
+def redact_path(path: str) -> str:
     """Replace any token in the path with asterisks."""
     return _TOKEN.sub(lambda found: "***" if found[1] is None else f"{found[1]}/***", path)
 
 
-class Chats:
+class ChatRouter:
     """The fake Telegram and Discord services of one receiver. `clock` returns Unix seconds."""
 
     def __init__(self, clock: Callable[[], float]) -> None:
@@ -45,21 +45,25 @@ class Chats:
         self._discord = discord.make_service()
 
     def clear(self) -> None:
-        self._telegram.forget(None)
-        self._discord.forget(None)
+        self._telegram.reset(None)
+        self._discord.reset(None)
 
-    def told(self, method: str, segments: tuple[str, ...], options: Mapping[str, str]) -> Answer | None:
-        """Handle a control request, or return None for any other path. May raise `BadOption`."""
+    def handle_control(
+        self, method: str, segments: tuple[str, ...], options: Mapping[str, str]
+    ) -> PlainResponse | None:
+        """Handle a control request, or return None for any other path. May raise `InvalidOption`."""
         if not 1 <= len(segments) <= 2 or segments[0] not in ("telegram", "discord"):
             return None
         service = self._telegram if segments[0] == "telegram" else self._discord
-        place = segments[1] if len(segments) == 2 else None
-        answer = control(service, method, place, options)
-        return answer or problem(405, "method_not_allowed", "Allowed methods: GET, POST, DELETE.")
+        chat_id = segments[1] if len(segments) == 2 else None
+        response = control(service, method, chat_id, options)
+        return response or problem(405, "method_not_allowed", "Allowed methods: GET, POST, DELETE.")
 
-    def sent(self, method: str, segments: tuple[str, ...], options: Mapping[str, str], body: bytes) -> Answer | None:
+    def handle_message(
+        self, method: str, segments: tuple[str, ...], options: Mapping[str, str], body: bytes
+    ) -> PlainResponse | None:
         """Handle a request to a chat API, or return None for any other path."""
-        webhook = discord.webhook_of(segments)
+        webhook = discord.parse_webhook_path(segments)
         if webhook is None and not segments[0].startswith("bot"):
             return None
         if method != "POST":

@@ -12,11 +12,11 @@ from collections.abc import Mapping
 
 import msgspec
 
-from relay.tools.testkit.chat.fake import Limit, Message, Script, Service, json_answer
-from relay.tools.testkit.modes import Answer
+from relay.tools.testkit.chat.fake import FakeChatService, Message, RateLimit, ScriptedError, json_response
+from relay.tools.testkit.modes import PlainResponse
 
-LONGEST_TEXT_BYTES = 32_768
-LONGEST_TEXT = 4096
+MAX_TEXT_BYTES = 32_768
+MAX_TEXT_LENGTH = 4096
 
 ERRORS: Mapping[str, tuple[int, str]] = {
     "unauthorized": (401, "Unauthorized"),
@@ -32,56 +32,56 @@ ERRORS: Mapping[str, tuple[int, str]] = {
     "not_ok": (200, "Bad Request: chat not found"),
 }
 
-GROUP_LIMIT = Limit(20, 60.0)
+GROUP_LIMIT = RateLimit(20, 60.0)
 """The rate limit per group or channel (https://core.telegram.org/bots/faq)."""
 
 _BOT = re.compile(r"bot[0-9]+:[A-Za-z0-9_-]+")
 _PRIVATE = re.compile(r"[0-9]+")
 
 
-def _limit_of(chat: str) -> Limit:
-    return Limit(0, 1.0) if _PRIVATE.fullmatch(chat) else GROUP_LIMIT
+def _default_limit(chat: str) -> RateLimit:
+    return RateLimit(0, 1.0) if _PRIVATE.fullmatch(chat) else GROUP_LIMIT
 
 
-def make_service() -> Service:
-    return Service(tuple(ERRORS), _limit_of)
+def make_service() -> FakeChatService:
+    return FakeChatService(tuple(ERRORS), _default_limit)
 
 
-def respond(service: Service, segments: tuple[str, ...], body: bytes, now: float) -> Answer:
+def respond(service: FakeChatService, segments: tuple[str, ...], body: bytes, now: float) -> PlainResponse:
     """Handle a request to `/bot<token>/<method>`."""
     if len(segments) != 2 or segments[1].lower() not in ("sendmessage", "getme"):
         return _error(404, "Not Found")
     if not _BOT.fullmatch(segments[0]):
         return _error(401, "Unauthorized")
     if segments[1].lower() == "getme":
-        return json_answer(200, {"ok": True, "result": {"id": 1, "is_bot": True, "first_name": "Fake"}})
+        return json_response(200, {"ok": True, "result": {"id": 1, "is_bot": True, "first_name": "Fake"}})
     try:
-        sent = msgspec.json.decode(body, type=dict[str, object])
+        payload = msgspec.json.decode(body, type=dict[str, object])
     except msgspec.DecodeError:
         return _error(400, "Bad Request: can't parse JSON object")
-    chat = str(sent.get("chat_id") or "")
+    chat = str(payload.get("chat_id") or "")
     if not chat:
         return _error(400, "Bad Request: chat_id is empty")
-    script = service.script_of(chat)
+    script = service.next_scripted_error(chat)
     if script is not None:
         return _scripted(script)
-    wait = service.wait_of(chat, now)
-    return _too_many(wait, header=True) if wait else _send(service, chat, sent.get("text"), now)
+    wait = service.rate_limit_delay(chat, now)
+    return _too_many(wait, header=True) if wait else _send(service, chat, payload.get("text"), now)
 
 
-def _send(service: Service, chat: str, text: object, now: float) -> Answer:
+def _send(service: FakeChatService, chat: str, text: object, now: float) -> PlainResponse:
     if not isinstance(text, str) or not text.strip():
         return _error(400, "Bad Request: message text is empty")
-    if len(text.encode()) > LONGEST_TEXT_BYTES:
+    if len(text.encode()) > MAX_TEXT_BYTES:
         return _error(400, "Bad Request: text is too long")
-    if len(text.encode("utf-16-le")) // 2 > LONGEST_TEXT:
+    if len(text.encode("utf-16-le")) // 2 > MAX_TEXT_LENGTH:
         return _error(400, "Bad Request: message is too long")
-    number = service.take(Message(chat, text, (), now))
-    kept = {"message_id": number, "date": int(now), "chat": {"id": chat, "type": "supergroup"}, "text": text}
-    return json_answer(200, {"ok": True, "result": kept})
+    number = service.store(Message(chat, text, (), now))
+    message = {"message_id": number, "date": int(now), "chat": {"id": chat, "type": "supergroup"}, "text": text}
+    return json_response(200, {"ok": True, "result": message})
 
 
-def _scripted(script: Script) -> Answer:
+def _scripted(script: ScriptedError) -> PlainResponse:
     status, description = ERRORS[script.error]
     if script.error == "too_many":
         return _too_many(script.retry_after, header=script.header)
@@ -90,16 +90,16 @@ def _scripted(script: Script) -> Answer:
     return _error(status, description)
 
 
-def _too_many(wait: float, *, header: bool) -> Answer:
+def _too_many(wait: float, *, header: bool) -> PlainResponse:
     seconds = math.ceil(wait)
     status, description = ERRORS["too_many"]
-    answer = _error(status, description.format(seconds), {"retry_after": seconds})
+    response = _error(status, description.format(seconds), {"retry_after": seconds})
     if not header:
-        return answer
-    return Answer(status, (*answer.headers, (b"retry-after", b"%d" % seconds)), answer.body)
+        return response
+    return PlainResponse(status, (*response.headers, (b"retry-after", b"%d" % seconds)), response.body)
 
 
-def _error(status: int, description: str, parameters: Mapping[str, int] | None = None) -> Answer:
+def _error(status: int, description: str, parameters: Mapping[str, int] | None = None) -> PlainResponse:
     code = 400 if status == 200 else status
     document = {"ok": False, "error_code": code, "description": description}
-    return json_answer(status, document if parameters is None else {**document, "parameters": parameters})
+    return json_response(status, document if parameters is None else {**document, "parameters": parameters})
