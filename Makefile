@@ -96,12 +96,12 @@ record-release: $(DEV)  ## Record this version's interface and a sample database
 
 .PHONY: failover
 failover: setup  ## Lose twenty primaries under load and check that no accepted event is lost
-	@RELAY_FAILOVER_ROUNDS=20 $(BIN)/python -m pytest -q --timeout 1800 tests/system/test_quorum_machines_lost.py
+	@RELAY_FAILOVER_ROUNDS=20 $(BIN)/python -m pytest -q --timeout 1800 tests/system/quorum/test_failover.py
 
 .PHONY: fleet
 fleet: setup  ## Start, stop, kill and freeze processes at random; RELAY_FLEET_SEED repeats a run
 	@RELAY_FLEET_ROUNDS=60 RELAY_FLEET_SEED=$${RELAY_FLEET_SEED:-$$(date +%s)} \
-		$(BIN)/python -m pytest -q -s --timeout 1800 tests/system/test_fleet.py
+		$(BIN)/python -m pytest -q -s --timeout 1800 tests/system/faults/test_fleet.py
 
 # Patroni has its own environment and lock, so that its dependencies do not constrain Relay's.
 $(HA_VENV)/.installed: ops/patroni/requirements.lock
@@ -111,7 +111,7 @@ $(HA_VENV)/.installed: ops/patroni/requirements.lock
 
 .PHONY: test-ha
 test-ha: setup test-tools .tools/etcd $(HA_VENV)/.installed  ## Kill ten Patroni leaders under load; RELAY_HA_KILLS=2 is shorter
-	@RELAY_TEST_HA=1 $(BIN)/python -m pytest -q -s --timeout 3600 tests/system/test_patroni.py tests/system/test_pgbouncer.py
+	@RELAY_TEST_HA=1 $(BIN)/python -m pytest -q -s --timeout 3600 tests/system/quorum/test_patroni.py tests/system/deployment/test_pgbouncer.py
 
 .PHONY: domain-coverage
 domain-coverage: $(DEV)  ## Run tests/domain and require 100% branch coverage of relay.domain

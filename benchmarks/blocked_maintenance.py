@@ -15,11 +15,11 @@ import asyncpg
 from relay.domain.telemetry.events import LoopHeldUp
 from relay.store.db.database import Database
 from relay.store.db.migrate import migrate
-from tests.support.days import DROP_FUTURE_PARTITIONS, create_partition
 from tests.support.dispatching import DispatchHarness
+from tests.support.partitions import DROP_FUTURE_PARTITIONS, create_partition
 from tests.support.postgres import throwaway_server
 from tests.support.receiver import Receiver
-from tests.support.world import fast_runtime
+from tests.support.runtime import fast_runtime
 
 APPENDS, INTERVAL_SECONDS = 200, 0.005
 MAX_SECONDS = 0.4

@@ -19,7 +19,7 @@ from relay.store.maintenance.health import HealthStore
 from relay.store.queue.deliveries import FIRST_ENDPOINT, Queue
 from relay.tools.embedded import EmbeddedServer
 from tests.store import bulk
-from tests.store.world import new_id
+from tests.store.harness import new_id
 from tests.support.database import Server
 from tests.support.postgres import throwaway_server
 

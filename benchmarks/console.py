@@ -27,10 +27,10 @@ from relay.store.db.database import Database
 from relay.tools.loadtest.measurement.cpu import tree_seconds
 from tests.console.browser.conftest import sign_in
 from tests.console.browser.pages import patterns, urls
-from tests.support import past
+from tests.support import history
 from tests.support.browser import find_browser, monitored, running_browser
 from tests.support.installation import NO_CA_CONTEXT
-from tests.support.scene import Showcase, standalone_showcase
+from tests.support.showcase import Showcase, standalone_showcase
 
 MAX_PAGE_MS = 100.0
 MAX_LIVE_CORE_SHARE = 0.02
@@ -100,11 +100,11 @@ async def fill(scene: Showcase, deliveries: int, *, one_dead_in: int) -> None:
     try:
         today = datetime.now(UTC).date()
         for days in range(1, DAYS + 1):
-            await past.events(database, today - timedelta(days=days), deliveries // DAYS)
-            await past.attempts(database, today - timedelta(days=days), deliveries // DAYS)
+            await history.events(database, today - timedelta(days=days), deliveries // DAYS)
+            await history.attempts(database, today - timedelta(days=days), deliveries // DAYS)
         async with database.connection() as connection:
-            await connection.execute(_DEAD, one_dead_in, timeout=past.TIMEOUT_SECONDS)
-            await past.analyze(connection)
+            await connection.execute(_DEAD, one_dead_in, timeout=history.TIMEOUT_SECONDS)
+            await history.analyze(connection)
     finally:
         await database.close()
 

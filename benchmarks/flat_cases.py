@@ -16,7 +16,7 @@ from relay.tools.loadtest import backlog
 from relay.tools.loadtest.backlog import BacklogShape
 from relay.tools.loadtest.installation import BenchEnvironment
 from tests.store import bulk
-from tests.support import past
+from tests.support import history as past
 
 MAX_COST_RATIO = 1.5
 """Maximum cost per delivery relative to the plain case. Claims have the same limit."""

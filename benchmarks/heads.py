@@ -18,7 +18,7 @@ import asyncpg
 from relay.store.db.database import Database
 from relay.store.encryption.vault import Vault, new_key
 from relay.tools.loadtest.installation import BenchEnvironment, bench_environment
-from tests.store.world import Harness, event
+from tests.store.harness import Harness, event
 
 APPENDERS = (1, 4, 16, 64)
 SECONDS = 3.0

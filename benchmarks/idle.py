@@ -11,8 +11,8 @@ import tempfile
 import time
 from pathlib import Path
 
+from tests.support.faulty_proxy import FaultyProxy
 from tests.support.installation import Installation, add_endpoint, cpu_seconds
-from tests.support.link import FaultyProxy
 from tests.support.postgres import throwaway_server
 from tests.support.producer import Producer, numbered_events
 from tests.support.receiver import Receiver

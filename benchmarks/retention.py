@@ -24,8 +24,8 @@ from relay.store.maintenance.retention import Retention, RetentionPeriods
 from relay.tools.loadtest.installation import BenchEnvironment, bench_environment
 from relay.tools.loadtest.reports.latency import latency_header, latency_row
 from relay.tools.loadtest.scenarios.steady import LoadSpec, measure
-from tests.support import past
-from tests.support.world import EventRecorder, real_runtime
+from tests.support import history
+from tests.support.runtime import EventRecorder, real_runtime
 
 MAX_RATIO = 1.5
 """Maximum ratio of the p99 ingest latency with retention running to the p99 without it."""
@@ -61,10 +61,10 @@ class RetentionBench:
         """Create the expired data."""
         today = datetime.now(UTC).date()
         for days in range(31, 31 + DAYS):
-            await past.attempts(database, today - timedelta(days=days + 1), self.attempts // DAYS)
-        await past.events(database, today - timedelta(days=40), self.events)
+            await history.attempts(database, today - timedelta(days=days + 1), self.attempts // DAYS)
+        await history.events(database, today - timedelta(days=40), self.events)
         async with database.connection() as connection:
-            await past.analyze(connection)
+            await history.analyze(connection)
 
     async def run_retention(self, database: Database) -> None:
         """Remove the expired data, starting a few seconds into the load."""

@@ -22,7 +22,7 @@ from relay.web import problems
 from scripts.docs import cli_reference as commands
 from scripts.docs import rejections_table, responses_table, retry_table
 from tests.docs.tree import ROOT
-from tests.support.pages import block
+from tests.support.doc_blocks import block
 
 COMMAND = "python -m scripts.generate_docs"
 

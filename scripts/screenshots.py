@@ -21,7 +21,7 @@ from tests.console.browser.conftest import sign_in
 from tests.docs.tree import ROOT
 from tests.support.browser import DARK, LIGHT, PHONE, find_browser, monitored, running_browser
 from tests.support.installation import eventually
-from tests.support.scene import WAIT_SECONDS, Showcase, standalone_showcase
+from tests.support.showcase import WAIT_SECONDS, Showcase, standalone_showcase
 
 IMAGE_DIRECTORY = ROOT / "docs" / "images"
 MAX_BYTES = 150_000

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.api.database import async_fixture, pytest_itemcollected, shared_database
-from tests.api.world import Harness
+from tests.api.harness import Harness
 
 __all__ = ["pytest_itemcollected", "shared_database"]
 

@@ -13,7 +13,7 @@ import asyncpg
 import pytest
 import pytest_asyncio
 
-from tests.api.world import Resources
+from tests.api.harness import Resources
 from tests.support.database import TEMPLATE
 
 async_fixture = pytest_asyncio.fixture(loop_scope="session")

@@ -9,7 +9,7 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from tests.api.world import ENDPOINTS, JSON, MAX_BODY_BYTES, URL, Harness
+from tests.api.harness import ENDPOINTS, JSON, MAX_BODY_BYTES, URL, Harness
 from tests.support.asgi import Reply, call
 
 INVALID: list[tuple[str, dict[str, Any]]] = [

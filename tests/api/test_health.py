@@ -15,9 +15,9 @@ from relay.services import readiness
 from relay.store.db.database import Database
 from relay.store.maintenance.health import DISPATCHER, GATEWAY, HealthStore, LagSample
 from relay.store.queue.deliveries import FIRST_ENDPOINT
-from tests.api.world import DEADLINE, Harness, new_id
+from tests.api.harness import DEADLINE, Harness, new_id
 from tests.support.quorum import single_node_barrier
-from tests.support.world import real_runtime
+from tests.support.runtime import real_runtime
 
 
 def failing(checks) -> set[str]:

@@ -8,7 +8,7 @@ import pytest
 
 from relay.domain.telemetry.events import QuorumLost, QuorumRegained
 from relay.services.context import _NO_QUORUM, _UNCONFIRMED
-from tests.api.world import DEADLINE, ENDPOINTS, URL, Harness
+from tests.api.harness import DEADLINE, ENDPOINTS, URL, Harness
 from tests.support.cluster import Cluster
 from tests.support.installation import eventually
 

@@ -19,7 +19,7 @@ from relay.services.publisher import NewEvent
 from relay.services.schemas import put_schema
 from relay.web.auth.caller import ANONYMOUS
 from relay.web.problems import ProblemError
-from tests.api.world import MAX_BODY_BYTES, URL
+from tests.api.harness import MAX_BODY_BYTES, URL
 
 
 @pytest.fixture

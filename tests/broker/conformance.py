@@ -12,7 +12,7 @@ import pytest
 
 from relay.broker import MAX_IDS_PER_MESSAGE, MAX_WAIT_SECONDS, BrokerBacklog
 from relay.domain.telemetry.events import BrokerEmptied, BrokerEntriesDropped
-from tests.broker.grounds import Backend, deliveries, ids
+from tests.broker.backends import Backend, deliveries, ids
 
 NO_WAIT = 0.0
 LONG_WAIT = MAX_WAIT_SECONDS

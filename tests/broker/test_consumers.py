@@ -6,7 +6,7 @@ import asyncio
 
 import pytest
 
-from tests.broker.grounds import RedisBackend, deliveries, ids
+from tests.broker.backends import RedisBackend, deliveries, ids
 
 
 @pytest.fixture

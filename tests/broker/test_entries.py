@@ -6,7 +6,7 @@ import pytest
 
 from relay.broker.entries import FIELD, Entries, encode_ids, parse_xautoclaim, parse_xreadgroup
 from relay.broker.interface import Message
-from tests.broker.grounds import ids
+from tests.broker.backends import ids
 
 ENCODED = (FIELD, encode_ids(ids(2)))
 MESSAGE = Message("5-1", tuple(ids(2)))

@@ -7,7 +7,7 @@ import asyncio
 import pytest
 
 from relay.domain.telemetry.events import TelemetryEvent
-from tests.broker.grounds import deliveries, ids, unavailable_because, writes
+from tests.broker.backends import deliveries, ids, unavailable_because, writes
 from tests.support.memory_broker import MemoryBroker, MemoryStream
 
 

@@ -10,8 +10,8 @@ from dataclasses import dataclass
 import pytest
 
 from relay.broker import MAX_WAIT_SECONDS, BrokerUnavailable, RedisStreams
-from tests.broker.grounds import deliveries, ids, unavailable_because
-from tests.broker.test_losses import until_blocked
+from tests.broker.backends import deliveries, ids, unavailable_because
+from tests.broker.test_data_loss import until_blocked
 from tests.support.installation import LOOPBACK, eventually, free_port
 from tests.support.stream_server import StreamServer
 

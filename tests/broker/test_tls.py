@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from relay.broker import BrokerUnavailable, RedisStreams
-from tests.broker.grounds import deliveries, ids, unavailable_because
+from tests.broker.backends import deliveries, ids, unavailable_because
 from tests.support.certificates import ClientCA, ServerCertificate, issue
 from tests.support.installation import LOOPBACK, free_port
 from tests.support.stream_server import StreamServer

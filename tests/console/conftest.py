@@ -3,8 +3,8 @@
 import pytest
 
 from tests.api.database import async_fixture, pytest_itemcollected, shared_database
-from tests.api.world import Harness
-from tests.console.world import ConsoleHarness
+from tests.api.harness import Harness
+from tests.console.harness import ConsoleHarness
 
 __all__ = ["pytest_itemcollected", "shared_database"]
 

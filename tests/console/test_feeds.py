@@ -12,8 +12,8 @@ from starlette.responses import StreamingResponse
 from relay.console.feeds import DATABASE_DOWN, FeedLimits, Feeds, ServerSentEvent
 from relay.store.db.errors import StoreUnavailable
 from relay.web.problems import ErrorCode, ProblemError, reject
-from tests.api.world import DEADLINE
-from tests.support.world import real_runtime
+from tests.api.harness import DEADLINE
+from tests.support.runtime import real_runtime
 
 
 class ScriptedPoll:

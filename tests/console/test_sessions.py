@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from tests.api.database import async_fixture
-from tests.console.world import HOST, Browser, ConsoleHarness
-from tests.support.administration import IssuedCredential
+from tests.console.harness import HOST, Browser, ConsoleHarness
+from tests.support.credentials import IssuedCredential
 
 HOME = "/console/"
 SIGN_IN = "/console/sign-in"

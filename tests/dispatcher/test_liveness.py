@@ -12,7 +12,7 @@ from relay.dispatcher.pipeline import recorder
 from relay.domain.telemetry.events import Loop, LoopSucceeded
 from relay.store.queue import wakeups
 from tests.support.dispatching import TUNING, DispatchHarness
-from tests.support.world import fast_runtime
+from tests.support.runtime import fast_runtime
 
 LOOPS = {
     Loop.CLAIMER, Loop.WAKEUPS, Loop.RECORDER, Loop.REAPER, Loop.HEARTBEAT, Loop.MAINTAINER, Loop.REPORTER,

@@ -16,7 +16,7 @@ from relay.dispatcher.supervisor import (
 )
 from relay.domain.telemetry.events import Loop, LoopCrashed, LoopHeldUp, LoopStopped
 from relay.store.db.errors import StoreBusy, StoreUnavailable, WriteRejected
-from tests.support.world import EventRecorder, real_runtime
+from tests.support.runtime import EventRecorder, real_runtime
 
 
 class LoopBug(Exception):

@@ -8,7 +8,7 @@ import re
 import pytest
 
 from tests.docs.tree import ROOT
-from tests.support.pages import DIAGRAM, NOT_RUN, QUERY, RUN, SHELL, CodeBlock, all_blocks
+from tests.support.doc_blocks import DIAGRAM, NOT_RUN, QUERY, RUN, SHELL, CodeBlock, all_blocks
 
 ALL = all_blocks()
 MIN_REASON_LENGTH = 15

@@ -1,6 +1,6 @@
 """Static tests for `docker-compose.yml` and the Dockerfile, which need no container engine.
 
-`tests/system/test_stack.py` runs the commands that these files contain.
+`tests/system/deployment/test_compose_stack.py` runs the commands that these files contain.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from relay.process.worker_pool import KILL_TIMEOUT_SECONDS
 from relay.settings import read
 from tests.docs.tree import ROOT
 from tests.support.containers import COMPOSE, HADOLINT, compose, dockerfile, run_tool
-from tests.support.pages import block
+from tests.support.doc_blocks import block
 
 RELAY_SERVICES = ("init", "gateway", "dispatcher", "testkit")
 

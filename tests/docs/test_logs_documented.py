@@ -17,7 +17,7 @@ from relay.observability.logs.listener import ATTEMPT_EVENTS, log_listener
 from relay.settings import LogLevel
 from scripts.generate_docs import COMMAND, LOGS
 from tests.docs.tree import SOURCE, modules
-from tests.support.facts import DELIVERY, RECEIPT, attempt
+from tests.support.attempt_facts import DELIVERY, RECEIPT, attempt
 
 LOG_METHODS = {"debug", "info", "warning", "error", "exception", "critical"}
 DEFINITIONS = SOURCE / "observability" / "logs" / "definitions.py"

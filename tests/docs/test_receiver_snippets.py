@@ -31,7 +31,7 @@ from relay.domain.endpoints.config import SignatureProfile
 from relay.domain.endpoints.signing import create_signer
 from scripts import generate_docs
 from tests.support import tools
-from tests.support.pages import all_blocks, block
+from tests.support.doc_blocks import all_blocks, block
 
 HARNESSES = Path(__file__).parents[1] / "support" / "receiving" / "snippets"
 RUN_SECONDS = 270.0

@@ -6,7 +6,7 @@ from collections.abc import AsyncIterator
 
 import pytest
 
-from tests.gateway.world import Harness
+from tests.gateway.harness import Harness
 
 
 @pytest.fixture

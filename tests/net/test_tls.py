@@ -13,7 +13,7 @@ import pytest
 
 from relay.domain.delivery.request import ErrorClass
 from relay.net import CaBundleNotFound, SendLimits
-from tests.net.authority import CertificateAuthority
+from tests.net.certificate_authority import CertificateAuthority
 from tests.net.conftest import LONG_TIMEOUTS, SWEEP_SECONDS, request, sending
 from tests.support.scripted_dns import Records, ScriptedDns
 from tests.support.scripted_server import OK, Peer, ScriptedServer, responding

@@ -13,8 +13,8 @@ from typing import Any
 
 import pytest
 
-from tests.support.programs import PrometheusPrograms
 from tests.support.prometheus import CONFIGURATION, OPS, RULES, RuleOverrides, alerts, load_rules, read_yaml
+from tests.support.prometheus_programs import PrometheusPrograms
 from tests.support.promql import known_series, selectors_in, series_in
 
 RULE_TESTS = tuple(path for path in sorted((OPS / "prometheus" / "tests").glob("*.yml")) if "tests" in read_yaml(path))

@@ -11,8 +11,8 @@ import pytest_asyncio
 
 from relay.store.db.database import Database
 from relay.store.maintenance.health import HealthStore
+from tests.store.harness import Harness, single_connection
 from tests.store.reuse import read_rows, restore_rows, reuses_database, schema_size
-from tests.store.world import Harness, single_connection
 from tests.support.database import Server
 
 _numbers = count(1)

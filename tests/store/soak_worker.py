@@ -17,7 +17,7 @@ from relay.store.db.database import CommitMode, Database
 from relay.store.journal.append import AppendResult
 from relay.store.maintenance.health import HealthStore
 from relay.store.queue.deliveries import FIRST_ENDPOINT
-from tests.store.world import Harness, attempt, event, idempotency_key
+from tests.store.harness import Harness, attempt, event, idempotency_key
 
 TENANTS = {"acct_default": 6, "acct_b": 0, "acct_c": 15}
 SHARED_KEYS = 500

@@ -13,9 +13,9 @@ from pathlib import Path
 
 import pytest
 
+from tests.store.harness import Harness
 from tests.store.soak_worker import SHARED_KEYS, TENANTS, deliver
-from tests.store.verifying import run_verification
-from tests.store.world import Harness
+from tests.store.verification import run_verification
 
 SECONDS = float(os.environ.get("RELAY_TEST_SOAK_SECONDS", "6"))
 APPENDERS = 2

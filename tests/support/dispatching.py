@@ -48,11 +48,11 @@ from relay.store.queue.acks import AckStore
 from relay.store.queue.announcements import PublisherElection
 from relay.store.queue.deliveries import DEFAULT_LIMITS, Queue, QueueLimits
 from relay.store.queue.wakeups import WakeupListener, WakeupSender
-from relay.transports.base import Platforms, PreparedDestination
+from relay.transports.interface import Platforms, PreparedDestination
 from relay.transports.registry import prepare, transport_for_url
 from tests.support.deliveries import PAYLOAD, new_id
+from tests.support.runtime import EventRecorder, real_runtime
 from tests.support.scripted_dns import scripted_resolver
-from tests.support.world import EventRecorder, real_runtime
 
 TENANT = "acct_default"
 SECRET = "whsec_" + "A" * 43 + "="

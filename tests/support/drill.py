@@ -16,8 +16,8 @@ from pathlib import Path
 
 from tests.support.installation import Installation, Service, WaitTimeout, api, eventually
 from tests.support.producer import Event, Producer, numbered_events
-from tests.support.programs import PrometheusPrograms
 from tests.support.prometheus import MISSED_SCRAPES, Alert, Prometheus, RuleOverrides, scrape_targets
+from tests.support.prometheus_programs import PrometheusPrograms
 
 DEADLINE = 60.0
 """Timeout for each wait. It is generous because other tests may load the machine."""

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.pages import block
+from tests.support.doc_blocks import block
 from tests.support.tools import find_program
 
 SETTINGS = block("docs/operations/high-availability.md", "frontend senders").text

@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 
-from tests.support.wire import RawConnection, Reply, request
+from tests.support.raw_http import RawConnection, Reply, request
 
 RETRY_DELAY_SECONDS = 0.05
 """Delay before a retry after a 503 or a connection error."""

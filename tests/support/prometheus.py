@@ -24,7 +24,7 @@ import msgspec
 
 from tests.docs.tree import ROOT
 from tests.support.installation import LOOPBACK, NO_CA_CONTEXT, Service, WaitTimeout, eventually, free_port
-from tests.support.programs import PrometheusPrograms
+from tests.support.prometheus_programs import PrometheusPrograms
 
 OPS = ROOT / "ops"
 CONFIGURATION = OPS / "prometheus" / "prometheus.yml"

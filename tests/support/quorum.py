@@ -5,7 +5,7 @@ from __future__ import annotations
 from relay.domain.telemetry.events import TelemetryEvent
 from relay.store.db.database import Database
 from relay.store.replication.barrier import Barrier
-from tests.support.world import real_runtime
+from tests.support.runtime import real_runtime
 
 
 def single_node_barrier(database: Database) -> Barrier:

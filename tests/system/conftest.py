@@ -19,15 +19,15 @@ import pytest
 
 from relay.tools.embedded import EmbeddedServer
 from tests.support.cluster import Cluster
+from tests.support.consistency import assert_consistent
 from tests.support.database import Server
 from tests.support.github_payloads import Payload, read_payloads
 from tests.support.installation import Installation, Service, api, eventually
 from tests.support.postgres import throwaway_server
-from tests.support.programs import PrometheusPrograms, find_prometheus_programs
+from tests.support.prometheus_programs import PrometheusPrograms, find_prometheus_programs
 from tests.support.receiver import Receiver
 from tests.support.stream_server import StreamServer, valkey
 from tests.support.vendors import VendorReceivers
-from tests.support.verified import assert_consistent
 
 ROLE = "relay_system_tests"
 PASSWORD = "not-a-secret"

@@ -10,7 +10,7 @@ from relay.domain.auth.secret import Secret
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.request import SendResult
 from relay.domain.endpoints.config import Destination, SignatureProfile, Transport
-from relay.transports.base import Platforms, PreparedDestination
+from relay.transports.interface import Platforms, PreparedDestination
 from relay.transports.registry import prepare
 from tests.transports.samples import CLAIMED, DESTINATION, ENTROPY, TIMESTAMP
 

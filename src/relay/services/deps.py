@@ -30,7 +30,7 @@ from relay.store.maintenance.health import HealthStore
 from relay.store.queue.acks import AckStore
 from relay.store.queue.deliveries import Queue
 from relay.store.replication.barrier import Barrier
-from relay.transports.base import Platforms
+from relay.transports.interface import Platforms
 from relay.web.auth.authenticator import Authenticator
 
 

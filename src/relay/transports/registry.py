@@ -6,10 +6,10 @@ from collections.abc import Mapping
 
 from relay.domain.endpoints.config import Destination, Transport
 from relay.domain.endpoints.options import Option, format_value
-from relay.transports.base import Platforms, PreparedDestination, TransportDriver
 from relay.transports.chat.driver import ChatDriver
 from relay.transports.discord.driver import DiscordDriver
 from relay.transports.http.driver import HttpDriver
+from relay.transports.interface import Platforms, PreparedDestination, TransportDriver
 from relay.transports.telegram.driver import TelegramDriver
 
 CHAT_TRANSPORTS: Mapping[Transport, ChatDriver] = {each.name: each for each in (TelegramDriver(), DiscordDriver())}

@@ -24,10 +24,10 @@ from tests.support.browser import (
     monitored,
     running_browser,
 )
+from tests.support.consistency import assert_consistent
 from tests.support.database import TEMPLATE, Server
 from tests.support.installation import NO_CA_CONTEXT, Installation
-from tests.support.scene import Showcase, showcase
-from tests.support.verified import assert_consistent
+from tests.support.showcase import Showcase, showcase
 
 LONG_TIMEOUTS = {"RELAY_READ_TIMEOUT_SECS": "30", "RELAY_TOTAL_TIMEOUT_SECS": "30", "RELAY_LEASE_SECS": "40"}
 """Settings that keep a slow receiver on a busy machine from counting as a failed one."""

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator, Mapping
 from starlette.routing import Route
 
 from relay.console.app import PAGE_MODULES
-from tests.support.scene import Showcase
+from tests.support.showcase import Showcase
 
 EXAMPLES: Mapping[str, Callable[[Showcase], list[str]]] = {
     "/console/receipts/{id}": lambda showcase: [f"/console/receipts/{each}" for each in showcase.receipts.values()],

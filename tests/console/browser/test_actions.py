@@ -20,7 +20,7 @@ from starlette.routing import Route
 from relay.console.app import PAGE_MODULES
 from tests.console.browser.conftest import Visitor
 from tests.support.browser import WITHOUT_SCRIPT, assert_accessible
-from tests.support.scene import Showcase
+from tests.support.showcase import Showcase
 
 _counter = count(1)
 

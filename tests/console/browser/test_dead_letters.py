@@ -10,7 +10,7 @@ from playwright.async_api import Page, Route, expect
 from relay.console.deps import BulkLimits
 from tests.console.browser.conftest import Visitor
 from tests.support.browser import TIMEOUT_MS
-from tests.support.scene import Showcase
+from tests.support.showcase import Showcase
 
 STEP = BulkLimits().step
 COUNT = 2 * STEP + 1

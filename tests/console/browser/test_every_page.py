@@ -10,7 +10,7 @@ from relay.console.security_headers import POLICY
 from tests.console.browser.conftest import Visitor, http_client, session_token
 from tests.console.browser.pages import patterns, urls
 from tests.support.browser import assert_accessible, assert_fits_viewport
-from tests.support.scene import Showcase
+from tests.support.showcase import Showcase
 
 LAPTOP: ViewportSize = {"width": 1280, "height": 720}
 PHONE: ViewportSize = {"width": 360, "height": 740}

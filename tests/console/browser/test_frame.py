@@ -12,7 +12,7 @@ from relay.console.notices import NOTICES
 from relay.console.rendering import NAVIGATION
 from tests.console.browser.conftest import Visitor, http_client, session_token, sign_in
 from tests.support.browser import WITHOUT_SCRIPT, PageMonitor
-from tests.support.scene import Showcase
+from tests.support.showcase import Showcase
 
 SIGN_IN = "**/console/sign-in?*"
 TARGET_OF_FOCUS = "document.activeElement.getAttribute('href') ?? document.activeElement.form.getAttribute('action')"

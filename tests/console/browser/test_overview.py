@@ -5,7 +5,7 @@ from __future__ import annotations
 from playwright.async_api import expect
 
 from tests.console.browser.conftest import Visitor, wait_until_live
-from tests.support.scene import Showcase
+from tests.support.showcase import Showcase
 
 
 async def test_overview_updates_live_and_links_to_dead_letters(visitor: Visitor, tenant: Showcase) -> None:

@@ -11,7 +11,7 @@ from playwright.async_api import expect
 from relay.console.notices import NOTICES
 from relay.console.pages.events.routes import OUTCOMES
 from tests.console.browser.conftest import Visitor, wait_until_live
-from tests.support.scene import RETRY_LATER, Showcase
+from tests.support.showcase import RETRY_LATER, Showcase
 
 
 @pytest.mark.slow

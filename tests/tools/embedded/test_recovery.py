@@ -20,7 +20,7 @@ from relay.tools.embedded.postgres.log import LogFile, LogTrimmer
 from relay.tools.embedded.postgres.postmaster import find_orphans, read_process, wait_until
 from relay.tools.embedded.programs import find_programs
 from relay.tools.embedded.timing import Timing
-from tests.support.said import logged_text
+from tests.support.logs import logged_text
 from tests.tools.embedded.conftest import READY_SECONDS, cancel_at, fetch, message_with, rows, server_process
 
 MakeServer = Callable[..., EmbeddedServer]

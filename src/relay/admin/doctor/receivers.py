@@ -21,7 +21,7 @@ from relay.settings import Origin, Settings
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
 from relay.store.db.inspection import DatabaseInspector, EndpointAddress
-from relay.transports.base import Platforms
+from relay.transports.interface import Platforms
 from relay.transports.registry import DRIVERS
 
 PROBE_TIMEOUT_SECONDS = 4.0

@@ -14,7 +14,7 @@ from ipaddress import ip_address
 from relay.app.wiring import interfaces
 from relay.domain.egress.policy import Address, EgressPolicy
 from relay.settings import BindAddress, Settings
-from relay.transports.base import Platforms
+from relay.transports.interface import Platforms
 
 logger = logging.getLogger("relay")
 

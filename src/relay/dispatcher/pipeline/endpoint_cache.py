@@ -14,7 +14,7 @@ from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.endpoints.config import AckMode, Destination
 from relay.store.endpoints.config import Destinations
-from relay.transports.base import PreparedDestination
+from relay.transports.interface import PreparedDestination
 
 MAX_CACHED_ENDPOINTS = 20_000
 """Maximum number of cached endpoints. The cache is cleared when it would exceed this."""

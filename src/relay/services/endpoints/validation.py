@@ -23,7 +23,7 @@ from relay.services.deps import ServiceDeps
 from relay.services.endpoints.models import MAX_NAME_LENGTH, EndpointChange, EndpointNew, SecretGiven
 from relay.services.parsing import invalid_field
 from relay.store.endpoints.config import ConfigChange
-from relay.transports.base import ValidUrl
+from relay.transports.interface import ValidUrl
 from relay.transports.registry import CHAT_TRANSPORTS, DRIVERS, transport_for_url
 from relay.web.problems import ErrorCode, FieldError, invalid, pointer, reject
 

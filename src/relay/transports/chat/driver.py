@@ -27,7 +27,7 @@ from relay.domain.egress.rejection import EgressRejection, EgressRejectionReason
 from relay.domain.egress.url import ParsedUrl, parse_url
 from relay.domain.endpoints.config import AckMode, Destination, SignatureProfile, Transport
 from relay.domain.endpoints.signing import InvalidSecret
-from relay.transports.base import Platforms, PreparedDestination, TransportDriver, ValidUrl
+from relay.transports.interface import Platforms, PreparedDestination, TransportDriver, ValidUrl
 from relay.transports.redaction import STARS, Redactor
 
 MAX_TOKEN_LENGTH = 256

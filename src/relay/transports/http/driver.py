@@ -11,9 +11,9 @@ from relay.domain.egress.policy import EgressPolicy, check_url
 from relay.domain.egress.rejection import EgressRejection
 from relay.domain.endpoints.config import Destination, SignatureProfile
 from relay.domain.endpoints.signing import check_secret
-from relay.transports.base import Platforms, PreparedDestination, TransportDriver, ValidUrl
 from relay.transports.chat.driver import ChatDriver
 from relay.transports.http import request
+from relay.transports.interface import Platforms, PreparedDestination, TransportDriver, ValidUrl
 
 
 class HttpDriver(TransportDriver):

@@ -1,0 +1,172 @@
+"""Tests that the OpenAPI document and the docs page match the API."""
+
+from __future__ import annotations
+
+import html
+import re
+from pathlib import Path
+from typing import Any
+
+import jsonschema_rs
+import pytest
+from fastapi.routing import APIRoute
+
+from relay import gateway
+from relay.api.openapi import curl_examples
+from relay.api.openapi import document as documentation
+from relay.web.problems import ERRORS, ErrorCode
+from tests.api.harness import Harness
+from tests.api.openapi_document import DOCUMENT, media_types, operations
+from tests.support.credentials import bearer
+
+
+async def document(harness: Harness) -> Any:
+    reply = await harness.get("/openapi.json")
+    assert reply.status == 200
+    return reply.json()
+
+
+async def test_document_is_openapi_3_1_with_current_version(harness: Harness) -> None:
+    spec = await document(harness)
+    assert spec["openapi"].startswith("3.1")
+    assert spec["info"]["version"] == "1.2.3"
+
+
+async def test_requests_do_not_regenerate_document(harness: Harness, monkeypatch: pytest.MonkeyPatch) -> None:
+    calls: list[object] = []
+    monkeypatch.setattr(documentation, "describe", calls.append)
+    for path in ("/v1/receipts", "/v1/dead-letters", "/docs", "/openapi.json"):
+        assert (await harness.get(path)).status == 200
+    assert calls == []
+
+
+async def test_document_matches_served_routes(harness: Harness) -> None:
+    served = {
+        (method, route.path_format)
+        for route in harness.api.routes
+        if isinstance(route, APIRoute) and route.include_in_schema
+        for method in route.methods or ()
+    }
+    spec = {(each["method"], each["path"]) for each in operations(await document(harness)).values()}
+    assert spec == served | {("POST", path) for path in harness.ingest}
+
+
+def test_errors_are_documented_as_problem_documents() -> None:
+    others = [
+        (name, status)
+        for name, operation in operations().items()
+        for status, response in operation["responses"].items()
+        if int(status) >= 400 and list(response["content"]) != ["application/problem+json"]
+    ]
+    assert others == [("readyz", "503")]
+
+
+def test_every_operation_has_descriptions() -> None:
+    for name, operation in operations().items():
+        assert re.fullmatch(r"[A-Z][a-z].+[^.]", operation["summary"]), name
+        assert operation["summary"] != name.replace("_", " ").title(), f"{name} has FastAPI's default summary"
+        for parameter in operation.get("parameters", ()):
+            assert parameter["schema"].keys() & {"type", "enum", "$ref"}, (name, parameter["name"])
+            assert parameter.get("description"), (name, parameter["name"])
+        for response in operation["responses"].values():
+            assert response["description"] != "Successful Response", name
+
+
+def test_every_body_has_valid_example() -> None:
+    errors = []
+    for name, label, media in media_types():
+        examples = [each["value"] for each in media["examples"].values()] if "examples" in media else [media["example"]]
+        schema = {**media.get("schema", {}), "components": DOCUMENT["components"]}
+        validator = jsonschema_rs.Draft202012Validator(schema, validate_formats=True)
+        errors += [(name, label, str(error)) for example in examples for error in validator.iter_errors(example)]
+    assert errors == []
+
+
+async def test_request_examples_are_accepted(harness: Harness) -> None:
+    harness.default_headers.append(bearer((await harness.credentials.key("operator")).secret))
+    endpoint, accepted = await harness.create(), await harness.post_event()
+    bodies = {
+        name: each["requestBody"]["content"]["application/json"]["example"]
+        for name, each in operations().items()
+        if "requestBody" in each
+    }
+    ids = {
+        "endpoints": endpoint["id"],
+        "receipts": accepted["receipt_id"],
+        "sources": (await harness.send("POST", "/v1/sources", {"name": "older", "auth": ["hmac"]})).json()["id"],
+        "tenants": bodies["create_tenant"]["id"],
+    }
+    for name, body in bodies.items():
+        operation = operations()[name]
+        path = operation["path"].replace("{id}", ids.get(operation["path"].split("/")[2], ""))
+        value = body
+        if name == "acknowledge":
+            value = {"delivery_id": accepted["deliveries"][0]["id"]}
+        for each in operation.get("parameters", ()):
+            if each["in"] == "path" and each["name"] != "id":
+                path = path.replace(f"{{{each['name']}}}", each["schema"]["examples"][0])
+        reply = await harness.send(operation["method"], path, value)
+        assert str(reply.status) in operation["responses"], (name, reply)
+        assert reply.status < 300, (name, reply)
+
+
+async def test_problem_codes_match_error_table(harness: Harness) -> None:
+    problem = (await document(harness))["components"]["schemas"]["Problem"]
+    assert problem["properties"]["code"]["enum"] == [str(code) for code in ERRORS]
+
+
+def test_ingest_documents_all_its_error_codes() -> None:
+    sources = "".join(source.read_text() for source in Path(gateway.__file__).parent.rglob("*.py"))
+    codes = {str(ErrorCode[name]) for name in re.findall(r"ErrorCode\.([A-Z_]+)", sources)}
+    responses = str(operations()["post_event"]["responses"])
+    # These two codes belong to other HTTP methods and to test events whose endpoint was removed.
+    assert {code for code in codes if f"`{code}`" not in responses} == {"method_not_allowed", "not_found"}
+
+
+async def test_references_and_schemas_match(harness: Harness) -> None:
+    spec = await document(harness)
+    referenced = set(re.findall(r"#/components/schemas/(\w+)", str(spec)))
+    assert referenced == set(spec["components"]["schemas"])
+
+
+def test_operation_ids_are_unique() -> None:
+    names = [operation["operationId"] for methods in DOCUMENT["paths"].values() for operation in methods.values()]
+    assert len(names) == len(set(names))
+
+
+async def test_only_expected_schemas_have_secret_field(harness: Harness) -> None:
+    schemas = (await document(harness))["components"]["schemas"]
+    with_a_secret = {name for name, schema in schemas.items() if "secret" in schema.get("properties", {})}
+    assert with_a_secret == {
+        *("EndpointNew", "EndpointCreated", "SecretGiven", "SecretRotated"),
+        *("KeyCreated", "SourceChanged", "SourceCreated", "SourceRotated"),
+    }
+
+
+async def test_docs_page_lists_every_path_and_code(harness: Harness) -> None:
+    reply = await harness.get("/docs")
+    page = reply.body.decode()
+    assert reply.headers["content-type"] == "text/html; charset=utf-8"
+    for path in (await document(harness))["paths"]:
+        assert f"<code>{path}</code>" in page
+    for code in ERRORS:
+        assert f'id="{code}"' in page
+
+
+async def test_docs_page_renders_summaries_parameters_and_examples(harness: Harness) -> None:
+    page = (await harness.get("/docs")).body.decode()
+    assert "`" not in page
+    for operation in operations().values():
+        assert f"<span>{html.escape(operation['summary'])}</span>" in page
+        for parameter in operation.get("parameters", ()):
+            assert f"<td><code>{parameter['name']}</code>" in page
+    for line in re.findall(r"^curl .*$", curl_examples.reference(DOCUMENT), re.MULTILINE):
+        assert f"<pre>{html.escape(line)}</pre>" in page
+
+
+async def test_docs_page_loads_no_external_resources(harness: Harness) -> None:
+    reply = await harness.get("/docs")
+    assert "default-src 'none'" in reply.headers["content-security-policy"]
+    assert "unsafe" not in reply.headers["content-security-policy"]
+    assert not re.search(rb"(?:src|href)=\"(?!/openapi\.json|#)", reply.body)
+    assert b"<script" not in reply.body

@@ -1,0 +1,49 @@
+"""Tests that event type patterns mean the same in subscriptions, list filters and re-drives."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.api.harness import Harness
+
+TYPES = ("order.created", "order.created_v2", "orderXcreated", "order.created.eu", "Order.Created")
+MATCHES = {
+    "order.created": {"order.created"},
+    "order.*": {"order.created", "order.created_v2", "order.created.eu"},
+    "*": set(TYPES),
+    "ORDER.CREATED": set(),
+    "order": set(),
+}
+INVALID_PATTERNS = ("order.creat?", "order.%", "order.*.paid", "")
+
+
+@pytest.mark.parametrize("pattern", MATCHES)
+async def test_pattern_matches_same_types_everywhere(harness: Harness, pattern: str) -> None:
+    """Matching is case-sensitive, and `_`, `.` and `%` are literal characters."""
+    for event_type in TYPES:
+        await harness.post_event(event_type)  # There is no endpoint yet, so each event becomes a dead letter.
+    for path in ("/v1/receipts", "/v1/dead-letters"):
+        found = (await harness.get(f"{path}?type={pattern}")).json()["data"]
+        assert {each["type"] for each in found} == MATCHES[pattern], path
+    endpoint = await harness.create(event_types=[pattern, pattern])
+    for call in ("redrive", "discard"):
+        reply = await harness.send("POST", f"/v1/dead-letters/{call}", {"type": pattern, "dry_run": True})
+        assert reply.json()["count"] == len(MATCHES[pattern])
+    for event_type in TYPES:
+        deliveries = (await harness.post_event(event_type))["deliveries"]
+        assert [each["consumer"] for each in deliveries] == [endpoint["name"]] * (event_type in MATCHES[pattern])
+
+
+@pytest.mark.parametrize("text", INVALID_PATTERNS)
+async def test_invalid_pattern_is_rejected_everywhere(harness: Harness, text: str) -> None:
+    encoded = text.replace("%", "%25").replace("?", "%3F")
+    replies = [
+        await harness.get(f"/v1/receipts?type={encoded}"),
+        await harness.get(f"/v1/dead-letters?type={encoded}"),
+        await harness.send("POST", "/v1/dead-letters/redrive", {"type": text, "dry_run": True}),
+        await harness.send("POST", "/v1/dead-letters/discard", {"type": text, "dry_run": True}),
+        await harness.send("POST", "/v1/endpoints", {"url": "https://example.com/", "event_types": [text]}),
+    ]
+    assert [reply.status // 100 for reply in replies] == [4] * len(replies)
+    empty = await harness.send("POST", "/v1/endpoints", {"url": "https://example.com/", "event_types": []})
+    assert empty.status == 422

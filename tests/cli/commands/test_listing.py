@@ -1,0 +1,202 @@
+"""Tests for the commands that list and watch: filters, cursors, limits and terminal output."""
+
+from __future__ import annotations
+
+import json
+import re
+from typing import Any
+from urllib.parse import parse_qsl, urlsplit
+
+import pytest
+
+from tests.cli.commands.test_endpoints_and_receipts import receiver_url
+from tests.cli.conftest import Shell, only_line, run_on_terminal
+from tests.cli.scripted_api import Call, ScriptedResponse, scripted
+from tests.support.installation import Service
+from tests.support.messages import numbers
+
+
+def send_event(shell: Shell, event_type: str, *words: str) -> str:
+    return str(shell.run_json("send", event_type, *words)["receipt_id"])
+
+
+def ids(listed: Any) -> list[str]:
+    return [each["receipt_id"] for each in listed]
+
+
+def test_receipts_are_filtered_and_listed_newest_first(relay: Service, shell: Shell) -> None:
+    endpoint = receiver_url(relay, "/ok/listed")
+    shell.run_json("endpoints", "add", endpoint, "--name", "listed", "--type", "listed.routed")
+    first, second = send_event(shell, "listed.routed"), send_event(shell, "listed.routed", "--key", "listed-2")
+    other = send_event(shell, "listed.unrouted")
+    for receipt in (first, second):
+        assert shell.run("receipt", receipt, "--watch").returncode == 0
+
+    def found(*words: str) -> list[str]:
+        return ids(shell.run_json("receipt", *words))
+
+    assert found("--type", "listed.*") == [other, second, first]
+    assert found("--type", "listed.*", "--state", "open") == [other]
+    assert found("--consumer", "listed", "--since", "1h") == [second, first]
+    assert found("--event-id", "listed-2") == [second]
+    assert found("--type", "listed.*", "--until", "2020-01-01T00:00:00+01:00") == []
+
+
+def test_truncated_list_suggests_all_option(shell: Shell) -> None:
+    receipts = [send_event(shell, "cut.short") for _ in range(3)]
+    done = shell.run("receipt", "--type", "cut.short", "--limit", "2")
+    assert ids(json.loads(done.stdout)) == receipts[:0:-1]
+    assert numbers(only_line(done.stderr)) == [2]
+    assert "--all" in only_line(done.stderr)
+
+    done = shell.run("receipt", "--type", "cut.short", "--all")
+    assert (ids(json.loads(done.stdout)), done.stderr) == (receipts[::-1], b"")
+
+
+@pytest.mark.parametrize(
+    ("words", "says"),
+    [
+        (("receipt", "--watch"), r"--watch"),
+        (("receipt", "rcp_1", "--state", "open"), r"\bID\b"),
+        (("receipt", "--since", "yesterday"), r"'yesterday'"),
+        (("receipt", "--since", "2026-11-30T12:00:00"), r"'2026-11-30T12:00:00'"),
+        (("receipt", "--all", "--limit", "3"), r"--all"),
+        (("receipt", "--limit", "0"), r"0 is not in the range"),
+        (("deliveries", "ledger", "--status", "lost"), r"'lost' is not one of 'pending', 'in_flight'"),
+        (("deliveries", "0198c0de-4b5e-7a3c-9f10-d2b4a6c8e0f1", "--status", "dead"), r"--status"),
+    ],
+    ids=lambda case: " ".join(case) if isinstance(case, tuple) else "",
+)
+def test_invalid_options_are_usage_errors(offline: Shell, words: tuple[str, ...], says: str) -> None:
+    done = offline.run(*words)
+    assert done.returncode == 2
+    assert re.search(says, only_line(done.stderr))
+
+
+def test_unknown_consumer_returns_bad_filter(relay: Service, shell: Shell) -> None:
+    shell.run_json("endpoints", "add", receiver_url(relay, "/ok"), "--name", "known", "--type", "known.*")
+    done = shell.run("receipt", "--consumer", "unknown")
+    assert done.returncode == 1
+    assert "(bad_filter)" in only_line(done.stderr)
+
+
+def test_cursors_are_followed_over_empty_pages(offline: Shell) -> None:
+    pages = {
+        None: {"data": [{"receipt_id": "rcp_2"}], "next_cursor": "a+b/c="},
+        "a+b/c=": {"data": [], "next_cursor": "last"},
+        "last": {"data": [{"receipt_id": "rcp_1"}], "next_cursor": None},
+    }
+
+    def respond(call: Call) -> ScriptedResponse:
+        query = query_of(call.path)
+        assert query["type"] == "invoice.*"
+        return 200, pages[query.get("cursor")]
+
+    with scripted(respond) as api:
+        offline.environment["RELAY_URL"] = api.url
+        assert ids(offline.run_json("receipt", "--type", "invoice.*", "--all")) == ["rcp_2", "rcp_1"]
+
+
+def query_of(path: str) -> dict[str, str]:
+    return dict(parse_qsl(urlsplit(path).query))
+
+
+def test_lists_endpoint_deliveries_and_shows_attempts(relay: Service, shell: Shell) -> None:
+    shell.run_json("endpoints", "add", receiver_url(relay, "/status/400"), "--name", "owed", "--type", "owed.*")
+    receipts = [send_event(shell, "owed.first"), send_event(shell, "owed.second")]
+    for receipt in receipts:
+        shell.run("receipt", receipt, "--watch")
+
+    listed = shell.run_json("deliveries", "owed")
+    assert ids(listed) == receipts[::-1]
+    assert shell.run_json("deliveries", "owed", "--status", "dead", "--limit", "5") == listed
+    assert shell.run_json("deliveries", "owed", "--status", "delivered") == []
+    one = shell.run_json("deliveries", listed[0]["id"])
+    assert [each["status_code"] for each in one["attempts"]] == [400]
+
+    shown = run_on_terminal(shell, "deliveries", "owed")
+    assert re.search(rf"{listed[0]['id']} +{receipts[1]} +dead +1 +(?:- +)*permanent_failure", shown)
+    shown = run_on_terminal(shell, "deliveries", listed[0]["id"])
+    assert re.search(r" 1 +0 +permanent.* 400 ", shown)
+
+
+def test_receipt_list_distinguishes_waiting_reasons(offline: Shell) -> None:
+    def delivery(status: str, waiting_for: str | None = None) -> dict[str, object]:
+        return {"status": status, "waiting_for": waiting_for}
+
+    receipt = {
+        "receipt_id": "rcp_1", "received_at": "2026-01-31T09:05:00Z", "type": "a.b", "state": "open", "outcome": None,
+        "reason": None, "delivery_count": 7,
+        "deliveries": [
+            delivery("delivered"), delivery("dead"), delivery("pending", "retry"), delivery("pending", "breaker"),
+            delivery("in_flight"), delivery("in_flight", "ack"), delivery("pending"),
+        ],
+    }  # fmt: skip
+    with scripted(lambda _: (200, {"data": [receipt], "next_cursor": None})) as api:
+        offline.environment["RELAY_URL"] = api.url
+        shown = run_on_terminal(offline, "receipt", "--state", "open")
+    kinds = re.findall(r"\b1 ([^,\r\n]+)", shown.splitlines()[-1])
+    assert len(set(kinds)) == 6
+    assert all(word in kinds[index] for index, word in {0: "dead", 1: "retry", 2: "breaker", 4: "ack"}.items())
+
+
+def test_closed_outcome_does_not_repeat_closed(offline: Shell) -> None:
+    receipt: dict[str, object] = {
+        "receipt_id": "rcp_1", "received_at": "2026-01-31T09:05:00Z", "type": "a.b", "state": "closed",
+        "outcome": "closed_incomplete", "reason": None, "delivery_count": 0, "deliveries": [], "timeline": [],
+        "discarded": 1,
+    }  # fmt: skip
+
+    def respond(call: Call) -> ScriptedResponse:
+        return 200, {"data": [receipt], "next_cursor": None} if "?" in call.path else receipt
+
+    with scripted(respond) as api:
+        offline.environment["RELAY_URL"] = api.url
+        for words in (("receipt", "rcp_1"), ("receipt", "--state", "closed")):
+            assert "closed: incomplete" in run_on_terminal(offline, *words)
+
+
+def test_deferral_is_not_shown_as_an_attempt(offline: Shell) -> None:
+    plain = {
+        "at": "2026-01-31T09:05:00Z", "generation": 0, "status_code": None, "error_class": None, "snippet": None,
+        "deferred_for_ms": None, "total_ms": None,
+    }  # fmt: skip
+    attempts = [
+        {**plain, "attempt": 1, "outcome_class": "retryable", "reason": "500 (server_error)", "status_code": 500,
+         "total_ms": 2.0},
+        {**plain, "attempt": 1, "outcome_class": "deferred", "reason": "breaker", "deferred_for_ms": 30_250},
+    ]  # fmt: skip
+    delivery_id = "0198c0de-4b5e-7a3c-9f10-d2b4a6c8e0f1"
+    one = {"id": delivery_id, "status": "pending", "attempts": attempts}
+    with scripted(lambda _: (200, one)) as api:
+        offline.environment["RELAY_URL"] = api.url
+        shown = run_on_terminal(offline, "deliveries", delivery_id)
+    assert re.search(r"Z +1 +0 +retryable: 500 \(server_error\) +500 +2\.0 +- *\r?$", shown, re.MULTILINE)
+    assert re.search(r"Z +- +0 +deferred: breaker +- +- +30\.2 s *\r?$", shown, re.MULTILINE)
+
+
+def test_terminal_shows_one_line_per_receipt(shell: Shell) -> None:
+    receipt = send_event(shell, "seen.as-line")
+    shown = run_on_terminal(shell, "receipt", "--type", "seen.as-line")
+    assert re.search(rf"Z +{receipt} +seen\.as-line +0 +open: no_route", shown)
+    assert len(run_on_terminal(shell, "receipt", "--type", "seen.never").splitlines()) == 1
+
+
+def test_watch_long_polls_and_retries_when_overloaded(offline: Shell) -> None:
+    opened = {
+        "receipt_id": "rcp_1", "type": "a.b", "state": "open", "outcome": None, "reason": None, "timeline": [],
+        "deliveries": [{"status": "pending", "waiting_for": None}],
+    }  # fmt: skip
+    responses = [
+        (200, opened),
+        (200, opened),
+        (503, {"code": "overloaded", "title": "Too many wait"}),
+        (200, opened),
+        (200, {**opened, "state": "closed", "outcome": "delivered"}),
+    ]
+    with scripted(lambda _: responses.pop(0)) as api:
+        offline.environment["RELAY_URL"] = api.url
+        assert offline.run_json("receipt", "rcp_1", "--watch")["outcome"] == "delivered"
+    assert [call.path.partition("?")[0].removeprefix("/v1/receipts/rcp_1") for call in api.calls] == [
+        "", "/wait", "/wait", "", "/wait",
+    ]  # fmt: skip

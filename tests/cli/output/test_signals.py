@@ -1,0 +1,74 @@
+"""Tests for the terminal view of the three health signals."""
+
+from __future__ import annotations
+
+from io import StringIO
+from itertools import islice
+from typing import Any
+
+import httpx
+import pytest
+from rich.console import Console, Group
+
+from relay.cli.api.client import ApiClient
+from relay.cli.output.signals import MAX_CONSUMERS, SignalsView, follow_signals
+from relay.web.story.signals import COMMIT, NO_ROUTE, NOT_KNOWN_YET, OLDEST, VERDICTS
+from tests.api.openapi_document import response_example
+from tests.support.messages import numbers
+
+EXAMPLE: Any = response_example("read_signals")
+
+
+def poll(*responses: httpx.Response) -> list[SignalsView]:
+    """Poll once for each scripted response."""
+    remaining = iter(responses)
+    with httpx.Client(base_url="http://relay", transport=httpx.MockTransport(lambda _: next(remaining))) as http:
+        return list(islice(follow_signals(ApiClient(http)), len(responses)))
+
+
+def lines(body: object) -> list[str]:
+    """Render this response at 80 columns and collapse the whitespace."""
+    (signals,) = poll(httpx.Response(200, json=body))
+    out = StringIO()
+    Console(file=out, width=80, color_system=None).print(Group(*signals.render()))
+    return [" ".join(line.split()) for line in out.getvalue().splitlines() if line]
+
+
+def with_inflow(*rows: dict[str, object]) -> object:
+    inflow = EXAMPLE["dead_letter_inflow"]
+    return EXAMPLE | {"dead_letter_inflow": inflow | {"data": [inflow["data"][0] | row for row in rows]}}
+
+
+def test_each_signal_shows_verdict_normal_range_and_thresholds() -> None:
+    commit, oldest, inflow, ledger = lines(EXAMPLE)[2:]
+    assert commit.startswith(f"{COMMIT} p99 {VERDICTS['normal']} ")
+    assert numbers(commit) == [8.2, 6.9, 11.8, 30, 50]
+    assert oldest.startswith(f"{OLDEST} {VERDICTS['normal']} ")
+    assert numbers(oldest) == [42, 86, 5, 15]
+    assert inflow.endswith(f"{VERDICTS['warn']} - - 5 20")
+    assert ledger.startswith(f"ledger {VERDICTS['warn']} ")
+    assert numbers(ledger) == [7, 1, 5, 20]
+
+
+def test_first_unrouted_event_is_critical() -> None:
+    answer = with_inflow({"consumer": None, "letters": 1200, "normal": None, "verdict": "page"})
+    assert lines(answer)[-1] == f"{NO_ROUTE} {VERDICTS['page']} 1,200 {NOT_KNOWN_YET} - 1"
+
+
+def test_long_consumer_list_keeps_warnings_and_counts_the_rest() -> None:
+    quiet: dict[str, object] = {"letters": 2, "verdict": "normal"}
+    shown = lines(with_inflow(*[quiet] * MAX_CONSUMERS, {"consumer": "crm", "letters": 1, "reasons": {"refused": 1}}))
+    assert [numbers(line) for line in shown if line.startswith(f"crm {VERDICTS['warn']} ")] == [[1, 1, 1, 20]]
+    assert (numbers(shown[-1]), "relay dlq list" in shown[-1]) == ([1], True)
+
+
+@pytest.mark.parametrize("answer", [None, [], {"ok": True}])
+def test_non_relay_response_suggests_relay_url(answer: object) -> None:
+    (line,) = lines(answer)
+    assert "RELAY_URL" in line
+
+
+@pytest.mark.parametrize(("status", "again"), [(401, False), (403, False), (503, True)])
+def test_polling_continues_unless_key_is_rejected(status: int, again: bool) -> None:
+    _, second = poll(httpx.Response(status), httpx.Response(200, json=EXAMPLE))
+    assert (second.values is not None) is again

@@ -1,0 +1,342 @@
+"""Tests that run every API command with unusual streams and text.
+
+The exit code reports whether the operation succeeded. Unusual text from the server is escaped, and a broken pipe is not
+an error.
+"""
+
+from __future__ import annotations
+
+import errno
+import json
+import os
+import subprocess
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from scripts.docs.cli_reference import commands
+from tests.cli.conftest import EXAMPLE_KEY, Shell, only_line, run_on_terminal
+from tests.cli.output.test_streams import ASCII, UNUSUAL_TEXT
+from tests.cli.scripted_api import Call, ScriptedApi, ScriptedResponse, scripted
+from tests.support.installation import RELAY, START_SECONDS
+
+RECEIPT_ID = "rcp_" + "1" * 32
+ENDPOINT_ID = "ep_" + "2" * 32
+KEY_ID = "key_" + "3" * 32
+SOURCE_ID = "src_" + "4" * 32
+TENANT_ID = "acct_odd"
+DELIVERY_ID = "0198c0de-4b5e-7a3c-9f10-d2b4a6c8e0f1"
+AT = "2026-01-31T09:05:00.120Z"
+
+DELIVERY = {
+    "id": DELIVERY_ID,
+    "receipt_id": RECEIPT_ID,
+    "endpoint_id": ENDPOINT_ID,
+    "consumer": UNUSUAL_TEXT,
+    "status": "dead",
+    "attempts": 1,
+    "generation": 0,
+    "acked_at": None,
+    "next_attempt_at": None,
+    "waiting_for": None,
+    "reason": "permanent_failure",
+    "boundary": "B3",
+    "last_error": UNUSUAL_TEXT,
+    "redriven_at": None,
+    "discarded_at": None,
+    "endpoint_state": "active",
+}
+ATTEMPT = {
+    "attempt": 1,
+    "generation": 0,
+    "at": AT,
+    "outcome_class": "permanent",
+    "reason": None,
+    "deferred_for_ms": None,
+    "status_code": 400,
+    "error_class": None,
+    "snippet": UNUSUAL_TEXT,
+    "wait_ms": 0.1,
+    "connect_ms": None,
+    "send_ms": None,
+    "first_byte_ms": None,
+    "total_ms": 1.5,
+}
+RECEIPT = {
+    "receipt_id": RECEIPT_ID,
+    "event_id": UNUSUAL_TEXT,
+    "type": UNUSUAL_TEXT,
+    "received_at": AT,
+    "state": "closed",
+    "outcome": "closed_incomplete",
+    "reason": None,
+    "deliveries": [DELIVERY],
+    "delivery_count": 1,
+    "discarded": 1,
+    "timeline": [{"boundary": "B1", "what": "checked", "at_ms": 0.1, "consumer": UNUSUAL_TEXT}],
+}
+ENDPOINT = {
+    "id": ENDPOINT_ID,
+    "name": UNUSUAL_TEXT,
+    "url": f"https://example.com/{UNUSUAL_TEXT}",
+    "event_types": ["*"],
+    "state": "active",
+    "headers": {"X-Odd": UNUSUAL_TEXT},
+    "closed_by": None,
+    "opens_at": None,
+    "previous_secret_expires_at": None,
+}
+LETTER = {
+    "receipt_id": RECEIPT_ID,
+    "delivery_id": DELIVERY_ID,
+    "consumer": UNUSUAL_TEXT,
+    "type": UNUSUAL_TEXT,
+    "reason": "permanent_failure",
+    "attempts": 1,
+    "last_error": UNUSUAL_TEXT,
+    "dead_at": AT,
+}
+REDRIVEN = {"id": DELIVERY_ID, "endpoint_id": ENDPOINT_ID, "consumer": UNUSUAL_TEXT, "generation": 1}
+
+KEY = {
+    "id": KEY_ID,
+    "tenant": TENANT_ID,
+    "name": UNUSUAL_TEXT,
+    "scopes": ["read"],
+    "source": UNUSUAL_TEXT,
+    "created_at": AT,
+}
+SOURCE = {
+    "id": SOURCE_ID,
+    "tenant": TENANT_ID,
+    "name": UNUSUAL_TEXT,
+    "auth": ["hmac"],
+    "certificate_subject": UNUSUAL_TEXT,
+    "previous_secret_expires_at": None,
+}
+TENANT = {"id": TENANT_ID, "name": UNUSUAL_TEXT, "strict_schemas": False, "created_at": AT}
+SCHEMA = {"name": "invoice.paid/v3", "type": "invoice.paid", "version": "v3", "created_at": AT, "digest": UNUSUAL_TEXT}
+
+RESPONSES = {
+    "POST /v1/events": {"receipt_id": RECEIPT_ID, "deliveries": [{"consumer": UNUSUAL_TEXT}]},
+    "POST /v1/events/batch": {"data": [{"receipt_id": RECEIPT_ID, "deliveries": [{"consumer": UNUSUAL_TEXT}]}]},
+    "POST /v1/endpoints": {**ENDPOINT, "secret": UNUSUAL_TEXT},
+    f"PATCH /v1/endpoints/{ENDPOINT_ID}": ENDPOINT,
+    f"DELETE /v1/endpoints/{ENDPOINT_ID}": None,
+    f"POST /v1/endpoints/{ENDPOINT_ID}/resume": ENDPOINT,
+    "GET /v1/keys": {"data": [KEY], "next_cursor": None},
+    "POST /v1/keys": {**KEY, "secret": "rk_x"},
+    f"DELETE /v1/keys/{KEY_ID}": None,
+    "GET /v1/sources": {"data": [SOURCE], "next_cursor": None},
+    "POST /v1/sources": {**SOURCE, "secret": UNUSUAL_TEXT},
+    f"PATCH /v1/sources/{SOURCE_ID}": SOURCE,
+    f"DELETE /v1/sources/{SOURCE_ID}": None,
+    f"POST /v1/sources/{SOURCE_ID}/rotate": {"id": SOURCE_ID, "secret": UNUSUAL_TEXT, "previous_secret_expires_at": AT},
+    "POST /v1/tenants": TENANT,
+    f"PATCH /v1/tenants/{TENANT_ID}": TENANT,
+    f"DELETE /v1/tenants/{TENANT_ID}": None,
+    "GET /v1/schemas": {"data": [SCHEMA], "next_cursor": None},
+    "PUT /v1/schemas/invoice.paid/v3": SCHEMA,
+    f"GET /v1/receipts/{RECEIPT_ID}": RECEIPT,
+    "GET /v1/receipts": {"data": [RECEIPT], "next_cursor": None},
+    f"POST /v1/receipts/{RECEIPT_ID}/redrive": {"receipt_id": RECEIPT_ID, "redriven": [REDRIVEN]},
+    "GET /v1/endpoints": {"data": [ENDPOINT], "next_cursor": None},
+    f"GET /v1/endpoints/{ENDPOINT_ID}": ENDPOINT,
+    f"GET /v1/endpoints/{ENDPOINT_ID}/deliveries": {"data": [DELIVERY], "next_cursor": None},
+    f"POST /v1/endpoints/{ENDPOINT_ID}/rotate-secret": {
+        "id": ENDPOINT_ID,
+        "secret": "whsec_x",
+        "previous_secret_expires_at": AT,
+    },
+    f"POST /v1/endpoints/{ENDPOINT_ID}/pause": ENDPOINT,
+    f"POST /v1/endpoints/{ENDPOINT_ID}/test": {"receipt_id": RECEIPT_ID, "deliveries": []},
+    f"GET /v1/deliveries/{DELIVERY_ID}": {**DELIVERY, "attempts": [ATTEMPT]},
+    f"POST /v1/deliveries/{DELIVERY_ID}/redrive": {**DELIVERY, "generation": 1},
+    "GET /v1/dead-letters": {"data": [LETTER], "next_cursor": None},
+    "POST /v1/dead-letters/redrive": {"dry_run": False, "count": 2, "more": False},
+    "POST /v1/dead-letters/discard": {"dry_run": False, "count": 2, "more": False},
+}
+
+READ_COMMANDS = [
+    f"receipt {RECEIPT_ID}",
+    f"receipt {RECEIPT_ID} --watch",
+    "receipt --state closed",
+    "endpoints list",
+    f"endpoints show {ENDPOINT_ID}",
+    f"deliveries {ENDPOINT_ID}",
+    f"deliveries {DELIVERY_ID}",
+    "dlq list",
+    "dlq redrive --dry-run",
+]
+WRITE_COMMANDS = [
+    "send invoice.paid {folder}/schema.json",
+    "send --batch {folder}/events.jsonl",
+    "endpoints add https://example.com/hooks",
+    f"endpoints change {ENDPOINT_ID} --rate 50",
+    f"endpoints pause {ENDPOINT_ID}",
+    f"endpoints remove {ENDPOINT_ID} --yes",
+    f"endpoints resume {ENDPOINT_ID}",
+    f"endpoints rotate-secret {ENDPOINT_ID}",
+    f"endpoints test {ENDPOINT_ID}",
+    "keys create shop --scope read",
+    f"keys revoke {KEY_ID} --yes",
+    "sources create billing --auth hmac",
+    f"sources change {SOURCE_ID} --auth hmac",
+    f"sources remove {SOURCE_ID} --yes",
+    f"sources rotate {SOURCE_ID}",
+    "tenants create Acme --strict-schemas",
+    f"tenants change {TENANT_ID} --strict-schemas",
+    f"tenants remove {TENANT_ID} --yes",
+    "schemas put invoice.paid/v3 {folder}/schema.json",
+    f"redrive {RECEIPT_ID}",
+    f"redrive {DELIVERY_ID}",
+    "dlq redrive --yes",
+    "dlq discard --yes",
+]
+LOCAL_WRITE_COMMANDS = ["migrate", "keys create --local", "keys reencrypt", "secret-key --add"]
+"""Commands that make changes without a running Relay."""
+
+READ_ONLY = {
+    *("audit", "config", "deliveries", "doctor", "endpoints list", "endpoints show", "keys list", "receipt", "verify"),
+    *("schemas list", "schemas show", "sources list", "tenants list", "top", "dlq list"),
+}
+SERVICES = {"up", "gateway", "dispatcher", "testkit"}
+
+DISK_FULL = os.strerror(errno.ENOSPC)
+
+QUIET: Any = {"stdin": subprocess.DEVNULL, "capture_output": True}
+"""Keeps a subprocess from reading the test runner's stdin."""
+
+each_command = pytest.mark.parametrize("command", [*READ_COMMANDS, *WRITE_COMMANDS], indirect=True)
+
+
+@pytest.fixture
+def command(request: pytest.FixtureRequest, tmp_path: Path) -> str:
+    """Create the files that the command line refers to, and return the command line."""
+    (tmp_path / "events.jsonl").write_text('{"type": "invoice.paid", "payload": {}}\n')
+    (tmp_path / "schema.json").write_text("{}")
+    return str(request.param).format(folder=tmp_path)
+
+
+def test_every_command_is_classified() -> None:
+    """Add each new command to one of the lists above."""
+    every = {" ".join(context.command_path.split()[1:]) for context, _ in commands()}
+    done = {
+        name for name in every for line in (*WRITE_COMMANDS, *LOCAL_WRITE_COMMANDS) if f"{line} ".startswith(f"{name} ")
+    }
+    load_tests = {name for name in every if name.startswith("loadtest ")}
+    assert every == done | READ_ONLY | SERVICES | load_tests
+    assert not done & READ_ONLY
+
+
+@pytest.fixture
+def api(offline: Shell) -> Iterator[ScriptedApi]:
+    """Provide a fake API whose text fields contain non-ASCII and control characters."""
+
+    def respond(call: Call) -> ScriptedResponse:
+        return 200, RESPONSES[f"{call.method} {call.path.partition('?')[0]}"]
+
+    with scripted(respond) as server:
+        offline.environment |= {**ASCII, "RELAY_URL": server.url}
+        yield server
+
+
+@each_command
+def test_ascii_locale_gets_ascii_json(api: ScriptedApi, offline: Shell, command: str) -> None:
+    assert offline.run_json(*command.split())
+
+
+@each_command
+def test_ascii_terminal_gets_escaped_text(api: ScriptedApi, offline: Shell, command: str) -> None:
+    shown = run_on_terminal(offline, *command.split(), columns=80)
+    assert "Traceback" not in shown
+    assert shown.isascii()
+    assert not set(shown) & {"\x1b", "\x07"} - ({"\x1b"} if "\x1b[?25" in shown else set())
+
+
+@each_command
+def test_broken_pipe_is_not_an_error(api: ScriptedApi, offline: Shell, command: str) -> None:
+    reading, writing = os.pipe()
+    os.close(reading)
+    with os.fdopen(writing, "wb") as pipe:
+        gone = offline.run(*command.split(), stdout=pipe)
+    assert (gone.returncode, gone.stderr) == (0, b"")
+
+
+@pytest.mark.requires_tool("bash")
+@pytest.mark.slow
+def test_piping_into_head_succeeds(api: ScriptedApi, offline: Shell) -> None:
+    args = ["bash", "-c", 'set -o pipefail; "$0" endpoints list | head -1', str(RELAY)]
+    done = subprocess.run(args, env=offline.environment, timeout=START_SECONDS, check=False, **QUIET)
+    assert (done.returncode, done.stderr) == (0, b"")
+
+
+@pytest.mark.parametrize("command", ["dlq list"])
+@pytest.mark.slow
+def test_closed_stdout_is_not_an_error(api: ScriptedApi, offline: Shell, command: str) -> None:
+    args = ["sh", "-c", f'exec "$0" {command} >&-', str(RELAY)]
+    done = subprocess.run(args, env=offline.environment, timeout=START_SECONDS, check=False, **QUIET)
+    assert (done.returncode, done.stderr) == (0, b"")
+
+
+def test_child_processes_inherit_reopened_streams() -> None:
+    """Otherwise, the workers of `relay up` exit silently when its stderr is closed."""
+    child = "import os; [os.fstat(each) for each in range(3)]"
+    code = (
+        "import subprocess, sys\nfrom relay.cli.output.streams import open_streams\n"
+        f"with open_streams():\n    sys.exit(subprocess.run([sys.executable, '-c', {child!r}]).returncode)"
+    )
+    args = ["sh", "-c", 'exec "$0" -c "$1" <&- >&- 2>&-', sys.executable, code]
+    assert subprocess.run(args, timeout=START_SECONDS, check=False).returncode == 0
+
+
+@pytest.mark.parametrize("command", WRITE_COMMANDS, indirect=True)
+def test_write_command_succeeds_when_output_fails(api: ScriptedApi, offline: Shell, command: str) -> None:
+    with Path("/dev/full").open("wb") as full:
+        done = offline.run(*command.split(), stdout=full)
+    assert done.returncode == 0
+    assert DISK_FULL in only_line(done.stderr)
+
+
+@pytest.mark.parametrize("line", LOCAL_WRITE_COMMANDS)
+def test_local_write_command_succeeds_when_output_fails(
+    offline: Shell, database_dsn: str, tmp_path: Path, line: str
+) -> None:
+    """These commands change a database or a key file without a running Relay."""
+    keys = tmp_path / "secret-keys"
+    keys.touch(0o600)
+    keys.write_text(f"{EXAMPLE_KEY}\n")
+    embedded = {"RELAY_DATA_DIR": str(tmp_path)}
+    external = {"DATABASE_URL": database_dsn, "RELAY_SECRET_KEYS": EXAMPLE_KEY}
+    with Path("/dev/full").open("wb") as full:
+        done = offline.run(
+            *line.split(),
+            stdout=full,
+            environment={**ASCII, **(embedded if line.startswith("secret-key") else external)},
+        )
+    assert done.returncode == 0, done.stderr
+    assert DISK_FULL in done.stderr.decode().splitlines()[-1]
+
+
+@pytest.mark.parametrize("command", READ_COMMANDS)
+def test_read_command_fails_when_output_fails(api: ScriptedApi, offline: Shell, command: str) -> None:
+    with Path("/dev/full").open("wb") as full:
+        done = offline.run(*command.split(), stdout=full)
+    assert done.returncode == 1
+    assert DISK_FULL in only_line(done.stderr)
+
+
+def test_rejected_command_fails_when_output_also_fails(api: ScriptedApi, offline: Shell) -> None:
+    api.respond = lambda _: (409, {"code": "not_redrivable", "detail": UNUSUAL_TEXT})
+    with Path("/dev/full").open("wb") as full:
+        done = offline.run("redrive", DELIVERY_ID, stdout=full)
+    assert done.returncode == 1
+    assert only_line(done.stderr).endswith("(not_redrivable)")
+    assert done.stderr.isascii()
+
+
+def test_unusual_text_round_trips_through_json(api: ScriptedApi, offline: Shell) -> None:
+    assert json.loads(offline.run("dlq", "list").stdout)[0]["last_error"] == UNUSUAL_TEXT

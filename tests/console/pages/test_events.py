@@ -1,0 +1,235 @@
+"""Test the events page: filters, pagination and search."""
+
+from __future__ import annotations
+
+import re
+from html import unescape
+from urllib.parse import quote, urlencode
+
+import pytest
+
+from relay.console.pages.events.routes import receipt_status
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
+from relay.domain.delivery.outcome import OutcomeClass
+from relay.services.receipts.models import DeliveryShown, ReceiptShown
+from relay.store.journal.tail import JournalTail
+from tests.console.harness import Browser, ConsoleHarness, Page, parse_receipt
+from tests.store.endpoints.test_health import BLOCKING_SQL
+
+PATH = "/console/events"
+HOSTILE = "<script>alert(1)</script>"
+
+_RECEIPT = re.compile(r'href="/console/receipts/(rcp_[0-9a-f]{32})"')
+_PAGE_LINK = re.compile(r'<a href="([^"]*)" rel="(prev|next)"')
+
+
+def listed(page: Page) -> list[str]:
+    """Return the receipt IDs on a page, in order."""
+    assert page.status == 200, page.text
+    return _RECEIPT.findall(page.markup)
+
+
+def page_links(page: Page) -> dict[str, str]:
+    return {rel: unescape(href) for href, rel in _PAGE_LINK.findall(page.markup)}
+
+
+def label(outcome: str | None = None, reason: str | None = None, *, dead: int = 0, waiting_for: str | None = None):
+    """Return the status label of a receipt in that state."""
+    pending = DeliveryShown.model_construct(status="pending", waiting_for=waiting_for)
+    deliveries = [DeliveryShown.model_construct(status="dead", discarded_at=None)] * dead or [pending]
+    return receipt_status(ReceiptShown.model_construct(outcome=outcome, reason=reason, deliveries=deliveries)).label
+
+
+def labels(page: Page) -> list[str]:
+    return page.texts('class="state ')
+
+
+async def get_page(browser: Browser, **fields: str) -> Page:
+    return await browser.get(f"{PATH}?{urlencode(fields)}")
+
+
+async def test_event_row_links_to_its_receipt(harness: ConsoleHarness, browser: Browser) -> None:
+    await harness.relay.create(name="ledger")
+    accepted = await harness.relay.post_event("invoice.paid")
+    page = await browser.get(PATH)
+    assert listed(page) == [accepted["receipt_id"]]
+    assert [re.findall(r"\d+", cell) for cell in page.texts('data-name="acked"')] == [["0", "1"]]
+    for expected in ("invoice.paid", label(), "anonymous", accepted["event_id"]):
+        assert expected in page.text
+
+
+async def test_empty_list_shows_placeholder(browser: Browser) -> None:
+    assert (await browser.get(PATH)).is_empty
+
+
+async def test_each_event_state_has_its_own_label(harness: ConsoleHarness, browser: Browser) -> None:
+    await harness.relay.post_event("nobody.wants")
+    await harness.relay.create(name="ledger", event_types=["invoice.*"])
+    for move, outcome, reason in [
+        (DeliveryTransition.ACK, OutcomeClass.SUCCESS, None),
+        (DeliveryTransition.BURY, OutcomeClass.PERMANENT, DeadReason.PERMANENT_FAILURE),
+        (DeliveryTransition.RETRY, OutcomeClass.RETRYABLE, None),
+    ]:
+        await harness.relay.post_event("invoice.paid")
+        await harness.relay.attempt(move, outcome, dead_reason=reason, delay_seconds=600.0)
+    page = await browser.get(PATH)
+    assert labels(page) == [label(waiting_for="retry"), label(dead=1), label("delivered"), label(reason="no_route")]
+    assert len({label(), *labels(page)}) == 5
+    assert page.states == ["warn", "bad", "good", "bad"]
+
+
+async def test_each_filter_selects_matching_events(harness: ConsoleHarness, browser: Browser) -> None:
+    unrouted = await harness.relay.post_event("order.made")
+    await harness.relay.create(name="ledger")
+    routed = await harness.relay.post_event("invoice.paid")
+    await harness.relay.attempt(DeliveryTransition.ACK, OutcomeClass.SUCCESS)
+    one, other = [unrouted["receipt_id"]], [routed["receipt_id"]]
+    assert listed(await get_page(browser, state="open")) == one
+    assert listed(await get_page(browser, state="closed")) == other
+    assert listed(await get_page(browser, type="order.*")) == one
+    assert listed(await get_page(browser, event_id=routed["event_id"])) == other
+    assert listed(await get_page(browser, consumer="ledger")) == other
+    assert listed(await get_page(browser, since="2020-01-01")) == other + one
+    assert listed(await get_page(browser, until="2020-01-01 00:00")) == []
+    assert (await get_page(browser, until="2020-01-01")).is_empty
+
+
+async def test_pagination_is_stable_in_both_directions(harness: ConsoleHarness, browser: Browser) -> None:
+    receipt_ids = [each["receipt_id"] for each in await harness.relay.post_batch(100)]
+    receipt_ids += [each["receipt_id"] for each in await harness.relay.post_batch(20)]
+    first = await get_page(browser, type="invoice.*")
+    seen = [listed(first)]
+    assert set(page_links(first)) == {"next"}
+    second = await browser.get(page_links(first)["next"])
+    third = await browser.get(page_links(second)["next"])
+    seen += [listed(second), listed(third)]
+    assert [len(each) for each in seen] == [50, 50, 20]
+    assert sorted(seen[0] + seen[1] + seen[2]) == sorted(receipt_ids)
+    assert set(page_links(third)) == {"prev"}
+    await harness.relay.post_batch(5)
+    back = await browser.get(page_links(third)["prev"])
+    assert listed(back) == seen[1]
+    assert f"{PATH}?type=invoice.%2A" in third.values("href")
+    assert len(listed(await browser.get(page_links(back)["prev"]))) == 50
+
+
+@pytest.mark.parametrize(
+    ("field", "value", "expected"),
+    [
+        ("since", "yesterday", "2026-"),
+        ("until", "0000-13-99", ""),
+        ("type", "a..b", "*"),
+        ("consumer", "nobody", "nobody"),
+        ("state", "ajar", "closed"),
+        ("consumer", "a\0b", "NUL"),
+    ],
+)
+async def test_invalid_filter_shows_field_error(browser: Browser, field: str, value: str, expected: str) -> None:
+    page = await get_page(browser, **{field: value, "event_id": "kept"})
+    assert page.status == 400
+    found = re.search(rf'<p class="field-error" id="{field}-error">([^<]+)</p>', page.markup)
+    assert found, page.markup
+    assert expected in unescape(found[1])
+    assert f"{field}-error" in page.markup.split(f'id="{field}"')[1].split(">")[0]
+    assert 'value="kept"' in page.markup
+
+
+async def test_invalid_cursor_is_rejected(browser: Browser) -> None:
+    page = await browser.get(f"{PATH}?from=nonsense")
+    assert page.status == 400
+    assert page.alert
+
+
+async def test_search_by_id_redirects_to_receipt(harness: ConsoleHarness, browser: Browser) -> None:
+    await harness.relay.create(name="ledger")
+    accepted = await harness.relay.post_event()
+    delivery = accepted["deliveries"][0]["id"]
+    for sought in (accepted["receipt_id"], delivery, delivery.upper(), accepted["event_id"], f" {delivery} "):
+        page = await get_page(browser, q=sought)
+        assert (page.status, page.location) == (303, f"/console/receipts/{accepted['receipt_id']}")
+
+
+async def test_search_by_type_redirects_to_filtered_list(harness: ConsoleHarness, browser: Browser) -> None:
+    await harness.relay.post_event("invoice.paid")
+    assert (await get_page(browser, q="invoice.*")).location == f"{PATH}?type={quote('invoice.*', safe='')}"
+
+
+@pytest.mark.parametrize("sought", ["rcp_" + "0" * 32, "rcp_../../x", "00000000-0000-7000-8000-000000000000", HOSTILE])
+async def test_search_without_match_shows_escaped_error(browser: Browser, sought: str) -> None:
+    page = await get_page(browser, q=sought)
+    assert page.status == 400
+    assert sought in page.texts('id="q-error"')[0]
+    assert HOSTILE not in page.markup
+
+
+async def test_other_tenants_events_are_hidden(harness: ConsoleHarness, browser: Browser) -> None:
+    accepted = await harness.relay.post_event()
+    await harness.relay.credentials.tenant("acct_other")
+    key = await harness.relay.credentials.key(tenant="acct_other")
+    await browser.sign_in(key.secret)
+    assert accepted["receipt_id"] not in (await browser.get(PATH)).markup
+    assert (await get_page(browser, q=accepted["receipt_id"])).status == 400
+
+
+async def test_untrusted_text_is_escaped(harness: ConsoleHarness, browser: Browser) -> None:
+    sent = {"type": "a", "event_id": HOSTILE, "payload": HOSTILE}
+    reply = await harness.relay.send("POST", "/v1/events/batch", [sent])
+    assert reply.status == 202, reply
+    page = await browser.get(PATH)
+    assert HOSTILE in unescape(page.markup)
+    assert HOSTILE not in page.markup
+
+
+async def test_event_for_paused_endpoint_is_labeled_paused(harness: ConsoleHarness, browser: Browser) -> None:
+    endpoint = await harness.relay.create(name="ledger")
+    await harness.relay.send("POST", f"/v1/endpoints/{endpoint['id']}/pause")
+    await harness.relay.post_event("invoice.paid")
+    assert labels(await browser.get(PATH)) == [label(waiting_for="paused")] != [label()]
+
+
+async def test_event_awaiting_ack_is_labeled_as_such(harness: ConsoleHarness, browser: Browser) -> None:
+    await harness.relay.create(name="ledger", ack="explicit")
+    await harness.relay.post_event("invoice.paid")
+    await harness.relay.attempt(DeliveryTransition.RECEIVE, OutcomeClass.SUCCESS)
+    assert labels(await browser.get(PATH)) == [label(waiting_for="ack")] != [label()]
+
+
+@pytest.mark.parametrize("path", [PATH, "/console/tail"])
+async def test_all_consumers_of_an_event_are_counted(harness: ConsoleHarness, path: str) -> None:
+    """This includes an event that is too old for the tail to read from the journal."""
+    tail = JournalTail(harness.relay.database, harness.relay.barrier, most_back=0)
+    browser = ConsoleHarness.wrapping(harness.relay, tail=tail).browser()
+    for _ in range(103):
+        await harness.relay.create()
+    receipt = f"/v1/receipts/{(await harness.relay.post_event())['receipt_id']}"
+    last = (await harness.relay.get(receipt)).json()["deliveries"][-1]
+    await harness.relay.send("POST", f"{receipt}/acks", {"delivery_id": last["id"]})
+    await harness.relay.sql(
+        "update deliveries set status = 'dead', dead_reason = 'exhausted', dead_at = now() where status = 'pending'"
+    )
+    page = await browser.get(path)
+    (acked,) = page.values("data-acked") or page.texts('data-name="acked"')
+    assert re.findall(r"\d+", acked) == ["1", "103"]
+    assert "102" in labels(page)[0]
+
+
+WAITS = {**BLOCKING_SQL, "ack": "update deliveries set status = 'in_flight', received_at = now()"}
+
+
+@pytest.mark.parametrize("delay", [0.0, 86_400.0])
+@pytest.mark.parametrize("wait", WAITS)
+async def test_list_and_receipt_agree_on_wait_reason(
+    harness: ConsoleHarness, browser: Browser, wait: str, delay: float
+) -> None:
+    await harness.relay.create(name="ledger")
+    accepted = await harness.relay.post_event()
+    await harness.relay.attempt(DeliveryTransition.RETRY, OutcomeClass.RETRYABLE, delay_seconds=delay)
+    await harness.relay.sql(WAITS[wait])
+    receipt = (await harness.relay.get(f"/v1/receipts/{accepted['receipt_id']}")).json()
+    assert receipt_status(parse_receipt(receipt)).label in (await browser.get(PATH)).text
+
+
+@pytest.mark.parametrize("name", ["rcp_x", "rcp_x/payload", "00000000-0000-4000-8000-000000000000"])
+async def test_event_id_resembling_relay_id_is_found(harness: ConsoleHarness, browser: Browser, name: str) -> None:
+    accepted = await harness.relay.post_event(idempotency_key=name)
+    assert (await get_page(browser, q=name)).location == f"/console/receipts/{accepted['receipt_id']}"

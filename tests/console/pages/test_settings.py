@@ -1,0 +1,516 @@
+"""Test the settings pages: keys, sources, schemas, tenants, the audit log and durability."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import re
+from datetime import timedelta
+from urllib.parse import urlencode
+
+import pytest
+
+from relay.console.notices import NOTICES
+from relay.console.pages.settings.durability import describe_durability
+from relay.console.sessions import SESSION_SECONDS
+from relay.domain.quorum import ReplicationSettings, parse_standby_names
+from relay.store.maintenance.health import DISPATCHER
+from relay.store.replication.quorum import ReplicatedSnapshot, ReplicationStatus, XidEpoch
+from tests.api.database import async_fixture
+from tests.api.harness import new_id
+from tests.console.harness import Browser, ConsoleHarness, Page
+from tests.support.credentials import IssuedCredential
+
+SETTINGS = "/console/settings"
+KEYS, SOURCES, TENANTS = f"{SETTINGS}/keys", f"{SETTINGS}/sources", f"{SETTINGS}/tenants"
+SCHEMAS, AUDIT = f"{SETTINGS}/schemas", f"{SETTINGS}/audit"
+ALL_PAGES = (SETTINGS, KEYS, SOURCES, TENANTS, SCHEMAS, AUDIT)
+
+HOSTILE = "<script>alert(1)</script>"
+
+_SECRET = re.compile(r'id="secret"[^>]* value="([^"]+)"')
+
+
+@async_fixture
+async def operator(harness: ConsoleHarness) -> IssuedCredential:
+    """An operator key, which is the first key created."""
+    return await harness.relay.credentials.key("operator", name="olga")
+
+
+@async_fixture
+async def admin(harness: ConsoleHarness, operator: IssuedCredential) -> IssuedCredential:
+    """An admin key in the same tenant, without the operator scope."""
+    return await harness.relay.credentials.key("admin", name="ada")
+
+
+@async_fixture
+async def reader(harness: ConsoleHarness, operator: IssuedCredential) -> IssuedCredential:
+    """A read-only key."""
+    return await harness.relay.credentials.key("read", name="rita")
+
+
+async def signed_in(harness: ConsoleHarness, key: IssuedCredential) -> Browser:
+    browser = harness.browser()
+    assert (await browser.sign_in(key.secret)).status == 303
+    return browser
+
+
+def secret_on(page: Page) -> str:
+    found = _SECRET.search(page.markup)
+    assert found, page.text
+    return found[1].replace("&#43;", "+").replace("&#34;", '"')
+
+
+async def ids_of(harness: ConsoleHarness, table: str) -> list[str]:
+    prefix = {"keys": "key", "sources": "src"}[table]
+    rows = await harness.relay.sql(f"select id from {table} order by id")  # noqa: S608 - the table name is a test constant
+    return [f"{prefix}_{row['id'].hex}" for row in rows]
+
+
+@pytest.mark.parametrize("path", ALL_PAGES)
+async def test_each_page_links_to_all_settings_pages(
+    harness: ConsoleHarness, admin: IssuedCredential, path: str
+) -> None:
+    page = await (await signed_in(harness, admin)).get(path)
+    assert page.status == 200
+    assert all(f'href="{each}"' in page.markup for each in ALL_PAGES)
+
+
+@pytest.mark.parametrize("path", [each for each in ALL_PAGES if each != AUDIT])
+async def test_read_key_sees_pages_without_forms(harness: ConsoleHarness, reader: IssuedCredential, path: str) -> None:
+    page = await (await signed_in(harness, reader)).get(path)
+    assert page.status == 200
+    content = page.markup.partition("<main")[2]
+    assert '<form method="post"' not in content
+
+
+async def test_audit_log_requires_admin_scope(harness: ConsoleHarness, reader: IssuedCredential) -> None:
+    page = await (await signed_in(harness, reader)).get(AUDIT)
+    assert (page.status, "admin" in page.alert) == (403, True)
+
+
+@pytest.mark.parametrize(
+    ("path", "fields"),
+    [
+        (KEYS, {"name": "x", "scopes": "read"}),
+        (SOURCES, {"name": "x", "auth": "bearer"}),
+        (SCHEMAS, {"type": "a.b", "version": "v1", "schema": "{}"}),
+        (TENANTS, {"name": "x"}),
+        (f"{TENANTS}/look", {"tenant": "acct_default"}),
+    ],
+)
+async def test_read_key_cannot_submit_forms(
+    harness: ConsoleHarness, reader: IssuedCredential, path: str, fields: dict[str, str]
+) -> None:
+    page = await (await signed_in(harness, reader)).post(path, fields)
+    assert page.status == 403
+
+
+# Keys
+
+
+async def test_created_key_works_and_is_shown_once(harness: ConsoleHarness, admin: IssuedCredential) -> None:
+    browser = await signed_in(harness, admin)
+    created = await browser.post(KEYS, {"name": "new", "scopes": "read"})
+    assert (await harness.browser().sign_in(secret_on(created))).status == 303
+    assert secret_on(created) not in (await browser.get(KEYS)).markup
+
+
+async def test_first_key_ends_anonymous_access(browser: Browser) -> None:
+    assert (await browser.get(KEYS)).is_empty
+    created = await browser.post(KEYS, {"name": "first", "scopes": "admin"})
+    assert "RELAY_API_KEY" in created.text
+    assert (await browser.get(KEYS)).status == 303
+    assert (await browser.sign_in(secret_on(created))).status == 303
+
+
+@pytest.mark.parametrize(
+    ("fields", "expected"),
+    [
+        ({"scopes": "read"}, 'id="key-name-error"'),
+        ({"name": "x"}, 'id="key-scopes-error"'),
+        ({"name": "ada", "scopes": "read"}, 'id="key-name-error"'),
+        ({"name": "x", "scopes": "read", "source": "nobody"}, 'id="key-source-error"'),
+    ],
+)
+async def test_invalid_key_form_shows_field_error_and_keeps_input(
+    harness: ConsoleHarness, admin: IssuedCredential, fields: dict[str, str], expected: str
+) -> None:
+    browser = await signed_in(harness, admin)
+    await browser.get(KEYS)
+    page = await browser.post(KEYS, fields)
+    assert page.status == 422
+    assert 'class="field-error"' in page.markup
+    assert expected in page.markup
+    assert not fields.get("name") or f'value="{fields["name"]}"' in page.markup
+
+
+async def test_key_cannot_have_more_scopes_than_its_creator(harness: ConsoleHarness, admin: IssuedCredential) -> None:
+    browser = await signed_in(harness, admin)
+    assert 'value="operator"' not in (await browser.get(KEYS)).markup
+    assert (await browser.post(KEYS, {"name": "x", "scopes": "operator"})).status == 403
+
+
+async def test_a_key_is_revoked(harness: ConsoleHarness, admin: IssuedCredential, reader: IssuedCredential) -> None:
+    browser = await signed_in(harness, admin)
+    page = await browser.post(f"{KEYS}/key_{reader.id.hex}/revoke")
+    assert page.location == f"{KEYS}?said=key_revoked"
+    assert (await harness.browser().sign_in(reader.secret)).status == 401
+
+
+async def test_own_key_is_marked_and_revoking_it_signs_out(
+    harness: ConsoleHarness, operator: IssuedCredential, admin: IssuedCredential
+) -> None:
+    browser = await signed_in(harness, admin)
+    assert (await browser.get(KEYS)).values("data-own-key") == ["ada"]
+    page = await browser.post(f"{KEYS}/key_{admin.id.hex}/revoke")
+    assert (await browser.get(page.location)).status == 303
+
+
+async def test_last_admin_key_cannot_be_revoked(harness: ConsoleHarness, operator: IssuedCredential) -> None:
+    page = await (await signed_in(harness, operator)).post(f"{KEYS}/key_{operator.id.hex}/revoke")
+    assert page.status == 409
+    assert await harness.relay.count("keys where revoked_at is null") == 1
+
+
+async def test_other_tenants_key_is_hidden(harness: ConsoleHarness, admin: IssuedCredential) -> None:
+    other = await harness.relay.credentials.tenant("acct_other")
+    key = await harness.relay.credentials.key("admin", tenant=other, name="theirs")
+    browser = await signed_in(harness, admin)
+    assert "theirs" not in (await browser.get(KEYS)).text
+    assert (await browser.post(f"{KEYS}/key_{key.id.hex}/revoke")).status == 404
+
+
+# Sources
+
+
+async def test_source_is_created_updated_rotated_and_removed(harness: ConsoleHarness, admin: IssuedCredential) -> None:
+    browser = await signed_in(harness, admin)
+    first = secret_on(await browser.post(SOURCES, {"name": "billing", "auth": "hmac"}))
+    (source,) = [each for each in await ids_of(harness, "sources") if each != "src_" + "0" * 32][-1:]
+    rotated = await browser.post(f"{SOURCES}/{source}/rotate")
+    assert secret_on(rotated) != first
+    assert len(rotated.values("datetime")) == 1
+    changed = await browser.post(f"{SOURCES}/{source}/change", {"auth": "bearer"})
+    assert secret_on(changed) not in {first, secret_on(rotated)}
+    page = await browser.get(SOURCES)
+    assert first not in page.markup
+    assert "billing" in page.text
+    removed = await browser.post(f"{SOURCES}/{source}/remove")
+    assert removed.location == f"{SOURCES}?said=source_removed"
+    assert "billing" not in (await browser.get(SOURCES)).text
+
+
+async def test_resubmitted_rotation_rotates_once(harness: ConsoleHarness, admin: IssuedCredential) -> None:
+    browser = await signed_in(harness, admin)
+    await browser.post(SOURCES, {"name": "billing", "auth": "hmac"})
+    source = (await ids_of(harness, "sources"))[-1]
+    pages = await asyncio.gather(*(browser.post(f"{SOURCES}/{source}/rotate", {"once": "a"}) for _ in range(4)))
+    assert sorted(page.status for page in pages) == [200, 409, 409, 409]
+    (row,) = await harness.relay.sql("select count(*) from audit where action = 'source.rotate'")
+    assert row["count"] == 1
+
+
+async def test_rotation_resubmitted_late_in_session_is_rejected(
+    harness: ConsoleHarness, admin: IssuedCredential
+) -> None:
+    browser = await signed_in(harness, admin)
+    await browser.post(SOURCES, {"name": "billing", "auth": "hmac"})
+    path = f"{SOURCES}/{(await ids_of(harness, 'sources'))[-1]}/rotate"
+    first = await browser.post(path, {"once": "a"})
+    elapsed = timedelta(seconds=SESSION_SECONDS - 600)
+    await harness.relay.sql("update signed_requests set expires_at = expires_at - $1::interval", elapsed)
+    await harness.relay.sql("update console_sessions set expires_at = expires_at - $1::interval", elapsed)
+    assert (first.status, (await browser.post(path, {"once": "a"})).status) == (200, 409)
+
+
+async def test_invalid_source_update_shows_error_in_its_form(
+    harness: ConsoleHarness, operator: IssuedCredential
+) -> None:
+    browser = await signed_in(harness, operator)
+    await browser.post(SOURCES, {"name": "billing", "auth": "hmac"})
+    source = (await ids_of(harness, "sources"))[-1]
+    page = await browser.post(f"{SOURCES}/{source}/change", {"auth": "mtls"})
+    assert page.status == 422
+    assert "mtls" in page.alert
+    assert '<details class="confirm" open>' in page.markup
+
+
+async def test_mtls_only_source_has_no_secret(harness: ConsoleHarness, operator: IssuedCredential) -> None:
+    browser = await signed_in(harness, operator)
+    fields = {"name": "edge", "auth": "mtls", "certificate_subject": "edge.example.com"}
+    page = await browser.post(SOURCES, fields)
+    assert page.location == f"{SOURCES}?said=source_made"
+    assert "edge.example.com" in (await browser.get(SOURCES)).text
+
+
+# Schemas
+
+
+async def test_registered_schema_is_shown_escaped(harness: ConsoleHarness, admin: IssuedCredential) -> None:
+    browser = await signed_in(harness, admin)
+    text = json.dumps({"type": "object", "description": HOSTILE}, indent=2)
+    page = await browser.post(SCHEMAS, {"type": "invoice/eu.paid", "version": "v1", "schema": text})
+    assert page.location == f"{SCHEMAS}?said=schema_put"
+    displayed = await browser.get(f"{SCHEMAS}/invoice/eu.paid/v1")
+    assert HOSTILE not in displayed.markup
+    assert HOSTILE in displayed.text
+    assert f"{SCHEMAS}/invoice/eu.paid/v1" in (await browser.get(SCHEMAS)).markup
+
+
+@pytest.mark.parametrize(
+    ("fields", "expected"),
+    [
+        ({"type": "", "version": "v1", "schema": "{}"}, "invoice.paid"),
+        ({"type": "a.b", "version": "3", "schema": "{}"}, "v3"),
+        ({"type": "a.b", "version": "v1", "schema": "{"}, "JSON"),
+        ({"type": "a.b", "version": "v1", "schema": '{"type": 7}'}, "/type"),
+        ({"type": "a..b", "version": "v1", "schema": "{}"}, ""),
+    ],
+)
+async def test_invalid_schema_is_rejected_and_kept_in_form(
+    harness: ConsoleHarness, admin: IssuedCredential, fields: dict[str, str], expected: str
+) -> None:
+    page = await (await signed_in(harness, admin)).post(SCHEMAS, fields)
+    assert page.status == 422
+    (error,) = page.texts('role="alert"') + page.texts('class="field-error"')
+    assert error
+    assert expected in error
+    assert fields["schema"] in page.text
+
+
+async def test_schema_version_is_immutable(harness: ConsoleHarness, admin: IssuedCredential) -> None:
+    browser = await signed_in(harness, admin)
+    await browser.post(SCHEMAS, {"type": "a.b", "version": "v1", "schema": "{}"})
+    page = await browser.post(SCHEMAS, {"type": "a.b", "version": "v1", "schema": "true"})
+    assert page.status == 422
+    assert page.alert
+    assert (await browser.get(f"{SCHEMAS}/a.b/v1")).texts('tabindex="0"') == ["{}"]
+
+
+async def test_unknown_schema_returns_404(harness: ConsoleHarness, admin: IssuedCredential) -> None:
+    assert (await (await signed_in(harness, admin)).get(f"{SCHEMAS}/a.b/v9")).status == 404
+
+
+# Tenants
+
+
+async def test_operator_switches_tenant_and_back(harness: ConsoleHarness, operator: IssuedCredential) -> None:
+    browser = await signed_in(harness, operator)
+    await browser.post(TENANTS, {"id": "acct_acme", "name": "Acme"})
+    assert "acct_acme" in (await browser.get(TENANTS)).text
+    assert (await browser.post(f"{TENANTS}/look", {"tenant": "acct_acme"})).location == "/console/?said=moved"
+    assert "acct_acme" in (await browser.get("/console/")).texts("notice elsewhere")[0]
+    await browser.post(f"{TENANTS}/look", {"tenant": ""})
+    assert (await browser.get("/console/")).texts("notice elsewhere") == []
+
+
+async def test_tenant_switch_does_not_affect_other_sessions(
+    harness: ConsoleHarness, operator: IssuedCredential
+) -> None:
+    one, other = await signed_in(harness, operator), await signed_in(harness, operator)
+    await harness.relay.credentials.tenant("acct_acme")
+    await one.post(f"{TENANTS}/look", {"tenant": "acct_acme"})
+    assert "acct_acme" not in (await other.get("/console/")).text
+
+
+async def test_new_key_belongs_to_selected_tenant(harness: ConsoleHarness, operator: IssuedCredential) -> None:
+    browser = await signed_in(harness, operator)
+    await harness.relay.credentials.tenant("acct_acme")
+    await browser.post(f"{TENANTS}/look", {"tenant": "acct_acme"})
+    await browser.get(KEYS)
+    await browser.post(KEYS, {"name": "theirs", "scopes": "admin"})
+    (row,) = await harness.relay.sql("select tenant from keys where name = 'theirs'")
+    assert row["tenant"] == "acct_acme"
+
+
+async def test_form_from_before_tenant_switch_is_rejected(harness: ConsoleHarness, operator: IssuedCredential) -> None:
+    browser = await signed_in(harness, operator)
+    await harness.relay.credentials.tenant("acct_acme")
+    before = browser.csrf
+    await browser.post(f"{TENANTS}/look", {"tenant": "acct_acme"})
+    page = await browser.post(KEYS, {"name": "misplaced", "scopes": "read"}, csrf=before)
+    assert page.status == 403
+    assert await harness.relay.sql("select from keys where name = 'misplaced'") == []
+
+
+async def test_sign_out_form_from_before_tenant_switch_works(
+    harness: ConsoleHarness, operator: IssuedCredential
+) -> None:
+    browser = await signed_in(harness, operator)
+    await harness.relay.credentials.tenant("acct_acme")
+    before = browser.csrf
+    await browser.post(f"{TENANTS}/look", {"tenant": "acct_acme"})
+    assert (await browser.post("/console/sign-out", csrf="0" * 32 + before[32:])).status == 403
+    assert (await browser.post("/console/sign-out", csrf=before)).status == 303
+    assert await harness.relay.count("console_sessions") == 0
+
+
+async def test_removing_selected_tenant_returns_to_own_tenant(
+    harness: ConsoleHarness, operator: IssuedCredential
+) -> None:
+    browser = await signed_in(harness, operator)
+    await harness.relay.credentials.tenant("acct_acme")
+    await browser.post(f"{TENANTS}/look", {"tenant": "acct_acme"})
+    await browser.get(TENANTS)
+    removed = await browser.post(f"{TENANTS}/acct_acme/remove")
+    assert (await browser.get(removed.location)).texts('role="status"') == [NOTICES["tenant_removed"]]
+
+
+async def test_live_updates_end_after_tenant_switch(harness: ConsoleHarness, operator: IssuedCredential) -> None:
+    browser = await signed_in(harness, operator)
+    await harness.relay.credentials.tenant("acct_acme")
+    await browser.post(f"{TENANTS}/look", {"tenant": "acct_acme"})
+    browser.headers = [("Accept", "text/event-stream")]
+    page = await browser.get("/console/overview/live?tenant=acct_default")
+    assert page.markup == "event: over\ndata: \n\n"
+    browser.headers = [("HX-Request", "true")]
+    page = await browser.get("/console/tail?type=a.b&tenant=acct_default")
+    assert page.reply.headers["hx-redirect"] == "/console/tail?type=a.b"
+    browser.headers = []
+    page = await browser.get("/console/tail?type=a.b&tenant=acct_default")
+    assert (page.status, page.location) == (303, "/console/tail?type=a.b")
+
+
+@pytest.mark.parametrize("tenant", ["acct_nobody", HOSTILE])
+async def test_cannot_switch_to_unknown_tenant(
+    harness: ConsoleHarness, operator: IssuedCredential, tenant: str
+) -> None:
+    browser = await signed_in(harness, operator)
+    assert (await browser.post(f"{TENANTS}/look", {"tenant": tenant})).status == 403
+    assert (await browser.get("/console/")).status == 200
+
+
+async def test_only_operators_can_switch_tenant(harness: ConsoleHarness, admin: IssuedCredential) -> None:
+    await harness.relay.credentials.tenant("acct_acme")
+    browser = await signed_in(harness, admin)
+    assert "acct_acme" not in (await browser.get(TENANTS)).text
+    assert (await browser.post(f"{TENANTS}/look", {"tenant": "acct_acme"})).status == 403
+
+
+async def test_session_ends_when_its_selected_tenant_is_removed(
+    harness: ConsoleHarness, operator: IssuedCredential
+) -> None:
+    browser = await signed_in(harness, operator)
+    await harness.relay.credentials.tenant("acct_acme")
+    await browser.post(f"{TENANTS}/look", {"tenant": "acct_acme"})
+    other = await signed_in(harness, operator)
+    assert (await other.post(f"{TENANTS}/acct_acme/remove")).location == f"{TENANTS}?said=tenant_removed"
+    assert (await browser.get("/console/")).status == 303
+
+
+async def test_anonymous_user_cannot_switch_tenant(browser: Browser) -> None:
+    await browser.get(TENANTS)
+    page = await browser.post(f"{TENANTS}/look", {"tenant": "acct_default"})
+    assert page.status == 401
+
+
+async def test_tenant_strict_mode_can_be_toggled(harness: ConsoleHarness, operator: IssuedCredential) -> None:
+    browser = await signed_in(harness, operator)
+    for strict in ("yes", "no"):
+        await browser.post(f"{TENANTS}/acct_default/change", {"strict": strict})
+        assert (await browser.get(TENANTS)).values("data-strict") == [strict]
+
+
+async def test_nonempty_tenant_cannot_be_removed(harness: ConsoleHarness, operator: IssuedCredential) -> None:
+    page = await (await signed_in(harness, operator)).post(f"{TENANTS}/acct_default/remove")
+    assert (page.status, bool(page.alert)) == (422, True)
+
+
+# Audit log
+
+
+async def test_audit_log_shows_actor_action_and_escaped_subject(
+    harness: ConsoleHarness, admin: IssuedCredential
+) -> None:
+    browser = await signed_in(harness, admin)
+    await browser.post(KEYS, {"name": HOSTILE, "scopes": "read"})
+    page = await browser.get(AUDIT)
+    assert HOSTILE not in page.markup
+    for displayed in ("key:ada", "key.create", HOSTILE):
+        assert displayed in page.text
+
+
+@pytest.mark.parametrize(
+    ("fields", "count"),
+    [
+        ({"actor": "key:ada"}, 2),
+        ({"actor": "key:nobody"}, 0),
+        ({"action": "key.create"}, 1),
+        ({"action": "schema.put"}, 1),
+        ({"subject": "a.b/v1"}, 1),
+        ({"since": "2999-01-01"}, 0),
+        ({"until": "2000-01-01 10:00"}, 0),
+    ],
+)
+async def test_the_audit_is_filtered(
+    harness: ConsoleHarness, admin: IssuedCredential, fields: dict[str, str], count: int
+) -> None:
+    browser = await signed_in(harness, admin)
+    await browser.post(KEYS, {"name": "x", "scopes": "read"})
+    await browser.post(SCHEMAS, {"type": "a.b", "version": "v1", "schema": "{}"})
+    page = await browser.get(f"{AUDIT}?{urlencode(fields | {'actor': fields.get('actor', 'key:ada')})}")
+    assert page.markup.count("<time datetime") == count
+
+
+@pytest.mark.parametrize("fields", [{"since": "yesterday"}, {"action": "eat"}])
+async def test_invalid_audit_filter_shows_field_error(
+    harness: ConsoleHarness, admin: IssuedCredential, fields: dict[str, str]
+) -> None:
+    page = await (await signed_in(harness, admin)).get(f"{AUDIT}?{urlencode(fields)}")
+    assert page.status == 400
+    assert 'class="field-error"' in page.markup
+
+
+# Durability
+
+
+def replication_status(*, standby_names: str = "", standbys: int = 0, fsync: str = "on") -> ReplicationStatus:
+    server = ReplicationSettings(standby_names=standby_names, levels=(), fsync=fsync, sees_standbys=True)
+    return ReplicationStatus(
+        1,
+        standbys,
+        standbys,
+        standbys,
+        ReplicatedSnapshot(XidEpoch(1, 1), 1),
+        server,
+        parse_standby_names(standby_names),
+    )
+
+
+def test_single_server_guarantee_is_described() -> None:
+    durability = describe_durability(replication_status(), 1)
+    assert durability.shortcoming is None
+    assert durability.guarantee != describe_durability(replication_status(), 2).guarantee
+
+
+def test_fsync_off_is_reported() -> None:
+    assert describe_durability(replication_status(fsync="off"), 1).shortcoming is not None
+
+
+def test_available_quorum_is_described() -> None:
+    durability = describe_durability(replication_status(standby_names="ANY 1 (r2, r3)", standbys=1), 2)
+    assert ("2" in durability.guarantee, durability.shortcoming) == (True, None)
+
+
+@pytest.mark.parametrize("status", [replication_status(), replication_status(standby_names="ANY 1 (r2, r3)")])
+def test_missing_quorum_is_reported(status: ReplicationStatus) -> None:
+    assert describe_durability(status, 2).shortcoming
+
+
+async def test_page_shows_durability_health_and_version(browser: Browser) -> None:
+    page = await browser.get(SETTINGS)
+    assert page.values("data-durability") == ["1/1"]
+    for displayed in (describe_durability(replication_status(), 1).guarantee, "database", "journal", "1.2.3"):
+        assert displayed in page.text
+
+
+async def test_page_shows_which_dispatchers_are_alive(harness: ConsoleHarness, browser: Browser) -> None:
+    assert (await browser.get(SETTINGS)).is_empty
+    alive, silent = new_id(), new_id()
+    for each in (alive, silent):
+        await harness.relay.health.record_heartbeat(each, DISPATCHER)
+    await harness.relay.sql("update heartbeats set reported_at = now() - interval '5 min' where process = $1", silent)
+    page = await browser.get(SETTINGS)
+    present = dict(zip(page.values("data-process"), page.values("data-present"), strict=True))
+    assert present == {str(alive): "yes", str(silent): "no"}

@@ -1,0 +1,92 @@
+"""The pacing of loops whose queries slow down while an old snapshot prevents vacuuming."""
+
+from __future__ import annotations
+
+import asyncio
+import itertools
+import time
+from dataclasses import replace
+
+import pytest
+
+from relay.dispatcher.maintenance.queue_metrics import MAX_INTERVAL_SECONDS, QueueMetricsReporter
+from relay.dispatcher.maintenance.reaper import Reaper
+from relay.dispatcher.pipeline.wakeup import Wakeup
+from relay.domain.telemetry.maintenance import QueueMeasured
+from relay.store.db.database import Database
+from relay.store.history.signals import SignalStore
+from relay.store.maintenance.health import DEFAULT_DEADLINES, REPORTER_IDLE_TIMEOUT_SECONDS, HealthStore
+from relay.store.queue.deliveries import Queue
+from tests.support.runtime import EventRecorder, real_runtime
+
+
+@pytest.mark.parametrize(
+    ("duration", "expected_delay"), [(0.010, 5.0), (0.2, 5.0), (1.35, 25.65), (3.0, 30.0), (100.0, 30.0)], ids=str
+)
+async def test_sampling_uses_five_percent_of_time_and_runs_every_half_minute(
+    database: Database, duration: float, expected_delay: float
+) -> None:
+    """While vacuum is blocked, one sample can take more than a second of CPU time."""
+    delays: list[float] = []
+    enough = asyncio.Event()
+    clock = itertools.count(0.0, duration)
+
+    async def sleep(seconds: float) -> None:
+        delays.append(seconds)
+        if len(delays) == 2:
+            enough.set()
+            await asyncio.Event().wait()
+
+    recorder = EventRecorder()
+    runtime = replace(real_runtime(), monotonic=lambda: next(clock), sleep=sleep)
+    reporter = QueueMetricsReporter(
+        store=HealthStore(database),
+        signals=SignalStore(database),
+        deadlines=DEFAULT_DEADLINES,
+        runtime=runtime,
+        emit=recorder,
+    )
+    running = asyncio.create_task(reporter.run())
+    async with asyncio.timeout(30):
+        await enough.wait()
+    running.cancel()
+    await asyncio.wait([running])
+    assert delays == pytest.approx([5.0, expected_delay])  # One slow sample may be an outlier.
+    assert len(recorder.of_type(QueueMeasured)) == 2
+
+
+def test_max_interval_is_below_silence_threshold() -> None:
+    assert MAX_INTERVAL_SECONDS + 5 < REPORTER_IDLE_TIMEOUT_SECONDS
+
+
+@pytest.mark.parametrize(
+    ("durations", "expected_delay"),
+    [((1.35, 1.35), [5.0, 25.65]), ((9.0, 0.01), [5.0, 5.0]), ((0.01, 9.0), [5.0, 5.0])],
+    ids=str,
+)
+async def test_reaper_uses_same_pacing(
+    database: Database, durations: tuple[float, float], expected_delay: list[float]
+) -> None:
+    """Each scan passes every lease since the oldest snapshot. A single scan that is slow because the process stalled
+    must not delay the reaping of expired leases by half a minute.
+    """
+    delays: list[float] = []
+    enough = asyncio.Event()
+    clock = itertools.accumulate((0.0, durations[0], 0.0, durations[1]))
+
+    async def sleep(seconds: float) -> None:
+        delays.append(seconds)
+        if len(delays) == 2:
+            enough.set()
+            await asyncio.Event().wait()
+
+    runtime = replace(real_runtime(), monotonic=lambda: next(clock), sleep=sleep)
+    reaper = Reaper(
+        queue=Queue(database, database), wakeup=Wakeup(time.monotonic), runtime=runtime, emit=EventRecorder()
+    )
+    running = asyncio.create_task(reaper.run())
+    async with asyncio.timeout(30):
+        await enough.wait()
+    running.cancel()
+    await asyncio.wait([running])
+    assert delays == pytest.approx(expected_delay)

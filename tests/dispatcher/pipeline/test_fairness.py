@@ -1,0 +1,183 @@
+"""Failing endpoints get a bounded share of a dispatcher, and healthy endpoints get the rest.
+
+Each test runs with and without a broker. With one, deliveries are enqueued only after the broker is active.
+"""
+
+from __future__ import annotations
+
+import socket
+from collections import Counter
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from dataclasses import replace
+from typing import Any
+from uuid import UUID
+
+import pytest
+
+from relay.dispatcher import ClaimConfig
+from relay.dispatcher.pipeline.endpoint_queues import INITIAL_WINDOW
+from relay.domain.delivery.outcome import OutcomeClass
+from relay.domain.telemetry.events import AttemptsRecorded, BrokerModeChanged, ReceiptsClosed
+from tests.store import bulk
+from tests.support.dispatching import LONG_TIMEOUTS, RETRY, TUNING, DispatchHarness
+from tests.support.manual_receiver import ManualReceiver
+from tests.support.memory_broker import MemoryBroker, MemoryStream
+from tests.support.receiver import Receiver
+from tests.support.variants import slow_after
+
+DEADLINE = 30.0
+HANGING_SECONDS = 600.0
+HANGING: dict[str, Any] = {
+    "limits": replace(LONG_TIMEOUTS, silence_seconds=HANGING_SECONDS),
+    "timeout_seconds": HANGING_SECONDS,
+}
+"""Timeouts that keep a request hanging for the whole test, even on a slow machine. A finished send would free its slot,
+and after a process stall it would also reset its endpoint to the initial window.
+"""
+
+SLOTS = 16
+LEASE_SECONDS = HANGING_SECONDS + 60.0
+FEW = replace(TUNING, claim=replace(TUNING.claim, lease_seconds=LEASE_SECONDS), concurrency=SLOTS, drain_seconds=0.2)
+MANY = replace(
+    TUNING,
+    claim=ClaimConfig(batch=300, lease_seconds=LEASE_SECONDS, poll_seconds=0.5),
+    concurrency=512,
+    drain_seconds=0.2,
+)
+
+
+@pytest.fixture(params=slow_after(1, ["polling", "broker"]))
+def stream(request: pytest.FixtureRequest) -> MemoryStream | None:
+    return None if request.param == "polling" else MemoryStream()
+
+
+@asynccontextmanager
+async def dispatching(
+    harness: DispatchHarness, stream: MemoryStream | None, *arguments: Any, **kwargs: Any
+) -> AsyncIterator[None]:
+    """Run a dispatcher for the duration of the block, with a broker if `stream` is given."""
+    broker = None if stream is None else MemoryBroker(stream, consumer="one", emit=harness.recorder)
+    async with harness.dispatching(*arguments, broker=broker, **kwargs):
+        if stream is not None:
+            await stream.wait_for_consumers()
+        yield
+        assert [event.active for event in harness.emitted(BrokerModeChanged)] == ([] if stream is None else [True])
+
+
+def closed(harness: DispatchHarness) -> int:
+    return sum(each.count for each in harness.emitted(ReceiptsClosed))
+
+
+async def until_closed(harness: DispatchHarness, number: int) -> None:
+    await harness.until(lambda: closed(harness) >= number, DEADLINE)
+
+
+def failed(harness: DispatchHarness) -> int:
+    attempts = [attempt for event in harness.emitted(AttemptsRecorded) for attempt in event.attempts]
+    return sum(attempt.outcome_class is not OutcomeClass.SUCCESS for attempt in attempts)
+
+
+async def enqueue(harness: DispatchHarness, number: int, *endpoints: UUID) -> None:
+    """Enqueue `number` deliveries round-robin across the endpoints."""
+    async with harness.database.connection() as connection:
+        await bulk.enqueue(connection, number, list(endpoints))
+
+
+async def delivered(harness: DispatchHarness) -> Counter[UUID]:
+    """Return the number of completed deliveries per endpoint."""
+    async with harness.database.connection() as connection:
+        rows = await connection.fetch("select endpoint_id from deliveries where status = 'delivered'")
+    return Counter(row[0] for row in rows)
+
+
+async def test_healthy_endpoints_share_scarce_slots(
+    harness: DispatchHarness, receiver: Receiver, stream: MemoryStream | None
+) -> None:
+    """Eight slow endpoints request four times the available slots."""
+    endpoints = [await harness.endpoint(receiver.url("/slow?ms=50"), max_in_flight=16) for _ in range(8)]
+    config = replace(TUNING, concurrency=32, claim=replace(TUNING.claim, batch=32))
+    async with dispatching(harness, stream, config):
+        await enqueue(harness, 480, *endpoints)
+        for number in (200, 360):
+            await until_closed(harness, number)
+            shares = await delivered(harness)
+            # An endpoint can be one window ahead only because it was claimed last.
+            assert 2 * min(shares[endpoint] for endpoint in endpoints) >= max(shares.values()) - 16, shares
+
+
+async def test_hanging_endpoint_keeps_only_its_initial_window(
+    harness: DispatchHarness, receiver: Receiver, stream: MemoryStream | None
+) -> None:
+    async with ManualReceiver() as hanging:
+        backlogged = await harness.endpoint(hanging.url, max_in_flight=64)
+        healthy = await harness.endpoint(receiver.url("/ok"))
+        async with dispatching(harness, stream, FEW, **HANGING):
+            await enqueue(harness, 1_000, backlogged)
+            await hanging.next_requests(INITIAL_WINDOW, DEADLINE)
+            for number in range(10):
+                await harness.event(healthy)
+                await until_closed(harness, number + 1)
+            assert failed(harness) == 0, "the requests must still be hanging"
+        assert hanging.waiting == 0
+
+
+async def test_suspect_endpoints_share_half_of_the_slots(
+    harness: DispatchHarness, receiver: Receiver, stream: MemoryStream | None
+) -> None:
+    async with ManualReceiver() as hanging:
+        suspect = [await harness.endpoint(hanging.url, max_in_flight=64) for _ in range(SLOTS * 2)]
+        await harness.execute("update endpoint_state set answered_at = null")
+        healthy = await harness.endpoint(receiver.url("/ok"), max_in_flight=64)
+        async with dispatching(harness, stream, FEW, **HANGING):
+            await enqueue(harness, 200, *suspect)
+            await hanging.next_requests(SLOTS // 2, DEADLINE)
+            await harness.events(50, healthy)
+            await until_closed(harness, 50)
+            assert failed(harness) == 0, "the requests must still be hanging"
+        assert hanging.waiting == 0
+
+
+@pytest.mark.slow
+async def test_hundred_dead_endpoints_do_not_block_healthy_ones(
+    harness: DispatchHarness, receiver: Receiver, stream: MemoryStream | None
+) -> None:
+    with socket.socket() as unused:
+        unused.bind(("127.0.0.1", 0))  # The socket does not listen, so connections are refused.
+        refused = f"http://127.0.0.1:{unused.getsockname()[1]}/"
+        async with ManualReceiver() as hanging:
+            urls = [hanging.url] * 34 + [refused] * 33 + [f"http://dead-{number}.invalid/" for number in range(33)]
+            dead = [await harness.endpoint(url, max_in_flight=64) for url in urls]
+            healthy = [await harness.endpoint(receiver.url(f"/ok/{number}")) for number in range(10)]
+            async with dispatching(harness, stream, MANY, **HANGING):
+                await enqueue(harness, 5_000, *dead)
+                await hanging.next_requests(34 * INITIAL_WINDOW, DEADLINE)
+                for number in range(20):
+                    await harness.event(*healthy)
+                    await until_closed(harness, number + 1)
+            assert hanging.waiting == 0, "hanging endpoints must get only their initial windows"
+
+
+async def test_repeated_429s_cost_attempts_only_for_sent_requests(
+    harness: DispatchHarness, stream: MemoryStream | None
+) -> None:
+    """Held deliveries use no attempts, so none is dead-lettered despite the low attempt limit."""
+    pending, rejections = 16, 6
+    async with ManualReceiver() as gate:
+        endpoint = await harness.endpoint(gate.url, max_in_flight=1)
+        async with dispatching(harness, stream, retry=replace(RETRY, max_attempts=5)):
+            receipts = await harness.events(pending, endpoint)
+            for number in range(pending + rejections):
+                (await gate.next_request(DEADLINE)).respond(429 if number < rejections else 200)
+            await until_closed(harness, pending)
+    assert sum([(await harness.delivery(receipt)).attempts for receipt in receipts]) == pending + rejections
+
+
+async def test_rate_limit_deferrals_cost_no_attempts(
+    harness: DispatchHarness, receiver: Receiver, stream: MemoryStream | None
+) -> None:
+    endpoint = await harness.endpoint(receiver.url("/ok"), rate_per_second=20.0, burst=1)
+    async with dispatching(harness, stream, retry=replace(RETRY, max_attempts=5)):
+        receipts = await harness.events(12, endpoint)
+        await until_closed(harness, 12)
+    assert {(await harness.delivery(receipt)).attempts for receipt in receipts} == {1}

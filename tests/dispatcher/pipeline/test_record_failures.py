@@ -1,0 +1,75 @@
+"""Attempts that succeed at the endpoint but cannot be recorded."""
+
+from __future__ import annotations
+
+import pytest
+
+from relay.domain.delivery.lifecycle import DeliveryStatus
+from relay.domain.events.receipt import ReceiptOutcome
+from relay.domain.telemetry.events import DeadLettered, LeasesReaped, Loop, LoopCrashed, LoopHeldUp, ReceiptsClosed
+from tests.support.dispatching import DispatchHarness
+from tests.support.failing_inserts import DISK_FULL, READ_ONLY, allow_attempt_inserts, reject_attempt_inserts
+from tests.support.receiver import Receiver
+from tests.support.runtime import fast_runtime
+from tests.support.variants import slow_after
+
+
+def recorder_crashes(harness):
+    return sum(each.loop is Loop.RECORDER for each in harness.emitted(LoopCrashed))
+
+
+async def expire_leases(harness):
+    await harness.execute("update deliveries set lease_until = now() - interval '1 second' where status = 'in_flight'")
+
+
+async def test_permanently_rejected_record_does_not_cause_endless_sends(
+    harness: DispatchHarness, receiver: Receiver
+) -> None:
+    """After a unique violation, each round waits for the lease to expire, counts as an attempt and is reported as a
+    crash. The attempt limit bounds the requests, and other deliveries are still recorded.
+    """
+    endpoint = await harness.endpoint(receiver.url("/ok/refused"), retry={"max_attempts": 2})
+    healthy = await harness.endpoint(receiver.url("/ok/healthy"))
+    receipt = await harness.event(endpoint)
+    rejected = (await harness.delivery(receipt)).id
+    await reject_attempt_inserts(harness.database, where=f"new.delivery_id = '{rejected}'")
+    async with harness.dispatching(ambient=fast_runtime(0.1)):
+        await harness.events(5, healthy)
+        await harness.until(lambda: sum(each.count for each in harness.emitted(ReceiptsClosed)) == 5)
+        for rounds in range(1, 5):  # Run two more rounds than the attempt limit.
+            await harness.until(lambda rounds=rounds: recorder_crashes(harness) >= rounds)
+            await expire_leases(harness)
+        await harness.until(lambda: recorder_crashes(harness) >= 5)
+        assert sum(each.count for each in harness.emitted(LeasesReaped)) == 4
+        assert len(receiver.received("/ok/refused")) == 2
+        crashed = {each.loop for each in harness.emitted(LoopCrashed)}
+        assert crashed == {Loop.RECORDER, Loop.REAPER}
+        await allow_attempt_inserts(harness.database)
+        await expire_leases(harness)
+        await harness.until(lambda: bool(harness.emitted(DeadLettered)))
+    delivery = await harness.delivery(receipt)
+    assert delivery.status is DeliveryStatus.DEAD
+    assert len(receiver.received("/ok/refused")) == 2
+
+
+@pytest.mark.parametrize("code", slow_after(1, [DISK_FULL, READ_ONLY]))
+async def test_temporarily_failing_write_is_retried_without_resending(
+    harness: DispatchHarness, receiver: Receiver, code: str
+) -> None:
+    """With a full disk or a read-only transaction, the loop is reported as blocked and retries with backoff."""
+    endpoint = await harness.endpoint(receiver.url("/ok"))
+    await reject_attempt_inserts(harness.database, code=code)
+    async with harness.dispatching():
+        receipt = await harness.event(endpoint)
+        await harness.until(lambda: len(blocked_events(harness)) >= 3)
+        waits = [each.restart_seconds for each in blocked_events(harness)]
+        assert waits == sorted(set(waits))
+        await allow_attempt_inserts(harness.database)
+        await harness.until(lambda: bool(harness.emitted(ReceiptsClosed)))
+    assert (await harness.receipt(receipt)).outcome is ReceiptOutcome.DELIVERED
+    assert len(await harness.receipts.attempts(await harness.delivery(receipt))) == 1
+    assert len(receiver.received()) == 1
+
+
+def blocked_events(harness: DispatchHarness) -> list[LoopHeldUp]:
+    return [each for each in harness.emitted(LoopHeldUp) if each.loop is Loop.RECORDER]

@@ -1,0 +1,74 @@
+"""Telemetry event types and their broadcast."""
+
+import dataclasses
+
+import pytest
+
+from relay.domain.delivery.lifecycle import DeadReason
+from relay.domain.delivery.outcome import MoveToDeadLetters, OutcomeClass, OutcomeReason
+from relay.domain.delivery.request import ErrorClass
+from relay.domain.telemetry import events, maintenance
+from relay.domain.telemetry.broadcast import Broadcast
+from relay.domain.telemetry.events import (
+    EVENT_TYPES,
+    LeasesReaped,
+    Loop,
+    LoopStarted,
+    TelemetryEvent,
+    attempts_recorded,
+    log_event_name,
+)
+from tests.support.attempt_facts import attempt
+
+ACKED = attempt("ledger")
+DEAD = ACKED._replace(
+    outcome_class=OutcomeClass.RETRYABLE,
+    verdict=MoveToDeadLetters(DeadReason.EXHAUSTED, OutcomeReason.BROKEN_OFF),
+    status_code=None,
+    error_class=ErrorClass.RESET,
+    delivery_seconds=None,
+)
+
+
+def test_every_event_class_is_in_union() -> None:
+    records = {
+        value
+        for module in (events, maintenance)
+        for value in vars(module).values()
+        if isinstance(value, type) and dataclasses.is_dataclass(value) and value.__module__ == module.__name__
+    }
+
+    assert set(EVENT_TYPES) == records
+
+
+def test_events_are_immutable() -> None:
+    reaped = LeasesReaped(3)
+
+    with pytest.raises(dataclasses.FrozenInstanceError):
+        reaped.count = 4  # type: ignore[misc] # This assignment must fail.
+    with pytest.raises(AttributeError):
+        ACKED.attempt = 2  # type: ignore[misc] # This assignment must fail.
+
+
+def test_log_event_name_is_derived_from_class() -> None:
+    assert log_event_name(LeasesReaped(1)) == "leases_reaped"
+    assert log_event_name(LoopStarted(Loop.REAPER)) == "loop_started"
+
+
+def test_attempt_batch_counts_every_class_including_zeros() -> None:
+    recorded = attempts_recorded(iter([ACKED, DEAD, ACKED]), 0.004)
+
+    assert recorded.attempts == (ACKED, DEAD, ACKED)
+    assert recorded.counts == {"success": 2, "retryable": 1, "permanent": 0, "deferred": 0}
+    assert recorded.seconds == 0.004
+
+
+def test_broadcast_calls_listeners_in_order() -> None:
+    received: list[tuple[str, TelemetryEvent]] = []
+    broadcast = Broadcast(
+        (lambda event: received.append(("metrics", event)), lambda event: received.append(("log", event)))
+    )
+
+    broadcast(LoopStarted(Loop.REAPER))
+
+    assert received == [("metrics", LoopStarted(Loop.REAPER)), ("log", LoopStarted(Loop.REAPER))]

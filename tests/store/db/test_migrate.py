@@ -1,0 +1,159 @@
+"""Migrations run once, in order, one process at a time, and produce the committed schema."""
+
+from __future__ import annotations
+
+import asyncio
+import sys
+
+import asyncpg
+import pytest
+
+from relay.store.db.database import Connection, Database
+from relay.store.db.errors import NotMigrated
+from relay.store.db.migrate import Migration, check_migrated, migrate, migrations
+from scripts.dump_schema import SCHEMA, dump
+from tests.store.harness import Harness
+
+MIGRATE = """
+import asyncio, sys
+from relay.store.db.database import Database
+from relay.store.db.migrate import migrate
+
+async def main():
+    database = await Database.connect(sys.argv[1], name="migrating", size=1)
+    print("ready", flush=True)
+    sys.stdin.readline()
+    print(*await migrate(database), flush=True)
+    await database.close()
+
+asyncio.run(main())
+"""
+TIMEOUT_SECONDS = 60.0
+
+LAST_BLOCKING_MIGRATION = 27
+"""Migrations up to this one wait for table locks. They predate the first installation."""
+LOCK_UNAVAILABLE = "RL001"
+FAIL_FAST_LOCKING = f"""
+create or replace function lock_alone(p_tables regclass[]) returns void language plpgsql as $$
+declare
+    wanted regclass;
+begin
+    foreach wanted in array p_tables loop
+        execute format('lock table only %s in access exclusive mode nowait', wanted);
+    end loop;
+exception when lock_not_available then
+    raise exception using errcode = '{LOCK_UNAVAILABLE}', message = format('%s is not to be had alone', wanted);
+end $$;
+set lock_timeout = '1s'"""
+
+
+async def migrating_process(dsn: str) -> asyncio.subprocess.Process:
+    """Start a process that migrates when it reads a line from standard input."""
+    pipe = asyncio.subprocess.PIPE
+    process = await asyncio.create_subprocess_exec(sys.executable, "-c", MIGRATE, dsn, stdin=pipe, stdout=pipe)
+    assert process.stdout is not None
+    async with asyncio.timeout(TIMEOUT_SECONDS):
+        assert await process.stdout.readline() == b"ready\n"
+    return process
+
+
+def test_migrations_produce_committed_schema(database_dsn: str) -> None:
+    assert dump(database_dsn) == SCHEMA.read_text(encoding="utf-8")
+
+
+async def test_new_database_gets_each_migration_once(empty_database: Database) -> None:
+    assert await migrate(empty_database) == [each.name for each in migrations()]
+    assert await migrate(empty_database) == []
+    await check_migrated(empty_database)
+
+
+async def test_new_database_logs_migration_count_once(empty_database: Database) -> None:
+    logged: list[str] = []
+    await migrate(empty_database, logged.append)
+    (message,) = logged
+    assert str(len(migrations())) in message
+
+
+async def test_migration_numbers_have_no_gaps() -> None:
+    assert [each.number for each in migrations()] == list(range(1, len(migrations()) + 1))
+
+
+async def test_concurrent_processes_apply_each_migration_once(empty_dsn: str) -> None:
+    processes = await asyncio.gather(*(migrating_process(empty_dsn) for _ in range(2)))
+    async with asyncio.timeout(TIMEOUT_SECONDS):
+        outputs = await asyncio.gather(*(process.communicate(b"go\n") for process in processes))
+    assert [process.returncode for process in processes] == [0, 0]
+    applied = [name for out, _ in outputs for name in out.decode().split()]
+    assert applied == [each.name for each in migrations()]
+
+
+async def test_unmigrated_database_error_names_command(empty_database: Database) -> None:
+    with pytest.raises(NotMigrated, match="relay migrate"):
+        await check_migrated(empty_database)
+
+
+async def test_partly_migrated_database_is_rejected(harness: Harness) -> None:
+    await harness.sql("delete from schema_migrations where number = (select max(number) from schema_migrations)")
+    with pytest.raises(NotMigrated, match=r"\b1\b"):
+        await check_migrated(harness.database)
+
+
+@pytest.mark.parametrize("operation", [migrate, check_migrated])
+async def test_modified_migration_is_rejected(harness: Harness, operation: type) -> None:
+    await harness.sql("update schema_migrations set sha256 = 'other' where number = 2")
+    with pytest.raises(NotMigrated, match="0002_append"):
+        await operation(harness.database)
+
+
+@pytest.mark.parametrize("operation", [migrate, check_migrated])
+async def test_migration_from_newer_version_is_rejected(harness: Harness, operation: type) -> None:
+    await harness.sql("insert into schema_migrations (number, name, sha256) values (9001, 'later', 'x')")
+    with pytest.raises(NotMigrated, match="9001"):
+        await operation(harness.database)
+
+
+async def test_failed_migration_is_rolled_back(empty_database: Database) -> None:
+    harness = Harness.for_database(empty_database)
+    await harness.sql("create table idempotency_keys (of_somebody_else integer)")
+    with pytest.raises(Exception, match="idempotency_keys"):
+        await migrate(empty_database)
+    assert await harness.value("select to_regclass('tenants')") is None
+    assert await harness.sql("select * from schema_migrations") == []
+    await harness.sql("drop table idempotency_keys")
+    assert await migrate(empty_database) == [each.name for each in migrations()]
+
+
+async def lock_tables_like_pg_dump(connection: Connection) -> None:
+    """Take a read lock on every table until the transaction ends."""
+    tables = await connection.fetch(
+        "select c.oid::regclass::text from pg_class c"
+        " where c.relkind in ('r', 'p') and c.relnamespace = 'public'::regnamespace"
+    )
+    names = ", ".join(row[0] for row in tables)
+    await connection.execute(f"lock table {names} in access share mode")
+
+
+async def apply_during_read(reader: Database, writer: Connection, migration: Migration) -> str | None:
+    """Apply a migration during a long read. Return the SQLSTATE if it fails, or None if it succeeds."""
+    async with reader.connection() as reading, reading.transaction():
+        await lock_tables_like_pg_dump(reading)
+        try:
+            await writer.execute(migration.sql)
+        except asyncpg.PostgresError as error:
+            return error.sqlstate
+    return None
+
+
+async def test_no_migration_waits_for_exclusive_lock_behind_long_read(empty_database: Database) -> None:
+    """A waiting exclusive lock blocks every claim and request behind it, and a dump can read for hours."""
+    sqlstates = {}
+    async with empty_database.connection() as writer:
+        for migration in migrations():
+            if migration.number <= LAST_BLOCKING_MIGRATION:
+                await writer.execute(migration.sql)
+                continue
+            await writer.execute(FAIL_FAST_LOCKING)
+            sqlstates[migration.name] = await apply_during_read(empty_database, writer, migration)
+            if sqlstates[migration.name] is not None:
+                await writer.execute(migration.sql)
+    assert set(sqlstates.values()) == {None, LOCK_UNAVAILABLE}, sqlstates

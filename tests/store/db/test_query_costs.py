@@ -1,0 +1,287 @@
+"""The cost of hot statements and list pages, in blocks, does not grow with the size of the database.
+
+Each test compares a small database with a larger one: either 20 times the backlog and 28 days of history, or 10,000
+endpoints. The larger one may cost only its extra index levels. Each test uses its own copies, because rows written by
+another test would change the block counts.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import json
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
+from contextlib import asynccontextmanager
+from dataclasses import dataclass, replace
+from datetime import UTC, datetime, timedelta
+from itertools import cycle, islice
+
+import asyncpg
+import pytest
+
+from relay.domain import ids
+from relay.domain.delivery.lifecycle import ClaimedDelivery, DeadReason, DeliveryStatus
+from relay.store.db.database import _SESSION_SETTINGS, Database
+from relay.store.db.filters import DeadLetterFilter, ReceiptFilter
+from relay.store.dead_letters.listing import DeadLetters
+from relay.store.history.listing import NEWEST, History
+from tests.store import bulk
+from tests.store.harness import TENANT, Harness, attempt, event, idempotency_key, new_id, single_connection
+from tests.support import history
+from tests.support.database import TEMPLATE, Server
+
+pytestmark = pytest.mark.slow
+
+BATCH = 300
+PAGE = 50
+DAYS = 28
+MAX_RATIO = 1.5
+"""Allowed cost ratio. An index of 100,000 rows is one level deeper than an index of 1,000."""
+
+MAX_RATIO_MANY_ENDPOINTS = 2.0
+"""Allowed cost ratio for a claim that takes 5 rows from each of 64 endpoints instead of 30 from each of 10."""
+
+
+@dataclass(frozen=True, slots=True)
+class Size:
+    """A database size: due deliveries, endpoints, and delivered events for each past day."""
+
+    name: str
+    due: int
+    endpoints: int
+    per_day: int
+
+
+SMALL = Size("relay_small", 5_000, 10, 0)
+DEEP = Size("relay_deep", 100_000, 10, 1_000)
+WIDE = Size("relay_wide", 50_000, 10_000, 0)
+SIZES = (SMALL, DEEP, WIDE)
+
+
+@dataclass(frozen=True, slots=True)
+class ProfiledSession:
+    """A harness whose session logs the plan and buffer usage of each statement."""
+
+    harness: Harness
+    messages: list[str]
+
+    @property
+    def blocks(self) -> int:
+        """Return the blocks touched by the logged statements, and clear the log."""
+        plans = [json.loads(message.split("plan:", 1)[1])["Plan"] for message in self.messages if "plan:" in message]
+        self.messages.clear()
+        assert plans, "No statement was logged."
+        return sum(int(plan["Shared Hit Blocks"] + plan["Shared Read Blocks"]) for plan in plans)
+
+
+async def fill(dsn: str, size: Size) -> None:
+    """Fill the database to the given size. A fifth of the due deliveries become dead letters."""
+    database = await Database.connect(dsn, name="filler", size=1)
+    async with database.connection() as connection:
+        endpoints = await bulk.add_endpoints(connection, size.endpoints)
+    today = datetime.now(UTC).date()
+    for days in range(DAYS if size.per_day else 0):
+        day = today - timedelta(days=days + 2)
+        await history.events(database, day, size.per_day, payload=b"{}")
+        await history.attempts(database, day, size.per_day)
+    async with database.connection() as connection:
+        await bulk.enqueue(connection, size.due, endpoints)
+        # This byte counts the events. Earlier bytes hold the time and would select different rows in each run.
+        await connection.execute(
+            "update deliveries set status = 'dead', dead_reason = 'exhausted', dead_at = now()"
+            " where status = 'pending' and get_byte(uuid_send(id), 11) % 5 = 0"
+        )
+        await bulk.analyze(connection)
+    await database.close()
+
+
+@pytest.fixture(scope="module")
+def filled(database_server: Server) -> Iterator[Server]:
+    """Yield a server with a template database of each size."""
+    for size in SIZES:
+        dsn = asyncio.run(database_server.clone(TEMPLATE, size.name))
+        asyncio.run(fill(dsn, size))
+    yield database_server
+    for size in SIZES:
+        asyncio.run(database_server.drop(size.name))
+
+
+@asynccontextmanager
+async def profiled_session(dsn: str) -> AsyncIterator[ProfiledSession]:
+    """Open a session with the store's settings and `auto_explain` enabled."""
+    connection = await asyncpg.connect(dsn, server_settings=_SESSION_SETTINGS)
+    messages: list[str] = []
+    await connection.execute("load 'auto_explain'; set client_min_messages = notice")
+    for setting in ("log_min_duration = 0", "log_level = notice", "log_format = json", "log_timing = off"):
+        await connection.execute(f"set auto_explain.{setting}")
+    await connection.execute("set auto_explain.log_analyze = on; set auto_explain.log_buffers = on")
+    connection.add_log_listener(lambda _, message: messages.append(str(message)))
+    yield ProfiledSession(Harness.for_database(single_connection(connection)), messages)
+    await connection.close()
+
+
+@pytest.fixture
+async def small(filled: Server) -> AsyncIterator[ProfiledSession]:
+    async with filled.copy_of(SMALL.name) as dsn, profiled_session(dsn) as session:
+        yield session
+
+
+@pytest.fixture
+async def deep(filled: Server) -> AsyncIterator[ProfiledSession]:
+    async with filled.copy_of(DEEP.name) as dsn, profiled_session(dsn) as session:
+        yield session
+
+
+@pytest.fixture
+async def wide(filled: Server) -> AsyncIterator[ProfiledSession]:
+    async with filled.copy_of(WIDE.name) as dsn, profiled_session(dsn) as session:
+        yield session
+
+
+async def claim(session: ProfiledSession) -> list[ClaimedDelivery]:
+    """Claim a batch without counting its blocks."""
+    claimed = list((await session.harness.claim(batch=BATCH)).deliveries)
+    session.messages.clear()
+    return claimed
+
+
+async def claim_costs(session: ProfiledSession) -> float:
+    """Return the blocks per claimed delivery."""
+    claimed = (await session.harness.claim(batch=BATCH)).deliveries
+    assert len(claimed) > BATCH / 2
+    return session.blocks / len(claimed)
+
+
+async def record_costs(session: ProfiledSession) -> float:
+    """Return the blocks per recorded attempt."""
+    claimed = await claim(session)
+    assert len(claimed) > BATCH / 2
+    await session.harness.record(*(attempt(each) for each in claimed))
+    return session.blocks / len(claimed)
+
+
+async def append_costs(session: ProfiledSession) -> float:
+    """Return the blocks per appended event."""
+    endpoints = [row["id"] for row in await session.harness.sql("select id from endpoints order by id limit 10")]
+    group = [event(to=(endpoint,), key=idempotency_key(new_id().hex)) for endpoint in islice(cycle(endpoints), BATCH)]
+    versions = await session.harness.versions()
+    session.messages.clear()
+    await session.harness.journal.append(versions, group)
+    return session.blocks / len(group)
+
+
+each_cost = pytest.mark.parametrize("costs", [claim_costs, record_costs, append_costs])
+
+
+@each_cost
+async def test_row_cost_is_flat_with_backlog_and_history(
+    small: ProfiledSession, deep: ProfiledSession, costs: Callable[[ProfiledSession], Awaitable[float]]
+) -> None:
+    assert await costs(deep) <= MAX_RATIO * await costs(small)
+
+
+@pytest.mark.parametrize(
+    ("costs", "max_ratio"),
+    [(claim_costs, MAX_RATIO_MANY_ENDPOINTS), (record_costs, MAX_RATIO), (append_costs, MAX_RATIO)],
+)
+async def test_row_cost_is_flat_with_ten_thousand_endpoints(
+    small: ProfiledSession,
+    wide: ProfiledSession,
+    costs: Callable[[ProfiledSession], Awaitable[float]],
+    max_ratio: float,
+) -> None:
+    assert await costs(wide) <= max_ratio * await costs(small)
+
+
+async def receipt_page_blocks(session: ProfiledSession, criteria: ReceiptFilter, days: float = 0.0) -> int:
+    """Return the blocks for a page of receipts that starts `days` ago."""
+    before = ids.first_at(datetime.now(UTC) - timedelta(days=days)) if days else NEWEST
+    page = await History(session.harness.database).receipts(TENANT, criteria, before=before, limit=PAGE)
+    assert len(page.items) == PAGE
+    return session.blocks
+
+
+async def first_endpoint_name(session: ProfiledSession) -> str:
+    name = await session.harness.value("select name from endpoints order by id limit 1")
+    session.messages.clear()
+    return str(name)
+
+
+RECEIPTS = {
+    "all": ReceiptFilter(),
+    "open": ReceiptFilter(open=True),
+    "open, type pattern": ReceiptFilter(open=True, type="invoice.*"),
+    "exact type": ReceiptFilter(type="invoice.paid"),
+    "type pattern": ReceiptFilter(type="invoice.*"),
+}
+
+
+@pytest.mark.parametrize("criteria", RECEIPTS.values(), ids=RECEIPTS)
+async def test_receipt_page_cost_is_flat(
+    small: ProfiledSession, deep: ProfiledSession, criteria: ReceiptFilter
+) -> None:
+    assert await receipt_page_blocks(deep, criteria) <= MAX_RATIO * await receipt_page_blocks(small, criteria)
+
+
+async def test_receipt_page_cost_by_endpoint_is_flat(small: ProfiledSession, deep: ProfiledSession) -> None:
+    costs = [
+        await receipt_page_blocks(each, ReceiptFilter(consumer=await first_endpoint_name(each)))
+        for each in (deep, small)
+    ]
+    assert costs[0] <= MAX_RATIO * costs[1]
+
+
+@pytest.mark.parametrize("criteria", [ReceiptFilter(), ReceiptFilter(type="invoice.paid"), ReceiptFilter(open=False)])
+@pytest.mark.parametrize("days", [3, 15, 28])
+async def test_old_page_costs_same_as_first_page(deep: ProfiledSession, criteria: ReceiptFilter, days: float) -> None:
+    first = await receipt_page_blocks(deep, replace(criteria, open=None))
+    assert await receipt_page_blocks(deep, criteria, days) <= MAX_RATIO * first
+
+
+async def dead_letter_page_blocks(session: ProfiledSession, criteria: DeadLetterFilter) -> int:
+    """Return the blocks for a page of dead letters."""
+    page = await DeadLetters(session.harness.database).list(TENANT, criteria, limit=PAGE)
+    assert len(page.items) == PAGE
+    return session.blocks
+
+
+@pytest.mark.parametrize("criteria", [DeadLetterFilter(), DeadLetterFilter(reason=DeadReason.EXHAUSTED)])
+async def test_dead_letter_page_cost_is_flat(
+    small: ProfiledSession, deep: ProfiledSession, criteria: DeadLetterFilter
+) -> None:
+    assert await dead_letter_page_blocks(deep, criteria) <= MAX_RATIO * await dead_letter_page_blocks(small, criteria)
+
+
+@pytest.mark.parametrize("status", [None, DeliveryStatus.PENDING])
+async def test_delivery_page_cost_is_flat(
+    small: ProfiledSession, deep: ProfiledSession, status: DeliveryStatus | None
+) -> None:
+    costs = []
+    for session in (deep, small):
+        endpoint = await session.harness.value("select id from endpoints order by id limit 1")
+        session.messages.clear()
+        page = await History(session.harness.database).deliveries(TENANT, endpoint, status=status, limit=PAGE)
+        assert len(page.items) == PAGE
+        costs.append(session.blocks)
+    assert costs[0] <= MAX_RATIO * costs[1]
+
+
+async def test_endpoint_page_cost_depends_only_on_page_size(wide: ProfiledSession) -> None:
+    """The small database has less than a page of endpoints, so compare page sizes. Each row costs one state lookup."""
+    costs = []
+    for rows in (5, PAGE):
+        assert len(await wide.harness.endpoints.list(TENANT, limit=rows)) == rows
+        costs.append(wide.blocks / rows)
+    assert costs[1] <= costs[0]
+
+
+async def test_receipt_detail_cost_is_flat(small: ProfiledSession, deep: ProfiledSession) -> None:
+    costs = []
+    for session in (deep, small):
+        claimed = (await session.harness.claim(batch=1)).deliveries[0]
+        await session.harness.record(attempt(claimed))
+        session.messages.clear()
+        view = await session.harness.receipts.get(TENANT, claimed.receipt_id)
+        assert view is not None
+        assert len(await session.harness.receipts.attempts(view.deliveries[0])) == 1
+        costs.append(session.blocks)
+    assert costs[0] <= MAX_RATIO * costs[1]

@@ -1,0 +1,150 @@
+"""Rules for every SQL statement: it is named, documented, used, and fenced where necessary."""
+
+from __future__ import annotations
+
+import re
+
+import asyncpg
+import pytest
+
+from relay.store.db import statements
+from relay.store.db.statements import Statement
+from tests.docs.tree import SOURCE, modules
+from tests.store.harness import Harness
+
+STORE = SOURCE / "store"
+STATEMENTS = list(statements.load().values())
+FUNCTIONS = {name: name for name in ("append_events", "record_outcomes", "void_events", "ack_deliveries")} | {
+    name: name for name in ("expire_dead_letters", "sweep_pruned_day")
+}
+
+# Writes to deliveries that need no lease token, with the reason. All other writes follow a claim and must be fenced.
+UNFENCED_WRITES = {
+    "claim_due": "is the claim",
+    "append_events": "creates the deliveries",
+    "void_events": "cancels unsent deliveries and their leases",
+    "bury_removed": "changes only pending deliveries",
+    "ack_deliveries": "applies regardless of the lease: it ends the lease and keeps the token",
+    "reconcile": "changes only received deliveries, which have no lease",
+    "redrive_deliveries": "skips leased deliveries",
+    "owe_anew": "creates deliveries for unrouted events",
+    "discard_deliveries": "changes only dead deliveries",
+    "expire_dead_letters": "changes only dead deliveries",
+    "sweep_pruned_day": "skips outstanding deliveries",
+    "reap_expired": "changes only leases that have expired by the database's clock",
+}
+
+
+def body(statement: Statement) -> str:
+    """Return the statement's SQL, or the last migration that defines the function that it calls."""
+    if statement.name not in FUNCTIONS:
+        return statement.text
+    migrations = (STORE / "migrations").glob("*.sql")
+    bodies = [text.read_text() for text in sorted(migrations)]
+    return [text for text in bodies if f"function {FUNCTIONS[statement.name]}(" in text][-1]
+
+
+def writes_deliveries(statement: Statement) -> bool:
+    return bool(re.search(r"\b(?:update|insert into|delete from) deliveries\b", body(statement)))
+
+
+async def test_statements_prepare_with_declared_parameters(shared_harness: Harness) -> None:
+    offenders = {}
+    async with shared_harness.database.connection() as connection:
+        for statement in STATEMENTS:
+            try:
+                parameters = (await connection.prepare(statement.text)).get_parameters()
+            except asyncpg.PostgresError as error:
+                offenders[statement.name] = error
+            else:
+                if len(parameters) != len(statement.parameters):
+                    offenders[statement.name] = parameters
+    assert offenders == {}
+
+
+async def test_declared_indexes_exist(shared_harness: Harness) -> None:
+    found = {row[0] for row in await shared_harness.sql("select relname from pg_class where relkind in ('i', 'I')")}
+    missing = {each.name: names for each in STATEMENTS if (names := frozenset().union(*each.indexes) - found)}
+    assert missing == {}
+
+
+def test_every_statement_is_used() -> None:
+    source = "".join(path.read_text() for path in modules() if path.is_relative_to(STORE))
+    quoted = set(re.findall(r"""["'](\w+)(?=["'])""", source))
+    assert [each.name for each in STATEMENTS if each.name not in quoted] == []
+
+
+def test_writes_after_claim_are_fenced() -> None:
+    after_a_claim = {each.name for each in STATEMENTS if writes_deliveries(each)} - UNFENCED_WRITES.keys()
+    assert {each.name for each in STATEMENTS if each.fenced} == after_a_claim
+
+
+def test_fenced_statement_compares_token_on_lock_and_write() -> None:
+    comparison, lock_or_write = r"\bd\.lease_token = o\.token\b", r"\bfor no key update of d\b|\bupdate deliveries\b"
+    counts = {
+        each.name: [len(re.findall(pattern, body(each))) for pattern in (comparison, lock_or_write)]
+        for each in STATEMENTS
+        if each.fenced
+    }
+    assert counts
+    assert {name: found for name, found in counts.items() if found != [2, 2]} == {}
+
+
+def test_bulk_updates_lock_in_order_or_skip_locked() -> None:
+    safe = re.compile(r"for no key update skip locked|order by d\.id for no key update")
+    assert [each.name for each in STATEMENTS if "update deliveries" in body(each) and not safe.search(body(each))] == []
+
+
+def test_user_facing_statements_filter_by_tenant() -> None:
+    global_statements = {"insert_secret", "bump_rules", "destinations", "longest_timeouts"}
+    global_statements |= {
+        "read_credentials",
+        "bump_credentials",
+        "is_open",
+        "is_shared",
+        "bump_schemas",
+        "moment_of_change",
+    }
+    tenant_management = {"insert_tenant", "list_tenants", "remove_tenant", "has_tenant", "set_strict_schemas"}
+    tenant_management |= {"lock_tenant", "hold_tenant"}
+    tenant_passed_to_function = {"group_dead_letters", "group_unrouted"}
+    follow_up_reads = {"delivery_attempts", "closed_receipts", "past_generations"}
+    journal_wide = {"add_commits", "recent_commits", "normal_commits", "processes_now"}
+    rollups = {"try_signal_days", "days_to_condense", "commits_between", "keep_commit_day", "forget_signals"}
+    rollups |= {"lately_removed_tenants"}
+    global_statements |= journal_wide | rollups
+    user_facing_files = (
+        "auth/audit.sql",
+        "auth/credentials.sql",
+        "dead_letters/idempotency.sql",
+        "dead_letters/listing.sql",
+        "dead_letters/redrive.sql",
+        "endpoints/config.sql",
+        "endpoints/health.sql",
+        "history/listing.sql",
+        "history/receipts.sql",
+        "history/signals.sql",
+        "journal/schemas.sql",
+    )
+    for file in user_facing_files:
+        text = (STORE / file).read_text(encoding="utf-8")
+        unscoped = {each.name for each in statements.parse(text) if not re.search(r"\btenant\b", each.text)}
+        assert unscoped <= global_statements | tenant_management | tenant_passed_to_function | follow_up_reads
+
+
+def test_no_sql_is_built_at_run_time() -> None:
+    built = re.compile(r"""f["'].*\b(?:select|insert|update|delete)\b .*\{""", re.IGNORECASE)
+    store_modules = [path for path in modules() if path.is_relative_to(STORE)]
+    assert [path for path in store_modules if built.search(path.read_text())] == []
+
+
+def test_statement_without_header_is_rejected() -> None:
+    with pytest.raises(ValueError, match="forgetful"):
+        statements.parse("-- name: forgetful\nselect 1;\n")
+
+
+def test_sql_files_contain_only_named_statements() -> None:
+    for path in statements.statement_files():
+        text = path.read_text()
+        named = len(re.findall(r"^-- name: ", text, re.MULTILINE))
+        assert named == len(statements.parse(text)) == len(re.findall(r";$", text, re.MULTILINE))

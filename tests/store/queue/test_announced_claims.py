@@ -1,0 +1,186 @@
+"""A claim by ids follows the same rules as a full claim, but takes only announced deliveries."""
+
+from __future__ import annotations
+
+import json
+from typing import Any
+from uuid import UUID
+
+import pytest
+
+from relay.domain.delivery.outcome import DeferralReason, OutcomeClass
+from relay.domain.endpoints.config import EndpointConfig
+from relay.store.db import statements
+from relay.store.db.database import Database
+from relay.store.queue.deliveries import FIRST_ENDPOINT, UNBOUNDED, Allowance
+from tests.store.harness import UNLIMITED, Harness, count_by_endpoint, new_id
+from tests.store.reuse import own_database, reuse_database
+
+pytestmark = reuse_database
+
+
+async def pending(world: Harness, *endpoints: UUID) -> list[UUID]:
+    """Return the pending deliveries of these endpoints, earliest due first."""
+    rows = await world.sql(
+        "select id from deliveries where status = 'pending' and endpoint_id = any ($1) order by due_at, id", endpoints
+    )
+    return [row[0] for row in rows]
+
+
+async def claimed_ids(world: Harness, announced: list[UUID], **options: Any) -> set[UUID]:
+    """Claim the announced deliveries and return the ids that were claimed."""
+    return {each.id for each in (await world.claim(announced=announced, **options)).deliveries}
+
+
+async def test_claim_takes_only_announced_deliveries(harness: Harness) -> None:
+    endpoints = await harness.add_endpoints(3)
+    await harness.enqueue(5, *endpoints)
+    announced = [each for endpoint in endpoints for each in (await pending(harness, endpoint))[1:4]]
+    assert await claimed_ids(harness, announced) == set(announced)
+
+
+async def test_empty_announcement_claims_nothing(harness: Harness) -> None:
+    await harness.enqueue(2, *await harness.add_endpoints(1))
+    assert await claimed_ids(harness, []) == set()
+
+
+async def test_duplicate_announcement_is_claimed_once(harness: Harness) -> None:
+    """PostgreSQL arbitrates the claim, so duplicate ids do not cause duplicate sends."""
+    (endpoint,) = await harness.add_endpoints(1)
+    await harness.enqueue(3, endpoint)
+    announced = await pending(harness, endpoint)
+    assert await claimed_ids(harness, announced + announced) == set(announced)
+    assert await claimed_ids(harness, announced) == set()
+
+
+async def test_already_claimed_delivery_is_not_left_over(harness: Harness) -> None:
+    (endpoint,) = await harness.add_endpoints(1)
+    await harness.enqueue(1, endpoint)
+    announced = await pending(harness, endpoint)
+    await harness.claim()
+    again = await harness.claim(announced=[*announced, new_id()])
+    assert (again.deliveries, again.left_over) == ((), {})
+
+
+async def test_announced_delivery_is_not_claimed_before_due(harness: Harness) -> None:
+    """A delayed delivery waits in PostgreSQL even if the broker still holds an entry for it."""
+    (endpoint,) = await harness.add_endpoints(1)
+    await harness.enqueue(1, endpoint)
+    announced = await pending(harness, endpoint)
+    await harness.sql("update deliveries set due_at = now() + interval '2 hours'")
+    claim = await harness.claim(announced=announced)
+    assert (claim.deliveries, claim.left_over) == ((), {})
+
+
+async def test_deliveries_beyond_concurrency_limit_are_left_over(harness: Harness) -> None:
+    (endpoint,) = await harness.add_endpoints(1, max_in_flight=5)
+    await harness.enqueue(6, endpoint)
+    announced = await pending(harness, endpoint)
+    claim = await harness.claim(announced=announced, busy={endpoint: 3})
+    assert len(claim.deliveries) == 2
+    assert claim.left_over == dict.fromkeys(announced[2:], endpoint)
+
+
+async def test_deliveries_beyond_rate_limit_are_left_over(harness: Harness) -> None:
+    endpoint = await harness.add_endpoint(
+        EndpointConfig(name="slow", url=UNLIMITED.url, rate_per_second=0.001, burst=2)
+    )
+    await harness.enqueue(3, endpoint)
+    announced = await pending(harness, endpoint)
+    first = await harness.claim(announced=announced)
+    again = await harness.claim(announced=list(first.left_over))
+    assert (len(first.deliveries), again.deliveries, list(again.left_over)) == (2, (), announced[2:])
+
+
+async def test_deliveries_of_unvisited_endpoints_are_left_over(harness: Harness) -> None:
+    """A claim visits at most 64 open endpoints, and its batch may fill up before that."""
+    endpoints = await harness.add_endpoints(70)
+    await harness.enqueue(1, *endpoints)
+    announced = await pending(harness, *endpoints)
+    claim = await harness.claim(announced=announced, batch=10)
+    assert count_by_endpoint(claim.deliveries) == dict.fromkeys(sorted(endpoints)[:10], 1)
+    assert set(claim.left_over) == set(announced) - {each.id for each in claim.deliveries}
+
+
+@pytest.mark.parametrize(
+    "block_sql",
+    [
+        "update endpoints set status = 'paused'",
+        "update endpoint_state set held_until = now() + interval '1 minute', held_reason = 'retry_after'",
+        "update endpoint_state set breaker = 'open', cooldown_until = now() + interval '1 minute'",
+        "update endpoints set removed_at = now()",
+    ],
+    ids=["paused", "held", "breaker", "removed"],
+)
+async def test_blocked_endpoint_has_no_claims_and_no_leftovers(harness: Harness, block_sql: str) -> None:
+    (endpoint,) = await harness.add_endpoints(1)
+    await harness.enqueue(2, endpoint)
+    await harness.sql(block_sql)
+    claim = await harness.claim(announced=await pending(harness, endpoint))
+    assert (claim.deliveries, claim.left_over) == ((), {})
+
+
+async def test_one_announced_delivery_probes_after_cooldown(harness: Harness) -> None:
+    (endpoint,) = await harness.add_endpoints(1)
+    await harness.enqueue(3, endpoint)
+    await harness.sql("update endpoint_state set breaker = 'open', cooldown_until = now() - interval '1 second'")
+    claim = await harness.claim(announced=(await pending(harness, endpoint))[1:])
+    state = (await harness.sql("select breaker::text, probe_token from endpoint_state"))[0]
+    assert len(claim.deliveries) == 1
+    assert tuple(state) == ("half_open", claim.deliveries[0].lease_token)
+
+
+async def test_claim_by_ids_records_deferral(harness: Harness) -> None:
+    (endpoint,) = await harness.add_endpoints(1)
+    await harness.enqueue(1, endpoint)
+    announced = await pending(harness, endpoint)
+    hold = "update endpoint_state set held_until = now() + $1 * interval '1 second', held_reason = 'retry_after'"
+    await harness.sql(hold, 60.0)
+    assert [reason for _, reason in (await harness.claim()).newly_blocked] == [DeferralReason.RETRY_AFTER]
+    await harness.sql("update endpoint_state set found_closed_at = found_closed_at - interval '5 seconds'")
+    await harness.sql("update deliveries set due_at = due_at - interval '9 seconds'")
+    await harness.sql(hold, -1.0)
+    claim = await harness.claim(announced=announced)
+    classes = await harness.sql("select outcome_class::text from delivery_attempts")
+    assert (len(claim.deliveries), [row[0] for row in classes]) == (1, [OutcomeClass.DEFERRED])
+
+
+@own_database
+async def test_deliveries_of_locked_endpoint_are_left_over(harness: Harness, database: Database) -> None:
+    endpoint, other = await harness.add_endpoints(2)
+    await harness.enqueue(1, endpoint, other)
+    announced = await pending(harness, endpoint, other)
+    async with database.transaction() as connection:
+        await connection.execute("select from endpoint_state where endpoint_id = $1 for update", endpoint)
+        claim = await harness.claim(announced=announced)
+    assert [each.endpoint_id for each in claim.deliveries] == [other]
+    assert list(claim.left_over.values()) == [endpoint]
+
+
+async def test_claim_by_ids_does_not_hide_earlier_rows_from_narrow_claim(harness: Harness) -> None:
+    """The announced row is due after an unannounced one. Narrow claims must still start before the unannounced one."""
+    (endpoint,) = await harness.add_endpoints(1)
+    await harness.enqueue(2, endpoint)
+    first, second = await pending(harness, endpoint)
+    await harness.sql("update deliveries set due_at = due_at - interval '1 hour' where id = $1", first)
+    assert await claimed_ids(harness, [second]) == {second}
+    claim = await harness.queue.claim_due(after=FIRST_ENDPOINT, batch=9, token=new_id(), lease_seconds=60, narrow=True)
+    assert [each.id for each in claim.deliveries] == [first]
+
+
+@own_database
+async def test_claim_by_ids_cost_is_independent_of_backlog(harness: Harness) -> None:
+    (endpoint,) = await harness.add_endpoints(1)
+    for _ in range(5):
+        await harness.enqueue(400, endpoint)
+    announced = (await pending(harness, endpoint))[-20:]
+    allowance = Allowance()
+    async with harness.database.connection() as connection:
+        plan_json = await connection.fetchval(
+            f"explain (analyze, buffers, format json) {statements.text('claim_due')}",
+            FIRST_ENDPOINT, 100, new_id(), 60.0, allowance.endpoints, allowance.busy, allowance.windows, UNBOUNDED,
+            UNBOUNDED, [], True, 10.0, 5.0, False, announced,
+        )  # fmt: skip
+    top = json.loads(plan_json)[0]["Plan"]
+    assert top["Actual Rows"] == 20
+    assert top["Shared Hit Blocks"] + top["Shared Read Blocks"] < 20 * 80

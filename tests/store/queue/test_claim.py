@@ -1,0 +1,294 @@
+"""Claiming deliveries: which rows are taken, their leases, and the data returned."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import Counter
+from dataclasses import replace
+from datetime import timedelta
+from uuid import UUID
+
+import pytest
+
+from relay.domain.auth.secret import Secret
+from relay.domain.delivery.lifecycle import ClaimedDelivery, DeliveryStatus, DeliveryTransition
+from relay.domain.endpoints.config import EndpointConfig, EndpointState
+from relay.store.db.database import CommitMode, Database
+from relay.store.queue.deliveries import FIRST_ENDPOINT, Claim
+from tests.store.harness import TENANT, Harness, allowance_for, attempt, count_by_endpoint, event, new_id
+from tests.store.reuse import own_database, reuse_database
+
+pytestmark = reuse_database
+
+
+async def test_claim_returns_full_envelope(harness: Harness) -> None:
+    (endpoint,) = await harness.add_endpoints(1)
+    added = event(to=(endpoint,), payload=b"\x00\xff exact")
+    envelope = added.envelope._replace(forwarded=(("traceparent", "00-ab-cd-01"), ("ce-source", "é")), hops=2)
+    (appended,) = await harness.append(replace(added, envelope=envelope))
+    token = new_id()
+    (claimed,) = (
+        await harness.queue.claim_due(after=FIRST_ENDPOINT, batch=1, token=token, lease_seconds=60)
+    ).deliveries
+    assert appended.position is not None
+    assert claimed == ClaimedDelivery(
+        id=added.fan_out[0][0],
+        lease_token=token,
+        receipt_id=envelope.receipt_id,
+        endpoint_id=endpoint,
+        endpoint_revision=1,
+        sign_with_previous=False,
+        attempt=1,
+        generation=0,
+        generation_attempt=1,
+        generation_age=0.0,
+        claimed_at=claimed.claimed_at,
+        event_id=envelope.event_id,
+        type=envelope.type,
+        received_at=envelope.received_at,
+        position=appended.position,
+        content_type=envelope.content_type,
+        payload=envelope.payload,
+        payload_sha256=envelope.payload_sha256,
+        forwarded=envelope.forwarded,
+        hops=2,
+    )
+
+
+async def test_claim_on_empty_queue_wraps_around(harness: Harness) -> None:
+    assert await harness.claim() == Claim((), FIRST_ENDPOINT, wrapped_around=True)
+
+
+async def test_claim_sets_lease_token_and_expiry(harness: Harness) -> None:
+    (endpoint,) = await harness.add_endpoints(1)
+    await harness.enqueue(1, endpoint)
+    claimed = await harness.claim_one(lease=45.0)
+    row = await harness.delivery(claimed.id)
+    assert (row["status"], row["lease_token"], row["attempts"]) == (DeliveryStatus.IN_FLIGHT, claimed.lease_token, 1)
+    assert row["lease_until"] - row["claimed_at"] == timedelta(seconds=45)
+    assert row["claimed_at"] == claimed.claimed_at
+
+
+async def test_claimed_delivery_is_not_claimed_again(harness: Harness) -> None:
+    (endpoint,) = await harness.add_endpoints(1)
+    await harness.enqueue(1, endpoint)
+    await harness.claim_one()
+    assert (await harness.claim()).deliveries == ()
+
+
+async def test_claim_increments_total_and_generation_attempts(harness: Harness) -> None:
+    (endpoint,) = await harness.add_endpoints(1)
+    await harness.enqueue(1, endpoint)
+    await harness.sql("update deliveries set attempts = 7, generation = 2, generation_attempts = 3")
+    claimed = await harness.claim_one()
+    assert (claimed.attempt, claimed.generation, claimed.generation_attempt) == (8, 2, 4)
+
+
+async def test_generation_age_uses_database_clock(harness: Harness) -> None:
+    (endpoint,) = await harness.add_endpoints(1)
+    await harness.enqueue(1, endpoint)
+    first = await harness.claim_one()
+    await harness.record(attempt(first, DeliveryTransition.RETRY))
+    await harness.sql("update deliveries set generation_started_at = generation_started_at - interval '90 seconds'")
+    second = await harness.claim_one()
+    assert first.generation_age == 0.0
+    assert 90.0 < second.generation_age < 120.0
+
+
+async def test_claim_respects_batch_size(harness: Harness) -> None:
+    (endpoint,) = await harness.add_endpoints(1)
+    await harness.enqueue(30, endpoint)
+    assert [len((await harness.claim(batch=12)).deliveries) for _ in range(4)] == [12, 12, 6, 0]
+
+
+async def test_earliest_due_delivery_is_claimed_first(harness: Harness) -> None:
+    (endpoint,) = await harness.add_endpoints(1)
+    await harness.enqueue(20, endpoint)
+    await harness.sql("update deliveries set due_at = now() - random() * interval '1 hour'")
+    by_due = await harness.sql("select id from deliveries order by due_at")
+    claimed = [frozenset(each.id for each in (await harness.claim(batch=5)).deliveries) for _ in range(4)]
+    assert claimed == [frozenset(row["id"] for row in by_due[index : index + 5]) for index in (0, 5, 10, 15)]
+
+
+async def test_delivery_is_not_claimed_before_due(harness: Harness) -> None:
+    (endpoint,) = await harness.add_endpoints(1)
+    later, now = await harness.enqueue(2, endpoint)
+    await harness.sql("update deliveries set due_at = now() + interval '1 minute' where receipt_id = $1", later)
+    assert [each.receipt_id for each in (await harness.claim()).deliveries] == [now]
+
+
+@pytest.mark.parametrize("state", [EndpointState.PAUSED, EndpointState.DISABLED])
+async def test_inactive_endpoint_is_blocked(harness: Harness, state: EndpointState) -> None:
+    blocked, open_endpoint = await harness.add_endpoints(2)
+    await harness.enqueue(3, blocked, open_endpoint)
+    await harness.endpoints.set_state(TENANT, blocked, state)
+    assert count_by_endpoint((await harness.claim()).deliveries) == {open_endpoint: 3}
+    await harness.endpoints.set_state(TENANT, blocked, EndpointState.ACTIVE)
+    assert count_by_endpoint((await harness.claim()).deliveries) == {blocked: 3}
+
+
+async def test_removed_endpoint_is_blocked(harness: Harness) -> None:
+    removed, open_endpoint = await harness.add_endpoints(2)
+    await harness.enqueue(3, removed, open_endpoint)
+    await harness.endpoints.remove(TENANT, removed)
+    assert count_by_endpoint((await harness.claim()).deliveries) == {open_endpoint: 3}
+
+
+async def test_held_endpoint_is_blocked_until_hold_ends(harness: Harness) -> None:
+    held, open_endpoint = await harness.add_endpoints(2)
+    await harness.enqueue(3, held, open_endpoint)
+    hold = "update endpoint_state set held_until = now() + $2 * interval '1 second' where endpoint_id = $1"
+    await harness.sql(hold, held, 60.0)
+    assert count_by_endpoint((await harness.claim()).deliveries) == {open_endpoint: 3}
+    await harness.sql(hold, held, -0.001)
+    assert count_by_endpoint((await harness.claim()).deliveries) == {held: 3}
+
+
+async def test_claim_respects_free_concurrency_slots(harness: Harness) -> None:
+    config = EndpointConfig(name="", url="http://127.0.0.1/")
+    limits = {
+        await harness.add_endpoint(replace(config, name=f"limit-{limit}", max_in_flight=limit)): limit
+        for limit in (1, 5, 8)
+    }
+    await harness.enqueue(20, *limits)
+    busy = {endpoint: 4 for endpoint, limit in limits.items() if limit > 1}
+    claimed = count_by_endpoint((await harness.claim(busy=busy)).deliveries)
+    assert {limits[endpoint]: number for endpoint, number in claimed.items()} == {1: 1, 5: 1, 8: 4}
+
+
+async def test_endpoint_at_concurrency_limit_is_blocked(harness: Harness) -> None:
+    full, other = await harness.add_endpoints(2, max_in_flight=5)
+    await harness.enqueue(5, full, other)
+    assert count_by_endpoint((await harness.claim(busy={full: 5})).deliveries) == {other: 5}
+    assert count_by_endpoint((await harness.claim(busy={full: 9, other: 5})).deliveries) == {}
+
+
+async def test_unknown_busy_endpoints_are_ignored(harness: Harness) -> None:
+    (endpoint,) = await harness.add_endpoints(1)
+    await harness.enqueue(1, endpoint)
+    assert len((await harness.claim(busy={new_id(): 3})).deliveries) == 1
+
+
+async def test_claim_skips_locked_rows(harness: Harness) -> None:
+    (endpoint,) = await harness.add_endpoints(1)
+    held, free = await harness.enqueue(2, endpoint)
+    async with harness.database.transaction() as connection:
+        await connection.execute("select from deliveries where receipt_id = $1 for update", held)
+        async with asyncio.timeout(10):
+            assert [each.receipt_id for each in (await harness.claim()).deliveries] == [free]
+
+
+async def claim_all(dsn: str, start: asyncio.Event, claimed_so_far: list[int], total: int) -> Counter[UUID]:
+    """Claim on a separate pool until all claimers together have taken every delivery."""
+    database = await Database.connect(dsn, name="claimer", size=1, commits=CommitMode.LAZY)
+    world = Harness.for_database(database)
+    claimed: Counter[UUID] = Counter()
+    after = FIRST_ENDPOINT
+    try:
+        await start.wait()
+        while claimed_so_far[0] < total:
+            claim = await world.claim(after=after, batch=7)
+            claimed.update(each.id for each in claim.deliveries)
+            claimed_so_far[0] += len(claim.deliveries)
+            after = claim.resume_after
+    finally:
+        await database.close()
+    return claimed
+
+
+@own_database
+async def test_concurrent_claimers_never_claim_twice(harness: Harness, database_dsn: str) -> None:
+    endpoints = await harness.add_endpoints(10)
+    await harness.enqueue(60, *endpoints)
+    start, claimed_so_far = asyncio.Event(), [0]
+    async with asyncio.timeout(60), asyncio.TaskGroup() as tasks:
+        claimers = [tasks.create_task(claim_all(database_dsn, start, claimed_so_far, 600)) for _ in range(6)]
+        start.set()
+    claimed = sum((claimer.result() for claimer in claimers), Counter[UUID]())
+    assert len(claimed) == 600
+    assert set(claimed.values()) == {1}
+    assert await harness.value("select count(distinct lease_token) from deliveries") > 6
+
+
+async def test_previous_secret_expires_by_database_clock(harness: Harness) -> None:
+    (endpoint,) = await harness.add_endpoints(1)
+    await harness.enqueue(3, endpoint)
+    before = await harness.claim_one()
+    await harness.endpoints.rotate_secret(
+        TENANT, endpoint, secret_id=new_id(), secret=Secret("whsec_two"), overlap_seconds=3600
+    )
+    during = await harness.claim_one()
+    await harness.sql("update endpoints set previous_secret_expires_at = now() - interval '1 millisecond'")
+    after = await harness.claim_one()
+    assert [each.sign_with_previous for each in (before, during, after)] == [False, True, False]
+
+
+async def test_claim_returns_current_endpoint_revision(harness: Harness) -> None:
+    (endpoint,) = await harness.add_endpoints(1)
+    await harness.enqueue(2, endpoint)
+    before = await harness.claim_one()
+    await harness.endpoints.update(TENANT, endpoint, lambda config: replace(config, url="http://127.0.0.1/other"))
+    after = await harness.claim_one()
+    assert after.endpoint_revision == before.endpoint_revision + 1
+
+
+async def test_event_in_default_partition_is_claimed_with_payload(harness: Harness) -> None:
+    (endpoint,) = await harness.add_endpoints(1)
+    await harness.append(event(to=(endpoint,), receipt=new_id(unix_ms=1_000_000_000_000), payload=b"old"))
+    assert (await harness.claim_one()).payload == b"old"
+
+
+async def test_next_due_is_none_for_empty_queue(harness: Harness) -> None:
+    assert await harness.queue.seconds_to_next_due() is None
+
+
+@own_database
+async def test_next_due_is_earliest_among_open_endpoints(frozen: Harness) -> None:
+    endpoints = await frozen.add_endpoints(4)
+    for endpoint, due_in in zip(endpoints, (30.0, 20.0, 10.0, 40.0), strict=True):
+        await frozen.enqueue(2, endpoint)
+        due = "update deliveries set due_at = now() + $2 * interval '1 second' where endpoint_id = $1"
+        await frozen.sql(due, endpoint, due_in)
+    await frozen.endpoints.set_state(TENANT, endpoints[2], EndpointState.PAUSED)
+    seconds = await frozen.queue.seconds_to_next_due()
+    assert seconds is not None
+    assert 15 < seconds <= 20
+
+
+@own_database
+async def test_held_endpoint_is_due_when_hold_ends(frozen: Harness) -> None:
+    """Otherwise the claimer would spin on deliveries that it cannot take."""
+    (endpoint,) = await frozen.add_endpoints(1)
+    await frozen.enqueue(1, endpoint)
+    await frozen.sql("update endpoint_state set held_until = now() + interval '30 seconds'")
+    seconds = await frozen.queue.seconds_to_next_due()
+    assert seconds is not None
+    assert 25 < seconds <= 30
+
+
+async def test_endpoint_at_concurrency_limit_is_not_due(harness: Harness) -> None:
+    full, other = await harness.add_endpoints(2, max_in_flight=3)
+    await harness.enqueue(4, full)
+    assert await harness.queue.seconds_to_next_due(allowance_for({full: 3})) is None
+    overdue = await harness.queue.seconds_to_next_due(allowance_for({full: 2, other: 3}))
+    assert overdue is not None
+    assert overdue <= 0
+
+
+async def test_next_due_agrees_with_claim(harness: Harness) -> None:
+    """The next due time and the claim must apply the same rule."""
+    endpoints = await harness.add_endpoints(6, max_in_flight=2)
+    await harness.enqueue(3, *endpoints)
+    await harness.endpoints.set_state(TENANT, endpoints[0], EndpointState.PAUSED)
+    await harness.endpoints.remove(TENANT, endpoints[1])
+    await harness.sql(
+        "update endpoint_state set held_until = now() + interval '1 hour' where endpoint_id = $1", endpoints[2]
+    )
+    await harness.sql("update deliveries set due_at = now() + interval '1 hour' where endpoint_id = $1", endpoints[3])
+    busy = {endpoints[4]: 2}
+    assert count_by_endpoint((await harness.claim(busy=busy)).deliveries) == {endpoints[5]: 2}
+    busy[endpoints[5]] = 2
+    assert (await harness.claim(busy=busy)).deliveries == ()
+    seconds = await harness.queue.seconds_to_next_due(allowance_for(busy))
+    assert seconds is not None
+    assert seconds > 3_500

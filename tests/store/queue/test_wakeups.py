@@ -1,0 +1,103 @@
+"""Wakeups reach every listener, and a lost connection raises an error."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager, suppress
+
+import pytest
+
+from relay.store.db.errors import StoreUnavailable
+from relay.store.queue.wakeups import WakeupListener, WakeupSender
+from tests.store.harness import Harness
+from tests.support.faulty_proxy import FaultyProxy
+
+TIMEOUT_SECONDS = 30.0
+
+
+class WakeupCounter:
+    """A callback that counts wakeups and lets a test wait for them."""
+
+    def __init__(self) -> None:
+        self.count = 0
+        self._changed = asyncio.Event()
+
+    def __call__(self) -> None:
+        self.count += 1
+        self._changed.set()
+
+    async def wait_for(self, number: int) -> None:
+        """Wait until the total count reaches `number`."""
+        async with asyncio.timeout(TIMEOUT_SECONDS):
+            while self.count < number:
+                self._changed.clear()
+                await self._changed.wait()
+
+
+@asynccontextmanager
+async def listening(dsn: str, counter: WakeupCounter) -> AsyncIterator[asyncio.Task[None]]:
+    """Start a listener and wait for the initial wakeup that shows it is listening."""
+    task = asyncio.create_task(WakeupListener(dsn, name="ear").listen(counter))
+    await counter.wait_for(1)
+    try:
+        yield task
+    finally:
+        task.cancel()
+        with suppress(asyncio.CancelledError, StoreUnavailable):
+            await task
+
+
+async def test_new_listener_gets_initial_wakeup(database_dsn: str) -> None:
+    counter = WakeupCounter()
+    async with listening(database_dsn, counter):
+        assert counter.count == 1
+
+
+async def test_wakeup_reaches_every_listener(harness: Harness, database_dsn: str) -> None:
+    first, second = WakeupCounter(), WakeupCounter()
+    async with listening(database_dsn, first), listening(database_dsn, second):
+        await WakeupSender(harness.database).send()
+        await first.wait_for(2)
+        await second.wait_for(2)
+
+
+async def test_listener_detects_silently_dead_connection(database_dsn: str) -> None:
+    async with FaultyProxy(database_dsn) as link, asyncio.timeout(TIMEOUT_SECONDS):
+        with pytest.raises(StoreUnavailable):
+            await WakeupListener(link.dsn, name="ear", quiet_seconds=0.05, answer_seconds=0.3).listen(link.freeze)
+
+
+async def test_idle_connection_reports_keepalives(database_dsn: str) -> None:
+    woken, keepalives = WakeupCounter(), WakeupCounter()
+    task = asyncio.create_task(
+        WakeupListener(database_dsn, name="ear", quiet_seconds=0.05, answer_seconds=TIMEOUT_SECONDS).listen(
+            woken, keepalives
+        )
+    )
+    await keepalives.wait_for(3)
+    assert woken.count == 1, "A keepalive response must not count as a wakeup."
+    task.cancel()
+    await asyncio.wait([task])
+
+
+async def test_lost_connection_raises(harness: Harness, database_dsn: str) -> None:
+    async with listening(database_dsn, WakeupCounter()) as task:
+        await harness.sql("select pg_terminate_backend(pid) from pg_stat_activity where application_name = 'ear'")
+        with pytest.raises(StoreUnavailable):
+            async with asyncio.timeout(TIMEOUT_SECONDS):
+                await task
+
+
+async def test_listener_raises_if_server_is_unreachable() -> None:
+    with pytest.raises(StoreUnavailable):
+        await WakeupListener("postgresql://nobody@127.0.0.1:1/none", name="ear").listen(WakeupCounter())
+
+
+async def test_canceled_listener_closes_its_connection(harness: Harness, database_dsn: str) -> None:
+    async with listening(database_dsn, WakeupCounter()):
+        pass
+    count_sessions = "select count(*) from pg_stat_activity where application_name = 'ear'"
+    async with asyncio.timeout(TIMEOUT_SECONDS):
+        while await harness.value(count_sessions):
+            pass

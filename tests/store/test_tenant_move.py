@@ -1,0 +1,115 @@
+"""Moving a tenant to another database: the copy is atomic, and the tenant is removed only after appends stop."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import re
+from collections.abc import AsyncIterator
+from itertools import count
+
+import pytest
+
+from relay.domain.endpoints.config import EndpointConfig
+from relay.store.db.database import Connection, Database
+from relay.store.journal.append import Journal, StaleSnapshot
+from tests.docs.tree import ROOT
+from tests.store.harness import KEY_RETENTION_SECONDS, Harness, event, single_connection
+from tests.support.database import TEMPLATE, Server
+from tests.support.tenant_moves import COPIED, TENANT, copy_tenant, export_script, leave_tenant, run_script
+
+CONFIG = EndpointConfig(name="ledger", url="http://127.0.0.1/", headers={"X-Of": "a\tb\\\\.\n"})
+_numbers = count(1)
+
+
+@pytest.fixture
+async def target_dsn(database_server: Server) -> AsyncIterator[str]:
+    """Yield the DSN of the target database."""
+    name = f"relay_moved_to_{os.getpid()}_{next(_numbers)}"
+    yield await database_server.clone(TEMPLATE, name)
+    await database_server.drop(name)
+
+
+@pytest.fixture
+async def target(target_dsn: str) -> AsyncIterator[Harness]:
+    pool = await Database.connect(target_dsn, name="relay-tests", size=2)
+    yield Harness.for_database(pool)
+    await pool.close()
+
+
+@pytest.fixture
+async def source(harness: Harness, target: Harness) -> Harness:
+    """Return the source database. The tenant has two endpoints, and both databases know their encryption key."""
+    await harness.add_tenant(TENANT, 3)
+    await harness.add_endpoint(CONFIG, tenant=TENANT)
+    await harness.add_endpoint(tenant=TENANT)
+    key_id = await harness.value("select key_id from secrets limit 1")
+    for each in (harness, target):
+        await each.sql("insert into key_marks (sealed, key_id) values ('x', $1)", key_id)
+    return harness
+
+
+async def row_counts(world: Harness) -> dict[str, int]:
+    """Return the row count of each table that moves, and the rules version."""
+    tables = ("tenants", "secrets", "endpoints", "endpoint_state", "sources", "keys", "schemas")
+    return {**{table: await world.count_rows(table) for table in tables}, "rules": (await world.versions()).rules}
+
+
+async def run_leave_script(connection: Connection) -> None:
+    """Run `leave-tenant.sql` inside the caller's transaction."""
+    script = re.sub(r"^(--|\\set ).*", "", (ROOT / "ops/shards/leave-tenant.sql").read_text(), flags=re.MULTILINE)
+    await connection.execute(script.replace("\\gset", ";").replace(":'tenant'", f"'{TENANT}'"))
+
+
+async def test_tenant_is_copied_unchanged(source: Harness, target: Harness, database_dsn: str, target_dsn: str) -> None:
+    assert await asyncio.to_thread(copy_tenant, database_dsn, target_dsn) == COPIED
+    assert await target.endpoints.list(TENANT, limit=10) == await source.endpoints.list(TENANT, limit=10)
+
+
+async def test_truncated_script_writes_nothing(
+    source: Harness, target: Harness, database_dsn: str, target_dsn: str
+) -> None:
+    """The reader of a pipe cannot tell whether the writer finished or was killed."""
+    script = await asyncio.to_thread(export_script, database_dsn)
+    lines = script.splitlines(keepends=True)
+    before = await row_counts(target)
+    ends = [len("".join(lines[:number])) for number in range(len(lines))]
+    for end in sorted({*ends, *(end + len(line) // 2 for end, line in zip(ends[:-1], lines, strict=False))}):
+        await asyncio.to_thread(run_script, target_dsn, script[:end])
+        assert await row_counts(target) == before, script[:end][-80:]
+    assert await asyncio.to_thread(run_script, target_dsn, script) == COPIED
+
+
+async def test_script_rejects_single_transaction_mode(
+    source: Harness, target: Harness, database_dsn: str, target_dsn: str
+) -> None:
+    script = await asyncio.to_thread(export_script, database_dsn)
+    before = await row_counts(target)
+    assert "cannot run inside a transaction block" in await asyncio.to_thread(run_script, target_dsn, script, "-1")
+    assert await row_counts(target) == before
+
+
+async def test_leave_waits_for_appends_in_progress(source: Harness, database_dsn: str) -> None:
+    (endpoint, *_) = await source.endpoints.list(TENANT, limit=10)
+    versions = await source.versions()
+    async with source.database.transaction() as connection:
+        journal = Journal(single_connection(connection), key_retention_seconds=KEY_RETENTION_SECONDS)
+        await journal.append(versions, [event(to=[endpoint.id], tenant=TENANT, partition=3)])
+        leaving = asyncio.create_task(asyncio.to_thread(leave_tenant, database_dsn))
+        await source.until_blocked(leaving)
+    output = await leaving
+    assert "ERROR" in output
+    assert TENANT in output
+
+
+async def test_append_during_leave_is_stale(source: Harness) -> None:
+    (endpoint, *_) = await source.endpoints.list(TENANT, limit=10)
+    versions = await source.versions()
+    async with source.database.transaction() as connection:
+        await run_leave_script(connection)
+        late = event(to=[endpoint.id], tenant=TENANT, partition=3)
+        appending = asyncio.create_task(source.journal.append(versions, [late]))
+        await source.until_blocked(appending)
+    with pytest.raises(StaleSnapshot):
+        await appending
+    assert await source.count_rows("deliveries") == 0

@@ -1,0 +1,149 @@
+"""Send and receive CloudEvents through Relay with the official Python SDK, and check trace context propagation."""
+
+from __future__ import annotations
+
+from datetime import UTC, datetime
+from typing import Any
+from uuid import uuid4
+
+import pytest
+from cloudevents.core.bindings import http
+from cloudevents.core.bindings.http import HTTPMessage
+from cloudevents.core.v1.event import CloudEvent
+
+from relay.domain.delivery.trace_context import parse_traceparent
+from relay.tools.testkit.arrivals import Arrival
+from tests.support.installation import Service, add_endpoint, api
+from tests.support.manual_receiver import ManualReceiver
+from tests.support.receiver import Receiver
+from tests.system.conftest import SharedRelay
+
+DELIVERED_SECONDS = 60.0
+
+TRACE_ID = "4bf92f3577b34da6a3ce929d0e0e4736"
+PARENT = f"00-{TRACE_ID}-00f067aa0ba902b7-01"
+STATE = "rojo=00f067aa0ba902b7,congo=t61rcWkgMzE"
+
+ATTRIBUTES: dict[str, Any] = {
+    "type": "com.example.invoice.paid",
+    "source": "https://example.com/a%20b?x=1#y",
+    "id": 'Euro "€" 100% 😀',
+    "subject": "caf\u00e9 / %41",
+    "time": datetime(2026, 1, 31, 12, 0, 0, 123456, tzinfo=UTC),
+    "dataschema": "https://example.com/schema.json",
+    "myextension": "a, b; c",
+}
+EVENTS = {
+    "json": CloudEvent({**ATTRIBUTES, "datacontenttype": "application/json"}, {"amount": 1.0, "text": "é\u2028"}),
+    "text": CloudEvent({**ATTRIBUTES, "datacontenttype": "text/plain; charset=utf-8"}, "Grüße"),
+    "bytes": CloudEvent({**ATTRIBUTES, "datacontenttype": "application/octet-stream"}, bytes(range(256))),
+    "required attributes only": CloudEvent(
+        {"type": "a", "source": "/a", "id": "1", "datacontenttype": "application/json"}, {}
+    ),
+}
+EMITTERS = {"binary": http.to_binary_event, "structured": http.to_structured_event}
+
+
+def post(service: Service, message: HTTPMessage, **headers: str) -> dict[str, Any]:
+    with api(service) as client:
+        reply = client.post("/v1/events", content=message.body, headers={**message.headers, **headers})
+    assert reply.status_code == 202, reply.text
+    accepted: dict[str, Any] = reply.json()
+    return accepted
+
+
+def new_message() -> HTTPMessage:
+    """Return an event with a new id, because Relay treats a repeated id as a retry."""
+    event = EVENTS["json"]
+    return http.to_binary_event(CloudEvent({**event.get_attributes(), "id": str(uuid4())}, event.get_data()))
+
+
+def parse_delivery(arrival: Arrival) -> CloudEvent:
+    """Parse a delivery with the SDK, in the mode that its content type indicates."""
+    assert arrival.body is not None
+    message = HTTPMessage(dict(arrival.headers), arrival.body)
+    is_structured = (arrival.header("content-type") or "").startswith("application/cloudevents")
+    parsed = (http.from_structured_event if is_structured else http.from_binary_event)(message)
+    assert isinstance(parsed, CloudEvent)
+    return parsed
+
+
+async def test_sdk_events_round_trip_in_both_modes(running: SharedRelay, receiver: Receiver) -> None:
+    gateway = running.gateway
+    add_endpoint(gateway, receiver.url())
+    sent: dict[str, tuple[CloudEvent, HTTPMessage]] = {}
+    for number, (event, emit) in enumerate((event, emit) for event in EVENTS.values() for emit in EMITTERS.values()):
+        # Reusing a source and id in the other mode would be an idempotency conflict.
+        attributes = {**event.get_attributes(), "id": f"{event.get_id()} {number}"}
+        distinct = CloudEvent(attributes, event.get_data())
+        message = emit(distinct)
+        accepted = post(gateway, message)
+        assert accepted["event_id"] == distinct.get_id()
+        sent[accepted["receipt_id"]] = (distinct, message)
+        again = post(gateway, message)
+        assert again == accepted
+
+    await running.wait_until_delivered(len(sent), DELIVERED_SECONDS)
+    arrived = receiver.received()
+    assert len(arrived) == len(sent)
+    for arrival in arrived:
+        event, message = sent[arrival.header("relay-receipt-id") or ""]
+        assert arrival.body == message.body
+        assert arrival.header("relay-event-type") == event.get_type()
+        parsed = parse_delivery(arrival)
+        assert parsed.get_attributes() == event.get_attributes()
+        assert parsed.get_data() == event.get_data()
+        ce_headers = {name: value for name, value in arrival.headers if name.startswith("ce-")}
+        assert ce_headers == {name: value for name, value in message.headers.items() if name.startswith("ce-")}
+
+
+async def test_each_attempt_continues_the_trace_with_a_new_parent_id(running: SharedRelay) -> None:
+    async with ManualReceiver() as receiver:
+        gateway = running.gateway
+        add_endpoint(gateway, receiver.url)
+        post(gateway, new_message(), traceparent=PARENT, tracestate=STATE)
+        first = await receiver.next_request(DELIVERED_SECONDS)
+        first.respond(500)
+        second = await receiver.next_request(DELIVERED_SECONDS)
+        second.respond(200)
+        await running.wait_until_delivered(1, DELIVERED_SECONDS)
+
+    parents = [parse_traceparent(request.headers["traceparent"]) for request in (first, second)]
+    assert [(parent.trace_id, parent.flags) for parent in parents if parent] == [(TRACE_ID, 1)] * 2
+    assert len({"00f067aa0ba902b7", *(parent.parent_id for parent in parents if parent)}) == 3
+    assert [request.headers["tracestate"] for request in (first, second)] == [STATE] * 2
+
+
+async def test_batch_events_continue_the_request_trace(running: SharedRelay, receiver: Receiver) -> None:
+    gateway = running.gateway
+    add_endpoint(gateway, receiver.url())
+    payloads = [b'{ "n":1.0 }', b'"\\ud800"', b"[1e400]"]
+    elements = b",".join(b'{"type":"a","event_id":"e%d","payload":%b}' % each for each in enumerate(payloads))
+    headers = {"content-type": "application/json", "traceparent": PARENT, "tracestate": STATE}
+    with api(gateway) as client:
+        reply = client.post("/v1/events/batch", content=b"[%b]" % elements, headers=headers)
+    assert reply.status_code == 202
+
+    await running.wait_until_delivered(3, DELIVERED_SECONDS)
+    arrived = sorted(receiver.received(), key=lambda arrival: arrival.header("relay-event-id") or "")
+    assert [arrival.body for arrival in arrived] == payloads
+    assert {arrival.header("content-type") for arrival in arrived} == {"application/json"}
+    parents = [parse_traceparent(arrival.header("traceparent") or "") for arrival in arrived]
+    assert {(parent.trace_id, parent.flags) for parent in parents if parent} == {(TRACE_ID, 1)}
+    assert len({parent.parent_id for parent in parents if parent}) == 3
+    assert {arrival.header("tracestate") for arrival in arrived} == {STATE}
+
+
+@pytest.mark.parametrize("traceparent", ["00-0-0-00", f"00-{'0' * 32}-00f067aa0ba902b7-01", "ff" + PARENT[2:]])
+async def test_invalid_traceparent_starts_a_new_trace(
+    running: SharedRelay, receiver: Receiver, traceparent: str
+) -> None:
+    gateway = running.gateway
+    add_endpoint(gateway, receiver.url())
+    post(gateway, new_message(), traceparent=traceparent, tracestate=STATE)
+    await running.wait_until_delivered(1, DELIVERED_SECONDS)
+    (arrival,) = receiver.received()
+    parent = parse_traceparent(arrival.header("traceparent") or "")
+    assert parent is not None
+    assert parent.trace_id not in ("0" * 32, TRACE_ID)
+    assert arrival.header("tracestate") is None

@@ -1,0 +1,81 @@
+"""The console on real gateways: disabling it, sharing sessions between workers, and closing streams on shutdown."""
+
+from __future__ import annotations
+
+import asyncio
+import re
+import signal
+from urllib.parse import urlsplit
+
+import httpx
+import pytest
+
+from relay.console.sessions import COOKIE
+from tests.support.installation import NO_CA_CONTEXT, Installation, Service
+from tests.support.raw_http import request
+from tests.system.conftest import Production
+
+STOP_SECONDS = 90.0
+
+_CSRF = re.compile(r'name="csrf" value="([0-9a-f]{64})"')
+
+
+def new_browser(service: Service) -> httpx.Client:
+    """Return a client that opens a new connection for each request, so that it reaches every worker."""
+    return httpx.Client(
+        base_url=service.url,
+        verify=NO_CA_CONTEXT,
+        timeout=30.0,
+        headers={"connection": "close"},
+        follow_redirects=True,
+    )
+
+
+def signed_in(service: Service, key: str) -> httpx.Client:
+    """Return a client that has signed in with the key."""
+    browser = new_browser(service)
+    form = _CSRF.search(browser.get("/console/sign-in").text)
+    assert form
+    page = browser.post("/console/sign-in", data={"csrf": form[1], "key": key, "next": "/console/"})
+    assert (page.status_code, page.url.path) == (200, "/console/")
+    return browser
+
+
+def is_signed_in(browser: httpx.Client) -> bool:
+    return 'action="/console/sign-out"' in browser.get("/console/").text
+
+
+def test_session_is_valid_on_every_worker(production: Production) -> None:
+    assert not is_signed_in(new_browser(production.gateway))
+    browser = signed_in(production.gateway, production.admin_key)
+    assert [is_signed_in(browser) for _ in range(10)] == [True] * 10
+
+
+async def test_disabled_console_returns_404(installation: Installation) -> None:
+    gateway = installation.gateway(console="false")
+    with new_browser(gateway) as browser:
+        responses = [browser.get(path) for path in ("/console", "/console/", "/console/sign-in")]
+    assert {(each.status_code, each.json()["code"]) for each in responses} == {(404, "not_found")}
+
+
+@pytest.mark.parametrize("workers", ["1", pytest.param("2", marks=pytest.mark.slow)])
+async def test_shutdown_closes_event_streams_promptly(production: Production, workers: str) -> None:
+    """The session comes from another gateway, so this also shows that gateways share sessions."""
+    gateway = production.installation.gateway(workers=workers)
+    cookie = f"{COOKIE}={signed_in(production.gateway, production.admin_key).cookies[COOKIE]}"
+    parts = urlsplit(gateway.url)
+    streams = []
+    for path in ("/console/tail/live", "/console/overview/live") * 3:
+        reader, writer = await asyncio.open_connection(parts.hostname, parts.port)
+        writer.write(request("GET", path, headers={"cookie": cookie, "accept": "text/event-stream"}))
+        assert b" 200 " in await asyncio.wait_for(reader.readuntil(b"retry: "), STOP_SECONDS)
+        streams.append((reader, writer))
+    gateway.signal(signal.SIGTERM)
+    ending = asyncio.create_task(asyncio.to_thread(gateway.wait))
+    async with asyncio.timeout(STOP_SECONDS):
+        # Read to the end. An aborted stream raises or lacks its final chunk.
+        rest = [await reader.read() for reader, _ in streams]
+        assert await ending == 0
+    assert all(each.endswith(b"0\r\n\r\n") for each in rest)
+    for _, writer in streams:
+        writer.close()

@@ -1,0 +1,122 @@
+"""Run the commands and queries in the README and the docs, in the order in which they appear."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import re
+from collections.abc import Iterator
+from contextlib import closing
+from itertools import count
+from pathlib import Path
+
+import pytest
+
+from tests.docs.tree import ROOT
+from tests.support.database import Server
+from tests.support.doc_blocks import QUERY, SHELL, CodeBlock, all_blocks, blocks, pages
+from tests.support.doc_examples import ExampleEnvironment, ExampleFailed, ExampleResources, run_page, start_environment
+from tests.support.installation import Installation
+from tests.system.conftest import managed
+
+pytestmark = pytest.mark.requires_tool("bash", "curl", "openssl")
+
+NOT_RUN = {
+    "relay loadtest": "too slow; tests/tools/loadtest runs a small version",
+    "relay keys reencrypt": "needs a key rotation; tests/system/security/test_encryption_key_rotation.py covers it",
+}
+"""CLI examples that are only checked statically (tests/docs/test_commands_documented.py), with the reason."""
+
+CREATE_PATTERNS = {
+    "endpoints": r"relay endpoints add|POST \S+/v1/endpoints ",
+    "sources": r"relay sources create|POST \S+/v1/sources ",
+    "keys": r"relay keys create|POST \S+/v1/keys ",
+    "tenants": r"relay tenants create|POST \S+/v1/tenants ",
+}
+"""Patterns for the examples that create a resource, which therefore must not exist yet."""
+
+_database_counter = count(1)
+
+
+def _shell_blocks(page: Path, section: str) -> list[CodeBlock]:
+    return [each for each in blocks(page) if each.language == SHELL and not each.mark and each.section == section]
+
+
+PAGES = [page for page in pages() if _shell_blocks(page, "")]
+
+
+@pytest.fixture
+def empty_database(database_server: Server) -> Iterator[str]:
+    """The DSN of an empty database, for pages that set one up."""
+    name = f"relay_page_{os.getpid()}_{next(_database_counter)}"
+    asyncio.run(database_server.run(f"create database {name}"))
+    yield database_server.dsn(name)
+    asyncio.run(database_server.drop(name))
+
+
+@pytest.fixture
+def examples_env(tmp_path: Path, empty_database: str, request: pytest.FixtureRequest) -> Iterator[ExampleEnvironment]:
+    """A running Relay for one page."""
+    for installation in managed(Installation(tmp_path, None), request):
+        yield start_environment(installation, empty_database)
+
+
+@pytest.mark.parametrize(
+    "page",
+    [pytest.param(page, id=page.name, marks=() if page.name == "README.md" else pytest.mark.slow) for page in PAGES],
+)
+def test_page_commands_work_in_order(page: Path, examples_env: ExampleEnvironment) -> None:
+    with closing(ExampleResources(examples_env)) as resources:
+        resources.create_delivery()
+    run_page(examples_env, _shell_blocks(page, ""))
+
+
+@pytest.mark.parametrize("query", [each for each in all_blocks() if each.language == QUERY and not each.mark], ids=str)
+async def test_documented_query_runs_against_the_schema(query: CodeBlock, shared_dsn: str, tmp_path: Path) -> None:
+    await Installation(tmp_path, shared_dsn).fetch(query.text)
+
+
+def _examples(page: str, section: str) -> list[str]:
+    return [each.text for each in _shell_blocks(ROOT / "docs" / page, section)]
+
+
+def _run_examples(examples_env: ExampleEnvironment, examples: list[str]) -> None:
+    """Run every example, and report all failures together."""
+    errors = []
+    with closing(ExampleResources(examples_env)) as resources:
+        for example in examples:
+            _set_up(resources, example)
+            try:
+                examples_env.run(example, "an example")
+            except ExampleFailed as error:
+                errors.append(str(error))
+    assert not errors, "\n\n".join(errors)
+
+
+def _set_up(resources: ExampleResources, example: str) -> None:
+    """Create the resources that an example uses, and delete those that it creates."""
+    resources.create_all()
+    created_kinds = [kind for kind, pattern in CREATE_PATTERNS.items() if re.search(pattern, example)]
+    resources.tenant(example, exists="tenants" not in created_kinds)
+    for kind in created_kinds:
+        resources.delete_all(kind)
+    if "redrive" in example:
+        resources.create_dead_letter()
+
+
+@pytest.mark.slow
+def test_every_cli_example_works(examples_env: ExampleEnvironment) -> None:
+    examples = _examples("reference/cli.md", "commands")
+    _run_examples(examples_env, [each for each in examples if not any(name in each for name in NOT_RUN)])
+
+
+def test_skipped_examples_exist() -> None:
+    examples = " ".join(_examples("reference/cli.md", "commands"))
+    assert [name for name in NOT_RUN if name not in examples] == []
+
+
+@pytest.mark.slow
+def test_every_api_example_works(examples_env: ExampleEnvironment) -> None:
+    calls = [line for each in _examples("reference/api.md", "calls") for line in each.splitlines() if line[0] != "#"]
+    assert calls
+    _run_examples(examples_env, calls)

@@ -1,0 +1,495 @@
+"""Tests for the HTTP server's limits, timeouts and graceful shutdown."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import socket
+import ssl
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from pathlib import Path
+
+import httpx
+import pytest
+from starlette.types import ASGIApp, Receive, Scope, Send
+
+from relay.app.wiring.dispatcher_http import dispatcher_http
+from relay.process.errors import CannotRun
+from relay.process.sockets import UNREAD_TIMEOUT_SECONDS, bound_address, listen
+from relay.settings import BindAddress, read
+from relay.web.bodies import RequestBody, send_response
+from relay.web.responses import HttpResponse
+from relay.web.server import server as serving
+from relay.web.server.server import DEFAULT_TIMEOUTS, HEAD_BYTES, ConnectionTimeouts, serve
+from relay.web.server.tls import TlsConfig, tls_from_settings
+from tests.support.certificates import issue
+from tests.support.raw_http import ConnectionClosed, RawConnection, request
+
+TIMEOUT_SECONDS = 20.0
+GET = request("GET", "/")
+SHORT_HEAD = ConnectionTimeouts(head=0.05)
+
+
+async def hello(_: Scope, __: Receive, send: Send) -> None:
+    await send({"type": "http.response.start", "status": 200, "headers": [(b"content-length", b"5")]})
+    await send({"type": "http.response.body", "body": b"hello"})
+
+
+class RunningServer:
+    """A server started for one test."""
+
+    def __init__(self, url: str, stop: asyncio.Event, task: asyncio.Task[None]) -> None:
+        self.url = url
+        self.stop = stop
+        self.task = task
+
+
+@asynccontextmanager
+async def served(
+    app: ASGIApp,
+    *,
+    drain_seconds: float = TIMEOUT_SECONDS / 2,
+    tls: TlsConfig | None = None,
+    timeouts: ConnectionTimeouts = DEFAULT_TIMEOUTS,
+    unread_seconds: float = UNREAD_TIMEOUT_SECONDS,
+) -> AsyncIterator[RunningServer]:
+    stop, ready = asyncio.Event(), asyncio.Event()
+    listener = listen(BindAddress("127.0.0.1", 0), "RELAY_BIND", unread_seconds=unread_seconds)
+    url = f"http://{bound_address(listener)}"
+    task = asyncio.create_task(
+        serve(app, listener, stop=stop, ready=ready.set, drain_seconds=drain_seconds, tls=tls, timeouts=timeouts)
+    )
+    async with asyncio.timeout(TIMEOUT_SECONDS):
+        await ready.wait()
+    try:
+        yield RunningServer(url, stop, task)
+    finally:
+        stop.set()
+        async with asyncio.timeout(TIMEOUT_SECONDS):
+            await task
+
+
+def host_and_port(server: RunningServer) -> tuple[str, int]:
+    host, _, port = server.url.removeprefix("http://").partition(":")
+    return host, int(port)
+
+
+async def until_refused(server: RunningServer) -> None:
+    """Wait until the server refuses connections."""
+    while True:
+        try:
+            async with await RawConnection.connect(server.url):
+                pass
+        except OSError:
+            return
+
+
+async def test_oversized_head_is_rejected() -> None:
+    async with served(hello) as server, await RawConnection.connect(server.url) as wire:
+        await wire.write(b"GET / HTTP/1.1\r\nhost: relay.test\r\n")
+        for _ in range(HEAD_BYTES // 1024 + 8):
+            try:
+                await wire.write(b"x-filler: " + b"x" * 1012 + b"\r\n")
+            except OSError:
+                break
+        try:
+            reply = await wire.read_response()
+        except ConnectionClosed:  # Closing with unread data can reset the connection before the response arrives.
+            return
+        assert reply.status == 400
+        assert reply.json()["code"] == "malformed"
+
+
+async def test_non_http_input_gets_400_and_close() -> None:
+    async with served(hello) as server, await RawConnection.connect(server.url) as wire:
+        reply = await wire.exchange(b"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03\r\n\r\n")
+        assert reply.status == 400
+        assert reply.headers["content-type"] == "application/problem+json"
+        assert reply.headers["connection"] == "close"
+        await wire.wait_closed()
+
+
+async def test_head_sent_byte_by_byte_is_served() -> None:
+    async with served(hello) as server, await RawConnection.connect(server.url) as wire:
+        for position in range(len(GET) - 1):
+            await wire.write(GET[position : position + 1])
+        assert (await wire.exchange(GET[-1:])).body == b"hello"
+        assert (await wire.exchange(GET)).body == b"hello"
+
+
+async def echo(scope: Scope, receive: Receive, send: Send) -> None:
+    """Echo the body, and echo the request's `x-` headers in one response header."""
+    intake = RequestBody.from_scope(scope, receive)
+    body = b"".join([await intake.read(1 << 20)])
+    echoed = b";".join(b"%b=%b" % header for header in scope["headers"] if header[0].startswith(b"x-"))
+    await send_response(HttpResponse(200, b"text/plain", body, ((b"told", echoed),)), intake, send)
+
+
+POST = b"POST / HTTP/1.1\r\nhost: relay.test\r\n"
+CHUNKED = POST + b"transfer-encoding: chunked\r\n\r\n"
+UPGRADE_OFFERS = {
+    "java": b"connection: Upgrade, HTTP2-Settings\r\nupgrade: h2c\r\nhttp2-settings: AAEAAEAAAAIAAAAB\r\n",
+    "websocket": b"connection: upgrade\r\nupgrade: websocket\r\nsec-websocket-key: dGhlIHNhbXBsZSBub25jZQ==\r\n",
+}
+
+
+@pytest.mark.parametrize("offer", UPGRADE_OFFERS.values(), ids=UPGRADE_OFFERS)
+@pytest.mark.parametrize(
+    "framed", [b"content-length: 5\r\n\r\nhello", b"transfer-encoding: chunked\r\n\r\n5\r\nhello\r\n0\r\n\r\n"]
+)
+@pytest.mark.parametrize("step", [1, 7, 10_000])
+async def test_upgrade_offer_does_not_drop_request_body(offer: bytes, framed: bytes, step: int) -> None:
+    request_bytes = POST + offer + framed
+    async with served(echo) as server, await RawConnection.connect(server.url) as wire:
+        for _ in range(2):  # The second round shows that no bytes leak into the next request.
+            for position in range(0, len(request_bytes), step):
+                await wire.write(request_bytes[position : position + step])
+            assert (await wire.read_response()).body == b"hello"
+        await wire.write(2 * (b"GET / HTTP/1.1\r\nhost: relay.test\r\n" + offer + b"\r\n"))
+        assert (await wire.read_response()).body == b""
+        assert (await wire.exchange(POST + b"content-length: 2\r\n\r\nok")).body == b"ok"
+
+
+@pytest.mark.parametrize("space", [b" ", b"\t", b" \t  "])
+async def test_whitespace_around_header_value_is_stripped(space: bytes) -> None:
+    head = POST + b"content-length:" + space + b"5" + space + b"\r\nx-given:" + space + b"a b" + space + b"\r\n\r\n"
+    async with served(echo) as server, await RawConnection.connect(server.url) as wire:
+        reply = await wire.exchange(head + b"hello")
+        assert (reply.body, reply.headers["told"]) == (b"hello", "x-given=a b")
+
+
+async def test_trailer_is_not_a_header() -> None:
+    async with served(echo) as server, await RawConnection.connect(server.url) as wire:
+        await wire.write(CHUNKED + b"5\r\nhello\r\n0\r\nx-late: 1\r\n")
+        reply = await wire.exchange(b"\r\n")
+        assert (reply.body, reply.headers["told"]) == (b"hello", "")
+
+
+@pytest.mark.parametrize(
+    ("begin", "more"),
+    [(b"0\r\n", b"x-filler: " + b"x" * 1012 + b"\r\n"), (b"5;", b"x" * 1024)],
+    ids=["trailers", "extensions"],
+)
+async def test_oversized_chunk_framing_is_rejected(begin: bytes, more: bytes) -> None:
+    async with served(echo) as server, await RawConnection.connect(server.url) as wire:
+        await wire.write(CHUNKED + begin)
+        written = 0
+        while written < 64 * HEAD_BYTES:
+            try:
+                await wire.write(more)
+            except OSError:
+                break
+            written += len(more)
+        assert written < 64 * HEAD_BYTES
+
+
+async def test_body_does_not_count_toward_next_head_limit() -> None:
+    body = b"x" * (HEAD_BYTES + 1000)
+    async with served(echo) as server, await RawConnection.connect(server.url) as wire:
+        first = POST + b"content-length: %d\r\n\r\n" % len(body) + body
+        await wire.write(first + POST[:10])
+        assert (await wire.read_response()).body == body
+        assert (await wire.exchange(POST[10:] + b"content-length: 2\r\n\r\nok")).body == b"ok"
+
+
+@pytest.mark.parametrize(
+    "rest",
+    [
+        CHUNKED + b"zz\r\n",
+        CHUNKED + b"5\r\nhelloX",
+        POST + b"transfer-encoding: gzip\r\n\r\nx",
+        POST + b"transfer-encoding: gzip, chunked\r\n\r\n1\r\nx\r\n0\r\n\r\n",
+        POST + b"content-length: -1\r\n\r\n",
+    ],
+    ids=["invalid chunk size", "unterminated chunk", "unknown coding", "two codings", "negative length"],
+)
+async def test_invalid_framing_returns_400(rest: bytes) -> None:
+    async with served(echo) as server, await RawConnection.connect(server.url) as wire:
+        reply = await wire.exchange(rest)
+        assert (reply.status, reply.json()["code"]) == (400, "malformed")
+        await wire.wait_closed()
+
+
+async def test_garbage_after_request_does_not_affect_response() -> None:
+    async with served(echo) as server, await RawConnection.connect(server.url) as wire:
+        reply = await wire.exchange(POST + b"content-length: 2\r\n\r\nok\x16\x03\x01 nonsense\r\n\r\n")
+        assert (reply.status, reply.body, reply.headers["connection"]) == (200, b"ok", "close")
+        await wire.wait_closed()
+
+
+async def test_half_closed_client_gets_its_response() -> None:
+    may_respond = asyncio.Event()
+
+    async def slow(scope: Scope, receive: Receive, send: Send) -> None:
+        await may_respond.wait()
+        await echo(scope, receive, send)
+
+    async with (
+        served(slow) as server,
+        await RawConnection.connect(server.url) as wire,
+        await RawConnection.connect(server.url) as other,
+    ):
+        await wire.write(POST + b"content-length: 5\r\n\r\nhello")
+        wire.write_eof()
+        await other.write(b"no http")  # The server responds to this only after it has read the first client's EOF.
+        assert (await other.read_response()).status == 400
+        may_respond.set()
+        reply = await wire.read_response()
+        assert (reply.body, reply.headers["connection"]) == (b"hello", "close")
+        await wire.wait_closed()
+
+
+async def test_departed_client_is_disconnected_after_timeout() -> None:
+    entered, left = asyncio.Event(), asyncio.Event()
+
+    async def waiting(scope: Scope, receive: Receive, _: Send) -> None:
+        assert (await receive())["type"] == "http.request"
+        entered.set()
+        assert (await receive())["type"] == "http.disconnect"
+        left.set()
+
+    async with (
+        served(waiting, timeouts=ConnectionTimeouts(half_closed=0.05)) as server,
+        await RawConnection.connect(server.url) as wire,
+    ):
+        await wire.write(GET)
+        async with asyncio.timeout(TIMEOUT_SECONDS):
+            await entered.wait()
+            wire.write_eof()
+            await left.wait()
+
+
+async def test_truncated_body_returns_400() -> None:
+    async with served(echo) as server, await RawConnection.connect(server.url) as wire:
+        await wire.write(POST + b"content-length: 50\r\n\r\nhello")
+        wire.write_eof()
+        reply = await wire.read_response()
+        assert (reply.status, reply.json()["code"]) == (400, "malformed")
+
+
+@pytest.mark.parametrize("said", [b"", b"GET / HTTP/1.1\r\nhost: relay"], ids=["nothing", "partial head"])
+async def test_incomplete_head_times_out(said: bytes) -> None:
+    async with served(hello, timeouts=SHORT_HEAD) as server, await RawConnection.connect(server.url) as wire:
+        await wire.write(said)
+        await wire.wait_closed(TIMEOUT_SECONDS)
+
+
+async def test_second_request_has_its_own_deadline() -> None:
+    loop = asyncio.get_running_loop()
+    async with served(hello, timeouts=SHORT_HEAD) as server, asyncio.timeout(TIMEOUT_SECONDS):
+        # Blocking calls: the first request has arrived before the server accepts, so its own deadline cannot pass.
+        with socket.create_connection(host_and_port(server)) as client:
+            client.sendall(GET)
+            client.setblocking(False)
+            read = b""
+            while not read.endswith(b"hello"):
+                piece = await loop.sock_recv(client, 4096)
+                assert piece
+                read += piece
+            await loop.sock_sendall(client, GET[:-2])
+            assert await loop.sock_recv(client, 4096) == b""
+
+
+async def test_shutdown_finishes_request_and_refuses_new_connections() -> None:
+    entered, may_respond = asyncio.Event(), asyncio.Event()
+
+    async def slow(scope: Scope, receive: Receive, send: Send) -> None:
+        entered.set()
+        await may_respond.wait()
+        await hello(scope, receive, send)
+
+    async with served(slow) as server, await RawConnection.connect(server.url) as wire:
+        await wire.write(GET)
+        async with asyncio.timeout(TIMEOUT_SECONDS):
+            await entered.wait()
+            server.stop.set()
+            await until_refused(server)
+        may_respond.set()
+        assert (await wire.read_response()).body == b"hello"
+
+
+async def test_shutdown_serves_last_keep_alive_request_with_close() -> None:
+    async with (
+        served(hello, timeouts=ConnectionTimeouts(grace=600.0)) as server,
+        await RawConnection.connect(server.url) as wire,
+    ):
+        assert "connection" not in (await wire.exchange(GET)).headers
+        server.stop.set()
+        await until_refused(server)
+        reply = await wire.exchange(GET)
+        assert (reply.body, reply.headers["connection"]) == (b"hello", "close")
+        await wire.wait_closed()
+
+
+@pytest.mark.parametrize("why", ["stop", "idle"])
+async def test_request_racing_keep_alive_close_is_not_reset(why: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    """HAProxy retries an unread request after a clean close, but not after a reset."""
+    timeouts = ConnectionTimeouts(grace=0.0, keep_alive=0 if why == "idle" else 75)
+    loop, part = asyncio.get_running_loop(), serving.BoundedHttpProtocol._close_gracefully
+    with socket.socket() as client:
+
+        def send_during_close(connection: serving.BoundedHttpProtocol) -> None:
+            client.setblocking(True)
+            client.sendall(GET)
+            client.setblocking(False)
+            part(connection)
+
+        monkeypatch.setattr(serving.BoundedHttpProtocol, "_close_gracefully", send_during_close)
+        async with served(hello, timeouts=timeouts) as server, asyncio.timeout(TIMEOUT_SECONDS):
+            client.setblocking(False)
+            await loop.sock_connect(client, host_and_port(server))
+            await loop.sock_sendall(client, GET)
+            read = b""
+            while not read.endswith(b"hello"):
+                read += await loop.sock_recv(client, 4096)
+            if why == "stop":
+                server.stop.set()
+            assert await loop.sock_recv(client, 4096) == b""
+            client.shutdown(socket.SHUT_WR)
+            assert await loop.sock_recv(client, 4096) == b""
+
+
+async def test_shutdown_serves_connections_in_backlog() -> None:
+    """The kernel completes the connection even before the server accepts it."""
+    loop = asyncio.get_running_loop()
+    async with served(hello) as server:
+        waiting = [socket.create_connection(host_and_port(server)) for _ in range(30)]
+        for each in waiting:
+            each.sendall(GET)
+            each.setblocking(False)
+        server.stop.set()
+        async with asyncio.timeout(TIMEOUT_SECONDS):
+            for each in waiting:
+                read = b""
+                while got := await loop.sock_recv(each, 4096):
+                    read += got
+                each.close()
+                assert read.endswith(b"hello")
+
+
+async def test_shutdown_cancels_requests_after_drain_timeout() -> None:
+    async def never(_: Scope, __: Receive, ___: Send) -> None:
+        await asyncio.Event().wait()
+
+    async with served(never, drain_seconds=0.1) as server, await RawConnection.connect(server.url) as wire:
+        await wire.write(GET)
+        server.stop.set()
+        async with asyncio.timeout(TIMEOUT_SECONDS):
+            await server.task
+
+
+async def test_serves_https_with_certificate(tmp_path: Path) -> None:
+    issued = issue(tmp_path, "localhost", "127.0.0.1")
+    settings = read({"RELAY_TLS_CERT": str(issued.certificate), "RELAY_TLS_KEY": str(issued.key)})
+    async with served(hello, tls=tls_from_settings(settings)) as server:
+        trusting = ssl.create_default_context(cafile=str(issued.ca_file))
+        async with httpx.AsyncClient(verify=trusting, trust_env=False) as client:
+            assert (await client.get(server.url.replace("http:", "https:"))).text == "hello"
+
+
+async def test_incomplete_handshake_does_not_delay_shutdown(tmp_path: Path) -> None:
+    issued = issue(tmp_path, "localhost", "127.0.0.1")
+    settings = read({"RELAY_TLS_CERT": str(issued.certificate), "RELAY_TLS_KEY": str(issued.key)})
+    async with (
+        served(hello, tls=tls_from_settings(settings), drain_seconds=600) as server,
+        await RawConnection.connect(server.url) as wire,
+    ):
+        await wire.write(b"\x16\x03\x01")
+        server.stop.set()
+        async with asyncio.timeout(TIMEOUT_SECONDS):
+            await server.task
+        await wire.wait_closed()
+
+
+async def test_silent_handshake_times_out(tmp_path: Path) -> None:
+    issued = issue(tmp_path, "localhost", "127.0.0.1")
+    settings = read({"RELAY_TLS_CERT": str(issued.certificate), "RELAY_TLS_KEY": str(issued.key)})
+    async with (
+        served(hello, timeouts=SHORT_HEAD, tls=tls_from_settings(settings)) as server,
+        await RawConnection.connect(server.url) as wire,
+    ):
+        await wire.wait_closed(TIMEOUT_SECONDS)
+
+
+async def test_unread_response_is_abandoned() -> None:
+    finished = asyncio.Event()
+
+    async def large(_: Scope, __: Receive, send: Send) -> None:
+        await send({"type": "http.response.start", "status": 200, "headers": []})
+        await send({"type": "http.response.body", "body": bytes(32 << 20), "more_body": True})
+        # Blocks until the buffer drains or the connection closes.
+        await send({"type": "http.response.body", "body": b""})
+        finished.set()
+
+    async with served(large, unread_seconds=0.5) as server:
+        with socket.socket() as silent:
+            silent.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+            silent.setblocking(False)
+            await asyncio.get_running_loop().sock_connect(silent, host_and_port(server))
+            await asyncio.get_running_loop().sock_sendall(silent, GET)
+            async with asyncio.timeout(TIMEOUT_SECONDS):
+                await finished.wait()
+
+
+def test_unusable_certificate_error_names_settings(tmp_path: Path) -> None:
+    issued = issue(tmp_path, "localhost")
+    settings = read({"RELAY_TLS_CERT": str(issued.ca_file), "RELAY_TLS_KEY": str(issued.key)})
+    with pytest.raises(CannotRun, match=r"RELAY_TLS_CERT.*RELAY_TLS_KEY"):
+        tls_from_settings(settings)
+
+
+def exposition(accept: str) -> tuple[str, bytes]:
+    return "text/plain", f"relay_in_flight 0 for {accept}\n".encode()
+
+
+async def test_dispatcher_serves_metrics_in_requested_format() -> None:
+    async with (
+        served(dispatcher_http(exposition, lambda: False)) as server,
+        await RawConnection.connect(server.url) as wire,
+    ):
+        reply = await wire.exchange(request("GET", "/metrics", headers={"accept": "application/openmetrics-text"}))
+        assert reply.status == 200
+        assert reply.body == b"relay_in_flight 0 for application/openmetrics-text\n"
+
+
+async def test_dispatcher_metrics_exception_returns_500_and_is_logged(
+    caplog: pytest.LogCaptureFixture,
+) -> None:
+    def broken(_: str) -> tuple[str, bytes]:
+        raise LookupError("a bug")
+
+    async with (
+        served(dispatcher_http(broken, lambda: False)) as server,
+        await RawConnection.connect(server.url) as wire,
+    ):
+        reply = await wire.exchange(request("GET", "/metrics"))
+        assert (reply.status, json.loads(reply.body)["code"]) == (500, "internal")
+        assert (await wire.exchange(request("GET", "/healthz"))).status == 200
+    assert "a bug" in caplog.text
+
+
+@pytest.mark.parametrize(("draining", "status"), [(False, 200), (True, 503)])
+async def test_dispatcher_healthz_fails_while_draining(draining: bool, status: int) -> None:
+    async with (
+        served(dispatcher_http(exposition, lambda: draining)) as server,
+        await RawConnection.connect(server.url) as wire,
+    ):
+        reply = await wire.exchange(request("GET", "/healthz"))
+        assert reply.status == status
+        assert json.loads(reply.body) == {"status": "draining" if draining else "ok"}
+
+
+@pytest.mark.parametrize(
+    ("method", "path", "status", "code"),
+    [("GET", "/", 404, "not_found"), ("POST", "/metrics", 405, "method_not_allowed")],
+)
+async def test_dispatcher_returns_problem_for_unsupported_requests(
+    method: str, path: str, status: int, code: str
+) -> None:
+    async with (
+        served(dispatcher_http(exposition, lambda: False)) as server,
+        await RawConnection.connect(server.url) as wire,
+    ):
+        reply = await wire.exchange(request(method, path))
+        assert (reply.status, reply.json()["code"]) == (status, code)
