@@ -34,7 +34,7 @@ from relay.tools.loadtest.installation import BenchEnvironment, bench_environmen
 from tests.store import bulk
 
 TIMEOUT_SECONDS = 600.0
-Result = TypeVar("Answer")
+Result = TypeVar("Result")
 
 PER_TENANT = 100
 KEYS = 100_000

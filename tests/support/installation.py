@@ -71,7 +71,7 @@ SHORT_LEASE = {
 UNLIMITED = {"rate_per_second": 100_000, "burst": 100_000, "max_in_flight": 64}
 """Endpoint fields that effectively disable rate limiting."""
 
-T = TypeVar("Answer")
+T = TypeVar("T")
 
 
 NO_CA_CONTEXT = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)

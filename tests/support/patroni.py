@@ -44,7 +44,7 @@ STOP_SECONDS = 60.0
 ROLE, PASSWORD = "relay", "not-a-secret"
 SUPERUSER = "postgres"
 
-T = TypeVar("Answer")
+T = TypeVar("T")
 
 
 @dataclass(frozen=True, slots=True)

@@ -27,7 +27,7 @@ from typing import TypeVar
 from relay.tools.embedded import ServerInUse
 from relay.tools.embedded.lock import FileLock
 
-T = TypeVar("Made")
+T = TypeVar("T")
 
 _PREFIX = "relay-run-"
 _WATCHED = "places"

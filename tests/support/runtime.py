@@ -14,7 +14,7 @@ from typing import TypeVar
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import TelemetryEvent
 
-EventT = TypeVar("Kind")
+EventT = TypeVar("EventT")
 
 
 def real_runtime() -> Runtime:

@@ -40,7 +40,7 @@ CLOSE_SECONDS = 1.0
 """Timeout for each of the two steps of `close`, and for closing idle connections after an error."""
 
 _START = b"0-0"
-Result = TypeVar("Answer")
+Result = TypeVar("Result")
 
 
 class RedisStreams:
