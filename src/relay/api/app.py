@@ -43,7 +43,7 @@ def create_api(
     app.state.bodies = BodyReader(max_body_bytes)
     app.add_exception_handler(RequestValidationError, _validation_error)
     app.add_exception_handler(HTTPException, _routing_error)
-    app.add_middleware(AuthMiddleware, deps=deps, once=replay_guard, bodies=app.state.bodies)
+    app.add_middleware(AuthMiddleware, deps=deps, replay_guard=replay_guard, bodies=app.state.bodies)
     app.add_middleware(ErrorMiddleware)
     # Build the document now. It takes 0.1 s, which would block the event loop during the first request.
     document = openapi_document(version)
