@@ -80,10 +80,15 @@ FAST_TESTS := $(addprefix tests/,domain settings transports web gateway)
 test-fast: $(DEV)  ## Run the quickest tests (about a minute)
 	@$(PYTEST) -m "not slow" $(FAST_TESTS)
 
+# Compile the tests once. Otherwise every worker of the first run would compile all of them.
+$(VENV)/.collected: $(DEV)
+	@$(BIN)/python -m pytest --collect-only -qqq --ignore tests/domain
+	@touch $@
+
 # domain-coverage runs tests/domain, so the main run leaves that directory out.
 .PHONY: test
 test:  ## Run every check and all tests except the slow ones (under 10 minutes)
-	@$(MAKE) --no-print-directory -j 3 test-tools check domain-coverage
+	@$(MAKE) --no-print-directory -j 3 test-tools check domain-coverage $(VENV)/.collected
 	@$(PYTEST) -m "not slow" --ignore tests/domain
 
 .PHONY: test-full

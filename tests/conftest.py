@@ -38,6 +38,11 @@ _run = pytest.StashKey[Run]()
 _leftovers = pytest.StashKey[list[str]]()
 
 
+def pytest_collection_modifyitems(items):
+    """Start the system tests first. They take the longest, and other workers would sit idle while they finish."""
+    items.sort(key=lambda item: not item.nodeid.startswith("tests/system/"))
+
+
 def pytest_runtest_setup(item):
     for marker in item.iter_markers("requires_tool"):
         for name in marker.args:

@@ -12,7 +12,7 @@ from relay.cli.main import relay
 
 def commands() -> Iterator[tuple[click.Context, click.Command]]:
     """Yield every command that is not a group, in help order, with a context that has its full name."""
-    yield from _leaf_commands(click.Context(relay, info_name="relay"), relay)
+    yield from _leaf_commands(click.Context(relay, info_name="relay", **relay.context_settings), relay)
 
 
 def _leaf_commands(ctx: click.Context, group: click.Group) -> Iterator[tuple[click.Context, click.Command]]:

@@ -18,9 +18,9 @@ LOOPS = {
     Loop.CLAIMER, Loop.WAKEUPS, Loop.RECORDER, Loop.REAPER, Loop.HEARTBEAT, Loop.MAINTAINER, Loop.REPORTER,
 }  # fmt: skip
 PERIODS = (
-    (partitions, "EVERY_SECONDS"),
-    (reaper, "EVERY_SECONDS"),
-    (queue_metrics, "EVERY_SECONDS"),
+    (partitions, "INTERVAL_SECONDS"),
+    (reaper, "INTERVAL_SECONDS"),
+    (queue_metrics, "INTERVAL_SECONDS"),
     (recorder, "QUIET_SECONDS"),
     (wakeups, "QUIET_SECONDS"),
 )

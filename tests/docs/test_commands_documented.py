@@ -46,7 +46,7 @@ def test_every_option_has_help_sentence(path: str, ctx: click.Context, command: 
 
 
 def test_every_listed_command_loads_under_its_name() -> None:
-    ctx = click.Context(relay)
+    ctx = click.Context(relay, **relay.context_settings)
     for name, entry in COMMANDS.items():
         command = relay.get_command(ctx, name)
         assert command is not None

@@ -497,9 +497,9 @@ async def test_late_subscriber_does_not_receive_stale_snapshot(
         polls = 0
 
         async def __call__(self) -> Any:
-            if self.looks:
+            if self.polls:
                 await resume_polling.wait()
-            self.looks += 1
+            self.polls += 1
             return await super().__call__()
 
     joins: asyncio.Queue[None] = asyncio.Queue()

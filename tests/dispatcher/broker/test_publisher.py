@@ -292,10 +292,10 @@ async def test_pause_after_slow_scan_stays_within_keepalive(
 ) -> None:
     offset, scan = 0.0, PublisherSession.scan
 
-    async def slow(session: PublisherSession, *, after: UUID, most_of_a_lane: int) -> ReadyScan:
+    async def slow(session: PublisherSession, *, after: UUID, max_per_endpoint: int) -> ReadyScan:
         nonlocal offset
         offset += seconds
-        return await scan(session, after=after, most_of_a_lane=most_of_a_lane)
+        return await scan(session, after=after, max_per_endpoint=max_per_endpoint)
 
     monkeypatch.setattr(PublisherSession, "scan", slow)
     runtime, wakeup = replace(real_runtime(), monotonic=lambda: time.monotonic() + offset), RecordingWakeup()

@@ -90,6 +90,7 @@ async def test_trace_propagates_from_sender_to_receiver(
     assert ended["delivery_id"] == receipt["deliveries"][0]["id"]
 
 
+@pytest.mark.slow
 async def test_untraced_request_starts_a_new_trace(
     services: list[Service], receiver: Receiver, collector: Collector
 ) -> None:
@@ -116,6 +117,7 @@ async def test_rejected_request_has_only_a_server_span(services: list[Service], 
     assert (span.kind, attributes(span)["http.response.status_code"]) == (Span.SPAN_KIND_SERVER, 400)
 
 
+@pytest.mark.slow
 async def test_unreachable_collector_drops_spans_without_blocking(
     gateways_only: SharedRelay, receiver: Receiver
 ) -> None:
