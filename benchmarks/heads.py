@@ -48,8 +48,8 @@ class AppendResults:
         percentiles = statistics.quantiles(self.durations_ms, n=100)
         samples = max(self.waits.total(), 1)
         return (
-            f"| {appenders} | {title} | {len(self.durations_ms) / SECONDS:,.0f} | {percentiles[49]:.0f} | {percentiles[98]:.0f} |"
-            f" {self.waits['another append'] / samples:.0%} |"
+            f"| {appenders} | {title} | {len(self.durations_ms) / SECONDS:,.0f} |"
+            f" {percentiles[49]:.0f} | {percentiles[98]:.0f} | {self.waits['another append'] / samples:.0%} |"
         )
 
 

@@ -93,7 +93,8 @@ class RunningDrain:
                 raise RuntimeError("Deliveries have stopped. See dispatcher.log.")
             cost = (end_cpu - start_cpu) / (end_count - start_count) * 1e6
             report(
-                f"{title:>20} {(end_count - start_count) / (now - start):8,.0f} deliveries/s {cost:7,.0f} µs of CPU time each"
+                f"{title:>20} {(end_count - start_count) / (now - start):8,.0f} deliveries/s "
+                f"{cost:7,.0f} µs of CPU time each"
             )
         return [
             (end_count - start_count) / (now - start)

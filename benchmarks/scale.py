@@ -171,8 +171,8 @@ class ScaleBench:
         self.add_cell(
             f"a gateway loads {KEYS:,} tenants with one key each",
             (
-                f"{spent:.1f} s of database CPU, {cpu_seconds:.1f} s of gateway CPU, longest stall {1e3 * stall:.0f} ms, "
-                f"{(_memory() - before) / KEYS:,.0f} bytes each"
+                f"{spent:.1f} s of database CPU, {cpu_seconds:.1f} s of gateway CPU, "
+                f"longest stall {1e3 * stall:.0f} ms, {(_memory() - before) / KEYS:,.0f} bytes each"
             ),
         )
 

@@ -23,8 +23,12 @@ _DESCRIPTIONS = {
         "[Telegram and Discord](../guides/endpoints.md#telegram-and-discord)"
     ),
     EgressRejectionReason.NO_ADDRESS: "a hostname that resolves to no address",
-    EgressRejectionReason.UNREADABLE_ADDRESS: "a resolved address that cannot be parsed or was not validated before connecting",
-    EgressRejectionReason.OWN_ADDRESS: "an address that Relay itself listens on; if loopback is allowed, only its own ports",
+    EgressRejectionReason.UNREADABLE_ADDRESS: (
+        "a resolved address that cannot be parsed or was not validated before connecting"
+    ),
+    EgressRejectionReason.OWN_ADDRESS: (
+        "an address that Relay itself listens on; if loopback is allowed, only its own ports"
+    ),
 }
 """Descriptions of the reasons that are not defined by address ranges."""
 

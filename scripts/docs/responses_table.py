@@ -41,7 +41,8 @@ def reference() -> str:
     for error in ErrorClass:
         results.setdefault(classify_result(SendResult(error_class=error)), []).append(f"`{error}`")
     rows = [
-        f"| {', '.join(results[classification])} | {classification.outcome_class} | `{classification.reason}` | {_ACTIONS[classification.reason]} |"
+        f"| {', '.join(results[classification])} | {classification.outcome_class} | "
+        f"`{classification.reason}` | {_ACTIONS[classification.reason]} |"
         for classification in sorted(
             results, key=lambda classification: list(OutcomeReason).index(classification.reason)
         )

@@ -1,7 +1,7 @@
 """Generate the table of retry schedules from the retry policies.
 
-It shows the delays from `backoff.next_retry_delay` when every attempt fails immediately, the endpoint is never blocked, and
-there is no jitter.
+It shows the delays from `backoff.next_retry_delay` when every attempt fails immediately, the endpoint is never
+blocked, and there is no jitter.
 """
 
 from __future__ import annotations

@@ -54,8 +54,8 @@ def embedded_max_connections(settings: Settings) -> int:
     allowed = max(MIN_EMBEDDED_CONNECTIONS, needed + needed // 4 + SPARE_CONNECTIONS)
     if allowed > MAX_EMBEDDED_CONNECTIONS:
         raise CannotRun(
-            f"{_describe_demand(needed, settings)}, which is more than the embedded server supports. Lower one of these "
-            "settings, or set DATABASE_URL to an external server."
+            f"{_describe_demand(needed, settings)}, which is more than the embedded server supports. "
+            "Lower one of these settings, or set DATABASE_URL to an external server."
         )
     return allowed
 

@@ -82,8 +82,8 @@ def _at_most(lesser: str, greater: str) -> _Check:
         (lesser, greater),
         lambda s: bool(getattr(s, lesser) <= getattr(s, greater)),
         lambda s: (
-            f"is {parsers.format_number(getattr(s, lesser))}, which exceeds {_describe(s, greater)}: lower the first or "
-            "raise the second"
+            f"is {parsers.format_number(getattr(s, lesser))}, which exceeds {_describe(s, greater)}: "
+            "lower the first or raise the second"
         ),
     )
 

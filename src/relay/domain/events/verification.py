@@ -66,7 +66,9 @@ VIOLATION_DESCRIPTIONS: Mapping[ViolationKind, str] = {
     ViolationKind.DELIVERY_WITHOUT_RECEIPT: "a delivery that has no receipt and no event",
     ViolationKind.MISPLACED_DELIVERY: "a delivery whose ID is outside its receipt's ID range, so lookups miss it",
     ViolationKind.DELIVERY_DIFFERS: "a delivery whose tenant or day differs from its event's",
-    ViolationKind.DELIVERY_WITHOUT_ENDPOINT: "a delivery to an endpoint that never existed or belongs to another tenant",
+    ViolationKind.DELIVERY_WITHOUT_ENDPOINT: (
+        "a delivery to an endpoint that never existed or belongs to another tenant"
+    ),
     ViolationKind.IMPOSSIBLE_STATE: "a delivery in a state that no transition produces, where it may be stuck",
     ViolationKind.VOID_MISMATCH: "a void delivery of an event that is not void, or the reverse",
     ViolationKind.LEFTOVER_RECEIPT: "a receipt from a pruned day that is still pending or remains a day after pruning",

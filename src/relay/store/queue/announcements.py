@@ -51,8 +51,8 @@ class ReadyQueue:
 class ReadyScan:
     """The result of scanning the endpoints after `after`.
 
-    `resume_after` is the next cursor, or `FIRST_ENDPOINT` after the last endpoint. `is_unmarked` means that an endpoint is
-    blocked and no claim has recorded that yet.
+    `resume_after` is the next cursor, or `FIRST_ENDPOINT` after the last endpoint. `is_unmarked` means that an
+    endpoint is blocked and no claim has recorded that yet.
     """
 
     after: UUID

@@ -30,8 +30,8 @@ class TlsConfig:
             context.load_cert_chain(self.certificate, self.key)
         except OSError as error:  # ssl.SSLError is a subclass of OSError.
             raise CannotRun(
-                f"Cannot load the certificate {self.certificate} with the key {self.key}: {_describe_error(error)}. Set "
-                "RELAY_TLS_CERT and RELAY_TLS_KEY to a matching pair of PEM files."
+                f"Cannot load the certificate {self.certificate} with the key {self.key}: {_describe_error(error)}. "
+                "Set RELAY_TLS_CERT and RELAY_TLS_KEY to a matching pair of PEM files."
             ) from error
         if self.client_ca is not None:
             _request_client_certificates(context, self.client_ca)

@@ -50,7 +50,8 @@ def explain(receipt: Json, endpoints: Mapping[str, Json], now: datetime, advice:
             f"to {len(missing)} of {receipt['delivery_count']} endpoints ({_count_by_status(missing)}), including "
             f"{first['consumer']}"
         )
-    return f"Not delivered {where}: {_cause(receipt, first, endpoints, now, advice)}{_earliest_other_attempt(missing, first, now)}."
+    cause = _cause(receipt, first, endpoints, now, advice)
+    return f"Not delivered {where}: {cause}{_earliest_other_attempt(missing, first, now)}."
 
 
 def no_route_reason(receipt: Json) -> str:
@@ -65,7 +66,8 @@ def _explain_closed(receipt: Json) -> str:
             last = max((each["at_ms"] for each in receipt["timeline"] if each["what"] == "acked"), default=0.0)
             endpoints = "1 endpoint" if count == 1 else f"all {count} endpoints"
             after = " after a re-drive" if receipt["outcome"] == "delivered_after_redrive" else ""
-            return f"Delivered to {endpoints}{after}. The last acknowledgment came {format_duration(last)} after the request."
+            elapsed = format_duration(last)
+            return f"Delivered to {endpoints}{after}. The last acknowledgment came {elapsed} after the request."
         case "closed_incomplete":
             discarded = f"{receipt['discarded']} of {max(count, 1)} deliveries discarded"
             return f"Not fully delivered: {discarded}. Relay will make no more attempts."

@@ -13,7 +13,7 @@ from importlib.resources import files
 
 from relay.domain.endpoints.config import SignatureProfile
 
-SECRET_PLACEHOLDER = "whsec_…"
+SECRET_PLACEHOLDER = "whsec_…"  # noqa: S105 - a placeholder, not a secret
 
 FILES: Mapping[str, tuple[str, str]] = {
     "by-hand.py.txt": ("docs/guides/receiving.md", "def receive(headers"),

@@ -104,7 +104,7 @@ def _indent(label: list[str]) -> Iterator[str]:
                 yield _newline(depth)
         elif depth and previous in ("[", "{", ","):
             yield _newline(depth)
-        yield f"{token} " if token == ":" else token
+        yield f"{token} " if token == ":" else token  # noqa: S105 - a JSON token, not a password
         depth += token in ("[", "{")
         previous = token
 

@@ -156,7 +156,10 @@ def check_login(
             message = str(error)
             if time.monotonic() >= deadline:
                 if "password authentication failed" in message:
-                    message += f"\nIf {credentials_file} came from another database, delete it. The next start sets new passwords."
+                    message += (
+                        f"\nIf {credentials_file} came from another database, delete it. "
+                        "The next start sets new passwords."
+                    )
                 raise StartFailed(f"PostgreSQL is running, but Relay cannot log in: {message}") from error
         else:
             return

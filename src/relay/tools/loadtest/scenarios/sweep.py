@@ -233,9 +233,8 @@ def run(plan: SweepPlan, on_progress: ProgressCallback, save: Callable[[SweepRes
         sweep = SweepResult(plan, this_machine(asyncio.run(env.version())), steps=len(all_steps))
     try:
         for index, step in enumerate(all_steps):
-            on_progress(
-                f"{index + 1} of {len(all_steps)}: {describe_step(step)}{_time_remaining(time.monotonic() - started, index, len(all_steps))}"
-            )
+            remaining = _time_remaining(time.monotonic() - started, index, len(all_steps))
+            on_progress(f"{index + 1} of {len(all_steps)}: {describe_step(step)}{remaining}")
             sweep.measured.append(_run_step(plan, step))
             sweep.seconds = round(time.monotonic() - started, 1)
             save(sweep)
