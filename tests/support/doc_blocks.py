@@ -1,8 +1,8 @@
 """Parse the code blocks in the README and the docs.
 
 A comment before a block says how it is tested. ``<!-- run: tests/… -->`` names the test that runs it, and ``<!-- not
-run: … -->`` explains why none can. ``tests/system/test_doc_examples.py`` runs the shell commands and queries that have no
-comment. Generated sections have no comments.
+run: … -->`` explains why none can. ``tests/system/test_doc_examples.py`` runs the shell commands and queries that have
+no comment. Generated sections have no comments.
 """
 
 from __future__ import annotations

@@ -116,7 +116,8 @@ class ExampleEnvironment:
         if result.returncode:
             tail = (home / "said").read_text()[-1500:]
             raise ExampleFailed(
-                f"{description} exited with status {result.returncode}: {self.localize(script)}\n{result.stderr}\n…{tail}"
+                f"{description} exited with status {result.returncode}: {self.localize(script)}\n"
+                f"{result.stderr}\n…{tail}"
             )
 
     def _environment(self) -> dict[str, str]:

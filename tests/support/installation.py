@@ -194,7 +194,8 @@ class Service:
             printed = list(self._printed)
         if found is None:
             raise WaitTimeout(
-                f"timed out after {timeout:g} s waiting until {self} {description}; stdout: {printed}\n{self.log_tail()}"
+                f"timed out after {timeout:g} s waiting until {self} {description}; "
+                f"stdout: {printed}\n{self.log_tail()}"
             )
         return found
 

@@ -249,7 +249,7 @@ class Prometheus:
         return await eventually(stable_time, timeout, "every target is scraped several times in a row")
 
     async def until_firing(self, name: str, timeout: float, **labels: str) -> list[Alert]:
-        """Wait until a matching alert fires, and return all that do. Raises `WaitTimeout`, listing the active alerts."""
+        """Wait for matching alerts to fire and return them, or raise `WaitTimeout` listing the active alerts."""
 
         async def fires() -> list[Alert]:
             return self.firing(name, **labels)

@@ -209,8 +209,8 @@ _OWN_ROWS = """
 class SharedRelay:
     """One test's view of a Relay that many tests share.
 
-    The test starts with no endpoints, and `fetch`, `value` and `wait_until_delivered` see only the events that it posted.
-    Metrics, logs and API listings include earlier tests. Do not create API keys or stop the shared processes.
+    The test starts with no endpoints, and `fetch`, `value` and `wait_until_delivered` see only the events that it
+    posted. Metrics, logs and API listings include earlier tests. Do not create API keys or stop shared processes.
     """
 
     def __init__(self, installation: Installation, after: UUID):

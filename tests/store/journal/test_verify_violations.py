@@ -144,7 +144,7 @@ CORRUPTIONS = [
     Corruption("too few acks", "update receipts set acked = 1 where id = $1", {K.COUNTERS_DIFFER}, state="delivered"),
     Corruption("too many acks", "update receipts set acked = 2 where id = $1", {K.COUNTERS_DIFFER}, state="dead"),
     Corruption("no discards", "update receipts set discarded = 0 where id = $1", {K.COUNTERS_DIFFER}, state="given_up"),
-    Corruption("too many discards", "update receipts set discarded = 1 where id = $1", {K.COUNTERS_DIFFER}, state="dead"),
+    Corruption("extra discards", "update receipts set discarded = 1 where id = $1", {K.COUNTERS_DIFFER}, state="dead"),
     *(
         Corruption(
             f"closed although {state}", "update receipts set outcome = 'delivered', closed_at = now() where id = $1",

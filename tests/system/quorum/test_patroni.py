@@ -192,7 +192,8 @@ async def test_killing_leaders_under_load_loses_no_accepted_event(scenario: Scen
             scenario.nodes.start(lost)
             await scenario.nodes.wait_until_healthy()
             report(
-                f"kill {number}: {lost} lost, {leader} leads after {election_seconds:.1f} s, {pause:.1f} s without a 202"
+                f"kill {number}: {lost} lost, {leader} leads after {election_seconds:.1f} s, "
+                f"{pause:.1f} s without a 202"
             )
         await scenario.load.wait_for_progress()
     await scenario.assert_nothing_lost()
