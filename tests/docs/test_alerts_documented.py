@@ -21,7 +21,7 @@ def test_alerts_and_sections_match() -> None:
 @pytest.mark.parametrize("section", SECTIONS.values(), ids=SECTIONS)
 def test_section_has_meaning_diagnosis_and_fix(section: str) -> None:
     parts = re.findall(r"^\*\*([^*]+)\.\*\* \S", section, re.MULTILINE)
-    assert parts == ["Meaning", "First look", "Fix"]
+    assert parts == ["Meaning", "Diagnosis", "Fix"]
 
 
 @pytest.mark.parametrize("name", SECTIONS)
