@@ -17,13 +17,13 @@ import uvloop
 
 from relay.sandbox import pool
 from relay.sandbox import worker as judge_process
-from relay.sandbox.pool import AcceptedSchema, JudgeLimits, ValidationLimitExceeded, ValidatorPool
+from relay.sandbox.pool import AcceptedSchema, ValidationLimitExceeded, ValidatorLimits, ValidatorPool
 from relay.web.problems import ErrorCode, ProblemError
 from tests.support.installation import eventually
 
 BOMB = json.dumps({"properties": {"a": {"anyOf": [{"$ref": "#"}, {"$ref": "#"}]}}, "type": "object"}).encode()
 TENANT, OTHER = "acct_default", "acct_other"
-GENEROUS_LIMITS = JudgeLimits(long_seconds=60.0, waiting_seconds=60.0, answering_seconds=60.0)
+GENEROUS_LIMITS = ValidatorLimits(long_seconds=60.0, waiting_seconds=60.0, answering_seconds=60.0)
 DEEP = b'{"a":' * 60 + b"1" + b"}" * 60
 
 
@@ -35,7 +35,7 @@ async def validator_pool(request: pytest.FixtureRequest) -> AsyncIterator[Valida
 
 
 def with_limits(**limits: float) -> pytest.MarkDecorator:
-    return pytest.mark.parametrize("judge", [limits], indirect=True)
+    return pytest.mark.parametrize("validator_pool", [limits], indirect=True)
 
 
 def pid_of(validator_pool: ValidatorPool) -> int:
