@@ -32,11 +32,11 @@ async def measure(house: DispatchHarness, receiver: Receiver) -> list[float]:
         await create_partition(house.database, table, datetime.now(UTC).date() - timedelta(days=100))
     await house.execute(DROP_FUTURE_PARTITIONS)
     endpoint = await house.endpoint(receiver.url("/ok"))
-    often, durations = fast_runtime(0.3), []
+    runtime, durations = fast_runtime(0.3), []
     reader = await asyncpg.connect(house.dsn)
     try:
         await reader.execute("begin; select (select count(*) from journal), (select count(*) from delivery_attempts)")
-        async with house.dispatching(ambient=often), house.dispatching(ambient=often):
+        async with house.dispatching(ambient=runtime), house.dispatching(ambient=runtime):
             await house.until(lambda: bool(house.emitted(LoopHeldUp)))
             for _ in range(APPENDS):
                 await asyncio.sleep(INTERVAL_SECONDS)

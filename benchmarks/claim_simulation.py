@@ -238,13 +238,13 @@ HEADER = (
 def main() -> int:
     """Print the table."""
     parser = argparse.ArgumentParser(prog="python -m benchmarks.claim_simulation")
-    parser.add_argument("--lanes", type=int, default=10_000)
+    parser.add_argument("--endpoints", type=int, default=10_000)
     parser.add_argument("--seconds", type=float, default=4.0)
     parser.add_argument("--seed", type=int, default=1)
     options = parser.parse_args()
     print(HEADER)
     for dispatchers, cores, rate, wake_all in CASES:
-        case = SimulationCase(dispatchers, cores, rate, options.lanes, options.seconds, options.seed, wake_all)
+        case = SimulationCase(dispatchers, cores, rate, options.endpoints, options.seconds, options.seed, wake_all)
         print(row(case), flush=True)
     return 0
 

@@ -49,13 +49,13 @@ LONG_RETENTION = dict.fromkeys(
 
 LISTS = (
     "/console/events?type=invoice.paid",
-    "/console/events?type=nobody.ever.sent.this",
+    "/console/events?type=unused.event.type",
     "/console/events?state=open",
     "/console/events?consumer=mailer",
     "/console/dead-letters?consumer=mailer",
     "/console/dead-letters/redrive?consumer=mailer",
     "/console/dead-letters/redrive?type=invoice.paid",
-    "/console/dead-letters/redrive?type=nobody.ever.sent.this",
+    "/console/dead-letters/redrive?type=unused.event.type",
 )
 """Pages whose cost depends on the filter, which matches many, few or none of a million rows."""
 

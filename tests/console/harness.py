@@ -196,7 +196,7 @@ class ConsoleHarness:
                 sight=partial(fetch_replication_status, relay.database),
                 quorum=1,
                 tail=tail or JournalTail(relay.database, relay.barrier),
-                ambient=runtime or fast_runtime(),
+                runtime=runtime or fast_runtime(),
                 is_draining=relay.draining,
                 version="1.2.3",
                 bulk=bulk or BulkLimits(),

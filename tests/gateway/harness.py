@@ -24,7 +24,7 @@ from relay.domain.events.schema import parse_schema_name
 from relay.domain.runtime import Runtime
 from relay.gateway import Gateway, IngestLimits, IngestRules, create_gateway
 from relay.gateway.append.appender import AppendTuning
-from relay.sandbox.pool import JudgeLimits, ValidatorPool
+from relay.sandbox.pool import ValidatorLimits, ValidatorPool
 from relay.store.db.database import CommitMode, Database
 from relay.store.encryption.vault import Vault, new_key
 from relay.store.endpoints.config import EndpointStore
@@ -45,7 +45,7 @@ BATCH_PATH = "/v1/events/batch"
 JSON = ("Content-Type", "application/json")
 MAX_PAYLOAD_BYTES = 65_536
 MAX_BATCH_BYTES = 262_144
-VALIDATOR_LIMITS = JudgeLimits(waiting_seconds=DEADLINE, answering_seconds=DEADLINE)
+VALIDATOR_LIMITS = ValidatorLimits(waiting_seconds=DEADLINE, answering_seconds=DEADLINE)
 
 Headers = Iterable[tuple[str, str]]
 

@@ -194,7 +194,7 @@ class DispatchHarness:
         names a scripted resolver.
         """
         connecting = {} if database_timeout is None else {"connect_seconds": database_timeout}
-        listening = {} if database_timeout is None else {**connecting, "answer_seconds": database_timeout}
+        listening = {} if database_timeout is None else {**connecting, "ping_timeout_seconds": database_timeout}
         measuring = {} if database_timeout is None else {"measuring_seconds": database_timeout}
         pool = partial(Database.connect, self.dsn, timeout=database_timeout, **connecting)
         claims = await pool(name="claims", size=1, commits=CommitMode.LAZY)

@@ -50,7 +50,7 @@ def required_scope(method: str, path: str) -> Scope | None:
 
 
 class AuthMiddleware:
-    """Stores the caller in the ASGI scope, or raises `Refused`."""
+    """Stores the caller in the ASGI scope, or raises `ProblemError`."""
 
     def __init__(self, app: ASGIApp, *, deps: ServiceDeps, replay_guard: ReplayGuard, bodies: BodyReader) -> None:
         self._app = app

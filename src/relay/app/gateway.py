@@ -292,7 +292,7 @@ def _console_deps(settings: Settings, deps: ServiceDeps, pools: _Pools) -> Conso
         sight=partial(fetch_replication_status, pools.checks),
         quorum=settings.journal_quorum,
         tail=JournalTail(pools.api, deps.barrier),
-        ambient=deps.runtime,
+        runtime=deps.runtime,
         is_draining=deps.is_draining,
         version=__version__,
     )

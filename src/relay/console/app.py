@@ -70,7 +70,7 @@ def create_console(deps: ConsoleDeps) -> ASGIApp:
     )
     app.router.redirect_slashes = False
     app.state.deps = deps
-    app.state.feeds = Feeds(deps.ambient, deps.is_draining)
+    app.state.feeds = Feeds(deps.runtime, deps.is_draining)
     app.state.bodies = BodyReader(FORM_BYTES)
     return ErrorMiddleware(SecurityHeadersMiddleware(app))
 

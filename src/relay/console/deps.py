@@ -37,7 +37,7 @@ class ConsoleDeps:
     sessions: Sessions
     requests: SignedRequests
     tail: JournalTail
-    ambient: Runtime
+    runtime: Runtime
     sight: Callable[[], Awaitable[ReplicationStatus]]
     quorum: int
     is_draining: Callable[[], bool]

@@ -176,7 +176,7 @@ class Feeds:
         """Return a response that streams the latest snapshot and then every change.
 
         If the feed is already running, `poll` and `interval` are ignored. `write` converts a snapshot into events for
-        this listener. Raise `Refused` (`overloaded`) if too many streams are open.
+        this listener. Raise `ProblemError` (`overloaded`) if too many streams are open.
         """
         limits = self._limits
         if self._streams.total() >= limits.max_streams or self._streams[tenant] >= limits.max_streams_per_tenant:

@@ -53,7 +53,7 @@ class ListRequest:
     path: str
     fields: Mapping[str, str]
     cursors: tuple[str, ...] = ()
-    moments: frozenset[str] = frozenset()
+    time_fields: frozenset[str] = frozenset()
 
     @classmethod
     def read(
@@ -72,10 +72,10 @@ class ListRequest:
     @property
     def filter(self) -> dict[str, str]:
         """Return the non-empty fields, with timestamps completed."""
-        return {name: to_rfc3339(text) if name in self.moments else text for name, text in self.given.items()}
+        return {name: to_rfc3339(text) if name in self.time_fields else text for name, text in self.given.items()}
 
     def params(self, model: type[Q], **fixed: int) -> Q:
-        """Return the service's parameters for the current page. Raise `Refused` if the filter is invalid."""
+        """Return the service's parameters for the current page. Raise `ProblemError` if the filter is invalid."""
         return parse_filter(model, {**self.filter, "cursor": self.cursors[-1] if self.cursors else None, **fixed})
 
     def url(self, cursors: Sequence[str] = (), *, path: str | None = None, **change: str) -> str:

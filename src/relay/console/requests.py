@@ -123,7 +123,7 @@ class PageVisit:
         return self.request.query_params.get(name) or None
 
     def path_id(self, prefix: str) -> UUID:
-        """Return the id in the path. Raise `Refused` (`not_found`) if it is malformed."""
+        """Return the id in the path. Raise `ProblemError` (`not_found`) if it is malformed."""
         return parse_id(prefix, self.request.path_params["id"])
 
     def page(self, template: str, *, status: int = 200, **view: object) -> Response:
@@ -162,7 +162,7 @@ class PageVisit:
         if not given:
             return
         request = SignedRequest(self.caller.tenant, _FORM_SOURCE, hash_secret(given))
-        claim = self.deps.ambient.entropy(_CLAIM_BYTES)
+        claim = self.deps.runtime.entropy(_CLAIM_BYTES)
         if (await self.deps.requests.claim([(request, claim)], seconds=SESSION_SECONDS))[request] != claim:
             raise DuplicateSubmission
 
@@ -315,7 +315,7 @@ def _redirect(request: Request, url: str) -> Response:
 
 
 async def read_form(request: Request) -> Form:
-    """Parse the body as a form. Raise `Refused` if it is invalid."""
+    """Parse the body as a form. Raise `ProblemError` if it is invalid."""
     if request.headers.get("content-type", "").partition(";")[0] != "application/x-www-form-urlencoded":
         raise reject(ErrorCode.CONTENT_TYPE, "Send the form as application/x-www-form-urlencoded.")
     intake: RequestBody = request.scope[ErrorMiddleware.REQUEST_BODY]

@@ -62,7 +62,7 @@ class Visitor:
 
 
 async def find_visitor(deps: ConsoleDeps, request: Request) -> Visitor:
-    """Identify the visitor. Raise `StoreUnavailable`, or `Refused` for an anonymous request to another hostname."""
+    """Identify the visitor. Raise `StoreUnavailable`, or `ProblemError` for an anonymous request to another host."""
     submitted = request.cookies.get(COOKIE)
     token = submitted or new_token(deps)
     session = None if submitted is None else await deps.sessions.read(submitted)
@@ -86,11 +86,11 @@ async def _authenticate(deps: ConsoleDeps, secret_sha256: bytes, tenant: str | N
 
 
 def new_token(deps: ConsoleDeps) -> str:
-    return urlsafe_b64encode(deps.ambient.entropy(_ENTROPY_BYTES)).rstrip(b"=").decode()
+    return urlsafe_b64encode(deps.runtime.entropy(_ENTROPY_BYTES)).rstrip(b"=").decode()
 
 
 async def open_session(deps: ConsoleDeps, key: str) -> Visitor:
-    """Sign in with a key. Raise `Refused` if it is invalid or lacks the `read` scope."""
+    """Sign in with a key. Raise `ProblemError` if it is invalid or lacks the `read` scope."""
     try:
         # Keys contain only characters that are valid in a header.
         bearer = read_bearer(b"Bearer " + key.strip().encode("ascii", "replace"))

@@ -1,8 +1,8 @@
 """Claim due deliveries, send them, record the outcomes, and run background maintenance.
 
-A delivery passes through `Claimer`, `Executor`, the sender, `Executor.landed` and `Recorder`, in that order. Building
-the request (`relay.transports`) and classifying the response (`relay.domain.delivery.outcome`) are pure steps. Each
-loop has its own module, and `Dispatcher` starts and stops them all.
+A delivery passes through `Claimer`, `Executor`, the sender, `Executor.on_results` and `Recorder`, in that order.
+Building the request (`relay.transports`) and classifying the response (`relay.domain.delivery.outcome`) are pure steps.
+Each loop has its own module, and `Dispatcher` starts and stops them all.
 """
 
 from relay.dispatcher.dispatcher import BrokerDependencies, Dispatcher, DispatcherConfig, DispatcherStores

@@ -46,7 +46,7 @@ class JournalPublisher:
         return await self._append(caller, posted, validated, None)
 
     async def publish_to(self, caller: Caller, event: NewEvent, endpoint: UUID) -> Idempotent[EventAccepted]:
-        """Raise `Refused` (`not_found`) and store nothing if the endpoint has just been removed."""
+        """Raise `ProblemError` (`not_found`) and store nothing if the endpoint has just been removed."""
         return await self._append(caller, _parse(event), NOT_VALIDATED, endpoint)
 
     async def _append(

@@ -1,6 +1,6 @@
 """Choose the schema for an event and validate its payload.
 
-Cheap validations, judged by the schema's weight and the payload's size, run on the event loop. The rest run in the
+Cheap validations, estimated from the schema's weight and the payload's size, run on the event loop. The rest run in the
 sandbox under a time limit. A payload is rejected only under the latest catalog, and never if its idempotency key has
 already been accepted. Payloads are not modified.
 """
@@ -187,9 +187,9 @@ class PayloadValidator:
         return _LoadedSchema(text, analysis.weight, compile_schema(parse_json(text)))
 
 
-def violation(detail: str, faults: Sequence[FieldError] = ()) -> Problem:
-    """Return a `schema_violation` problem. Without `errors`, `detail` applies to the whole payload."""
-    listed = faults or (FieldError("", detail),)
+def violation(detail: str, field_errors: Sequence[FieldError] = ()) -> Problem:
+    """Return a `schema_violation` problem. Without `field_errors`, `detail` applies to the whole payload."""
+    listed = field_errors or (FieldError("", detail),)
     errors = [{"pointer": error.pointer, "detail": error.detail} for error in listed]
     return Problem(ErrorCode.SCHEMA_VIOLATION, detail, {"errors": errors})
 

@@ -28,7 +28,7 @@ CLOSE_TIMEOUT_SECONDS = 0.5
 
 
 class ConnectivityProbe:
-    """A connectivity checker bound to the running loop. Call `close` when done. Raises `NoAuthorities`."""
+    """A connectivity checker bound to the running loop. Call `close` when done. Raises `CaBundleNotFound`."""
 
     def __init__(
         self, *, policy: EgressPolicy, limits: SendLimits, clock: Callable[[], float], on_error: OnError

@@ -77,4 +77,4 @@ class ControlSocket:
                     pass
             on_parent_exit()
 
-        threading.Thread(target=wait, name="tether", daemon=True).start()
+        threading.Thread(target=wait, name="control-socket", daemon=True).start()

@@ -62,8 +62,8 @@ def main(role: Role, body: WorkerMain, arguments: Sequence[str] | None = None) -
             runner.run(
                 _run_worker(body, shutdown_timeouts(role, settings), settings, options, control_socket, log_writer)
             )
-    except (CannotRun, SettingsError) as fault:
-        control_socket.report(StartupFailure(str(fault)))
+    except (CannotRun, SettingsError) as error:
+        control_socket.report(StartupFailure(str(error)))
         return 1
     except ImportError as error:
         control_socket.report(StartupFailure(import_error_message(error)))

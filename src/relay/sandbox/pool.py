@@ -83,7 +83,7 @@ class AcceptedSchema:
 
 
 @dataclass(frozen=True, slots=True)
-class JudgeLimits:
+class ValidatorLimits:
     """The queue and time limits of schema validation. The constants that supply the defaults explain each one."""
 
     most_waiting: int = MAX_WAITING
@@ -93,13 +93,13 @@ class JudgeLimits:
     answering_seconds: float = RESPONSE_TIMEOUT_SECONDS
 
 
-DEFAULT_LIMITS = JudgeLimits()
+DEFAULT_LIMITS = ValidatorLimits()
 
 
 class ValidatorPool:
     """A process's validation workers. Each starts on first use and restarts after it exits."""
 
-    def __init__(self, limits: JudgeLimits = DEFAULT_LIMITS) -> None:
+    def __init__(self, limits: ValidatorLimits = DEFAULT_LIMITS) -> None:
         self._limits = limits
         self._main_worker = _ValidatorProcess(limits, niceness=0, has_spare=True)
         self._slow_worker = _ValidatorProcess(limits, niceness=SLOW_WORKER_NICENESS)
@@ -109,7 +109,7 @@ class ValidatorPool:
     async def check_schema(self, tenant: str, schema: bytes) -> AcceptedSchema | Sequence[FieldError]:
         """Check a schema, and return its weight or its errors.
 
-        Raises `ValidationLimitExceeded`, or `Refused` (`overloaded`).
+        Raises `ValidationLimitExceeded`, or `ProblemError` (`overloaded`).
         """
         result = await self._submit(tenant, CheckSchema(schema))
         return AcceptedSchema(result.weight) if isinstance(result, SchemaAccepted) else _field_errors(result)
@@ -146,13 +146,13 @@ class ValidatorPool:
             self._probation[tenant] -= 1
             if not self._probation[tenant]:
                 del self._probation[tenant]
-        return response.answer
+        return response.result
 
 
 class _ValidatorProcess:
     """One worker process and its queue of requests."""
 
-    def __init__(self, limits: JudgeLimits, *, niceness: int, has_spare: bool = False) -> None:
+    def __init__(self, limits: ValidatorLimits, *, niceness: int, has_spare: bool = False) -> None:
         self._limits = limits
         self._niceness = niceness
         self._has_spare = has_spare
@@ -170,7 +170,7 @@ class _ValidatorProcess:
 
     @asynccontextmanager
     async def acquire(self, tenant: str) -> AsyncIterator[None]:
-        """Hold the worker for one of the tenant's requests. Raises `Refused` (`overloaded`)."""
+        """Hold the worker for one of the tenant's requests. Raises `ProblemError` (`overloaded`)."""
         if self._waiting[tenant] >= self._limits.most_waiting:
             raise ProblemError(OVERLOADED)
         self._waiting[tenant] += 1
@@ -192,7 +192,7 @@ class _ValidatorProcess:
     async def call(self, request: WorkerRequest) -> WorkerResponse:
         """Send a request while holding the worker.
 
-        Raises `ValidationLimitExceeded`, `Refused` (`overloaded`) or `TimeoutError`.
+        Raises `ValidationLimitExceeded`, `ProblemError` (`overloaded`) or `TimeoutError`.
         """
         try:
             async with asyncio.timeout(self._limits.answering_seconds):
@@ -260,7 +260,7 @@ class _ValidatorProcess:
 
 
 @asynccontextmanager
-async def validator_pool(limits: JudgeLimits = DEFAULT_LIMITS) -> AsyncIterator[ValidatorPool]:
+async def validator_pool(limits: ValidatorLimits = DEFAULT_LIMITS) -> AsyncIterator[ValidatorPool]:
     """Yield a pool and close it afterward."""
     pool = ValidatorPool(limits)
     try:

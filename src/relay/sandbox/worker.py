@@ -64,7 +64,7 @@ class SchemaAccepted(msgspec.Struct, tag="admitted", array_like=True):
 class ErrorsFound(msgspec.Struct, tag="found", array_like=True):
     """The errors in a schema or payload, as (JSON pointer, detail) pairs."""
 
-    faults: list[tuple[str, str]]
+    errors: list[tuple[str, str]]
 
 
 class WorkerError(msgspec.Struct, tag="broken", array_like=True):
@@ -80,7 +80,7 @@ WorkerResult = SchemaAccepted | ErrorsFound | WorkerError
 class WorkerResponse(msgspec.Struct, array_like=True):
     """A result and the CPU time that it took."""
 
-    answer: WorkerResult
+    result: WorkerResult
     seconds: float
 
 

@@ -1,7 +1,7 @@
 """Relay's use cases, shared by the HTTP API and the console.
 
 A use case is an async function that takes a `Client` and typed arguments, and returns a typed result. It raises
-`Refused` if the request is rejected. `relay.services.context` applies the rules that all use cases share.
+`ProblemError` if the request is rejected. `relay.services.context` applies the rules that all use cases share.
 """
 
 from relay.services.context import Client

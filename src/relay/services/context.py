@@ -56,7 +56,7 @@ class Client:
 
 
 class Context:
-    """One authorized call. Its `endpoints`, `schemas` and `issuer` stores record changes in the audit log."""
+    """One authorized call. Its `endpoints`, `schemas` and `credentials` stores record changes in the audit log."""
 
     def __init__(self, client: Client) -> None:
         self.deps = client.deps
@@ -101,7 +101,7 @@ class Context:
 
 @dataclass(frozen=True, slots=True)
 class UseCase(Generic[P, R]):
-    """A service function together with the scope that it requires. Calling it raises `Refused` on any rejection."""
+    """A service function and the scope that it requires. Calling it raises `ProblemError` on any rejection."""
 
     scope: Scope
     waits_for_quorum: bool
@@ -140,7 +140,7 @@ def command(scope: Scope = Scope.ADMIN, *, confirms_itself: bool = False) -> _De
 
 
 def require_quorum(barrier: Barrier) -> None:
-    """Raise `Refused` if the quorum is known to be missing."""
+    """Raise `ProblemError` if the quorum is known to be missing."""
     if barrier.standbys_needed and barrier.missing is not None:
         raise ProblemError(_NO_QUORUM)
 

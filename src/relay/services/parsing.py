@@ -50,7 +50,7 @@ def bad_filter(field: str, detail: str) -> ProblemError:
 
 
 def parse_id(prefix: str, text: str) -> UUID:
-    """Parse an endpoint, receipt, key or source id. Raise `Refused` (`not_found`) if it is malformed."""
+    """Parse an endpoint, receipt, key or source id. Raise `ProblemError` (`not_found`) if it is malformed."""
     try:
         parsed = ids.parse(prefix, text)
     except ids.InvalidId:
@@ -61,7 +61,7 @@ def parse_id(prefix: str, text: str) -> UUID:
 
 
 def parse_delivery_id(text: str) -> UUID:
-    """Parse a delivery id, which is a UUID with dashes. Raise `Refused` (`not_found`) if it is malformed."""
+    """Parse a delivery id, which is a UUID with dashes. Raise `ProblemError` (`not_found`) if it is malformed."""
     try:
         parsed = UUID(text)
     except ValueError:
@@ -79,7 +79,7 @@ def parse_tenant_id(text: str) -> str:
 
 
 def parse_body(model: type[M], data: Mapping[str, object]) -> M:
-    """Validate a request model. Raise `Refused` (`invalid`) with a JSON pointer for each invalid field."""
+    """Validate a request model. Raise `ProblemError` (`invalid`) with a JSON pointer for each invalid field."""
     try:
         return model.model_validate(data)
     except ValidationError as error:
@@ -87,7 +87,7 @@ def parse_body(model: type[M], data: Mapping[str, object]) -> M:
 
 
 def parse_filter(model: type[M], data: Mapping[str, object]) -> M:
-    """Validate a query or filter model. Raise `Refused` (`bad_filter`) if it is invalid."""
+    """Validate a query or filter model. Raise `ProblemError` (`bad_filter`) if it is invalid."""
     try:
         return model.model_validate(data)
     except ValidationError as error:

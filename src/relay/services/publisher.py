@@ -45,7 +45,7 @@ class EventAccepted(BaseModel):
 
 
 class Publisher(Protocol):
-    """Appends events to the journal. Both methods return once the quorum has the event, or raise `Refused`."""
+    """Appends events to the journal. Both methods return once the quorum has the event, or raise `ProblemError`."""
 
     async def publish(self, caller: Caller, event: NewEvent) -> Idempotent[EventAccepted]:
         """Validate an event and route it to every subscribed endpoint."""

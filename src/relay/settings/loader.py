@@ -60,7 +60,7 @@ class SettingsError(ValueError):
 
     def __init__(self, problems: tuple[SettingProblem, ...]) -> None:
         self.problems = problems
-        super().__init__("\n".join(str(fault) for fault in problems))
+        super().__init__("\n".join(str(problem) for problem in problems))
 
 
 @dataclass(frozen=True, slots=True)

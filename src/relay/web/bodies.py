@@ -39,7 +39,7 @@ class BodyBudget:
         self._limit = limit
 
     def reserve(self, held: int, size: int) -> None:
-        """Reserve `size` more bytes for a body that already has `held`. Raises `Refused` (`overloaded`)."""
+        """Reserve `size` more bytes for a body that already has `held`. Raises `ProblemError` (`overloaded`)."""
         if self.bytes + size > self._limit and self.bytes > held:
             raise reject(ErrorCode.OVERLOADED, "Too many large requests are in progress. Try again in a moment.")
         self.bytes += size
@@ -72,7 +72,7 @@ class RequestBody:
         return message
 
     async def read(self, limit: int, budget: BodyBudget = _BUDGET) -> bytes:
-        """Read the whole body. Raises `Refused` (`payload_too_large`, `overloaded`) or `Disconnected`.
+        """Read the whole body. Raises `ProblemError` (`payload_too_large`, `overloaded`) or `Disconnected`.
 
         A `Content-Length` above `limit` is rejected before reading. `BodyReader` applies the time limit.
         """
@@ -138,7 +138,10 @@ class BodyReader:
         self._sweeping = False
 
     async def read(self, request_body: RequestBody) -> bytes:
-        """Read the body. Raises `Refused` (`payload_too_large`, `body_timeout`, `overloaded`) or `Disconnected`."""
+        """Read the body.
+
+        Raises `ProblemError` (`payload_too_large`, `body_timeout`, `overloaded`) or `Disconnected`.
+        """
         task = asyncio.current_task()
         if task is None:
             raise RuntimeError("a body must be read inside a task")

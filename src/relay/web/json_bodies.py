@@ -1,6 +1,6 @@
 """Validate JSON content types and decode JSON request bodies.
 
-A body must be RFC 8259 JSON in UTF-8 without a byte order mark. Anything else raises `Refused`.
+A body must be RFC 8259 JSON in UTF-8 without a byte order mark. Anything else raises `ProblemError`.
 """
 
 from __future__ import annotations
@@ -56,7 +56,7 @@ def json_content_type_error(value: bytes) -> str | None:
 
 
 def decode_json(decode: Callable[[bytes], T], body: bytes) -> T:
-    """Decode the body with a msgspec decoder. Raises `Refused` (`malformed`) or `msgspec.ValidationError`."""
+    """Decode the body with a msgspec decoder. Raises `ProblemError` (`malformed`) or `msgspec.ValidationError`."""
     check_utf8(body)
     try:
         return decode(body)
@@ -70,7 +70,7 @@ def decode_json(decode: Callable[[bytes], T], body: bytes) -> T:
 
 
 def check_utf8(body: bytes) -> None:
-    """Raise `Refused` (`malformed`) unless the body is UTF-8. Decoders do not check the strings that they skip."""
+    """Raise `ProblemError` (`malformed`) unless the body is UTF-8. Decoders do not check the strings that they skip."""
     if body.isascii():
         return
     if body.startswith(_BYTE_ORDER_MARK):

@@ -77,7 +77,7 @@ class Paginator(Generic[P]):
         return _encode(self._prefix() + self.codec.write(position))
 
     def read_cursor(self, text: str) -> P:
-        """Return the position in a cursor from `write_cursor`. Otherwise raise `Refused` (`bad_cursor`)."""
+        """Return the position in a cursor from `write_cursor`. Otherwise raise `ProblemError` (`bad_cursor`)."""
         try:
             raw = urlsafe_b64decode(text[:_MAX_CURSOR_LENGTH].encode("ascii") + b"=" * (-len(text) % 4))
             prefix = self._prefix()

@@ -16,7 +16,7 @@ _MAX_ECHOED_NAMES = 5
 
 
 def check_query_names(given: Iterable[str], allowed: Iterable[str], *, no_parameters_hint: str) -> None:
-    """Raise `Refused` (`bad_filter`) if a name is not allowed or is repeated.
+    """Raise `ProblemError` (`bad_filter`) if a name is not allowed or is repeated.
 
     `no_parameters_hint` is the sentence to show if `allowed` is empty.
     """

@@ -165,10 +165,10 @@ async def test_signals_are_isolated_by_tenant(harness: Harness, store: SignalSto
     await harness.sql("update endpoint_state set breaker = 'open', cooldown_until = now() + interval '1 hour'")
     await store.add_acks({OTHER: 60})
     read = await store.read(TENANT)
-    assert (read.inflow, read.oldest_receipt, read.accepted_per_second, read.lanes.gates) == ([], None, 0.0, {})
+    assert (read.inflow, read.oldest_receipt, read.accepted_per_second, read.queues.gates) == ([], None, 0.0, {})
     assert (read.depth.pending, read.depth.dead, read.acked_per_second) == (0, 0, 0.0)
     theirs = await store.read(OTHER)
-    assert (theirs.depth.pending, len(theirs.inflow), theirs.lanes.open_breakers) == (1, 1, 1)
+    assert (theirs.depth.pending, len(theirs.inflow), theirs.queues.open_breakers) == (1, 1, 1)
 
 
 @own_database
@@ -300,13 +300,13 @@ async def test_blocked_endpoints_are_grouped_by_reason(harness: Harness, store: 
     )
     await harness.sql("update deliveries set due_at = now() - interval '90 seconds' where endpoint_id = $1", late)
     read = await store.read(TENANT)
-    assert read.lanes.gates == {
+    assert read.queues.gates == {
         "breaker": BlockedEndpoints(1, [EndpointRef("broken", broken)]),
         "paused": BlockedEndpoints(1, [EndpointRef("paused", paused)]),
         "disabled": BlockedEndpoints(1, [EndpointRef("disabled", disabled)]),
     }
-    assert (read.lanes.open_breakers, read.lanes.with_open_breaker) == (1, [EndpointRef("broken", broken)])
-    assert 90 <= read.lanes.late_seconds < 150
+    assert (read.queues.open_breakers, read.queues.with_open_breaker) == (1, [EndpointRef("broken", broken)])
+    assert 90 <= read.queues.late_seconds < 150
     assert read.depth.pending == 4, healthy
 
 
@@ -314,9 +314,9 @@ async def test_blocked_endpoints_are_all_counted_and_first_are_listed(harness: H
     for endpoint in await harness.add_endpoints(MAX_CONSUMERS + 5):
         await harness.enqueue(1, endpoint)
     await harness.sql("update endpoints set status = 'paused'")
-    blocked = (await store.read(TENANT)).lanes.gates["paused"]
+    blocked = (await store.read(TENANT)).queues.gates["paused"]
     names = [each.consumer for each in blocked.first]
-    assert (blocked.lanes, len(names)) == (MAX_CONSUMERS + 5, MAX_CONSUMERS)
+    assert (blocked.total, len(names)) == (MAX_CONSUMERS + 5, MAX_CONSUMERS)
     assert names == sorted(names)
 
 

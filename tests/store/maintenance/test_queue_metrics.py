@@ -260,7 +260,7 @@ async def test_lag_is_sampled_in_batches_of_endpoints(harness: Harness) -> None:
         "update deliveries set due_at = now() - interval '90 seconds' where endpoint_id = $1", endpoints[1]
     )
     await harness.endpoints.set_state(TENANT, endpoints[1], EndpointState.PAUSED)
-    health = HealthStore(harness.database, lanes_at_once=2)
+    health = HealthStore(harness.database, lag_scan_size=2)
 
     first = await health.sample_lag()
     assert first.resume_after == endpoints[1]

@@ -65,13 +65,13 @@ async def test_wakeup_reaches_every_listener(harness: Harness, database_dsn: str
 async def test_listener_detects_silently_dead_connection(database_dsn: str) -> None:
     async with FaultyProxy(database_dsn) as link, asyncio.timeout(TIMEOUT_SECONDS):
         with pytest.raises(StoreUnavailable):
-            await WakeupListener(link.dsn, name="ear", quiet_seconds=0.05, answer_seconds=0.3).listen(link.freeze)
+            await WakeupListener(link.dsn, name="ear", quiet_seconds=0.05, ping_timeout_seconds=0.3).listen(link.freeze)
 
 
 async def test_idle_connection_reports_keepalives(database_dsn: str) -> None:
     woken, keepalives = WakeupCounter(), WakeupCounter()
     task = asyncio.create_task(
-        WakeupListener(database_dsn, name="ear", quiet_seconds=0.05, answer_seconds=TIMEOUT_SECONDS).listen(
+        WakeupListener(database_dsn, name="ear", quiet_seconds=0.05, ping_timeout_seconds=TIMEOUT_SECONDS).listen(
             woken, keepalives
         )
     )

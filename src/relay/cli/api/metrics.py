@@ -48,8 +48,8 @@ def _scrape_one(client: httpx.Client) -> tuple[float, MetricsSnapshot] | ScrapeE
         return ScrapeError("the response does not contain Relay metrics")
     except httpx.TimeoutException:
         return ScrapeError("the request timed out")
-    except httpx.HTTPError as fault:
-        return ScrapeError(" ".join(str(fault).split()) or type(fault).__name__)
+    except httpx.HTTPError as error:
+        return ScrapeError(" ".join(str(error).split()) or type(error).__name__)
 
 
 def _fetch(client: httpx.Client) -> str:

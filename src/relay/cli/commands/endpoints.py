@@ -25,7 +25,7 @@ from relay.cli.input.endpoint_options import (
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
 from relay.cli.input.stdin import confirm, is_interactive
-from relay.cli.output.blocked import best_effort, note_of
+from relay.cli.output.blocked import best_effort, endpoint_note
 from relay.cli.output.endpoints import PATH, endpoint_path, show_endpoint, state_text
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import key_values, show, table
@@ -201,7 +201,7 @@ def test(streams: Streams, endpoint: str) -> None:
         accepted = relay.call("POST", f"{path}/test")
         streams.mark_done(f"the test event was accepted as {accepted['receipt_id']}")
         with best_effort(streams):
-            if note := note_of(relay.call("GET", path)):
+            if note := endpoint_note(relay.call("GET", path)):
                 streams.note(note)
     if streams.json:
         streams.document(accepted)

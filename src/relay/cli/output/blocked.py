@@ -45,7 +45,7 @@ def resume_command(name: str) -> str:
     return f"`relay endpoints resume {shlex.quote(name)}`"
 
 
-def note_of(endpoint: Mapping[str, Any]) -> str | None:
+def endpoint_note(endpoint: Mapping[str, Any]) -> str | None:
     """Explain why the endpoint is blocked and what unblocks it. Return None if it is not blocked."""
     return blocked_note(endpoint, resume_command(endpoint["name"]))
 
@@ -58,7 +58,7 @@ def blocked_notes(relay: ApiClient, deliveries: Iterable[Mapping[str, Any]]) -> 
     )
     for endpoint_id in list(endpoint_ids)[:MAX_ENDPOINTS]:
         endpoint = find_endpoint(relay, endpoint_id)
-        note = None if endpoint is None else note_of(endpoint)
+        note = None if endpoint is None else endpoint_note(endpoint)
         if note is not None:
             yield note
 

@@ -99,15 +99,15 @@ def render_receipt(story: ReceiptView, width: int) -> Iterator[Text]:
             each["id"]: steps(story.receipt, each, story.attempts.get(each["id"], ()), story.now) for each in deliveries
         }
         scale = _Scale(
-            width - _INDENT, [step.end for lane in steps_by_delivery.values() for step in lane] + _now(story)
+            width - _INDENT, [step.end for steps in steps_by_delivery.values() for step in steps] + _now(story)
         )
         yield Text("")
         yield from _legend(
-            scale, width, {cell for lane in steps_by_delivery.values() for cell in _strip(lane, scale, story)}
+            scale, width, {cell for steps in steps_by_delivery.values() for cell in _strip(steps, scale, story)}
         )
-        for lane in deliveries:
+        for delivery in deliveries:
             yield Text("")
-            yield from _render_delivery(lane, steps_by_delivery[lane["id"]], scale, story, width)
+            yield from _render_delivery(delivery, steps_by_delivery[delivery["id"]], scale, story, width)
     yield from _summarize_rest(story.receipt, deliveries, width)
 
 
@@ -151,7 +151,7 @@ def _render_stages(receipt: Json, width: int) -> Iterator[Text]:
         for each in stages(receipt)
     ]
     column_width = width // len(cells)
-    if max(len(text) for name, said, _ in cells for text in (name, said)) + 2 > column_width:
+    if max(len(text) for name, summary, _ in cells for text in (name, summary)) + 2 > column_width:
         for name, text, style in cells:
             yield Text.assemble(escaped_text(f"{name:<11}", "bold cyan"), escaped_text(text, style))
         return

@@ -42,7 +42,7 @@ RETRY_ALL_SECONDS = 0.25
 """Interval between attempts to claim all held deliveries, even those whose endpoint has no free slot."""
 
 PROBE_SECONDS = 1.0
-"""Interval between probes of an unavailable broker. `Mode` adds a cooldown for a flapping broker."""
+"""Interval between probes of an unavailable broker. `BrokerMode` adds a cooldown for a flapping broker."""
 
 NEVER_SECONDS, NO_MESSAGE = 1e9, "0-1"
 """An idle time and an id that match no message. The probe uses them to test commands without side effects."""

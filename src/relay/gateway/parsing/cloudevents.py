@@ -60,7 +60,7 @@ class ParsedCloudEvent(NamedTuple):
 
 
 def read_mode(headers: Headers) -> ContentMode | None:
-    """Return the content mode, or None if the request is not a CloudEvent. Raises `Refused` (`content_type`)."""
+    """Return the content mode, or None if the request is not a CloudEvent. Raises `ProblemError` (`content_type`)."""
     content_type = headers.get(CONTENT_TYPE, b"")
     if content_type[: len(_MEDIA_TYPE_PREFIX)].lower() != _MEDIA_TYPE_PREFIX:
         return ContentMode.BINARY if CLOUDEVENT in headers else None
@@ -72,12 +72,12 @@ def read_mode(headers: Headers) -> ContentMode | None:
 
 
 def read_cloudevents_content_type(mode: ContentMode, headers: Headers) -> str:
-    """Return the payload's content type. Raises `Refused` (`content_type`)."""
+    """Return the payload's content type. Raises `ProblemError` (`content_type`)."""
     return read_any_content_type(headers) if mode is ContentMode.BINARY else read_json_content_type(headers)
 
 
 def read_cloudevent(mode: ContentMode, headers: Headers, body: bytes) -> ParsedCloudEvent:
-    """Parse the request's CloudEvent. Raises `Refused` (`malformed`)."""
+    """Parse the request's CloudEvent. Raises `ProblemError` (`malformed`)."""
     match mode:
         case ContentMode.BINARY:
             parsed = _read_headers(headers)

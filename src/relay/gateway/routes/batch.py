@@ -195,7 +195,7 @@ def _posted_events(
 
 
 def _check_headers(headers: Headers) -> None:
-    """Raise `Refused` (`content_type`, `malformed`) if a header is not valid for a batch."""
+    """Raise `ProblemError` (`content_type`, `malformed`) if a header is not valid for a batch."""
     read_json_content_type(headers)
     if b"cloudevents" in headers[CONTENT_TYPE].lower():
         raise reject(ErrorCode.CONTENT_TYPE, "A batch must be application/json. Send each CloudEvent to /v1/events.")

@@ -85,7 +85,7 @@ class IngestHandler(ABC):
         arrived: float,
         trace: RequestTracer | None,
     ) -> HttpResponse:
-        """Validate and append the request's events. Raises `Refused` or `Disconnected`."""
+        """Validate and append the request's events. Raises `ProblemError` or `Disconnected`."""
 
     def _count_problem(self, problem: Problem) -> None:
         counted_as = problem.kind.counted_as

@@ -40,7 +40,7 @@ class IngestAuth:
     ) -> Authenticated:
         """Authenticate a request.
 
-        Raises `Refused` if the credential is invalid or lacks the ingest scope, or if the body cannot be read.
+        Raises `ProblemError` if the credential is invalid or lacks the ingest scope, or if the body cannot be read.
         """
         try:
             authenticated = await self._authenticator.authenticate(
@@ -52,7 +52,7 @@ class IngestAuth:
         return authenticated
 
     async def recheck(self, caller: Caller) -> None:
-        """Raise `Refused` if the credential is no longer valid. Use this when no append will check it."""
+        """Raise `ProblemError` if the credential is no longer valid. Use this when no append will check it."""
         try:
             rejection = self.credential_cache.recheck(await self.credential_cache.latest(), caller)
         except StoreUnavailable:
@@ -63,7 +63,7 @@ class IngestAuth:
     async def check_replay(
         self, authenticated: Authenticated, path: str, key: str | None, event_type: str | None, keys: Sequence[str] = ()
     ) -> None:
-        """Raise `Refused` (`signature_invalid`) if a signature is reused for a different request.
+        """Raise `ProblemError` (`signature_invalid`) if a signature is reused for a different request.
 
         `key` is the request's idempotency key, and `keys` are those of all its events. Unsigned requests always pass.
         """

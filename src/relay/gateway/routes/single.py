@@ -90,7 +90,7 @@ class EventHandler(IngestHandler):
         return self._response(outcome)
 
     async def _validate(self, caller: Caller, posted: PostedEvent) -> Validated:
-        """Validate the payload against its schema. Raises `Refused`."""
+        """Validate the payload against its schema. Raises `ProblemError`."""
         request = ValidationRequest(
             caller.tenant, caller.source, posted.key, posted.type, posted.requested_schema, posted.payload
         )

@@ -29,7 +29,7 @@ _BUSY = Problem(ErrorCode.OVERLOADED, "Too many credential changes are in progre
 
 
 async def apply_change(ctx: Context, change: Callable[[int], Awaitable[T]]) -> T:
-    """Call `change` with the version of the credentials that authorized the caller. Raise `Refused` if it fails."""
+    """Call `change` with the credentials version that authorized the caller. Raise `ProblemError` if it fails."""
     lock = ctx.deps.authenticator.credential_cache.change_lock
     try:
         async with asyncio.timeout(ctx.deps.credential_turn_seconds):

@@ -1,7 +1,7 @@
 """Validate endpoint options against the transport's rules and the installation's limits.
 
 Field errors are reported together. A rejected URL has its own error code and is checked last. The functions here raise
-`Refused` for invalid input.
+`ProblemError` for invalid input.
 """
 
 from __future__ import annotations

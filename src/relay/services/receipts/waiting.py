@@ -38,7 +38,7 @@ class ReceiptWatcher:
     async def until_closed(self, receipt: UUID, *, seconds: float, gone: asyncio.Future[None]) -> None:
         """Return when the receipt closes, the time runs out, the process drains or `gone` completes.
 
-        Raises `Refused` (`overloaded`), or any error from polling, such as `StoreUnavailable`.
+        Raises `ProblemError` (`overloaded`), or any error from polling, such as `StoreUnavailable`.
         """
         if self._count >= self._max_waiters:
             raise reject(ErrorCode.OVERLOADED, "Too many requests are waiting for receipts. Try again shortly.")

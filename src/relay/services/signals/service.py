@@ -119,8 +119,8 @@ class LaneShown(BaseModel):
     endpoint_id: EndpointText
 
     @classmethod
-    def of(cls, lane: EndpointRef) -> LaneShown:
-        return cls(consumer=lane.consumer, endpoint_id=ids.write(ids.ENDPOINT, lane.endpoint))
+    def of(cls, endpoint: EndpointRef) -> LaneShown:
+        return cls(consumer=endpoint.consumer, endpoint_id=ids.write(ids.ENDPOINT, endpoint.endpoint))
 
 
 class ClosedLanesShown(BaseModel):
@@ -131,7 +131,7 @@ class ClosedLanesShown(BaseModel):
 
     @classmethod
     def of(cls, closed: BlockedEndpoints) -> ClosedLanesShown:
-        return cls(lanes=closed.lanes, first=[LaneShown.of(each) for each in closed.first])
+        return cls(lanes=closed.total, first=[LaneShown.of(each) for each in closed.first])
 
 
 class ProcessesShown(BaseModel):
@@ -192,16 +192,16 @@ class SignalsShown(BaseModel):
             throughput=ThroughputShown(
                 accepted_per_second=read.accepted_per_second, acked_per_second=read.acked_per_second
             ),
-            late_seconds=read.lanes.late_seconds,
+            late_seconds=read.queues.late_seconds,
             depth=DepthShown(
                 pending=read.depth.pending,
                 in_flight=read.depth.in_flight,
                 dead=read.depth.dead,
                 counted_up_to=MAX_COUNTED,
             ),
-            closed_lanes={gate: ClosedLanesShown.of(each) for gate, each in read.lanes.gates.items()},
-            open_breakers=[LaneShown.of(each) for each in read.lanes.with_open_breaker],
-            open_breaker_count=read.lanes.open_breakers,
+            closed_lanes={gate: ClosedLanesShown.of(each) for gate, each in read.queues.gates.items()},
+            open_breakers=[LaneShown.of(each) for each in read.queues.with_open_breaker],
+            open_breaker_count=read.queues.open_breakers,
             processes=ProcessesShown(gateways=read.gateways, dispatchers=read.dispatchers),
         )
 

@@ -56,4 +56,4 @@ async def claim(connection: Connection, tenant: str, key: RequestKey, seconds: f
 
 async def store_response(connection: Connection, tenant: str, key: RequestKey, response: StoredResponse) -> None:
     """Store the response for a claimed key."""
-    await connection.execute(statements.text("keep_answer"), tenant, key.key, response.status, response.body)
+    await connection.execute(statements.text("store_response"), tenant, key.key, response.status, response.body)

@@ -24,7 +24,7 @@ returning k.key;
 -- index: request_keys_pkey
 select k.fingerprint, k.status, k.answer from request_keys k where k.tenant = $1 and k.key = $2;
 
--- name: keep_answer
+-- name: store_response
 -- parameters: tenant, key, status, answer
 -- index: request_keys_pkey
 update request_keys set status = $3, answer = $4 where tenant = $1 and key = $2;

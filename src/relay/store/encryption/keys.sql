@@ -50,30 +50,30 @@ from key_marks m where m.key_id = any ($1::bytea[]) order by m.sealed for share;
 -- Wait for transactions that are storing secrets, and block new ones.
 select m.sealed, m.key_id from key_marks m where m.retired_at is null order by m.sealed for update;
 
--- name: count_sealed
+-- name: count_secrets_by_key
 -- parameters:
 -- index:
 select s.key_id, count(*) as secrets from secrets s group by s.key_id;
 
--- name: count_sealed_otherwise
+-- name: count_secrets_under_other_keys
 -- parameters: key id, but not these ids
 -- index:
 -- Count the secrets that are not encrypted with the given key.
 select count(*) from secrets s where s.key_id is distinct from $1::bytea and s.id <> all ($2::uuid[]);
 
--- name: sealed_otherwise
+-- name: secrets_under_other_keys
 -- parameters: key id, after id, limit
 -- index: secrets_pkey
 -- List the secrets that are not encrypted with the given key.
 select s.id, s.ciphertext, s.key_id from secrets s
 where s.id > $2 and s.key_id is distinct from $1::bytea order by s.id limit $3;
 
--- name: sealed_before_key_ids
+-- name: secrets_without_key_id
 -- parameters: after id, limit
 -- index: secrets_pkey
 select s.id, s.ciphertext from secrets s where s.id > $1 and s.key_id is null order by s.id limit $2;
 
--- name: seal_anew
+-- name: replace_ciphertexts
 -- parameters: key id, ids, ciphertexts of before, ciphertexts of now
 -- index: secrets_pkey
 -- Replace only ciphertexts that are unchanged since they were read. A concurrent writer has re-encrypted the others.
@@ -111,7 +111,7 @@ from sources s where s.removed_at is null and s.previous_secret_id = any ($1::uu
     and s.previous_secret_id not in (select g.id from given_up g)
 order by kind, tenant, name, is_previous;
 
--- name: sealed_under_others
+-- name: secrets_under_unknown_keys
 -- parameters: key ids
 -- index:
 -- Return the secrets whose key is unknown or is not one of the given keys.

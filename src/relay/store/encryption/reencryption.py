@@ -76,7 +76,7 @@ class Reencryption:
     async def count_secrets(self, *, identify_keys: bool = True, window: int = 1_000) -> SecretCounts:
         """Count secrets by key. With `identify_keys`, decrypt those without a fingerprint, `window` at a time."""
         async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("count_sealed"))
+            rows = await connection.fetch(statements.text("count_secrets_by_key"))
         counts = Counter[bytes | None]({row["key_id"]: row["secrets"] for row in rows})
         unnamed = counts.pop(None, 0)
         if unnamed and identify_keys:
@@ -92,7 +92,7 @@ class Reencryption:
         last = FIRST
         while True:
             async with self._database.connection() as connection:
-                rows = await connection.fetch(statements.text("sealed_before_key_ids"), last, window)
+                rows = await connection.fetch(statements.text("secrets_without_key_id"), last, window)
             if not rows:
                 return found
             found += [self._vault.key_of(row["ciphertext"]) for row in rows]
@@ -109,7 +109,7 @@ class Reencryption:
         A secret that changed concurrently is left for the next pass. Can raise `KeysRetired`.
         """
         async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("sealed_otherwise"), self._vault.newest, after, limit)
+            rows = await connection.fetch(statements.text("secrets_under_other_keys"), self._vault.newest, after, limit)
         unreadable, replacements = [], []
         for row in rows:
             key_id = self._vault.key_of(row["ciphertext"])
@@ -131,7 +131,7 @@ class Reencryption:
                 raise KeysRetired(_RETIRED)
             ids, old, new = zip(*replacements, strict=True)
             rows = await connection.fetch(
-                statements.text("seal_anew"), self._vault.newest, list(ids), list(old), list(new)
+                statements.text("replace_ciphertexts"), self._vault.newest, list(ids), list(old), list(new)
             )
         written = {row["id"] for row in rows}
         return sum(before is not now for secret_id, before, now in replacements if secret_id in written)
@@ -167,7 +167,7 @@ class Reencryption:
     async def has_users_without_key(self) -> bool:
         """Return whether any endpoint or source uses a secret that is not known to be encrypted with a vault key."""
         async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("sealed_under_others"), list(self._vault.key_ids))
+            rows = await connection.fetch(statements.text("secrets_under_unknown_keys"), list(self._vault.key_ids))
         return bool(rows) and bool(await self.users([row["id"] for row in rows]))
 
     async def users(self, secret_ids: Collection[UUID]) -> tuple[SecretUser, ...]:
@@ -184,6 +184,6 @@ class Reencryption:
 
     async def _remaining(self, connection: Connection, unreadable: Collection[UUID]) -> int:
         count: int = await connection.fetchval(
-            statements.text("count_sealed_otherwise"), self._vault.newest, list(unreadable)
+            statements.text("count_secrets_under_other_keys"), self._vault.newest, list(unreadable)
         )
         return count

@@ -96,7 +96,7 @@ class EndpointStore:
         `NameTaken` or any error from `change`.
         """
         async with self._database.transaction() as connection:
-            await connection.execute(statements.text("lock_lane"), tenant, endpoint_id)
+            await connection.execute(statements.text("lock_endpoint_state"), tenant, endpoint_id)
             row = await connection.fetchrow(statements.text("lock_endpoint"), tenant, endpoint_id)
             if row is None:
                 return None
@@ -104,7 +104,7 @@ class EndpointStore:
             old = _config(row)
             config = change(old)
             if config.url != row["url"]:
-                await connection.execute(statements.text("renew_lane"), tenant, endpoint_id)
+                await connection.execute(statements.text("reset_endpoint_state"), tenant, endpoint_id)
             row = await _write_unique(connection, "update_endpoint", tenant, endpoint_id, _json(config))
             await connection.execute(statements.text("bump_rules"), endpoint_id)
             changes = config_changes(old, config)
@@ -113,7 +113,7 @@ class EndpointStore:
         return _endpoint(row)
 
     async def remove(self, tenant: str, endpoint_id: UUID) -> bool:
-        """Remove an endpoint and return whether it existed. `Queue.bury_removed` dead-letters its backlog later."""
+        """Remove an endpoint and return whether it existed. The reaper dead-letters its backlog later."""
         async with self._database.transaction() as connection:
             removed = await connection.fetchrow(statements.text("remove_endpoint"), tenant, endpoint_id)
             if removed is not None:
@@ -131,7 +131,7 @@ class EndpointStore:
         """
         async with self._database.transaction() as connection:
             if state is EndpointState.ACTIVE:
-                await connection.execute(statements.text("open_lane"), tenant, endpoint_id)
+                await connection.execute(statements.text("unblock_endpoint"), tenant, endpoint_id)
             row = await connection.fetchrow(statements.text("lock_endpoint"), tenant, endpoint_id)
             if row is None:
                 return None

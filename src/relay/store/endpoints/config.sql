@@ -62,7 +62,7 @@ from jsonb_populate_record(null::endpoints, $3::text::jsonb) c
 where e.tenant = $1 and e.id = $2 and e.removed_at is null
 returning e.*, e.lane_closed_by, e.lane_opens_at;
 
--- name: lock_lane
+-- name: lock_endpoint_state
 -- parameters: tenant, id
 -- index: endpoint_state_pkey
 -- Lock the state row before the endpoint row, in the same order as record_outcomes.
@@ -70,7 +70,7 @@ select from endpoint_state s
 where s.endpoint_id = $2 and exists (select from endpoints e where e.id = $2 and e.tenant = $1)
 for no key update;
 
--- name: open_lane
+-- name: unblock_endpoint
 -- parameters: tenant, id
 -- index: endpoint_state_pkey
 -- Unblock a resumed endpoint: end any hold and let an open circuit breaker probe immediately. Setting the times to now
@@ -79,7 +79,7 @@ update endpoint_state s
 set held_until = now(), cooldown_until = case when s.breaker = 'open' then now() else s.cooldown_until end
 where s.endpoint_id = $2 and exists (select from endpoints e where e.id = $2 and e.tenant = $1);
 
--- name: renew_lane
+-- name: reset_endpoint_state
 -- parameters: tenant, id
 -- index: endpoint_state_pkey
 -- Reset the endpoint's state after a URL change. Results of requests in flight to the old URL do not affect the circuit

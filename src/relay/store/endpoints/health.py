@@ -83,7 +83,7 @@ class EndpointHealthReader:
         self, tenant: str, endpoints: Sequence[UUID], deliveries: int, max_attempts: int, *, with_deferrals: bool
     ) -> list[EndpointHealth]:
         async with self._database.snapshot() as connection:
-            queues = await connection.fetch(statements.text("lanes_of"), tenant, endpoints, MAX_COUNTED)
+            queues = await connection.fetch(statements.text("endpoint_queues"), tenant, endpoints, MAX_COUNTED)
             rows = await connection.fetch(
                 statements.text("recent_attempts"),
                 tenant,

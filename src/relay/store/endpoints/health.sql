@@ -1,6 +1,6 @@
 -- Endpoint limits, backlogs and recent attempts. Counts and samples are capped, so the cost is bounded.
 
--- name: lanes_of
+-- name: endpoint_queues
 -- parameters: tenant, endpoints uuid[], most counted
 -- index: endpoints_pkey or endpoints_page, endpoint_state_pkey, deliveries_of_endpoint, deliveries_dead_endpoint
 select e.id, now() as at, e.burst, e.rate_per_second, available_tokens(e, s, now()) as tokens,

@@ -67,11 +67,11 @@ select (select f.id from floor f) as floor,
 -- index: deliveries_of_endpoint, receipts_pkey
 -- Scan deliveries. A delivery id differs from its receipt id only in the last eight hex digits, so a window that is
 -- aligned to a receipt's first possible delivery id includes all of its deliveries.
-with lane as (
+with endpoint_queue as (
     select e.id as endpoint, s.status from unnest($9::uuid[]) as e (id)
     cross join unnest(array['pending', 'in_flight', 'delivered', 'dead']::delivery_status[]) as s (status)
 ), floor as materialized (
-    select overlay(d.id::text placing '00000000' from 29)::uuid as id from lane l
+    select overlay(d.id::text placing '00000000' from 29)::uuid as id from endpoint_queue l
     cross join lateral (
         select d.id from deliveries d
         where (d.endpoint_id, d.status, d.id) <= (l.endpoint, l.status, $10::uuid)
@@ -80,7 +80,7 @@ with lane as (
     ) d
     order by d.id desc offset $4::bigint - 1 limit 1
 ), seen as (
-    select distinct d.receipt_id from lane l
+    select distinct d.receipt_id from endpoint_queue l
     cross join lateral (
         select d.receipt_id from deliveries d
         where (d.endpoint_id, d.status, d.id) <= (l.endpoint, l.status, $10::uuid)

@@ -76,7 +76,7 @@ class EndpointRef:
 class BlockedEndpoints:
     """The number of endpoints with due deliveries that one limit blocks, and the first of them by name."""
 
-    lanes: int
+    total: int
     first: Sequence[EndpointRef]
 
 
@@ -116,7 +116,7 @@ class SignalsSnapshot:
     accepted_per_second: float
     acked_per_second: float
     depth: QueueDepth
-    lanes: EndpointQueueSummary
+    queues: EndpointQueueSummary
     gateways: int
     dispatchers: int
 
@@ -147,7 +147,7 @@ class SignalStore:
                 accepted_per_second=await _accepted(connection, tenant, processes["now"]),
                 acked_per_second=await connection.fetchval(statements.text("acked_lately"), tenant) / ACKED_SECONDS,
                 depth=await _depth(connection, tenant),
-                lanes=await _queue_summary(connection, tenant),
+                queues=await _queue_summary(connection, tenant),
                 gateways=processes["gateways"],
                 dispatchers=processes["dispatchers"],
             )
@@ -227,19 +227,19 @@ async def _inflow(connection: Connection, tenant: str) -> tuple[list[DeadLetterI
 
 
 async def _queue_summary(connection: Connection, tenant: str) -> EndpointQueueSummary:
-    row = await connection.fetchrow(statements.text("lanes_now"), tenant, MAX_CONSUMERS)
+    row = await connection.fetchrow(statements.text("endpoint_queue_summary"), tenant, MAX_CONSUMERS)
     assert row is not None, "an aggregate returns one row"
     gates = {
-        limit: BlockedEndpoints(lanes, _endpoint_refs(first))
-        for limit, (lanes, first) in json.loads(row["gates"] or "{}").items()
+        limit: BlockedEndpoints(total, _endpoint_refs(first))
+        for limit, (total, first) in json.loads(row["gates"] or "{}").items()
     }
     return EndpointQueueSummary(
         row["late"] or 0.0, gates, row["open_breakers"], _endpoint_refs(json.loads(row["breakers"] or "[]"))
     )
 
 
-def _endpoint_refs(lanes: Sequence[tuple[str, str]]) -> list[EndpointRef]:
-    return [EndpointRef(consumer, UUID(endpoint)) for consumer, endpoint in lanes]
+def _endpoint_refs(pairs: Sequence[tuple[str, str]]) -> list[EndpointRef]:
+    return [EndpointRef(consumer, UUID(endpoint)) for consumer, endpoint in pairs]
 
 
 def _consumer_inflow(

@@ -292,13 +292,13 @@ select coalesce(sum(a.acks), 0)::bigint from acks_counted a
 where a.tenant = $1 and a.at >= date_bin('10 seconds', now(), 'epoch') - interval '80 seconds'
   and a.at < date_bin('10 seconds', now(), 'epoch') - interval '20 seconds';
 
--- name: lanes_now
+-- name: endpoint_queue_summary
 -- parameters: tenant, most names integer
 -- index: endpoints_page or endpoints_name or endpoints_every_name, endpoint_state_pkey, deliveries_pending
 -- Return the tenant's worst delivery lag, the endpoints with due deliveries that each limit blocks, and the endpoints
 -- whose circuit breaker is not closed. As in measure_lateness, a blocked delivery counts as due once the block ends.
 -- Paused and disabled endpoints are reported separately.
-with lane as materialized (
+with endpoint_queue as materialized (
     select e.id, e.name, s.breaker <> 'closed' as has_open_breaker,
            case when f.due_at <= now() then
                case when e.status = 'disabled' then 'disabled' else
@@ -319,12 +319,13 @@ select greatest(max(l.late), 0) as late,
         from (select c.gate, count(*) as lanes,
                      jsonb_agg(jsonb_build_array(c.name, c.id) order by c.name) filter (where c.place <= $2) as first
               from (select l0.*, row_number() over (partition by l0.gate order by l0.name) as place
-                    from lane l0 where l0.gate is not null) c
+                    from endpoint_queue l0 where l0.gate is not null) c
               group by c.gate) g) as gates,
        (select jsonb_agg(jsonb_build_array(b.name, b.id) order by b.name)::text
-        from (select b0.name, b0.id from lane b0 where b0.has_open_breaker order by b0.name limit $2) b) as breakers,
+        from (select b0.name, b0.id from endpoint_queue b0
+              where b0.has_open_breaker order by b0.name limit $2) b) as breakers,
        count(*) filter (where l.has_open_breaker) as open_breakers
-from lane l;
+from endpoint_queue l;
 
 -- name: depth_of_tenant
 -- parameters: tenant, most integer

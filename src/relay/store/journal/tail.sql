@@ -92,7 +92,7 @@ cross join lateral (
 -- index: deliveries_pkey
 -- Return the limits that block each receipt, as in a delivery's `waiting_for`. Sample up to 100 pending deliveries per
 -- receipt, and check each endpoint once.
-with lane as materialized (
+with endpoint_queue as materialized (
     select d.endpoint_id, (array_agg(d.id))[1] as delivery, array_agg(w.id) as receipts, array_agg(d.due_at) as dues
     from unnest($2::uuid[]) as w (id)
     cross join lateral (
@@ -106,7 +106,7 @@ with lane as materialized (
     group by d.endpoint_id
 )
 select distinct w.receipt_id, g.gate
-from lane l
+from endpoint_queue l
 cross join lateral (
     select case when s.endpoint_status = 'active' then s.held_reason else 'paused' end as gate,
            case when s.endpoint_status = 'active' then s.held_until end as until

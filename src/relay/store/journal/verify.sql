@@ -143,13 +143,13 @@ with event as materialized (
     from (select * from delivery d0 where not d0.misplaced) d
     full join story s on s.id = d.receipt_id
     full join endpoint n on n.id = d.endpoint_id
-), owed as materialized (
+), stored_delivery as materialized (
     select * from paired p where p.id is not null
 ), fan_out as materialized (
     select o.receipt_id, count(*) as made, count(*) filter (where o.status = 'delivered') as delivered,
            count(*) filter (where o.status in ('pending', 'in_flight')) as waiting,
            count(*) filter (where o.status = 'dead') as dead, count(*) filter (where o.discarded) as discarded
-    from owed o group by o.receipt_id
+    from stored_delivery o group by o.receipt_id
 ), whole as materialized (
     select s.*, coalesce(f.made, 0) as made, coalesce(f.delivered, 0) as delivered, coalesce(f.waiting, 0) as waiting,
            coalesce(f.dead, 0) as dead, coalesce(f.discarded, 0) as given_up,
@@ -161,7 +161,7 @@ with event as materialized (
 ), pruned as (
     select coalesce(max(p.pruned_at) > now() - interval '1 day', false) as lately, count(*) > 0 as ever
     from pruned_ranges p where p.day = $3
-), judged as materialized (
+), classified as materialized (
     select w.id, w.made, w.expected, w.waiting, w.void, array[
         not w.intact,
         not w.has_receipt,
@@ -180,7 +180,7 @@ with event as materialized (
     from whole w cross join pruned p where w.id is not null
 ), fault as (
     select k.kind, j.id, k.deliveries
-    from judged j cross join lateral unnest(
+    from classified j cross join lateral unnest(
         j.verdicts,
         '{hash_mismatch,event_without_receipt,receipt_without_event,leftover_receipt,receipt_differs,missing_deliveries,
           surplus_deliveries,counters_differ,closed_but_owed,open_but_settled,wrong_outcome,unexplained_no_route}'::text[],
@@ -189,11 +189,11 @@ with event as materialized (
               0, 0, 0, 0, 0]) as k (found, kind, deliveries)
     where true = any (j.verdicts) and k.found
     union all
-    select o.fault, o.id, 1 from owed o where o.fault <> 'delivery_without_receipt'
+    select o.fault, o.id, 1 from stored_delivery o where o.fault <> 'delivery_without_receipt'
     union all
     select case when p.ever then 'leftover_delivery' else o.fault end, o.id,
            case when not p.ever or o.status in ('pending', 'in_flight') then 1 else 0 end
-    from owed o cross join pruned p
+    from stored_delivery o cross join pruned p
     where o.fault = 'delivery_without_receipt'
       and (not p.ever or not p.lately or o.status in ('pending', 'in_flight'))
     union all

@@ -105,12 +105,12 @@ class QueueReporter:
     def __init__(
         self,
         connection: Connection,
-        lanes_at_once: int = LAG_SCAN_SIZE,
+        lag_scan_size: int = LAG_SCAN_SIZE,
         measuring_seconds: float = MEASUREMENT_TIMEOUT_SECONDS,
     ) -> None:
         self._connection = connection
         self._measuring_seconds = measuring_seconds
-        self._lanes_at_once = lanes_at_once
+        self._lag_scan_size = lag_scan_size
         self._lost = asyncio.Event()
         self._oldest_open: dict[str, float] = {}
         connection.add_termination_listener(lambda _: self._lost.set())
@@ -129,7 +129,7 @@ class QueueReporter:
             deadlines.ack_seconds,
             timeout=timeout,
         )
-        late = await _max_lag(connection, self._lanes_at_once, timeout)
+        late = await _max_lag(connection, self._lag_scan_size, timeout)
         dead = await connection.fetch(statements.text("dead_by_consumer"), timeout=timeout)
         breakers = await connection.fetch(statements.text("open_breakers"), timeout=timeout)
         assert row is not None, "an aggregate returns one row"
@@ -183,12 +183,12 @@ class HealthStore:
         self,
         database: Database,
         *,
-        lanes_at_once: int = LAG_SCAN_SIZE,
+        lag_scan_size: int = LAG_SCAN_SIZE,
         silent_seconds: float = REPORTER_IDLE_TIMEOUT_SECONDS,
         measuring_seconds: float = MEASUREMENT_TIMEOUT_SECONDS,
     ) -> None:
         self._database = database
-        self._lanes_at_once = lanes_at_once
+        self._lag_scan_size = lag_scan_size
         self._silent_seconds = silent_seconds
         self._measuring_seconds = measuring_seconds
 
@@ -269,7 +269,7 @@ class HealthStore:
     async def sample_lag(self, after: UUID = FIRST_ENDPOINT) -> LagSample:
         """Measure the delivery lag of the next `LAG_SCAN_SIZE` endpoints that have pending deliveries."""
         async with self._database.connection() as connection:
-            return await _sample_lag(connection, after, self._lanes_at_once)
+            return await _sample_lag(connection, after, self._lag_scan_size)
 
     async def backlog(self) -> int:
         """Count the pending and in-flight deliveries."""
@@ -292,7 +292,7 @@ class HealthStore:
                         f"{self._silent_seconds:.0f}s",
                         f"{self._measuring_seconds:.0f}s",
                     )
-                yield QueueReporter(connection, self._lanes_at_once, self._measuring_seconds) if held else None
+                yield QueueReporter(connection, self._lag_scan_size, self._measuring_seconds) if held else None
             except BaseException:
                 # Closing the session releases the lock, whatever state the session is in.
                 discard_connection(connection)
@@ -321,19 +321,19 @@ class HealthStore:
         return created
 
 
-async def _max_lag(connection: Connection, lanes: int, timeout: float) -> float | None:
+async def _max_lag(connection: Connection, scan_size: int, timeout: float) -> float | None:
     """Return the worst lag across all endpoints. `timeout` applies to each query."""
     found: list[float] = []
     after: UUID | None = FIRST_ENDPOINT
     while after is not None:
-        sample = await _sample_lag(connection, after, lanes, timeout)
+        sample = await _sample_lag(connection, after, scan_size, timeout)
         found += [] if sample.late is None else [sample.late]
         after = sample.resume_after
     return max(found, default=None)
 
 
-async def _sample_lag(connection: Connection, after: UUID, lanes: int, timeout: float | None = None) -> LagSample:
-    row = await connection.fetchrow(statements.text("measure_lateness"), after, lanes, timeout=timeout)
+async def _sample_lag(connection: Connection, after: UUID, scan_size: int, timeout: float | None = None) -> LagSample:
+    row = await connection.fetchrow(statements.text("measure_lateness"), after, scan_size, timeout=timeout)
     assert row is not None, "an aggregate returns one row"
     return LagSample(row["late"], row["last"])
 

@@ -114,19 +114,19 @@ select (select count(due_at) from deliveries where status = 'pending')
 -- Idle endpoints are skipped. Those with pending deliveries are found by a skip scan at about 25 µs each. Those with
 -- in-flight deliveries are found from these deliveries, unless there are so many that checking every endpoint is
 -- cheaper.
-with recursive pending_lane as (
+with recursive pending_queue as (
     (select d.endpoint_id from deliveries d where d.status = 'pending' order by d.endpoint_id, d.due_at limit 1)
     union all
     select n.endpoint_id
-    from pending_lane l cross join lateral (
+    from pending_queue l cross join lateral (
         select d.endpoint_id from deliveries d
         where d.status = 'pending' and d.endpoint_id > l.endpoint_id
         order by d.endpoint_id, d.due_at limit 1
     ) n
 ), held as materialized (
     select count(coalesce(d.lease_until, '-infinity')) as rows from deliveries d where d.status = 'in_flight'
-), lane as (
-    select l.endpoint_id, 'pending'::delivery_status as status from pending_lane l
+), endpoint_queue as (
+    select l.endpoint_id, 'pending'::delivery_status as status from pending_queue l
     union all
     (select distinct d.endpoint_id, 'in_flight'::delivery_status from deliveries d
      where d.status = 'in_flight' and coalesce(d.lease_until, '-infinity') is not null
@@ -144,7 +144,7 @@ select (select count(d.due_at) from deliveries d where d.status = 'pending') as 
        -- the database's clock.
        (select jsonb_object_agg(o.tenant, o.age)::text from (
         select e.tenant, extract(epoch from now() - min(j.committed_at))::double precision as age
-        from lane l
+        from endpoint_queue l
         cross join lateral (
             select e0.tenant, e0.retry from endpoints e0
             where e0.id = l.endpoint_id and e0.status = 'active' and e0.removed_at is null offset 0
@@ -179,12 +179,12 @@ select (select count(d.due_at) from deliveries d where d.status = 'pending') as 
 --
 -- A blocked delivery counts as due once the block ends. Endpoints that are paused, disabled, removed or at their
 -- concurrency limit are never late. The skip scan costs about 8 µs per endpoint with a backlog, regardless of its size.
-with recursive lane as (
+with recursive endpoint_queue as (
     (select d.endpoint_id, d.due_at, 1 as visits from deliveries d where d.status = 'pending' and d.endpoint_id > $1
      order by d.endpoint_id, d.due_at limit 1)
     union all
     select n.endpoint_id, n.due_at, l.visits + 1
-    from lane l cross join lateral (
+    from endpoint_queue l cross join lateral (
         select d.endpoint_id, d.due_at from deliveries d
         where d.status = 'pending' and d.endpoint_id > l.endpoint_id
         order by d.endpoint_id, d.due_at limit 1
@@ -192,8 +192,8 @@ with recursive lane as (
     where l.visits < $2::integer
 )
 select extract(epoch from now() - min(greatest(l.due_at, g.opens_at)) filter (where g.open))::double precision as late,
-       (select last.endpoint_id from lane last where last.visits >= $2::integer) as last
-from lane l
+       (select last.endpoint_id from endpoint_queue last where last.visits >= $2::integer) as last
+from endpoint_queue l
 left join lateral (
     -- Force lookups by key, even in a plan made while there were no endpoints.
     select e.status = 'active' and e.removed_at is null and not is_full(s) as open,

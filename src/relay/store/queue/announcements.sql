@@ -20,13 +20,13 @@ select case when pg_try_advisory_lock($1) then set_config('idle_session_timeout'
 with recursive fleet as materialized (
     select greatest(count(*), 1) as size from heartbeats
     where kind = $5 and reported_at > now() - $6 * interval '1 second'
-), lane as (
+), endpoint_queue as (
     select $1::uuid as endpoint_id, 0 as room, false as doubtful, false as is_unmarked, null::text as closings,
            0 as visits, 0 as opens
     union all
     select n.endpoint_id, coalesce(g.room, 0), coalesce(g.doubtful, false), coalesce(g.is_unmarked, false), g.closings,
            l.visits + 1, l.opens + case when g.room > 0 and not g.doubtful then 1 else 0 end
-    from lane l
+    from endpoint_queue l
     cross join lateral (
         select d.endpoint_id, d.due_at from deliveries d
         where d.status = 'pending' and d.endpoint_id > l.endpoint_id
@@ -49,7 +49,7 @@ with recursive fleet as materialized (
     where l.visits < 512 and l.opens < 64
 )
 select l.endpoint_id, l.room, l.doubtful, l.is_unmarked, l.closings, r.deliveries, r.claims
-from lane l
+from endpoint_queue l
 cross join lateral (
     select array_agg(q.id order by q.due_at, q.id) as deliveries,
            array_agg(q.claimed_at order by q.due_at, q.id) as claims

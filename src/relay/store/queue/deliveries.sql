@@ -47,14 +47,14 @@ with recursive announced as materialized (
         where d0.id = a.id and d0.status = 'pending' and d0.due_at <= now()
         offset 0
     ) d
-), lane as (
+), endpoint_queue as (
     select $1::uuid as endpoint_id, false as around, false as open, false as marked, null::text as gate, 0 as room,
            false as doubtful, 0::bigint as claimed_second, 0 as visits, 0 as opens, 0 as doubts
     union all
     select n.endpoint_id, n.around, coalesce(g.open, false), coalesce(g.marked, false), g.gate, coalesce(g.room, 0),
            coalesce(g.doubtful, false), g.claimed_second, l.visits + 1, l.opens + case when g.open then 1 else 0 end,
            l.doubts + case when g.open and g.doubtful then g.room else 0 end
-    from lane l
+    from endpoint_queue l
     cross join lateral (
         (select d.endpoint_id, d.due_at, l.around from deliveries d
          where d.status = 'pending' and d.endpoint_id > l.endpoint_id and not $14 and $15::uuid[] is null
@@ -114,7 +114,7 @@ with recursive announced as materialized (
            max(l.opens) as opens,
            ('x' || left(pg_walfile_name(pg_current_wal_flush_lsn()), 8))::bit(32)::bigint as timeline,
            pg_snapshot_xmax(pg_current_snapshot())::text::bigint as before_xid
-    from lane l
+    from endpoint_queue l
 ), locked as materialized (
     -- Read the endpoint's state again under the lock.
     select l.endpoint_id, l.claimed_second, l.visits, l.open, l.doubtful, l.room as slots, s.found_closed_at, s.found_closed_reason,
@@ -123,7 +123,7 @@ with recursive announced as materialized (
            case when not l.open or s.gate is not null then 0
                 when s.probing then 1
                 else least(l.room, floor(s.available + 1e-9)) end::integer as room
-    from lane l
+    from endpoint_queue l
     cross join lateral (
         select s0.found_closed_at, s0.found_closed_reason, available_tokens(e, s0, now()) as available,
                case when $14 and s0.looked_from is not null then s0.looked_from else '-infinity' end as looked_from,
@@ -165,10 +165,10 @@ with recursive announced as materialized (
     from picked p group by p.endpoint_id, p.visits
 ), filled as (
     -- When the batch is full, resume after the endpoint that filled it, or at that endpoint if it missed its share.
-    select (select l.endpoint_id from lane l where l.visits = f.visits - f.is_cut::integer) as endpoint_id
+    select (select l.endpoint_id from endpoint_queue l where l.visits = f.visits - f.is_cut::integer) as endpoint_id
     from (select t.visits, t.rows < s.share as is_cut, sum(t.rows) over () as rows
           from taken t cross join scan s order by t.visits desc limit 1) f
-    where f.rows >= $2 and (f.is_cut or f.visits < (select max(l.visits) from lane l))
+    where f.rows >= $2 and (f.is_cut or f.visits < (select max(l.visits) from endpoint_queue l))
 ), claimed as (
     update deliveries d
     set status = 'in_flight', lease_token = $3, lease_until = now() + $4 * interval '1 second', claimed_at = now(),
@@ -222,12 +222,13 @@ with recursive announced as materialized (
     where w.since < w.until
     on conflict do nothing
     returning delivery_id
-), told as (
+), newly_blocked as (
     select array_agg(e.name) as lanes, array_agg(p.found_closed_reason) as gates
     from paid p join endpoints e on e.id = p.endpoint_id
     where p.found_closed_reason is not null
 ), left_over as (
-    select a.id, a.endpoint_id from announced a left join lane l on l.endpoint_id = a.endpoint_id and l.visits > 0
+    select a.id, a.endpoint_id from announced a
+    left join endpoint_queue l on l.endpoint_id = a.endpoint_id and l.visits > 0
     where (l.endpoint_id is null or l.open or l.gate in ('endpoint_concurrency', 'rate_limit'))
       and a.id not in (select c.id from claimed c)
     order by a.due_at
@@ -241,7 +242,7 @@ select coalesce((select f.endpoint_id from filled f), case when not s.ended then
        j.forwarded, j.hops, coalesce(c.owed_by::xid, j.written_by) as written_by,
        extract(epoch from now() - j.committed_at)::double precision as event_age, s.timeline, s.before_xid,
        s.opens > (select count(*) from locked g where g.open) as contended,
-       (select t.lanes from told t) as closed_lanes, (select t.gates from told t) as closed_gates,
+       (select t.lanes from newly_blocked t) as closed_lanes, (select t.gates from newly_blocked t) as closed_gates,
        (select array_agg(g.endpoint_id) from locked g where g.doubtful and g.room > 0) as doubtful_lanes,
        (select count(*) from deferred) as deferrals,
        (select array_agg(o.id) from left_over o) as left_over,
@@ -295,7 +296,7 @@ with held as materialized (
           from held h group by 1, 2, 3) c
     join endpoints e on e.id = c.endpoint_id
     group by c.endpoint_id
-), lane as materialized (
+), endpoint_queue as materialized (
     select s.endpoint_id, u.tokens, u.earliest, least(e.burst, available_tokens(e, s, now()) + u.returned) as available
     from unused u
     join endpoint_state s on s.endpoint_id = u.endpoint_id
@@ -309,7 +310,7 @@ with held as materialized (
         cooldown_until = case when s.probe_token = any (l.tokens) then now() else s.cooldown_until end,
         probe_until = case when s.probe_token = any (l.tokens) then null else s.probe_until end,
         probe_token = case when s.probe_token = any (l.tokens) then null else s.probe_token end
-    from lane l where s.endpoint_id = l.endpoint_id
+    from endpoint_queue l where s.endpoint_id = l.endpoint_id
 )
 update deliveries d
 set status = 'pending', lease_token = null, lease_until = null,
@@ -379,7 +380,7 @@ select r.id, r.endpoint_id from reaped r;
 -- index: endpoints_removed, deliveries_pending, deliveries_of_endpoint or deliveries_received
 -- Dead-letter the deliveries to removed endpoints that are pending or waiting for an ack. The next call handles any
 -- append that ran concurrently with the removal.
-with owed as materialized (
+with backlog as materialized (
     select d.id from endpoints e
     cross join lateral (
         select p.id from deliveries p where p.status = 'pending' and p.endpoint_id = e.id
@@ -400,7 +401,7 @@ with owed as materialized (
 update deliveries d
 set status = 'dead', dead_at = now(), dead_reason = 'endpoint_removed', last_error = 'the endpoint was removed'
 from endpoints e
-where d.id = any (array(select o.id from owed o union all select a.id from awaited a))
+where d.id = any (array(select o.id from backlog o union all select a.id from awaited a))
   and (d.status::text = 'pending' or d.status::text = 'in_flight' and d.received_at is not null) and e.id = d.endpoint_id
 returning e.name;
 
@@ -412,12 +413,12 @@ returning e.name;
 -- their concurrency limit, and suspect endpoints with no allowance left, are ignored because only a finished send
 -- unblocks them. A probe can finish well before its deadline, so its endpoint is rechecked after a short random delay.
 -- Polling covers later endpoints: see Queue.seconds_to_next_due.
-with recursive lane as (
+with recursive endpoint_queue as (
     (select d.endpoint_id, d.due_at, 1 as visits from deliveries d where d.status = 'pending'
      order by d.endpoint_id, d.due_at limit 1)
     union all
     select n.endpoint_id, n.due_at, l.visits + 1
-    from lane l cross join lateral (
+    from endpoint_queue l cross join lateral (
         select d.endpoint_id, d.due_at from deliveries d
         where d.status = 'pending' and d.endpoint_id > l.endpoint_id
         order by d.endpoint_id, d.due_at limit 1
@@ -425,7 +426,7 @@ with recursive lane as (
     where l.visits < 512
 )
 select extract(epoch from min(greatest(l.due_at, g.opens_at)) - now())::double precision as seconds
-from lane l
+from endpoint_queue l
 cross join lateral (select array_position($1::uuid[], l.endpoint_id) as place offset 0) p
 cross join lateral (
     -- Force lookups by key, even in a plan made while there were no endpoints.

@@ -47,13 +47,13 @@ class WakeupListener:
         *,
         name: str,
         quiet_seconds: float = PING_INTERVAL_SECONDS,
-        answer_seconds: float = PING_TIMEOUT_SECONDS,
+        ping_timeout_seconds: float = PING_TIMEOUT_SECONDS,
         connect_seconds: float = CONNECT_TIMEOUT,
     ) -> None:
         self._dsn = dsn
         self._name = name
         self._quiet_seconds = quiet_seconds
-        self._answer_seconds = answer_seconds
+        self._ping_timeout_seconds = ping_timeout_seconds
         self._connect_seconds = connect_seconds
 
     async def listen(self, on_wakeup: Callable[[], None], on_ping: Callable[[], None] = _noop) -> None:
@@ -65,7 +65,7 @@ class WakeupListener:
             connection = await connect(
                 self._dsn,
                 timeout=self._connect_seconds,
-                command_timeout=self._answer_seconds,
+                command_timeout=self._ping_timeout_seconds,
                 server_settings={"application_name": self._name},
             )
         lost = asyncio.Event()

@@ -19,7 +19,7 @@ from relay.tools.embedded.sockets import choose_socket_dir
 def running_dsn(data_dir: Path) -> str | None:
     """Return the owner's URL for the database running in this directory, or None if none is running.
 
-    The server may have been started by another process and may still be recovering. Raise `EmbeddedFault` if the
+    The server may have been started by another process and may still be recovering. Raise `EmbeddedError` if the
     directory is inaccessible.
     """
     layout = ServerPaths(data_dir)

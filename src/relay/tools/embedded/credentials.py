@@ -46,7 +46,7 @@ class DatabasePasswords:
 
 
 def read_credentials(path: Path) -> DatabasePasswords | None:
-    """Read the file, or return None if it is missing. May raise `DataFolderRefused` or `OSError`."""
+    """Read the file, or return None if it is missing. May raise `UnusableDataDirectory` or `OSError`."""
     try:
         fields = json.loads(path.read_text(encoding="utf-8"))
         return DatabasePasswords(Secret(fields["owner"]), Secret(fields["superuser"]))

@@ -78,7 +78,7 @@ class ServerPaths:
 
 @contextlib.contextmanager
 def translate_os_errors(layout: ServerPaths) -> Iterator[None]:
-    """Convert `OSError` into a `DataFolderRefused` that names the data directory."""
+    """Convert `OSError` into a `UnusableDataDirectory` that names the data directory."""
     try:
         yield
     except OSError as error:

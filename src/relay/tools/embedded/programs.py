@@ -41,7 +41,7 @@ class PostgresPrograms:
 def find_programs() -> PostgresPrograms:
     """Locate the wheel's programs.
 
-    Raise `EmbeddedFault` if the wheel is missing or the system is not Linux, whose `/proc` this package reads. Raise
+    Raise `EmbeddedError` if the wheel is missing or the system is not Linux, whose `/proc` this package reads. Raise
     `StartFailed` if the programs do not run.
     """
     if sys.platform != "linux":

@@ -45,7 +45,7 @@ class EmbeddedServer:
 
     @property
     def dsn(self) -> str:
-        """The owner's connection URL, including the password. Raises `EmbeddedFault` if the server is not started."""
+        """The owner's connection URL, including the password. Raises `EmbeddedError` if the server is not started."""
         running = self._require()
         return running.credentials.url(running.sockets)
 
@@ -57,11 +57,11 @@ class EmbeddedServer:
 
     @property
     def pid(self) -> int:
-        """The server's process id. Raises `EmbeddedFault` if the server is not started."""
+        """The server's process id. Raises `EmbeddedError` if the server is not started."""
         return self._require().postmaster.pid
 
     def client(self) -> PsqlClient:
-        """Return a superuser client. Raise `EmbeddedFault` if the server is not started."""
+        """Return a superuser client. Raise `EmbeddedError` if the server is not started."""
         return self._require().client()
 
     def start(
@@ -72,7 +72,7 @@ class EmbeddedServer:
         source: EmbeddedServer | None = None,
         rebuild: bool = False,
     ) -> None:
-        """Start the server, if it is not started yet, and return when it accepts queries. May raise `EmbeddedFault`.
+        """Start the server, if it is not started yet, and return when it accepts queries. May raise `EmbeddedError`.
 
         A missing data directory is initialized, or copied from the running server `source` as a standby. `rebuild`
         replaces an existing directory. A crashed server recovers first, and one left running by a killed Relay is
@@ -85,7 +85,7 @@ class EmbeddedServer:
     def start_with(
         self, progress: StartupProgress, *, source: EmbeddedServer | None = None, rebuild: bool = False
     ) -> None:
-        """Like `start`, but with an existing `Waiting`."""
+        """Like `start`, but with an existing `StartupProgress`."""
         if self._running is None:
             copy_source = None if source is None else CopySource(source._layout.cluster, source._require())
             with translate_os_errors(self._layout), contextlib.ExitStack() as undo:
@@ -93,7 +93,7 @@ class EmbeddedServer:
                 undo.pop_all()
 
     def stop(self, *, immediate: bool = False) -> None:
-        """Stop the server if it is started. Raise `EmbeddedFault` if it does not exit.
+        """Stop the server if it is started. Raise `EmbeddedError` if it does not exit.
 
         A fast shutdown is tried first, unless `immediate` is set.
         """

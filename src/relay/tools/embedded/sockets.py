@@ -35,7 +35,7 @@ def is_usable_socket_dir(directory: Path) -> bool:
 
 
 def choose_socket_dir(layout: ServerPaths, account: Account) -> Path:
-    """Return the socket directory, without creating it. May raise `DataFolderRefused`.
+    """Return the socket directory, without creating it. May raise `UnusableDataDirectory`.
 
     It is next to the data directory or, if that path is unusable, in the temporary directory. Its name is stable, so
     clients can reconnect after a restart.
@@ -50,7 +50,7 @@ def choose_socket_dir(layout: ServerPaths, account: Account) -> Path:
 
 
 def prepare_socket_dir(layout: ServerPaths, account: Account) -> Path:
-    """Create the socket directory if needed and return it. May raise `OSError` or `DataFolderRefused`."""
+    """Create the socket directory if needed and return it. May raise `OSError` or `UnusableDataDirectory`."""
     directory = choose_socket_dir(layout, account)
     _create_private(directory, account)
     return directory

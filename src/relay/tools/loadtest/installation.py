@@ -175,7 +175,7 @@ class BenchEnvironment:
 
 @contextlib.contextmanager
 def bench_environment(report: ProgressCallback, *, servers: int = 1, quorum: int = 1) -> Iterator[BenchEnvironment]:
-    """Start a temporary environment, and remove it after the block. Raise `EmbeddedFault` if it cannot start.
+    """Start a temporary environment, and remove it after the block. Raise `EmbeddedError` if it cannot start.
 
     With three servers, a commit is confirmed once `quorum` of them have it.
     """

@@ -89,7 +89,7 @@ class BulkJob:
 
     @classmethod
     def read(cls, values: Form | QueryParams) -> BulkJob:
-        """Parse a form or query string. Raise `Refused` if it does not describe a job."""
+        """Parse a form or query string. Raise `ProblemError` if it does not describe a job."""
 
         def text(name: str) -> str:
             return values.text(name) if isinstance(values, Form) else (values.get(name) or "")
@@ -215,7 +215,7 @@ async def _confirmation_context(visit: PageVisit, kind: BulkAction, listing: Lis
     can_count_skipped = kind is ACTIONS[0] and not counted.more and not is_expensive
     all_matching = await _count(visit, ACTIONS[1], selection) if can_count_skipped else counted
     held, has_more_held = await _held_endpoints(visit) if kind is ACTIONS[0] else ({}, False)
-    run = visit.deps.ambient.entropy(_RUN_BYTES).hex()
+    run = visit.deps.runtime.entropy(_RUN_BYTES).hex()
     return {
         "held": held,
         "has_more_held": has_more_held,
@@ -275,10 +275,10 @@ async def _take_step(visit: PageVisit, kind: BulkAction) -> Response:
     """Run one batch. A repeated request returns the original result."""
     job = BulkJob.read(visit.form)
     if kind is ACTIONS[1] and not visit.form.has("sure"):
-        listing = ListRequest(PATH, job.fields, moments=frozenset(TIME_FIELDS))
+        listing = ListRequest(PATH, job.fields, time_fields=frozenset(TIME_FIELDS))
         return await _confirm(visit, kind, listing, {"sure": "Select this checkbox to confirm."})
     if not job.clock:
-        job = replace(job, clock=visit.deps.ambient.now().isoformat(), base=job.done)
+        job = replace(job, clock=visit.deps.runtime.now().isoformat(), base=job.done)
     try:
         selection = parse_filter(DeadLettersWanted, {**job.body, "limit": visit.deps.bulk.step})
         key = request_key(job.key, kind.path.encode(), selection.model_dump_json().encode())
@@ -329,7 +329,7 @@ def _progress_page(
         kind=kind,
         is_redrive=kind is ACTIONS[0],
         job=job,
-        pace=throughput(job, visit.deps.ambient.now()),
+        pace=throughput(job, visit.deps.runtime.now()),
         is_running=is_running,
         is_done=is_done,
         is_stuck=is_stuck,

@@ -138,7 +138,7 @@ async def show_dead_letters(visit: PageVisit) -> Response:
         reasons=[("", "any"), *((reason.value, reason.value) for reason in DeadReason)],
         redrive=REDRIVE,
         discard=DISCARD,
-        rendered_at=visit.deps.ambient.now().isoformat(),
+        rendered_at=visit.deps.runtime.now().isoformat(),
     )
 
 

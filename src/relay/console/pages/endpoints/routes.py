@@ -57,7 +57,7 @@ async def show_endpoints(visit: PageVisit) -> Response:
         errors=errors,
         rows=rows,
         links=links,
-        rendered_at=visit.deps.ambient.now().isoformat(),
+        rendered_at=visit.deps.runtime.now().isoformat(),
     )
 
 

@@ -145,7 +145,7 @@ async def _show(visit: PageVisit, listing: ListRequest, search_text: str = "", u
         errors=errors,
         rows=rows,
         links=links,
-        rendered_at=visit.deps.ambient.now().isoformat(),
+        rendered_at=visit.deps.runtime.now().isoformat(),
     )
 
 

@@ -245,7 +245,7 @@ def _confirm(
 
 
 async def _load_selection(visit: PageVisit) -> tuple[ReceiptShown, str | None]:
-    """Return the receipt and the selected endpoint name. Raise `Refused` if either is unknown."""
+    """Return the receipt and the selected endpoint name. Raise `ProblemError` if either is unknown."""
     receipt, consumer = await _receipt(visit), visit.query("consumer")
     require_consumer(receipt, consumer)
     return receipt, consumer

@@ -172,12 +172,12 @@ def draw(receipt: Json, timelines: Sequence[DeliveryTimeline], now_ms: float) ->
     at = {entry["what"]: float(entry["at_ms"]) for entry in reversed(receipt["timeline"])}
     is_in_progress = any(_is_in_progress(each.steps) for each in timelines)
     begin = at.get("routed", at.get("committed", 0.0))
-    moments = [
+    times_ms = [
         *(step.end for each in timelines for step in each.steps),
         *at.values(),
         *([now_ms] if is_in_progress else ()),
     ]
-    scale = fit_scale(begin, max(moments, default=0.0))
+    scale = fit_scale(begin, max(times_ms, default=0.0))
     closed_x = scale.x(at["closed"]) if "closed" in at else None
     swimlanes = tuple(_swimlane(each, number, scale, closed_x) for number, each in enumerate(timelines))
     swimlanes_end = SWIMLANES_Y + SWIMLANE_HEIGHT * len(swimlanes)

@@ -55,7 +55,7 @@ class Selection:
 
     @classmethod
     def read(cls, params: Mapping[str, str]) -> Selection:
-        """Parse the query parameters. Raise `Refused` if one is invalid."""
+        """Parse the query parameters. Raise `ProblemError` if one is invalid."""
         show, start = params.get("show") or None, params.get("start") or "0"
         if show is not None and show not in DELIVERY_FILTERS:
             raise reject(ErrorCode.BAD_FILTER, f"show: Must be one of {', '.join(DELIVERY_FILTERS)}.")
@@ -91,7 +91,7 @@ class TimedSnapshot(NamedTuple):
 
 
 def require_consumer(receipt: ReceiptShown, consumer: str | None) -> None:
-    """Raise `Refused` if the event has no delivery to `consumer`, so that a typo does not look like an empty result."""
+    """Raise `ProblemError` if the event has no delivery to `consumer`, so a typo does not look like no results."""
     names = [each.consumer for each in receipt.deliveries]
     if consumer is None or consumer in names:
         return
@@ -103,7 +103,7 @@ def require_consumer(receipt: ReceiptShown, consumer: str | None) -> None:
 
 
 async def load_snapshot(client: Client, receipt_id: UUID, selection: Selection) -> ReceiptSnapshot:
-    """Load a snapshot. Raise `Refused` if the receipt or the selected endpoint is unknown."""
+    """Load a snapshot. Raise `ProblemError` if the receipt or the selected endpoint is unknown."""
     receipt = await get_receipt(client, receipt_id)
     require_consumer(receipt, selection.consumer)
     return await _load_details(client, receipt, selection)

@@ -59,7 +59,7 @@ async def show_receipt(visit: PageVisit) -> Response:
 
 def _story_context(visit: PageVisit, snapshot: ReceiptSnapshot, selection: Selection) -> dict[str, Any]:
     return {
-        "story": story(snapshot, selection, visit.deps.ambient.now()),
+        "story": story(snapshot, selection, visit.deps.runtime.now()),
         "may_ack": Scope.INGEST in visit.caller.scopes,
         "redrive_button": redrive_button,
     }
@@ -69,7 +69,7 @@ async def watch_receipt(visit: PageVisit) -> Response:
     """Stream the receipt's changes until it closes."""
     receipt_id = visit.path_id(ids.RECEIPT)
     selection = Selection.read(visit.request.query_params)
-    joined_at = visit.deps.ambient.monotonic()
+    joined_at = visit.deps.runtime.monotonic()
     current = await get_receipt(visit.client, receipt_id)
     require_consumer(current, selection.consumer)
 
@@ -82,7 +82,7 @@ async def watch_receipt(visit: PageVisit) -> Response:
         if snapshot.receipt.state == "closed":
             yield END
 
-    poller = ReceiptPoller(visit.client, receipt_id, selection, visit.deps.ambient.monotonic)
+    poller = ReceiptPoller(visit.client, receipt_id, selection, visit.deps.runtime.monotonic)
     return visit.stream(("receipt", receipt_id, selection), poller, interval=POLL_SECONDS, write=write)
 
 

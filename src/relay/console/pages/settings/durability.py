@@ -75,7 +75,7 @@ async def show_durability(visit: PageVisit) -> Response:
         of=health.durability.of,
         durability=durability,
         heartbeats=heartbeats,
-        rendered_at=visit.deps.ambient.now().isoformat(),
+        rendered_at=visit.deps.runtime.now().isoformat(),
     )
 
 

@@ -41,7 +41,7 @@ async def show_tail(visit: PageVisit) -> Response:
         errors=errors,
         rows=rows,
         live_url=live,
-        rendered_at=visit.deps.ambient.now().isoformat(),
+        rendered_at=visit.deps.runtime.now().isoformat(),
     )
 
 
@@ -51,7 +51,7 @@ async def _rows(visit: PageVisit, listing: ListRequest) -> tuple[list[TailRow], 
     The receipt list supplies older events and validates the filter. Events after the cursor are left to the stream.
     """
     tail_filter = parse_tail_filter(listing.fields)
-    poller = TailPoller(visit.deps.tail, visit.caller.tenant, tail_filter, visit.deps.ambient)
+    poller = TailPoller(visit.deps.tail, visit.caller.tenant, tail_filter, visit.deps.runtime)
     now = await poller.read_after(0, INITIAL_ROWS)
     result = await list_receipts(visit.client, listing.params(ReceiptQuery, limit=INITIAL_ROWS, deliveries=0))
     found = {each.number: each for each in map(to_arrival, result.data)}
@@ -67,7 +67,7 @@ async def _rows(visit: PageVisit, listing: ListRequest) -> tuple[list[TailRow], 
 async def stream_tail(visit: PageVisit) -> Response:
     """Stream the changes after the browser's cursor."""
     tail_filter = parse_tail_filter(ListRequest.read(LIVE, visit.request.query_params, FIELDS).fields)
-    poller = TailPoller(visit.deps.tail, visit.caller.tenant, tail_filter, visit.deps.ambient)
+    poller = TailPoller(visit.deps.tail, visit.caller.tenant, tail_filter, visit.deps.runtime)
     listener = Listener(tail_filter)
     at = _parse_cursor(visit.request.headers.get("last-event-id") or visit.query("after"))
     if at is not None:

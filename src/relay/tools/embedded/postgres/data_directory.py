@@ -23,7 +23,7 @@ from relay.tools.embedded.postgres.configuration import INCLUDE
 def exists(cluster: Path, major: str) -> bool:
     """Return whether `cluster` is a data directory of PostgreSQL `major`, or False if it is missing or empty.
 
-    Raise `DataFolderRefused` if it contains anything else. May raise `OSError`.
+    Raise `UnusableDataDirectory` if it contains anything else. May raise `OSError`.
     """
     if not cluster.exists():
         return False
@@ -125,7 +125,7 @@ def _in_single_user_mode(cluster: Path, runner: ProgramRunner, timeout: float, *
 
 
 def publish(directory: Path, layout: ServerPaths) -> None:
-    """Rename a complete staging directory into place. Raise `DataFolderRefused` if the name is taken.
+    """Rename a complete staging directory into place. Raise `UnusableDataDirectory` if the name is taken.
 
     May also raise `OSError`.
     """

@@ -104,7 +104,7 @@ class ServerStartup:
         self._programs = find_programs()
 
     def run(self, source: CopySource | None, *, rebuild: bool) -> RunningServer:
-        """Start the server. May raise `EmbeddedFault` or `OSError`.
+        """Start the server. May raise `EmbeddedError` or `OSError`.
 
         If the data directory is missing or `rebuild` is set, it is copied from `source`, or else initialized.
         """

@@ -36,7 +36,7 @@ _NEW_SLOT = (
 def copy_server(
     client: PsqlClient, cluster: Path, directory: Path, name: str, runner: ProgramRunner, report: Callable[[str], None]
 ) -> None:
-    """Copy the server in `cluster` into an empty directory for the standby `name`. May raise `EmbeddedFault`.
+    """Copy the server in `cluster` into an empty directory for the standby `name`. May raise `EmbeddedError`.
 
     The standby's slot is recreated first, so that it retains the WAL written during the copy. The copy uses a different
     slot, because the named slot must reflect only what the standby has.

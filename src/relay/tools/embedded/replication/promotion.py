@@ -52,7 +52,7 @@ def furthest(positions: Mapping[str, WalPosition]) -> str:
 
 
 def final_positions(clients: Mapping[str, PsqlClient], progress: StartupProgress) -> Mapping[str, WalPosition]:
-    """Wait until all standbys have finished replaying, and return their positions. May raise `EmbeddedFault`.
+    """Wait until all standbys have finished replaying, and return their positions. May raise `EmbeddedError`.
 
     Two consecutive samples must agree, because WAL that has just arrived may briefly show in neither position.
     """
@@ -76,7 +76,7 @@ def _sample(client: PsqlClient) -> tuple[WalPosition, bool]:
 
 
 def promote(client: PsqlClient) -> None:
-    """Promote a standby to primary. May raise `EmbeddedFault`."""
+    """Promote a standby to primary. May raise `EmbeddedError`."""
     rows = client.query(f"SELECT pg_promote(true, {PROMOTE_SECONDS})", timeout=PROMOTE_SECONDS + 10.0)
     if rows != [["t"]]:
         raise StartFailed(f"The standby at {client.sockets} was not promoted within {PROMOTE_SECONDS} s.")

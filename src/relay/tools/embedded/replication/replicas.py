@@ -83,7 +83,7 @@ class EmbeddedReplicas:
         return tuple(self._servers[name].pid for name in self._names if name in self._servers)
 
     def superuser_dsn(self, name: str) -> str:
-        """Return a server's superuser URL, for tests and repairs. Raise `EmbeddedFault` if it is not started."""
+        """Return a server's superuser URL, for tests and repairs. Raise `EmbeddedError` if it is not started."""
         return self._server(name).superuser_dsn
 
     def start(
@@ -92,7 +92,7 @@ class EmbeddedReplicas:
         """Start all servers and return when the primary accepts writes.
 
         Set `cancel` from another thread to abort. A standby that fails to start is reported and left to `repair`. If
-        this raises `EmbeddedFault`, no server is running.
+        this raises `EmbeddedError`, no server is running.
         """
         progress = _startup_progress(_deduplicated(on_progress), cancel)
         with translate_os_errors(self._layout), contextlib.ExitStack() as undo:
@@ -111,7 +111,7 @@ class EmbeddedReplicas:
     ) -> bool:
         """Check all servers once, repair any that failed, and return whether all are healthy.
 
-        Raise `EmbeddedFault` if no primary is running afterward. A later call may succeed.
+        Raise `EmbeddedError` if no primary is running afterward. A later call may succeed.
         """
         progress = _startup_progress(on_progress, cancel)
         with translate_os_errors(self._layout):
@@ -120,7 +120,7 @@ class EmbeddedReplicas:
     def stop(self) -> None:
         """Stop all servers, starting with the primary so that the standbys receive all of its WAL.
 
-        If one does not exit, stop the others and then raise `EmbeddedFault`.
+        If one does not exit, stop the others and then raise `EmbeddedError`.
         """
         servers, self._servers = self._servers, {}
         lock, self._lock = self._lock, None
@@ -131,7 +131,7 @@ class EmbeddedReplicas:
                 steps.callback(servers[name].stop)  # Callbacks run in reverse order.
 
     def _acquire(self, programs: PostgresPrograms) -> None:
-        """Validate the directories and take the supervisor lock. May raise `EmbeddedFault` or `OSError`."""
+        """Validate the directories and take the supervisor lock. May raise `EmbeddedError` or `OSError`."""
         existing = [
             name
             for name in REPLICAS
@@ -209,7 +209,7 @@ class EmbeddedReplicas:
         return [name for name, status in statuses.items() if status.streaming]
 
     def _fail_over(self, roles: ServerRoles, progress: StartupProgress) -> str:
-        """Promote the standby that is furthest ahead. May raise `EmbeddedFault`."""
+        """Promote the standby that is furthest ahead. May raise `EmbeddedError`."""
         home = self._layout.home
         if not roles.standbys:
             raise UnusableDataDirectory(

@@ -34,7 +34,7 @@ def is_gone(cluster: Path) -> bool:
 
 
 def read_roles(data_dir: Path, names: tuple[str, ...], programs: PostgresPrograms) -> ServerRoles:
-    """Read the servers' roles. Raise `DataFolderRefused` if there is more than one primary."""
+    """Read the servers' roles. Raise `UnusableDataDirectory` if there is more than one primary."""
     clusters = {name: ServerPaths(data_dir, name).cluster for name in names}
     gone = tuple(name for name, cluster in clusters.items() if is_gone(cluster))
     standbys = tuple(name for name, cluster in clusters.items() if name not in gone and is_standby(cluster))
@@ -49,7 +49,7 @@ def read_roles(data_dir: Path, names: tuple[str, ...], programs: PostgresProgram
 
 
 def check_standalone(data_dir: Path) -> None:
-    """Raise `DataFolderRefused` unless r1 can run alone. If other replicas exist, mark them as out of date."""
+    """Raise `UnusableDataDirectory` unless r1 can run alone. If other replicas exist, mark them as out of date."""
     layout = ServerPaths(data_dir)
     others = [name for name in REPLICAS[1:] if ServerPaths(data_dir, name).cluster.exists()]
     if not others:
@@ -75,7 +75,7 @@ def check_standalone(data_dir: Path) -> None:
 
 
 def check_promotable(data_dir: Path, names: tuple[str, ...], roles: ServerRoles) -> None:
-    """Raise `DataFolderRefused` if promoting a standby could lose acknowledged writes.
+    """Raise `UnusableDataDirectory` if promoting a standby could lose acknowledged writes.
 
     An acknowledged write may be on only one standby, so all of them must be available for comparison.
     """
