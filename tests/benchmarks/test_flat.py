@@ -39,7 +39,7 @@ def test_lower_rate_alone_does_not_miss_target() -> None:
 
 
 @pytest.mark.parametrize(("rate", "met"), [(800, True), (799, False)])
-def test_case_with_own_baseline_is_judged_by_relative_rate(rate: float, met: bool) -> None:
+def test_case_with_own_baseline_is_rated_by_relative_rate(rate: float, met: bool) -> None:
     plain, case = replace(PLAIN_RESULT, floor=20_000), replace(PLAIN_RESULT, rate=rate, dispatcher_us=900, floor=2_000)
     assert row_of(WITH_BASELINE, Round(plain, case)).met is met
 

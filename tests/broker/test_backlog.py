@@ -40,7 +40,7 @@ async def test_unread_is_correct_for_group_at_arbitrary_id(redis_backend: RedisB
 async def test_nothing_is_unread_without_group(redis_backend: RedisBackend) -> None:
     broker = redis_backend.consumer()
     await broker.announce([ids(1)])
-    redis_backend.server.client.xgroup_create(STREAM, "somebody-else", "0")
+    redis_backend.server.client.xgroup_create(STREAM, "other-group", "0")
     assert await broker.backlog() == BrokerBacklog(unread=0, pending=0)
 
 

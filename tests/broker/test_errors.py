@@ -257,13 +257,13 @@ async def test_old_server_is_rejected_with_its_version(connect: Connect, version
         await broker.close()
 
 
-@pytest.mark.parametrize("answer", [b"", b"HTTP/1.1 400 Bad Request\r\n\r\n", b"E"])
-async def test_other_service_is_unusable_not_unreachable(connect: Connect, answer: bytes) -> None:
+@pytest.mark.parametrize("raw_reply", [b"", b"HTTP/1.1 400 Bad Request\r\n\r\n", b"E"])
+async def test_other_service_is_unusable_not_unreachable(connect: Connect, raw_reply: bytes) -> None:
     """The peer imitates a web server, PostgreSQL, or a service that expects a TLS handshake."""
 
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         await reader.read(100)
-        writer.write(answer)
+        writer.write(raw_reply)
         writer.close()
 
     async with await asyncio.start_server(serve, LOOPBACK, 0) as server:
@@ -273,7 +273,7 @@ async def test_other_service_is_unusable_not_unreachable(connect: Connect, answe
 
 
 @pytest.mark.parametrize(
-    "answer",
+    "raw_reply",
     [
         b"-ERR no thanks\r\n",
         b"HTTP/1.1 400 Bad Request\r\n\r\n",
@@ -286,10 +286,10 @@ async def test_other_service_is_unusable_not_unreachable(connect: Connect, answe
         b"-\xff\xfe\r\n",
     ],
 )
-async def test_malformed_reply_raises_broker_unavailable(connect: Connect, answer: bytes) -> None:
+async def test_malformed_reply_raises_broker_unavailable(connect: Connect, raw_reply: bytes) -> None:
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         await reader.read(1)
-        writer.write(answer)
+        writer.write(raw_reply)
         writer.close()
 
     async with await asyncio.start_server(serve, LOOPBACK, 0) as server:

@@ -65,7 +65,7 @@ def test_each_shell_gets_a_completion_script(offline: Shell, shell_name: str) ->
 
 
 @pytest.mark.parametrize(
-    ("shell_name", "environment", "answer"),
+    ("shell_name", "environment", "completions"),
     [
         ("zsh", {"COMP_WORDS": "relay rec", "COMP_CWORD": "1"}, ["plain", "receipt", COMMANDS["receipt"].summary]),
         ("fish", {"COMP_WORDS": "relay", "COMP_CWORD": "rec"}, [f"plain,receipt\t{COMMANDS['receipt'].summary}"]),
@@ -73,7 +73,7 @@ def test_each_shell_gets_a_completion_script(offline: Shell, shell_name: str) ->
     ids=["zsh", "fish"],
 )
 def test_zsh_and_fish_completions_include_help(
-    offline: Shell, shell_name: str, environment: dict[str, str], answer: list[str]
+    offline: Shell, shell_name: str, environment: dict[str, str], completions: list[str]
 ) -> None:
     done = offline.run(environment={**environment, "_RELAY_COMPLETE": f"{shell_name}_complete"})
-    assert done.stdout.decode().splitlines() == answer
+    assert done.stdout.decode().splitlines() == completions

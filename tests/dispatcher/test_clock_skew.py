@@ -37,7 +37,7 @@ async def test_dispatchers_ten_minutes_apart_send_everything_once(harness: Dispa
     async with ManualReceiver() as gate, AsyncExitStack() as stack:
         endpoint = await harness.endpoint(gate.url)
         for minutes in (5, -5):
-            await stack.enter_async_context(harness.dispatching(ambient=skewed_runtime(minutes, fast_runtime(0.1))))
+            await stack.enter_async_context(harness.dispatching(runtime=skewed_runtime(minutes, fast_runtime(0.1))))
         receipts = await harness.events(4, endpoint)
         requests = await gate.next_requests(4, DEADLINE)
         await harness.wait_for_rounds(Loop.REAPER, 6)
@@ -54,7 +54,7 @@ async def test_skew_does_not_affect_retry_delay(harness: DispatchHarness, minute
     started = time.monotonic()
     with ScriptedServer(responding(b"HTTP/1.1 500 No\r\nContent-Length: 0\r\n\r\n", OK)) as server:
         endpoint = await harness.endpoint(server.url(), retry={"base_seconds": 0.2, "max_seconds": 0.2})
-        async with harness.dispatching(ambient=skewed_runtime(minutes)):
+        async with harness.dispatching(runtime=skewed_runtime(minutes)):
             receipt = await harness.event(endpoint)
             await harness.until(lambda: bool(harness.emitted(ReceiptsClosed)))
     first, second = await harness.receipts.attempts(await harness.delivery(receipt))
@@ -67,7 +67,7 @@ async def test_skew_does_not_affect_delivery_latency(
 ) -> None:
     started = time.monotonic()
     endpoint = await harness.endpoint(receiver.url("/slow?ms=100"))
-    async with harness.dispatching(ambient=skewed_runtime(minutes)):
+    async with harness.dispatching(runtime=skewed_runtime(minutes)):
         await harness.event(endpoint)
         await harness.until(lambda: bool(harness.emitted(ReceiptsClosed)))
     (recorded,) = harness.emitted(AttemptsRecorded)
@@ -83,7 +83,7 @@ async def test_retry_after_date_uses_database_clock(harness: DispatchHarness, mi
     response = f"HTTP/1.1 503 No\r\nRetry-After: {at}\r\nContent-Length: 0\r\n\r\n".encode()
     with ScriptedServer(responding(response)) as server:
         endpoint = await harness.endpoint(server.url(), retry={"base_seconds": 60.0, "max_seconds": 60.0})
-        async with harness.dispatching(ambient=skewed_runtime(minutes)):
+        async with harness.dispatching(runtime=skewed_runtime(minutes)):
             receipt = await harness.event(endpoint)
             await harness.until(lambda: bool(harness.emitted(AttemptsRecorded)))
     delivery = await harness.delivery(receipt)
@@ -96,7 +96,7 @@ async def test_retry_after_date_uses_database_clock(harness: DispatchHarness, mi
 async def test_skew_is_reported(harness: DispatchHarness, minutes: int) -> None:
     """The round trip to the database does not count as skew."""
     started = time.monotonic()
-    async with harness.dispatching(ambient=skewed_runtime(minutes)):
+    async with harness.dispatching(runtime=skewed_runtime(minutes)):
         await harness.until(lambda: bool(harness.emitted(ClockCompared)))
     skew = harness.emitted(ClockCompared)[0].ahead_seconds
     assert abs(skew - minutes * 60) < time.monotonic() - started
@@ -107,7 +107,7 @@ async def test_skew_is_reported(harness: DispatchHarness, minutes: int) -> None:
 async def test_signature_uses_database_clock(harness: DispatchHarness, receiver: Receiver, minutes: int) -> None:
     """Receivers tolerate 300 seconds, so a signature with the local time would never verify."""
     endpoint = await harness.endpoint(receiver.url("/verify"))
-    async with harness.dispatching(ambient=skewed_runtime(minutes)):
+    async with harness.dispatching(runtime=skewed_runtime(minutes)):
         await harness.event(endpoint)
         await harness.until(lambda: bool(harness.emitted(AttemptsRecorded)))
     assert [arrival.status for arrival in receiver.received()] == [200]

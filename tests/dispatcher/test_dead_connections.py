@@ -81,7 +81,7 @@ async def test_connection_lost_mid_statement_blocks_only_its_loop(
     """The server executes the statement, but its response never arrives."""
     harness = DispatchHarness(link.dsn, database)
     endpoint = await harness.endpoint(receiver.url("/ok"))
-    async with harness.dispatching(QUICK, database_timeout=TIMEOUT_SECONDS, ambient=fast_runtime(PERIOD)):
+    async with harness.dispatching(QUICK, database_timeout=TIMEOUT_SECONDS, runtime=fast_runtime(PERIOD)):
         await harness.until(lambda: rounds(harness, loop) > 0)
         link.blackhole_next(STATEMENTS[loop])
         await harness.events(EVENTS, endpoint)
@@ -101,7 +101,7 @@ async def test_all_loops_recover_after_all_connections_die(
     harness = DispatchHarness(link.dsn, database)
     loops = {*STATEMENTS, Loop.WAKEUPS}
     endpoint = await harness.endpoint(receiver.url("/ok"))
-    async with harness.dispatching(QUICK, database_timeout=TIMEOUT_SECONDS, ambient=fast_runtime(PERIOD)):
+    async with harness.dispatching(QUICK, database_timeout=TIMEOUT_SECONDS, runtime=fast_runtime(PERIOD)):
         await harness.until(lambda: all(rounds(harness, loop) for loop in loops))
         await harness.events(EVENTS, endpoint)
         link.blackhole(include_new=True)

@@ -34,7 +34,7 @@ def test_no_loop_is_silent_for_more_than_a_minute(module: object, period: str) -
 @pytest.mark.usefixtures("housekeeping")
 async def test_idle_loops_keep_reporting_success(harness: DispatchHarness) -> None:
     config = replace(TUNING, heartbeat_seconds=0.1, quiet_seconds=0.1)
-    async with harness.dispatching(config, ambient=fast_runtime(0.1)):
+    async with harness.dispatching(config, runtime=fast_runtime(0.1)):
         await harness.until(
             lambda: set(LOOPS) <= {loop for loop, count in success_counts(harness).items() if count >= 3}
         )

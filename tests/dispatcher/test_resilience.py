@@ -115,7 +115,7 @@ async def test_dead_process_leases_are_reaped_without_traffic(harness: DispatchH
     receipt = await harness.event(endpoint)
     claim = await harness.queue.claim_due(after=FIRST_ENDPOINT, batch=10, token=endpoint, lease_seconds=0.2)
     assert len(claim.deliveries) == 1
-    async with harness.dispatching(ambient=fast_runtime(0.1)):
+    async with harness.dispatching(runtime=fast_runtime(0.1)):
         await harness.until(lambda: bool(harness.emitted(LeasesReaped)))
         await harness.until(lambda: bool(harness.emitted(ReceiptsClosed)))
     delivery = await harness.delivery(receipt)

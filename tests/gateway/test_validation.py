@@ -40,14 +40,14 @@ VALID_EVENT = event(amount="1.00")
 
 
 @pytest_asyncio.fixture(scope="module", loop_scope="module")
-async def judge() -> AsyncIterator[ValidatorPool]:
+async def pool() -> AsyncIterator[ValidatorPool]:
     async with validator_pool(VALIDATOR_LIMITS) as created:
         yield created
 
 
 @pytest_asyncio.fixture(loop_scope="module")
-async def harness(database_dsn: str, judge: ValidatorPool) -> AsyncIterator[Harness]:
-    async with Harness.start(database_dsn, validator_pool=judge) as created:
+async def harness(database_dsn: str, pool: ValidatorPool) -> AsyncIterator[Harness]:
+    async with Harness.start(database_dsn, validator_pool=pool) as created:
         yield created
 
 
@@ -71,7 +71,7 @@ def field_errors(reply: Reply) -> list[tuple[str, str]]:
 @asynccontextmanager
 async def pool_is_busy(validator_pool: ValidatorPool) -> AsyncIterator[None]:
     """Occupy both validation processes, because an earlier test may have moved the tenant to the second."""
-    async with validator_pool._main_worker.acquire("whoever"), validator_pool._slow_worker.acquire("whoever"):
+    async with validator_pool._main_worker.acquire("other-tenant"), validator_pool._slow_worker.acquire("other-tenant"):
         yield
 
 
@@ -256,9 +256,9 @@ async def test_schemas_load_once_each_and_concurrently(harness: Harness, monkeyp
 
 async def test_failed_schema_load_is_retried_for_next_event(database_dsn: str) -> None:
     limits = replace(VALIDATOR_LIMITS, waiting_seconds=0.05)
-    async with validator_pool(limits) as judge, Harness.start(database_dsn, validator_pool=judge) as harness:
+    async with validator_pool(limits) as pool, Harness.start(database_dsn, validator_pool=pool) as harness:
         await harness.put_schema("invoice.paid/v1", True)
-        async with pool_is_busy(judge):
+        async with pool_is_busy(pool):
             assert (await harness.post()).code == "overloaded"
         assert (await harness.post()).status == 202
 

@@ -43,7 +43,7 @@ class LimiterMachine(RuleBasedStateMachine):
             self.limiter.enqueue(self.origins[number], self.waiters[-1])
 
     @precondition(lambda self: self.active)
-    @rule(data=st.data(), takes=st.booleans())
+    @rule(data=st.data(), acquires=st.booleans())
     def leave(self, data: Any, acquires: bool) -> None:
         number = data.draw(st.sampled_from(sorted(set(self.active))))
         self.active.remove(number)

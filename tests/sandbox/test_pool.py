@@ -16,7 +16,7 @@ import pytest
 import uvloop
 
 from relay.sandbox import pool
-from relay.sandbox import worker as judge_process
+from relay.sandbox import worker as worker_module
 from relay.sandbox.pool import AcceptedSchema, ValidationLimitExceeded, ValidatorLimits, ValidatorPool
 from relay.web.problems import ErrorCode, ProblemError
 from tests.support.installation import eventually
@@ -90,7 +90,7 @@ def _kill_between_requests(kill: signal.Signals) -> None:
     [
         pytest.param(signal.SIGKILL, marks=pytest.mark.slow),
         pytest.param(signal.SIGTERM, marks=pytest.mark.slow),
-        judge_process.LIMIT_SIGNAL,
+        worker_module.LIMIT_SIGNAL,
     ],
 )
 async def test_worker_killed_between_requests_is_replaced_on_uvloop(
@@ -102,7 +102,7 @@ async def test_worker_killed_between_requests_is_replaced_on_uvloop(
 
 async def test_slow_tenant_does_not_block_others(validator_pool: ValidatorPool) -> None:
     """Other tenants wait for at most one expensive request. The remaining ones queue for the second process."""
-    async with validator_pool._slow_worker.acquire("whoever"):
+    async with validator_pool._slow_worker.acquire("other-tenant"):
         first, *rest = [asyncio.create_task(validator_pool.validate(OTHER, BOMB, DEEP)) for _ in range(4)]
         await asyncio.sleep(0)
         for _ in range(10):
@@ -162,7 +162,7 @@ async def test_too_many_waiters_are_rejected(validator_pool: ValidatorPool) -> N
 
 @with_limits(waiting_seconds=0.05)
 async def test_queue_timeout_rejects_request(validator_pool: ValidatorPool) -> None:
-    async with validator_pool._main_worker.acquire("whoever"):
+    async with validator_pool._main_worker.acquire("other-tenant"):
         with pytest.raises(ProblemError):
             await validator_pool.validate(TENANT, b"{}", b"1")
 

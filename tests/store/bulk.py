@@ -28,12 +28,13 @@ with secret as (
 select m.id from made m order by m.id
 """
 
-# One event per row, evenly spaced and due in that order. `lane` is the endpoint's index, starting at 1.
+# One event per row, evenly spaced and due in that order. `target` is the endpoint's index, starting at 1.
 _EVENTS = """
 create temporary table bulk_events on commit drop as
 select n, (lpad(to_hex(floor(extract(epoch from e.due_at) * 1000)::bigint), 12, '0') || '7000'
            || '8' || lpad(to_hex(n >> 16), 3, '0') || lpad(to_hex(n & 65535), 4, '0') || '00000000')::uuid as receipt,
-       case when n <= $1::integer * $3::double precision then $2::integer else 1 + n % $2::integer end as lane, e.due_at
+       case when n <= $1::integer * $3::double precision then $2::integer else 1 + n % $2::integer end as target,
+        e.due_at
 from generate_series(1, $1::integer) as n
 cross join lateral (select now() - $4::interval + n * $5::interval as due_at) e
 """
@@ -55,7 +56,7 @@ insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at
 select overlay(b.receipt::text placing '1' from 36)::uuid, b.receipt, l.id, 'acct_default',
        (b.due_at at time zone 'UTC')::date, b.due_at
 from bulk_events b
-join unnest($1::uuid[]) with ordinality as l (id, place) on l.place = b.lane
+join unnest($1::uuid[]) with ordinality as l (id, place) on l.place = b.target
 """
 
 

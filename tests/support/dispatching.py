@@ -182,7 +182,7 @@ class DispatchHarness:
         limits: SendLimits = LONG_TIMEOUTS,
         timeout_seconds: float = LONG_TIMEOUT_SECONDS,
         retry: RetryPolicy = RETRY,
-        ambient: Runtime | None = None,
+        runtime: Runtime | None = None,
         gates: QueueLimits = DEFAULT_LIMITS,
         broker: Broker | None = None,
         database_timeout: float | None = None,
@@ -200,7 +200,6 @@ class DispatchHarness:
         claims = await pool(name="claims", size=1, commits=CommitMode.LAZY)
         records = await pool(name="records", size=3)
         announces = await pool(name="announces", size=1)
-        world = ambient or real_runtime()
         stop = asyncio.Event()
         destinations = Destinations(records, self.vault, default_retry=retry)
         with scripted_resolver(limits) as scripted:
@@ -219,7 +218,7 @@ class DispatchHarness:
                 endpoint_cache=EndpointCache(destinations, partial(_prepare_destination, platforms, timeout_seconds)),
                 make_sender=partial(_sender, policy, scripted),
                 config=tuning,
-                runtime=world,
+                runtime=runtime or real_runtime(),
                 emit=emit or self.recorder,
             )
             task = asyncio.create_task(dispatcher.run(stop))

@@ -25,7 +25,7 @@ from cryptography.hazmat.primitives.asymmetric import ec, rsa
 from relay.admin.doctor import Finding, Level, findings, machine, receivers, run_checks
 from relay.admin.doctor.backlog import diagnose_backlog
 from relay.admin.doctor.clocks import compare_clocks
-from relay.admin.doctor.database import _version as judge_version
+from relay.admin.doctor.database import _version as check_version
 from relay.admin.doctor.findings import with_timeout
 from relay.admin.doctor.gateway import diagnose_gateway
 from relay.admin.doctor.receivers import diagnose_receivers
@@ -199,7 +199,7 @@ async def test_too_few_connections_is_an_error(database_dsn: str) -> None:
 
 @pytest.mark.parametrize(("version", "level"), [("14.12", Level.FAULT), ("15.0", Level.OK), ("18.1", Level.OK)])
 def test_postgres_before_15_is_too_old(version: str, level: Level) -> None:
-    (found,) = judge_version(version, int(version.partition(".")[0]))
+    (found,) = check_version(version, int(version.partition(".")[0]))
     assert found.level is level
 
 

@@ -69,9 +69,14 @@ async def test_redrive_resends_dead_receipt(harness: Harness) -> None:
         "redriven": [{"id": delivery, "endpoint_id": endpoint["id"], "consumer": "ledger", "generation": 1}],
     }
     view = await get_receipt(harness, accepted)
-    (owed,) = view["deliveries"]
-    assert (owed["status"], owed["generation"], owed["waiting_for"], owed["reason"]) == ("pending", 1, "retry", None)
-    assert owed["redriven_at"] is not None
+    (redriven,) = view["deliveries"]
+    assert (redriven["status"], redriven["generation"], redriven["waiting_for"], redriven["reason"]) == (
+        "pending",
+        1,
+        "retry",
+        None,
+    )
+    assert redriven["redriven_at"] is not None
     assert timeline_steps(view) == ["dead_lettered", "redriven"]
     await harness.attempt(DeliveryTransition.ACK, OutcomeClass.SUCCESS)
     view = await get_receipt(harness, accepted)
@@ -159,7 +164,7 @@ async def test_in_flight_delivery_cannot_be_redriven(harness: Harness) -> None:
 
 HELD = {
     "paused": "update endpoints set status = 'paused'",
-    "disabled": "update endpoints set status = 'disabled', status_reason = 'the endpoint answered 410 Gone'",
+    "disabled": "update endpoints set status = 'disabled', status_reason = 'the endpoint returned 410 Gone'",
     "breaker open": "update endpoint_state set breaker = 'open', cooldown_until = now() + interval '1 hour'",
     "held by a 429": "update endpoint_state set held_until = now() + interval '1 hour', held_reason = 'retry_after'",
 }

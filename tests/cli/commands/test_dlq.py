@@ -22,7 +22,7 @@ def add_failing_endpoint(relay: Service, shell: Shell, name: str) -> str:
 
 def fix_endpoint(relay: Service, endpoint: str) -> None:
     """Point the endpoint at a URL that accepts deliveries."""
-    body = {"url": receiver_url(relay, "/ok/mended")}
+    body = {"url": receiver_url(relay, "/ok/fixed")}
     httpx.patch(
         f"{relay.url}/v1/endpoints/{endpoint}", json=body, trust_env=False, verify=NO_CA_CONTEXT
     ).raise_for_status()

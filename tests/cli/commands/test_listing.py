@@ -102,19 +102,19 @@ def query_of(path: str) -> dict[str, str]:
 
 
 def test_lists_endpoint_deliveries_and_shows_attempts(relay: Service, shell: Shell) -> None:
-    shell.run_json("endpoints", "add", receiver_url(relay, "/status/400"), "--name", "owed", "--type", "owed.*")
-    receipts = [send_event(shell, "owed.first"), send_event(shell, "owed.second")]
+    shell.run_json("endpoints", "add", receiver_url(relay, "/status/400"), "--name", "backlog", "--type", "backlog.*")
+    receipts = [send_event(shell, "backlog.first"), send_event(shell, "backlog.second")]
     for receipt in receipts:
         shell.run("receipt", receipt, "--watch")
 
-    listed = shell.run_json("deliveries", "owed")
+    listed = shell.run_json("deliveries", "backlog")
     assert ids(listed) == receipts[::-1]
-    assert shell.run_json("deliveries", "owed", "--status", "dead", "--limit", "5") == listed
-    assert shell.run_json("deliveries", "owed", "--status", "delivered") == []
+    assert shell.run_json("deliveries", "backlog", "--status", "dead", "--limit", "5") == listed
+    assert shell.run_json("deliveries", "backlog", "--status", "delivered") == []
     one = shell.run_json("deliveries", listed[0]["id"])
     assert [each["status_code"] for each in one["attempts"]] == [400]
 
-    shown = run_on_terminal(shell, "deliveries", "owed")
+    shown = run_on_terminal(shell, "deliveries", "backlog")
     assert re.search(rf"{listed[0]['id']} +{receipts[1]} +dead +1 +(?:- +)*permanent_failure", shown)
     shown = run_on_terminal(shell, "deliveries", listed[0]["id"])
     assert re.search(r" 1 +0 +permanent.* 400 ", shown)

@@ -51,8 +51,8 @@ def test_each_signal_shows_verdict_normal_range_and_thresholds() -> None:
 
 
 def test_first_unrouted_event_is_critical() -> None:
-    answer = with_inflow({"consumer": None, "letters": 1200, "normal": None, "verdict": "page"})
-    assert lines(answer)[-1] == f"{NO_ROUTE} {VERDICTS['page']} 1,200 {NOT_KNOWN_YET} - 1"
+    payload = with_inflow({"consumer": None, "letters": 1200, "normal": None, "verdict": "page"})
+    assert lines(payload)[-1] == f"{NO_ROUTE} {VERDICTS['page']} 1,200 {NOT_KNOWN_YET} - 1"
 
 
 def test_long_consumer_list_keeps_warnings_and_counts_the_rest() -> None:
@@ -62,9 +62,9 @@ def test_long_consumer_list_keeps_warnings_and_counts_the_rest() -> None:
     assert (numbers(shown[-1]), "relay dlq list" in shown[-1]) == ([1], True)
 
 
-@pytest.mark.parametrize("answer", [None, [], {"ok": True}])
-def test_non_relay_response_suggests_relay_url(answer: object) -> None:
-    (line,) = lines(answer)
+@pytest.mark.parametrize("payload", [None, [], {"ok": True}])
+def test_non_relay_response_suggests_relay_url(payload: object) -> None:
+    (line,) = lines(payload)
     assert "RELAY_URL" in line
 
 

@@ -48,12 +48,12 @@ DELIVERED = receipt(
     outcome="delivered",
 )
 WAITING = receipt(
-    delivery(attempts=2, waiting_for="retry", next_attempt_at=at(64), last_error="the answer was 503"),
+    delivery(attempts=2, waiting_for="retry", next_attempt_at=at(64), last_error="HTTP status 503"),
 )
-ATTEMPTS = (attempt(1, 0.01), attempt(2, 2.1, reason="the answer was 503"))
+ATTEMPTS = (attempt(1, 0.01), attempt(2, 2.1, reason="HTTP status 503"))
 PAUSED = receipt(delivery(waiting_for="paused"))
 DEAD = receipt(
-    delivery(status="dead", attempts=1, reason="permanent_failure", last_error="the answer was 400"),
+    delivery(status="dead", attempts=1, reason="permanent_failure", last_error="HTTP status 400"),
     entries=(timeline_entry("B3", "dead_lettered", 30.0, "ledger"),),
 )
 REDRIVEN = receipt(
@@ -89,7 +89,7 @@ def test_delivered_event_shows_stages_and_one_timeline() -> None:
 
 def test_pending_retry_shows_error_and_next_attempt() -> None:
     sentence = explanation(WAITING)
-    assert all(part in sentence for part in ("ledger", "the answer was 503", format_timestamp(at(64))))
+    assert all(part in sentence for part in ("ledger", "HTTP status 503", format_timestamp(at(64))))
     assert {2, 4.0} <= set(numbers(sentence))
 
 
@@ -115,16 +115,16 @@ def test_paused_delivery_suggests_resume() -> None:
 
 
 def test_disabled_endpoint_is_distinguished_from_paused() -> None:
-    endpoint = {"state": "disabled", "state_reason": "it answered 410"}
+    endpoint = {"state": "disabled", "state_reason": "it returned 410"}
     story = ReceiptView(PAUSED, RECEIVED, {}, {"ep_1": endpoint})
     shown = " ".join(" ".join(line.plain for line in render_receipt(story, 80)).split())
     assert "disabled" in shown
-    assert "it answered 410" in shown
+    assert "it returned 410" in shown
 
 
 def test_dead_letter_shows_stage_reason_and_redrive_command() -> None:
     shown = unwrapped(DEAD, attempt(1, 0.01, "permanent", status_code=400))
-    assert all(part in explanation(DEAD) for part in ("B3", "permanent_failure", "the answer was 400"))
+    assert all(part in explanation(DEAD) for part in ("B3", "permanent_failure", "HTTP status 400"))
     assert f"`relay redrive {RECEIPT} --consumer ledger`" in shown
     assert "! 1 " in shown
 

@@ -120,12 +120,12 @@ def test_second_rotation_during_overlap_requires_force(relay: Service, shell: Sh
     assert shell.run_json("endpoints", "rotate-secret", "rotated", "--force")["secret"] != first["secret"]
 
 
-@pytest.mark.parametrize(("answer", "rotates"), [(b"n\n", False), (b"y\n", True)])
-def test_second_rotation_asks_for_confirmation(relay: Service, shell: Shell, answer: bytes, rotates: bool) -> None:
+@pytest.mark.parametrize(("keystrokes", "rotates"), [(b"n\n", False), (b"y\n", True)])
+def test_second_rotation_asks_for_confirmation(relay: Service, shell: Shell, keystrokes: bytes, rotates: bool) -> None:
     name = f"asked-{rotates}"
     shell.run_json("endpoints", "add", receiver_url(relay, "/ok"), "--name", name, "--type", "asked.*")
     until = shell.run_json("endpoints", "rotate-secret", name)["previous_secret_expires_at"]
-    shown = run_on_terminal(shell, "endpoints", "rotate-secret", name, typed=answer)
+    shown = run_on_terminal(shell, "endpoints", "rotate-secret", name, typed=keystrokes)
     question, _, result = shown.partition("[y/N]")
     assert until in question
     assert ("whsec_" in result) is rotates

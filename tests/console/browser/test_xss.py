@@ -43,13 +43,13 @@ def hostile(kind: str, max_length: int | None = None) -> str:
     return short if max_length is not None else whole
 
 
-EXPECTED_KINDS = ("event-id", "payload", "answer-body", "consumer", "header", "key-name", "schema")
+EXPECTED_KINDS = ("event-id", "payload", "response-body", "consumer", "header", "key-name", "schema")
 """The kinds of hostile text that must appear on at least one page."""
 
 
 def respond(peer: Peer) -> None:
     """Respond with a hostile reason phrase, headers and HTML body."""
-    body = (hostile("answer-body") + BIDI + "\0" + LONG).encode()
+    body = (hostile("response-body") + BIDI + "\0" + LONG).encode()
     head = (
         f"HTTP/1.1 422 <script>alert('reason')</script><{MARK}>\r\nX-A: <img src=x onerror=alert(2)>\r\n"
         f"Retry-After: <{MARK}>\r\nContent-Type: text/html\r\nContent-Length: {len(body)}\r\nConnection: close\r\n\r\n"

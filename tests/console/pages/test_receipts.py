@@ -89,7 +89,7 @@ async def dead_event(harness: Harness) -> Any:
         DeliveryTransition.BURY,
         OutcomeClass.PERMANENT,
         status_code=400,
-        reason="the answer was 400",
+        reason="HTTP status 400",
         dead_reason=DeadReason.PERMANENT_FAILURE,
     )
     return accepted
@@ -102,7 +102,7 @@ async def retrying_event(harness: Harness) -> Any:
         DeliveryTransition.RETRY,
         OutcomeClass.RETRYABLE,
         status_code=503,
-        reason="the answer was 503",
+        reason="HTTP status 503",
         delay_seconds=600.0,
     )
     return accepted
@@ -121,7 +121,7 @@ async def test_retrying_receipt_shows_next_attempt_time(harness: ConsoleHarness,
     accepted = await retrying_event(harness.relay)
     page = await browser.get(path(accepted))
     (delivery,) = (await harness.relay.get(f"/v1/receipts/{accepted['receipt_id']}")).json()["deliveries"]
-    assert all(each in why(page) for each in ("ledger", "the answer was 503"))
+    assert all(each in why(page) for each in ("ledger", "HTTP status 503"))
     assert f"{delivery['next_attempt_at'][:19].replace('T', ' ')} UTC" in why(page)
     assert 'class="sign failed"' in diagram(page)
     assert 'class="sign next"' in diagram(page)
@@ -157,7 +157,7 @@ async def test_paused_delivery_links_to_endpoint(harness: ConsoleHarness, browse
 
 async def test_dead_letter_explanation_names_redrive_button(harness: ConsoleHarness, browser: Browser) -> None:
     page = await browser.get(path(await dead_event(harness.relay)))
-    assert all(each in why(page) for each in ("B3", "permanent_failure", "the answer was 400"))
+    assert all(each in why(page) for each in ("B3", "permanent_failure", "HTTP status 400"))
     assert redrive_button("ledger") in why(page)
     assert page.texts("/redrive?consumer=ledger") == [redrive_button("ledger")]
     assert 'class="station stopped"' in diagram(page)
@@ -567,7 +567,7 @@ async def test_blocked_delivery_still_shows_last_failure(harness: ConsoleHarness
     accepted = await retrying_event(harness.relay)
     await harness.relay.sql("update endpoint_state set breaker = 'open', cooldown_until = now() + interval '1 hour'")
     sentence = why(await browser.get(path(accepted)))
-    assert all(each in sentence for each in ("the answer was 503", "breaker"))
+    assert all(each in sentence for each in ("HTTP status 503", "breaker"))
 
 
 async def test_discard_preview_includes_delivery_that_dies_during_render(

@@ -132,16 +132,16 @@ def test_suspect_endpoints_do_not_reduce_healthy_share() -> None:
     assert tracker.select_new(scan(*suspect_queues(6_000), healthy), 6.0) == alone.select_new(scan(healthy), 6.0)
 
 
-@pytest.mark.parametrize("is_doubtful", [False, True], ids=["healthy", "suspect"])
+@pytest.mark.parametrize("is_suspect", [False, True], ids=["healthy", "suspect"])
 @pytest.mark.parametrize("count", slow_after(1, [1, 30]), ids=["one row", "deep"])
-def test_endpoints_take_turns_when_they_outnumber_slots(is_doubtful: bool, count: int) -> None:
+def test_endpoints_take_turns_when_they_outnumber_slots(is_suspect: bool, count: int) -> None:
     """Every announced delivery is claimed before the next scan, and another becomes due in its place."""
     tracker, counts = AnnouncementTracker(limit=100), dict.fromkeys(range(1, 151), 0)
     for now in range(41):
         queues = []
         for number, announced in counts.items():
             ready = ready_queue(count, 10_000 * number + announced, endpoint=UUID(int=number))
-            queues.append(dataclasses.replace(ready, is_suspect=is_doubtful))
+            queues.append(dataclasses.replace(ready, is_suspect=is_suspect))
         for delivery in tracker.select_new(scan(*queues), float(now)):
             counts[delivery.int // 10_000] += 1
     assert min(counts.values()) > 0

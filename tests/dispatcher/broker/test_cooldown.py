@@ -95,7 +95,7 @@ async def test_flapping_broker_gets_increasing_cooldowns(
     broker = RedisStreams(
         parse_broker_url(f"redis://{USER}:pw@{LOOPBACK}:{server.port}"), consumer="one", emit=harness.recorder
     )
-    async with harness.dispatching(QUICK, broker=broker, ambient=fast_runtime(COOLDOWN)):
+    async with harness.dispatching(QUICK, broker=broker, runtime=fast_runtime(COOLDOWN)):
         await harness.until(lambda: modes(harness) == [True])
         sent = 0
         async with TRIGGERS[trigger](server):

@@ -185,7 +185,7 @@ async def test_lost_messages_are_announced_again(
 ) -> None:
     """The stream is flushed while all its messages wait for an endpoint at its concurrency limit."""
     endpoint = await harness.endpoint(receiver.url("/slow?ms=30"))
-    async with harness.dispatching(QUICK, broker=consumer(harness, stream), ambient=fast_runtime(0.2)):
+    async with harness.dispatching(QUICK, broker=consumer(harness, stream), runtime=fast_runtime(0.2)):
         await stream.wait_for_consumers()
         await harness.events(100, endpoint)
         await harness.until(lambda: len(attempted(harness)) >= 10)
@@ -198,7 +198,7 @@ async def test_dispatcher_polls_during_broker_outage_and_recovers(
     harness: DispatchHarness, receiver: Receiver, stream: MemoryStream
 ) -> None:
     endpoint = await harness.endpoint(receiver.url("/ok"))
-    async with harness.dispatching(QUICK, broker=consumer(harness, stream), ambient=fast_runtime(0.2)):
+    async with harness.dispatching(QUICK, broker=consumer(harness, stream), runtime=fast_runtime(0.2)):
         await stream.wait_for_consumers()
         stream.is_down = True
         await harness.events(50, endpoint)
@@ -460,7 +460,7 @@ async def test_dispatcher_polls_while_broker_hangs(
     harness: DispatchHarness, receiver: Receiver, stream: MemoryStream
 ) -> None:
     endpoint = await harness.endpoint(receiver.url("/ok"))
-    async with harness.dispatching(QUICK, broker=consumer(harness, stream), ambient=fast_runtime(0.2)):
+    async with harness.dispatching(QUICK, broker=consumer(harness, stream), runtime=fast_runtime(0.2)):
         await stream.wait_for_consumers()
         stream.freeze()
         await harness.events(50, endpoint)
@@ -477,7 +477,7 @@ async def test_broker_down_at_startup_is_reported_once(
 ) -> None:
     stream.is_down = True
     endpoint = await harness.endpoint(receiver.url("/ok"))
-    async with harness.dispatching(QUICK, broker=consumer(harness, stream), ambient=fast_runtime(0.2)):
+    async with harness.dispatching(QUICK, broker=consumer(harness, stream), runtime=fast_runtime(0.2)):
         await harness.events(50, endpoint)
         await harness.until(lambda: len(attempted(harness)) == 50)
         await until_called(stream, "receive", 3)
@@ -503,7 +503,7 @@ async def test_read_only_broker_is_reported_once_and_reused_later(
 ) -> None:
     """A primary that was demoted, or cannot save, still serves reads."""
     endpoint = await harness.endpoint(receiver.url("/ok"))
-    async with harness.dispatching(QUICK, broker=consumer(harness, stream), ambient=fast_runtime(0.2)):
+    async with harness.dispatching(QUICK, broker=consumer(harness, stream), runtime=fast_runtime(0.2)):
         await stream.wait_for_consumers()
         stream.demote()
         before = stream.calls["receive"]
@@ -537,7 +537,7 @@ async def test_broker_that_only_passes_probes_is_retried_with_backoff(
     async with harness.dispatching(
         replace(TUNING, broker_rest_seconds=0.05),
         broker=NonBlockingBroker(stream, consumer="deaf", emit=harness.recorder),
-        ambient=fast_runtime(0.1),
+        runtime=fast_runtime(0.1),
     ):
         await harness.events(20, endpoint)
         await harness.until(lambda: len(attempted(harness)) == 20)

@@ -44,7 +44,7 @@ async def test_unacked_delivery_is_resent_then_dead_after_twelve_generations(
 ) -> None:
     silent = await harness.endpoint(receiver.url(), ack=AckMode.EXPLICIT)
     receipt = await harness.event(silent, await harness.endpoint(receiver.url()))
-    async with harness.dispatching(SHORT_ACK_TIMEOUT, ambient=fast_runtime(0.1)):
+    async with harness.dispatching(SHORT_ACK_TIMEOUT, runtime=fast_runtime(0.1)):
         await harness.until(lambda: bool(harness.emitted(DeadLettered)))
     (event,) = harness.emitted(DeadLettered)
     assert sum(each.count for each in harness.emitted(ReceiptsRedriven)) == ack_timeouts.MAX_GENERATIONS - 1

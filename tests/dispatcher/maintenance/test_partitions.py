@@ -22,7 +22,7 @@ async def test_round_blocked_by_long_read_is_reported_and_retried(harness: Dispa
     reader = await asyncpg.connect(harness.dsn)
     try:
         await reader.execute("begin; select count(*) from journal")
-        async with harness.dispatching(ambient=fast_runtime(0.3)):
+        async with harness.dispatching(runtime=fast_runtime(0.3)):
             await harness.until(lambda: len(maintainer_events(harness, LoopHeldUp)) >= 2)
             assert maintainer_events(harness, LoopSucceeded) == []
             await reader.execute("rollback")

@@ -22,7 +22,7 @@ TERMINATE_LOCK_HOLDER = """
 async def test_reporter_clears_metrics_as_soon_as_its_session_ends(harness: DispatchHarness) -> None:
     """Waiting for the next sample would let two processes report the same rows."""
     never_wakes = replace(real_runtime(), sleep=lambda _seconds: asyncio.Event().wait())
-    async with harness.dispatching(ambient=never_wakes):
+    async with harness.dispatching(runtime=never_wakes):
         await harness.until(lambda: bool(harness.emitted(QueueMeasured)))
         await harness.execute(TERMINATE_LOCK_HOLDER)
         await harness.until(lambda: bool(harness.emitted(ReportingEnded)))

@@ -39,7 +39,7 @@ async def deliver_in_past(harness: DispatchHarness, receiver: Receiver, number: 
     """Deliver `number` events with a temporary dispatcher, then backdate them by `days`."""
     before = len(harness.emitted(ReceiptsClosed))
     receipts = await harness.events(number, await harness.endpoint(receiver.url("/ok")))
-    async with harness.dispatching(ambient=FAST_RUNTIME):
+    async with harness.dispatching(runtime=FAST_RUNTIME):
         await harness.until(lambda: sum(each.count for each in harness.emitted(ReceiptsClosed)[before:]) == number)
     await backdate(harness.database, receipts, days)
 
@@ -48,7 +48,7 @@ async def test_concurrent_dispatchers_prune_expired_data_once(harness: DispatchH
     await deliver_in_past(harness, receiver, 5, days=40)
     for days in (33, 34, 35):
         await create_partition(harness.database, "delivery_attempts", datetime.now(UTC).date() - timedelta(days=days))
-    async with harness.dispatching(ambient=FAST_RUNTIME), harness.dispatching(ambient=FAST_RUNTIME):
+    async with harness.dispatching(runtime=FAST_RUNTIME), harness.dispatching(runtime=FAST_RUNTIME):
         await harness.until(
             lambda: bool(harness.emitted(EventsPruned)) and len(dropped(harness, DayTable.ATTEMPTS)) == 3
         )
@@ -60,17 +60,17 @@ async def test_concurrent_dispatchers_prune_expired_data_once(harness: DispatchH
 
 async def test_configured_retention_windows_are_used(harness: DispatchHarness, receiver: Receiver) -> None:
     await deliver_in_past(harness, receiver, 2, days=9)
-    async with harness.dispatching(replace(TUNING, windows=RetentionPeriods(delivered_days=7)), ambient=FAST_RUNTIME):
+    async with harness.dispatching(replace(TUNING, windows=RetentionPeriods(delivered_days=7)), runtime=FAST_RUNTIME):
         await harness.until(lambda: bool(harness.emitted(EventsPruned)))
     assert [each.count for each in harness.emitted(EventsPruned)] == [2]
 
 
 async def test_dead_letter_past_retention_expires_its_receipt(harness: DispatchHarness, receiver: Receiver) -> None:
     receipts = await harness.events(1, await harness.endpoint(receiver.url("/status/404")))
-    async with harness.dispatching(ambient=FAST_RUNTIME):
+    async with harness.dispatching(runtime=FAST_RUNTIME):
         await harness.until(lambda: bool(harness.emitted(AttemptsRecorded)))
     await backdate(harness.database, receipts, 91)
-    async with harness.dispatching(ambient=FAST_RUNTIME):
+    async with harness.dispatching(runtime=FAST_RUNTIME):
         await harness.until(lambda: bool(harness.emitted(EventsPruned)))
     assert [(each.outcome, each.count) for each in harness.emitted(ReceiptsClosed)] == [(ReceiptOutcome.EXPIRED, 1)]
     await assert_consistent(harness.dsn)
@@ -78,11 +78,11 @@ async def test_dead_letter_past_retention_expires_its_receipt(harness: DispatchH
 
 async def test_dead_letter_outlives_delivered_events(harness: DispatchHarness, receiver: Receiver) -> None:
     receipts = await harness.events(1, await harness.endpoint(receiver.url("/status/404")))
-    async with harness.dispatching(ambient=FAST_RUNTIME):
+    async with harness.dispatching(runtime=FAST_RUNTIME):
         await harness.until(lambda: bool(harness.emitted(AttemptsRecorded)))
     await backdate(harness.database, receipts, 50)
     await deliver_in_past(harness, receiver, 2, days=40)
-    async with harness.dispatching(ambient=FAST_RUNTIME):
+    async with harness.dispatching(runtime=FAST_RUNTIME):
         await harness.until(lambda: bool(harness.emitted(EventsPruned)))
     assert [each.count for each in harness.emitted(EventsPruned)] == [2]
     assert ReceiptOutcome.EXPIRED not in {each.outcome for each in harness.emitted(ReceiptsClosed)}
@@ -92,12 +92,12 @@ async def test_delivered_event_outlives_shorter_dead_letter_window(
     harness: DispatchHarness, receiver: Receiver
 ) -> None:
     receipts = await harness.events(3, await harness.endpoint(receiver.url("/ok")))
-    async with harness.dispatching(ambient=FAST_RUNTIME):
+    async with harness.dispatching(runtime=FAST_RUNTIME):
         await harness.until(lambda: sum(each.count for each in harness.emitted(ReceiptsClosed)) == 3)
     await backdate(harness.database, receipts[:1], 40)
     await backdate(harness.database, receipts[1:], 60)
     async with harness.dispatching(
-        replace(TUNING, windows=RetentionPeriods(delivered_days=50, dead_days=20)), ambient=FAST_RUNTIME
+        replace(TUNING, windows=RetentionPeriods(delivered_days=50, dead_days=20)), runtime=FAST_RUNTIME
     ):
         await until_true(harness, "select exists (select from old_days where kept > 0)")
     assert [each.count for each in harness.emitted(EventsPruned)] == [2]
@@ -127,7 +127,7 @@ async def test_long_read_postpones_retention_without_blocking_ingest(
     reader = await asyncpg.connect(harness.dsn)
     try:
         await reader.execute("begin; select (select count(*) from journal), (select count(*) from delivery_attempts)")
-        async with harness.dispatching(ambient=FAST_RUNTIME), harness.dispatching(ambient=FAST_RUNTIME):
+        async with harness.dispatching(runtime=FAST_RUNTIME), harness.dispatching(runtime=FAST_RUNTIME):
             for _ in range(10):
                 await harness.event(endpoint)
             await harness.until(lambda: sum(each.count for each in harness.emitted(ReceiptsClosed)) == 3 + 10)
@@ -167,7 +167,7 @@ async def test_ingest_and_delivery_work_without_partitions(harness: DispatchHarn
     midnight = datetime.now(UTC).replace(hour=0, minute=0, second=0, microsecond=0)
     await move_to_just_before(harness, yesterdays, midnight)
     assert await value(harness, "select count(*) from journal_default") == 2
-    async with harness.dispatching(ambient=FAST_RUNTIME), harness.dispatching(ambient=FAST_RUNTIME):
+    async with harness.dispatching(runtime=FAST_RUNTIME), harness.dispatching(runtime=FAST_RUNTIME):
         await harness.until(lambda: sum(each.count for each in harness.emitted(ReceiptsClosed)) == 2)
         await harness.until(
             lambda: any(dict(each.days_ahead).get(DayTable.JOURNAL) == 14 for each in measured(harness))
@@ -208,5 +208,5 @@ async def test_removed_endpoint_secret_is_deleted(harness: DispatchHarness, rece
     await harness.endpoint(receiver.url("/ok"))
     await harness.execute("update endpoints set removed_at = now() - interval '2 hours'")
     await harness.execute("update secrets set created_at = now() - interval '2 hours'")
-    async with harness.dispatching(ambient=FAST_RUNTIME):
+    async with harness.dispatching(runtime=FAST_RUNTIME):
         await until_true(harness, "select count(*) = 0 from secrets")

@@ -79,7 +79,7 @@ async def test_backlog_drains_under_concurrent_disruptions(
     async with AsyncExitStack() as stack:
         for _ in range(2):
             await stack.enter_async_context(
-                harness.dispatching(BUSY, retry=MANY_RETRIES, gates=LIMITS, ambient=fast_runtime(1.0))
+                harness.dispatching(BUSY, retry=MANY_RETRIES, gates=LIMITS, runtime=fast_runtime(1.0))
             )
         await harness.events(events, *endpoints)
         for _ in range(steps):
@@ -105,7 +105,7 @@ async def until_drained(harness: DispatchHarness) -> None:
         await harness.execute("update endpoints set status = 'active', rate_per_second = 1e5, burst = 100000")
         async with harness.database.connection() as connection:
             pending = await connection.fetch(
-                "select d.endpoint_id, d.status::text, count(*), min(d.due_at) - now() as due, max(s::text) as lane"
+                "select d.endpoint_id, d.status::text, count(*), min(d.due_at) - now() as due, max(s::text) as state"
                 " from deliveries d join endpoint_state s on s.endpoint_id = d.endpoint_id"
                 " where d.status in ('pending', 'in_flight') group by 1, 2"
             )

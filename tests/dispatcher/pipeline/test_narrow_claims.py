@@ -42,7 +42,7 @@ async def test_slow_claim_switches_to_narrow_scans_temporarily(
     offset = 0.0
     runtime = replace(real_runtime(), monotonic=lambda: time.monotonic() + offset)
     async with harness.dispatching(
-        config_with(slow_seconds=-1.0, narrow_seconds=30.0), ambient=runtime, timeout_seconds=20.0
+        config_with(slow_seconds=-1.0, narrow_seconds=30.0), runtime=runtime, timeout_seconds=20.0
     ):
         await harness.until(lambda: True in narrow_flags)
         offset += 30.0
@@ -79,7 +79,7 @@ async def test_narrow_period_is_short_after_one_slow_claim_and_long_after_two(
     monkeypatch.setattr(Queue, "claim_due", slow_claim)
     async with harness.dispatching(
         config_with(slow_seconds=600.0, narrow_seconds=59.0),
-        ambient=replace(real_runtime(), monotonic=lambda: time.monotonic() + offset),
+        runtime=replace(real_runtime(), monotonic=lambda: time.monotonic() + offset),
     ):
         await harness.until(lambda: len(narrow) >= 6)
     assert narrow[:6] == [*expected, expected[-1], expected[-1]]

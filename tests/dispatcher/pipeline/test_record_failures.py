@@ -33,7 +33,7 @@ async def test_permanently_rejected_record_does_not_cause_endless_sends(
     receipt = await harness.event(endpoint)
     rejected = (await harness.delivery(receipt)).id
     await reject_attempt_inserts(harness.database, where=f"new.delivery_id = '{rejected}'")
-    async with harness.dispatching(ambient=fast_runtime(0.1)):
+    async with harness.dispatching(runtime=fast_runtime(0.1)):
         await harness.events(5, healthy)
         await harness.until(lambda: sum(each.count for each in harness.emitted(ReceiptsClosed)) == 5)
         for rounds in range(1, 5):  # Run two more rounds than the attempt limit.

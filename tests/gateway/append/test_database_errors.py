@@ -37,8 +37,8 @@ from tests.support.logs import logged_text
 from tests.support.runtime import real_runtime
 
 _TRIGGER = """
-create function judge() returns trigger language plpgsql as $$ begin {body} return new; end $$;
-create trigger judge before insert on journal for each row execute function judge();
+create function inject_error() returns trigger language plpgsql as $$ begin {body} return new; end $$;
+create trigger inject_error before insert on journal for each row execute function inject_error();
 """
 DATA_ERROR = "if new.type = 'guilty' then raise exception 'no such date' using errcode = '22007'; end if;"
 CHECK_VIOLATION = "if new.type = 'guilty' then raise exception 'a rule' using errcode = '23514'; end if;"

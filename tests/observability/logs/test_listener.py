@@ -167,7 +167,7 @@ def test_dead_letter_line_has_its_reason(logger: logging.Logger, recorded: Recor
 
 
 @pytest.mark.parametrize(
-    ("happening", "level"),
+    ("telemetry_event", "level"),
     [
         (t.LeasesReaped(2), "WARNING"),
         (t.LeasesLost(1), "WARNING"),
@@ -186,16 +186,16 @@ def test_dead_letter_line_has_its_reason(logger: logging.Logger, recorded: Recor
     ids=lambda value: repr(value) if isinstance(value, t.EVENT_TYPES) else "",
 )
 def test_notable_event_is_logged_with_its_fields(
-    logger: logging.Logger, recorded: RecordingHandler, happening: t.TelemetryEvent, level: str
+    logger: logging.Logger, recorded: RecordingHandler, telemetry_event: t.TelemetryEvent, level: str
 ) -> None:
-    log_listener(logger)(happening)
-    assert recorded.events() == [(level, t.log_event_name(happening))]
+    log_listener(logger)(telemetry_event)
+    assert recorded.events() == [(level, t.log_event_name(telemetry_event))]
     fields = vars(recorded.records[0])["fields"]
-    assert fields == {name: getattr(happening, name) for name in happening.__dataclass_fields__}
+    assert fields == {name: getattr(telemetry_event, name) for name in telemetry_event.__dataclass_fields__}
 
 
 @pytest.mark.parametrize(
-    "happening",
+    "telemetry_event",
     [
         t.DeadLettered("billing", DeadReason.EXHAUSTED),
         t.DeliveriesHandedBack(3, HandBackReason.GATE),
@@ -207,9 +207,9 @@ def test_notable_event_is_logged_with_its_fields(
     ids=repr,
 )
 def test_redundant_or_client_caused_events_are_not_logged_at_info(
-    logger: logging.Logger, recorded: RecordingHandler, happening: t.TelemetryEvent
+    logger: logging.Logger, recorded: RecordingHandler, telemetry_event: t.TelemetryEvent
 ) -> None:
-    log_listener(logger)(happening)
+    log_listener(logger)(telemetry_event)
     assert recorded.records == []
 
 
@@ -234,14 +234,14 @@ class FakeClock:
 
 def loop_blocked(loop: t.Loop = t.Loop.RECORDER) -> t.LoopHeldUp:
     """Return the event for a loop that is blocked by a database outage."""
-    return t.LoopHeldUp(loop, "the database did not answer: ConnectionRefusedError", 5.0)
+    return t.LoopHeldUp(loop, "the database did not respond: ConnectionRefusedError", 5.0)
 
 
 def test_blocked_loop_logs_reason_without_traceback(logger: logging.Logger, recorded: RecordingHandler) -> None:
     log_listener(logger)(loop_blocked())
     (record,) = recorded.records
     assert (record.levelname, record.getMessage(), record.exc_info) == ("WARNING", "loop_held_up", None)
-    assert vars(record)["fields"]["reason"] == "the database did not answer: ConnectionRefusedError"
+    assert vars(record)["fields"]["reason"] == "the database did not respond: ConnectionRefusedError"
 
 
 def test_long_outage_logs_once_per_minute_per_loop(logger: logging.Logger, recorded: RecordingHandler) -> None:

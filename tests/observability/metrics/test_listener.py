@@ -52,7 +52,7 @@ def _test_id(value: object) -> str:
 
 
 @pytest.mark.parametrize(
-    ("process", "happening", "expected"),
+    ("process", "telemetry_event", "expected"),
     [
         (GATEWAY, t.RequestRefused(t.RejectReason.SIZE), {"gateway_rejects_total{reason=size}": 1}),
         (GATEWAY, t.RequestFailed(IngestFailureReason.INTERNAL), {"gateway_failures_total{reason=internal}": 1}),
@@ -103,10 +103,10 @@ def _test_id(value: object) -> str:
     ids=_test_id,
 )  # fmt: skip
 def test_event_changes_only_its_own_metrics(
-    process: t.Process, happening: t.TelemetryEvent, expected: dict[str, float]
+    process: t.Process, telemetry_event: t.TelemetryEvent, expected: dict[str, float]
 ) -> None:
     metrics = metrics_of(process)
-    metrics.listener(happening)
+    metrics.listener(telemetry_event)
     changed = {
         name + ("{" + ",".join(f"{key}={value}" for key, value in labels) + "}" if labels else ""): value
         for (name, labels), value in scrape(metrics).values.items()

@@ -114,7 +114,7 @@ async def test_migration_from_newer_version_is_rejected(harness: Harness, operat
 
 async def test_failed_migration_is_rolled_back(empty_database: Database) -> None:
     harness = Harness.for_database(empty_database)
-    await harness.sql("create table idempotency_keys (of_somebody_else integer)")
+    await harness.sql("create table idempotency_keys (unrelated integer)")
     with pytest.raises(Exception, match="idempotency_keys"):
         await migrate(empty_database)
     assert await harness.value("select to_regclass('tenants')") is None

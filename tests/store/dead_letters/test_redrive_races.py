@@ -128,11 +128,11 @@ async def assert_counts_consistent(world: Harness) -> None:
         "select r.*, d.* from receipts r cross join lateral ("
         " select count(*) as expected, count(*) filter (where status = 'delivered') as acked,"
         "  count(*) filter (where discarded_at is not null) as discarded,"
-        "  bool_or(status <> 'delivered' and discarded_at is null) as owed"
+        "  bool_or(status <> 'delivered' and discarded_at is null) as is_pending"
         " from deliveries where receipt_id = r.id) d"
         " where r.expected <> d.expected or r.acked <> d.acked"
         "  or r.discarded <> case when d.expected = 0 and r.unrouted_at is null then 1 else d.discarded end"
-        "  or (r.outcome is null) <> coalesce(d.owed, r.unrouted_at is not null)"
+        "  or (r.outcome is null) <> coalesce(d.is_pending, r.unrouted_at is not null)"
     )
     assert wrong == []
 

@@ -600,17 +600,17 @@ async def lag(world: Harness) -> float | None:
 
 @own_database
 async def test_endpoint_reports_blocking_limit_and_reopen_time(frozen: Harness) -> None:
-    lane = await trip_breaker(frozen)
-    endpoint = await frozen.endpoints.get(TENANT, lane)
+    tripped_id = await trip_breaker(frozen)
+    endpoint = await frozen.endpoints.get(TENANT, tripped_id)
     assert endpoint is not None
     assert endpoint.closed_by == DeferralReason.BREAKER
     assert endpoint.opens_at is not None
     assert 25.0 < await frozen.value("select extract(epoch from $1 - now())::float", endpoint.opens_at) <= 30.0
-    paused = await frozen.endpoints.set_state(TENANT, lane, EndpointState.PAUSED)
+    paused = await frozen.endpoints.set_state(TENANT, tripped_id, EndpointState.PAUSED)
     assert paused is not None
     assert (paused.closed_by, paused.opens_at) == (DeferralReason.PAUSED, None)
     await advance_time(frozen, 31.0)
-    resumed = await frozen.endpoints.set_state(TENANT, lane, EndpointState.ACTIVE)
+    resumed = await frozen.endpoints.set_state(TENANT, tripped_id, EndpointState.ACTIVE)
     assert resumed is not None
     assert (resumed.closed_by, resumed.opens_at) == (None, None)
 

@@ -277,28 +277,28 @@ async def test_shorter_hold_does_not_replace_longer_one(harness: Harness) -> Non
 
 
 async def test_410_disables_endpoint_until_resumed(harness: Harness) -> None:
-    lane = await harness.add_endpoint()
-    await harness.enqueue(2, lane)
+    endpoint_id = await harness.add_endpoint()
+    await harness.enqueue(2, endpoint_id)
     claimed = await harness.claim_one()
     await harness.record(attempt(claimed, DeliveryTransition.BURY, dead=DeadReason.PERMANENT_FAILURE, feedback=GONE))
-    endpoint = await harness.endpoints.get(TENANT, lane)
+    endpoint = await harness.endpoints.get(TENANT, endpoint_id)
     assert endpoint is not None
     assert endpoint.state is EndpointState.DISABLED
     assert "410" in endpoint.state_reason
     assert (await harness.claim()).deliveries == ()
-    await harness.endpoints.set_state(TENANT, lane, EndpointState.ACTIVE)
+    await harness.endpoints.set_state(TENANT, endpoint_id, EndpointState.ACTIVE)
     assert len((await harness.claim()).deliveries) == 1
 
 
 async def test_disabled_endpoint_has_reason_without_status_code(harness: Harness) -> None:
     """If the database rejects a record, the recorder retries it without the status code and reason."""
-    lane = await harness.add_endpoint()
-    await harness.enqueue(1, lane)
+    endpoint_id = await harness.add_endpoint()
+    await harness.enqueue(1, endpoint_id)
     record = attempt(
         await harness.claim_one(), DeliveryTransition.BURY, dead=DeadReason.PERMANENT_FAILURE, feedback=GONE
     )
     await harness.record(record._replace(status_code=None, reason=None))
-    endpoint = await harness.endpoints.get(TENANT, lane)
+    endpoint = await harness.endpoints.get(TENANT, endpoint_id)
     assert endpoint is not None
     assert endpoint.state is EndpointState.DISABLED
     assert endpoint.state_reason
@@ -306,12 +306,12 @@ async def test_disabled_endpoint_has_reason_without_status_code(harness: Harness
 
 
 async def test_410_does_not_overwrite_pause(harness: Harness) -> None:
-    lane = await harness.add_endpoint()
-    await harness.enqueue(1, lane)
+    endpoint_id = await harness.add_endpoint()
+    await harness.enqueue(1, endpoint_id)
     claimed = await harness.claim_one()
-    await harness.endpoints.set_state(TENANT, lane, EndpointState.PAUSED, "maintenance")
+    await harness.endpoints.set_state(TENANT, endpoint_id, EndpointState.PAUSED, "maintenance")
     await harness.record(attempt(claimed, DeliveryTransition.BURY, dead=DeadReason.PERMANENT_FAILURE, feedback=GONE))
-    endpoint = await harness.endpoints.get(TENANT, lane)
+    endpoint = await harness.endpoints.get(TENANT, endpoint_id)
     assert endpoint is not None
     assert (endpoint.state, endpoint.state_reason) == (EndpointState.PAUSED, "maintenance")
 

@@ -131,7 +131,7 @@ async def test_tenant_moves_with_its_keys_and_secrets(shards: tuple[Shard, Shard
 async def test_tenant_with_pending_deliveries_cannot_move(shards: tuple[Shard, Shard], receiver: Receiver) -> None:
     one, two = shards
     acme, _ = one.create_tenant(ACME, receiver.url("/always500"))
-    assert one.send(acme, "owed").status_code == 202
+    assert one.send(acme, "pending").status_code == 202
 
     for output in (copy_tenant(one.dsn, two.dsn), leave_tenant(one.dsn)):
         assert re.search(rf"ERROR: .*{ACME}", output), output

@@ -15,7 +15,7 @@ DEADLINE = 30.0
 
 
 async def test_documented_query_finds_the_blocking_session(installation: Installation) -> None:
-    holder = await asyncpg.connect(installation.dsn, server_settings={"application_name": "somebody"})
+    holder = await asyncpg.connect(installation.dsn, server_settings={"application_name": "lock-holder"})
     pid = holder.get_server_pid()
     installation.dispatcher()
     await holder.execute("begin; lock table endpoint_state in access exclusive mode")
@@ -26,4 +26,4 @@ async def test_documented_query_finds_the_blocking_session(installation: Install
 
     found = await eventually(pairs, DEADLINE, "a dispatcher waits for the table")
     await holder.close()
-    assert ("relay", "somebody", pid) in found
+    assert ("relay", "lock-holder", pid) in found

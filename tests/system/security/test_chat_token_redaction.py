@@ -121,7 +121,7 @@ async def test_chat_token_never_leaks_when_a_send_fails(installation: Installati
         everything = {
             "streams": "".join(each.log.read_text() + json.dumps(each.started) for each in installation.services),
             "rows": str(await installation.fetch("select t::text from delivery_attempts t")),
-            "answers": "\n".join(recorder.responses),
+            "responses": "\n".join(recorder.responses),
             "commands": "".join(done.stdout + done.stderr for done in printed),
             "metrics": metrics_text,
             "spans": b"".join(collector.bodies).decode(errors="replace"),
@@ -130,7 +130,7 @@ async def test_chat_token_never_leaks_when_a_send_fails(installation: Installati
         where: [] for where in everything
     }
     searched = {
-        where: EXPECTED_ERRORS[failure] in everything[where] for where in ("streams", "rows", "answers", "spans")
+        where: EXPECTED_ERRORS[failure] in everything[where] for where in ("streams", "rows", "responses", "spans")
     }
     assert searched == dict.fromkeys(searched, True)
 

@@ -133,7 +133,7 @@ async def test_no_secret_appears_in_any_output(
 
     everything = {
         "logs": "".join(service.log.read_text() + json.dumps(service.started) for service in installation.services),
-        "answers": without_configured_urls("\n".join(recorder.responses)),
+        "responses": without_configured_urls("\n".join(recorder.responses)),
         "commands": without_configured_urls("\n".join(done.stdout + done.stderr for done in printed)),
         "metrics": metrics_text,
         "spans": b"".join(collector.bodies).decode(errors="replace"),
@@ -167,7 +167,7 @@ EVIDENCE = {
         "refused_address",
         "reset",
     ],
-    "answers": ["token=***", "Relay-Delivery-Id", '"***"', "telegram"],
+    "responses": ["token=***", "Relay-Delivery-Id", '"***"', "telegram"],
     "commands": ["RELAY_SECRET_KEYS", '"***"', "token=***", "Authorization", "dns_failed"],
     "metrics": ["relay_delivery_attempts_total"],
     "spans": ["token=***", "dns_failed", "tls_failed", "refused_address", "/bot***/sendMessage", "/webhooks/"],

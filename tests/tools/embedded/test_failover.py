@@ -26,7 +26,7 @@ STREAMING = "SELECT application_name FROM pg_stat_replication WHERE state = 'str
 
 @pytest.fixture
 def servers(folder, request):
-    """Start the three servers. Each `mend` checks the standbys. A test may pass more `Timing` fields as a parameter."""
+    """Start the three servers. Each `repair` checks the standbys. Parametrize it to set more `Timing` fields."""
     three = EmbeddedReplicas(folder, 3, quorum=2, timing=Timing(watch=0.0, **getattr(request, "param", {})))
     three.start()
     try:

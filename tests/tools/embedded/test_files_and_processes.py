@@ -211,7 +211,7 @@ def test_tail_omits_lines_before_this_start(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(
-    ("line", "told"),
+    ("line", "prefix"),
     [
         ("LOG:  redo in progress, elapsed time: 2.00 s, current LSN: 0/2A", "redo in progress, elapsed time: 2.00 s"),
         ("LOG:  redo done at 0/1AF7828 system usage: CPU: user: 0.00 s", "redo done at 0/1AF7828"),
@@ -219,10 +219,10 @@ def test_tail_omits_lines_before_this_start(tmp_path: Path) -> None:
         ("LOG:  checkpoint starting: end-of-recovery immediate wait", "checkpoint starting: end-of-recovery"),
     ],
 )
-def test_recovery_lines_are_reported_as_progress(line: str, told: str) -> None:
+def test_recovery_lines_are_reported_as_progress(line: str, prefix: str) -> None:
     progress = recovery_progress(f"2026-11-30 04:00:00.000 UTC [7] {line}")
     assert progress is not None
-    assert progress.startswith(told)
+    assert progress.startswith(prefix)
 
 
 @pytest.mark.parametrize("line", ["LOG:  checkpoint starting: time", "ERROR:  redo starts at noon", ""])

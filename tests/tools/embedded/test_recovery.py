@@ -271,7 +271,7 @@ def test_server_with_unknown_directory_blocks_start_and_is_not_signaled(
 def test_failed_log_trim_is_retried(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
-    tries, trimmed = iter([OSError("no room"), None]), threading.Event()
+    tries, trimmed = iter([OSError("disk full"), None]), threading.Event()
 
     def trim(_: LogFile) -> None:
         error = next(tries, None)
@@ -283,7 +283,7 @@ def test_failed_log_trim_is_retried(
     trimmer = LogTrimmer(LogFile(tmp_path / "r1.log"), interval=0.01)
     assert trimmed.wait(READY_SECONDS)
     trimmer.stop()
-    assert "no room" in logged_text(caplog)
+    assert "disk full" in logged_text(caplog)
 
 
 def test_interrupted_start_leaves_no_server(initialized: Path, make_server: MakeServer) -> None:

@@ -142,23 +142,23 @@ async def test_queued_posts_reconnect_after_server_closes() -> None:
 
 
 @pytest.mark.parametrize(
-    ("says", "told_of"),
+    ("server_bytes", "expected_status"),
     [
         (b"", CONNECTION_LOST),
         (b"HTTP/1.1 202 Accepted\r\nContent-Length: 3\r\n\r\nye", CONNECTION_LOST),
         (b"220 mail.example ESMTP\r\n", PROTOCOL_ERROR),
     ],
 )
-async def test_closed_or_non_http_connection_is_reported_once(says: bytes, told_of: str) -> None:
+async def test_closed_or_non_http_connection_is_reported_once(server_bytes: bytes, expected_status: str) -> None:
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         await read_request(reader)
-        writer.write(says)
+        writer.write(server_bytes)
 
     async with client_and_server(serve) as (client, results, server):
         client.post(0, post(server))
-        assert await results.until(1) == [(0, told_of, b"")]
+        assert await results.until(1) == [(0, expected_status, b"")]
         client.post(1, post(server))
-        assert await results.until(2) == [(0, told_of, b""), (1, told_of, b"")]
+        assert await results.until(2) == [(0, expected_status, b""), (1, expected_status, b"")]
 
 
 async def test_unreachable_server_is_reported_for_each_post() -> None:

@@ -41,7 +41,7 @@ def command(*words: str) -> subprocess.CompletedProcess[str]:
 
 
 @pytest.mark.parametrize(
-    ("load", "owed_to", "types"),
+    ("load", "fan_out", "types"),
     [
         (LOAD, 12, 0),
         (replace(LOAD, fan_out=12), 12, 0),
@@ -50,8 +50,8 @@ def command(*words: str) -> subprocess.CompletedProcess[str]:
         (replace(LOAD, in_turn=True), 1, 12),
     ],
 )
-def test_each_event_goes_to_one_group_of_endpoints(load: LoadSpec, owed_to: int, types: int) -> None:
-    assert (load.endpoints_per_event, load.types) == (owed_to, types)
+def test_each_event_goes_to_one_group_of_endpoints(load: LoadSpec, fan_out: int, types: int) -> None:
+    assert (load.endpoints_per_event, load.types) == (fan_out, types)
 
 
 def test_endpoint_count_must_be_multiple_of_fan_out() -> None:
@@ -60,7 +60,7 @@ def test_endpoint_count_must_be_multiple_of_fan_out() -> None:
 
 
 @pytest.mark.parametrize(
-    ("came", "faults"),
+    ("measured", "faults"),
     [
         (HEALTHY, []),
         (replace(HEALTHY, lost=3), [{3, 12_000}]),
@@ -68,8 +68,8 @@ def test_endpoint_count_must_be_multiple_of_fan_out() -> None:
         (replace(HEALTHY, deliveries=0), [set()]),
     ],
 )
-def test_failures_are_described(came: SteadyResult, faults: list[set[float]]) -> None:
-    assert [set(numbers(error)) for error in came.errors()] == faults
+def test_failures_are_described(measured: SteadyResult, faults: list[set[float]]) -> None:
+    assert [set(numbers(error)) for error in measured.errors()] == faults
 
 
 LEVEL = (1, 1, 1, 1)
@@ -117,7 +117,7 @@ def recorded(directory: Path, *arrivals: tuple[str, float]) -> Path:
 
 
 @pytest.mark.parametrize(
-    ("owed", "undeliverable", "all_owed", "lost", "still_owed"),
+    ("pending", "undeliverable", "check_backlog", "lost", "still_pending"),
     [
         (0, 0, True, 1, 0),  # One of three is missing and not pending.
         (1, 0, True, 1, 1),  # The missing one is still pending.
@@ -128,12 +128,12 @@ def recorded(directory: Path, *arrivals: tuple[str, float]) -> Path:
     ],
 )
 def test_delivery_neither_arrived_nor_pending_is_lost(
-    owed: int, undeliverable: int, all_owed: bool, lost: int, still_owed: int, tmp_path: Path
+    pending: int, undeliverable: int, check_backlog: bool, lost: int, still_pending: int, tmp_path: Path
 ) -> None:
     record = recorded(tmp_path, (IDS[0], 1.0), (IDS[1], 1.5))
-    came = replace(HEALTHY, owed=owed, undeliverable=undeliverable, duplicates=2)
-    updated = with_arrivals(came, record, dict.fromkeys(IDS[:3], 0.5), check_backlog=all_owed)
-    assert (updated.lost, updated.owed, updated.duplicates) == (lost, still_owed, 0)
+    measured = replace(HEALTHY, owed=pending, undeliverable=undeliverable, duplicates=2)
+    updated = with_arrivals(measured, record, dict.fromkeys(IDS[:3], 0.5), check_backlog=check_backlog)
+    assert (updated.lost, updated.owed, updated.duplicates) == (lost, still_pending, 0)
 
 
 def test_duplicate_arrival_keeps_first_latency(tmp_path: Path) -> None:
@@ -179,9 +179,9 @@ def test_all_events_are_accepted_and_reach_live_endpoints(measured: dict[str, An
 
 
 def test_histograms_match_percentiles(measured: dict[str, Any]) -> None:
-    answered, arrived = Histogram.decode(measured["answered"]), Histogram.decode(measured["arrived"])
-    assert (answered.total, arrived.total) == (60, 120)
-    assert (answered.percentiles(), arrived.percentiles()) == (measured["answered_ms"], measured["arrived_ms"])
+    responded, arrived = Histogram.decode(measured["answered"]), Histogram.decode(measured["arrived"])
+    assert (responded.total, arrived.total) == (60, 120)
+    assert (responded.percentiles(), arrived.percentiles()) == (measured["answered_ms"], measured["arrived_ms"])
 
 
 def test_slow_response_counts_toward_latency(measured: dict[str, Any]) -> None:

@@ -323,7 +323,7 @@ def test_interrupt_is_deferred_during_critical_section() -> None:
 
 
 @pytest.mark.parametrize(
-    ("words", "told"),
+    ("words", "message"),
     [
         (("--value", "5"), "--knob"),
         (("--knob", "pool", "--knob", "dispatchers", "--value", "5"), "--knob"),
@@ -331,6 +331,6 @@ def test_interrupt_is_deferred_during_critical_section() -> None:
         (("--page", "/nonexistent/page.md"), "/nonexistent/page.md"),
     ],
 )
-def test_invalid_sweep_is_a_usage_error(words: tuple[str, ...], told: str, capsys) -> None:
+def test_invalid_sweep_is_a_usage_error(words: tuple[str, ...], message: str, capsys) -> None:
     assert main(["loadtest", "sweep", *words]) == 2
-    assert told in capsys.readouterr().err
+    assert message in capsys.readouterr().err

@@ -72,8 +72,8 @@ def test_forgetting_without_a_name_forgets_all() -> None:
 def test_changes_are_saved_without_initial_secret() -> None:
     saved: list[dict[str, tuple[Secret, ...]]] = []
 
-    def keep(taught: RegisteredSecrets) -> None:
-        saved.append(dict(taught))
+    def keep(registered: RegisteredSecrets) -> None:
+        saved.append(dict(registered))
 
     keyring = Keyring(Secret("given"), persist=keep)
     keyring.add(Secret("own"), "mailer")

@@ -123,7 +123,7 @@ async def echo(scope: Scope, receive: Receive, send: Send) -> None:
     intake = RequestBody.from_scope(scope, receive)
     body = b"".join([await intake.read(1 << 20)])
     echoed = b";".join(b"%b=%b" % header for header in scope["headers"] if header[0].startswith(b"x-"))
-    await send_response(HttpResponse(200, b"text/plain", body, ((b"told", echoed),)), intake, send)
+    await send_response(HttpResponse(200, b"text/plain", body, ((b"x-echo", echoed),)), intake, send)
 
 
 POST = b"POST / HTTP/1.1\r\nhost: relay.test\r\n"
@@ -156,14 +156,14 @@ async def test_whitespace_around_header_value_is_stripped(space: bytes) -> None:
     head = POST + b"content-length:" + space + b"5" + space + b"\r\nx-given:" + space + b"a b" + space + b"\r\n\r\n"
     async with served(echo) as server, await RawConnection.connect(server.url) as wire:
         reply = await wire.exchange(head + b"hello")
-        assert (reply.body, reply.headers["told"]) == (b"hello", "x-given=a b")
+        assert (reply.body, reply.headers["x-echo"]) == (b"hello", "x-given=a b")
 
 
 async def test_trailer_is_not_a_header() -> None:
     async with served(echo) as server, await RawConnection.connect(server.url) as wire:
         await wire.write(CHUNKED + b"5\r\nhello\r\n0\r\nx-late: 1\r\n")
         reply = await wire.exchange(b"\r\n")
-        assert (reply.body, reply.headers["told"]) == (b"hello", "")
+        assert (reply.body, reply.headers["x-echo"]) == (b"hello", "")
 
 
 @pytest.mark.parametrize(
