@@ -47,7 +47,7 @@ def create_api(
     app.add_middleware(ErrorMiddleware)
     # Build the document now. It takes 0.1 s, which would block the event loop during the first request.
     document = openapi_document(version)
-    app.openapi = lambda: document  # type: ignore[method-assign] # This is the documented way to override it.
+    app.openapi = lambda: document  # type: ignore[method-assign] # This is FastAPI's documented way to override the OpenAPI document.
     return app
 
 

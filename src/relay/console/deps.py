@@ -18,11 +18,13 @@ class BulkLimits:
     """The sizes that bound a bulk re-drive or discard."""
 
     step: int = 500
-    """Dead letters moved per step. A step takes well under a second, so the page shows steady progress."""
+    """Dead letters re-driven or discarded per batch. A batch takes well under a second, so the page shows steady
+    progress.
+    """
     max_counted: int = 2_500
     """Dead letters counted at a time. Beyond this number, the page reports that there are more."""
     max_groups: int = 50
-    """Groups of dead letters listed on the confirmation page."""
+    """Maximum number of endpoint-and-reason groups of dead letters listed on the confirmation page."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -29,13 +29,13 @@ MAX_STREAMS = 256
 """Maximum number of open streams per process."""
 
 MAX_STREAMS_PER_TENANT = 64
-"""Prevents one tenant from using all of the streams."""
+"""Maximum number of open streams per tenant, so that one tenant cannot use all of a process's streams."""
 
 PAUSE_SECONDS = 1.0
 """Maximum delay before a stream notices that it must end."""
 
 SESSION_CHECK_SECONDS = 15.0
-"""Interval at which a stream checks its session and sends a keepalive for proxies."""
+"""Interval between a stream's checks that its session is still valid. Each check also sends a keepalive for proxies."""
 
 RETRY_MS = 2000
 """Delay before a browser reconnects."""
@@ -77,7 +77,7 @@ DATABASE_UP = ServerSentEvent("state", "live")
 _UNAVAILABLE = 503
 
 _KEEPALIVE = ServerSentEvent("", "")
-"""Sent as a comment line to keep the connection open."""
+"""A placeholder event that is sent as a comment line to keep the connection open."""
 
 Poll = Callable[[], Awaitable[Any]]
 """Returns a snapshot of the watched data, or None if there is nothing to send."""

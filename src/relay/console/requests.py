@@ -53,10 +53,13 @@ FORM_BYTES = 256 * 1024
 _MAX_FIELDS = 200
 _CLAIM_BYTES = 32
 _FORM_SOURCE = "console"
-"""The source name under which one-time form tokens are recorded. A real source of this name has different digests."""
+"""The source name under which one-time form tokens are recorded in the table of signed requests.
+
+A real source with this name cannot collide with the tokens, because its requests have different digests.
+"""
 
 TENANT_PARAMETER = "tenant"
-"""The query parameter that names the tenant for which a live section was rendered."""
+"""The query parameter that names the tenant for which a live-updating part of a page was rendered."""
 
 _CSRF_FAILED = (
     "This form did not come from a Relay page in this browser, or you switched tenants after opening it. "

@@ -29,7 +29,9 @@ SESSION_SECONDS = 12 * 3600.0
 _ENTROPY_BYTES = 32
 _FORM = "relay console form"
 _TOKEN_PART_LENGTH = 32
-"""A CSRF token has two parts of this length. The first is bound to the browser, and the second also to the tenant."""
+"""The length of each of a CSRF token's two parts. The first part is bound to the browser, and the second to the browser
+and the tenant.
+"""
 
 INVALID_KEY = "This is not a valid API key. Keys start with rlk_ and are shown once, when they are created."
 

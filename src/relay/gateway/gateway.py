@@ -97,8 +97,9 @@ def create_gateway(
 ) -> Gateway:
     """Create a gateway.
 
-    `wakeups` needs its own connection pool, or one with a connection to spare during an append. The caller runs
-    `barrier` and the validator pool, and must keep them running until the gateway has drained.
+    `wakeups` needs its own connection pool, or a pool with a connection to spare during an append. `barrier` waits for
+    the standbys to confirm writes. The caller runs `barrier` and the validator pool, and must keep them running until
+    the gateway has drained.
     """
     route_cache = RouteCache(rules.endpoints, rules.catalog)
     validator = PayloadValidator(

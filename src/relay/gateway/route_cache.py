@@ -80,14 +80,14 @@ class RouteCache:
         async with self._loading:
             if self._routes is None:
                 snapshot = self._snapshot = await self._endpoints.snapshot(self._snapshot)
-                # The catalog changes less often than the rules, so it is loaded separately. If it is newer than the
-                # snapshot, the append fails and triggers a reload.
+                # The schema catalog changes less often than the routing rules, so it is loaded separately. If the
+                # catalog is newer than the snapshot, the append fails and triggers a reload.
                 if self._catalog is None or self._catalog.version != snapshot.versions.schemas:
                     self._catalog = await self._schemas.catalog()
                 self._routes = RoutingTable(snapshot, self._catalog)
             return self._routes
 
     def invalidate(self, stale: RoutingTable) -> None:
-        """Reload on next use, unless `stale` has already been replaced."""
+        """Reload the routing table on next use, unless the table `stale` has already been replaced."""
         if self._routes is stale:
             self._routes = None

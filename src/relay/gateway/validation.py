@@ -1,8 +1,8 @@
 """Choose the schema for an event and validate its payload.
 
-Cheap validations, estimated from the schema's weight and the payload's size, run on the event loop. The rest run in the
-sandbox under a time limit. A payload is rejected only under the latest catalog, and never if its idempotency key has
-already been accepted. Payloads are not modified.
+Cheap validations run on the event loop. Their cost is estimated as the schema's weight (a measure of its complexity)
+times the payload's size. The rest run in the sandbox under a time limit. A payload is rejected only under the latest
+schema catalog, and never if its idempotency key has already been accepted. Payloads are not modified.
 """
 
 from __future__ import annotations
@@ -23,10 +23,14 @@ from relay.store.journal.schemas import SchemaCatalog, SchemaStore
 from relay.web.problems import MAX_FIELD_ERRORS, ErrorCode, FieldError, Problem, ProblemError
 
 MAX_INLINE_WORK = 1_000_000
-"""Maximum weight times payload bytes to validate on the event loop. It takes a few milliseconds at most."""
+"""Maximum cost (schema weight times payload bytes) of a validation that runs on the event loop. Such a validation takes
+a few milliseconds at most.
+"""
 
 MAX_INLINE_WEIGHT = 2_000
-"""Maximum weight of a schema compiled on the event loop. It takes a few milliseconds at most, once per schema."""
+"""Maximum weight (estimated complexity) of a schema that is compiled on the event loop. Compiling such a schema takes a
+few milliseconds at most.
+"""
 
 MAX_INLINE_CONTAINERS = 1_000
 """Maximum number of objects and arrays in a payload parsed on the event loop. This bounds its depth."""
@@ -35,7 +39,8 @@ MAX_CACHE_BYTES = 32 * 1024 * 1024
 """The schema cache is cleared when its texts exceed this size."""
 
 MAX_CATALOG_CHANGES = 10
-"""Maximum catalog changes during one event's validation. After that, the last result stands."""
+"""Maximum number of times that validation restarts because the schema catalog changed. The last result is then final.
+"""
 
 UNAVAILABLE = Problem(
     ErrorCode.DATABASE_UNAVAILABLE,
@@ -47,7 +52,7 @@ UNUSABLE = "the schema is unusable"
 
 
 class ValidationRequest(NamedTuple):
-    """A payload to validate. It passes regardless if its idempotency `key` has already been accepted."""
+    """A payload to validate. An invalid payload is not rejected if its idempotency `key` has already been accepted."""
 
     tenant: str
     source: str
@@ -59,7 +64,9 @@ class ValidationRequest(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class _LoadedSchema:
-    """A cached schema. `compiled` and `weight` are set only if it is cheap enough to use on the event loop."""
+    """A cached schema. `compiled` and `weight` (estimated complexity) are set only if the schema is cheap enough to use
+    on the event loop.
+    """
 
     text: bytes
     weight: int
@@ -188,7 +195,7 @@ class PayloadValidator:
 
 
 def violation(detail: str, field_errors: Sequence[FieldError] = ()) -> Problem:
-    """Return a `schema_violation` problem. Without `field_errors`, `detail` applies to the whole payload."""
+    """Return a `schema_violation` problem. Without `faults`, `detail` applies to the whole payload."""
     listed = field_errors or (FieldError("", detail),)
     errors = [{"pointer": error.pointer, "detail": error.detail} for error in listed]
     return Problem(ErrorCode.SCHEMA_VIOLATION, detail, {"errors": errors})

@@ -17,7 +17,8 @@ Item = TypeVar("Item")
 class Origin(Generic[Item]):
     """A host and port, with its number of active requests and its queue of (ticket, request) pairs.
 
-    `offered_ticket` is the ticket of its current heap entry, or 0 if it has none.
+    A ticket is a sequence number that records arrival order. `offered_ticket` is the ticket of this origin's entry in
+    the limiter's heap, or 0 if it has no entry.
     """
 
     __slots__ = ("active", "offered_ticket", "waiting")
@@ -98,7 +99,7 @@ class ConnectionLimiter(Generic[Item]):
         return expired
 
     def _after_dequeue(self, origin: Origin[Item]) -> None:
-        """Offer the origin's next request, or record that it has none."""
+        """Make the origin's next waiting request eligible for a slot, or record that no request is waiting."""
         if origin.waiting:
             self._offer(origin)
         else:

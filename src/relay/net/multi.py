@@ -21,7 +21,9 @@ from relay.net.progress import prevent_reuse
 MAX_EVENTS_PER_WAKEUP = 512
 
 FLOOD_CHECK_INTERVAL = 8
-"""Number of events on a request's socket between flood checks. Few normal requests have this many."""
+"""Number of epoll events on a request's socket between checks for an oversized response. Few normal requests have this
+many events.
+"""
 
 _READ, _WRITE, _BROKEN = select.EPOLLIN, select.EPOLLOUT, select.EPOLLERR | select.EPOLLHUP
 _INTERESTS = {
@@ -150,7 +152,7 @@ class MultiHandle:
         busy = set()
         for index, (fd, events) in enumerate(ready, start=1):
             if fd in self._idle:
-                continue  # It has just become idle. epoll reports it again if more data arrives.
+                continue  # The socket has just become idle. epoll reports it again if more data arrives.
             count = self._event_counts[fd] = self._event_counts.get(fd, 0) + 1
             if not count % FLOOD_CHECK_INTERVAL:
                 busy.add(fd)
@@ -235,7 +237,7 @@ class MultiHandle:
             self._on_error("failed to watch a socket", error)
 
     def _watch_idle(self, fd: int) -> None:
-        """Watch a socket that libcurl has released for reads, to detect stray data.
+        """After libcurl releases a socket, monitor it for unexpected incoming data.
 
         If the response arrived immediately, the socket may never have been registered for reading.
         """

@@ -24,11 +24,14 @@ from relay.net.multi import OnError
 from relay.net.resolver import Resolution, Resolver
 
 CLOSE_TIMEOUT_SECONDS = 0.5
-"""Time allowed for a graceful close. It does not affect the result."""
+"""Time allowed for closing the probe's connection gracefully. A slow close does not affect the probe's result."""
 
 
 class ConnectivityProbe:
-    """A connectivity checker bound to the running loop. Call `close` when done. Raises `CaBundleNotFound`."""
+    """A connectivity checker bound to the running loop. Call `close` when done.
+
+    The constructor raises `CaBundleNotFound` if there is no CA bundle.
+    """
 
     def __init__(
         self, *, policy: EgressPolicy, limits: SendLimits, clock: Callable[[], float], on_error: OnError

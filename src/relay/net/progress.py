@@ -14,7 +14,8 @@ from contextlib import contextmanager, suppress
 import pycurl
 
 MAX_READS, READ_BYTES = 16, 65536
-"""Limit on the stray data that is drained. A peer that sends more gets a connection reset."""
+"""Limits on the number and size of reads that discard unexpected data. A peer that sends more gets a connection reset.
+"""
 
 _HTTP1_VERSIONS = frozenset({pycurl.CURL_HTTP_VERSION_1_0, pycurl.CURL_HTTP_VERSION_1_1})
 

@@ -26,9 +26,10 @@ from relay.net.multi import OnError
 
 FIRST_TRY_SECONDS = 1.0
 TRIES = 4
-"""c-ares waits one second for an unknown server and a quarter second for a fast one, doubling with each try.
+"""The timeout of the first DNS query, and the number of tries.
 
-Four tries leave enough time for a hostname that takes a second to resolve.
+c-ares first waits one second for an unknown server and a quarter second for a fast server, and doubles the wait with
+each try. Four tries leave enough time for a hostname that takes a second to resolve.
 """
 
 ADDRESSES_PER_FAMILY = 8

@@ -17,7 +17,7 @@ _STATUS_LINE = re.compile(rb"HTTP/(?:1\.[01]|2) ([1-9])\d\d[ \r\n]")
 """The start of a status line (RFC 9112, section 4). libcurl synthesizes one for HTTP/2."""
 
 _COMMON_STATUS_LINES = frozenset({b"HTTP/1.1 200 ", b"HTTP/1.1 202 ", b"HTTP/1.1 204 ", b"HTTP/2 200 \r\n"})
-"""Common prefixes, which skip the regular expression."""
+"""The starts of common status lines, which are accepted without running the regular expression."""
 
 _BLANK = (b"\r\n", b"\n")
 

@@ -50,7 +50,10 @@ def _in_brackets(address: str) -> str:
 
 
 class UrlRoute:
-    """An allowed URL. `pin` is None until the hostname is resolved, and is valid until `fresh_until`."""
+    """A URL that the egress policy allows.
+
+    `pin` has the addresses to connect to. It is None until the hostname is resolved, and is valid until `fresh_until`.
+    """
 
     __slots__ = ("fresh_until", "origin", "pin", "target")
 
@@ -64,7 +67,7 @@ class UrlRoute:
             self.fresh_until = inf
 
     def update(self, resolution: Resolution) -> None:
-        """Apply a new DNS result. The pin is kept if the addresses have not changed."""
+        """Apply a new DNS result. The existing `pin` is kept if the addresses have not changed."""
         if self.pin is None or self.pin.addresses != frozenset(resolution.addresses):
             self.pin = pin(self.target, resolution.addresses)
         self.fresh_until = resolution.fresh_until

@@ -80,7 +80,7 @@ class HttpSender(Generic[Token]):
         self._empty = asyncio.Event()
 
     async def start(self) -> None:
-        """Prepare for `submit`. Raises `NoAuthorities`, leaving nothing open, if there is no CA bundle."""
+        """Prepare for `submit`. Raises `CaBundleNotFound`, leaving nothing open, if there is no CA bundle."""
         bundle = ca_bundle.find(self._limits.ca_file)
         loop = self._loop = asyncio.get_running_loop()
         self._multi = MultiHandle(
@@ -279,7 +279,7 @@ class HttpSender(Generic[Token]):
         for curl, code, text in finished:
             transfer = self._live.get(curl)
             if transfer is None:
-                continue  # An unexpected exception has already ended it.
+                continue  # An unexpected exception has already ended this transfer.
             generation = transfer.generation
             try:
                 self._conclude(transfer, code, text, now)
@@ -374,7 +374,10 @@ class HttpSender(Generic[Token]):
     # The periodic sweep.
 
     def _sweep(self) -> None:
-        """Abort transfers that are silent, flooding or queued too long. Runs twice a second while any is in flight."""
+        """Abort transfers that have been silent or queued too long, or have received too much data.
+
+        This check runs twice a second while any request is in flight.
+        """
         self._sweep_timer = None
         try:
             now = self._clock()
@@ -395,7 +398,9 @@ class HttpSender(Generic[Token]):
         self._sweep_timer = self._loop.call_later(self._limits.sweep_seconds, self._sweep)
 
     def _mark_stalled(self, now: float) -> None:
-        """After a stall, restart each read timeout and exempt the endpoints from blame for other timeouts."""
+        """After this process stalls, restart each read timeout, and mark each transfer so that its other timeouts do
+        not count against the endpoint.
+        """
         for transfer in self._live.values():
             transfer.was_stalled = True
             transfer.last_progress_at = now
@@ -422,7 +427,9 @@ class HttpSender(Generic[Token]):
             self._abort(transfer, ErrorClass.SILENCE_TIMEOUT, READ_TIMEOUT_MESSAGE.format(allowed), now)
 
     def _check_busy_sockets(self, fds: set[int]) -> None:
-        """Check busy sockets for flooding now, because they could use a lot of CPU time before the next sweep."""
+        """Check busy sockets for oversized responses now, because reading them could use a lot of CPU time before the
+        next periodic check.
+        """
         now = self._clock()
         for transfer in list(self._live.values()):
             if transfer.active_since is not None and (fd := progress.socket_of(transfer.curl)) in fds:
@@ -430,7 +437,7 @@ class HttpSender(Generic[Token]):
         self._launch_waiting(now)
 
     def _abort_if_flooded(self, fd: int, transfer: Transfer[Token], now: float) -> bool:
-        """Abort the transfer if it has received far more data than a response may have. Return whether it had."""
+        """Abort the transfer if it has received far more data than a response allows. Return whether it was aborted."""
         flooded = transfer.is_flooded(fd)
         if flooded:
             self._abort(transfer, ErrorClass.PROTOCOL, "the response exceeded the size limit", now)

@@ -118,7 +118,9 @@ class Transfer(Generic[Token]):
         return self.submitted_at + self.request.timeout_seconds
 
     def prepare(self, now: float) -> None:
-        """Set the request's libcurl options. The route's pin must be fresh. Raises `UnsendableRequest`."""
+        """Set the request's libcurl options. The route's resolved addresses must not have expired. Raises
+        `UnsendableRequest`.
+        """
         curl, request, pin = self.curl, self.request, self.route.pin
         assert pin is not None, "a route is resolved before a transfer uses it"
         curl.setopt(pycurl.HTTPHEADER, header_lines(request.headers))

@@ -25,10 +25,10 @@ MAX_PATTERN_BYTES = 1024 * 1024
 _MAX_DETAIL_LENGTH = 300
 
 _HUGE = Decimal("1E+999999999999999999")
-"""A substitute for numbers too large for `Decimal`. No schema can distinguish them from it."""
+"""A substitute for numbers too large for `Decimal`. No schema can distinguish such a number from this substitute."""
 
 _MAX_INTEGER_DIGITS = 1_000
-"""Longer integers are parsed as `Decimal`, because `int` takes quadratic time."""
+"""Maximum digits in an integer parsed as `int`, which takes quadratic time. Longer integers become `Decimal`."""
 
 _UNSUPPORTED_PATTERN = "must be a regular expression that runs in linear time, without lookarounds or backreferences"
 

@@ -40,13 +40,13 @@ MAX_WAITING = 200
 """Maximum number of waiting requests per tenant and worker."""
 
 SLOW_SECONDS = 0.05
-"""A request that uses more CPU time than this is slow."""
+"""A validation request counts as slow if it uses more than this many seconds of CPU time."""
 
 PROBATION_REQUESTS = 100
-"""Number of consecutive fast requests after which a tenant returns to the main worker."""
+"""Number of consecutive fast requests after which a tenant moves from the slow worker back to the main worker."""
 
 SLOW_WORKER_NICENESS = 10
-"""The slow worker runs at low priority, so that it does not take CPU time from the gateway."""
+"""The niceness of the worker for slow tenants. Its low priority keeps it from taking CPU time from the gateway."""
 
 QUEUE_TIMEOUT_SECONDS = 5.0
 """Maximum time that a request waits for a worker."""
@@ -77,7 +77,10 @@ class _WorkerLost(Exception):
 
 @dataclass(frozen=True, slots=True)
 class AcceptedSchema:
-    """A valid schema. `weight` times the payload size bounds the validation cost. None means there is no bound."""
+    """A valid schema. `weight` measures its complexity: validation costs at most `weight` times the payload size.
+
+    `weight` is None if the cost has no such bound.
+    """
 
     weight: int | None
 
@@ -107,7 +110,7 @@ class ValidatorPool:
         """For each slow tenant, the number of fast requests needed to return to the main worker."""
 
     async def check_schema(self, tenant: str, schema: bytes) -> AcceptedSchema | Sequence[FieldError]:
-        """Check a schema, and return its weight or its errors.
+        """Check a schema, and return its weight (estimated complexity) or its errors.
 
         Raises `ValidationLimitExceeded`, or `ProblemError` (`overloaded`).
         """
@@ -115,7 +118,10 @@ class ValidatorPool:
         return AcceptedSchema(result.weight) if isinstance(result, SchemaAccepted) else _field_errors(result)
 
     async def validate(self, tenant: str, schema: bytes, payload: bytes) -> Sequence[FieldError]:
-        """Return the payload's errors against a schema that passed `check_schema`. Raises the same exceptions."""
+        """Return the payload's errors against a schema that passed `check_schema`.
+
+        Raises `ValidationLimitExceeded`, or `ProblemError` (`overloaded`).
+        """
         return _field_errors(await self._submit(tenant, ValidatePayload(schema, payload)))
 
     async def close(self) -> None:
@@ -254,7 +260,7 @@ class _ValidatorProcess:
         if process.stdin is not None:
             process.stdin.close()
         if process.stdout is not None and not process.stdout.at_eof() and process.returncode is None:
-            with suppress(ProcessLookupError):  # It has just exited.
+            with suppress(ProcessLookupError):  # The worker has just exited.
                 process.kill()
         return await process.wait()
 

@@ -56,7 +56,7 @@ class ValidatePayload(msgspec.Struct, tag="looking", array_like=True):
 
 
 class SchemaAccepted(msgspec.Struct, tag="admitted", array_like=True):
-    """The schema is valid. `weight` bounds the validation cost, or is None if only the time limit does."""
+    """The schema is valid. `weight` is its validation cost per payload byte, or None if that cost has no bound."""
 
     weight: int | None
 

@@ -159,7 +159,7 @@ async def _confirmed(barrier: Barrier) -> AsyncIterator[None]:
     current = barrier.timeline
     with track_timelines() as timelines:
         yield
-        # If two servers took part, it is unknown which of them made the change.
+        # If the block used two database servers because of a failover, it is unknown which server made the change.
         if len(timelines) > 1 or not await barrier.confirmed(next(iter(timelines), current)):
             raise ProblemError(_UNCONFIRMED)
 

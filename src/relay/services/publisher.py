@@ -16,7 +16,11 @@ from relay.web.auth.caller import Caller
 
 @dataclass(frozen=True, slots=True)
 class NewEvent:
-    """An event to publish. `idempotency_key` also becomes its id. `schema` overrides its type's newest schema."""
+    """An event to publish.
+
+    `idempotency_key` also becomes the event id. `schema` selects the schema to validate against, instead of the newest
+    one for the event type.
+    """
 
     type: str
     payload: bytes

@@ -18,7 +18,7 @@ from relay.store.queue.deliveries import FIRST_ENDPOINT
 from relay.store.replication.barrier import Barrier
 
 CHECK_SECONDS = 2.0
-"""A check fails if it takes longer than this."""
+"""A readiness check fails if it takes longer than this many seconds."""
 
 DISPATCHER_SECONDS = 30.0
 """The maximum age of the latest dispatcher heartbeat."""
@@ -26,8 +26,10 @@ DISPATCHER_SECONDS = 30.0
 MIN_CACHE_SECONDS = 1.0
 MAX_CACHE_SECONDS = 5.0
 CACHE_FACTOR = 50
-"""A result is cached for this multiple of the time it took, within the bounds above. The checks take 2 ms with a few
-busy endpoint queues, and 80 ms with 10,000, which gives 4 s.
+"""A readiness result is cached for this multiple of the time that the checks took.
+
+The cache time stays between `MIN_CACHE_SECONDS` and `MAX_CACHE_SECONDS`. For example, the checks take 80 ms with 10,000
+busy endpoint queues, so their result is cached for 4 s.
 """
 
 OK = "ok"
@@ -39,8 +41,8 @@ Checks = Mapping[str, str]
 class Readiness:
     """The readiness checks of one process.
 
-    `intake` uses the ingest connections. `health` uses its own, because a lock can block its queue check.
-    `late_seconds` is how overdue the oldest due delivery may be.
+    `intake` runs checks on the ingest routes' database connections. `health` has separate connections, because a lock
+    can block the queue check. `late_seconds` is how overdue the oldest due delivery may be.
     """
 
     def __init__(
@@ -134,7 +136,7 @@ class Readiness:
 
 
 class _CachedChecks:
-    """A cached round of checks. The result expires early if `is_outstanding`, the quorum's state, changes."""
+    """Cached readiness checks. The result expires early when the quorum is lost or regained (`is_missing`)."""
 
     def __init__(
         self, check: Callable[[], Awaitable[Checks]], runtime: Runtime, is_missing: Callable[[], bool]

@@ -18,7 +18,9 @@ READ_SECONDS = 30.0
 
 DISCARD_SECONDS = 2.0
 DISCARD_BYTES = 32 * 1024 * 1024
-"""How long, and how much, to keep reading from a client after its response, before closing the connection."""
+"""Limits on discarding an unread request body after the response is sent. The connection closes when either the time or
+the byte limit is reached.
+"""
 
 MAX_BUFFERED_BYTES = 128 * 1024 * 1024
 """Maximum total size of incomplete bodies in one process."""
@@ -32,7 +34,9 @@ class Disconnected(Exception):
 
 
 class BodyBudget:
-    """The memory budget for incomplete bodies. A single body may exceed it if it is the only one."""
+    """The memory budget for request bodies that are still being read. A body may exceed the budget if no other body is
+    being read.
+    """
 
     def __init__(self, limit: int = MAX_BUFFERED_BYTES) -> None:
         self.bytes = 0

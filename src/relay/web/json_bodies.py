@@ -98,8 +98,8 @@ def replace_lone_surrogates(text: bytes) -> bytes:
 def allow_lone_surrogates(decode: Callable[[bytes], T]) -> Callable[[bytes], T]:
     """Wrap a msgspec decoder to accept lone surrogates, which RFC 8259 (section 8.2) permits.
 
-    After a failure, it retries with the surrogates replaced. The substitute has the same length, so offsets do not
-    change, and it is invalid in any key, type or attribute.
+    If decoding fails, the wrapper retries with each lone surrogate replaced by U+FFFF. The replacement has the same
+    length, so offsets do not change. U+FFFF is not allowed in any idempotency key, event type or CloudEvents attribute.
     """
 
     def wrapper(text: bytes) -> T:

@@ -12,7 +12,7 @@ JSON = b"application/json"
 class HttpResponse(NamedTuple):
     """A complete response. `headers` are sent in addition to `Content-Type` and `Content-Length`.
 
-    It is a tuple because one is created per event.
+    This class is a tuple because a response is created for every event, and tuples are cheap to create.
     """
 
     status: int

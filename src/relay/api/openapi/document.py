@@ -156,7 +156,9 @@ def _add_examples(operation: dict[str, Any], schemas: dict[str, Any]) -> None:
 
 
 def _example(schema: dict[str, Any], schemas: dict[str, Any]) -> object:
-    """Build an example from those on a model and its fields. A field without one is null, zero, false or empty."""
+    """Build an example value from the examples on a model and its fields. A field without an example is null, zero,
+    false or empty.
+    """
     if "examples" in schema:
         return schema["examples"][0]
     if "$ref" in schema:

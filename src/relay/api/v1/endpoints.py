@@ -44,7 +44,7 @@ async def _revisions(
     _: Annotated[str | None, Header(alias="If-Match", description=_IF_MATCH_HELP, examples=['"1"'])] = None,
 ) -> frozenset[int] | None:
     """Return the revisions in `If-Match`, or None for any revision. A malformed tag matches nothing."""
-    # The parameter only documents the header, because it holds just the first of several lines.
+    # The `_` parameter only documents `If-Match`. It would hold just the first value of a repeated header.
     tags = [each.strip() for line in request.headers.getlist("if-match") for each in line.split(",")]
     if tags in ([], ["*"]):
         return None

@@ -161,7 +161,7 @@ async def _idempotency_key(
     lines = request.headers.getlist("idempotency-key")
     if not lines:
         return None
-    # `JsonRoute` sets `_body` only for operations that take one.
+    # `JsonRoute` sets `_body` only for operations that take a request body.
     body: bytes = getattr(request, "_body", b"")
     return redrive.request_key(", ".join(lines), request.method.encode(), request.url.path.encode(), body)
 
@@ -219,7 +219,9 @@ async def redrive_receipt(
     ErrorCode.NOT_REDRIVABLE,
 )
 async def redrive_delivery(client: ApiClient, delivery_id: DeliveryId, key: IdempotencyKey) -> Response:
-    """Send a delivery again, even if it succeeded. It keeps its id, and its generation increases by one."""
+    """Send a delivery again, even if it succeeded. It keeps its id, and its `generation` (the number of re-drives)
+    increases by one.
+    """
     return _accepted(await redrive.redrive_delivery(client, delivery_id, key))
 
 

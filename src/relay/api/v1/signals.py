@@ -12,7 +12,8 @@ router = Router("health")
 
 @router.operation("read_signals", "GET /signals", service.read_signals.scope, ErrorCode.BAD_FILTER)
 async def read_signals(client: ApiClient) -> SignalsShown:
-    """Retrieve the three health signals. Includes their normal ranges and related statistics.
+    """Retrieve the three health signals. They are commit latency, the age of the oldest open receipt, and new dead
+    letters. The response includes their normal ranges and related statistics.
 
     Commit latency covers all tenants, because they share the journal. Everything else covers only your tenant. The
     response is cached for one second, or longer if it is expensive to compute.

@@ -43,18 +43,20 @@ from relay.web.problems import ErrorCode, Problem
 
 MAX_WAITING = 10_000
 MAX_WAITING_BYTES = 128 * 1024 * 1024
-"""Limits on the events waiting to be appended. Beyond either, a quick rejection serves the client better."""
+"""Limits on the number and total payload size of events waiting to be appended. Beyond either limit, new events are
+rejected immediately.
+"""
 
 RETRY_WINDOW_SECONDS = 5.0
-"""How long an event is retried after routing changes, lock contention or the rejection of its group."""
+"""How long an event is retried after routing changes, lock contention or the database's rejection of its append."""
 
 APPEND_SECONDS = 4.0
 """Timeout for one append or one read of the routing rules. Open their connection pool with this timeout."""
 
 RESPONSE_TIMEOUT_SECONDS = 5.0
-"""Maximum wait for a response while the database hangs.
+"""Maximum time that a client waits for a response while the database hangs.
 
-After a failed append, queued requests also fail if one more timeout would take them past this limit.
+After a failed append, queued requests also fail if one more append timeout would take them past this limit.
 """
 
 MIN_BACKOFF_SECONDS = 0.01
@@ -173,7 +175,7 @@ class Appender:
         self._draining = True
         deadline = self._runtime.monotonic() + timeout
         abandoned = 0
-        # Confirming a group can requeue a request that has the same idempotency key.
+        # Confirming an append can requeue a request that shares an idempotency key with one of its events.
         while self._appending is not None or self._confirmer.is_busy or self._revalidator.is_busy:
             abandoned += await self._revalidator.drain(self._remaining(deadline))
             if self._appending is not None:
@@ -206,7 +208,7 @@ class Appender:
             self._appending = asyncio.create_task(self._append_all(), name="append")
 
     async def _append_all(self) -> None:
-        """Append groups until the queue is empty."""
+        """Append the queued events, one group at a time, until the queue is empty."""
         try:
             while self._queue:
                 await self._append_next()
@@ -287,14 +289,14 @@ class Appender:
             self._confirm(group, appended)
 
     def _confirm(self, group: AppendGroup, appended: Sequence[Appended]) -> None:
-        """Finish the group now, or after the quorum confirms it if standbys are required."""
+        """Respond to the appended events now, or after the quorum confirms them if standbys are required."""
         if self._barrier.standbys_needed:
             self._confirmer.submit(group, appended)
         else:
             self._finish(group, appended)
 
     def _affected(self, group: AppendGroup | None) -> Sequence[Submission]:
-        """Return the submissions that an error affects: the group, or the whole queue if none was formed yet."""
+        """Return the submissions that an error affects: those in `group`, or the whole queue if `group` is None."""
         return self._queue.take(len(self._queue)) if group is None else group.submissions
 
     async def _back_off(self) -> None:
@@ -315,7 +317,7 @@ class Appender:
         _resolve_all(waiting, QUORUM_UNAVAILABLE)
 
     def _retry_or_fail(self, submissions: Sequence[Submission], problem: Problem) -> None:
-        """Requeue unwritten submissions that are still in their retry window, and fail the rest with `problem`."""
+        """Requeue the unwritten submissions whose retry time limit has not passed, and fail the rest with `problem`."""
         accepted_after = self._runtime.monotonic() - self._redone_seconds
         self._queue.put_back([each for each in submissions if each.accepted_at > accepted_after])
         _resolve_all([each for each in submissions if each.accepted_at <= accepted_after], problem)
@@ -359,7 +361,8 @@ class Appender:
                     submission.resolve(outcome)
         self._queue.put_back(retries)
         self._ensure_running()
-        # Only a successful append shows that the rules without this endpoint were current.
+        # Report an endpoint as removed only now, because only a successful append proves that the routing rules were
+        # current.
         _resolve_all(group.missing_endpoint, NO_ENDPOINT)
         if new:
             self._announce(new)

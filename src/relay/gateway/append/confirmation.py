@@ -1,7 +1,7 @@
-"""Wait for the quorum to confirm appended groups, and void those that it does not confirm in time.
+"""Wait for the quorum to confirm appended groups of events, and void (cancel) those that it does not confirm in time.
 
 Each event ends in one of three states. A confirmed event gets a 202. A voided event is never delivered unless it is
-sent again with its idempotency key. Otherwise the state is unknown, and the client is told that the event may be
+sent again with its idempotency key. Otherwise the state is unknown, and the response says that the event may be
 delivered.
 """
 
@@ -25,7 +25,10 @@ from relay.store.replication.quorum import VOID_AFTER_SECONDS
 from relay.web.problems import ErrorCode, Problem
 
 VOID_SECONDS = 0.5
-"""How long requests wait for the void to be written. Their outcome is then unknown, but the write continues."""
+"""How long a request waits for its unconfirmed event to be voided (canceled) in the database.
+
+After this time, the client is told that the outcome is unknown, and the write continues in the background.
+"""
 
 QUORUM_TIMED_OUT = Problem(
     ErrorCode.JOURNAL_QUORUM,
@@ -61,10 +64,10 @@ logger = logging.getLogger(__name__)
 
 @dataclass(frozen=True, slots=True)
 class ConfirmationResult:
-    """The result of waiting for a group's quorum.
+    """The result of waiting for the quorum to confirm the events of one append.
 
-    If the group is not `confirmed`, `void_results` has the result of voiding each event that it wrote. `not_voided` has
-    the replayed events that are still valid, or is None if that is unknown.
+    If the append is not `confirmed`, `void_results` has the result of voiding (canceling) each event that it wrote.
+    `not_voided` has the replayed events that are still valid, or is None if they could not be checked.
     """
 
     confirmed: bool
@@ -72,7 +75,7 @@ class ConfirmationResult:
     not_voided: set[UUID] | None
 
     def problem_for(self, receipt: UUID, result: AppendResult) -> Problem | None:
-        """Return the error for an event, or None if its append result stands."""
+        """Return the error to report for an event, or None if the result of its append is final."""
         match result:
             case AppendResult.CONFLICT:
                 return None
@@ -94,7 +97,9 @@ class ConfirmationResult:
 
 
 class QuorumConfirmer:
-    """One process's groups that are waiting for the quorum. `finish` receives the events whose result stands."""
+    """Waits for the quorum to confirm this process's appends, then calls `finish` with the events whose result is
+    final.
+    """
 
     def __init__(
         self,
@@ -116,11 +121,11 @@ class QuorumConfirmer:
         self.waiting = 0
         """The number of waiting submissions."""
         self.payload_bytes = 0
-        """The total size of their payloads."""
+        """The total payload size of the submissions that are waiting for the quorum."""
 
     @property
     def is_busy(self) -> bool:
-        """Whether any group is being confirmed or voided."""
+        """Whether any appended events are still being confirmed or voided (canceled)."""
         return bool(self._tasks)
 
     def submit(self, group: AppendGroup, appended: Sequence[Appended]) -> None:
@@ -139,7 +144,7 @@ class QuorumConfirmer:
         task.add_done_callback(on_done)
 
     async def drain(self, timeout: float) -> int:
-        """Wait up to `timeout` seconds for all groups. Return how many submissions were abandoned."""
+        """Wait up to `timeout` seconds for all pending confirmations. Return how many submissions were abandoned."""
         if not self._tasks:
             return 0
         _, unfinished = await asyncio.wait(set(self._tasks), timeout=timeout)
@@ -194,9 +199,9 @@ class QuorumConfirmer:
     async def _void_unconfirmed(
         self, group: AppendGroup, appended: Sequence[Appended], appended_at: float
     ) -> Mapping[UUID, VoidResult]:
-        """Void the events that this group wrote. Return the results that are known in time."""
+        """Void (cancel) the events that this unconfirmed append wrote. Return the results that are known in time."""
         self._emit(QuorumFailed(len(group.submissions)))
-        # Dispatchers rely on no event being voided earlier than this.
+        # Dispatchers rely on no event being voided sooner than `VOID_AFTER_SECONDS` after its append.
         await self._runtime.sleep(max(0.0, appended_at + VOID_AFTER_SECONDS - self._runtime.monotonic()))
         pairs = zip(group.members, appended, strict=True)
         written = {_receipt(member, result): result for member, result in pairs if result.result in _WRITTEN_HERE}

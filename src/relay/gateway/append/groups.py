@@ -28,7 +28,10 @@ MAX_BYTES = 8 * 1024 * 1024
 
 MAX_BATCH_ROWS = 20_000
 MAX_BATCH_BYTES = 32 * 1024 * 1024
-"""The higher limits that apply before a batch request is split across appends."""
+"""The higher limits on deliveries and payload bytes per append that apply within one batch request.
+
+A batch request is split across appends only if it exceeds one of these limits.
+"""
 
 KEY_REUSED = Problem(
     ErrorCode.IDEMPOTENCY_KEY_REUSED,
@@ -44,7 +47,7 @@ RecheckCaller = Callable[[Caller], Problem | None]
 
 
 class GroupMember(NamedTuple):
-    """One event in a group. It is a tuple because one is created per event.
+    """One event in the group that an append writes. This class is a tuple because tuples are cheap to create.
 
     `head` and `tail` are the response body before and after the journal position. `followers` are later requests with
     the same idempotency key, in arrival order.
@@ -72,7 +75,7 @@ class AppendGroup:
 
     @property
     def requests(self) -> int:
-        """The number of HTTP requests in the group. A batch counts once."""
+        """The number of HTTP requests whose events are in this append. A batch request counts once."""
         count, last = 0, None
         for member in self.members:
             batch = member.submission.batch
@@ -88,10 +91,10 @@ def take_group(
     entropy: Entropy,
     recheck_caller: RecheckCaller,
 ) -> AppendGroup:
-    """Take the next append's events from the front of the queue, at least one unless it is empty.
+    """Take the next append's events from the front of the queue, at least one unless the queue is empty.
 
-    A batch stays in one append unless it is very large. Events from a rejected group are not mixed with new events, so
-    that new events are not delayed by the bisection.
+    A batch request stays in one append unless it is very large. After the database rejects an append, its events are
+    retried in halves to find the bad one. New events are kept out of those retries, so that they are not delayed.
     """
     members: list[GroupMember] = []
     missing_endpoint: list[Submission] = []
@@ -138,10 +141,10 @@ def take_group(
 
 
 def outcomes(member: GroupMember, appended: Appended) -> Iterator[tuple[Submission, SubmissionOutcome | None]]:
-    """Yield each waiting request with its outcome, or with None if it must be appended separately.
+    """Yield each request that waits for this event with its outcome, or with None if it must be appended separately.
 
-    That happens when the leader conflicts with a stored key and the follower differs from the leader. The follower may
-    still match the stored request.
+    None is yielded when the first request conflicts with a stored idempotency key and a later request with that key has
+    different content. The later request may still match the stored one.
     """
     leader = member.submission
     body: bytes | None
@@ -176,7 +179,7 @@ def _without(taken: list[Submission], rejected: list[tuple[Submission, Problem]]
 
 
 def _can_split(last: Submission, following: Submission, rows: int, size: int) -> bool:
-    """Return whether a full group may end between these submissions. `rows` and `size` include the second."""
+    """Return whether a full append may end between `last` and `following`. `rows` and `size` include `following`."""
     is_within_a_batch = following.batch is not None and following.batch is last.batch
     return not is_within_a_batch or rows > MAX_BATCH_ROWS or size > MAX_BATCH_BYTES
 

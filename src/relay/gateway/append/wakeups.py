@@ -15,7 +15,8 @@ from relay.store.db.errors import StoreUnavailable, WriteRejected
 from relay.store.queue.wakeups import WakeupSender
 
 MIN_INTERVAL_SECONDS = 0.01
-"""Minimum time between the starts of two notifications. It matches the dispatcher's claim pace."""
+"""Minimum time between the starts of two notifications. It equals the minimum interval between a dispatcher's claims.
+"""
 
 logger = logging.getLogger(__name__)
 

@@ -67,7 +67,7 @@ _members = msgspec.json.Decoder(_EventFields)
 _untyped = msgspec.json.Decoder(_RawEventFields)
 
 _SURROGATE_SUBSTITUTE = rb"\uffff"
-"""Replaces lone surrogates before decoding. It is never valid in a type or an event id."""
+"""The escape that replaces lone surrogates before decoding. U+FFFF is not allowed in an event type or event id."""
 
 # Keep numbers as text, because some exceed Python's limit for integer conversion.
 _scanner = JSONDecoder(parse_int=str, parse_float=str, strict=False)
@@ -76,7 +76,7 @@ _scanner = JSONDecoder(parse_int=str, parse_float=str, strict=False)
 def parse_batch(body: bytes, max_payload_bytes: int) -> list[BatchEvent | Problem]:
     """Return an event or a problem for each element, in order.
 
-    Raises `Refused` (`malformed`, `payload_too_large`) unless the body is an array of at most `MAX_EVENTS`.
+    Raises `ProblemError` (`malformed`, `payload_too_large`) unless the body is an array of at most `MAX_EVENTS`.
     """
     try:
         decoded, raw = decode_json(_split, body)

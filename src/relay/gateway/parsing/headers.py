@@ -30,7 +30,9 @@ TRACESTATE = b"tracestate"
 CLOUDEVENT_PREFIX = b"ce-"
 
 CLOUDEVENT = b"(cloudevent)"
-"""A synthetic key that is present if any `ce-` header is. Its value is the name of a repeated one, or empty."""
+"""A synthetic header name that is present if the request has any `ce-` header. Its value is the name of a `ce-` header
+that was sent twice, or empty if none was.
+"""
 
 _INGEST_HEADERS = frozenset(
     {
@@ -76,7 +78,7 @@ def read_headers(raw: Iterable[tuple[bytes, bytes]]) -> Headers:
 
 
 def read_content_type(headers: Headers) -> str:
-    """Return the payload's content type. Raises `Refused` (`content_type`).
+    """Return the payload's content type. Raises `ProblemError` (`content_type`).
 
     Without `Relay-Event-Type`, the type is read from the payload, so it must be UTF-8 JSON. A content encoding is
     always rejected, because it would have to be forwarded and endpoints may not support it.
@@ -107,7 +109,7 @@ def read_any_content_type(headers: Headers) -> str:
 
 
 def read_hops(headers: Headers) -> int:
-    """Return how many Relay instances the event has passed through. Raises `Refused` (`malformed`, `relay_loop`)."""
+    """Count the Relay instances the event has passed through. Raises `ProblemError` (`malformed`, `relay_loop`)."""
     value = headers.get(HOPS)
     if value is None:
         return 0
@@ -123,7 +125,7 @@ def read_hops(headers: Headers) -> int:
 
 
 def read_idempotency_key(headers: Headers) -> str | None:
-    """Return the idempotency key, if any. Raises `Refused` (`malformed`)."""
+    """Return the idempotency key, if any. Raises `ProblemError` (`malformed`)."""
     value = headers.get(IDEMPOTENCY_KEY)
     if value is None:
         return None
@@ -134,7 +136,7 @@ def read_idempotency_key(headers: Headers) -> str | None:
 
 
 def read_schema(headers: Headers) -> SchemaName | None:
-    """Return the schema that the client requested, if any. Raises `Refused` (`malformed`)."""
+    """Return the schema that the client requested, if any. Raises `ProblemError` (`malformed`)."""
     value = headers.get(SCHEMA)
     if value is None:
         return None

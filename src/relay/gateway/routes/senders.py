@@ -52,7 +52,10 @@ class IngestAuth:
         return authenticated
 
     async def recheck(self, caller: Caller) -> None:
-        """Raise `ProblemError` if the credential is no longer valid. Use this when no append will check it."""
+        """Raise `ProblemError` if the caller's credential is no longer valid.
+
+        An append normally makes this check, so call this method for requests that append nothing.
+        """
         try:
             rejection = self.credential_cache.recheck(await self.credential_cache.latest(), caller)
         except StoreUnavailable:

@@ -22,7 +22,7 @@ from relay.web.problems import ErrorCode, Problem, ProblemError, reject
 
 T = TypeVar("T")
 
-# How often a change is attempted when other processes change credentials first.
+# Maximum number of times that a change is attempted when other processes change credentials first.
 _MAX_ATTEMPTS = 10
 
 _BUSY = Problem(ErrorCode.OVERLOADED, "Too many credential changes are in progress. Try again shortly.")

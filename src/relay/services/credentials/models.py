@@ -60,7 +60,11 @@ class KeyNew(BaseModel):
     name: Name = Field(description="Unique within the tenant. It identifies the key in the audit log.")
     scopes: Scopes = Field(description="`admin` includes `read` and `ingest`. `operator` is `admin` in every tenant.")
     source: SourceName | None = Field(
-        None, description="The source that the key authenticates as. If omitted, the key is its own sender."
+        None,
+        description=(
+            "The source that the key authenticates as. If omitted, events sent with the key name the key itself "
+            "as their source."
+        ),
     )
     tenant: TenantId | None = Field(None, description=_TENANT_HELP)
 

@@ -120,7 +120,7 @@ class DeadGroupShown(BaseModel):
 
 
 class DeadGroupPage(BaseModel):
-    """A page of groups, ordered by when their endpoints were created."""
+    """A page of dead-letter counts by endpoint and reason, ordered by when the endpoints were created."""
 
     data: list[DeadGroupShown]
     next_cursor: str | None

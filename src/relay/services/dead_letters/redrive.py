@@ -31,15 +31,15 @@ from relay.web.problems import ErrorCode, reject
 
 M = TypeVar("M", bound=BaseModel)
 
-# The status is stored with the result, and older versions replay it.
+# This HTTP status is stored with each result, because older Relay versions read it when they replay a response.
 _ACCEPTED = 202
 
 # Retries after a lock conflict.
 _MAX_ATTEMPTS = 4
 _PAUSE_SECONDS = 0.02
 
-# How long a call waits for a running call with the same key, which is slightly longer than that call can take. It holds
-# no connection between polls, so waiting calls cannot exhaust the pool.
+# How long a call waits for a running call with the same idempotency key. This is slightly longer than a call can take.
+# A waiting call holds no database connection between polls, so it cannot exhaust the pool.
 _WAIT_SECONDS = 10.0
 _MAX_PAUSE_SECONDS = 0.25
 

@@ -54,8 +54,12 @@ class EndpointHealthListed(BaseModel):
         description=f"The number of attempts in the last day, up to the latest {LIST_SAMPLE_SIZE}.", examples=[20]
     )
     succeeded: int = Field(examples=[19])
-    p50_ms: float | None = Field(description="The median duration of those attempts.", examples=[31.0])
-    p95_ms: float | None = Field(description="The 95th percentile duration of those attempts.", examples=[88.2])
+    p50_ms: float | None = Field(
+        description="The median duration of the attempts counted in `attempts`.", examples=[31.0]
+    )
+    p95_ms: float | None = Field(
+        description="The 95th percentile duration of the attempts counted in `attempts`.", examples=[88.2]
+    )
     last_attempt_at: Timestamp | None = Field(examples=["2026-11-30T09:05:00.164Z"])
 
 
@@ -104,7 +108,10 @@ class RatesShown(BaseModel):
     """Statistics for recent attempts."""
 
     since: Timestamp = Field(
-        description=f"One hour ago, or later if there were more than {DETAIL_SAMPLE_SIZE} attempts in that hour."
+        description=(
+            f"The start of the period: one hour ago, or later if there were more than {DETAIL_SAMPLE_SIZE} "
+            "attempts in that hour."
+        )
     )
     until: Timestamp
     attempts: int = Field(examples=[3])
@@ -136,8 +143,15 @@ class EndpointHealthShown(BaseModel):
     at: Timestamp
     state: EndpointState
     state_reason: str | None
-    closed_by: str | None = Field(description="The limit that currently blocks deliveries, as in `waiting_for`.")
-    opens_at: Timestamp | None = Field(description="When that limit lifts. Null if it does not lift at a known time.")
+    closed_by: str | None = Field(
+        description=(
+            "The limit that currently blocks deliveries, such as `breaker` or `rate_limit`. It uses the same names as "
+            "a delivery's `waiting_for`."
+        )
+    )
+    opens_at: Timestamp | None = Field(
+        description="When the limit in `closed_by` lifts. Null if it does not lift at a known time."
+    )
     pending: int = Field(description=_COUNTED, examples=[2])
     in_flight: int = Field(description=_COUNTED, examples=[1])
     dead: int = Field(description=f"Dead letters that have not been discarded. {_COUNTED}")

@@ -208,8 +208,15 @@ class EndpointShown(BaseModel, _OptionTypes):
     )
     state: EndpointState
     state_reason: str | None
-    closed_by: str | None = Field(description="The limit that currently blocks deliveries, as in `waiting_for`.")
-    opens_at: Timestamp | None = Field(description="When that limit lifts. Null if it does not lift at a known time.")
+    closed_by: str | None = Field(
+        description=(
+            "The limit that currently blocks deliveries, such as `breaker` or `rate_limit`. It uses the same names as "
+            "a delivery's `waiting_for`."
+        )
+    )
+    opens_at: Timestamp | None = Field(
+        description="When the limit in `closed_by` lifts. Null if it does not lift at a known time."
+    )
     previous_secret_expires_at: Timestamp | None
     created_at: Timestamp
     updated_at: Timestamp

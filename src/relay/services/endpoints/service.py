@@ -141,7 +141,7 @@ async def change_endpoint(
         raise ProblemError(_STALE) from None
     except NameTaken:
         raise invalid_field("name", _NAME_TAKEN) from None
-    # A higher limit may release waiting deliveries.
+    # Wake the dispatchers, because a higher rate or concurrency limit may unblock waiting deliveries.
     ctx.deps.wake()
     return _versioned(changed)
 

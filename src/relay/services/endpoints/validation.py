@@ -124,7 +124,7 @@ def _validate_secret(transport: Transport, secret: SecretStr | None, signature: 
 
 
 def check_profile(profile: SignatureProfile, secrets: Iterable[Secret]) -> None:
-    """Check that the secrets are valid for the profile. A `stripe` secret may not be valid for `standard`."""
+    """Check that the secrets are valid for the signature profile. A `stripe` secret may not be valid for `standard`."""
     for secret in secrets:
         try:
             check_secret(profile, secret.expose())
@@ -166,8 +166,8 @@ def _retry_conflict(installation: RetryPolicy, rule: Mapping[str, object]) -> st
         )
     if policy.base_seconds > policy.window_seconds:
         return (
-            f"The first delay of {policy.base_seconds:g} seconds is longer than the window of "
-            f"{policy.window_seconds:g}, so nothing would be retried. Lower base_seconds or raise "
+            f"The first delay of {policy.base_seconds:g} seconds is longer than the retry time limit of "
+            f"{policy.window_seconds:g} seconds, so nothing would be retried. Lower base_seconds or raise "
             "window_seconds."
         )
     return ""

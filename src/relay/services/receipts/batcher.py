@@ -22,7 +22,9 @@ MAX_BATCH = 500
 
 _MAX_ATTEMPTS = 4
 _PAUSE_SECONDS = 0.02
-"""The number of attempts and the pause between them after a lock conflict."""
+"""Retry settings for lock conflicts. `_MAX_ATTEMPTS` limits the tries. `_PAUSE_SECONDS` is the minimum pause between
+tries.
+"""
 
 _Call = tuple[AckRequest, "asyncio.Future[Ack | None]"]
 

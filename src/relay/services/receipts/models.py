@@ -1,4 +1,4 @@
-"""Request and response models for receipts, deliveries and attempts. None contains a payload or a credential."""
+"""Request and response models for receipts, deliveries and attempts. No model contains a payload or a credential."""
 
 from __future__ import annotations
 
@@ -35,20 +35,29 @@ class DeliveryShown(BaseModel):
     consumer: str = Field(examples=["ledger"])
     endpoint_state: EndpointNow
     status: Status = Field(examples=["delivered"])
-    attempts: int = Field(description="The number of attempts across all generations.", examples=[1])
+    attempts: int = Field(description="The total number of attempts, including those before a re-drive.", examples=[1])
     generation: int
     acked_at: Timestamp | None = Field(examples=["2026-11-30T09:05:00.164Z"])
     next_attempt_at: Timestamp | None = Field(
         description="When the next attempt is due. Null if none is scheduled or the endpoint is blocked indefinitely."
     )
-    waiting_for: str | None = Field(description="`retry`, `ack`, the limit that blocks the delivery, or null.")
-    reason: DeadReason | None = Field(description="Why it is a dead letter.")
+    waiting_for: str | None = Field(
+        description=(
+            "What the delivery is waiting for: `retry`, `ack`, or the name of the limit that blocks it. Null if it is "
+            "not waiting."
+        )
+    )
+    reason: DeadReason | None = Field(description="Why the delivery became a dead letter.")
     boundary: Boundary = Field(
-        description="The stage that the delivery must pass next, or where it ended.", examples=["B4"]
+        description=(
+            "The stage that the delivery must pass next, or where it ended: B3 (Route) until the endpoint has "
+            "received the event, then B4 (Prove)."
+        ),
+        examples=["B4"],
     )
     last_error: str | None
     redriven_at: Timestamp | None = Field(
-        description="When it was last re-driven, on request or because no acknowledgment arrived."
+        description="When the delivery was last re-driven, on request or because no acknowledgment arrived."
     )
     discarded_at: Timestamp | None = Field(description="When the dead letter was discarded.")
 
@@ -102,7 +111,7 @@ class ReceiptShown(BaseModel):
     delivery_count: int = Field(
         description="The total number of deliveries. Lists include only the first 100 per receipt.", examples=[1]
     )
-    discarded: int = Field(description="How many of its dead letters were discarded.")
+    discarded: int = Field(description="How many of the event's dead letters were discarded.")
     deliveries: list[DeliveryShown]
     timeline: list[Moment]
 
@@ -134,7 +143,7 @@ class RedrivenShown(BaseModel):
     endpoint_id: EndpointText
     consumer: str = Field(examples=["ledger"])
     generation: int = Field(
-        description="How many times it has been re-driven. 0 if the event was just routed to this endpoint.",
+        description="How many times the delivery has been re-driven. 0 if the event was just routed to this endpoint.",
         examples=[1],
     )
 
@@ -175,15 +184,15 @@ class AckShown(BaseModel):
     delivery_id: DeliveryText
     endpoint_id: EndpointText
     consumer: str = Field(examples=["ledger"])
-    acked_at: Timestamp = Field(description="When it was first acknowledged.")
+    acked_at: Timestamp = Field(description="When the delivery was first acknowledged.")
     state: Literal["open", "closed"] = Field(examples=["closed"])
     outcome: ReceiptOutcome | None = Field(examples=["delivered"])
 
 
 class AttemptShown(BaseModel):
-    """An attempt, or a deferral (`deferred`) caused by a limit. A deferral has the previous attempt's number and
-    appears once the limit lifts. `at` is when the request was sent, `wait_ms` after the claim. Durations are in
-    milliseconds.
+    """An attempt, or a deferral (`deferred`): a period in which a limit kept the delivery from being sent. A deferral
+    has the previous attempt's number and appears once the limit lifts. `at` is when the request was sent. `wait_ms` is
+    the time from when a dispatcher claimed the delivery until then. Durations are in milliseconds.
     """
 
     attempt: int = Field(examples=[1])

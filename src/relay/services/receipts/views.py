@@ -99,7 +99,7 @@ def next_attempt_at(view: DeliveryView) -> datetime | None:
 
 
 def boundary(view: DeliveryView) -> Boundary:
-    """Return B4 if the endpoint has received the event, and B3 otherwise."""
+    """Return the delivery's stage: B4 (Prove) if the endpoint has received the event, and B3 (Route) otherwise."""
     return Boundary.B4 if view.status is DeliveryStatus.DELIVERED or view.was_received else Boundary.B3
 
 
@@ -146,7 +146,7 @@ def _moments(view: ReceiptView, *, confirmed_by_commit: bool) -> Iterator[receip
     for delivery in view.deliveries:
         if view.routed_at is not None:
             yield receipt.TimelineEvent(TimelineWhat.REDRIVEN, view.routed_at, delivery.consumer, delivery.id)
-        # The re-drive that started the current generation was already listed with the previous generation.
+        # Skip the latest re-drive if it was already listed with the delivery's earlier history.
         if delivery.redriven_at is not None and delivery.redriven_at not in reported:
             yield receipt.TimelineEvent(TimelineWhat.REDRIVEN, delivery.redriven_at, delivery.consumer, delivery.id)
         if delivery.acked_at is not None:
@@ -158,7 +158,7 @@ def _moments(view: ReceiptView, *, confirmed_by_commit: bool) -> Iterator[receip
 
 
 def _past(view: ReceiptView) -> Iterator[receipt.TimelineEvent]:
-    """Yield the timeline entries of earlier generations."""
+    """Yield each past re-drive of a delivery, and the dead letter or acknowledgment that preceded it."""
     consumers = {delivery.id: delivery.consumer for delivery in view.deliveries}
     for ended in view.past:
         consumer = consumers[ended.delivery_id]

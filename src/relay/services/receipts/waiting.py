@@ -17,7 +17,7 @@ MAX_WAITERS = 1_000
 
 
 class ReceiptWatcher:
-    """The waiters of one process. All of them are released when `is_draining` returns true."""
+    """Tracks this process's requests that wait for a receipt to close. All waits end when `is_draining` is true."""
 
     def __init__(
         self,

@@ -1,6 +1,7 @@
-"""Cache each tenant's signals, and share one read among concurrent callers.
+"""Cache each tenant's health signals, and share one database read among concurrent callers.
 
-Results are cached long enough that reading takes at most 5% of the time, up to a maximum of 30 seconds.
+The slower the read, the longer its result is cached, so that reading takes at most 5% of the time. No result is cached
+for more than 30 seconds.
 """
 
 from __future__ import annotations

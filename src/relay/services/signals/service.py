@@ -1,4 +1,4 @@
-"""Report a tenant's three health signals and the statistics that explain them."""
+"""Report a tenant's health signals (commit latency, oldest open receipt, new dead letters) and related statistics."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ class CommitShown(BaseModel):
 
 
 class OldestOpenShown(BaseModel):
-    """The oldest receipt with a delivery that is still within its retry window or acknowledgment deadline."""
+    """The oldest receipt with a delivery that has not passed its retry time limit or acknowledgment deadline."""
 
     seconds: float = Field(description="The receipt's age, or 0 if none is open.", examples=[41.7])
     receipt_id: ReceiptText | None = Field(examples=[EXAMPLE_RECEIPT])
@@ -86,12 +86,14 @@ class InflowShown(BaseModel):
 
 
 class DeadLetterInflowShown(BaseModel):
-    """New dead letters by endpoint. Includes endpoints that have some now, and some that had any yesterday."""
+    """New dead letters by endpoint. Lists endpoints with new dead letters, and some endpoints that had dead letters
+    yesterday.
+    """
 
     data: list[InflowShown] = Field(
         description="Events that matched no endpoint come first, then endpoints by descending count."
     )
-    more: int = Field(description="How many more endpoints have new dead letters.")
+    more: int = Field(description="How many endpoints with new dead letters are not listed in `data`.")
     marks: MarksShown = Field(examples=[{"warn": 5.0, "page": 20.0}])
     verdict: SignalVerdict = Field(description="The worst status in `data`.", examples=["warn"])
 
@@ -124,10 +126,10 @@ class LaneShown(BaseModel):
 
 
 class ClosedLanesShown(BaseModel):
-    """The endpoints that one limit blocks while they have due deliveries."""
+    """The endpoints that have due deliveries but are blocked by the same limit."""
 
     lanes: int
-    first: list[LaneShown] = Field(description="The first 100, ordered by name.")
+    first: list[LaneShown] = Field(description="The first 100 of these endpoints, ordered by name.")
 
     @classmethod
     def of(cls, closed: BlockedEndpoints) -> ClosedLanesShown:

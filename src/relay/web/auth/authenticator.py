@@ -44,7 +44,7 @@ _DUMMY_SECRET_ID = UUID(int=0)
 _MTLS_HINT = ". A source that uses only mtls is identified by its certificate and does not need Relay-Source"
 
 _MAX_SECRETS = 2
-"""A source has at most two secrets, during a rotation."""
+"""Maximum number of secrets per source: the old and the new secret while one replaces the other."""
 
 
 class Authenticated(NamedTuple):
@@ -72,7 +72,8 @@ class Authenticator:
         """Authenticate a request against cached credentials, which may be slightly out of date.
 
         Before writing anything, the caller must check that the credentials' version is current. The body is read only
-        to verify a signature. Raises `Refused` if the latest credentials reject the request or the body cannot be read.
+        to verify a signature. Raises `ProblemError` if the latest credentials reject the request or the body cannot be
+        read.
         """
         bearer = read_bearer(headers.get(AUTHORIZATION))
         subjects = () if peer is None else self._subjects(peer, headers)
@@ -88,7 +89,7 @@ class Authenticator:
     async def authenticate_fresh(
         self, peer: Peer | None, headers: Mapping[bytes, bytes], read_body: ReadBody
     ) -> Authenticated:
-        """Authenticate a request against the latest credentials. Raises `Refused`."""
+        """Authenticate a request against the latest credentials. Raises `ProblemError`."""
         bearer = read_bearer(headers.get(AUTHORIZATION))
         subjects = () if peer is None else self._subjects(peer, headers)
         return await self._authenticate(
@@ -96,7 +97,7 @@ class Authenticator:
         )
 
     async def authenticate_digest(self, secret_sha256: bytes | None, tenant: str | None) -> Caller:
-        """Authenticate a bearer secret's digest against the latest credentials. Raises `Refused`.
+        """Authenticate a bearer secret's digest against the latest credentials. Raises `ProblemError`.
 
         `tenant` defaults to the credential's own. Without a digest, the caller is anonymous if that is still allowed.
         """

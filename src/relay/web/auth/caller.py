@@ -29,7 +29,7 @@ from relay.store.db.errors import StoreUnavailable
 from relay.web.problems import ErrorCode, Problem, reject
 
 _BEARER = re.compile(rb"bearer +([A-Za-z0-9._~+/-]+=*)", re.IGNORECASE)
-"""RFC 6750, section 2.1."""
+"""The syntax of a bearer token in the Authorization header (RFC 6750, section 2.1)."""
 
 LoadCredentials = Callable[[int | None], Awaitable[CredentialSet | None]]
 """A function that loads the active credentials, or returns None if they are still at the given version."""
@@ -77,7 +77,7 @@ class CredentialCache:
         self._anonymous = ANONYMOUS
         self._load_lock = asyncio.Lock()
         self.change_lock = asyncio.Lock()
-        """Held while changing credentials, so that changes from one process do not conflict with each other."""
+        """The lock to acquire while changing credentials, so that changes from one process do not conflict."""
         self._requested = self._completed = 0
         self._error: StoreUnavailable | None = None
 
@@ -192,7 +192,7 @@ def _auth_problem(result: AuthFailure) -> Problem:
 
 
 def read_bearer(authorization: bytes | None) -> bytes | None:
-    """Return the SHA-256 of the bearer secret, or None. Raises `Refused` (`credential_invalid`).
+    """Return the SHA-256 of the bearer secret, or None. Raises `ProblemError` (`credential_invalid`).
 
     Other authentication schemes are ignored.
     """
@@ -220,6 +220,6 @@ def in_tenant(caller: Caller, credentials: CredentialSet, tenant: str | None) ->
 
 
 def require_scope(caller: Caller, scope: Scope) -> None:
-    """Raise `Refused` (`scope_missing`) unless the caller has the scope."""
+    """Raise `ProblemError` (`scope_missing`) unless the caller has the scope."""
     if scope not in caller.scopes:
         raise reject(ErrorCode.SCOPE_MISSING, f"The credential does not have the {scope} scope.", scope=str(scope))

@@ -26,10 +26,10 @@ from relay.domain.auth.certificate import SubjectAltNames, certificate_subjects,
 from relay.web.problems import ErrorCode, reject
 
 CLIENT_CERT = b"client-cert"
-"""RFC 9440."""
+"""The header in which a proxy forwards the client's certificate (RFC 9440)."""
 
 MAX_HEADER_BYTES = 16 * 1024
-"""A typical certificate is one or two kilobytes."""
+"""Maximum size of the `Client-Cert` header. A typical certificate is one or two kilobytes."""
 
 PEER = "relay.peer"
 """The key of the `Peer` in an ASGI scope's `state`. It is absent for a direct client without a certificate."""
@@ -73,7 +73,9 @@ class ClientCertificate:
 
 
 UNREADABLE = ClientCertificate((), math.inf, -math.inf)
-"""A placeholder for a certificate that passed the handshake but cannot be parsed. It is never valid."""
+"""A placeholder for a certificate that passed the handshake but cannot be parsed. Its validity period is empty, so
+requests with it are always rejected.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -93,7 +95,7 @@ def get_peer(scope: Mapping[str, Any]) -> Peer | None:
 def client_subjects(peer: Peer, headers: Mapping[bytes, bytes], now: float) -> tuple[str, ...]:
     """Return the names in the client's certificate, if it has one. `now` is in Unix seconds.
 
-    Raises `Refused`: `malformed` if the proxy's header is invalid, or `credential_invalid` if the certificate is
+    Raises `ProblemError`: `malformed` if the proxy's header is invalid, or `credential_invalid` if the certificate is
     outside its validity period or not issued for clients.
     """
     certificate = _forwarded_certificate(headers.get(CLIENT_CERT)) if peer.is_proxy else peer.certificate

@@ -16,7 +16,9 @@ ORIGIN = b"origin"
 SITE = b"sec-fetch-site"
 
 LANGUAGE = b"accept-language"
-"""Browsers always send this header. Its value does not help: Node's `fetch` sends `*`, but so can a web page."""
+"""A header that browsers always send. Its value is ignored, because a web page can send `*` just as Node's `fetch`
+does.
+"""
 
 HEADERS = frozenset({HOST, ORIGIN, SITE, LANGUAGE})
 """The lowercase names of all headers that this module reads."""
@@ -27,7 +29,7 @@ _RESERVED_ZONES = (".localhost", ".internal")
 """Zones that cannot exist in public DNS (RFC 6761, section 6.3; ICANN resolution 2024.07.29.06)."""
 
 _SAME_ORIGIN_VALUES = frozenset({b"same-origin", b"none"})
-"""The request came from one of Relay's pages, or the user entered the URL."""
+"""The `Sec-Fetch-Site` values that mean the request came from one of Relay's pages, or the user entered the URL."""
 
 
 def is_local_host(host: str) -> bool:

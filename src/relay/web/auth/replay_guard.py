@@ -31,7 +31,7 @@ class _Claim(NamedTuple):
 
 
 class ReplayGuard:
-    """One process's replay check. Requests that arrive during a query share the next one."""
+    """One process's check for reused signatures. Requests that arrive during a database query share the next query."""
 
     def __init__(self, requests: SignedRequests) -> None:
         self._requests = requests
@@ -41,7 +41,7 @@ class ReplayGuard:
     async def check(self, authenticated: Authenticated, fingerprint: bytes, keys: Sequence[str] = ()) -> None:
         """Accept a request that is unsigned, the first with its signature, or a repeat with the same `fingerprint`.
 
-        Any of its idempotency `keys` that already exist are retained as long as the signature is. Raises `Refused`
+        Any of its idempotency `keys` that already exist are retained as long as the signature is. Raises `ProblemError`
         (`signature_invalid`) or `StoreUnavailable`.
         """
         if authenticated.digest is None:

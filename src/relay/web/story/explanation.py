@@ -154,7 +154,7 @@ def due_time(timestamp: str, now: datetime) -> tuple[str, str]:
 
 
 def _earliest_other_attempt(missing: Sequence[Json], explained: Json, now: datetime) -> str:
-    """Describe the earliest next attempt if it belongs to another delivery."""
+    """Describe the earliest next attempt in `missing`. Return "" if there is none or it belongs to `explained`."""
     waiting = [each for each in missing if each["next_attempt_at"] and each["status"] == "pending"]
     if not waiting:
         return ""

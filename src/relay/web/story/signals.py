@@ -1,4 +1,8 @@
-"""Format the three signals for the console's overview and `relay top`. The verdicts come from the API."""
+"""Format the health signals for the console's overview and `relay top`.
+
+The signals are commit latency, the age of the oldest open receipt, and new dead letters. The API supplies each signal's
+status.
+"""
 
 from __future__ import annotations
 
@@ -41,7 +45,10 @@ def normal_range(normal: Json, formatter: Callable[[float], str]) -> str:
 
 
 def inflow_thresholds(row: Json, marks: Json) -> Json:
-    """Return a row's thresholds. One unrouted event is critical, and one blocked address is a warning."""
+    """Return the warning and critical thresholds for one row of new dead letters.
+
+    A single unrouted event is critical. A single delivery that the egress policy blocked is a warning.
+    """
     if row["consumer"] is None:
         return {"warn": None, "page": 1.0}
     return {**marks, "warn": 1.0} if "refused" in row["reasons"] else marks

@@ -1,4 +1,4 @@
-"""Determine which of the four stages an event has passed, when, and where it stopped."""
+"""Determine which stages (Accept, Durable, Route, Prove) an event has passed, when, and where it stopped."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from relay.web.story.durations import format_duration
 Json = Mapping[str, Any]
 
 MAX_TIMELINES = 12
-"""Maximum number of deliveries that get a timeline. The rest are counted."""
+"""Maximum number of deliveries whose timeline is shown. For the rest, only their number is shown."""
 
 _RANK = {"dead": 0, "pending": 1, "in_flight": 2}
 
@@ -28,9 +28,9 @@ class StageStatus(Enum):
 
 @dataclass(frozen=True, slots=True)
 class Stage:
-    """One of the stages B1 to B4, with a short summary of the event's progress.
+    """One of the stages B1 Accept, B2 Durable, B3 Route and B4 Prove, with a short summary of the event's progress.
 
-    `at_ms` is when the event passed it, in milliseconds since the request, if that was recorded.
+    `at_ms` is when the event passed the stage, in milliseconds since the request, if that time was recorded.
     """
 
     code: str

@@ -56,9 +56,10 @@ MAX_CLOCK_SKEW_MS = 100.0
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """A period from `start` to `end` in the state `line`, which may end with `mark`.
+    """A period of a delivery's timeline, from `start` to `end`.
 
-    `then` is the state that follows, `facts` describe the step, and `attempt` is its attempt, if any.
+    `line` is the delivery's state during the period, `mark` is what happened at its end, and `then` is the state that
+    follows. `facts` are phrases that describe the step. `attempt` is the attempt made in the period, if any.
     """
 
     start: float
@@ -109,7 +110,7 @@ def _order(step: Step) -> tuple[float, bool, bool]:
 
 
 def _start_ms(receipt: Json) -> float:
-    """Return the time of routing or, if no endpoint matched then, of acceptance."""
+    """Return when the event was routed or, if no endpoint matched it, when it was accepted."""
     for what in ("routed", "committed", "receipt_assigned"):
         for entry in receipt["timeline"]:
             if entry["what"] == what:
@@ -152,7 +153,7 @@ def _belongs_to(entry: Json, delivery: Json) -> bool:
 
 
 def _milestones(receipt: Json, delivery: Json) -> Iterator[tuple[int, Step]]:
-    """Yield the acks, dead letters and re-drives, each with the generation that it ends or begins."""
+    """Yield the delivery's acks, dead letters and re-drives, each with the number of re-drives up to that point."""
     generation = 0
     for entry in receipt["timeline"]:
         mark = _MARKS.get(entry["what"])

@@ -180,7 +180,9 @@ async def _count(visit: PageVisit, kind: BulkAction, selection: Mapping[str, str
 
 
 async def _matching_groups(visit: PageVisit, fields: Mapping[str, str]) -> tuple[list[DeadLetterGroup], bool]:
-    """Return the groups that the filter may match, and whether the list of groups was truncated."""
+    """Return the dead-letter groups (by endpoint and reason) that the filter may match, and whether the list was
+    truncated.
+    """
     page = await group_dead_letters(visit.client, PageQuery(limit=visit.deps.bulk.max_groups))
     found = [
         group
@@ -232,7 +234,9 @@ async def _confirmation_context(visit: PageVisit, kind: BulkAction, listing: Lis
 def _is_count_expensive(
     selection: Mapping[str, str], groups: Sequence[DeadLetterGroup], max_counted: int, *, has_more_groups: bool
 ) -> bool:
-    """Return whether a count may read many receipts, which are the only source of a dead letter's event type."""
+    """Return whether counting the selected dead letters may be slow, because filtering by event type reads each one's
+    receipt.
+    """
     is_large = has_more_groups or any(each.more for each in groups) or sum(each.count for each in groups) > max_counted
     return "type" in selection and "receipt_id" not in selection and is_large
 

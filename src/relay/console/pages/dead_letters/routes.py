@@ -109,7 +109,7 @@ def dead_letter_row(letter: DeadLetterShown) -> DeadLetterRow:
 
 
 async def show_dead_letters(visit: PageVisit) -> Response:
-    """Show the list, preceded by the groups if no filter is set."""
+    """Show the list of dead letters. If no filter is set, show their counts by endpoint and reason first."""
     listing = ListRequest.read(PATH, visit.request.query_params, FIELDS, time_fields=TIME_FIELDS)
     group_cursor = (visit.query(_GROUPS) or "")[:_MAX_CURSOR_CHARACTERS]
     groups: list[DeadLetterGroup] = []

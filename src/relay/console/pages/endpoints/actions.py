@@ -74,9 +74,9 @@ async def show_pause(visit: PageVisit) -> Response:
     if endpoint.state == "disabled":
         effect = "This endpoint is disabled, so its deliveries are already on hold. It will remain disabled."
     else:
-        effect = "Attempts in progress will finish. All other deliveries are held until you resume the endpoint."
+        effect = "Attempts in progress will finish. All other deliveries wait until you resume the endpoint."
     confirmation = Confirmation(
-        "Pause", (effect, "New events still create deliveries. Held deliveries use no attempts and are not lost.")
+        "Pause", (effect, "New events still create deliveries. Waiting deliveries use no attempts and are not lost.")
     )
     return _confirm(visit, endpoint, "pause", confirmation)
 
@@ -93,8 +93,11 @@ async def show_resume(visit: PageVisit) -> Response:
     confirmation = Confirmation(
         "Resume",
         (
-            "Relay starts sending held deliveries immediately, within the endpoint's rate limit.",
-            "Resuming also ends a hold caused by a 429 response and lets an open circuit breaker send a probe.",
+            "Relay starts sending the waiting deliveries immediately, within the endpoint's rate limit.",
+            (
+                "Resuming also ends a wait caused by a 429 response. If the circuit breaker is open, Relay sends "
+                "one delivery to test the endpoint."
+            ),
         ),
     )
     return _confirm(visit, endpoint, "resume", confirmation)
@@ -123,8 +126,8 @@ async def _rotation_page(visit: PageVisit, errors: dict[str, str]) -> Response:
         else:
             paragraphs += (
                 (
-                    "During the overlap period, requests are signed with both secrets, so the receiver can switch at "
-                    "any time."
+                    "Until the old secret expires, requests are signed with both secrets, so the receiver can "
+                    "switch at any time."
                 ),
             )
         if endpoint.previous_secret_expires_at:
@@ -231,14 +234,17 @@ async def show_remove(visit: PageVisit) -> Response:
 def backlog_warning(backlog: int) -> str:
     if not backlog:
         return (
-            "It has no pending deliveries. Any that are created before the removal become dead letters "
-            "(endpoint_removed)."
+            "This endpoint has no pending deliveries. Any that are created before the removal become dead "
+            "letters (endpoint_removed)."
         )
     if backlog == 1:
-        return "It has 1 pending delivery, which becomes a dead letter (endpoint_removed) unless it completes first."
+        return (
+            "This endpoint has 1 pending delivery, which becomes a dead letter (endpoint_removed) unless it "
+            "completes first."
+        )
     return (
-        f"It has {format_capped(backlog)} pending deliveries, which become dead letters (endpoint_removed) unless they "
-        "complete first."
+        f"This endpoint has {format_capped(backlog)} pending deliveries, which become dead letters "
+        "(endpoint_removed) unless they complete first."
     )
 
 

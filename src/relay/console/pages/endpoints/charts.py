@@ -54,6 +54,6 @@ def _bars(slot: Mapping[str, int], index: int, pitch: float, peak: int) -> Itera
 
 
 def bucket_width(bucket: BucketShown) -> float:
-    """Return the width of the filled part of the token bucket."""
+    """Return the width of the filled part of the rate limit gauge, which shows the tokens left in the bucket."""
     share = bucket.tokens / bucket.burst
     return round(_BUCKET_WIDTH * min(max(share, 0.0), 1.0), 1)

@@ -25,13 +25,13 @@ DEFAULT, CUSTOM = "", "own"
 """The retry choices other than the presets: the installation's policy, or custom values."""
 
 REENTER = f"{MASK}type-again{MASK}"
-"""Replaces a hidden part of a submitted URL. Asterisks alone could be mistaken for the stored URL."""
+"""The text that replaces a hidden part of a submitted URL. Asterisks alone could be mistaken for the stored URL."""
 
 _AFTER_CHAT_SCHEME = "|".join(f"(?<=^{name}://)" for name in CHAT_TRANSPORTS)
 _URL_CREDENTIALS = re.compile(
     rf"(?<=://)[^/?#]*(?=@[^/?#])(?<!://)|(?:{_AFTER_CHAT_SCHEME})[^/:]*[/:].+", re.IGNORECASE
 )
-"""A user and password, or a token next to a chat ID. Such URLs are rejected."""
+"""Matches credentials in a URL: a user and password, or a token next to a chat ID. Such URLs are rejected."""
 
 _NAME_END = re.compile(r"[\s=]")
 _NUMBER = re.compile(r"-?\d{1,15}(?:\.\d{1,20})?(?:e-\d{1,3})?", re.ASCII)

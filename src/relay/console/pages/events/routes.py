@@ -68,7 +68,9 @@ _WAITING_STATES: Mapping[str, StatusBadge] = {
     "retry": StatusBadge("… open: waiting for retry", "warn"),
     "ack": StatusBadge("… open: waiting for ack", "wait"),
 }
-"""The statuses of open receipts. The first one that applies to any delivery is shown."""
+"""The status badges of open receipts, in priority order. A receipt shows the first badge that applies to any of its
+deliveries.
+"""
 
 
 def receipt_status(receipt: ReceiptShown) -> StatusBadge:
@@ -166,7 +168,7 @@ async def _find_by_id(client: Client, text: str) -> str:
 
 
 async def _find_in_list(client: Client, fields: dict[str, str]) -> str | None:
-    """Search by event id or type. Senders choose event ids, so any text can be one."""
+    """Search by event id or type. Senders choose event ids, so any text can be an event id."""
     listing = ListRequest(PATH, fields)
     try:
         found = await list_receipts(client, listing.params(ReceiptQuery, limit=2, deliveries=0))

@@ -46,16 +46,16 @@ _MIN_RANGE_WIDTH = 0.01
 """Minimum width of the normal range, as a fraction of the gauge."""
 
 _EDGE_MARGIN = 0.1
-"""A centered label closer than this to the left edge would be clipped."""
+"""The fraction of a gauge's width, from its left edge, in which a centered label would be clipped."""
 
 MAX_ENDPOINTS, MIN_ENDPOINTS = 12, 4
-"""Bounds on the number of endpoints listed under dead-letter inflow."""
+"""The maximum and minimum number of endpoints listed in the section on new dead letters."""
 
 MAX_NAMES = 12
 """Maximum number of endpoint names in one list."""
 
 MAX_ALERTS = 5
-"""Maximum number of alerts listed. The rest are counted."""
+"""Maximum number of alerts listed. For the rest, only their number is shown."""
 
 DISABLED = "disabled"
 
@@ -118,7 +118,7 @@ class ConsumerRow:
 
 @dataclass(frozen=True, slots=True)
 class Statistic:
-    """A figure that gives context to the signals."""
+    """A labeled number shown with the health signals, such as events accepted per second or pending deliveries."""
 
     name: str
     value: str
@@ -135,7 +135,7 @@ class EndpointLink:
 
 @dataclass(frozen=True, slots=True)
 class BlockedGroup:
-    """The first endpoints that one limit blocks, and the number of others."""
+    """The endpoints that are blocked by the same limit. `first` lists some of them, and `more` counts the rest."""
 
     name: str
     label: str
@@ -223,7 +223,10 @@ def _alerts(
         *(
             Alert(
                 _state("warn"),
-                f"{each.name} was disabled because of its response. Its deliveries are on hold.",
+                (
+                    f"{each.name} was disabled because of an error response that it returned. Its deliveries are "
+                    "on hold."
+                ),
                 each.url,
             )
             for each in _endpoint_links(disabled)
@@ -340,7 +343,7 @@ def _facts(signals: SignalsShown) -> list[Statistic]:
 
 def _blocked_group(limit: str, blocked: ClosedLanesShown) -> BlockedGroup:
     first = _endpoint_links(blocked.first)
-    label = {PAUSED: "paused by an operator", DISABLED: "disabled because of its response"}.get(
+    label = {PAUSED: "paused by an operator", DISABLED: "disabled after it returned an error response"}.get(
         limit
     ) or describe_limit(limit)
     return BlockedGroup(limit, label, first, blocked.lanes - len(first))

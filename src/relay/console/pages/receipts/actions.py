@@ -34,7 +34,7 @@ from relay.web.story.limits import describe_limit
 from relay.web.story.stages import has_no_endpoint, is_dead
 
 MAX_LISTED = 50
-"""Maximum number of deliveries listed. The rest are counted."""
+"""Maximum number of deliveries listed on a confirmation page. For the rest, only their number is shown."""
 
 
 _LONG_LIMITS = ("breaker", "retry_after")
@@ -129,7 +129,9 @@ async def confirm_redrive(visit: PageVisit) -> Response:
 
 
 async def _blocking_limits(visit: PageVisit, receipt: ReceiptShown, consumer: str | None) -> dict[str, str | None]:
-    """Look up the limits that block the dead letters' endpoints. Only pending deliveries report their own."""
+    """Look up the limit that blocks each dead letter's endpoint. A delivery reports this limit only while it is
+    pending.
+    """
     selected = [each for each in receipt.deliveries if consumer in (None, each.consumer)]
     dead = [each.endpoint_id for each in selected if each.status == "dead" and can_redrive(each)]
     return {name: each.closed_by for name, each in (await load_endpoints(visit.client, dead)).items()}

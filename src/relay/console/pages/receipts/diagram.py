@@ -29,10 +29,12 @@ _CHAR_WIDTH = 7.8
 """Width of one character of small text."""
 
 _MERGE_DISTANCE, _ATTEMPT_WIDTH = 9.0, 3.0
-"""Markers of one kind closer than the first value are merged. The second is an attempt's minimum width."""
+"""Markers of the same kind that are closer than `_MERGE_DISTANCE` are merged. `_ATTEMPT_WIDTH` is the minimum width of
+an attempt.
+"""
 
 _MARKER_WIDTH, _MAX_MARKER_SHIFT = 15.0, 30.0
-"""A marker's width, and how far it may be shifted to avoid an overlap."""
+"""`_MARKER_WIDTH` is the width of a marker. `_MAX_MARKER_SHIFT` is how far a marker may move to avoid an overlap."""
 
 _NAME_CHAR_WIDTH, _MIN_NAME_CHARS, _GAP = 8.8, 12, 9.0
 """Character width, minimum length and left margin of an endpoint's name."""
@@ -73,10 +75,10 @@ _STAGE_ROLES = {
 
 @dataclass(frozen=True, slots=True)
 class Station:
-    """A stage at the top of the diagram.
+    """One of the four stages, drawn at the top of the diagram.
 
-    `passage` is passed, stopped or ahead, and `reached` is the same for the line leading to it. `at_x` is its position
-    on the time axis.
+    `passage` is the event's status at this stage: passed, stopped or ahead. `reached` is the status of the line that
+    leads to the stage. `at_x` is the stage's position on the time axis.
     """
 
     x: float
@@ -145,7 +147,9 @@ class DeliveryTimeline:
 
 @dataclass(frozen=True, slots=True)
 class Diagram:
-    """The complete layout. The line branches into the rows at `trunk_x`, and they rejoin at `closed_x`."""
+    """The complete layout of the diagram. The event's line splits into one row per delivery at `trunk_x`, and the rows
+    rejoin at `closed_x`.
+    """
 
     height: float
     scale: TimeScale
@@ -216,7 +220,7 @@ def _stations(receipt: Json, scale: TimeScale) -> Iterator[Station]:
         "B4": str(receipt["outcome"] or (f"closes at {count}/{count} acks" if count else "open")),
     }
     for x, boundary in zip(STATIONS, stages(receipt), strict=True):
-        # A dead letter stops at B3, but any routed event has reached that stage.
+        # A dead letter stops at B3 (Route), but any event that has deliveries has reached that stage.
         was_reached = boundary.code == "B3" and count > 0
         yield _station(x, boundary, details[boundary.code], scale, was_reached=was_reached)
 

@@ -76,7 +76,11 @@ class Selection:
 
 @dataclass(frozen=True, slots=True)
 class ReceiptSnapshot:
-    """A receipt, the attempts of the deliveries in the diagram by delivery id, and the paused endpoints by id."""
+    """The data for a receipt's page.
+
+    `attempts` has the attempts of each delivery in the diagram, by delivery id. `endpoints` has the paused or disabled
+    endpoints, by endpoint id.
+    """
 
     receipt: ReceiptShown
     attempts: Mapping[str, list[AttemptShown]]
@@ -148,7 +152,8 @@ class ReceiptPoller:
             read_by = self._monotonic()
             snapshot = await _load_details(self._client, receipt, self._selection)
         except ProblemError:
-            self._unchanged_polls = 0  # A skipped poll would look like a recovered database.
+            # Do not skip the next poll, because the feed would take that to mean that the database has recovered.
+            self._unchanged_polls = 0
             raise
         self._receipt, self._unchanged_polls = receipt, 0
         return TimedSnapshot(snapshot, read_by)

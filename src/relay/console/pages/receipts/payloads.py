@@ -27,7 +27,10 @@ _HARMLESS = "\t\n\r\u200c\u200d"
 
 @dataclass(frozen=True, slots=True)
 class PayloadView:
-    """A payload of `size` bytes, of which `shown` are displayed: `pretty` for JSON, `raw` for text, otherwise `hex`."""
+    """A payload formatted for display. `size` is its length in bytes, and `shown` is how many bytes are displayed.
+
+    `pretty` is set for JSON, `raw` for any text, and `hex` for binary data.
+    """
 
     size: int
     shown: int

@@ -12,7 +12,9 @@ LEFT, RIGHT = 26.0, 974.0
 """The ends of the axis."""
 
 MAX_LINEAR_RATIO = 50.0
-"""The scale is linear if the total time is at most this multiple of the time to reach B3."""
+"""The time axis is linear if the total time is at most this multiple of the time until the event was routed. Otherwise
+it is logarithmic.
+"""
 
 _LOG_UNIT_MS = 1.0
 _MIN_SPAN_MS = 1.0

@@ -32,7 +32,9 @@ MAX_TIMELINE_ROWS = 200
 
 FIRST_ATTEMPTS, LAST_ATTEMPTS = 4, 12
 FIRST_ATTEMPTS_SINGLE, LAST_ATTEMPTS_SINGLE = 20, 80
-"""The number of first and last attempts listed per delivery. More are listed if a single endpoint is selected."""
+"""How many of a delivery's earliest and latest attempts are listed. The `_SINGLE` values apply if one endpoint is
+selected.
+"""
 
 PHASE_BAR_WIDTH = 120.0
 """Width of the phase bar of the longest attempt."""
@@ -84,7 +86,9 @@ class Phase:
 
 @dataclass(frozen=True, slots=True)
 class AttemptRow:
-    """An attempt, or a deferral if `is_wait` is true."""
+    """A row for one attempt. If `is_wait` is true, the row is a deferral: a period in which a limit blocked the
+    delivery.
+    """
 
     number: int
     generation: int
@@ -158,7 +162,7 @@ class StoryView:
 
 
 class Buttons:
-    """Names the console's buttons in explanations."""
+    """Supplies the names of the console's buttons for the text that explains why an event was not delivered."""
 
     def redrive(self, _: Json, consumer: str | None) -> str:
         return f"\N{LEFT DOUBLE QUOTATION MARK}{redrive_button(consumer)}\N{RIGHT DOUBLE QUOTATION MARK}"

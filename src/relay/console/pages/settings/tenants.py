@@ -69,7 +69,7 @@ async def remove_tenant(visit: PageVisit) -> Response:
 
 
 async def switch_tenant(visit: PageVisit) -> Response:
-    """Switch the session to another tenant, or back to its key's own."""
+    """Switch the session to another tenant, or back to the tenant that owns the session's API key."""
     session = await visit.deps.sessions.read(visit.visitor.token)
     if session is None:
         raise reject(

@@ -15,7 +15,7 @@ MAX_ROWS = 200
 """The number of rows that a page keeps. It must match the table's `data-max-rows` attribute."""
 
 NO_EVENT = 0
-"""The placeholder for a summary row, which also counts toward the limit."""
+"""The sequence number that represents an "and N more" summary row. Such a row also counts toward `MAX_ROWS`."""
 
 _OFFSET = re.compile("[0-9]{0,18}")
 

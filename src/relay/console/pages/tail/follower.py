@@ -24,7 +24,7 @@ from relay.store.journal.tail import MAX_EVENTS, EventStatus, JournalEntry, Jour
 _ROWS = "tail/rows.html"
 
 MAX_ROWS_PER_POLL = 50
-"""Maximum number of new rows that one poll sends to a page. The rest are counted."""
+"""Maximum number of new rows that one poll sends to a page. For the rest, only their number is shown."""
 
 WATCHED_FOR = timedelta(minutes=10)
 """How long an event's status is kept up to date after it arrives."""
@@ -34,9 +34,10 @@ MAX_REST_SECONDS = 10.0
 
 
 class TailEntry:
-    """An event in the tail. Its HTML is rendered once and shared by all listeners.
+    """An event in the live tail. Its HTML is rendered once and shared by all listeners.
 
-    `read_at` is a monotonic time. Of two entries for one event, the later is current.
+    `read_at` is the monotonic time when the event's status was read. If an event has two entries, the entry read later
+    is the current one.
     """
 
     def __init__(self, arrival: JournalEntry, became: EventStatus, limits: frozenset[str], read_at: float) -> None:
@@ -81,10 +82,11 @@ class TailFilter:
 
 @dataclass(frozen=True, slots=True, eq=False)
 class TailSnapshot:
-    """The result of a poll.
+    """The result of one poll of the journal.
 
-    `numbers` are the retained matching events, and `lines` are the entries that a page may show. The poll covered
-    `since` to `place` and skipped `left_out` events. `changed` are the events whose status changed.
+    `numbers` are the sequence numbers of the recent matching events. `lines` are the entries that a page may show. The
+    poll read from sequence number `since` to the position `place`, and skipped `left_out` events. `changed` has the
+    sequence numbers of the events whose status changed.
     """
 
     numbers: tuple[int, ...]
