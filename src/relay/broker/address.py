@@ -99,7 +99,7 @@ _UNENCODED_CREDENTIAL = (
     "the broker URL has an @ after its hosts: percent-encode special characters in the user and password (/ "
     "as %2F, ? as %3F, # as %23), and write an @ in an option as %40"
 )
-"""This does not quote the URL, because the text may be part of a password."""
+"""The error for an unencoded user or password. It does not quote the URL, which may contain part of a password."""
 
 
 def _hosts(entries: Sequence[str], port: int) -> tuple[tuple[str, int], ...]:
@@ -138,7 +138,7 @@ def _file(text: str) -> str:
 
 
 def _check_tls_files(tls: Mapping[str, str | bool]) -> None:
-    """Load the TLS files now. An error at connect time would be blamed on the server."""
+    """Load the TLS files to validate them. A bad file would otherwise fail on connect, like a server error."""
     context = ssl.create_default_context()
     ca_file, certificate, key = (tls.get(name) for name in ("ssl_ca_certs", "ssl_certfile", "ssl_keyfile"))
     try:
@@ -202,7 +202,8 @@ _OPTIONS: dict[str, Callable[[str], str | bool | float]] = {
 
 
 _NAME = re.compile("[a-z_]{1,30}")
-"""Only option names like this are quoted in errors. Anything else may be part of a password."""
+"""An unknown option is quoted in an error only if its name matches this pattern. Other text may be part of a password.
+"""
 
 
 def _options(query: str) -> dict[str, Any]:

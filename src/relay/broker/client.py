@@ -26,7 +26,7 @@ RESPONSE_SECONDS = 3.0
 
 CONNECT_SECONDS = 2.0
 SENTINEL_SECONDS = 1.0
-"""Timeout for connecting to a Sentinel, and again for its response. Sentinels are tried in turn."""
+"""Timeout for connecting to one Sentinel. The same timeout applies separately to that Sentinel's response."""
 
 SOCKET_SECONDS = MAX_WAIT_SECONDS + 2 * RESPONSE_SECONDS
 """A fallback timeout for socket operations that no call's own timeout covers."""

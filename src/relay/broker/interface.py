@@ -52,7 +52,8 @@ class BrokerBacklog:
 class BrokerUnavailable(Exception):
     """The broker is unreachable, timed out or returned an error. The message contains no credentials.
 
-    `reason` identifies the cause. It is the server's error code, such as `READONLY`, or a lowercase name of Relay's.
+    `reason` is either the server's error code, such as `READONLY`, or a lowercase code that Relay assigns, such as
+    `timeout`.
     """
 
     def __init__(self, message: str, *, reason: str = "") -> None:

@@ -32,8 +32,8 @@ CONSUMER_IDLE_SECONDS = 3_600.0
 """Idle time after which a consumer without pending messages is removed. Its next read recreates it."""
 
 MAX_RECREATIONS, RECREATION_WINDOW_SECONDS = 5, 10.0
-"""Recreating the group more often than this is an error. Otherwise, a server that keeps evicting the stream would put
-readers in a busy loop.
+"""Recreating the consumer group more than `MAX_RECREATIONS` times in `RECREATION_WINDOW_SECONDS` is an error. Without
+this limit, a server that keeps evicting the stream would put readers in a busy loop.
 """
 
 CLOSE_SECONDS = 1.0
@@ -111,8 +111,8 @@ class RedisStreams:
         ).messages
 
     async def close(self) -> None:
-        if self._group_generation:  # Otherwise this consumer was never created.
-            with suppress(BrokerUnavailable):  # Another consumer will remove it later.
+        if self._group_generation:  # A count of 0 means that this consumer was never created.
+            with suppress(BrokerUnavailable):  # Another consumer will remove this one later.
                 await self._with_timeout(CLOSE_SECONDS, lambda: self._run(REMOVE_CONSUMERS, 0, self._consumer))
         with suppress(RedisError, OSError):  # A connection that fails to close cleanly is still closed.
             async with asyncio.timeout(CLOSE_SECONDS):
@@ -158,14 +158,16 @@ class RedisStreams:
             if not is_group_missing(error):
                 raise
             async with self._group_lock:
-                if self._group_generation == generation:  # Otherwise another task has already created it.
+                if self._group_generation == generation:  # If the count changed, another task created the group.
                     await self._create_group(error)
             return await call(True)
         self._group_generation = self._group_generation or 1
         return result
 
     async def _create_group(self, cause: ResponseError) -> None:
-        """Create the group from the first entry. Raise `cause` if it has been recreated too often."""
+        """Create the consumer group, reading from the stream's first entry. Raise `cause` if the group has been
+        recreated too often.
+        """
         now = asyncio.get_running_loop().time()
         if len(self._recreated_at) == MAX_RECREATIONS and now - self._recreated_at[0] < RECREATION_WINDOW_SECONDS:
             raise cause

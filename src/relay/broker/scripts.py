@@ -42,8 +42,8 @@ for _, group in ipairs(redis.call('XINFO', 'GROUPS', KEYS[1])) do
 end
 return 0
 """
-"""Destroy the group if it was moved past the stream's last ID. It would skip new entries until their time-based IDs
-caught up. The next read recreates it.
+"""Destroy the consumer group if its read position is past the stream's last ID. Such a group would skip new entries
+until their time-based IDs caught up. The next read recreates the group.
 """
 
 REMOVE_CONSUMERS = """

@@ -23,7 +23,9 @@ _NAME = re.compile(r'\s*(?:"(?P<quoted>(?:[^"]|"")*)"|(?P<plain>[^\s,"()]+))\s*(
 
 @dataclass(frozen=True, slots=True)
 class SynchronousStandbys:
-    """A commit waits for `awaited` of the standbys in `names`, which are lowercase."""
+    """The parsed value of `synchronous_standby_names`. `names` lists the standbys in lowercase, and `awaited` is how
+    many of them must confirm a commit.
+    """
 
     awaited: int
     names: tuple[str, ...]

@@ -15,12 +15,13 @@ from relay.domain.delivery.request import SendResult
 STARS = "***"
 
 MIN_PREFIX_LENGTH = 6
-"""Minimum length of a cut-off value that is redacted. A shorter prefix reveals nothing and often matches by accident.
-Values must be longer than this."""
+"""A secret that is cut off at the end of a response is redacted if at least this many of its characters appear. A
+shorter prefix reveals nothing and often matches by accident. Secrets of this length or shorter are never redacted.
+"""
 
 
 class Redactor:
-    """A destination's secret ASCII values, prepared so that checking a response without them is cheap."""
+    """Removes an endpoint's credentials from its responses. Checking a response that contains none is cheap."""
 
     __slots__ = ("_prefixes", "_values")
 

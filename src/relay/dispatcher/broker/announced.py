@@ -1,14 +1,14 @@
-"""Track the deliveries that the publisher has announced, and choose the ones to announce next.
+"""Track the deliveries that the publisher has announced to the broker, and choose the ones to announce next.
 
 The state is in memory only, so a new leader starts empty. Every tracked delivery was pending at the last scan of its
-endpoint, and there are at most `MAX_ANNOUNCED` of them. This bounds the stream and its pending list, so neither is ever
-trimmed.
+endpoint, and there are at most `MAX_ANNOUNCED` of them. This limit bounds the stream and its pending list, so neither
+is ever trimmed.
 
-Suspect endpoints, whose deliveries may stay unclaimed for a long time, share a tenth of the capacity. The others share
-the rest. Half of that is reserved for endpoints with one announced delivery. Of the other half, an endpoint may use
-half of the unused capacity. Slow endpoints with large backlogs therefore cannot block another endpoint's first
-announcement. When a pool is full and an endpoint is waiting, endpoints that already have announcements get no more
-until those are claimed, so capacity rotates among any number of endpoints.
+The capacity is split into two pools. Unresponsive ("suspect") endpoints, whose deliveries may stay unclaimed for a long
+time, share a tenth. Healthy endpoints share the rest. Half of the healthy pool is reserved for each endpoint's first
+announcement. In the other half, one endpoint may take half of whatever is unused. Slow endpoints with large backlogs
+therefore cannot block another endpoint's first announcement. When a pool is full and an endpoint is waiting, endpoints
+that already have announcements get no more until those are claimed, so all endpoints take turns.
 """
 
 from __future__ import annotations
@@ -85,7 +85,8 @@ class AnnouncementTracker:
         """Return how many announcements one endpoint may have, given those of the others."""
         pool_size = self._suspect_limit if is_suspect else self._limit - self._suspect_limit
         size = self._sizes[is_suspect]
-        # Endpoints that become suspect keep their announcements, so a pool can exceed its size.
+        # An endpoint that becomes unresponsive moves its announcements to the suspect pool, which can then exceed its
+        # size.
         free = min(pool_size - size, self._limit - self.size)
         return min(free, 1 if is_suspect else max(1, (pool_size // 2 - size) // 2))
 

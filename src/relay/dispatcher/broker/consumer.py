@@ -1,16 +1,17 @@
 """Claim the deliveries that broker messages announce, and fall back to polling when the broker is unavailable.
 
 Ownership comes from the lease, not from the message. Each delivery is claimed by id, subject to every limit, and is
-dropped if another dispatcher claimed it first. A message is acknowledged after the last of its deliveries has been
-claimed and committed, or immediately if other held messages cover all its deliveries. Reads are limited by the free
-concurrency slots, except that stalled messages are reclaimed up to `MAX_HELD`. The consumer also polls if no message
-arrives for a sweep interval.
+dropped if another dispatcher claimed it first. A message or delivery is "held" while this process has read it from the
+broker but has not finished claiming it. A message is acknowledged after the last of its deliveries has been claimed and
+committed, or immediately if other held messages cover all its deliveries. Reads are limited by the free concurrency
+slots, except that stalled messages are reclaimed up to `MAX_HELD`. The consumer also polls if no message arrives for a
+sweep interval.
 
-Deliveries whose endpoint has no free slot in this process are held and retried when a send finishes. They do not count
-against reads, so a full endpoint does not delay the others. When the process itself is short of slots, reading stops at
-half of `MAX_HELD`, so that newer messages do not evict older ones. At most two windows of deliveries are held per
-endpoint, and the rest are announced again for other dispatchers, with backoff. Above `MAX_HELD`, the oldest messages
-are dropped, to be reclaimed later.
+Deliveries whose endpoint has no free slot in this process stay held and are retried when a send finishes. They do not
+count against reads, so a full endpoint does not delay the others. When the process itself is short of slots, reading
+stops at half of `MAX_HELD`, so that newer messages do not evict older ones. Each endpoint may have twice its
+concurrency limit in held deliveries. The rest are announced again for other dispatchers, with backoff. Above
+`MAX_HELD`, the oldest messages are dropped, to be reclaimed later.
 """
 
 from __future__ import annotations
@@ -36,10 +37,14 @@ WAIT_SECONDS = 2.0
 """Maximum time that one read blocks. It also bounds the time to detect that the broker is down."""
 
 RECLAIM_INTERVAL_SECONDS, RECLAIM_IDLE_SECONDS, RECLAIM_MESSAGES = 5.0, 10.0, 20
-"""How often to reclaim unacknowledged messages, their minimum idle time, and how many to reclaim at once."""
+"""Unacknowledged messages are reclaimed every `RECLAIM_INTERVAL_SECONDS`. A message must have been idle for
+`RECLAIM_IDLE_SECONDS`. One call reclaims at most `RECLAIM_MESSAGES`.
+"""
 
 RETRY_ALL_SECONDS = 0.25
-"""Interval between attempts to claim all held deliveries, even those whose endpoint has no free slot."""
+"""Interval between attempts to claim every delivery that was read but not claimed, even if its endpoint has no free
+slot.
+"""
 
 PROBE_SECONDS = 1.0
 """Interval between probes of an unavailable broker. `BrokerMode` adds a cooldown for a flapping broker."""
@@ -48,13 +53,15 @@ NEVER_SECONDS, NO_MESSAGE = 1e9, "0-1"
 """An idle time and an id that match no message. The probe uses them to test commands without side effects."""
 
 RELEASE_TIMEOUT_SECONDS = 2.0
-"""Time allowed at shutdown for announcing held deliveries again."""
+"""Time allowed at shutdown for returning unclaimed deliveries to the broker."""
 
 UNKNOWN_CHECK_SECONDS, UNKNOWN_REPORT_SECONDS = 1.0, 60.0
-"""Interval between checks for another installation's messages, and the longer interval after a check finds some."""
+"""Checks for another installation's messages run at most every `UNKNOWN_CHECK_SECONDS`. After a check finds some, the
+next check waits for `UNKNOWN_REPORT_SECONDS`.
+"""
 
 MAX_HELD = 2_000
-"""Maximum number of unclaimed deliveries held by one process."""
+"""Maximum number of deliveries that one process keeps after reading them from the broker and before claiming them."""
 
 MAX_CLAIM_IDS = 500
 """Maximum number of delivery ids in one claim."""
@@ -73,9 +80,9 @@ class ConsumerTuning:
 
 
 class HeldMessages:
-    """Unacknowledged messages, oldest first, and their unclaimed deliveries.
+    """The messages that this process has read but not acknowledged, oldest first, and their unclaimed deliveries.
 
-    A delivery's endpoint is known only after a claim has returned it as left over.
+    A delivery's endpoint is known only after a claim has requested the delivery and left it unclaimed.
     """
 
     def __init__(self) -> None:
@@ -86,9 +93,9 @@ class HeldMessages:
         return len(self._unclaimed)
 
     def add(self, messages: Iterable[Message]) -> list[str]:
-        """Add messages, ignoring those already held.
+        """Add messages, ignoring any that were already added.
 
-        Return the ids of redundant messages, which are not added because held messages cover all their deliveries.
+        Return the ids of redundant messages, which are not added because earlier messages contain all their deliveries.
         """
         redundant: list[str] = []
         for message in messages:
@@ -107,7 +114,7 @@ class HeldMessages:
         return [delivery for delivery, endpoint in self._unclaimed.items() if endpoint is None]
 
     def left_over(self) -> list[tuple[UUID, UUID]]:
-        """Return (delivery, endpoint) pairs for the deliveries that a claim left over."""
+        """Return (delivery, endpoint) pairs for the deliveries that a claim requested but could not take yet."""
         return [(delivery, endpoint) for delivery, endpoint in self._unclaimed.items() if endpoint is not None]
 
     def settle(self, requested: Iterable[UUID], left_over: dict[UUID, UUID]) -> list[str]:
@@ -189,10 +196,12 @@ class BrokerConsumer:
         self._rebalancer.is_enabled = dispatchers > 1
 
     async def close(self) -> None:
-        """Announce held deliveries again so that other dispatchers get them immediately, then close the broker."""
+        """Return unclaimed deliveries to the broker so that other dispatchers get them immediately, then close the
+        broker.
+        """
         messages, deliveries = self._held.pop_all()
         try:
-            with contextlib.suppress(BrokerUnavailable, TimeoutError):  # They are reclaimed later.
+            with contextlib.suppress(BrokerUnavailable, TimeoutError):  # Another consumer reclaims the messages later.
                 async with asyncio.timeout(self._tuning.let_go_seconds):
                     if deliveries:
                         await self._broker.announce(split_into_messages(deliveries))
@@ -259,7 +268,7 @@ class BrokerConsumer:
         self._held.pop_all()
 
     async def _read(self) -> None:
-        """Wait for a message, or until held deliveries can be retried."""
+        """Wait for a message, or until it is time to try claiming previously read deliveries again."""
         now = self._runtime.monotonic()
         if self._is_saturated and not (self._receiving is not None and self._receiving.done()):
             self._is_saturated, self._last_message_at = False, now
@@ -304,16 +313,17 @@ class BrokerConsumer:
             await _cancel_and_wait(wakeup_task)
 
     def _retry_at(self) -> float:
-        """Return when to retry held deliveries whose endpoint has a free slot.
+        """Return when to try again to claim previously read deliveries whose endpoint has a free slot.
 
-        The delay is minimal if a send has finished since the last claim. Otherwise it grows with each empty claim.
+        The delay is minimal if a send has finished since the last claim. Otherwise the delay grows with each empty
+        claim.
         """
         return self._requested_at + (
             self._pause if self._in_flight.finished_count == self._finished_count else PACE_SECONDS
         )
 
     def _ids_to_claim(self, now: float) -> list[UUID]:
-        """Return the newly read deliveries, plus the held ones that are due for a retry."""
+        """Return the newly read deliveries, plus earlier unclaimed deliveries that are due for another try."""
         requested = self._held.fresh()
         if now >= self._retry_all_at:
             self._retry_all_at = now + self._tuning.again_seconds
@@ -332,7 +342,7 @@ class BrokerConsumer:
         self._is_saturated = 2 * len(self._held) >= self._tuning.most_held and 2 * len(claim.deliveries) >= limit
         self._pause = PACE_SECONDS if claim.deliveries else min(2 * self._pause, self._tuning.again_seconds)
         if surplus := self._rebalancer.select_surplus(self._held.left_over(), requested_at):
-            # Announce before dropping them. If the announcement fails, they can still be reclaimed.
+            # Announce the surplus before forgetting it. If announcing fails, its messages can still be reclaimed.
             await self._broker.announce(split_into_messages(surplus))
             done += self._held.settle(surplus, {})
         if done:

@@ -13,11 +13,15 @@ from relay.dispatcher.pipeline.wakeup import Wakeup
 from relay.domain.telemetry.events import BrokerModeChanged, Listener, Loop
 
 MIN_COOLDOWN_SECONDS, MAX_COOLDOWN_SECONDS, STABLE_SECONDS = 1.0, 60.0, 30.0
-"""Minimum and maximum cooldown after a failure, and the time in use after which the broker counts as stable."""
+"""After a failure, the broker is not used for between `MIN_COOLDOWN_SECONDS` and `MAX_COOLDOWN_SECONDS`. The cooldown
+returns to the minimum once the broker has worked for `STABLE_SECONDS`.
+"""
 
 
 class BrokerMode:
-    """One process's delivery mode. The process polls until the broker first responds."""
+    """Tracks whether this process gets deliveries from the broker or by polling. The process polls until the broker
+    first responds.
+    """
 
     def __init__(
         self, *, wakeup: Wakeup, clock: Callable[[], float], emit: Listener, shortest_rest: float = MIN_COOLDOWN_SECONDS

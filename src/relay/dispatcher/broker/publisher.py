@@ -26,15 +26,18 @@ from relay.store.queue.announcements import PublisherElection, PublisherSession
 from relay.store.queue.deliveries import FIRST_ENDPOINT
 
 MAX_PER_ENDPOINT = 500
-"""Maximum deliveries per endpoint and dispatcher in one scan. It is more than can be claimed before the next scan."""
+"""Maximum deliveries that one scan returns per endpoint and dispatcher. A dispatcher cannot claim this many before the
+next scan.
+"""
 
 MAX_PAUSE_SECONDS = 0.1
 """Maximum pause between scans while announcements are unclaimed. The pause doubles from `PACE_SECONDS`."""
 
 IDLE_TO_SCAN_RATIO = 4
-"""After a round that announces nothing, pause for this multiple of its query time, up to `KEEPALIVE_SECONDS`.
+"""After a pass over all endpoints announces nothing, pause for this multiple of the pass's query time, up to
+`KEEPALIVE_SECONDS`.
 
-This limits database load when thousands of endpoints hang.
+The pause limits database load when thousands of endpoints hang.
 """
 
 BACKLOG_CHECK_SECONDS = 1.0
@@ -63,9 +66,9 @@ class PublisherConfig:
 
 
 class BrokerPublisher:
-    """The loop that announces for the whole installation while this process holds the leader lock.
+    """The loop that announces due deliveries for the whole installation while this process holds the leader lock.
 
-    `mark_blocked` records the blocked endpoints that follow the given endpoint id.
+    `mark_blocked` takes an endpoint id, and records which endpoints with higher ids are blocked.
     """
 
     def __init__(
@@ -119,9 +122,11 @@ class BrokerPublisher:
             await self._runtime.sleep(pause)
 
     async def _retry_rejected(self) -> None:
-        """Repeat one delivery of a rejected announcement before competing for the lock again.
+        """If the broker rejected the last announcement, announce one of its deliveries again before trying to become
+        leader.
 
-        A server can respond and still reject writes, so only a successful announcement shows that it has recovered.
+        A server can respond and still reject writes, so only a successful announcement shows that the server has
+        recovered.
         """
         if self._rejected_id is not None:
             await self._broker.announce([[self._rejected_id]])
@@ -156,7 +161,7 @@ class BrokerPublisher:
         """Wait until the previous leader's announcements have been read, so that they are not duplicated."""
         while self._config.skip_unread:
             backlog = await self._broker.backlog()
-            # Do this before waiting, because this process may be the one that has to read them.
+            # Enable the broker before waiting, because this process may have to read those announcements itself.
             self._mode.mark_available(Loop.PUBLISHER)
             if not backlog.unread:
                 return
@@ -196,7 +201,7 @@ class BrokerPublisher:
         await self._wakeup.wait(max_wait if seconds is None else min(max(seconds, PACE_SECONDS), max_wait))
 
     async def _schedule_sweep(self) -> None:
-        """Make the next round repeat old announcements, or all of them if the broker is empty."""
+        """Make the next pass over the endpoints repeat old announcements, or every one if the broker is empty."""
         now = self._runtime.monotonic()
         if not self._announced.size or now < self._backlog_checked_at + self._config.standing_seconds:
             return

@@ -1,8 +1,8 @@
-"""Choose the held deliveries that a consumer passes on to other dispatchers.
+"""Choose which unclaimed deliveries a broker consumer passes on to other dispatchers.
 
-The consumer keeps two concurrency windows of deliveries per endpoint, or all of them if it is the only dispatcher.
-Handoffs for an endpoint back off to one per `MAX_PAUSE_SECONDS`, so deliveries do not circulate quickly when every
-dispatcher is full.
+For each endpoint, the consumer keeps twice as many deliveries as the endpoint's concurrency limit. The only running
+dispatcher keeps them all. Handoffs for an endpoint back off to one per `MAX_PAUSE_SECONDS`, so deliveries do not
+circulate quickly when every dispatcher is full.
 """
 
 from __future__ import annotations
@@ -13,7 +13,9 @@ from uuid import UUID
 from relay.dispatcher.pipeline.endpoint_queues import EndpointQueues
 
 KEPT_WINDOWS = 2
-"""Windows of deliveries to keep per endpoint. The publisher announces this many for each dispatcher."""
+"""Deliveries to keep per endpoint, as a multiple of its concurrency limit. The publisher announces this many for each
+dispatcher.
+"""
 
 MIN_PAUSE_SECONDS, MAX_PAUSE_SECONDS = 0.1, 2.0
 """Bounds of the pause between handoffs for one endpoint. The pause doubles while a surplus remains."""
@@ -30,7 +32,7 @@ class Rebalancer:
         """The end time and length of each endpoint's latest pause."""
 
     def select_surplus(self, left_over: Iterable[tuple[UUID, UUID]], now: float) -> list[UUID]:
-        """Return the held deliveries to pass on now, in claim order."""
+        """Return the unclaimed deliveries to pass on to other dispatchers now, in claim order."""
         if not self.is_enabled:
             return []
         by_endpoint: dict[UUID, list[UUID]] = {}
@@ -47,7 +49,9 @@ class Rebalancer:
         return selected
 
     def _try_start_pause(self, endpoint: UUID, now: float) -> bool:
-        """Start the endpoint's next pause if the previous one has ended. Return whether it had."""
+        """Start the endpoint's next pause between handoffs and return True, or return False if the previous pause has
+        not ended.
+        """
         until, pause = self._pauses.get(endpoint, (now, MIN_PAUSE_SECONDS / 2))
         if now < until:
             return False

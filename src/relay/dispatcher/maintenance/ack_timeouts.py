@@ -1,7 +1,7 @@
 """Resend deliveries that were received but not acknowledged in time, and eventually dead-letter them.
 
 These deliveries have no retry scheduled, so no other loop handles them. Each is resent to its own endpoint within
-`MAX_INTERVAL_SECONDS` of its deadline, for up to `MAX_GENERATIONS` generations.
+`MAX_INTERVAL_SECONDS` of its deadline. `MAX_GENERATIONS` limits how often that happens.
 """
 
 from __future__ import annotations
@@ -13,12 +13,14 @@ from relay.domain.telemetry.events import DeadLettered, Listener, Loop, LoopSucc
 from relay.store.queue.acks import AckStore
 
 MAX_INTERVAL_SECONDS, MIN_INTERVAL_SECONDS = 5.0, 0.25
-"""Bounds of the interval between rounds, which is a quarter of the ack deadline."""
+"""Bounds of the interval between checks for overdue acks. Within them, the interval is a quarter of the ack deadline.
+"""
 
 BATCH = 500
 
 MAX_GENERATIONS = 12
-"""Maximum generations without an ack, counted from the last manual re-drive."""
+"""How many times a delivery may miss its ack deadline before it is dead-lettered. A manual re-drive resets the count.
+"""
 
 
 class AckReconciler:

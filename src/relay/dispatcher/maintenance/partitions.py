@@ -16,7 +16,9 @@ from relay.store.maintenance.health import HealthStore
 from relay.store.maintenance.retention import Retention
 
 INTERVAL_SECONDS = 60.0
-"""There is rarely work to do, but the check is cheap, and a loop that reports rarely appears stalled."""
+"""Interval between partition checks. It is short because the check is cheap, and a loop that reports rarely appears
+stalled.
+"""
 DAYS_AHEAD = 14
 DROP_PAUSE_SECONDS = 0.2
 """Pause between partition drops. Each drop briefly blocks queries that read all partitions."""

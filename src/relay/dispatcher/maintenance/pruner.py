@@ -20,9 +20,11 @@ BATCH = 1000
 SWEEP_BATCH = 500
 SECRET_BATCH = 200
 SECRET_GRACE_SECONDS = 3600.0
-"""How long an unused secret is kept, so that processes with an older view can finish using it."""
+"""How long an unused secret is kept, so that processes with cached configuration can finish using it."""
 IDLE_TO_WORK_RATIO = 2.0
-"""Pause after each sweep step, as a multiple of its duration, to leave capacity for other work."""
+"""After deleting a batch of a pruned day's receipts and deliveries, pause for this multiple of the time that the batch
+took.
+"""
 
 
 class Pruner:

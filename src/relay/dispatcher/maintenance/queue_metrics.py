@@ -16,7 +16,9 @@ from relay.store.history.signals import AGGREGATION_BATCH_SIZE, SignalStore
 from relay.store.maintenance.health import REPORTING_INTERVAL_SECONDS, DeliveryDeadlines, HealthStore, QueueReporter
 
 INTERVAL_SECONDS, MAX_INTERVAL_SECONDS = REPORTING_INTERVAL_SECONDS, 30.0
-"""The maximum is shorter than the idle timeout of the session that holds the lock."""
+"""Bounds of the interval between queue measurements. The maximum is shorter than the idle timeout of the database
+session that holds the reporting lock.
+"""
 
 SAMPLE_INTERVAL_SECONDS = 60.0
 """Interval between stored samples of the age of the oldest open receipts."""

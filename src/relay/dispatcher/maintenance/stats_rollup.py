@@ -13,9 +13,11 @@ from relay.store.history.signal_rollup import SignalRollup
 INTERVAL_SECONDS = 60.0
 """Interval between success reports. A loop that reports rarely appears stalled."""
 ROLLUP_INTERVAL_SECONDS = 3600.0
-"""Finding the days to roll up counts every tenant's per-minute rows, which is too expensive to do each minute."""
+"""Interval between rollups. Finding the days to roll up counts every tenant's per-minute rows, which is too expensive
+to do each minute.
+"""
 BATCH = 1000
-"""Maximum rows of each kind deleted at once."""
+"""Maximum number of per-minute rows, and of daily rows, to delete at once."""
 
 
 class StatsRollup:

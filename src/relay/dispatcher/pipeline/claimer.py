@@ -36,16 +36,19 @@ Under load, this merges many notifications into large claims. An event in an idl
 
 
 CONTENDED_SECONDS = 0.003
-"""Replaces `PACE_SECONDS` when another dispatcher was claiming from an endpoint, which takes a few milliseconds."""
+"""The pause used instead of `PACE_SECONDS` when another dispatcher's claim had an endpoint locked. Such a lock lasts a
+few milliseconds.
+"""
 
 
 SLOW_SECONDS, SLOW_SECONDS_PER_ROW = 0.030, 0.000_150
-"""The threshold for a slow claim.
+"""A claim is slow if it takes longer than `SLOW_SECONDS` plus `SLOW_SECONDS_PER_ROW` for each claimed row.
 
 A slow claim is skipping dead rows that cannot be vacuumed, because some transaction holds an old snapshot. The
-following claims use the narrow scan. A wide scan locks its endpoints against other processes, so wide scans are limited
-to a fortieth of the time. The shorter of the last two is used for that calculation. A single slow one usually means
-that the process or the database stalled, which is also when rows arrive late.
+following claims use the narrow scan, which reads only a recent part of each endpoint's queue. A full (wide) scan locks
+its endpoints against other processes, so wide scans are limited to a fortieth of the time. That limit is calculated
+from the shorter of the last two wide scans, because a single slow scan usually means that the process or the database
+stalled, which is also when rows arrive late.
 """
 NARROW_SECONDS, NARROW_TO_WIDE_RATIO = 2.0, 40.0
 
@@ -58,7 +61,8 @@ def _always() -> bool:
 class ClaimConfig:
     """The maximum rows per claim, the lease duration, and the poll interval when idle.
 
-    After a claim that takes longer than `slow_seconds`, claims are narrow for at least `narrow_seconds`.
+    After a claim that takes longer than `slow_seconds`, claims scan only a recent part of each queue for at least
+    `narrow_seconds`.
     """
 
     batch: int
@@ -210,8 +214,9 @@ class Claimer:
     async def _wait_for_work(self) -> None:
         """Sleep until a delivery may be due.
 
-        Deliveries that are due but were not claimed, such as locked rows, are retried after `PACE_SECONDS`. In narrow
-        mode, such retries could stay empty for a long time, so wait for the poll interval instead.
+        Deliveries that are due but were not claimed, such as locked rows, are retried after `PACE_SECONDS`. While
+        claims scan only part of each queue (the narrow scan), such retries could stay empty for a long time, so wait
+        for the poll interval instead.
         """
         if self._use_narrow_scan:
             await self._wakeup.wait(self._config.poll_seconds)
@@ -229,7 +234,9 @@ class Claimer:
 
     @property
     def capacity(self) -> int:
-        """How many more deliveries may be claimed. Unwritten outcomes count as in flight."""
+        """How many more deliveries may be claimed. A delivery uses capacity until its outcome is written to the
+        database.
+        """
         return self._in_flight.capacity - self._recorder.unwritten
 
     @property

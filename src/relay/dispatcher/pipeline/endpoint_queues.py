@@ -1,7 +1,7 @@
-"""Track each endpoint's in-flight deliveries and concurrency window in this process.
+"""Track each endpoint's in-flight deliveries and its adaptive concurrency limit (its "window") in this process.
 
 As in TCP slow start, a window starts small, grows with each response and shrinks with each failure. It is capped by the
-endpoint's `max_in_flight` and by half of the process's slots. An endpoint is suspect if its last attempt got no
+endpoint's `max_in_flight` and by half of the process's slots. An endpoint is "suspect" if its last attempt got no
 response or it has not responded for a while. Suspect endpoints share half of the slots, so the other half stays
 available to healthy endpoints however many hang.
 """
@@ -19,25 +19,28 @@ INITIAL_WINDOW = 4
 """Concurrency allowed for an endpoint before its first response."""
 
 SILENT_SECONDS = 1.0
-"""An endpoint with deliveries in flight becomes suspect after this long without a result."""
+"""An endpoint with deliveries in flight counts as unresponsive after this long without a result."""
 
 STUCK_SECONDS = 0.1
-"""After an endpoint's window has been full for this long, a deferral is recorded for its waiting deliveries."""
+"""After an endpoint has been at its concurrency limit for this long, a deferral is recorded for its waiting deliveries.
+"""
 
 CLAIM_SECONDS = 60.0
 """Upper bound on the time from requesting a claim to sending or releasing its deliveries."""
 
 IDLE_SECONDS = 1.0
 MAX_IDLE_QUEUES = 512
-"""How long, and for how many endpoints, a window is kept while nothing is in flight."""
+"""An idle endpoint's concurrency limit is remembered for `IDLE_SECONDS`. At most `MAX_IDLE_QUEUES` idle endpoints are
+remembered.
+"""
 
 
 class EndpointQueue:
     """One endpoint's concurrency state in this process.
 
-    `last_activity_at` is when a send last finished, or when the endpoint stopped being idle. `full_since` is None while
-    the window has a free slot. `limited` is whether the last acquired slot filled the window, which grows only in that
-    case. `peak` is the highest number in flight so far.
+    `window` is the current concurrency limit. `last_activity_at` is when a send last finished, or when the endpoint
+    stopped being idle. `full_since` is None while a slot is free. `limited` is whether the last acquired slot reached
+    the limit; the limit grows only in that case. `peak` is the highest number of deliveries in flight so far.
     """
 
     __slots__ = ("endpoint", "full_since", "in_flight", "last_activity_at", "limited", "peak", "suspect", "window")
@@ -88,14 +91,16 @@ class EndpointQueues:
                 self._idle.popitem(last=False)
 
     def mark_suspect(self, endpoints: Collection[UUID]) -> None:
-        """Limit endpoints that the database reports as suspect to one send at a time, until they respond."""
+        """Limit endpoints that the database reports as unresponsive to one send at a time, until they respond."""
         for endpoint in endpoints:
             if (queue := self._active.get(endpoint)) is not None and not queue.suspect:
                 queue.suspect = queue.limited = True
                 queue.window = 1
 
     def on_response(self, queue: EndpointQueue, now: float, *, is_complete: bool = True) -> None:
-        """Record a response of any status. A full window grows, unless the response was cut off."""
+        """Record a response of any status. Raise the concurrency limit by one if the endpoint had reached it and the
+        response is complete.
+        """
         queue.suspect = False
         queue.last_activity_at = now
         if is_complete and queue.limited and queue.window < self._max_window:
@@ -108,7 +113,7 @@ class EndpointQueues:
         queue.window = 1
 
     def on_failure(self, queue: EndpointQueue, now: float) -> None:
-        """Record an attempt that got no response, and halve the window."""
+        """Record an attempt that got no response, and halve the endpoint's concurrency limit."""
         queue.suspect = True
         queue.last_activity_at = now
         queue.window = max(1, queue.window // 2)
@@ -118,7 +123,7 @@ class EndpointQueues:
         self._paused.add(endpoint)
 
     def resume(self, endpoint: UUID) -> None:
-        """Remove the local pause, once the database enforces the block."""
+        """Undo `pause`. Call this once the endpoint's block is stored in the database, which then enforces it."""
         self._paused.discard(endpoint)
 
     def mark_blocked(self, endpoints: Collection[UUID], now: float) -> None:
@@ -140,7 +145,9 @@ class EndpointQueues:
         return endpoint not in self._paused and (queue is None or queue.in_flight < queue.window)
 
     def effective_window(self, endpoint: UUID) -> int:
-        """Return the endpoint's usable concurrency: its window, or less if its own limit has kept it lower."""
+        """Return the endpoint's usable concurrency: its adaptive limit, or its peak number of deliveries in flight if
+        that is lower.
+        """
         queue = self._active.get(endpoint) or self._idle.get(endpoint)
         return INITIAL_WINDOW if queue is None else min(queue.window, queue.peak)
 
@@ -166,7 +173,11 @@ class EndpointQueues:
 
 
 def _window(queue: EndpointQueue, now: float, suspect_slots: int) -> int:
-    """Return the endpoint's current limit. A suspect endpoint gets no extra slots if it is silent or none are left."""
+    """Return the endpoint's concurrency limit for the next claim.
+
+    The endpoint gets no more slots if it has had no result for `SILENT_SECONDS`. Neither does an unresponsive (suspect)
+    endpoint when `suspect_slots` is 0.
+    """
     if _is_silent(queue, now) or (queue.suspect and not suspect_slots):
         return min(queue.window, queue.in_flight)
     return queue.window

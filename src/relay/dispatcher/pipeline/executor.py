@@ -153,7 +153,9 @@ class Executor:
     def _update_limits(
         self, delivery: InFlightDelivery, feedback: EndpointFeedback | None, *, is_complete: bool
     ) -> None:
-        """Update the endpoint's local window. The recorder updates its state in the database."""
+        """Update the endpoint's concurrency limit in this process. The recorder updates the endpoint's state in the
+        database.
+        """
         if feedback is None or delivery.queue is None:
             return
         queues, now = self.in_flight.queues, self._runtime.monotonic()
@@ -188,7 +190,8 @@ class Executor:
         elif len(claimed.payload) > self._max_payload_bytes:
             self._dead_letter(delivery, DeadReason.TOO_LARGE, "the payload is larger than RELAY_MAX_PAYLOAD_BYTES")
         elif claimed.generation_attempt > endpoint.retry.max_attempts:
-            # Classification normally catches this, unless the last attempt was lost or the limit was lowered.
+            # The last attempt normally dead-letters the delivery, unless its outcome was lost or the limit was lowered
+            # since.
             summary = (
                 f"{claimed.generation_attempt - 1} attempts were made and the limit is {endpoint.retry.max_attempts}"
             )

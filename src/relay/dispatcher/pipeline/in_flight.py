@@ -63,7 +63,7 @@ class InFlightDelivery:
 
 
 class InFlightDeliveries:
-    """All deliveries that one process holds.
+    """The deliveries that one process has claimed and has not finished sending.
 
     Up to `limit` can be sent concurrently, and `prefetch` more can be claimed and waiting.
     """
@@ -119,7 +119,9 @@ class InFlightDeliveries:
             self.queues.release(delivery.queue)
 
     def cancel_waiting(self, endpoints: Collection[UUID] | None = None) -> list[InFlightDelivery]:
-        """Finish and return the deliveries that have not started, for these endpoints or for all."""
+        """Cancel and return the deliveries that are waiting to be sent to `endpoints`, or to any endpoint if
+        `endpoints` is None.
+        """
         canceled = [each for each in self._waiting if endpoints is None or each.claimed.endpoint_id in endpoints]
         self._waiting = deque(
             each for each in self._waiting if endpoints is not None and each.claimed.endpoint_id not in endpoints

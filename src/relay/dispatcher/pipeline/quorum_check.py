@@ -26,7 +26,9 @@ NOTHING_CONFIRMED = ReplicatedSnapshot(NO_XID_EPOCH, xid=0)
 
 
 class QuorumCheck:
-    """One process's view of replication progress. `quorum` includes the primary. A batch waits up to `timeout`."""
+    """Checks that claimed events are replicated to `quorum` servers, including the primary. A batch of deliveries waits
+    up to `timeout` seconds for replication.
+    """
 
     def __init__(self, *, queue: Queue, quorum: int, timeout: float, runtime: Runtime, emit: Listener) -> None:
         self._queue = queue
@@ -66,8 +68,8 @@ class QuorumCheck:
     async def refresh(self) -> None:
         """Check replication progress while there is nothing to claim. Raises `StoreUnavailable`.
 
-        An event for a full endpoint is claimed later, possibly after the quorum is lost. This check lets the dispatcher
-        that was notified of the event learn that it was confirmed.
+        If an endpoint is at its concurrency limit, its new deliveries are claimed later, possibly after the quorum is
+        lost. Checking now lets this dispatcher learn that their events were confirmed, so it can still send them then.
         """
         if self._quorum > 1:
             status = await self._queue.replication_status()

@@ -103,7 +103,7 @@ class PendingRelease:
     delay_seconds: float
 
     def can_merge(self, other: PendingRelease) -> bool:
-        """Return whether both can be written in one statement."""
+        """Return whether this release and `other` can be written in one SQL statement."""
         return (self.reason, self.delay_seconds) == (other.reason, other.delay_seconds)
 
 
@@ -154,7 +154,8 @@ class Recorder:
                 async with asyncio.timeout(self._quiet_seconds):
                     await self._has_work.wait()
             started = self._runtime.monotonic()
-            # Write outcomes first, so that an endpoint's hold is stored before its deliveries are released.
+            # Write outcomes first, so that a pause requested by an endpoint (429) is stored before its deliveries are
+            # released.
             await self._write_outcomes()
             await self._write_releases()
             self._emit(LoopSucceeded(Loop.RECORDER))

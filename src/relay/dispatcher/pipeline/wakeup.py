@@ -31,7 +31,7 @@ class Wakeup:
             self._forward_to.notify()
 
     def notify_after(self, seconds: float) -> None:
-        """Schedule a wakeup. It also applies to a wait in progress."""
+        """Schedule a wakeup in `seconds`. The wakeup also ends a wait that is already in progress."""
         at = self._monotonic() + seconds
         if self._scheduled_at is None or at < self._scheduled_at:
             self._scheduled_at = at

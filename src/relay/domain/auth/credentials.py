@@ -26,10 +26,14 @@ SECRET_ENTROPY_BYTES = 32
 KEY_PREFIX = "rlk_"
 
 KEY_ACTOR_PREFIX = "key:"
-"""Prefix of a key's name in records. No source name can start with it."""
+"""Prefix of an API key's name when the key is recorded as an actor or sender. No source name can start with this
+prefix.
+"""
 
 OPERATOR_SOURCE_PREFIX = "operator:"
-"""Prefix of the source name when an operator key sends to another tenant, which may have a key of the same name."""
+"""Prefix of the source name when an operator key sends events to another tenant. The prefix distinguishes the operator
+key from that tenant's own key of the same name.
+"""
 
 
 class Scope(StrEnum):
@@ -86,7 +90,9 @@ class SourceAuth:
     certificate_subject: str | None
 
     def needs_new_secret(self, before: SourceAuth) -> bool:
-        """Return whether a method was added that needs the secret in a form that is not stored yet."""
+        """Return whether bearer or HMAC authentication was added since `before`. Each stores the secret in its own
+        form, so adding either requires a new secret.
+        """
         return bool({Proof.BEARER, Proof.HMAC} & (set(self.auth) - set(before.auth)))
 
 
@@ -123,8 +129,8 @@ class Source:
     def accepts_own_bearer_secret(self) -> bool:
         """Whether the source's own secret is accepted as a bearer token.
 
-        If the source also requires a signature, this holds only until it has a key. From then on the key is the bearer
-        token, and the signing secret is never transmitted.
+        If the source also requires a signature, its secret is accepted only until an API key is created for the source.
+        From then on the key is the bearer token, and the signing secret is never transmitted.
         """
         return Proof.BEARER in self.auth and not (Proof.HMAC in self.auth and self.keyed)
 
@@ -140,7 +146,7 @@ class Key:
 
     @property
     def actor(self) -> str:
-        """The key's name in records."""
+        """The name under which this key is recorded as an actor or sender: `key:<name>`."""
         return f"{KEY_ACTOR_PREFIX}{self.name}"
 
 

@@ -23,7 +23,9 @@ WINDOW_SECONDS = 300
 """Maximum difference between a request's timestamp and this clock, in either direction."""
 
 REPLAY_RETENTION_SECONDS = 900
-"""How long a signed request is remembered. This outlasts the timestamp window, even with some clock skew."""
+"""How long a signed request is remembered to detect replays. This is longer than its timestamp stays valid, even with
+some clock skew.
+"""
 
 _MAX_SIGNATURES = 8
 _TIMESTAMP = re.compile(r"[1-9][0-9]{0,11}")

@@ -19,10 +19,11 @@ _MAX_DOUBLINGS = 1023
 
 @dataclass(frozen=True, slots=True)
 class RetryPolicy:
-    """The retry policy for one generation of a delivery.
+    """The retry policy for a delivery. Its limits start over when the delivery is re-driven.
 
-    Times are in seconds. `jitter` is a fraction of the delay (0.2 means up to 20% either way). `schedule` replaces
-    doubling with fixed delays, starting before the second attempt. Its last delay repeats if more attempts remain.
+    Times are in seconds. `window_seconds` is how long after the first attempt retries may be scheduled. `jitter` is a
+    fraction of the delay (0.2 means up to 20% either way). `schedule` replaces doubling with fixed delays, starting
+    before the second attempt. The schedule's last delay repeats if more attempts remain.
     """
 
     max_attempts: int
@@ -68,14 +69,14 @@ PATIENT = RetryPolicy(
         24 * _HOUR,
     ),
 )
-"""The example schedule from Standard Webhooks 1.0.0: ten attempts over 75 h 35 min. The window allows for jitter (at
-most 90 h 42 min in total), so the schedule always ends before the window does.
+"""The example schedule from Standard Webhooks 1.0.0: ten attempts over 75 h 35 min. Jitter can stretch that to 90 h 42
+min, which is still within `window_seconds`.
 """
 
 
 CHAT_RETRY_OVERRIDES: Mapping[str, object] = {"max_attempts": 75, "max_seconds": 1800.0, "window_seconds": _DAY}
-"""Retry overrides for chat endpoints, whose platforms may throttle a backlog for hours. Applied to `DEFAULT`, the
-window ends after 57 attempts, or up to 70 if jitter shortens the delays.
+"""Retry overrides for chat endpoints, whose platforms may throttle a backlog for hours. Applied to `DEFAULT`, they
+allow 57 attempts within the one-day time limit, or up to 70 if jitter shortens the delays.
 """
 
 PRESETS = {"patient": PATIENT}

@@ -41,7 +41,7 @@ class BreakerTransition(StrEnum):
     RELAPSE = "relapse"
     """The probe failed, which doubles the cooldown."""
     RELEASE = "release"
-    """The probe was inconclusive, so the next send may probe immediately."""
+    """The probe did not show whether the endpoint works, so the next send may become the probe immediately."""
 
 
 TRANSITIONS: dict[tuple[BreakerState, BreakerTransition], BreakerState] = {
@@ -58,7 +58,9 @@ TRANSITIONS: dict[tuple[BreakerState, BreakerTransition], BreakerState] = {
 
 @dataclass(frozen=True, slots=True)
 class BreakerPolicy:
-    """The number of consecutive failures that opens a breaker, and its cooldown, which doubles with each trip."""
+    """A circuit breaker's settings. `threshold` consecutive failures open the breaker for `cooldown_seconds`. Each
+    failed probe doubles the cooldown, up to `max_cooldown_seconds`.
+    """
 
     threshold: int = 5
     cooldown_seconds: float = 30.0
@@ -86,7 +88,8 @@ class Breaker:
 class BreakerObservation:
     """The result of a send: its lease token, its claim time and whether the endpoint responded.
 
-    `responded` is None if the send was inconclusive, as after a local error, a blocked address or a hand-back.
+    `responded` is None if the send was inconclusive, as after a local error, a blocked address or a release without
+    sending.
     """
 
     token: UUID

@@ -29,7 +29,9 @@ RESERVED_PREFIXES = ("ce-", "content-", "proxy-", "relay-", "webhook-", "x-githu
 """Lowercase header name prefixes that users cannot set."""
 
 MASK = "***"
-"""Shown in place of a possible credential. Sending it back in an update keeps the stored value."""
+"""The text shown in place of a header value that may be a credential. An update that sends this text back keeps the
+stored value.
+"""
 
 _CREDENTIAL = re.compile("auth|cookie|credential|key|pass|secret|session|sign|token", re.IGNORECASE)
 _TOKEN = re.compile(r"[A-Za-z0-9!#$%&'*+.^_`|~-]{1,256}")
@@ -82,7 +84,11 @@ def unmask_headers(requested: Mapping[str, str], current: Mapping[str, str]) -> 
     unknown = tuple(name for name in requested if name in masked and name.lower() not in values)
     if unknown:
         raise InvalidHeaders(
-            tuple(f"{name} has no stored value for {MASK} to keep, so send the real value" for name in unknown), ()
+            tuple(
+                f"{name} is set to the placeholder {MASK} but has no stored value, so send the real value"
+                for name in unknown
+            ),
+            (),
         )
     return {name: values[name.lower()] if name in masked else value for name, value in requested.items()}
 

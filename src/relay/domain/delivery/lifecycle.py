@@ -90,10 +90,10 @@ class DeadReason(StrEnum):
 class ClaimedDelivery(NamedTuple):
     """A claimed delivery with the envelope fields needed to send it. This is a tuple for speed.
 
-    `attempt` numbers this attempt over the delivery's whole life, from 1. `generation_attempt` numbers it within the
-    generation, which is what retry policies limit. `generation_age` is the seconds from the generation's first attempt
-    to `claimed_at`; both use the database's clock. `sign_with_previous` is true during the overlap period of a secret
-    rotation.
+    `attempt` numbers this attempt over the delivery's whole life, from 1. Each re-drive starts a new `generation`.
+    `generation_attempt` counts only the attempts since the last re-drive, which is what retry policies limit.
+    `generation_age` is the seconds from the first of those attempts to `claimed_at`, by the database's clock.
+    `sign_with_previous` is true while a replaced signing secret is still valid.
     """
 
     id: UUID

@@ -45,7 +45,9 @@ RETRY_AFTER_CAP_SECONDS = 3600.0
 """Maximum `Retry-After`. Longer values are reduced to this."""
 
 HOLD_CAP_SECONDS = 60.0
-"""Maximum hold after a 429 without a usable `Retry-After`, whatever the retry policy."""
+"""Maximum time that sending to an endpoint is paused after a 429 without a usable `Retry-After`, whatever the retry
+policy.
+"""
 
 
 class OutcomeClass(StrEnum):
@@ -95,16 +97,18 @@ class HandBackReason(StrEnum):
     GATE = "gate"
     """The endpoint became blocked after the claim."""
     QUORUM = "quorum"
-    """The quorum did not confirm the claim in time."""
+    """Too few database servers confirmed the delivery's event in time."""
     LEASE = "lease"
-    """The remaining lease is shorter than the total timeout."""
+    """The lease could expire before the request times out."""
     DRAINING = "draining"
     """The process is shutting down."""
 
 
 @dataclass(frozen=True, slots=True)
 class Classification:
-    """A row of the table above. `responded` feeds the circuit breaker, and is None if unknown."""
+    """The category of an attempt's result, as listed in the module docstring. `responded` tells the circuit breaker
+    whether the endpoint responded, and is None if unknown.
+    """
 
     outcome_class: OutcomeClass
     reason: OutcomeReason
@@ -162,7 +166,9 @@ class EndpointFeedback:
 
 @dataclass(frozen=True, slots=True)
 class Decision:
-    """The effect of an attempt on its delivery and endpoint. If there is no feedback, a probe ends inconclusively."""
+    """The effect of an attempt on its delivery and endpoint. `endpoint_feedback` is None if the attempt revealed
+    nothing about the endpoint's health.
+    """
 
     outcome_class: OutcomeClass
     reason: OutcomeReason
@@ -225,7 +231,7 @@ _RECEIVED = Decision(OutcomeClass.SUCCESS, OutcomeReason.ACCEPTED, Received(), _
 
 
 def classify_result(result: SendResult) -> Classification:
-    """Return the table row for a result. A chat platform's status overrides the HTTP status, which overrides errors."""
+    """Classify a send by the chat platform's status if there is one, else by the HTTP status, else by the error."""
     if result.platform_status is not None:
         return _BY_PLATFORM_STATUS[result.platform_status]
     if result.status_code is not None:

@@ -10,7 +10,7 @@ from datetime import UTC, datetime
 
 _SECONDS = re.compile(r"0*([0-9]+)")
 _MAX_DIGITS = 10
-"""Longer numbers exceed three centuries, so they are clamped."""
+"""Maximum digits in a number of seconds. Longer numbers exceed three centuries, so they are clamped."""
 
 _TIME = r"(?P<hour>[0-9]{2}):(?P<minute>[0-9]{2}):(?P<second>[0-9]{2})"
 _ZONE = r"(?: (?:GMT|UTC|UT|Z|[+-]0000))?"

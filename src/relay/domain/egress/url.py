@@ -164,7 +164,7 @@ def _to_ascii(name: str) -> str:
         return idna.encode(name, uts46=True, std3_rules=True).decode("ascii")
     except UnicodeError:
         raise _Rejected(
-            EgressRejectionReason.HOST, "write the international hostname in its ASCII form (xn--…)"
+            EgressRejectionReason.HOST, "the international hostname is not valid; write it in its ASCII form (xn--…)"
         ) from None
 
 

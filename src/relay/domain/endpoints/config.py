@@ -54,9 +54,9 @@ class EndpointState(StrEnum):
 class Destination:
     """The endpoint data that a dispatcher needs in order to send.
 
-    `revision` increases with every change, so this can be cached until a claim reports a newer one. `previous_secret`
-    also signs during the overlap period of a rotation. `timeout_seconds` is None to use the installation's total
-    timeout.
+    `revision` increases with every change, so a destination can be cached until a claim reports a newer revision. After
+    the secret is replaced, requests are also signed with `previous_secret` until it expires. `timeout_seconds` is None
+    to use the installation's total timeout.
     """
 
     endpoint_id: UUID
@@ -128,11 +128,13 @@ class EndpointConfig:
         Option(
             flag="--timeout",
             label="Timeout in seconds",
-            description="The timeout for a whole attempt and for inactivity.",
+            description=(
+                "The time limit for a whole attempt. It also limits how long Relay waits for data from the endpoint."
+            ),
             minimum=0.05,
             default_setting="RELAY_TOTAL_TIMEOUT_SECS (10 s) and RELAY_READ_TIMEOUT_SECS (5 s)",
             section="limits",
-            api_note="Null uses the installation's defaults (10 s and 5 s).",
+            api_note="Null uses the installation's defaults: 10 s for an attempt and 5 s without data.",
         ),
     ] = None
     retry: dict[str, object] | None = None
@@ -154,7 +156,7 @@ class EndpointConfig:
             flag="--signature",
             label="Signature",
             description="The signature format, which determines the library that can verify requests.",
-            api_note="`none` for a chat.",
+            api_note="Chat endpoints use `none`.",
             api_before="headers",
         ),
     ] = SignatureProfile.RELAY

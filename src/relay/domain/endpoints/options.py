@@ -25,13 +25,17 @@ class Option:
     minimum: float | None = None
     maximum: float | None = None
     default_setting: str = ""
-    """Help text that names the setting which supplies the default. If set, null selects that default on creation."""
+    """Help text that names the setting which supplies the option's default. If this text is present, creating an
+    endpoint with null for the option selects that default.
+    """
     section: Literal["limits", "retries", "requests"] = "requests"
     """The part of the console's form that contains the field."""
     api_note: str = ""
     """A sentence that follows the description in the API reference."""
     api_before: str = "state"
-    """The API field that this option precedes. The option comes last in a model without that field."""
+    """The name of the field that follows this option in API models. If a model has no such field, the option comes
+    last.
+    """
 
     # `declared_options` copies these from the annotated field.
     name: str = ""

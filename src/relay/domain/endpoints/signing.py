@@ -55,7 +55,9 @@ Headers = tuple[tuple[str, str], ...]
 
 
 class InvalidSecret(ValueError):
-    """The secret is invalid for the profile. The message says how to fix it and never quotes it."""
+    """The secret is invalid for the signature profile. The message says how to fix the secret and never includes its
+    value.
+    """
 
 
 class _HmacKey:
@@ -109,7 +111,7 @@ class Signer:
 
 
 def create_signer(profile: SignatureProfile, secrets: tuple[Secret, ...]) -> Signer:
-    """Build a signer from one secret, or from two (newest first) during a rotation.
+    """Build a signer from one secret, or from two (newest first) while a replaced secret is still valid.
 
     Raises `InvalidSecret` if a `standard` secret is malformed, and `ValueError` if there are no secrets.
     """
@@ -134,7 +136,7 @@ def check_secret(profile: SignatureProfile, text: str) -> Secret:
     Validate again when the profile changes: a valid `stripe` secret may be invalid for `standard`.
     """
     if text.startswith("v1,"):
-        raise InvalidSecret("remove the leading v1, from the secret; it should start with whsec_")
+        raise InvalidSecret("remove the prefix 'v1,' from the secret; the secret should start with whsec_")
     if not _TEXT_SECRET.fullmatch(text):
         raise InvalidSecret(
             "the secret must be 16 to 256 printable ASCII characters without leading or trailing spaces"

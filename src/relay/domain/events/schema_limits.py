@@ -49,7 +49,9 @@ class SchemaCost:
 
 
 class _Child(NamedTuple):
-    """A subschema. `in_place` is True if it applies to the same data, False for a part of it, None for a definition."""
+    """A subschema. `in_place` is True if the subschema validates the same value as its parent, and False if it
+    validates a property or item of that value. It is None for an entry of `$defs` or `definitions`.
+    """
 
     pointer: str
     schema: object
@@ -283,7 +285,7 @@ def _step(value: object, part: str) -> object:
 
 
 def _own_weight(schema: dict[str, object]) -> int:
-    """Return a schema's weight without its subschemas."""
+    """Return the estimated validation cost of a schema's own keywords, excluding its subschemas."""
     weight = 1
     for keyword, value in schema.items():
         if keyword == "patternProperties" and isinstance(value, dict):

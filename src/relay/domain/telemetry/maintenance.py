@@ -18,8 +18,8 @@ class DayTable(StrEnum):
 
 
 IDLE_TO_WORK_RATIO = 19.0
-"""Limits a polling loop to a twentieth of the time. Polls slow down when an old snapshot keeps dead rows from being
-vacuumed.
+"""A polling loop waits this many times as long as its last poll took, so it spends at most a twentieth of the time
+polling. Polls slow down when an old snapshot keeps dead rows from being vacuumed.
 """
 
 

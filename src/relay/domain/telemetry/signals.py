@@ -72,12 +72,12 @@ class Thresholds:
 COMMIT_SECONDS = Thresholds(0.030, 0.050)
 OPEN_SECONDS = Thresholds(300.0, 900.0)
 DEAD_LETTERS = Thresholds(5, 20)
-"""Per endpoint, in 15 minutes."""
+"""Thresholds for the number of new dead letters of one endpoint in 15 minutes."""
 
 
 @dataclass(frozen=True, slots=True)
 class NormalRange:
-    """A signal's normal range, computed from `days` of the last 30 days."""
+    """A health signal's normal range. `days` is how many of the last 30 days had data for computing the range."""
 
     low: float
     high: float

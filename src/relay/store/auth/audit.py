@@ -113,7 +113,7 @@ class AuditLog:
 def _window_scan(
     connection: Connection, tenant: str | None, filters: AuditFilter, found: dict[AuditCursor, AuditEntry]
 ) -> WindowScan[AuditCursor]:
-    """Return a window scan that also collects the matching entries in `found`."""
+    """Return a function that scans one batch of audit entries and adds those that match the filters to `found`."""
     name, tenant_args = ("walk_audit_of_all", ()) if tenant is None else ("walk_audit", (tenant,))
     filter_args = (filters.actor, filters.action, filters.subject)
     since = filters.since or MIN_TIME

@@ -17,7 +17,9 @@ PRUNE_BATCH_SIZE = 100
 
 
 class Session(NamedTuple):
-    """The hash of the session's API key, and the tenant that an operator selected (None for the key's own)."""
+    """A console session. `secret_sha256` is the hash of its API key. `tenant` is the tenant that an operator selected,
+    or None for the key's own tenant.
+    """
 
     secret_sha256: bytes
     tenant: str | None

@@ -27,7 +27,9 @@ from relay.store.db.address import BEGIN_READ_WRITE, STANDBY_ERRORS, connect, co
 from relay.store.db.timelines import record_timeline
 
 DEFAULT_TIMEOUT_SECONDS = 30.0
-"""Time limit for a block, from requesting the connection to the end of its transaction."""
+"""Time limit for an `async with` block that uses a connection, from requesting the connection to the end of its
+transaction.
+"""
 
 CLOSE_SECONDS = 0.5
 """Time limit for closing a pool gracefully."""
@@ -80,7 +82,9 @@ class CommitMode(Enum):
     """
 
     LAZY = "off"
-    """Do not wait. Used for claims and wake-ups, where a lost commit can cause a duplicate but cannot lose an event."""
+    """Commit without waiting for the disk. Used for claims and wake-ups, where a lost commit can cause a duplicate but
+    cannot lose an event.
+    """
 
     LOCAL = "local"
     """Wait for the server's own disk."""
@@ -162,7 +166,7 @@ class Database:
 
     @asynccontextmanager
     async def connection(self, timeout: float | None = None) -> AsyncIterator[Connection]:
-        """Borrow a connection for a block. `timeout` can shorten the pool's time limit, in seconds.
+        """Borrow a connection for an `async with` block. `timeout` can shorten the pool's time limit, in seconds.
 
         Raise `StoreUnavailable` if the database is unreachable or too slow, including from inside the block.
         """

@@ -60,7 +60,10 @@ class KeysRetired(StoreUnavailable):
 
 
 class WriteRejected(Exception):
-    """The database rejected a write, and nothing was changed. This base class means a constraint violation (a bug)."""
+    """The database rejected a write, and nothing was changed.
+
+    Unless a subclass is raised, the write violated a constraint, which indicates a bug.
+    """
 
 
 class DataRejected(WriteRejected):
@@ -72,7 +75,7 @@ class SchemaLimitReached(Exception):
 
 
 class QuorumNotConfigured(Exception):
-    """The server confirms commits with fewer copies than the quorum requires. The message names the fix."""
+    """The server confirms commits with fewer copies than the quorum requires. The message says how to fix it."""
 
 
 class NotMigrated(Exception):
@@ -119,7 +122,7 @@ _TRANSLATIONS: tuple[tuple[_Classes, type[Exception], str], ...] = (
     ((asyncpg.InvalidCatalogNameError,), NoSuchDatabase, "the database was not found"),
     ((asyncpg.InsufficientPrivilegeError,), NotPermitted, "the database role lacks a required privilege"),
     (
-        # A standby raises the last of these when asked for its WAL position.
+        # A standby raises `ObjectNotInPrerequisiteStateError` when asked for its WAL position.
         (asyncpg.DiskFullError, asyncpg.ReadOnlySQLTransactionError, asyncpg.ObjectNotInPrerequisiteStateError),
         CannotWrite,
         "the database cannot write",

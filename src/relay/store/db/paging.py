@@ -1,8 +1,9 @@
 """Keyset pagination with a bounded cost per page.
 
-When no index covers all filters, one index is scanned in growing windows until the page is full or the windows run out.
-A page can therefore be short or empty and still have a next cursor. Cursors are immutable keys, so a row that exists
-throughout the listing appears exactly once despite concurrent writes.
+When no index covers all filters, one index is scanned in batches of rows ("windows") of growing size. The scan stops
+when the page is full or after the last batch in `WINDOWS`. A page can therefore be short or empty and still have a next
+cursor. Cursors are immutable keys, so a row that exists throughout the listing appears exactly once despite concurrent
+writes.
 """
 
 from __future__ import annotations
@@ -15,7 +16,7 @@ T = TypeVar("T")
 P = TypeVar("P")
 
 WINDOWS = (200, 1_000, 5_000, 5_000, 5_000, 5_000)
-"""Sizes of the successive windows scanned for one page, in rows."""
+"""Number of rows in each successive batch that is scanned to fill one page."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,13 +28,13 @@ class Page(Generic[T, P]):
 
 
 WindowScan = Callable[[P, int, int], Awaitable[tuple[P | None, Sequence[P]]]]
-"""A function that scans one window, given a cursor, a window size and a maximum number of matches. It returns the
-cursor at the end of the window (None at the end of the list) and the cursors of the matching rows.
+"""A function that scans one batch of rows, given a cursor, a batch size and a maximum number of matches. The function
+returns the cursor at the end of the batch (None at the end of the list) and the cursors of the matching rows.
 """
 
 
 async def scan_page(scan: WindowScan[P], before: P, limit: int, windows: Sequence[int] = WINDOWS) -> Page[P, P]:
-    """Scan windows and return the cursors of the rows on one page."""
+    """Scan batches of the sizes in `windows` until `limit` rows match, and return those rows' cursors as a page."""
     found: list[P] = []
     for window in windows:
         window_end, cursors = await scan(before, window, limit + 1 - len(found))

@@ -18,7 +18,9 @@ from relay.store.db import statements
 
 @dataclass(slots=True)
 class TimelineTracker:
-    """The timelines seen so far. Tracking stops when the block ends, even for tasks that outlive it."""
+    """The PostgreSQL timelines seen inside a `track_timelines` block. Tracking stops when the block ends, even for
+    tasks that outlive the block.
+    """
 
     timelines: set[int] = field(default_factory=set)
     is_open: bool = True

@@ -24,14 +24,15 @@ from relay.store.db.filters import DeadLetterFilter, endpoints_named, type_match
 from relay.store.db.paging import Page, WindowScan, scan_page
 
 PICK_WINDOWS = (1_000, 5_000, 5_000, 5_000, 5_000)
-"""Sizes of the successive windows scanned for one bulk operation, in rows."""
+"""Number of rows in each successive batch that is scanned for one bulk operation."""
 
 MIN_TIME = datetime.min.replace(tzinfo=UTC)
 
 MAX_COUNTED = 10_000
 MAX_COUNTED_PER_GROUP = 10_000
-"""Limits on counting for a page of groups, in total and per group. They keep the cost constant with millions of dead
-letters, where each row that has not been vacuumed yet needs a heap fetch.
+"""`MAX_COUNTED` limits the dead letters counted for one page of the summary by endpoint and reason.
+`MAX_COUNTED_PER_GROUP` limits the count for each endpoint and reason. The limits keep the cost constant with millions
+of dead letters, where each row that has not been vacuumed yet needs a heap fetch.
 """
 
 _FIRST = UUID(int=0)
@@ -76,14 +77,16 @@ class DeadLetter:
 
 
 class GroupCursor(NamedTuple):
-    """A position in the list of groups."""
+    """A position in the summary of dead letters by endpoint and reason."""
 
     endpoint: UUID
     reason: str
 
 
 FIRST_GROUP = GroupCursor(_FIRST, DeadReason.EXHAUSTED)
-"""The cursor for the first page of groups. No endpoint has this id. Unrouted events are listed first."""
+"""The cursor for the first page of the dead-letter summary. Its endpoint id belongs to no endpoint, and stands for
+unrouted events, which are listed first.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -110,7 +113,7 @@ class DeadLetterGroup:
 
 @dataclass(frozen=True, slots=True)
 class GroupPage:
-    """A page of groups, with the next cursor and the time of its snapshot."""
+    """One page of the summary of dead letters by endpoint and reason. `as_of` is when the counts were taken."""
 
     groups: tuple[DeadLetterGroup, ...]
     next: GroupCursor | None
@@ -276,7 +279,9 @@ def _list_scan(
     endpoints: list[UUID] | None,
     unrouted: set[UUID],
 ) -> WindowScan[DeadLetterCursor]:
-    """Return a window scan that also collects the ids of unrouted receipts in `unrouted`."""
+    """Return a function that scans one batch of dead letters, newest first. The function also adds the receipt ids of
+    unrouted events to `unrouted`.
+    """
     name, more = _list_statement(filters, endpoints)
     match = type_match(filters.type)
     since = filters.since or MIN_TIME

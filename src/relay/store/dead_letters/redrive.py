@@ -31,7 +31,9 @@ from relay.store.dead_letters.listing import PICK_WINDOWS, BulkSelection, DeadLe
 from relay.store.history.receipts import DeliveryView, delivery_view
 
 MAX_FAN_OUT = 20_000
-"""Maximum number of deliveries that one bulk operation creates for unrouted events. The first event may exceed it."""
+"""Maximum number of deliveries that one bulk operation creates for unrouted events. The first event gets all its
+deliveries even if they exceed this limit.
+"""
 
 _RULES = msgspec.json.Decoder(list[tuple[UUID, str, tuple[str, ...]]])
 
@@ -56,7 +58,7 @@ class RedrivenDelivery:
 class BulkResult:
     """The number of dead letters that a bulk operation covered, and whether more remain.
 
-    `next` is the cursor for the next call. None means that it starts from the oldest.
+    `next` is the cursor for the next call, or None to start from the oldest dead letter.
     """
 
     count: int
@@ -289,7 +291,9 @@ class RedriveTransaction:
         )
 
     async def _reopen(self, rows: Sequence[asyncpg.Record]) -> None:
-        """Reopen the receipts of these deliveries and subtract their earlier acks and discards."""
+        """Reopen the receipts of these re-driven deliveries, and subtract the deliveries from the receipts'
+        acknowledged and discarded counts.
+        """
         acks: Counter[UUID] = Counter()
         discards: Counter[UUID] = Counter()
         for row in rows:

@@ -35,7 +35,7 @@ class KeyMarker:
 
 
 class MissingKeys(Enum):
-    """How many of the database's active keys a vault may be missing."""
+    """How many of the encryption keys that the database uses may be absent from this process's keys."""
 
     NONE = "none"
     SOME = "some"

@@ -34,7 +34,9 @@ class ReencryptionBatch:
 
 @dataclass(frozen=True, slots=True)
 class SecretUser:
-    """An endpoint or source that signs with a secret. `is_previous` marks a rotated secret in its overlap period."""
+    """An endpoint or source that signs with a secret. `is_previous` means that the secret was replaced but is still
+    valid.
+    """
 
     kind: str
     id: UUID
@@ -45,7 +47,11 @@ class SecretUser:
 
 @dataclass(frozen=True, slots=True)
 class SecretCounts:
-    """Counts of stored secrets by key: the newest, an older one, a missing one, or one that was not identified."""
+    """The number of stored secrets, by the key that encrypted them.
+
+    `newest` and `older` count secrets whose key this process has. `unreadable` counts secrets whose key is missing.
+    `unnamed` counts secrets whose key was not identified.
+    """
 
     newest: int
     older: int
@@ -55,9 +61,11 @@ class SecretCounts:
 
 @dataclass(frozen=True, slots=True)
 class StoredKey:
-    """A vault key with its position (starting at 1) and its state in this database.
+    """An encryption key from RELAY_SECRET_KEYS, with its position in that list (starting at 1) and its state in this
+    database.
 
-    `was_used` means that it has been some process's newest key. `is_retired` means that it is no longer needed.
+    `was_used` means that the key has been some process's newest key. `is_retired` means that the key is no longer
+    needed.
     """
 
     position: int
@@ -74,7 +82,11 @@ class Reencryption:
         self._vault = vault
 
     async def count_secrets(self, *, identify_keys: bool = True, window: int = 1_000) -> SecretCounts:
-        """Count secrets by key. With `identify_keys`, decrypt those without a fingerprint, `window` at a time."""
+        """Count the stored secrets by the key that encrypted them.
+
+        With `identify_keys`, find the key of secrets that have no key fingerprint by decrypting them, in batches of
+        `window`.
+        """
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("count_secrets_by_key"))
         counts = Counter[bytes | None]({row["key_id"]: row["secrets"] for row in rows})
@@ -165,7 +177,7 @@ class Reencryption:
         )
 
     async def has_users_without_key(self) -> bool:
-        """Return whether any endpoint or source uses a secret that is not known to be encrypted with a vault key."""
+        """Return whether any endpoint or source uses a secret that this process may be unable to decrypt."""
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("secrets_under_unknown_keys"), list(self._vault.key_ids))
         return bool(rows) and bool(await self.users([row["id"] for row in rows]))

@@ -75,5 +75,8 @@ class Vault:
 
 
 def _fingerprint(key: Secret) -> bytes:
-    """Return a 16-byte fingerprint. The key's 32 random bytes rule out brute force. Can raise `ValueError`."""
+    """Return a key's 16-byte fingerprint, or raise `ValueError` if the key is malformed.
+
+    A key has 32 random bytes, so it cannot be recovered from the fingerprint by brute force.
+    """
     return sha256(b"relay key\n" + urlsafe_b64decode(key.expose().encode())).digest()[:16]

@@ -250,7 +250,7 @@ class Destinations:
         )
 
     def _decrypt_previous(self, secret_id: UUID, ciphertext: bytes) -> Secret | None:
-        """Decrypt a previous secret, or return None if its key is lost. The current secret then signs alone."""
+        """Decrypt a replaced signing secret. Return None if its encryption key is lost, so that it is not used."""
         try:
             return self._decrypt(secret_id, ciphertext)
         except DecryptionFailed:

@@ -27,8 +27,9 @@ LOOKBACK_SECONDS = 86_400.0
 
 DETAIL_SAMPLE_SIZE = 250
 LIST_SAMPLE_SIZE = 20
-"""Number of deliveries sampled in each category (delivered, in flight, and failed or re-driven), for the detail view
-and for lists. The result includes at least this many of the latest attempts.
+"""Number of deliveries sampled in each category: delivered, in flight, and failed or re-driven. `DETAIL_SAMPLE_SIZE`
+applies to one endpoint's detail view, and `LIST_SAMPLE_SIZE` to lists of endpoints. The sample includes at least that
+many of the latest attempts.
 """
 
 _MAX_ATTEMPTS = 1_000
@@ -36,7 +37,9 @@ _MAX_ATTEMPTS = 1_000
 
 @dataclass(frozen=True, slots=True)
 class EndpointQueueHealth:
-    """The state of an endpoint's rate limit, circuit breaker and hold, with counts capped at `MAX_COUNTED`."""
+    """An endpoint's rate limit, circuit breaker and delivery counts. `held_until` is the end of a pause that the
+    endpoint requested. The counts are capped at `MAX_COUNTED`.
+    """
 
     endpoint_id: UUID
     at: datetime

@@ -25,8 +25,8 @@ from relay.store.db.database import Connection, Database
 class DeliveryView:
     """A delivery as users see it.
 
-    `held_reason` and `held_until` are set while its endpoint is blocked. `was_received` means that this generation got
-    a 2xx that did not count as an ack. `awaits_ack` means that the explicit ack is still expected.
+    `held_reason` and `held_until` are set while its endpoint is blocked. `was_received` means that an attempt since the
+    last re-drive got a 2xx that did not count as an ack. `awaits_ack` means that the explicit ack is still expected.
     """
 
     id: UUID
@@ -53,7 +53,7 @@ class DeliveryView:
 
 @dataclass(frozen=True, slots=True)
 class PastGeneration:
-    """A delivery's final state in a generation that a re-drive ended."""
+    """The state that a delivery had just before it was re-driven."""
 
     delivery_id: UUID
     redriven_at: datetime
@@ -66,8 +66,8 @@ class ReceiptView:
     """A receipt with its envelope and deliveries, but no payload. Lists include only the first deliveries.
 
     `expected` counts all deliveries, and `discarded` counts discarded dead letters. `unrouted_at` is when an event that
-    matched no rule entered the dead-letter queue, and `routed_at` is when it was routed again. `past` holds earlier
-    generations.
+    matched no rule entered the dead-letter queue, and `routed_at` is when it was routed again. `past` holds the state
+    of each delivery before each of its re-drives.
     """
 
     id: UUID
@@ -199,7 +199,7 @@ def delivery_view(row: asyncpg.Record) -> DeliveryView:
 
 
 async def past_generations(connection: Connection, receipts: Sequence[asyncpg.Record]) -> tuple[PastGeneration, ...]:
-    """Load the past generations of the deliveries of these receipt rows."""
+    """Load the state that these receipts' deliveries had before each re-drive."""
     redriven = [row["id"] for row in receipts if row["redriven"]]
     if not redriven:
         return ()

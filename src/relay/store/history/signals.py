@@ -22,21 +22,25 @@ from relay.store.db.database import Connection, Database
 from relay.store.maintenance.health import DEFAULT_DEADLINES, PRESENT_SECONDS, DeliveryDeadlines
 
 GATEWAY_SESSION = "relay gateway checks"
-"""The `application_name` used to count gateway workers. Each has exactly one such session."""
+"""The `application_name` used to count gateway workers. Each worker has exactly one database session with this name."""
 
 COMMIT_MINUTES = 5
 """The period covered by the p99 commit latency, which matches the duration of its alert."""
 
 MAX_CONSUMERS = 100
 MAX_CONSUMERS_FROM_YESTERDAY = 20
-"""Maximum number of endpoints listed, and of extra endpoints that had dead letters yesterday but have none now."""
+"""`MAX_CONSUMERS` limits the endpoints in each list. `MAX_CONSUMERS_FROM_YESTERDAY` limits the extra endpoints that are
+listed because they had dead letters yesterday, although they have none now.
+"""
 
 MAX_COUNTED = 10_000
 """Delivery counts stop at this number to bound the cost of a read."""
 
 ACCEPTED_SECONDS = 60.0
 MAX_ACCEPTED = 2_000
-"""The ingest rate is measured over the last minute or this many events, whichever is shorter."""
+"""The ingest rate is measured over the last `ACCEPTED_SECONDS`. If more than `MAX_ACCEPTED` events arrived in that
+time, only the latest `MAX_ACCEPTED` are used.
+"""
 
 ACKED_SECONDS = 60.0
 
@@ -74,7 +78,9 @@ class EndpointRef:
 
 @dataclass(frozen=True, slots=True)
 class BlockedEndpoints:
-    """The number of endpoints with due deliveries that one limit blocks, and the first of them by name."""
+    """The endpoints whose due deliveries are blocked by the same limit. `lanes` counts the endpoints, and `first` lists
+    the first few.
+    """
 
     total: int
     first: Sequence[EndpointRef]
@@ -101,9 +107,9 @@ class QueueDepth:
 
 @dataclass(frozen=True, slots=True)
 class SignalsSnapshot:
-    """A tenant's signals and supporting data. Durations are in seconds.
+    """A tenant's three health signals, with its throughput, queue depth and the number of running processes.
 
-    Commit statistics cover all tenants, because they share the journal.
+    Durations are in seconds. Commit statistics cover all tenants, because they share the journal.
     """
 
     at: datetime
@@ -245,7 +251,9 @@ def _endpoint_refs(pairs: Sequence[tuple[str, str]]) -> list[EndpointRef]:
 def _consumer_inflow(
     consumer: str, reasons: Mapping[DeadReason, int], past: Sequence[tuple[float, float]], days: int
 ) -> DeadLetterInflow:
-    """Build an endpoint's inflow. Days without a row count as days with no dead letters."""
+    """Summarize an endpoint's new dead letters and their normal range. Days missing from `past` count as days with no
+    dead letters.
+    """
     letters = sum(reasons.values())
     normal = signals.normal_range([*past, *([(0.0, 0.0)] * (days - len(past)))])
     return DeadLetterInflow(consumer, letters, reasons, normal, signals.dead_letter_verdict(letters, reasons))

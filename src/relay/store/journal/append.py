@@ -38,7 +38,9 @@ class IdempotencyKey:
 
 @dataclass(frozen=True, slots=True)
 class NewEvent:
-    """An event to append. `partition` is its tenant's, and `fan_out` holds (delivery id, endpoint id) pairs."""
+    """An event to append. `partition` is its tenant's journal partition, and `fan_out` holds (delivery id, endpoint id)
+    pairs.
+    """
 
     envelope: Envelope
     partition: int
@@ -60,7 +62,7 @@ class AppendResult(StrEnum):
 
     APPENDED = "appended"
     REVIVED = "revived"
-    """The event had been voided and is now restored."""
+    """An earlier request stored this event, but it was voided for lack of a quorum. This request restored the event."""
     REPLAYED = "replayed"
     CONFLICT = "conflict"
 
@@ -83,7 +85,7 @@ class Appended:
 
 
 class VoidResult(StrEnum):
-    """The result of trying to void an event."""
+    """The result of trying to void (cancel) an event that the quorum did not confirm in time."""
 
     VOID = "void"
     """The event was not sent and never will be."""

@@ -27,8 +27,8 @@ _FIRST = UUID(int=0)
 class RoutingSnapshot:
     """The routing configuration at specific versions.
 
-    `partitions` maps tenants to journal partitions. `mark` distinguishes rule versions that have the same number, and
-    is None until the first change.
+    `partitions` maps tenants to journal partitions. `mark` is a unique id of the rules version, which tells apart two
+    versions that have the same number. `mark` is None until the rules first change.
     """
 
     versions: Versions

@@ -64,7 +64,7 @@ class PositionScan:
 
 @dataclass(frozen=True, slots=True)
 class StrayScan:
-    """Rows that lie outside the ranges covered by the normal scan."""
+    """The violations found in rows whose position or id is outside the ranges that the main checks scan."""
 
     faults: tuple[Violation, ...]
 
@@ -88,7 +88,7 @@ class KeyCursor:
 
 @dataclass(frozen=True, slots=True)
 class KeyScan:
-    """The result of checking a window of idempotency keys. `after` is the next cursor, or None at the end."""
+    """The result of checking a batch of idempotency keys. `after` is the next cursor, or None at the end."""
 
     after: KeyCursor | None
     faults: tuple[Violation, ...]
@@ -154,16 +154,17 @@ class JournalVerifier:
         return StrayScan(tuple(_fault(ViolationKind.WRONG_DAY, row["receipt_id"]) for row in rows))
 
     async def end_of_window(self, day: date, first: UUID, last: UUID, window: int) -> UUID:
-        """Return the last id, at most `last`, of a range with about `window` rows per table.
+        """Return the id that ends a batch starting at `first`, with about `window` rows per table. The id is at most
+        `last`.
 
-        The range never separates a receipt from its deliveries.
+        A batch never separates a receipt from its deliveries.
         """
         row = await self._row("end_of_window", first, last, day, window)
         beyond: UUID | None = row[0]
         if beyond is None:
             return last
         start = ids.delivery_range(beyond)[0]
-        if start <= first:  # One receipt has more deliveries than the window.
+        if start <= first:  # One receipt has more deliveries than fit in a batch.
             return min(ids.delivery_range(first)[1], last)
         return UUID(int=start.int - 1)
 

@@ -36,12 +36,14 @@ MEASUREMENT_TIMEOUT_SECONDS = 30.0
 """Timeout for each measurement query. It overrides the pool's timeout because counts grow with the queue."""
 
 REPORTER_IDLE_TIMEOUT_SECONDS = REPORTING_INTERVAL_SECONDS + MEASUREMENT_TIMEOUT_SECONDS + 5.0
-"""Idle time after which the server ends the reporter's session and frees the lock. A disconnected reporter has timed
-out by then, and a stalled one serves no metrics, so two processes never report at once.
+"""Idle time after which the server ends the session of the process that measures the queue, which frees the reporting
+lock. By then, a disconnected process has timed out, and a stalled process serves no metrics. Two processes therefore
+never report at once.
 """
 
 PRESENT_SECONDS = 30.0
-"""A process counts as running if its last heartbeat is this recent. This is twice the longest heartbeat interval."""
+"""A process counts as running if its last heartbeat is this recent. The value is twice the longest heartbeat interval.
+"""
 
 HEARTBEAT_RETENTION_SECONDS = 3600.0
 """Heartbeats older than this are deleted."""
@@ -68,7 +70,7 @@ class WalStats:
 
 @dataclass(frozen=True, slots=True)
 class DeliveryDeadlines:
-    """The default retry window and the explicit-ack deadline, in seconds.
+    """How long a delivery may be retried by default, and how long it may wait for an explicit ack, in seconds.
 
     A delivery past these deadlines no longer counts toward the oldest open receipt.
     """
@@ -80,11 +82,13 @@ class DeliveryDeadlines:
 DEFAULT_DEADLINES = DeliveryDeadlines()
 
 _PROBE_KILOBYTES = 1000
-"""Size of the disk space probe. It takes a few milliseconds and exceeds the amount by which a table grows at once."""
+"""Amount of data written to check for free disk space. It exceeds the amount by which a table grows at once, and takes
+a few milliseconds to write.
+"""
 
 
 LAG_SCAN_SIZE = 20_000
-"""Number of endpoints per lag query, which takes about 200 ms on the server."""
+"""Number of endpoints whose delivery lag is measured in one query. Such a query takes about 200 ms on the server."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -22,7 +22,9 @@ STEP_TIMEOUT_SECONDS = 30.0
 
 @dataclass(frozen=True, slots=True)
 class RetentionPeriods:
-    """Retention in days for events (from receipt closing), dead letters (from failure) and attempts."""
+    """Retention periods in days. `delivered_days` applies to an event, from when its receipt closes. `dead_days`
+    applies to a dead letter, from when it failed. `attempts_days` applies to attempt records.
+    """
 
     delivered_days: int = 30
     dead_days: int = 90
@@ -39,7 +41,7 @@ class PruneResult(StrEnum):
     THINNED = "thinned"
     """The partition was rewritten with only the few events that must be kept."""
     KEPT = "kept"
-    """Too many events must be kept, so nothing was deleted."""
+    """Nothing was deleted, because too many of the day's events must still be kept."""
     ELSEWHERE = "elsewhere"
     """Another process is pruning this day."""
     ABSENT = "absent"
@@ -65,7 +67,11 @@ class ExpiredDeadLetters:
 
 @dataclass(frozen=True, slots=True)
 class RetentionBacklog:
-    """The numbers of overdue days: attempts not dropped, events not pruned, and pruned days not swept."""
+    """How many days of data retention is behind on.
+
+    `attempts` counts days whose attempts were not dropped, and `events` counts days whose events were not pruned.
+    `unswept` counts pruned days whose receipts and deliveries were not deleted.
+    """
 
     attempts: int
     events: int
@@ -74,7 +80,7 @@ class RetentionBacklog:
 
 @dataclass(frozen=True, slots=True)
 class UnsweptDay:
-    """A pruned day whose receipts and deliveries may still exist."""
+    """A day whose events were deleted from the journal, but whose receipts and deliveries may still exist."""
 
     day: date
     pruned_at: datetime
@@ -82,7 +88,9 @@ class UnsweptDay:
 
 @dataclass(frozen=True, slots=True)
 class SweepResult:
-    """The numbers of rows deleted by a sweep. `reached` is the next cursor, or None at the end."""
+    """The numbers of receipts and deliveries of pruned events that one batch deleted. `reached` is the next cursor, or
+    None at the end.
+    """
 
     receipts: int
     deliveries: int
@@ -159,7 +167,7 @@ class Retention:
         return PrunedDay(day, PruneResult(row["result"]), row["gone"], row["kept"])
 
     async def days_to_sweep(self) -> list[UnsweptDay]:
-        """Return the pruned days that have not been fully swept, oldest first."""
+        """Return the days whose events were pruned but whose receipts and deliveries may remain, oldest first."""
         async with self._database.connection(self._step_seconds) as connection:
             return [UnsweptDay(*row) for row in await connection.fetch(statements.text("days_to_sweep"))]
 

@@ -1,6 +1,7 @@
 """Record explicit acknowledgments and handle those that never arrive.
 
-An ack counts once, however late or often it arrives. Exactly one ack closes a receipt.
+An ack counts once, however late or often it arrives. When several acks for a receipt arrive together, only one of them
+is reported as having closed the receipt.
 """
 
 from __future__ import annotations
@@ -97,7 +98,8 @@ class AckStore:
     async def reconcile(self, *, batch: int, deadline_seconds: float, max_generations: int) -> ReconcileResult:
         """Re-drive up to `batch` received deliveries whose ack deadline has passed.
 
-        A delivery is dead-lettered after `max_generations`. A manual re-drive resets that count.
+        A delivery that has missed the deadline `max_generations` times is dead-lettered instead. A manual re-drive
+        resets that count.
         """
         async with self._database.connection() as connection:
             rows = await connection.fetch(

@@ -24,7 +24,9 @@ LEADER_IDLE_TIMEOUT_SECONDS = 5.0
 """Idle time after which the server frees the lock. The leader must query more often than this."""
 
 MAX_ENDPOINTS, MAX_OPEN_ENDPOINTS = 512, 64
-"""Limits per scan on all endpoints and on unblocked, non-suspect endpoints. They must match `find_ready`."""
+"""`MAX_ENDPOINTS` limits the endpoints that one scan visits. `MAX_OPEN_ENDPOINTS` limits how many of them may be
+unblocked and responsive. Both values must match the `find_ready` statement.
+"""
 
 MAX_PER_ENDPOINT = 2_000
 """Maximum number of deliveries per endpoint in one scan, regardless of the number of dispatchers."""
@@ -37,8 +39,8 @@ ReadyDelivery = tuple[UUID, datetime | None]
 class ReadyQueue:
     """An endpoint's claimable deliveries in due order. `rows` is empty if the endpoint is blocked.
 
-    `block_marker` changes whenever the endpoint has been blocked. `is_suspect` means that it failed to respond last
-    time or has not responded recently.
+    `block_marker` changes whenever the endpoint has been blocked. `is_suspect` means that the endpoint failed to
+    respond last time or has not responded recently.
     """
 
     endpoint_id: UUID
@@ -100,7 +102,9 @@ class PublisherSession:
         )
 
     async def seconds_to_next_due(self) -> float | None:
-        """Return `Queue.seconds_to_next_due` for a process with nothing in flight."""
+        """Return the seconds until a delivery can be claimed, as `Queue.seconds_to_next_due` does for a process with
+        nothing in flight.
+        """
         everything = FULL_ALLOWANCE
         seconds: float | None = await self._connection.fetchval(
             statements.text("next_due"),

@@ -27,7 +27,7 @@ from relay.store.db.database import Database
 from relay.store.replication.quorum import ReplicationStatus, XidEpoch, read_replication_status
 
 NO_XID_EPOCH = XidEpoch(timeline=-1, session=-1)
-"""The placeholder for an empty claim."""
+"""The `XidEpoch` of a claim that returned no deliveries. It matches no real database session."""
 
 _WRITTEN_BY, _EVENT_AGE = 22, 23  # Column indexes, which are faster than names.
 
@@ -41,10 +41,10 @@ _LEASE_EXPIRED = (
 """The reason shown for an attempt whose lease expired."""
 
 UNBOUNDED = 1_000_000
-"""A concurrency window larger than any endpoint's limit."""
+"""A concurrency limit so high that it never restricts a claim."""
 
 PROBE_GRACE_SECONDS = 5.0
-"""Extra time after a probe's timeout before another delivery may probe."""
+"""Extra time after a circuit breaker's probe request times out before another delivery may become the probe."""
 
 _PAIRS = msgspec.json.Decoder(tuple[tuple[str, str], ...])
 
@@ -82,11 +82,12 @@ class Claim:
 
 @dataclass(frozen=True, slots=True)
 class Allowance:
-    """The number of deliveries that this process may claim per endpoint: its window minus its busy count.
+    """The number of deliveries that this process may claim per endpoint: the endpoint's concurrency limit minus its
+    deliveries in flight.
 
-    `endpoints`, `busy` and `windows` are parallel sequences. Unlisted endpoints have the window `others`. `suspect`
-    limits the total across suspect endpoints. `stuck` lists endpoints that have been at their concurrency limit long
-    enough to record a deferral.
+    `endpoints`, `busy` (deliveries in flight) and `windows` (concurrency limits) are parallel sequences. Unlisted
+    endpoints have the limit `others`. `suspect` limits the total across unresponsive endpoints. `stuck` lists endpoints
+    that have been at their concurrency limit long enough to record a deferral.
     """
 
     endpoints: Sequence[UUID] = ()
@@ -103,7 +104,9 @@ FULL_ALLOWANCE = Allowance()
 
 @dataclass(frozen=True, slots=True)
 class QueueLimits:
-    """The circuit breaker policy (None disables it) and the probe timeout for endpoints without their own."""
+    """The queue's circuit breaker settings. A `breaker` of None disables circuit breaking. `timeout_seconds` is the
+    timeout of a probe request to an endpoint that has no timeout of its own.
+    """
 
     breaker: BreakerPolicy | None = field(default_factory=BreakerPolicy)
     timeout_seconds: float = 10.0
@@ -126,9 +129,10 @@ class BreakerTransition:
 class RecordResult:
     """The result of recording a batch of attempts.
 
-    `lost` holds the (delivery, token) pairs whose lease was lost, and `acked_concurrently` holds those that an explicit
-    ack had already completed. `closed` maps closed receipts to their outcomes. `blocked` holds the endpoints that were
-    disabled, or blocked by a circuit breaker or a hold. A hold also covers endpoints with the same credential.
+    `lost` holds the (delivery, token) pairs whose lease was lost, and `acked_concurrently` holds the pairs that an
+    explicit ack had already completed. `closed` maps closed receipts to their outcomes. `blocked` holds the endpoints
+    that were disabled, blocked by a circuit breaker, or paused after a 429. A pause also covers endpoints with the same
+    credential.
     """
 
     lost: frozenset[tuple[UUID, UUID]]
@@ -190,9 +194,9 @@ class Queue:
     async def record(self, attempts: Sequence[AttemptRecord]) -> RecordResult:
         """Store attempts and update their deliveries, receipts and endpoint states in one transaction.
 
-        This is idempotent: repeating an attempt changes nothing and reports its original effect. An attempt whose lease
-        was lost is stored and reported in `lost`. An attempt can also disable its endpoint, or put a hold on it and on
-        all endpoints that share its credential.
+        Recording is idempotent: repeating an attempt changes nothing and reports its original effect. An attempt whose
+        lease was lost is stored and reported in `lost`. An attempt can also disable its endpoint, or temporarily pause
+        sending to every endpoint that has the same credential.
         """
         policy = self._limits.breaker
         async with self._records.connection() as connection:
@@ -227,7 +231,9 @@ class Queue:
         return {row[0] for row in rows}
 
     async def release(self, leases: Sequence[tuple[UUID, UUID]], *, delay_seconds: float = 0.0) -> int:
-        """Release unsent (delivery, token) leases without counting an attempt. Return how many were still held."""
+        """Release unsent (delivery, token) leases without counting an attempt. Return how many of the leases were still
+        valid.
+        """
         async with self._records.connection() as connection:
             rows = await connection.fetch(
                 statements.text("hand_back"),
@@ -288,13 +294,14 @@ class Queue:
     async def seconds_to_next_due(self, allowance: Allowance = FULL_ALLOWANCE) -> float | None:
         """Return the seconds until a delivery can be claimed: negative if one is due, and None if none is scheduled.
 
-        Endpoints with no room in `allowance` are ignored, because time alone does not unblock them. Timed blocks are
-        included, and an endpoint with a probe in flight is rechecked soon. After an empty claim, the caller can sleep
-        this long.
+        Endpoints with no free concurrency slot in `allowance` are ignored, because time alone does not unblock them.
+        The result accounts for blocks that end at a known time, such as a rate limit or a circuit breaker's cooldown.
+        An endpoint with a probe in flight is rechecked soon. After an empty claim, the caller can sleep for the
+        returned time.
 
         Only the first 512 endpoints with a backlog are checked. A retry for a later endpoint waits at most
-        `RELAY_POLL_SECS` plus two rotations, at 10 ms per 512 endpoints. That is 1.4 s with the default poll and 10,000
-        backlogs. Checking all of them would add up to 80 ms to every sleep to save at most a second.
+        `RELAY_POLL_SECS` plus two passes over all endpoints, at 10 ms per 512 endpoints. That is 1.4 s with the default
+        poll and 10,000 backlogs. Checking every endpoint would add up to 80 ms to every sleep to save at most a second.
         """
         async with self._claims.connection() as connection:
             seconds: float | None = await connection.fetchval(

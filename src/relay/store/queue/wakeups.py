@@ -23,7 +23,7 @@ PING_TIMEOUT_SECONDS = 5.0
 
 
 class WakeupSender:
-    """A sender of wake-ups. Its pool should commit asynchronously."""
+    """Sends the PostgreSQL notifications that wake dispatchers. `database` should commit asynchronously."""
 
     def __init__(self, database: Database) -> None:
         self._database = database

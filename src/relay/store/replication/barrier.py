@@ -29,19 +29,21 @@ from relay.store.replication.quorum import Lsn, ReplicationStatus, check_quorum_
 logger = logging.getLogger(__name__)
 
 APPLICATION_NAME = "relay gateway barrier"
-"""The `application_name` of the barrier's connection."""
+"""The `application_name` of the connection that waits for standbys to confirm commits."""
 
 BARRIER_TIMEOUT_SECONDS = 5.0
-"""Time limit for one barrier."""
+"""Time limit for one barrier, which is an empty synchronous commit that waits for the standbys."""
 
 FORGOTTEN_FACTOR = 2
-"""A barrier that is this many times older than its time limit belongs to a process that was killed."""
+"""A synchronous commit that has waited this many times its time limit is assumed to belong to a killed process."""
 
 POLL_SECONDS = 0.1
-"""How long to poll the standbys before sending a barrier."""
+"""How long to poll the standbys' progress before making a synchronous commit to wait for them."""
 
 MIN_POLL_INTERVAL_SECONDS = 0.001
-"""The initial poll interval. It then grows to a quarter of the elapsed time, which keeps the added latency small."""
+"""The first interval between polls of the standbys. The interval then grows to a quarter of the elapsed time, which
+keeps the added latency small.
+"""
 
 CANCEL_AGAIN_SECONDS = 1.0
 
@@ -49,7 +51,7 @@ PAUSE_SECONDS = 0.01
 """Delay between checks while the server is configured correctly but standbys lag."""
 
 MISSING_PAUSE_SECONDS = 0.25
-"""Delay between barriers while the quorum is missing."""
+"""Delay between checks of the standbys while the quorum is unavailable."""
 
 
 async def commit_barrier(connection: Connection) -> Lsn:
@@ -79,7 +81,8 @@ class _Waiter(NamedTuple):
 
 
 class Barrier:
-    """A process's shared wait for the quorum. Use it inside `async with barrier.running():`.
+    """Waits for the quorum to confirm commits, with one check shared by all callers in the process. Use it inside
+    `async with barrier.running():`.
 
     `quorum` counts servers including the primary, so a quorum of 1 never waits. `seconds` is each caller's timeout.
     """
@@ -105,7 +108,7 @@ class Barrier:
         self._waiting: list[_Waiter] = []
         self._wakeup = asyncio.Event()
         self._missing_since: float | None = None
-        self._barrier_pid: int | None = None  # The backend process that is waiting on a barrier.
+        self._barrier_pid: int | None = None  # The backend process whose commit is waiting for standbys.
         self.missing: str | None = None
         self.timeline = 0
         self.names: tuple[str, ...] = ()
@@ -145,7 +148,7 @@ class Barrier:
 
     @asynccontextmanager
     async def running(self) -> AsyncIterator[None]:
-        """Run the background task that sends barriers while callers are waiting or the quorum is missing."""
+        """Run the background task that checks the standbys while callers are waiting or the quorum is unavailable."""
         if self._quorum == 1:
             self._emit(DurabilityKnown(*self.durability))
             yield
@@ -196,7 +199,10 @@ class Barrier:
             return await read_replication_status(connection, lsn, check_session=True)
 
     async def _poll_standbys(self, connection: Connection) -> ReplicationStatus | None:
-        """Poll until the standbys reach the primary's current flush position. Return None if a barrier is needed."""
+        """Poll until the standbys reach the primary's current flush position.
+
+        Return None if polling cannot confirm that in time. The caller must then wait with a synchronous commit.
+        """
         started = self._runtime.monotonic()
         status = await read_replication_status(connection, check_session=True)
         while not status.replaces_barrier(self._quorum):
@@ -250,7 +256,7 @@ class Barrier:
             self._missing_since = self._runtime.monotonic()
             self._emit(QuorumLost(reason))
         self.missing = reason
-        self._wakeup.set()  # Start probing, because rejected callers will not trigger barriers.
+        self._wakeup.set()  # Start probing, because rejected callers will not trigger checks.
 
     def _mark_quorum_regained(self) -> None:
         if self._missing_since is not None:
@@ -258,7 +264,9 @@ class Barrier:
         self._missing_since = self.missing = None
 
     async def _cancel_barriers(self) -> None:
-        """Cancel this process's abandoned barrier and any left by killed processes."""
+        """Cancel the synchronous commit that this process stopped waiting for, and any such commits left by killed
+        processes.
+        """
         pid, self._barrier_pid = self._barrier_pid, None
         if pid is None:
             return

@@ -20,16 +20,18 @@ Lsn = int
 """A WAL position in bytes."""
 
 VOID_AFTER_SECONDS = 0.05
-"""Minimum time between an event's commit and its voiding. An event that is confirmed sooner cannot be void."""
+"""Minimum time after its commit before an unconfirmed event may be voided (canceled). An event that the quorum confirms
+sooner cannot have been voided.
+"""
 
 _XID_MODULUS = 1 << 32
 
 
 class XidEpoch(NamedTuple):
-    """The scope in which transaction ids are comparable.
+    """The PostgreSQL timeline and session within which transaction ids can be compared.
 
-    Ids can be reused after a failover, or after a crash that lost unflushed transactions. Both end the session that
-    read them.
+    Ids can be reused after a failover, or after a crash that lost unflushed transactions. Either failure also ends the
+    session that read the ids.
     """
 
     timeline: int
@@ -51,8 +53,8 @@ class ReplicatedSnapshot:
     def covers(self, numbering: XidEpoch, before_xid: int, written_by: int) -> bool:
         """Return whether a committed transaction has reached the quorum.
 
-        `written_by` is the low 32 bits of its id, which precedes `before_xid`. An id too old to reconstruct from 32
-        bits is treated as newer, which is the safe error.
+        `written_by` is the low 32 bits of the transaction's id, which is lower than `before_xid`. An id too old to
+        reconstruct from 32 bits is treated as newer, which can only delay its confirmation.
         """
         newest = before_xid - 1
         xid = newest - (newest - written_by) % _XID_MODULUS
@@ -65,8 +67,8 @@ class ReplicationStatus:
     """The replication state at one time.
 
     `streaming` counts the connected listed standbys, and `standbys` counts those that have flushed up to `lsn`.
-    `releasing` counts the currently synchronous standbys that have done so. `horizon` applies only if `lsn` was the end
-    of the flushed WAL.
+    `releasing` counts the currently synchronous standbys that have flushed that far. `horizon` identifies the
+    transactions that had committed, and is valid only if `lsn` was the end of the flushed WAL.
     """
 
     lsn: Lsn

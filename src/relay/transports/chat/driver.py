@@ -39,7 +39,9 @@ CHAT_DEFAULTS: Mapping[str, object] = {
     "retry": dict(CHAT_RETRY_OVERRIDES),
     "signature": SignatureProfile.NONE,
 }
-"""With one message in flight, a rate-limiting platform returns one 429 instead of many, and messages arrive in order
+"""The default options of chat endpoints.
+
+With one message in flight, a rate-limiting platform returns one 429 instead of many, and messages arrive in order
 unless one is retried. The rate is slightly below Discord's limit per webhook, because each 429 counts toward an IP ban.
 Rate limiting can last for hours during a backlog, so retries span a day.
 """
@@ -56,18 +58,20 @@ class ChatDriver(TransportDriver):
     url_help: str
     """The error message for an invalid chat URL."""
     token_format: re.Pattern[str]
-    """A valid token. The group `secret` is the part that must not be shown."""
+    """The pattern of a valid token. Its capture group `secret` is the part that must not be shown."""
     credential_help: str
     """The error message for an invalid token."""
     log_redaction: tuple[str, re.Pattern[str]]
-    """A required substring and a pattern that finds a token in a log line. The group `kept` is not redacted."""
+    """How to find a token in a log line: a substring that the line must contain, and a pattern that matches the token.
+    The pattern's capture group `kept` is not redacted.
+    """
 
     @abstractmethod
     def is_chat_id(self, text: str) -> bool: ...
 
     @abstractmethod
     def exposed_token_error(self, path: str) -> str | None:
-        """Return an error message if a path below the base URL contains a token. The message must not quote it."""
+        """Return an error message if a path below the base URL contains a token. The message must omit the token."""
 
     @abstractmethod
     def request_path(self, chat_id: str, token: str) -> str:
@@ -79,7 +83,7 @@ class ChatDriver(TransportDriver):
 
     @abstractmethod
     def interpret(self, result: SendResult) -> SendResult:
-        """Add the meaning of the platform's response to the result."""
+        """Return the result with the error details, retry delay and status from the platform's response body."""
 
     def has_scheme(self, url: str) -> bool:
         scheme = _SCHEME.match(url)
@@ -93,7 +97,7 @@ class ChatDriver(TransportDriver):
         return chat_id if self.is_chat_id(chat_id) else EgressRejection(EgressRejectionReason.HOST, self.url_help)
 
     def parse_token(self, text: str) -> str:
-        """Return the secret part of a token, or raise `InvalidSecret` without quoting it."""
+        """Return the secret part of a token, or raise `InvalidSecret` with a message that omits the token."""
         match = self.token_format.fullmatch(text) if len(text) <= MAX_TOKEN_LENGTH else None
         if match is None:
             raise InvalidSecret(f"{self.credential_help}; at most {MAX_TOKEN_LENGTH} characters")

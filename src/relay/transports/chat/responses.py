@@ -13,7 +13,7 @@ _MAX_DETAIL_LENGTH = 300
 """Maximum number of characters kept from a platform's error message."""
 
 _MAX_RETRY_AFTER_SECONDS = 1e9
-"""Longer delays are reduced to this. Classification applies a lower cap later."""
+"""Maximum retry delay accepted from a platform's response body. A lower cap is applied when the retry is scheduled."""
 
 _decode = msgspec.json.Decoder(dict[str, object]).decode
 
@@ -27,7 +27,10 @@ def json_body(result: SendResult) -> Mapping[str, object]:
 
 
 def with_retry_after(result: SendResult, requested: object) -> SendResult:
-    """Add the requested seconds, rounded up, as the first `Retry-After`, unless a header already asks for as long."""
+    """Add a `Retry-After` header with the `requested` seconds, rounded up, before the result's other headers.
+
+    Return the result unchanged if an existing header already asks for at least that long.
+    """
     if isinstance(requested, bool) or not isinstance(requested, int | float) or not requested > 0:
         return result
     seconds = math.ceil(min(requested, _MAX_RETRY_AFTER_SECONDS))

@@ -9,7 +9,7 @@ from relay.domain.endpoints.config import Destination
 from relay.transports.redaction import Redactor
 
 _MIN_CREDENTIAL_LENGTH = 8
-"""Shorter values are not redacted from responses. They make poor credentials and are often ordinary words."""
+"""Minimum length of a credential that is redacted from responses. Shorter values are often ordinary words."""
 
 _TOKEN_IN_PATH = re.compile(r"(?P<kept>/(?:bot[0-9]+:|webhooks/[0-9]+/|services/T[^/]*/B[^/]*/))(?P<token>[^/]+)")
 """The token in a Telegram, Discord or Slack URL that is used as a plain HTTP endpoint."""
@@ -17,8 +17,10 @@ _TOKEN_IN_PATH = re.compile(r"(?P<kept>/(?:bot[0-9]+:|webhooks/[0-9]+/|services/
 SIGNATURE = re.compile(
     rb"(?P<kept>\b(?:v1[=,]|sha256=))(?:[0-9a-f]{64}|[0-9A-Za-z+/]{43}=|[0-9a-f]{8,63}\Z|[0-9A-Za-z+/]{8,43}\Z)"
 )
-"""A signature of any profile. It lets anyone replay the request, indefinitely with some profiles. A signature that is
-cut off by the snippet's end also matches, because the rest might be guessed."""
+"""Matches a request signature in any of Relay's formats. A leaked signature lets anyone replay the request,
+indefinitely with some formats. A signature cut off at the end of the stored response also matches, because the rest
+might be guessed.
+"""
 
 
 def build_redactor(destination: Destination) -> Redactor:

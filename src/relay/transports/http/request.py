@@ -28,7 +28,8 @@ Headers = tuple[tuple[str, str], ...]
 class HttpDestination:
     """An HTTP destination with the precomputed parts of its requests.
 
-    `overlap_signer` also signs with the previous secret, if there is one. `traces` samples traces that start here.
+    `overlap_signer` signs with both the current secret and the previous secret, if there is one. If `traces` is true, a
+    trace that starts with a delivery attempt is marked as sampled.
     """
 
     revision: int
@@ -79,7 +80,8 @@ def prepare(
 
 
 def build(claimed: ClaimedDelivery, prepared: HttpDestination, *, timestamp: int, entropy: bytes) -> OutboundRequest:
-    # A delivery that was claimed before a rotation does not have `sign_with_previous` set, so compare revisions too.
+    # A delivery claimed before the secret was replaced does not have `sign_with_previous` set, so compare revisions
+    # too.
     rotating = claimed.sign_with_previous or claimed.endpoint_revision < prepared.revision
     signer = prepared.overlap_signer if rotating else prepared.signer
     return OutboundRequest(

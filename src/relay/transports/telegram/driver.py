@@ -13,7 +13,9 @@ from relay.transports.chat.text import LengthUnit, render_payload, truncate
 from relay.transports.telegram import responses
 
 _MAX_TEXT_LENGTH = 4096
-"""Telegram's servers count code points, but its documentation counts UTF-16 units. The latter is safe for both."""
+"""Maximum message length. Telegram's servers count code points, but its documentation counts UTF-16 units. Relay counts
+UTF-16 units, which satisfies both.
+"""
 
 _NUMBER = re.compile(r"-?[1-9][0-9]{0,19}")
 _CHANNEL = re.compile(r"@[A-Za-z][A-Za-z0-9_]{3,31}")
