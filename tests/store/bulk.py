@@ -34,7 +34,7 @@ create temporary table bulk_events on commit drop as
 select n, (lpad(to_hex(floor(extract(epoch from e.due_at) * 1000)::bigint), 12, '0') || '7000'
            || '8' || lpad(to_hex(n >> 16), 3, '0') || lpad(to_hex(n & 65535), 4, '0') || '00000000')::uuid as receipt,
        case when n <= $1::integer * $3::double precision then $2::integer else 1 + n % $2::integer end as target,
-        e.due_at
+       e.due_at
 from generate_series(1, $1::integer) as n
 cross join lateral (select now() - $4::interval + n * $5::interval as due_at) e
 """

@@ -1,12 +1,12 @@
-// A webhook receiver as a customer would write one in JavaScript: `receiver.py` tells what it does and how it is called.
-// It stands beside the `node_modules` that hold its library.
+// A webhook receiver as a customer would write it in JavaScript. See `receiver.py` for its behavior and usage.
+// It runs next to the `node_modules` directory that contains its library.
 
 import { createHash } from "node:crypto";
 import { createServer } from "node:http";
 
 const FRESH_SECONDS = 300;
 
-// Each library, as its documentation asks to be called: given the raw body, true or a return means verified.
+// Call each library on the raw body, as its documentation describes. Returning true, or not throwing, means verified.
 const LIBRARIES = {
   async standardwebhooks() {
     const { Webhook } = await import("standardwebhooks");

@@ -1,13 +1,13 @@
-"""A webhook receiver as a customer would write one in Python: a small HTTP server around the library of a vendor.
+"""A webhook receiver as a customer would write it in Python: a small HTTP server around a vendor's library.
 
-It is a program of its own and knows nothing of Relay: `python receiver.py LIBRARY` listens on a free port of loopback,
-prints it as a line of JSON and runs until its stdin ends. Its hooks are paths:
+It does not import Relay. `python receiver.py LIBRARY` listens on a free loopback port, prints the port as a line of
+JSON, and runs until stdin closes. Each path is a separate hook:
 
-    POST /NAME   a delivery: 204 if the library verifies it, 401 if not; while the hook is busy, 503 for what verifies
-    PUT /NAME    what the hook trusts: {"secrets": [text, ...], "busy": how many deliveries are turned away first}
-    GET /NAME    what was delivered so far, in order, with the hash of the bytes as they arrived
+    POST /NAME   Receive a delivery. Returns 401 if verification fails, 503 while the hook is busy, and otherwise 204.
+    PUT /NAME    Configure the hook: {"secrets": [text, ...], "busy": the number of deliveries to reject first}.
+    GET /NAME    List the deliveries so far, in order, each with the hash of its raw body.
 
-`receiver.mjs` is the same in JavaScript.
+`receiver.mjs` is the JavaScript equivalent.
 """
 
 from __future__ import annotations
@@ -26,11 +26,11 @@ from typing import Any
 FRESH_SECONDS = 300
 
 Verify = Callable[[bytes, Mapping[str, str], str], None]
-"""Raises something unless this body with these headers (names in lower case) bears the signature of this secret."""
+"""Raises an exception unless the body and headers (with lowercase names) are signed with the secret."""
 
 
 def _standardwebhooks() -> Verify:
-    import standardwebhooks  # noqa: PLC0415 - each program has one library
+    import standardwebhooks  # noqa: PLC0415 - each process loads only one library
 
     def verify(body: bytes, headers: Mapping[str, str], secret: str) -> None:
         standardwebhooks.Webhook(secret).verify(body, dict(headers), json_parse=False)
@@ -39,7 +39,7 @@ def _standardwebhooks() -> Verify:
 
 
 def _svix() -> Verify:
-    import svix.webhooks  # noqa: PLC0415 - each program has one library
+    import svix.webhooks  # noqa: PLC0415 - each process loads only one library
 
     def verify(body: bytes, headers: Mapping[str, str], secret: str) -> None:
         svix.webhooks.Webhook(secret).verify(body, dict(headers))
@@ -48,7 +48,7 @@ def _svix() -> Verify:
 
 
 def _stripe() -> Verify:
-    import stripe  # noqa: PLC0415 - each program has one library
+    import stripe  # noqa: PLC0415 - each process loads only one library
 
     def verify(body: bytes, headers: Mapping[str, str], secret: str) -> None:
         stripe.WebhookSignature.verify_header(body, headers["stripe-signature"], secret, FRESH_SECONDS)
@@ -57,7 +57,7 @@ def _stripe() -> Verify:
 
 
 def _documented() -> Verify:
-    """No library: what the documentation of each profile asks of a receiver, over the bytes, which may be any."""
+    """Verify the raw bytes without a library, as each profile's documentation describes."""
 
     def verify(body: bytes, headers: Mapping[str, str], secret: str) -> None:
         at, given, expected = _expected(body, headers, secret)
@@ -70,7 +70,7 @@ def _documented() -> Verify:
 
 
 def _expected(body: bytes, headers: Mapping[str, str], secret: str) -> tuple[str | None, list[str], str]:
-    """The time that was signed, if any; the signatures that came; the one that should be among them."""
+    """Return the signed timestamp, if any, the received signatures, and the expected signature."""
 
     def code(key: bytes, signed: bytes) -> bytes:
         return hmac.new(key, signed, hashlib.sha256).digest()
@@ -100,7 +100,7 @@ LIBRARIES: Mapping[str, Callable[[], Verify]] = {
 
 
 class Hook:
-    """What one path trusts and has seen."""
+    """The secrets and received deliveries of one path."""
 
     def __init__(self) -> None:
         self.secrets: list[str] = []
@@ -109,7 +109,7 @@ class Hook:
 
 
 class Hooks:
-    """All paths, for the threads of all connections."""
+    """All hooks, shared by the connection threads."""
 
     def __init__(self, verify: Verify) -> None:
         self._verify = verify
@@ -117,18 +117,18 @@ class Hooks:
         self._hooks: dict[str, Hook] = {}
 
     def set(self, path: str, wanted: Mapping[str, Any]) -> None:
-        """Replace what a hook trusts."""
+        """Replace a hook's configuration."""
         with self._lock:
             hook = self._hooks.setdefault(path, Hook())
             hook.secrets, hook.busy = list(wanted["secrets"]), int(wanted["busy"])
 
     def seen(self, path: str) -> list[dict[str, Any]]:
-        """What a hook has seen."""
+        """Return the deliveries that a hook has received."""
         with self._lock:
             return list(self._hooks[path].seen)
 
     def deliver(self, path: str, headers: Mapping[str, str], body: bytes) -> tuple[int, str]:
-        """Judge one delivery; answers the status and why it is not 204."""
+        """Verify one delivery. Return the status and, unless it is 204, the reason."""
         arrived_at = time.time()
         with self._lock:
             hook = self._hooks[path]
@@ -137,7 +137,7 @@ class Hooks:
         for secret in secrets:
             try:
                 self._verify(body, headers, secret)
-            except Exception as refusal:  # noqa: BLE001 - whatever a library raises is its way of refusing
+            except Exception as refusal:  # noqa: BLE001 - each library rejects with its own exception type
                 why = f"{type(refusal).__name__}: {refusal}"
             else:
                 status, why = 204, ""
@@ -154,7 +154,7 @@ class Hooks:
 
 
 class Connection(BaseHTTPRequestHandler):
-    """One connection, kept for as many requests as the client likes."""
+    """A handler for one keep-alive connection."""
 
     protocol_version = "HTTP/1.1"
     hooks: Hooks
@@ -162,22 +162,22 @@ class Connection(BaseHTTPRequestHandler):
     def do_POST(self) -> None:
         headers = {name.lower(): value for name, value in self.headers.items()}
         status, why = self.hooks.deliver(self.path, headers, self._body())
-        self._answer(status, why.encode())
+        self._respond(status, why.encode())
 
     def do_PUT(self) -> None:
         self.hooks.set(self.path, json.loads(self._body()))
-        self._answer(204)
+        self._respond(204)
 
     def do_GET(self) -> None:
-        self._answer(200, json.dumps(self.hooks.seen(self.path)).encode())
+        self._respond(200, json.dumps(self.hooks.seen(self.path)).encode())
 
     def log_message(self, format: str, *args: object) -> None:  # noqa: A002 - named by the library
-        """Say nothing; the tests ask."""
+        """Suppress the access log."""
 
     def _body(self) -> bytes:
         return self.rfile.read(int(self.headers["content-length"]))
 
-    def _answer(self, status: int, body: bytes = b"") -> None:
+    def _respond(self, status: int, body: bytes = b"") -> None:
         self.send_response(status)
         if status != 204:
             self.send_header("content-length", str(len(body)))
@@ -187,14 +187,14 @@ class Connection(BaseHTTPRequestHandler):
 
 
 class Server(ThreadingHTTPServer):
-    """All connections, a thread each."""
+    """A server with one thread per connection."""
 
     daemon_threads = True
     request_queue_size = 128
 
 
 def main() -> None:
-    """Serve until stdin ends."""
+    """Serve until stdin closes."""
     Connection.hooks = Hooks(LIBRARIES[sys.argv[1]]())
     with Server(("127.0.0.1", 0), Connection) as server:
         sys.stdout.write(json.dumps({"port": server.server_address[1]}) + "\n")

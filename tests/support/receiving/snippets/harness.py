@@ -1,4 +1,4 @@
-"""Hands requests to the snippet before it, one a line; answers each status and how often the work was done."""
+"""Pass one request per line to the preceding snippet, and print each status and the number of times it did work."""
 
 import base64
 import json
@@ -14,4 +14,4 @@ for line in sys.stdin:
     request = json.loads(line)
     names = {name.title(): value for name, value in request["headers"].items()}
     status = receive(names, base64.b64decode(request["body"]))  # type: ignore[name-defined] # noqa: F821 - the snippet's
-    print(status, len(works))  # noqa: T201 - its output is the answer
+    print(status, len(works))  # noqa: T201 - the test reads this output
