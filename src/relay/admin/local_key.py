@@ -1,7 +1,7 @@
 """Create an API key directly in the database (`relay keys create --local`).
 
-This creates the first key for a gateway that listens on a public address and cannot start without one. It also restores
-access when all keys are lost. It grants nothing that database access does not already give.
+The command creates the first key for a gateway that listens on a public address and cannot start without a key. The
+command also restores access when all keys are lost. It grants nothing that database access does not already give.
 """
 
 from __future__ import annotations

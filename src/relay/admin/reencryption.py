@@ -1,7 +1,7 @@
-"""Re-encrypt all stored secrets with the newest key and retire the older keys (`relay keys reencrypt`).
+"""Re-encrypt all stored secrets with the newest key, and mark the older keys as retired (`relay keys reencrypt`).
 
-A key is retired only when no process can ever need it again. A key that has never been used is not retired, because it
-may be the next key in a rotation.
+A key is retired only when no process can ever need it again. A key that has never been used is not retired, because the
+operator may be about to switch to it.
 """
 
 from __future__ import annotations
@@ -26,7 +26,9 @@ BATCH_SIZE = 200
 
 TIMEOUT_SECONDS = 10.0
 MAX_PASSES = 20
-"""Running processes may still encrypt with an older key, so more than one pass may be needed."""
+"""The maximum number of passes over all secrets. One pass may not be enough, because running processes may still
+encrypt with an older key.
+"""
 
 SERVICES = ("relay gateway", "relay dispatcher")
 """The `application_name` prefixes of the services' connections."""
@@ -39,9 +41,9 @@ OnProgress = Callable[[int, int], None]
 class ReencryptionResult:
     """The result of a re-encryption.
 
-    `unreadable` lists the users of secrets that no key can decrypt, and `unused` counts such secrets that are no longer
-    used. `lost` counts keys that encrypted secrets but are not configured, which prevents startup. `given_up` counts
-    missing keys that no longer prevent it. `keys` lists the configured keys in order.
+    `unreadable` lists the endpoints and sources whose secrets no key can decrypt. `unused` counts undecryptable secrets
+    that nothing uses any more. `lost` counts keys that encrypted secrets but are not configured, which prevents
+    startup. `given_up` counts missing keys that no longer prevent startup. `keys` lists the configured keys in order.
     """
 
     reencrypted: int
@@ -83,7 +85,9 @@ async def reencrypt(
 
 
 async def _register_keys(installation: Installation, database: Database, *, give_up: bool) -> list[KeyMarker]:
-    """Return the markers of missing keys. Raise `CannotRun` if running services may lack the newest key."""
+    """Register the configured keys, and return the database's records of keys that are no longer configured. Raise
+    `CannotRun` if running services may lack the newest key.
+    """
     vault = installation.vault()
     if vault.newest not in await registered_keys(database, vault) and await Reencryption(database, vault).sessions(
         SERVICES

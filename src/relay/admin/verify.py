@@ -1,10 +1,10 @@
 """Verify the whole journal and its receipts and deliveries (`relay verify`).
 
-The scan first checks each partition's positions, up to the head at the start of the run. It then matches events,
-receipts and deliveries by id, one day at a time, and finally checks the idempotency keys.
+The scan first checks each partition's positions, up to the last position at the start of the run. It then matches
+events, receipts and deliveries by id, one day at a time, and finally checks the idempotency keys.
 
-It is safe on a live system. Each query reads one snapshot of settled rows, and a violation counts only if a second
-query confirms it. Only one window of rows is in memory, and an interrupted scan leaves nothing behind.
+The scan is safe on a live system. Each query reads one consistent snapshot, and a violation counts only if a second
+query confirms it. Only one batch of rows is in memory, and an interrupted scan leaves nothing behind.
 """
 
 from __future__ import annotations
@@ -59,7 +59,7 @@ class AdaptiveWindow:
     keys: int = KEYS_WINDOW
 
     def adjust(self, seconds: float) -> None:
-        """Adjust the window size, given the duration of the last query."""
+        """Double the number of rows per query if the last query was fast, or halve it if the query was slow."""
         if seconds < self.short_seconds:
             self.window = min(self.window * 2, self.maximum)
         elif seconds > self.long_seconds:
@@ -68,7 +68,7 @@ class AdaptiveWindow:
 
 @dataclass(slots=True)
 class _Progress:
-    """The scan's progress. Each event counts twice: once by position and once by id."""
+    """The scan's progress. Each event counts as two steps, because it is checked once by position and once by id."""
 
     total: int
     on_progress: OnProgress
@@ -198,4 +198,7 @@ async def _save_report(store: JournalVerifier, report: VerificationReport, warn:
     try:
         await store.save_result(report)
     except CannotWrite as error:
-        warn(f"The gauge of unaccounted deliveries was not updated: {one_line(error)}")
+        warn(
+            "The metric of unaccounted deliveries was not updated, because the result could not be saved: "
+            f"{one_line(error)}"
+        )

@@ -14,12 +14,12 @@ from relay.store.db.errors import StoreUnavailable
 from relay.store.maintenance.health import HealthStore
 
 GATEWAY_DIRECT_CONNECTIONS = 5
-"""Gateway connections that need their own session or must not wait behind API requests. The API gets the rest of
-`RELAY_DATABASE_POOL`, through the pooler if there is one.
+"""The number of gateway connections that bypass any pooler, because they need their own session or must not wait behind
+API requests. The API gets the rest of `RELAY_DATABASE_POOL`.
 """
 
 MIN_EMBEDDED_CONNECTIONS = 100
-"""The embedded server's lowest `max_connections`, which leaves space for an additional service."""
+"""The embedded server's lowest `max_connections`. It is enough to run an additional gateway or dispatcher."""
 
 MAX_EMBEDDED_CONNECTIONS = 2_000
 """The embedded server's highest `max_connections`. Each connection needs a process and memory for locks."""

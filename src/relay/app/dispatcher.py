@@ -68,7 +68,9 @@ NAME = "relay dispatcher"
 logger = logging.getLogger("relay")
 
 MAX_QUORUM_WAIT_SECONDS = 0.25
-"""The longest that a claimed batch waits for quorum confirmation, because it also delays the batches behind it."""
+"""The maximum time that a batch of claimed deliveries waits for the quorum to confirm its events. It is short because
+the wait also delays later batches.
+"""
 
 QUERY_TIMEOUT_SECONDS = 10.0
 """The timeout for a claim, a batch of outcomes or a heartbeat. It limits how long a silently dropped database
@@ -76,8 +78,9 @@ connection can delay deliveries.
 """
 
 _LISTENING, _CLAIMING, _HOUSEKEEPING, _RETAINING, _ANNOUNCING = 1, 1, 2, 1, 1
-"""Dedicated connections for wake-ups, claims, housekeeping (one of which holds the reporting lock), retention and
-publishing to the broker. The rest of `RELAY_DATABASE_POOL` records outcomes and reads endpoints.
+"""The number of database connections reserved for each job: wake-up notifications, claims, housekeeping, retention and
+publishing to the broker. One housekeeping connection holds the lock that selects which dispatcher reports queue
+metrics. The rest of `RELAY_DATABASE_POOL` records outcomes and reads endpoints.
 """
 
 RETENTION_TIMEOUT_SECONDS = 900.0
@@ -219,7 +222,9 @@ def dispatcher_config(settings: Settings, *, drain_seconds: float) -> Dispatcher
 
 
 def queue_limits(settings: Settings) -> QueueLimits:
-    """Return the settings that decide when an endpoint is blocked."""
+    """Return the circuit breaker policy and the default request timeout, which the queue uses to hold back an
+    endpoint's deliveries.
+    """
     return QueueLimits(breaker=settings.breaker_policy, timeout_seconds=settings.total_timeout_secs)
 
 

@@ -88,9 +88,9 @@ logger = logging.getLogger("relay")
 
 _APPENDING, _WAKING, _CHECKING = 2, 1, 1
 _BARRIER = GATEWAY_DIRECT_CONNECTIONS - _APPENDING - _WAKING - _CHECKING
-"""Dedicated connections for appends and routing rules, wake-ups, readiness checks and the quorum barrier, which blocks
-while the quorum is missing. The API gets the rest of `RELAY_DATABASE_POOL`, optionally through a pooler, so API load
-cannot delay ingest or fail health checks.
+"""The number of database connections reserved for each job: journal appends and routing rules, wake-up notifications,
+readiness checks, and waiting for the quorum to confirm appends (`_BARRIER`). The API gets the rest of
+`RELAY_DATABASE_POOL`, optionally through a pooler, so API load cannot delay ingest or fail health checks.
 """
 
 API_SECONDS = 8.0
@@ -186,7 +186,9 @@ def _barrier(settings: Settings, pools: _Pools, runtime: Runtime, emit: Listener
 
 
 async def _warn_of_unused_standbys(pools: _Pools, settings: Settings) -> None:
-    """Warn about standbys that the quorum ignores, because the operator probably expects a 202 to include them."""
+    """Warn if the database has synchronous standbys but the quorum is 1. The operator probably expects events to reach
+    the standbys before Relay returns 202.
+    """
     unused = unused_standbys_warning(
         await check_quorum_configuration(pools.checks, settings.journal_quorum), settings.journal_quorum
     )

@@ -192,7 +192,7 @@ def unused_standbys_warning(status: ReplicationStatus, quorum: int) -> str | Non
         return None
     return (
         f"The server has synchronous standbys ({', '.join(status.listed.names)}), but RELAY_JOURNAL_QUORUM is "
-        "1, so a 202 waits for only one disk. Set it to 2."
+        "1, so Relay returns 202 as soon as one server has the event. Set RELAY_JOURNAL_QUORUM to 2."
     )
 
 
@@ -252,7 +252,9 @@ def add_key(directory: Path) -> int:
         owner = (directory / KEY_FILE).stat()
         write_atomically(directory / KEY_FILE, lines, owner=(owner.st_uid, owner.st_gid))
     except OSError as error:
-        raise CannotRun(f"Cannot replace {directory / KEY_FILE}: {error.strerror}. Run this as its owner.") from error
+        raise CannotRun(
+            f"Cannot replace {directory / KEY_FILE}: {error.strerror}. Run this command as the file's owner."
+        ) from error
     return len(existing) + 1
 
 
@@ -278,7 +280,8 @@ def _link_exclusively(path: Path, temporary: Path) -> None:
     except OSError as error:
         if error.errno not in _NO_HARD_LINK_ERRNOS:
             raise
-        # This fallback is not atomic, but a process that creates a key holds the embedded server's lock.
+        # This fallback is not atomic. It is still safe, because only the process that holds the embedded server's lock
+        # creates a key.
         if path.exists():
             raise FileExistsError(path) from error
         temporary.rename(path)

@@ -82,7 +82,9 @@ async def _ensure_key(settings: Settings, directory: Path) -> None:
 
 
 async def _in_thread(work: Callable[..., T], log: LogMessage) -> T:
-    """Run `work` in a thread and forward its messages. On cancellation, ask it to stop and wait for it."""
+    """Run `work` in a thread and forward its messages to `log`. On cancellation, ask `work` to stop and wait for the
+    thread.
+    """
     loop = asyncio.get_running_loop()
     cancel = threading.Event()
 
@@ -96,7 +98,7 @@ async def _in_thread(work: Callable[..., T], log: LogMessage) -> T:
         cancel.set()
         await asyncio.wait([future])
         if not future.cancelled():
-            future.exception()  # Discard the error that the cancellation caused.
+            future.exception()  # Retrieve and discard the error that the cancellation caused.
         raise
 
 

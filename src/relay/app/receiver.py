@@ -21,7 +21,7 @@ from relay.tools.testkit.server import serve
 
 
 async def run_receiver(context: WorkerContext) -> None:
-    """Serve until asked to stop, then close any connections that a mode is holding open."""
+    """Serve until asked to stop, then close any connections that a simulated slow or hanging endpoint keeps open."""
     settings = context.settings
     app = create_app(clock=time.time, keyring=_keyring(settings), relay_url=settings.url, api_key=settings.api_key)
     await serve(app, context.listener, stop=context.stop, ready=lambda _: context.ready())

@@ -110,7 +110,7 @@ def _metrics_cleanup(process: Process, metrics_dir: Path, consumers: int) -> OnW
     """Return a callback that clears a dead worker's gauges as soon as the parent notices its exit."""
 
     def clean_slot(slot: int) -> None:
-        with suppress(OSError):  # The replacement worker retries, and reports the error if it fails too.
+        with suppress(OSError):  # The replacement worker clears the gauges too, and reports any error.
             record_worker_lost(process, MetricsSlot(metrics_dir, slot), consumers=consumers)
 
     return clean_slot

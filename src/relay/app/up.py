@@ -124,7 +124,7 @@ def _check_replicas(settings: Settings, replicas: int) -> None:
         if replicas > 1:
             raise CannotRun("--replicas applies only to the embedded database. Omit it, or unset DATABASE_URL.")
     elif settings.journal_quorum > replicas:
-        detail = "1 server. Lower it, or use --replicas 3." if replicas == 1 else "3 servers. Lower it."
+        detail = "1 server. Lower the quorum, or use --replicas 3." if replicas == 1 else "3 servers. Lower the quorum."
         raise CannotRun(f"RELAY_JOURNAL_QUORUM is {settings.journal_quorum}, but the database has {detail}")
 
 

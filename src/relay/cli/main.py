@@ -22,7 +22,7 @@ from relay.cli.output.streams import Streams, open_streams
 
 
 class _CommandEntry(NamedTuple):
-    """A command's module and its summary in `relay --help`."""
+    """The module that implements a command, and the command's one-line summary in `relay --help`."""
 
     module: str
     summary: str
@@ -140,7 +140,7 @@ def _run(arguments: list[str], streams: Streams) -> int:
         # Import this lazily, so that `relay --help` loads no other package.
         streams.error(import_module("relay.process.errors").cannot_import(missing))
         return FAILED
-    except SystemExit:  # Click exits when the reader of the help closes the pipe.
+    except SystemExit:  # Click raises SystemExit when the program that reads the help text closes the pipe.
         return DONE
     return outcome if isinstance(outcome, int) else DONE
 

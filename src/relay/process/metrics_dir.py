@@ -1,7 +1,7 @@
 """Temporary directories in which the workers of a pool share their metrics.
 
-The parent removes its directory on exit. If it is killed, the next parent does so. Every process that uses a directory
-holds a shared lock on it, so a directory in use is never removed as stale.
+The parent process removes its directory on exit. If the parent is killed, the next parent removes the directory. Every
+process that uses a directory holds a shared lock on it, so a directory in use is never removed as stale.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from tempfile import TemporaryDirectory, gettempdir
 _LOCK = "in-use"
 
 _GRACE_SECONDS = 60.0
-"""A directory younger than this may still be being set up."""
+"""A directory younger than this is never removed as stale, because its creator may not have locked it yet."""
 
 
 @contextmanager

@@ -23,7 +23,9 @@ GATEWAY_DRAIN_SECONDS = 10.0
 """How long a stopping gateway waits for requests in progress."""
 
 LAST_APPENDS_SECONDS = 5.0
-"""How long the gateway then waits for accepted events to be appended. This exceeds the timeout of one append."""
+"""How long a stopping gateway, after its requests have drained, waits for accepted events to be written to the journal.
+This exceeds the timeout of one append.
+"""
 
 STOP_MARGIN_SECONDS = 13.0
 """Time allowed for cleanup after the drain.
@@ -38,8 +40,8 @@ Closing the broker runs concurrently with the drain and adds no time.
 class ShutdownTimeouts:
     """The phases of a worker's shutdown, in seconds.
 
-    The worker runs normally for `delay`, then has `drain` to finish its work. It is killed after `stop`, which is their
-    sum plus a margin.
+    The worker runs normally for `delay`, then has `drain` to finish its work. The worker is killed after `stop`, which
+    is `delay` plus `drain` plus a margin.
     """
 
     drain: float

@@ -38,8 +38,8 @@ EXIT_CRASHED = 70
 """The exit status after an unexpected exception (EX_SOFTWARE)."""
 
 GC_THRESHOLD = 20_000
-"""Allocations between garbage collections of the youngest generation. Python's default of 700 covers a few dozen
-requests whose objects are still in use, and cost the gateway a tenth of its CPU time.
+"""Allocations between garbage collections of the youngest generation. With Python's default of 700, a collection runs
+every few dozen requests, frees little, and costs the gateway a tenth of its CPU time.
 """
 
 
@@ -56,7 +56,8 @@ def main(role: Role, body: WorkerMain, arguments: Sequence[str] | None = None) -
         install_exception_hooks()
         if options.numbers is not None:
             lock_directory(options.numbers)  # The lock is held until the process exits.
-        # The pool warns when the database is unavailable. Its callers already log that, once and without a traceback.
+        # asyncpg's pool warns when the database is unavailable. Relay already logs that outage, once and without a
+        # traceback.
         logging.getLogger("asyncpg.pool").setLevel(logging.ERROR)
         with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
             runner.run(
@@ -121,7 +122,9 @@ async def _run_worker(
 
 
 class Shutdown:
-    """The shutdown state of a worker, which stops immediately or after its role's delay."""
+    """A worker's shutdown state. `leaving` is set first and makes readiness checks fail. `stop` is set `delay_seconds`
+    later and ends the work.
+    """
 
     def __init__(self, delay_seconds: float) -> None:
         self._delay_seconds = delay_seconds

@@ -32,7 +32,9 @@ STABLE_SECONDS = 30.0
 STDERR = 2
 
 FAILED_START_DELAY_SECONDS = 1.0
-"""The shutdown delay of a pool that failed to start. It is short because no traffic was routed to the pool."""
+"""How long workers keep accepting requests when a pool stops after a failed start. The delay is short because no
+traffic was routed to the pool.
+"""
 
 KILL_TIMEOUT_SECONDS = 10.0
 """How long to wait for a worker to exit after SIGKILL."""
@@ -134,7 +136,8 @@ class WorkerPool:
         """Let the workers finish within the timeouts, then kill any that remain. This is idempotent."""
         timeouts = self._spec.timeouts
         self._stopping.set()
-        # Close the parent's copy, so that new connections are refused once the workers have closed theirs.
+        # Close the parent's copy of the listening socket, so that new connections are refused once the workers have
+        # closed their copies.
         self._spec.listener.close()
         self._terminate_all()
         if timeouts.delay:
@@ -150,9 +153,14 @@ class WorkerPool:
             _signal(process, signal.SIGTERM)
 
     async def _wait_shutdown_delay(self, seconds: float) -> None:
-        """Wait out the shutdown delay. One forced stop ends the delay, and a second one skips the drain."""
+        """Wait while the workers still accept requests before they stop. A forced stop (another signal) ends this wait,
+        and a second forced stop also skips the wait for requests in progress.
+        """
         if self._alive:
-            self._warn(f"The {self._spec.role} keeps accepting requests for {seconds:g} s. Signal again to stop now.")
+            self._warn(
+                f"The {self._spec.role} keeps accepting requests for {seconds:g} s. Send the stop signal again to "
+                "stop now."
+            )
         if not await self._wait_for_exit(seconds):
             self._force_stop.clear()
             self._terminate_all()
@@ -191,7 +199,9 @@ class WorkerPool:
             )
 
     async def _supervise(self, slot: int, ready: asyncio.Future[None]) -> None:
-        """Supervise a slot. Pass any exception to `ready`, so that startup does not wait for a crashed supervisor."""
+        """Keep one worker running. Pass any exception to `ready`, so that startup does not wait for a supervisor that
+        has crashed.
+        """
         try:
             await self._run_with_restarts(slot, ready)
         except BaseException as error:

@@ -43,8 +43,8 @@ class Origin(StrEnum):
 class SettingDefinition:
     """The definition of one setting.
 
-    `default` is written as it would be in the environment. If it is None, `unset` describes the behavior without a
-    value. `private_default`, if set, replaces it while private endpoints are allowed.
+    `default` is written as it would be in the environment. If `default` is None, `unset` describes the behavior without
+    a value. `private_default`, if set, replaces `default` while private endpoints are allowed.
     """
 
     field: str
@@ -132,7 +132,9 @@ class Settings:
     )
     workers: int = setting(parsers.integer(1, 64), "1", "Number of worker processes per gateway and per dispatcher.")
     tls_cert: Path | None = optional(parsers.PATH, "plain HTTP", "The gateway's TLS certificate chain (PEM).")
-    tls_key: Path | None = optional(parsers.PATH, "plain HTTP", "The private key of that certificate (PEM).")
+    tls_key: Path | None = optional(
+        parsers.PATH, "plain HTTP", "The private key of the certificate in `RELAY_TLS_CERT` (PEM)."
+    )
     tls_client_ca: Path | None = optional(
         parsers.PATH,
         "no client certificates",
@@ -167,7 +169,7 @@ class Settings:
         parsers.integer(50, 60_000), "250", "How long to wait for the quorum before returning 503."
     )
     ready_late_secs: float = setting(
-        parsers.decimal(1, DAY), "60", "Maximum lag of the oldest due delivery before `/readyz` fails."
+        parsers.decimal(1, DAY), "60", "How long the oldest due delivery may wait to be sent before `/readyz` fails."
     )
 
     allow_private_endpoints: bool = setting(
@@ -193,7 +195,11 @@ class Settings:
         ),
     )
 
-    claim_batch: int = setting(parsers.integer(1, 5000), "300", "Maximum deliveries per claim.")
+    claim_batch: int = setting(
+        parsers.integer(1, 5000),
+        "300",
+        "Maximum number of deliveries that a dispatcher takes from the queue in one query.",
+    )
     poll_secs: float = setting(
         parsers.decimal(0.05, 60), "1", "How often the dispatcher polls for due deliveries when it is not notified."
     )
@@ -207,7 +213,12 @@ class Settings:
         parsers.decimal(0.05, 600), "10", "Timeout for a whole attempt, unless the endpoint sets its own."
     )
     lease_secs: float = setting(
-        parsers.decimal(1, 3600), "60", "How long a dispatcher holds a claimed delivery before another can take it."
+        parsers.decimal(1, 3600),
+        "60",
+        (
+            "How long a delivery stays reserved for the dispatcher that claimed it, before another dispatcher can "
+            "take it."
+        ),
     )
     response_cap_bytes: int = setting(
         parsers.integer(1, 16 * MIB), "65536", "Maximum response bytes to read before closing the connection."
@@ -218,7 +229,10 @@ class Settings:
     endpoint_concurrency: int = setting(
         parsers.integer(1, 5000),
         "32",
-        "Maximum concurrent requests per endpoint and dispatcher process, unless the endpoint sets its own.",
+        (
+            "Maximum concurrent requests from one dispatcher process to one endpoint, unless the endpoint sets "
+            "its own limit."
+        ),
     )
 
     retry_max_attempts: int = setting(
@@ -231,7 +245,7 @@ class Settings:
     retry_window_secs: float = setting(
         parsers.decimal(0.001, 90 * DAY),
         "1800",
-        "How long to keep retrying after the first attempt. A re-drive restarts the window.",
+        "How long to keep retrying after the first attempt. A re-drive restarts this period.",
     )
     retry_jitter: float = setting(
         parsers.decimal(0, 1), "0.2", "Fraction by which each retry delay is randomly lengthened or shortened."
@@ -245,24 +259,31 @@ class Settings:
     breaker_cooldown_secs: float = setting(
         parsers.decimal(0.05, DAY),
         "30",
-        "Time before an open circuit breaker sends a probe. It doubles after each failed probe.",
+        (
+            "Time before an open circuit breaker lets a trial request (probe) through. The time doubles after "
+            "each failed probe."
+        ),
     )
-    breaker_max_cooldown_secs: float = setting(parsers.decimal(0.05, DAY), "300", "Maximum time before a probe.")
+    breaker_max_cooldown_secs: float = setting(
+        parsers.decimal(0.05, DAY), "300", "Maximum time before an open circuit breaker lets a trial request through."
+    )
     receipt_deadline_secs: float = setting(
         parsers.decimal(1, 7 * DAY),
         "300",
         "How long to wait for an explicit ack after a 2xx before sending the delivery again.",
     )
     secret_overlap_secs: float = setting(
-        parsers.decimal(0, 90 * DAY), str(DAY), "How long the old secret keeps signing after a rotation."
+        parsers.decimal(0, 90 * DAY),
+        str(DAY),
+        "How long the old secret stays in use after you rotate an endpoint's or a source's secret.",
     )
 
     heartbeat_secs: float = setting(
         parsers.decimal(0.1, 15),
         "5",
         (
-            "Interval between dispatcher heartbeats and between gateway clock checks. `/readyz` treats a "
-            "dispatcher as missing after 30 s."
+            "Interval between dispatcher heartbeats. Gateways compare their clock with the database's at the "
+            "same interval. `/readyz` treats a dispatcher as missing after 30 s."
         ),
     )
     retain_delivered_days: int = setting(
@@ -276,34 +297,34 @@ class Settings:
         "Days to keep dead letters. After that, their receipts close as `expired`.",
     )
     retain_attempts_days: int = setting(
-        parsers.integer(1, 3650), "30", "Days to keep attempts. They are deleted one day at a time."
+        parsers.integer(1, 3650), "30", "Days to keep the records of attempts. Each day's records are deleted together."
     )
 
     broker_url: Secret | None = optional(
         parsers.BROKER_URL,
         "no broker",
         (
-            "URL of Redis or Valkey 7 or newer, used to distribute due deliveries among dispatchers. Losing its "
-            "data is safe."
+            "URL of Redis or Valkey 7 or newer, used to distribute due deliveries among dispatchers. No "
+            "delivery is lost if that server loses its data."
         ),
     )
     broker_sweep_secs: float = setting(
         parsers.decimal(1, 3600),
         "15",
         (
-            "Time after which a due delivery is announced again, and after which a dispatcher polls if the broker "
-            "is silent."
+            "Time after which a delivery that is still due is published to the broker again. A dispatcher "
+            "also polls the database after this long without a broker message."
         ),
     )
     telegram_url: str = setting(
         parsers.BASE_URL,
         "https://api.telegram.org",
-        "Base URL of the Telegram Bot API. The rules for endpoint URLs apply to it.",
+        "Base URL of the Telegram Bot API. It must pass the same SSRF checks as endpoint URLs.",
     )
     discord_url: str = setting(
         parsers.BASE_URL,
         "https://discord.com/api",
-        "Base URL of the Discord API. The rules for endpoint URLs apply to it.",
+        "Base URL of the Discord API. It must pass the same SSRF checks as endpoint URLs.",
     )
 
     log_format: LogFormat | None = optional(

@@ -41,7 +41,9 @@ _BOOLEAN_SUFFIX = re.compile(r"_(?:ENABLED?|DISABLED?|ON|OFF|ACTIVE)$")
 _MAX_SUGGESTIONS = 4
 _LIST_HINT = "unset it, or run `relay config` to list the settings"
 _INJECTED = ("RELAY_SERVICE_", "RELAY_PORT")
-"""Kubernetes sets these in every pod if the namespace has a service named `relay`."""
+"""Prefixes of variables that are not Relay settings. Kubernetes sets them in every pod if the namespace has a service
+named `relay`.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -65,7 +67,9 @@ class SettingsError(ValueError):
 
 @dataclass(frozen=True, slots=True)
 class _Check:
-    """A rule that involves several settings. `message` describes a violation, following the first field's name."""
+    """A rule that involves several settings. `message` returns the error text that is printed after the name of the
+    first setting in `fields`.
+    """
 
     fields: tuple[str, ...]
     is_satisfied: Callable[[Settings], bool]
@@ -101,7 +105,7 @@ _CHECKS = (
     _Check(
         ("api_pooler_url", "database_url"),
         lambda s: s.api_pooler_url is None or s.database_url is not None,
-        lambda _: "requires DATABASE_URL: set both, or unset it",
+        lambda _: "requires DATABASE_URL: set both, or unset RELAY_API_POOLER_URL",
     ),
     _at_most("connect_timeout_secs", "total_timeout_secs"),
     _at_most("read_timeout_secs", "total_timeout_secs"),
@@ -307,7 +311,9 @@ def _is_unknown(name: str) -> bool:
 
 
 def _unknown(name: str) -> SettingProblem:
-    """Report an unknown variable with suggestions. The shared prefix is ignored, or all names would look alike."""
+    """Report an unknown variable and suggest similar settings. The comparison ignores the `RELAY_` prefix, which would
+    make all names look alike.
+    """
     known = {known.removeprefix(_PREFIX): known for known in _BY_NAME}
     nearest = _nearest(name.removeprefix(_PREFIX), known)
     suggestions = " or ".join(filter(None, (", ".join(nearest[:-1]), *nearest[-1:])))

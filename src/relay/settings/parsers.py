@@ -85,7 +85,9 @@ class BindAddress:
 
     @property
     def is_loopback(self) -> bool:
-        """Whether only this machine can connect. Hostnames other than `localhost` are assumed to be reachable."""
+        """Whether only this machine can connect. Any hostname other than `localhost` is assumed to be reachable from
+        other machines.
+        """
         try:
             return ip_address(self.host).is_loopback
         except ValueError:

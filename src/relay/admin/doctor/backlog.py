@@ -1,6 +1,6 @@
-"""Check for disabled endpoints, open circuit breakers, dead letters and overdue retention.
+"""Check for disabled endpoints, open circuit breakers, dead letters and data that should already have been deleted.
 
-These are warnings, because their cause is a receiver or a long-running transaction and Relay itself works.
+These findings are only warnings, because Relay itself works. Their cause is a receiver or a long-running transaction.
 """
 
 from __future__ import annotations
@@ -39,7 +39,13 @@ async def diagnose_backlog(database: Database, windows: RetentionPeriods) -> Fin
     if breakers:
         names = ", ".join(breakers[:MAX_LISTED]) + (", …" if len(breakers) > MAX_LISTED else "")
         findings.append(
-            warning("breakers", f"Open after repeated failures: {names}. Run `relay endpoints show` to see until when.")
+            warning(
+                "breakers",
+                (
+                    f"Circuit breakers are open after repeated failures: {names}. Run `relay endpoints show` to see "
+                    "when sending resumes."
+                ),
+            )
         )
     if dead:
         findings.append(warning("dead letters", f"{dead} in the dead-letter queue. See `relay dlq list`."))
@@ -58,7 +64,7 @@ def _retention_finding(overdue: RetentionBacklog) -> Finding:
     return warning(
         "retention",
         (
-            f"Days of data more than a day past retention: {days}. Check that a dispatcher is running and that no "
-            "long transaction is using the tables (docs/operations/maintenance.md)."
+            f"Some days of data should have been deleted more than a day ago: {days}. Check that a dispatcher "
+            "is running and that no long transaction is using the tables (docs/operations/maintenance.md)."
         ),
     )

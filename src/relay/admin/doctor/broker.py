@@ -30,7 +30,9 @@ async def diagnose_broker(settings: Settings) -> Findings:
 
 
 async def diagnose_shared_stream(settings: Settings, database: Database) -> Findings:
-    """Warn if the stream contains deliveries that are not in this database. `diagnose_broker` reports an outage."""
+    """Warn if the broker's stream contains deliveries that are not in this database. A broker outage is ignored here,
+    because `diagnose_broker` reports it.
+    """
     try:
         address = broker_address(settings)
     except SettingsError:

@@ -1,4 +1,7 @@
-"""Check for clock skew. The remote time is known only as an interval, and only skew beyond that interval counts."""
+"""Check for clock skew between this machine and a server.
+
+Network delay makes the server's time uncertain, so only a difference that the delay cannot explain counts as skew.
+"""
 
 from __future__ import annotations
 
@@ -7,13 +10,17 @@ from datetime import datetime
 from relay.admin.doctor.findings import Finding, ok, warning
 
 TOLERANCE_SECONDS = 2.0
-"""Signatures tolerate 300 seconds of skew, but a synchronized clock is off by only milliseconds."""
+"""The largest clock skew that causes no warning. Signatures tolerate 300 seconds, but a synchronized clock is off by
+only milliseconds.
+"""
 
 
 def compare_clocks(
     component: str, remote_range: tuple[datetime, datetime], sent_at: datetime, received_at: datetime
 ) -> Finding:
-    """Compare the local times of a request and its response with the earliest and latest possible remote time."""
+    """Report whether a server's clock differs from this machine's. `remote_range` is the earliest and latest time that
+    the server's response can mean. `sent_at` and `received_at` are local times.
+    """
     check = f"{component} clock"
     earliest, latest = remote_range
     ahead = (earliest - received_at).total_seconds()

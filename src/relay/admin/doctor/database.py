@@ -28,7 +28,9 @@ CONNECTIONS = 5
 CONNECT_SECONDS = 5.0
 STATEMENT_SECONDS = 5.0
 LOCK_CHECK_DELAY_SECONDS = 2.0
-"""How long to wait for the other checks before looking for locks, so that a lock that blocks them is found too."""
+"""How long the lock check waits for the other checks to finish. The delay lets it also find a lock that blocks those
+checks.
+"""
 
 MAX_HEARTBEAT_AGE_SECONDS = 30.0
 """The heartbeat age at which `/readyz` reports that no dispatcher is running."""
@@ -166,10 +168,10 @@ async def _quorum(database: Database, quorum: int) -> Findings:
     if unused is not None:
         return (warning("quorum", unused),)
     if quorum == 1:
-        return (ok("quorum", "A 202 waits for the disk of one server"),)
+        return (ok("quorum", "Relay returns 202 once an event is on the disk of one server"),)
     if status.streaming < quorum - 1:
         return (failure("quorum", status.describe_missing(quorum)),)
-    return (ok("quorum", f"A 202 waits for {quorum} of {1 + len(status.listed.names)} servers"),)
+    return (ok("quorum", f"Relay returns 202 once an event is on {quorum} of {1 + len(status.listed.names)} servers"),)
 
 
 async def _dispatcher(database: Database) -> Findings:

@@ -14,10 +14,14 @@ from relay.admin.doctor.clocks import compare_clocks
 from relay.admin.doctor.findings import Finding, Findings, failure, ok, warning
 
 RESPONSE_TIMEOUT_SECONDS = 4.0
-"""Shorter than the check's timeout, and longer than the two seconds that `/readyz` may take."""
+"""The timeout for the `/readyz` request. It must be below `CHECK_TIMEOUT_SECONDS` and above the two seconds that
+`/readyz` may take.
+"""
 
 _DATE_PRECISION = timedelta(seconds=2)
-"""The `Date` header has whole seconds and is refreshed once per second."""
+"""How far the `Date` header may lag behind the gateway's clock. The header has whole seconds and is refreshed once per
+second.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -80,7 +84,7 @@ def _readiness_findings(url: str, checks: Mapping[str, str]) -> Findings:
     failing = {name: status for name, status in checks.items() if status != "ok"}
     if not failing:
         return (ok("gateway", f"Relay at {url} is ready"),)
-    if "database" in failing:  # The other failures follow from this one.
+    if "database" in failing:  # A database failure causes the other failures, so report only that one.
         return (failure("gateway", f"database: {failing['database']}"),)
     return tuple(failure("gateway", f"{name}: {status}") for name, status in failing.items())
 

@@ -22,7 +22,9 @@ from relay.web.server.tls import tls_from_settings
 PORT_TIMEOUT_SECONDS = 2.0
 
 NEARLY_FULL, FULL = 0.10, 0.02
-"""Fractions of the disk that are free. PostgreSQL stops when it has no space for WAL."""
+"""Thresholds for the free fraction of the disk. Below `NEARLY_FULL` the check warns. Below `FULL` it fails, because
+PostgreSQL stops when it has no space for WAL.
+"""
 
 GIB = 1 << 30
 ENOUGH_FREE_BYTES = 20 * GIB

@@ -76,7 +76,7 @@ async def diagnose_receivers(
     truncated = (
         ()
         if len(found) <= MAX_ENDPOINTS
-        else (warning("endpoints", f"Only {MAX_ENDPOINTS} were checked. Use --endpoint to check another."),)
+        else (warning("endpoints", f"Only {MAX_ENDPOINTS} endpoints were checked. Use --endpoint to check another."),)
     )
     return (*_egress_mismatch(rejected), *probed, *truncated)
 

@@ -1,6 +1,6 @@
 """Check the database's connection limit and the locks that block Relay.
 
-Workers are counted by connections that each opens exactly once.
+To count the running workers, the check counts named database connections of which each worker opens exactly one.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from relay.store.maintenance.health import HealthStore
 from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
 
 MIN_LOCK_WAIT_SECONDS = 1.0
-"""The shortest lock wait to report. Relay's own statements block each other for far less."""
+"""The shortest lock wait to report. Relay's own statements block each other for a much shorter time."""
 
 _GATEWAY_SESSION_NAMES = ("relay gateway wake-ups", "relay gateway checks", BARRIER)
 _DISPATCHER_SESSION_NAMES = ("relay dispatcher wake-ups", "relay dispatcher claims")

@@ -30,9 +30,9 @@ BrokerCheck = Callable[[], str | None]
 def dispatcher_http(
     render_metrics: RenderMetrics, draining: Callable[[], bool], broker_check: BrokerCheck | None = None
 ) -> ASGIApp:
-    """Create the ASGI application.
+    """Create the ASGI application for the dispatcher's metrics and health checks.
 
-    `/healthz` and `/readyz` return 503 while the dispatcher drains. `/readyz` also does while the broker is
+    `/healthz` and `/readyz` return 503 while the dispatcher shuts down. `/readyz` also returns 503 while the broker is
     unavailable. Omit `broker_check` if no broker is configured.
     """
 

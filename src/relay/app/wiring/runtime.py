@@ -1,4 +1,4 @@
-"""The real clocks, randomness and sleep. Only this module and tests create an `Runtime`."""
+"""The real clocks, randomness and sleep. Only this module and tests create a `Runtime`."""
 
 from __future__ import annotations
 

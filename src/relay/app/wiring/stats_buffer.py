@@ -1,7 +1,7 @@
-"""Buffer a process's signal statistics and periodically add them to the database.
+"""Count commit latencies and acks in memory for the health signals, and periodically add the counts to the database.
 
 Counting never waits for the database, and an idle process writes nothing. Counts from a failed write are included in
-the next one, and a final write happens at shutdown.
+the next write, and a final write happens at shutdown.
 """
 
 from __future__ import annotations
@@ -53,7 +53,7 @@ class StatsBuffer:
         }
 
     def __call__(self, event: TelemetryEvent) -> None:
-        """Count the event if it contributes to a signal."""
+        """Count the telemetry event if a health signal depends on it."""
         # Look up by exact type, because this runs on the hot path and most events are irrelevant.
         handler = self._handlers.get(type(event))
         if handler is not None:
@@ -83,8 +83,8 @@ class StatsBuffer:
     async def flush(self) -> None:
         """Write the counts gathered since the last flush.
 
-        May raise `StoreUnavailable` after a partial write. Counts that were committed without confirmation are written
-        twice.
+        May raise `StoreUnavailable` after a partial write. If the database commits a write but its response is lost,
+        the next flush adds the same counts again.
         """
         if self._has_commits:
             counts, self._commits, self._has_commits = self._commits, [0] * signals.BUCKETS, False
@@ -101,7 +101,7 @@ class StatsBuffer:
                 self._acks += acks
                 raise
         if self._has_unrouted:
-            # Roll up dead letters here too, because no dispatcher may be running.
+            # Update the dead-letter statistics here too, because there may be no dispatcher to do it.
             self._has_unrouted = await self._store.aggregate_dead_letters() == AGGREGATION_BATCH_SIZE
 
 

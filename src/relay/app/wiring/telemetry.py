@@ -1,7 +1,7 @@
 """Connect a worker's metrics, logs and traces, and report dropped log lines and spans.
 
-Drops happen on threads that must not update metrics, so the event loop polls the counts and emits events. All drops are
-reported by shutdown, which waits at most `FLUSH_SECONDS` for the collector.
+Lines and spans are dropped on threads that must not update metrics, so the event loop polls the counts and emits
+telemetry events. Shutdown waits at most `FLUSH_SECONDS` for the trace collector, then reports any remaining drops.
 """
 
 from __future__ import annotations
@@ -51,7 +51,9 @@ def create_emitter(
 async def telemetry_tasks(
     log_writer: LogHandler, spans: TracingListener | None, stats: StatsBuffer, runtime: Runtime, emit: Listener
 ) -> AsyncIterator[None]:
-    """Flush statistics and report drops during the block, including drops caused by the final flush."""
+    """While the block runs, periodically save statistics and report dropped log lines and spans. Do both once more on
+    exit.
+    """
     async with reporting_drops(log_writer, spans, emit), flushing_stats(stats, runtime, emit):
         yield
 

@@ -30,13 +30,15 @@ PAGE_SIZE = 100
 
 _HOSTNAME_MISMATCH_CODES = frozenset({62, 64})
 _VALIDITY_PERIOD_CODES = frozenset({9, 10})
-"""OpenSSL verification codes for a hostname or IP mismatch, and for a certificate that is expired or not yet valid."""
+"""OpenSSL certificate verification codes. The first set means that the hostname or IP address does not match. The
+second set means that the certificate is expired or not yet valid.
+"""
 
 NO_FILTERS: Mapping[str, str | None] = MappingProxyType({})
 
 
 _TLS_HINT = "Check its logs. If it serves TLS, start RELAY_URL with https://."
-"""A TLS server closes the connection when it receives plain HTTP."""
+"""Advice for a connection that closed without a response, which is how a TLS server reacts to plain HTTP."""
 
 
 class NoResponse(CommandFailed):
@@ -116,7 +118,7 @@ class ApiClient:
     @property
     def _hint(self) -> str:
         if is_loopback_url(str(self._http.base_url)):
-            return "Start it with `relay up`, or set RELAY_URL."
+            return "Start Relay with `relay up`, or set RELAY_URL."
         return "Check that RELAY_URL is correct and the server is running."
 
 

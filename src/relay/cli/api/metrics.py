@@ -17,7 +17,7 @@ from relay.cli.api.client import is_loopback_url, tls_verification
 from relay.observability.metrics.parser import InvalidMetrics, MetricsSnapshot, parse_metrics
 
 STEP_TIMEOUT_SECONDS, TOTAL_TIMEOUT_SECONDS = 2.0, 5.0
-"""Timeouts for each network operation and for a whole scrape."""
+"""`STEP_TIMEOUT_SECONDS` limits each network operation. `TOTAL_TIMEOUT_SECONDS` limits a whole scrape."""
 
 MAX_BYTES = 32 * 1024 * 1024
 
@@ -57,7 +57,7 @@ def _fetch(client: httpx.Client) -> str:
     body = bytearray()
     with client.stream("GET", "/metrics", headers={"accept": "text/plain"}) as response:
         if response.status_code != httpx.codes.OK:
-            raise ScrapeError(f"it returned {response.status_code}")
+            raise ScrapeError(f"the server returned {response.status_code}")
         for chunk in response.iter_bytes():
             body += chunk
             if time.monotonic() > deadline or len(body) > MAX_BYTES:

@@ -36,7 +36,7 @@ MAX_IDLE_CALLS = 3
 """Stop after this many consecutive calls make no progress because another client is changing the same dead letters."""
 
 MAX_COUNTED = 10_000
-"""Maximum number of dead letters to count at a time."""
+"""Counting stops at this many dead letters. A larger number is reported as "more than" this."""
 
 _PAST_TENSE = {"redrive": "re-driven", "discard": "discarded"}
 _PROMPT_VERBS = {"redrive": "Re-drive", "discard": "Permanently discard"}
@@ -218,9 +218,11 @@ def _change_in_batches(
 def _rounds(
     relay: ApiClient, action: str, body: dict[str, str], counted: CappedCount, limit: int | None, streams: Streams
 ) -> Iterator[int]:
-    """Yield how many dead letters each round may change, until none of the original ones remain.
+    """Yield the number of dead letters to change in each round, until none remain that existed when the command
+    started.
 
-    The oldest are changed first, so each round's allowance is the current count minus those added since the start.
+    Several rounds are needed if there are too many dead letters to count at once. The oldest are changed first, so a
+    round may change the current count minus the number added since the start.
     """
     newest = next(relay.pages(PATH, body, size=1), None) if counted.more else None
     if newest is None:
@@ -238,7 +240,8 @@ def _rounds(
             remaining = min(remaining, limit - changed)
         elif dead.more and remaining <= 0:
             streams.note(
-                f"New dead letters during this run: {new}. Run the command again for any older ones that remain."
+                f"New dead letters during this run: {new}. Older dead letters may remain. Run the command "
+                "again to process them."
             )
 
 

@@ -71,7 +71,9 @@ def list_all(streams: Streams) -> None:
     help="Scope to grant. Repeatable. admin includes read and ingest; operator is admin in every tenant.",
 )
 @click.option(
-    "--source", metavar="NAME", help="Source that the key authenticates as. By default, the key is its own sender."
+    "--source",
+    metavar="NAME",
+    help="Source that the key authenticates as. By default, events are attributed to the key itself.",
 )
 @click.option("--tenant", metavar="ID", help="Tenant that owns the key. Defaults to the tenant of RELAY_API_KEY.")
 @click.option("--local", is_flag=True, help="Write the key directly to the database. The scope defaults to admin.")

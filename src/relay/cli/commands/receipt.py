@@ -30,7 +30,8 @@ from relay.web.story.stages import timeline_deliveries
 PATH = "/v1/receipts"
 
 FIRST_WAIT_SECONDS, MAX_WAIT_SECONDS = 0.25, 5.0
-"""Bounds of each long poll. New timeline entries are printed only after a poll returns, so the first polls are short.
+"""The shortest and longest timeout of a long poll. The first polls are short, because new timeline entries are printed
+only after a poll returns.
 """
 
 POLL_INTERVAL_SECONDS = 1.0
@@ -111,7 +112,9 @@ def _show(relay: ApiClient, receipt: dict[str, Any], streams: Streams) -> None:
 
 
 def _load_story(relay: ApiClient, receipt: dict[str, Any]) -> ReceiptView:
-    """Fetch the attempts of each displayed delivery and the endpoint of each one that is on hold."""
+    """Build the receipt's view. Fetch the attempts of each displayed delivery, and any paused or disabled endpoints
+    among them.
+    """
     deliveries = timeline_deliveries(receipt)
     attempts = {each["id"]: _attempts(relay, each["id"]) for each in deliveries}
     held = dict.fromkeys(each["endpoint_id"] for each in deliveries if each["waiting_for"] == PAUSED)
@@ -132,7 +135,9 @@ def _attempts(relay: ApiClient, delivery_id: str) -> list[dict[str, Any]]:
 
 
 def _watch(relay: ApiClient, path: str, streams: Streams, timeout: float) -> None:
-    """Print progress until the receipt settles or the timeout expires. Raise `CommandFailed` if it did not close."""
+    """Print progress until the receipt closes, needs an operator's action, or the timeout expires. Raise
+    `CommandFailed` if the receipt did not close.
+    """
     deadline = time.monotonic() + timeout
     receipt = relay.call("GET", path)
     wait, printed = FIRST_WAIT_SECONDS, 0
@@ -178,10 +183,13 @@ def _wait_for_close(relay: ApiClient, path: str, seconds: float) -> dict[str, An
 def _why_open(receipt: dict[str, Any], timeout: float) -> Iterator[str]:
     """Yield sentences that explain why the receipt is open. The caller explains blocked endpoints."""
     if not is_settled(receipt):
-        yield f"The receipt is still open after {timeout:g} s. See its deliveries for the reason."
+        yield f"The receipt is still open after {timeout:g} s. The status of each delivery shows why."
         return
     redrive_command = f"`relay redrive {receipt['receipt_id']}`"
     if not receipt["deliveries"]:
-        yield f"Not routed: {no_route_reason(receipt)}. Add one with `relay endpoints add`, then run {redrive_command}."
+        yield (
+            f"Not routed: {no_route_reason(receipt)}. Add an endpoint with `relay endpoints add`, then run "
+            f"{redrive_command}."
+        )
     elif any(each["status"] == "dead" and not each.get("discarded_at") for each in receipt["deliveries"]):
         yield f"The remaining deliveries are in the dead-letter queue. Fix the last error, then run {redrive_command}."

@@ -29,8 +29,9 @@ from relay.cli.output.tables import show, table
 def command(streams: Streams, which: str, consumer: str | None) -> None:
     """Retry an event's unacknowledged deliveries now, or resend one delivery even if it succeeded.
 
-    Deliveries in progress are skipped. IDs stay the same, and Relay-Generation increases by one. An event that matched
-    no endpoint is routed again, or only to the endpoint given by --consumer.
+    Deliveries in progress are skipped. IDs stay the same, and the Relay-Generation header, which counts re-drives,
+    increases by one. An event that matched no endpoint is matched against the current endpoints, or only against the
+    endpoint given by --consumer.
     """
     is_delivery = DELIVERY_ID.fullmatch(which) is not None
     if is_delivery and consumer is not None:
@@ -76,7 +77,7 @@ def _print_receipt(response: dict[str, Any], streams: Streams) -> None:
 def _print_notes(
     relay: ApiClient, receipt: dict[str, Any], response: dict[str, Any], consumer: str | None, streams: Streams
 ) -> None:
-    """Explain why deliveries were skipped and why the others are waiting."""
+    """Explain why some deliveries were not re-driven, and why any pending deliveries are blocked."""
     deliveries = [each for each in receipt["deliveries"] if consumer in (None, each["consumer"])]
     redriven = {each["id"] for each in response["redriven"]}
     if not deliveries:

@@ -127,7 +127,9 @@ def _read_payload(file: str | None, streams: Streams) -> bytes:
 
 
 def _header_value(text: str, option: str) -> str:
-    """Check that the text is a valid header value. The gateway validates its meaning."""
+    """Return `text` if it is valid in an HTTP header, or raise `click.UsageError`. The gateway checks the value's
+    meaning.
+    """
     if not (text.isascii() and text.isprintable()):
         raise click.UsageError(f"{option} must contain only printable ASCII characters.")
     return text

@@ -1,7 +1,7 @@
 """`relay top`: a live overview in the terminal.
 
-Each refresh makes one time-limited request per process and one for the signals. An unreachable process is reported and
-polled again. The terminal is restored on exit.
+Each refresh requests the metrics of every process and the health signals from the API, all with timeouts. An
+unreachable process is reported and polled again. The terminal is restored on exit.
 """
 
 from __future__ import annotations

@@ -54,7 +54,10 @@ def endpoint_options(*, defaults: bool) -> Callable[[F], F]:
 
     flags = [
         click.option(
-            "--name", help=describe("A unique name, also used as `consumer` in metrics.", "Default: based on the host.")
+            "--name",
+            help=describe(
+                "A unique name, also used as `consumer` in metrics.", "Default: derived from the URL's hostname."
+            ),
         ),
         click.option(
             "--event-type",
@@ -90,7 +93,10 @@ def endpoint_options(*, defaults: bool) -> Callable[[F], F]:
             "--retry",
             multiple=True,
             metavar="NUMBER=VALUE",
-            help=f"Override one of {', '.join(_RETRY_NUMBERS)}. Can be repeated. The others come from RELAY_RETRY_*.",
+            help=(
+                f"Override one retry setting: {', '.join(_RETRY_NUMBERS)}. Can be repeated. The other retry "
+                "settings come from RELAY_RETRY_*."
+            ),
         ),
     ]
 

@@ -15,11 +15,11 @@ from contextlib import contextmanager
 from types import FrameType
 
 _QUIT = (b"q", b"Q", b"\x04", b"")
-"""Ctrl-D and a closed terminal also quit."""
+"""The input that quits: q, Q, Ctrl-D, or the empty read from a closed terminal."""
 
 
 class Keyboard:
-    """Key presses from a file descriptor, which is None if stdin is not a terminal."""
+    """Reads key presses from a terminal. `descriptor` is None if stdin is not a terminal."""
 
     def __init__(self, descriptor: int | None) -> None:
         self._descriptor = descriptor

@@ -1,6 +1,6 @@
-"""Explain why an endpoint is blocked, based on the API's JSON.
+"""Explain why Relay is not sending to an endpoint, for example because the endpoint is paused.
 
-If an operator must act, the explanation includes the command to run.
+The explanation is based on the API's JSON. If an operator must act, the explanation includes the command to run.
 """
 
 from __future__ import annotations
@@ -24,10 +24,12 @@ _NOT_FOUND = 404
 
 
 class CommandHints:
-    """The CLI commands that explanations suggest."""
+    """Builds the CLI commands that are suggested when Relay explains why a receipt is still open."""
 
     def redrive(self, receipt: Mapping[str, Any], consumer: str | None) -> str:
-        """Return the command that re-drives an event to one endpoint, or to all unacknowledged ones for None."""
+        """Return the command that re-drives an event to the endpoint named `consumer`. If `consumer` is None, the
+        command re-drives all unacknowledged deliveries.
+        """
         option = "" if consumer is None else f" --consumer {shlex.quote(consumer)}"
         return f"`relay redrive {receipt['receipt_id']}{option}`"
 

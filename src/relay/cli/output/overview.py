@@ -21,7 +21,7 @@ from relay.observability.metrics.parser import MetricsSnapshot, Series, counter_
 from relay.web.story.durations import format_duration
 
 WINDOW_SECONDS = 20.0
-"""Window for rates and quantiles. It always includes at least the last two samples."""
+"""Rates and quantiles are computed over this many recent seconds, and always over at least two samples."""
 
 MAX_CONSUMERS = 10
 """Maximum number of endpoints listed. Those with the most new dead letters come first."""
@@ -59,11 +59,11 @@ class ProcessMetrics:
         self._samples.clear()
 
     def window_seconds(self) -> float:
-        """Return the length of the sampled window, which is 0 until there are two samples."""
+        """Return the seconds between the oldest and newest stored samples, or 0 if there are fewer than two."""
         return self._samples[-1][0] - self._samples[0][0] if self._samples else 0.0
 
     def growth(self, metric: Metric, *, buckets: bool = False) -> Counter[tuple[str, ...]]:
-        """Return the increase of each of a metric's series over the window."""
+        """Return how much each of a metric's series increased between the oldest and newest stored samples."""
         total: Counter[tuple[str, ...]] = Counter()
         readings = [reading for _, reading in self._samples]
         for before, after in pairwise(readings):
@@ -77,7 +77,9 @@ def _series(reading: MetricsSnapshot, metric: Metric, buckets: bool) -> Series:
 
 @dataclass(frozen=True)
 class DeadLetterCount:
-    """An endpoint's dead letters: the current total, and the number added since `relay top` started."""
+    """An endpoint's dead letters. `waiting` is the current total, and `came` is the number added since `relay top`
+    started.
+    """
 
     consumer: str
     waiting: int

@@ -1,6 +1,7 @@
-"""Fetch and render the three health signals with their status, normal range and thresholds.
+"""Fetch and render the three health signals: commit latency, age of the oldest open receipt, and new dead letters.
 
-The labels are shared with the console. If the signals are unavailable, the reason is shown and the command continues.
+Each signal is shown with its status, normal range and thresholds, using the same labels as the console. If the signals
+are unavailable, the reason is shown and the command continues.
 """
 
 from __future__ import annotations
@@ -93,7 +94,9 @@ def _row(name: str, value: float | None, signal: Json, unit: Callable[[float], s
 
 
 def _normal(signal: Json, unit: Callable[[float], str]) -> str | None:
-    """Format the normal range. The total dead-letter inflow has none, because each endpoint has its own."""
+    """Format a signal's normal range. Return None for the total of new dead letters, which has a normal range only per
+    endpoint.
+    """
     if "normal" not in signal:
         return None
     return story.NOT_KNOWN_YET if signal["normal"] is None else story.normal_range(signal["normal"], unit)

@@ -28,10 +28,12 @@ Json = Mapping[str, Any]
 
 MAX_STEPS = 24
 _FIRST_STEPS = 6
-"""Maximum lines per delivery, and how many of them show its first steps."""
+"""`MAX_STEPS` is the maximum number of lines that describe one delivery. If lines must be omitted, the first
+`_FIRST_STEPS` lines and the latest lines are kept.
+"""
 
 _MIN_DESCRIBED_WAIT_MS = 50.0
-"""Waits shorter than this are drawn but not described."""
+"""A wait shorter than this appears on the timeline but gets no line of text."""
 
 _INDENT = 2
 _MIN_WIDTH = 20
@@ -70,7 +72,7 @@ _Cell = Interval | Milestone
 
 @dataclass(frozen=True)
 class ReceiptView:
-    """A renderable receipt, with the attempts of its displayed deliveries and any fetched endpoints, both by ID."""
+    """A printable view of a receipt. `attempts` is keyed by delivery ID, and `endpoints` by endpoint ID."""
 
     receipt: Json
     now: datetime
@@ -141,7 +143,7 @@ def _elapsed_ms(story: ReceiptView) -> float:
 
 
 def _render_stages(receipt: Json, width: int) -> Iterator[Text]:
-    """Render the four stages, side by side if they fit."""
+    """Render the event's four stages (B1 to B4), side by side if they fit."""
     cells = [
         (
             f"{each.code} {each.name}",
@@ -199,7 +201,9 @@ def _render_delivery(
 
 
 def _strip(timeline: Sequence[Step], scale: _Scale, story: ReceiptView) -> list[_Cell]:
-    """Lay out a delivery's timeline. Marks overwrite lines, and a later mark overwrites an earlier one."""
+    """Return one cell per column of a delivery's timeline. Milestones overwrite intervals, and a later milestone
+    overwrites an earlier one.
+    """
     cells: list[_Cell] = [Interval.NOTHING] * scale.width
     for number, step in enumerate(timeline):
         if number:
@@ -243,7 +247,7 @@ def _describe_steps(timeline: Sequence[Step], delivery: Json, width: int) -> Ite
 
 
 def _summarize_rest(receipt: Json, deliveries: Sequence[Json], width: int) -> Iterator[Text]:
-    """Count the deliveries that have no timeline of their own."""
+    """Summarize, by status, the receipt's deliveries that are not drawn with a timeline."""
     shown = {each["id"] for each in deliveries}
     rest = [each for each in receipt["deliveries"] if each["id"] not in shown]
     if rest:

@@ -45,7 +45,9 @@ class Streams:
         return self._err if self._err.isatty() and not self.json_requested else None
 
     def mark_done(self, action: str) -> None:
-        """Record that the change succeeded. `action` is a clause that `finish` prints if the output is lost."""
+        """Record that the command's change succeeded. If stdout cannot be written, `finish` prints `action`, a clause
+        such as "the key was revoked", to stderr.
+        """
         self._completed_action = action
 
     def document(self, value: object) -> None:
@@ -74,7 +76,7 @@ class Streams:
             self._err.flush()
 
     def finish(self, code: int) -> int:
-        """Flush stdout and return the final exit code, given the command's own."""
+        """Flush stdout and return the final exit code. `code` is the exit code that the command returned."""
         with self.writing():
             self._out.flush()
         if self._write_error is None:
@@ -117,7 +119,8 @@ def _fill_descriptors() -> None:
             os.fstat(descriptor)
         except OSError:
             os.open(os.devnull, os.O_RDWR)  # This takes the lowest free descriptor, which is the closed one.
-            os.set_inheritable(descriptor, True)  # Child processes need the same protection.
+            # Child processes inherit the descriptor, so that their sockets cannot take its number.
+            os.set_inheritable(descriptor, True)
 
 
 def _prepare_stream(name: str) -> TextIO:

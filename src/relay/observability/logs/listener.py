@@ -1,8 +1,8 @@
 """Turn telemetry events into log entries.
 
 Every event class has a level, and an entry is built only if that level is enabled. Each attempt produces one line at
-`info` or above. A blocked loop is logged when it becomes blocked, at most once a minute after that, and when it
-resumes. Nothing here blocks.
+`info` or above. A background loop that a lock or database outage blocks is logged when it becomes blocked, at most once
+a minute after that, and when it resumes. Logging never blocks the caller.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ _LOGGED_WITH_ATTEMPT = frozenset({DeadReason.EXHAUSTED, DeadReason.PERMANENT_FAI
 """Dead-letter reasons that the attempt's own line already reports."""
 
 _LOGGED_ELSEWHERE = frozenset({HandBackReason.GATE, HandBackReason.LOCAL})
-"""Hand-back reasons that another event already reports."""
+"""Reasons for returning a delivery to the queue that another log event already reports."""
 
 
 def _dead_letter_level(event: t.DeadLettered) -> int:
@@ -124,7 +124,7 @@ ATTEMPT_EVENTS = {
 }
 """The level and description of the log event for each way in which an attempt can end."""
 
-LOOP_RESUMED = ("loop_resumed", "A blocked loop resumed.")
+LOOP_RESUMED = ("loop_resumed", "A background loop resumed after being blocked by a lock or a database outage.")
 
 _TRACE_FIELD = "trace"
 """The telemetry event field that is never logged."""

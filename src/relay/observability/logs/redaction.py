@@ -25,7 +25,9 @@ _PATTERNS: tuple[tuple[str, re.Pattern[str]], ...] = (
         ),
     ),
 )
-"""Each pattern is paired with a substring that it requires. Checking for that first lets most lines skip the regex."""
+"""Pairs of a substring and a credential regex that can match only if the substring is present. Checking for the
+substring first lets most lines skip the regex.
+"""
 
 
 def redact(text: str) -> str:

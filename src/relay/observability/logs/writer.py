@@ -27,7 +27,9 @@ POLL_SECONDS = 1.0
 
 
 class LineWriter:
-    """Writes lines to a file descriptor without owning it. `dropped_notice` formats the line that marks a gap."""
+    """Writes lines to a file descriptor, which it never closes. `dropped_notice` formats the line that reports how many
+    lines were dropped.
+    """
 
     def __init__(self, descriptor: int, dropped_notice: Callable[[int], bytes]) -> None:
         self._descriptor = descriptor
@@ -90,7 +92,7 @@ class LineWriter:
             succeeded = self._write_all(b"".join([lines for lines, _ in batch]))
             with self._changed:
                 if succeeded and self._unreported_drops and not self._queue:
-                    # Report the gap now, because the next line may not come for a long time.
+                    # Report the dropped lines now, because the next line may not come for a long time.
                     self._put(self._dropped_notice(self._unreported_drops), 1)
                     self._unreported_drops = 0
                 self._changed.notify_all()

@@ -25,8 +25,8 @@ NOT_COUNTED: frozenset[type[t.TelemetryEvent]] = frozenset(
         t.QuorumLost,  # The failed events are counted individually.
         t.QuorumRegained,
         t.DeliveriesClaimed,
-        t.SendsFailedHere,  # Counted as hand-backs.
-        t.BreakerMoved,  # Breaker state is shared, so it comes from the queue measurement.
+        t.SendsFailedHere,  # Counted as deliveries returned to the queue.
+        t.BreakerMoved,  # The breaker gauge is read from the database instead.
         t.LaneHeld,
         t.EndpointDisabled,
         t.LoopCrashed,
@@ -285,7 +285,9 @@ class MetricsListener:
         self._add(definitions.LOOP_BLOCKED, 1, (event.loop,))
 
     def _on_loop_started(self, event: t.LoopStarted) -> None:
-        """Use the start time until the loop's first success, so that it does not appear stalled since 1970."""
+        """Record the loop's start as its last success if it has none yet, so that the loop does not appear stalled
+        since 1970.
+        """
         if not self._values[self._layout.cell(definitions.LOOP_SUCCESS, (event.loop,))]:
             self._set(definitions.LOOP_SUCCESS, self._clock(), (event.loop,))
 
@@ -294,7 +296,9 @@ class MetricsListener:
 
 
 def reset_live_gauges(layout: CellLayout, values: memoryview[float]) -> None:
-    """Reset the in-flight and queue gauges that a slot's previous worker left. Counters and timestamps are kept."""
+    """Reset the in-flight and queue gauges that an exited worker left in its metrics file. Counters and timestamps are
+    kept.
+    """
     for metric in definitions.exported_by(layout.process):
         if metric.kind is MetricType.GAUGE and metric.merge is Merge.SUM:
             values[layout.cell(metric)] = 0.0

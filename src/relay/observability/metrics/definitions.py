@@ -31,14 +31,16 @@ class MetricType(StrEnum):
 
 
 class Merge(StrEnum):
-    """How the values of an instance's workers are combined."""
+    """How the values from the worker processes of one gateway or dispatcher are combined into one value."""
 
     SUM = "sum"
     MAX = "max"
     LATEST = "latest"
     """The most recently set value."""
     REPORT = "report"
-    """The value from the one process in the installation that holds the reporting lock."""
+    """The value from the one dispatcher process that measures the queue for the whole installation. A database lock
+    (the reporting lock) selects that process.
+    """
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,14 +80,18 @@ _DISPATCHER = frozenset({Process.DISPATCHER})
 _BOTH = _GATEWAY | _DISPATCHER
 
 _COMMIT = (0.001, 0.002, 0.003, 0.005, 0.0075, 0.01, 0.015, 0.02, 0.03, 0.05, 0.075, 0.1, 0.175, 0.25, 0.5, 1.0)
-"""These are dense around the alert thresholds (30 and 50 ms) and the default timeout (250 ms)."""
+"""Histogram buckets for commit latency. They are dense around the alert thresholds (30 and 50 ms) and the default
+timeout (250 ms).
+"""
 _REQUEST = (0.001, 0.0025, 0.005, 0.01, 0.015, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0)
 _SEND = (0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0, 30.0, 60.0)
 _DELIVERY = (
     *(0.005, 0.01, 0.015, 0.025, 0.05, 0.075, 0.1, 0.15, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0, 30.0),
     *(60.0, 300.0, 900.0, 1800.0, 3600.0, 86_400.0),
 )
-"""These range from a healthy endpoint's milliseconds to a long retry policy's days."""
+"""Histogram buckets for delivery latency. They range from milliseconds for a healthy endpoint to a day for a long retry
+policy.
+"""
 _WAIT = (0.0005, 0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1.0, 5.0, 10.0)
 
 
@@ -147,7 +153,7 @@ JOURNAL_DURABILITY = _gauge(
     "journal_durability",
     _GATEWAY,
     Merge.LATEST,
-    "Copies that a 202 waits for (confirmed), and total copies (of)",
+    ("Database servers that must store an event before Relay returns 202 (confirmed), and all database servers (of)"),
     _enum_label("what", ("confirmed", "of")),
 )
 
@@ -173,7 +179,7 @@ ATTEMPTS = _counter(
 DEFERRED = _counter(
     "relay_deliveries_deferred_total",
     _DISPATCHER,
-    "Times that an endpoint limit deferred deliveries, by reason",
+    "Times that deliveries were postponed by a limit on their endpoint, by reason",
     _enum_label("reason", DeferralReason),
 )
 HANDED_BACK = _counter(
@@ -202,7 +208,9 @@ LEASES_EXPIRED = _reported_gauge(
     "relay_leases_expired", "In-flight deliveries whose lease has expired and that have not been requeued yet"
 )
 LEASES_LOST = _counter(
-    "relay_leases_lost_total", _DISPATCHER, "Outcomes that had no effect because their lease was lost"
+    "relay_leases_lost_total",
+    _DISPATCHER,
+    "Attempt results that had no effect because the dispatcher no longer held the delivery's lease",
 )
 DEFAULT_PARTITION = _reported_gauge(
     "relay_attempt_default_partition_rows", "Attempts in the default partition, which should be empty"
@@ -228,7 +236,7 @@ EVENTS_PRUNED = _counter(
 LOOP_BLOCKED = _counter(
     "relay_loop_held_up_total",
     _DISPATCHER,
-    "Loop iterations skipped because of lock contention or a database outage",
+    "Iterations of a background loop that were skipped because of lock contention or a database outage",
     _enum_label("loop", Loop),
 )
 LOOP_SUCCESS = _gauge(
@@ -273,8 +281,8 @@ DLQ_INFLOW = Metric(
 RECEIPTS_OPEN_AGE = _reported_gauge(
     "receipts_open_age_seconds",
     (
-        "Age of the oldest open receipt with a delivery to an active endpoint that is within its retry window or "
-        "ack deadline"
+        "Age of the oldest open receipt that has a delivery to an active endpoint, counting only deliveries "
+        "within their retry period or ack deadline"
     ),
     _enum_label("stat", ("max",)),
 )
@@ -282,7 +290,9 @@ RECEIPTS_CLOSED = _counter(
     "receipts_closed_total", _BOTH, "Receipts closed, by outcome", _enum_label("outcome", ReceiptOutcome)
 )
 WORKERS_LOST = _counter("relay_workers_lost_total", _BOTH, "Workers that exited unexpectedly and were replaced")
-RECEIPTS_REDRIVEN = _counter("receipts_redriven_total", _BOTH, "Receipts re-driven, on request or by the reconciler")
+RECEIPTS_REDRIVEN = _counter(
+    "receipts_redriven_total", _BOTH, "Receipts re-driven, either on request or automatically by a dispatcher"
+)
 SPANS_DROPPED = _counter(
     "relay_spans_dropped_total", _BOTH, "Spans dropped because the collector was unavailable or too slow"
 )

@@ -68,12 +68,15 @@ class Metrics:
 
 
 def expose(process: Process, directory: Path, *, consumers: int = 1000, accept: str = "") -> tuple[str, bytes]:
-    """Return the content type and body for an instance, from a process without a slot, such as the parent."""
+    """Return the content type and body of the combined metrics in `directory`. This is for a process that records no
+    metrics itself, such as the workers' parent.
+    """
     return _expose(build_layout(process, consumers), directory, accept)
 
 
 def record_worker_lost(process: Process, slot: MetricsSlot, *, consumers: int = 1000) -> None:
-    """Count a slot's worker as lost and reset its live gauges, keeping its counters.
+    """Count a worker's unexpected exit in its metrics file, and reset the gauges that described the running worker.
+    Counters are kept.
 
     The parent calls this before it starts a replacement. May raise `OSError`.
     """
@@ -86,7 +89,9 @@ def record_worker_lost(process: Process, slot: MetricsSlot, *, consumers: int = 
 
 
 def _expose(layout: CellLayout, directory: Path, accept: str) -> tuple[str, bytes]:
-    """Read the labels before the cells, so that every listed endpoint has a value, even if it is zero."""
+    """Render all workers' metrics. The endpoint names are read before the values, so that every listed endpoint has a
+    value, even if it is zero.
+    """
     labels = ConsumerLabels(layout.consumers, directory)
     workers = list(read_all(directory, layout)) or [array("d", bytes(8 * layout.size))]
     return render(InstanceCollector(layout, workers, list(labels.indexes)), accept)

@@ -21,7 +21,9 @@ _PATTERN = "slot-*.cells"
 
 @dataclass(frozen=True, slots=True)
 class MetricsSlot:
-    """A worker's metrics file: the instance's shared directory and a unique number that its replacement inherits."""
+    """Identifies one worker's metrics file. All workers of a gateway or dispatcher share `directory`. `number` is
+    unique to the worker, and a replacement worker reuses it.
+    """
 
     directory: Path
     number: int
@@ -39,7 +41,9 @@ def prepare_metrics_dir(directory: Path) -> None:
 
 
 class Cells:
-    """One worker's metric values. Without a slot, they are kept in process memory. It is not thread-safe."""
+    """One worker's metric values, as an array of doubles. Without a `slot` (a metrics file), the values are kept in
+    process memory. This class is not thread-safe.
+    """
 
     def __init__(self, layout: CellLayout, slot: MetricsSlot | None = None) -> None:
         self._map = None if slot is None else _map(layout, slot)
@@ -80,7 +84,7 @@ def slot_exists(layout: CellLayout, slot: MetricsSlot) -> bool:
 
 
 def read_all(directory: Path, layout: CellLayout) -> Iterator[array[float]]:
-    """Yield the cells of every slot, skipping stale files with a different layout."""
+    """Yield the metric values in each worker's file, skipping stale files with a different layout."""
     for path in sorted(directory.glob(_PATTERN)):
         if _matches_layout(path, layout):
             yield array("d", path.read_bytes()[HEADER_BYTES:])

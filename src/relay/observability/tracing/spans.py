@@ -32,7 +32,7 @@ logger = logging.getLogger("relay")
 
 
 class SpanData(NamedTuple):
-    """A telemetry event to convert into spans, and its end time in Unix nanoseconds."""
+    """A telemetry event to convert into spans. `ended_ns` is the Unix time in nanoseconds at which the spans end."""
 
     event: t.AttemptsRecorded | t.RequestServed
     ended_ns: int

@@ -1,7 +1,8 @@
 """Choose the account that runs PostgreSQL, which cannot run as root.
 
 Relay never changes the permissions of existing directories. If the account cannot reach the data directory, the server
-gets the weakest Linux capability that works. Relay finds it by trial, because mode bits do not reflect ACLs.
+gets the weakest Linux capability that works. Relay tries each capability in turn, because mode bits do not reflect
+ACLs.
 """
 
 from __future__ import annotations
@@ -81,7 +82,8 @@ def service_account() -> Account:
 
 
 def account_for(cluster: Path) -> Account:
-    """Return the data directory's owner. For a new directory, return the current user, or a service account for root.
+    """Return the account that should run PostgreSQL: the owner of the data directory. If the directory does not exist,
+    return the current user, or a service account if the current user is root.
 
     Raise `NoUsableAccount` if this process cannot run PostgreSQL as that account.
     """
@@ -127,7 +129,7 @@ class ProgramRunner:
     programs: PostgresPrograms
     mode: RunMode
     is_canceled: Callable[[], bool] = bool
-    """Returns true when the caller has canceled. The default never does."""
+    """Returns true once the caller has canceled. The default always returns false."""
 
     def command(self, program: str, *arguments: str) -> list[str]:
         """Return the command line that runs a program under the account."""

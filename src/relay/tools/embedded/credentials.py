@@ -13,13 +13,13 @@ from relay.tools.embedded.errors import UnusableDataDirectory
 from relay.tools.embedded.files import write_atomically
 
 OWNER = "relay"
-"""The role that owns the database, and the database's name."""
+"""The name of both the database and the role that owns it."""
 
 SUPERUSER = "postgres"
 """PostgreSQL's bootstrap role. Gateways and dispatchers never use it."""
 
 PORT = 5432
-"""Used only in the socket's name. The server does not listen on TCP."""
+"""The port number, which appears only in the name of the Unix socket. The server does not listen on TCP."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -12,7 +12,7 @@ class UnusableDataDirectory(EmbeddedError):
 
 
 class ServerInUse(EmbeddedError):
-    """Another process is managing this server, or may be."""
+    """Another process is managing this server, or Relay cannot rule that out."""
 
 
 class NoUsableAccount(EmbeddedError):

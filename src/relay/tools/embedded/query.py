@@ -17,7 +17,7 @@ from relay.tools.embedded.programs import PostgresPrograms, program_environment
 QUERY_TIMEOUT_SECONDS = 30.0
 
 _OPTIONS = ("--no-psqlrc", "--no-password", "--quiet", "--tuples-only", "--no-align", "--field-separator=\t")
-# Writes must not wait for standbys, because the statement may be what repairs them.
+# Writes must not wait for standbys, because the write may be needed to repair those standbys.
 _SESSION = "-c synchronous_commit=local -c client_min_messages=error"
 
 

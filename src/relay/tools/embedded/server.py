@@ -85,7 +85,7 @@ class EmbeddedServer:
     def start_with(
         self, progress: StartupProgress, *, source: EmbeddedServer | None = None, rebuild: bool = False
     ) -> None:
-        """Like `start`, but with an existing `StartupProgress`."""
+        """Start the server like `start`, using an existing `StartupProgress` for messages and cancellation."""
         if self._running is None:
             copy_source = None if source is None else CopySource(source._layout.cluster, source._require())
             with translate_os_errors(self._layout), contextlib.ExitStack() as undo:

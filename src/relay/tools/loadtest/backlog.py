@@ -43,7 +43,7 @@ class BacklogShape:
 
 
 def event_type(index: int) -> str:
-    """Return the event type that only the endpoint group at this index subscribes to."""
+    """Return the event type with this index. Each set of load test endpoints subscribes to one such type."""
     return f"{EVENT_TYPE}.{index}"
 
 
@@ -54,7 +54,9 @@ def payload(size: int, event_type: str = EVENT_TYPE) -> bytes:
 
 
 def numbered(body: bytes, number: int) -> bytes:
-    """Return a body of the same length that is unique for each number below 10⁸."""
+    """Return `body` with its last characters replaced by `number`, so that bodies differ but keep their length.
+    `number` must be below 10⁸.
+    """
     end = b'%08d"}' % number
     return body[: -len(end)] + end
 

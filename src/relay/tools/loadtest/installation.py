@@ -98,7 +98,9 @@ class BenchEnvironment:
             yield running
 
     async def subscribe(self, urls: Sequence[str], *, endpoints_per_type: int | None = None) -> None:
-        """Replace all endpoints with one per URL, optionally in groups that each have their own event type."""
+        """Replace all endpoints with one endpoint per URL. With `endpoints_per_type`, each set of that many endpoints
+        subscribes to its own event type.
+        """
         await self._prepare(urls, None, endpoints_per_type=endpoints_per_type)
 
     async def add_backlog(self, urls: Sequence[str], events: int, payload_bytes: int) -> None:
@@ -203,6 +205,6 @@ def defer_interrupts() -> Iterator[None]:
 
 
 def sink_url(sink: ChildProcess) -> str:
-    """Read the URL of a sink that has just started."""
+    """Return the URL of a sink (the load test's HTTP receiver) that has just started, from its first output line."""
     address = sink.read_json()
     return f"http://{address['host']}:{address['port']}/sink"

@@ -45,7 +45,9 @@ class ChildProcess:
 def child_process(
     module: str, *arguments: str, environ: Mapping[str, str] | None = None, log: Path | None = None
 ) -> Iterator[ChildProcess]:
-    """Run `python -m module arguments` for the duration of the block. Its stderr goes to `log`, or to ours."""
+    """Run `python -m module arguments` for the duration of the block. The child's stderr goes to `log`, or else to this
+    process's stderr.
+    """
     with contextlib.ExitStack() as stack:
         errors = stack.enter_context(log.open("ab")) if log else None
         process = subprocess.Popen(

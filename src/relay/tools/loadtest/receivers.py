@@ -53,7 +53,9 @@ class ReceiverBehavior:
         )
 
     def is_dead(self, index: int) -> bool:
-        """Return whether the endpoint at this index is dead. Dead endpoints are spread evenly and exclude the first."""
+        """Return whether the endpoint at this index refuses connections. Such endpoints are spread evenly, and the
+        first endpoint is never one of them.
+        """
         return int((index + 1) * self.dead) > int(index * self.dead)
 
     def describe(self) -> str:

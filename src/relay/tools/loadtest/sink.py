@@ -48,11 +48,12 @@ class SinkCounts:
     """The sink's counters.
 
     `bytes_in` includes headers. `malformed` requests got a 400. Among `requests`, `failed` got a 500, `throttled` got a
-    429, and `cut` got no response because the client disconnected. The rest got a 200, which was delayed for `slow`.
+    429, and `cut` got no response because the client disconnected. The rest got a 200, and `slow` counts the delayed
+    ones.
 
-    `unrecorded` requests had no delivery ID or exceeded the capacity. `cpu_seconds` is the user and system time since
-    the sink started listening. `unix` and `monotonic` are simultaneous readings of both clocks. Recorded times are
-    monotonic.
+    `unrecorded` requests had no delivery ID or did not fit in the arrival log. `cpu_seconds` is the user and system
+    time since the sink started listening. `unix` and `monotonic` are simultaneous readings of both clocks. Recorded
+    times are monotonic.
     """
 
     requests: int = 0
@@ -122,7 +123,7 @@ class _Sink:
 
 
 class _ResponsePicker:
-    """A random choice of each request's response and delay."""
+    """Randomly chooses each request's response and delay, at the configured failure rates."""
 
     def __init__(self, receivers: ReceiverBehavior) -> None:
         self._rng = random.Random(receivers.seed)  # noqa: S311 - must be reproducible, not secure
@@ -142,7 +143,7 @@ class _ResponsePicker:
 
 
 class _Connection(asyncio.Protocol):
-    """A connection. It does not define `on_header`, so the parser skips headers entirely."""
+    """One client connection. The class does not define `on_header`, so the parser skips headers entirely."""
 
     def __init__(self, sink: _Sink) -> None:
         self._sink = sink

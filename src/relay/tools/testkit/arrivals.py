@@ -24,8 +24,9 @@ class Arrival:
     """One fully received request.
 
     `number` counts from 1 since the log was cleared. `at` is the Unix time at which the body was complete. `count` is
-    how often the delivery id has arrived so far, or 0 without an id. `status` is the response status, or None if none
-    was sent. `refusal` is the reason that `/verify` rejected it. `body` is None unless it was kept.
+    how often the delivery id has arrived so far, or 0 without an id. `status` is the response status, or None if no
+    response was sent. `refusal` is the reason that `/verify` rejected the request. `body` is None unless the receiver
+    was asked to keep bodies.
     """
 
     number: int

@@ -193,7 +193,9 @@ def _received_chunks(
 
 
 def _count_chunks(head: Mapping[str, object] | None, counts: Mapping[str, int]) -> Iterator[bytes]:
-    """Yield the `counts` that end a document, or a complete document if `head` is given."""
+    """Yield the JSON `counts` object in chunks. With `head`, yield a complete document that starts with those fields.
+    Without it, finish the document that `_received_chunks` began.
+    """
     yield (b"]" if head is None else msgspec.json.encode(head)[:-1]) + b',"counts":{'
     remaining, separator = iter(counts.items()), b""
     while chunk := dict(islice(remaining, 10 * CHUNK_SIZE)):

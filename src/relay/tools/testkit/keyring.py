@@ -13,7 +13,7 @@ from relay.domain.auth.secret import Secret
 MAX_SECRETS_PER_NAME = 100
 MAX_NAMES = 1_000
 DEFAULT_NAME = ""
-"""The name whose secrets apply to every path without its own."""
+"""The name under which default secrets are stored. They apply to every path that has no secrets of its own."""
 
 RegisteredSecrets = Mapping[str, tuple[Secret, ...]]
 """Secrets by name, newest first."""
@@ -24,10 +24,10 @@ def _no_persistence(_: RegisteredSecrets) -> None:
 
 
 class Keyring:
-    """Secrets by name, newest first.
+    """The test receiver's signing secrets, by name, newest first.
 
     `configured` secrets are defaults that rank after registered ones. `registered` restores an earlier state. `persist`
-    is called after each change. If it raises, the exception propagates but the change still applies.
+    is called after each change. If `persist` raises, the exception propagates but the change still applies.
     """
 
     def __init__(

@@ -1,6 +1,7 @@
-"""The receiver's modes, as pure functions from a request to a `Reply`.
+"""The test receiver's modes (simulated behaviors such as `/slow`), as pure functions from a request to a `Reply`.
 
-All options are validated here, which limits the duration and size of every reply. `responses` sends the replies.
+All options are validated here, which limits the duration and size of every reply. The `responses` module sends the
+replies.
 """
 
 from __future__ import annotations
@@ -109,11 +110,11 @@ Reply = PlainResponse | DelayedResponse | LargeBody | Trickle | GzipBomb | Hang 
 
 @dataclass(frozen=True, slots=True)
 class ModeRequest:
-    """The input to a mode.
+    """The parts of a request from which a mode, such as `/slow`, chooses its reply.
 
     `rest` holds the path segments after the mode. `query` has the last value of each option, and header names are
-    lowercase. `request_number` counts requests to this path from 1. `verify` is a function because only one mode needs
-    it.
+    lowercase. `request_number` counts requests to this path from 1. `verify` checks the signature on demand, because
+    only `/verify` needs the result.
     """
 
     path: str

@@ -29,9 +29,9 @@ from relay.settings import SettingsError
 def command(streams: Streams) -> None:
     """Run database migrations.
 
-    Uses DATABASE_URL, or the embedded database running in RELAY_DATA_DIR. Run this before the first start and after
-    each upgrade. `relay up` runs it automatically. Keep the key file safe: stored secrets cannot be decrypted without
-    it.
+    Uses DATABASE_URL, or the embedded database running in RELAY_DATA_DIR. Run this command before the first start and
+    after each upgrade. `relay up` runs migrations automatically. Keep your encryption key file safe: stored secrets
+    cannot be decrypted without it.
     """
     settings = read_settings()
     try:

@@ -24,7 +24,7 @@ from relay.settings import SettingsError
 from relay.store.encryption.reencryption import SecretUser, StoredKey
 
 _PROGRESS_THRESHOLD = 2_000
-"""Up to this many secrets are re-encrypted too quickly to need a progress bar."""
+"""Re-encrypting at most this many secrets is so quick that no progress bar is shown."""
 
 _MAX_LISTED = 20
 """Maximum number of unreadable secrets listed on stderr. The JSON output lists all of them."""
@@ -81,7 +81,10 @@ def _summary_lines(result: ReencryptionResult) -> list[str]:
         hint = "Remove only this key from RELAY_SECRET_KEYS or the key file."
         lines += [f"No longer needed: {each}. {hint}" for each in retired]
     if result.given_up:
-        lines.append(f"Gave up {result.given_up} lost key{'' if result.given_up == 1 else 's'}. Relay can now start.")
+        lines.append(
+            f"Relay no longer requires {result.given_up} lost encryption key{'' if result.given_up == 1 else 's'} "
+            "and can now start."
+        )
     return lines
 
 
@@ -91,7 +94,7 @@ def _unused_key_advice(result: ReencryptionResult) -> str | None:
         return None
     names = " and ".join(describe_key(key) for key in result.never_used)
     if result.reencrypted:
-        return f"Never used: {names}. Keep it if you plan to rotate to it next."
+        return f"Never used: {names}. Keep an unused key if you plan to make it the first key next."
     return f"The first key was already in use. Never used: {names}. Check that the new key is listed first."
 
 

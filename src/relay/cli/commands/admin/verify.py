@@ -24,7 +24,7 @@ _MAX_EXAMPLES = 5
 """Maximum number of locations shown for each kind of violation. The JSON output has more."""
 
 _PROGRESS_THRESHOLD = 100_000
-"""Up to this many steps take only a second or two and need no progress bar."""
+"""A verification with at most this many steps takes only a second or two, so it shows no progress bar."""
 
 
 @click.command("verify", epilog=example("relay verify --data ~/.local/share/relay"))

@@ -129,9 +129,9 @@ def bench_command(
 ) -> None:
     """Measure backlog drain rate and sustained throughput.
 
-    Compares them with two baselines: the HTTP client alone, and the queue without HTTP. Reports rates, latencies and
-    CPU time per component. The targets assume an idle two-core machine. Compare results only from the same machine.
-    Uses its own temporary database and receiver.
+    Compares the results with two baselines: the HTTP client alone, and the queue without HTTP. Reports rates, latencies
+    and CPU time per component. The performance targets assume an idle two-core machine. Compare results only from the
+    same machine. Uses its own temporary database and receiver.
     """
     load = (
         steady.LoadSpec(rate, seconds, endpoints, payload_bytes, gateways, workers, in_turn=True) if seconds else None
@@ -172,13 +172,13 @@ def bench_command(
     "--throttle",
     type=TIMED_SHARE,
     metavar="SHARE:SECONDS",
-    help="Fraction of requests that return 429, and their Retry-After.",
+    help="Fraction of delivery requests that return 429, and the Retry-After seconds that they return.",
 )
 @click.option(
     "--slow",
     type=TIMED_SHARE,
     metavar="SHARE:SECONDS",
-    help="Fraction of requests that return 200 late, and their delay.",
+    help="Fraction of delivery requests that return 200 late, and their delay in seconds.",
 )
 @click.option("--dead", type=SHARE, default=0.0, metavar="SHARE", help="Fraction of endpoints that refuse connections.")
 @click.option("--seed", type=int, default=0, show_default=True, help="Random seed.")
@@ -275,7 +275,9 @@ def _load(options: _SteadyOptions) -> steady.LoadSpec:
     "--page",
     type=click.Path(dir_okay=False, exists=True, path_type=Path),
     metavar="FILE",
-    help="Write tables into this page's sweep section, and plots into the adjacent directory of the same name.",
+    help=(
+        "Markdown page whose sweep section receives the tables. Plots go into a directory beside it with the same name."
+    ),
 )
 @output_option
 @json_option
@@ -346,8 +348,9 @@ def _file_errors(message: str) -> Iterator[None]:
 def quorum_command(streams: Streams, rate: float, seconds: float, payload_bytes: int) -> None:
     """Measure the latency cost of confirming each event on two of three database servers.
 
-    Compares it with the same load confirmed by one server, and with a replicated commit without Relay. The latency
-    target for the 202 response assumes an idle machine. Uses its own temporary servers on this machine.
+    Compares that latency with two baselines: the same load confirmed by one server, and a replicated commit without
+    Relay. The latency target for the 202 response assumes an idle machine. Uses its own temporary servers on this
+    machine.
     """
     with measurement_errors():
         report = quorum.run(quorum.QuorumPlan(rate, seconds, payload_bytes), progress_printer(streams))

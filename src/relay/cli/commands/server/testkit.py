@@ -1,6 +1,6 @@
 """`relay testkit`: run the test receiver in the foreground.
 
-It runs as a pool of one worker, so it stops and restarts like the other services.
+The receiver runs in a pool of one worker process, so it stops and restarts like the other services.
 """
 
 from __future__ import annotations

@@ -41,7 +41,7 @@ QUORUM_OF_THREE = "2"
     type=click.Choice(["1", "3"]),
     default="1",
     show_default=True,
-    help="Number of database servers. With 3, each event is stored on two before Relay returns 202.",
+    help="Number of database servers. With 3, each event is stored on two servers before Relay returns 202.",
 )
 @json_option
 @click.pass_obj
@@ -101,7 +101,7 @@ async def _greet(site: LocalStack, settings: Settings, streams: Streams, *, demo
 
 
 async def _run_demo(site: LocalStack, settings: Settings, streams: Streams) -> None:
-    """Run the demo in a thread, and signal it to stop on cancellation."""
+    """Run the demo in a thread. If this coroutine is canceled, tell the thread to stop."""
     stopped = threading.Event()
     try:
         await asyncio.to_thread(Demo(site, settings, streams, stopped).run)

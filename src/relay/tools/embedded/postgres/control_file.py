@@ -28,7 +28,7 @@ def control_data(programs: PostgresPrograms, cluster: Path) -> Mapping[str, str]
 def recorded_max_connections(programs: PostgresPrograms, cluster: Path) -> int:
     """Return the primary's last recorded `max_connections`. May raise `StartFailed`.
 
-    A standby with a lower value does not start.
+    A standby whose `max_connections` is lower than this value does not start.
     """
     return int(control_data(programs, cluster)["max_connections setting"])
 

@@ -21,7 +21,7 @@ from relay.tools.embedded.postgres.configuration import INCLUDE
 
 
 def exists(cluster: Path, major: str) -> bool:
-    """Return whether `cluster` is a data directory of PostgreSQL `major`, or False if it is missing or empty.
+    """Return True if `cluster` is a data directory of PostgreSQL version `major`, or False if it is missing or empty.
 
     Raise `UnusableDataDirectory` if it contains anything else. May raise `OSError`.
     """

@@ -53,9 +53,9 @@ def clean_up_after_crash(
 ) -> None:
     """Remove a killed server's child processes, pid file and socket. The server must not be running.
 
-    PostgreSQL does not start if another process has reused the pid. If the server is alive but hidden from this
-    process, its shared memory still prevents a second one from starting. Raise `StartFailed` if the children do not
-    exit.
+    The pid file would keep PostgreSQL from starting if another process has reused the pid. If the old server is in fact
+    alive but hidden from this process, its shared memory still prevents a second server from starting. Raise
+    `StartFailed` if the children do not exit.
     """
     if remaining := find_orphans(cluster_name):
         progress.report(f"Waiting for {len(remaining)} processes of a killed server to exit")

@@ -130,7 +130,9 @@ def is_listening(sockets: str) -> bool:
 
 
 class Postmaster:
-    """A server process that this Relay started (`child`) or that an earlier one left running."""
+    """A PostgreSQL server process. `child` is set if this Relay process started the server, and None if an earlier
+    Relay process left it running.
+    """
 
     def __init__(self, pid: int, cluster: Path, child: subprocess.Popen[bytes] | None = None) -> None:
         self.pid = pid
@@ -140,7 +142,9 @@ class Postmaster:
 
     @classmethod
     def for_stray(cls, pid: int, cluster: Path) -> Postmaster:
-        """Create a handle for a server from `find_strays`, which is identified by its arguments."""
+        """Create a handle for a server whose data directory was deleted or replaced. Such a server has no pid file, so
+        it is identified by its command line.
+        """
         found = cls(pid, cluster)
         found._is_stray = True
         return found
@@ -237,7 +241,7 @@ def find_orphans(cluster_name: str) -> list[int]:
 
 
 def stop_orphans(cluster_name: str, timeout: float) -> bool:
-    """Wait for orphans to exit, then send SIGQUIT, then SIGKILL, allowing `timeout` for each step.
+    """Stop a killed server's child processes: wait, then send SIGQUIT, then SIGKILL, allowing `timeout` for each step.
 
     Return whether all have exited. No data is lost, because the next start recovers from the WAL.
     """

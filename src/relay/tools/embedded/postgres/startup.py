@@ -132,7 +132,9 @@ class ServerStartup:
         )
 
     def _account(self) -> Account:
-        """Return the owner of the data directory or, if it does not exist yet, of another replica's."""
+        """Return the account that runs this server: the owner of its data directory or, if that does not exist yet, the
+        owner of another replica's directory.
+        """
         names = self._spec.group.others(self._layout.replica) if self._spec.group is not None else ()
         directories = [self._layout.cluster, *(ServerPaths(self._layout.data_dir, name).cluster for name in names)]
         return account_for(next((directory for directory in directories if directory.exists()), self._layout.cluster))
@@ -196,7 +198,8 @@ class ServerStartup:
 
     def _staging_directory(self, runner: ProgramRunner) -> Path:
         directory = cluster.create_staging_directory(self._layout, runner.account)
-        self._undo.callback(shutil.rmtree, directory, ignore_errors=True)  # This is a no-op once it is renamed.
+        # This does nothing once the directory is renamed.
+        self._undo.callback(shutil.rmtree, directory, ignore_errors=True)
         return directory
 
     def _load_credentials(self, runner: ProgramRunner, sockets: Path) -> DatabasePasswords:
@@ -248,7 +251,9 @@ class ServerStartup:
         )
 
     def _cluster_name(self, directory: Path) -> str:
-        """Return a name based on the directory's inode number, which survives a rename and differs in a copy."""
+        """Return the server's `cluster_name`. The name includes the directory's inode number, so it survives a rename
+        but differs for a copy.
+        """
         return f"relay-{self._layout.replica}-{directory.stat().st_ino:x}"
 
     def _config_files(self, directory: Path, sockets: Path, credentials: DatabasePasswords) -> Mapping[str, str]:

@@ -12,7 +12,9 @@ from enum import Enum
 from relay.tools.embedded.query import PsqlClient
 
 MAX_STALL_SECONDS = 600.0
-"""Upper limit of the standstill timeout, which doubles after each rebuild that did not help."""
+"""The longest time that a disconnected standby may make no progress before Relay acts. The allowed time doubles, up to
+this limit, after each rebuild that did not help.
+"""
 
 _STANDBY_STATUS = """
     SELECT name, coalesce(max(slot.wal_status), ''), coalesce(max(sender.state), '')

@@ -51,7 +51,7 @@ _POLL_SECONDS = 0.1
 
 
 class EmbeddedReplicas:
-    """`count` servers (1 or 3) in `DIR/pg`, of which `quorum` must have each commit.
+    """A database made of `count` embedded servers (1 or 3) in `DIR/pg`. Each commit must reach `quorum` of them.
 
     `connections` sets `max_connections`. Nothing happens until `start` is called. This class is not thread-safe.
     """
@@ -306,7 +306,7 @@ class EmbeddedReplicas:
     def _replay_position(self, name: str) -> str | None:
         try:
             return replay_position(self._server(name).client(), self._timing.status_query)
-        except EmbeddedError:  # The watchdog treats this as no progress.
+        except EmbeddedError:  # `StandbyWatchdog` treats an unknown position as no progress.
             return None
 
     def _is_healthy(self, name: str) -> bool:

@@ -16,7 +16,9 @@ from relay.tools.embedded.programs import PostgresPrograms
 from relay.tools.embedded.replication.configuration import REPLICAS, is_standby
 
 ALONE_FILE = "r1.alone"
-"""A marker that exists from when r1 runs without its standbys until they have caught up."""
+"""The name of a marker file that means that the standbys may lack some writes. The file is created when server r1 runs
+without its standbys, and removed when they have caught up.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,7 +51,9 @@ def read_roles(data_dir: Path, names: tuple[str, ...], programs: PostgresProgram
 
 
 def check_standalone(data_dir: Path) -> None:
-    """Raise `UnusableDataDirectory` unless r1 can run alone. If other replicas exist, mark them as out of date."""
+    """Raise `UnusableDataDirectory` unless server r1 can run without standbys. If other replicas exist, mark them as
+    out of date.
+    """
     layout = ServerPaths(data_dir)
     others = [name for name in REPLICAS[1:] if ServerPaths(data_dir, name).cluster.exists()]
     if not others:

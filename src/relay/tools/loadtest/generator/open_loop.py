@@ -59,7 +59,7 @@ _ACCEPTED = msgspec.json.Decoder(_Accepted)
 
 @dataclass(frozen=True, slots=True)
 class EventBodies:
-    """A repeating sequence of event bodies that covers every type in every size."""
+    """A repeating sequence of event bodies, with one body for each combination of event type and payload size."""
 
     sizes: tuple[int, ...]
     types: int = 0

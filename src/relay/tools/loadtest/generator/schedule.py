@@ -41,5 +41,7 @@ class Schedule:
         return self._due[index]
 
     def until(self, elapsed: float, sent: int) -> int:
-        """Return how many requests are due after `elapsed` seconds, given that the first `sent` already were."""
+        """Return the total number of requests that are due by `elapsed` seconds. The search skips the first `sent`
+        requests, which are known to be due.
+        """
         return bisect_right(self._due, elapsed, sent)

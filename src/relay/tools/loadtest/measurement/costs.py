@@ -1,7 +1,7 @@
 """Sample each component's resource usage while a steady load runs.
 
-The cost of a load is the difference between the last sample before its first request and the first sample after its
-last request in which the backlog is empty.
+The cost of a load is the difference between two samples. The first is taken just before the load starts. The second is
+the earliest sample after the load ends in which the backlog is empty.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Sample progress, backlog and memory while a load runs.
 
-Sampling follows the generator's progress lines, so short and long loads are both covered. The system under test pays
-only for one backlog count per quarter of the load.
+A sample is taken for each progress line of the load generator, so short and long loads are both covered. Sampling adds
+only four database queries, which count the backlog after each quarter of the load.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ MAX_SAMPLES = 240
 """Maximum number of samples per load."""
 
 IN_FLIGHT_SECONDS = 0.25
-"""A backlog of up to this many seconds of deliveries is considered in flight."""
+"""A backlog of up to this many seconds' worth of deliveries is normal work in progress and does not count as growth."""
 
 MAX_GROWTH_RATIO = 1.5
 
@@ -40,7 +40,9 @@ class BacklogTrend:
 
     @property
     def is_flat(self) -> bool:
-        """Return whether the final backlog is close to the halfway backlog, or within the expected in-flight count."""
+        """Return whether Relay kept up: the final backlog is close to the halfway backlog, or no larger than the normal
+        work in progress.
+        """
         return all(
             waiting[-1] <= max(MAX_GROWTH_RATIO * waiting[1], self.under_way)
             for waiting in (self.owed, self.unanswered)
@@ -50,7 +52,9 @@ class BacklogTrend:
 
 @dataclass(slots=True)
 class LoadObserver:
-    """An observer of one load of `rate` deliveries per second. `trees` maps names to the PIDs to sample."""
+    """Samples one running load of `rate` deliveries per second. `trees` maps each component's name to the PID of its
+    root process.
+    """
 
     env: BenchEnvironment
     sink: ChildProcess

@@ -1,6 +1,6 @@
 """The report of `make bench`: rates, costs, and how they compare with the targets.
 
-The targets assume an idle two-core machine, and the report says when the machine was not one.
+The targets assume an idle two-core machine. The report says if the machine was busy or had a different number of cores.
 """
 
 from __future__ import annotations
@@ -15,18 +15,20 @@ from relay.tools.loadtest.scenarios.bench import Baseline, BenchReport, Sustaine
 
 TARGET_DRAIN = 8_500.0
 GOAL_DRAIN = 12_000.0
-"""Deliveries per second when draining a backlog."""
+"""The target and the stretch goal for deliveries per second when draining a backlog."""
 
 TARGET_US = 190.0
 GOAL_US = 130.0
-"""Combined dispatcher and PostgreSQL CPU time per backlog delivery."""
+"""The target and the stretch goal for combined dispatcher and PostgreSQL CPU microseconds per backlog delivery."""
 
 TARGET_RATE = 4_000.0
 GOAL_RATE = 5_000.0
-"""Events per second, sent one per request, that are accepted and delivered without a growing backlog."""
+"""The target and the stretch goal for events per second, sent one per request, that are delivered without a growing
+backlog.
+"""
 
 TARGET_P99_MS = 106.0
-"""The p99 latency from a request's scheduled time to delivery."""
+"""The target for the p99 latency from a request's scheduled time to delivery."""
 
 CORES = 2
 _WIDTH = 34

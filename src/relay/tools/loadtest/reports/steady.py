@@ -17,7 +17,7 @@ FORMAT = "relay loadtest steady, 1"
 HISTOGRAMS = "HdrHistogram, compressed, second version, in base64; microseconds from 1 to 3600000000, three digits"
 
 MIN_GROWTH_SECONDS = 60
-"""Shorter runs are too brief to report memory growth per minute."""
+"""Memory growth per minute is reported only for runs that last at least this long."""
 
 
 def text(steady: SteadyResult) -> str:

@@ -36,7 +36,9 @@ _QUANTILES = (0.0, 0.25, 0.5, 0.75, 0.9, 0.95, 0.98, 0.99, 0.995, 0.998, 0.999)
 
 @dataclass(frozen=True, slots=True)
 class Recommendation:
-    """A knob's current, best and worst values. `gain` and `loss` are drain rates relative to the current value's."""
+    """The current, best and worst values of one setting. `gain` is the best value's delivery rate divided by the
+    current value's. `loss` is the same ratio for the worst value.
+    """
 
     knob: Knob
     current: int
@@ -66,7 +68,7 @@ def gain_threshold(sweep: SweepResult) -> float:
 
 
 def recommendations(sweep: SweepResult) -> list[Recommendation]:
-    """Rank the knobs by possible gain, skipping those whose default was not measured."""
+    """Rank the varied settings by possible speedup, skipping any whose default value was not measured."""
     found = []
     for knob in sweep.plan.knobs:
         rates = {_value(knob, step.configuration): drained.rate for step, drained in _drains(sweep, knob)}

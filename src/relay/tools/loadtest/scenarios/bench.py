@@ -55,7 +55,8 @@ class Baseline:
 
 @dataclass(frozen=True, slots=True)
 class DrainResult:
-    """The results of a drain. `lost` deliveries never reached the sink or were not recorded as delivered.
+    """The results of delivering a whole backlog. `lost` counts deliveries that never reached the receiver or were not
+    recorded as delivered.
 
     `machine_us` is the whole machine's CPU time per delivery, including the kernel.
     """
@@ -119,7 +120,7 @@ async def measure_sustained(load: LoadSpec, env: BenchEnvironment) -> SustainedR
 
 
 class _Bench:
-    """The measurements of one run, against one server with durable defaults."""
+    """Runs the measurements of one benchmark against one database server with default durability settings."""
 
     def __init__(self, plan: BenchPlan, env: BenchEnvironment) -> None:
         self._plan = plan

@@ -20,7 +20,7 @@ from relay.tools.loadtest.reports.latency import latency_header, latency_row
 from relay.tools.loadtest.scenarios.steady import BacklogSpec, LoadSpec, SteadyResult, measure
 
 TARGET_RATIO = 1.5
-"""Maximum ratio of the healthy endpoints' p99 latency next to failing endpoints to their p99 alone."""
+"""The target: failing endpoints may increase the healthy endpoints' p99 latency by at most this factor."""
 
 LOOPBACK = "127.0.0.1"
 LISTEN_BACKLOG = 4096
@@ -63,7 +63,9 @@ class FairnessReport:
     rounds: tuple[FairnessRound, ...]
 
     def ratios(self) -> dict[str, dict[str, float]]:
-        """Return the median ratio of the latency next to failing endpoints to the latency alone."""
+        """Return, for each kind of failing endpoint, the median factor by which it increases the healthy endpoints' p50
+        and p99 latency.
+        """
         return {
             name: {percentile: self._ratio(name, percentile) for percentile in ("p50", "p99")}
             for name in ("hanging", "dead")

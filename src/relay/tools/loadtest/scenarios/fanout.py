@@ -1,7 +1,8 @@
 """`make bench-fan-out`: compare the cost of deliveries that share a receipt with deliveries that have their own.
 
 Both backlogs have the same deliveries per endpoint, and several processes claim and record them without HTTP. The only
-difference is how many acks close a receipt. The run fails unless every receipt is reported as closed exactly once.
+difference is whether a receipt needs one ack or many acks to close. The run fails unless every receipt is reported as
+closed exactly once.
 """
 
 from __future__ import annotations
@@ -17,7 +18,9 @@ from relay.tools.loadtest.installation import UNUSED_URL, BenchEnvironment, Prog
 from relay.tools.loadtest.processes import child_process
 
 TARGET_RATIO = 1.5
-"""Maximum cost of a delivery with a shared receipt, relative to one with its own."""
+"""The target: a delivery that shares its receipt may cost at most this many times as much as a delivery with its own
+receipt.
+"""
 
 
 @dataclass(frozen=True, slots=True)

@@ -27,7 +27,7 @@ TARGET_MS = 30.0
 """The required p99 latency of the 202 response on an idle machine."""
 
 GOAL_MS = 12.0
-"""The stretch goal for the same latency."""
+"""The stretch goal for the p99 latency of the 202 response."""
 
 
 @dataclass(frozen=True, slots=True)

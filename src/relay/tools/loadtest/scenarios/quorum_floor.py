@@ -1,6 +1,7 @@
-"""The quorum baseline: small commits, barriers and confirmations at a fixed rate, without Relay.
+"""The quorum baseline: measure how long small commits take to reach a quorum of servers, without Relay.
 
-Like the gateway, it keeps one commit and one barrier in progress, each covering everything that became due in the
+A barrier is an extra commit that waits for the standbys, and so shows that they have all earlier commits. Like the
+gateway, this baseline keeps one commit and one barrier in progress, each covering everything that became due in the
 meantime. Relay can be faster, because it skips the barrier when the standbys have already confirmed the commit.
 
 Run it as `python -m relay.tools.loadtest.scenarios.quorum_floor --rate …`. It prints a `QuorumBaseline` as one JSON
@@ -32,7 +33,12 @@ WAIT_SECONDS = 60.0
 
 @dataclass(frozen=True, slots=True)
 class QuorumBaseline:
-    """Latencies in milliseconds, from the scheduled time to confirmation and for each step, and the barrier count."""
+    """Latency percentiles of replicated commits, in milliseconds.
+
+    `proven_ms` runs from a commit's scheduled time until the quorum is confirmed. Its steps are the local commit
+    (`commit_ms`), the wait for the standbys (`barrier_ms`) and the check of their positions (`proof_ms`). `barriers`
+    counts the waits for the standbys.
+    """
 
     proven_ms: dict[str, float]
     commit_ms: dict[str, float]
@@ -76,7 +82,7 @@ class _PacedCommits:
                 if due == self._committed:
                     await asyncio.sleep(TICK_SECONDS)
                     continue
-                await commit_barrier(connection)  # On this connection, it waits only for the primary's disk.
+                await commit_barrier(connection)  # Here the commit waits only for the primary's disk.
                 self._commit.append(time.monotonic() - started)
                 self._committed = due
                 self._more.set()

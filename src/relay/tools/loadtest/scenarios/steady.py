@@ -32,8 +32,8 @@ from relay.tools.loadtest.sink import read_arrivals
 START_TIMEOUT_SECONDS = 60.0
 
 SETTLE_SECONDS = 60.0
-"""How long to wait for more deliveries after the last one. This exceeds a retry delay and a circuit breaker's first
-cooldown.
+"""How long to wait for another delivery after the most recent one arrived. This exceeds a retry delay and a circuit
+breaker's first cooldown.
 """
 
 
@@ -61,7 +61,7 @@ class LoadSpec:
     arrivals: Arrivals = Arrivals.CONSTANT
 
     def __post_init__(self) -> None:
-        """Raise `ValueError` if the endpoints cannot be divided into equal groups."""
+        """Raise `ValueError` unless the number of endpoints is a multiple of the endpoints per event."""
         if self.endpoints % self.endpoints_per_event:
             raise ValueError(f"{self.endpoints} endpoints cannot be divided into groups of {self.endpoints_per_event}")
 
@@ -77,7 +77,9 @@ class LoadSpec:
 
     @property
     def types(self) -> int:
-        """Return the number of event types, one per endpoint group, or 0 if all endpoints receive every event."""
+        """Return the number of event types, each with its own set of endpoints, or 0 if all endpoints receive every
+        event.
+        """
         return (
             0
             if self.endpoints_per_event == self.endpoints and not self.in_turn
@@ -215,9 +217,9 @@ async def measure(load: LoadSpec, env: BenchEnvironment, *, other_backlog: Backl
 
 
 def with_arrivals(steady: SteadyResult, record: Path, due: Mapping[str, float], *, check_backlog: bool) -> SteadyResult:
-    """Complete the results with the arrivals that the sink wrote on exit.
+    """Return `steady` with delivery latencies, losses and duplicates computed from the sink's arrival log in `record`.
 
-    In the input, `owed` is the total backlog and `duplicates` counts every arrival.
+    In the `steady` that is passed in, `owed` is the total backlog and `duplicates` counts every arrival.
     """
     arrived, distinct = Histogram(), 0
     for _, seconds in _first_arrivals(record, due):

@@ -91,7 +91,9 @@ KNOBS = (
         share=0.2,
     ),
 )
-"""Concurrency limits are measured with 50 ms receivers, because instant responses never reach those limits."""
+"""The settings that a sweep varies. Concurrency limits are measured with receivers that take 50 ms, because instant
+responses never reach those limits.
+"""
 
 LOADS = ((1, 1), (1, 2), (2, 2))
 """The gateway and dispatcher process counts for the steady loads."""
@@ -99,7 +101,7 @@ LOADS = ((1, 1), (1, 2), (2, 2))
 
 @dataclass(frozen=True, slots=True)
 class SweepPlan:
-    """The knobs to vary, the backlog size, and the rates and duration of the steady loads."""
+    """The settings to vary (`knobs`), the backlog size, and the rates and duration of the steady loads."""
 
     knobs: tuple[Knob, ...] = KNOBS
     events: int = 30_000
@@ -122,7 +124,9 @@ class DrainMeasurement:
 
 @dataclass(frozen=True, slots=True)
 class SweepStep:
-    """One measurement: a drain, or a steady load if `rate` is set. `again` marks a repeat of the baseline."""
+    """One measurement of a sweep. It delivers a backlog, or runs a steady load if `rate` is set. `again` marks a repeat
+    of the baseline configuration.
+    """
 
     configuration: SweepConfiguration
     knob: str = ""
@@ -212,7 +216,9 @@ def _same_measurement(one: SweepStep, other: SweepStep) -> bool:
 
 
 def results_for_knob(sweep: SweepResult, knob: Knob) -> list[StepResult]:
-    """Return a knob's results sorted by value, including configurations that it shares with other knobs."""
+    """Return the results for one varied setting, sorted by its value. This includes configurations that were measured
+    once for several settings.
+    """
     configurations = set(knob.configurations())
     found = [
         each

@@ -91,7 +91,7 @@ class FakeChatService:
         return len(self._messages)
 
     def next_scripted_error(self, chat_id: str) -> ScriptedError | None:
-        """Return the chat's scripted error, if any, and use up one repetition."""
+        """Return the error that the chat is configured to return, if any, and reduce its remaining count by one."""
         chat = self._get_chat(chat_id)
         if chat.script is None or chat.remaining is None:
             return chat.script
@@ -101,7 +101,9 @@ class FakeChatService:
         return script
 
     def rate_limit_delay(self, chat_id: str, now: float) -> float:
-        """Return the seconds until the chat accepts a request. If that is 0, count this request."""
+        """Return the seconds until the chat's rate limit allows a request. If the result is 0, the request is allowed
+        and counts toward the limit.
+        """
         chat = self._get_chat(chat_id)
         while chat.request_times and chat.request_times[0] <= now - chat.limit.seconds:
             chat.request_times.popleft()
