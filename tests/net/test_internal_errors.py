@@ -100,7 +100,7 @@ async def test_bug_in_sweep_of_one_request_spares_the_others(
             results = await harness.send_all(*[request(server.url()) for _ in range(3)])
             assert [str(error) for _, error in harness.errors] == ["a bug"]
             harness.errors.clear()
-    assert sorted(str(each.error_class) for each in results) == ["aborted_result", "silence_timeout", "silence_timeout"]
+    assert sorted(str(each.error_class) for each in results) == ["cut_short", "silence_timeout", "silence_timeout"]
 
 
 @pytest.mark.parametrize("name", ["_sweep_silent", "_sweep_waiting"])

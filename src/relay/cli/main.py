@@ -138,7 +138,7 @@ def _run(arguments: list[str], streams: Streams) -> int:
         return error.exit_code
     except ImportError as missing:
         # Import this lazily, so that `relay --help` loads no other package.
-        streams.error(import_module("relay.process.errors").cannot_import(missing))
+        streams.error(import_module("relay.process.errors").import_error_message(missing))
         return FAILED
     except SystemExit:  # Click raises SystemExit when the program that reads the help text closes the pipe.
         return DONE

@@ -31,6 +31,7 @@ from relay.console.sessions import (
     set_session_cookie,
 )
 from relay.domain.auth.credentials import Scope, hash_secret
+from relay.domain.telemetry.events import RejectReason, RequestRefused
 from relay.services.context import Client
 from relay.services.parsing import parse_id
 from relay.store.auth.signed_requests import SignedRequest
@@ -257,7 +258,7 @@ def page_endpoint(
                     _parameter_names(request), parameters, no_parameters_hint="This page takes no parameters."
                 )
             if is_submission:
-                require_scope(visit.caller, form_scope)
+                _require_form_scope(visit, form_scope)
             return await handler(visit)
         except ProblemError as rejection:
             return _rejection_page(request, deps, visit, rejection)
@@ -336,6 +337,15 @@ def problem_page(
 ) -> Response:
     view = {**layout_context(request, deps, visit), "title": title, "status": status, "detail": detail}
     return HTMLResponse(render("error.html", view), status)
+
+
+def _require_form_scope(visit: PageVisit, scope: Scope) -> None:
+    """Raise `ProblemError` if the visitor lacks the scope, and count the rejection as the API does."""
+    try:
+        require_scope(visit.caller, scope)
+    except ProblemError:
+        visit.deps.services.emit(RequestRefused(RejectReason.SCOPE))
+        raise
 
 
 def _rejection_page(request: Request, deps: ConsoleDeps, visit: PageVisit | None, rejection: ProblemError) -> Response:

@@ -74,7 +74,7 @@ class BreakerShown(BaseModel):
     """The state of an endpoint's circuit breaker."""
 
     state: BreakerState
-    failures: int = Field(description="Consecutive attempts that got no response.", examples=[1])
+    failures: int = Field(description="Consecutive attempts that got a 5xx or no response.", examples=[1])
     trips: int = Field(description="How many times the breaker has opened since it was last closed.")
     opened_at: Timestamp | None = Field(description="When the breaker last opened. Null while it is closed.")
     cooldown_until: Timestamp | None = Field(

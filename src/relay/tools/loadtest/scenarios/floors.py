@@ -140,7 +140,9 @@ def main() -> None:
     bare.add_argument("--requests", type=int, required=True)
     bare.add_argument("--in-flight", type=int, default=128)
     bare.add_argument("--payload-bytes", type=int, default=300)
-    bare.add_argument("--authority", type=Path, help="CA certificate in PEM format; defaults to the system's")
+    bare.add_argument(
+        "--authority", dest="ca_file", type=Path, help="CA certificate in PEM format; defaults to the system's"
+    )
     claims = commands.add_parser("queue", help="claim and record deliveries in DATABASE_URL")
     claims.add_argument("--batch", type=int, default=300)
     options = parser.parse_args()
