@@ -9,18 +9,23 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
-from relay import __version__, settings
+from relay import __version__
 from relay.api.app import openapi_document
-from relay.api.openapi import curl_examples
 from relay.console.pages.endpoints import snippets
-from relay.domain.events import verification
-from relay.observability import metrics
-from relay.observability.logs import definitions
 from relay.tools.loadtest.reports import sweep as sweep_report
 from relay.tools.loadtest.scenarios import sweep
-from relay.web import problems
+from scripts.docs import (
+    api_examples,
+    errors_table,
+    log_catalog,
+    metrics_table,
+    rejections_table,
+    responses_table,
+    retry_table,
+    settings_table,
+    violations_table,
+)
 from scripts.docs import cli_reference as commands
-from scripts.docs import rejections_table, responses_table, retry_table
 from tests.docs.tree import ROOT
 from tests.support.doc_blocks import block
 
@@ -54,18 +59,18 @@ class GeneratedSection:
 
 
 DOCS = ROOT / "docs"
-SETTINGS = GeneratedSection(DOCS / "reference/settings.md", "settings", settings.reference)
-METRICS = GeneratedSection(DOCS / "reference/metrics.md", "metrics", metrics.reference)
-LOGS = GeneratedSection(DOCS / "reference/logs.md", "logs", definitions.reference)
+SETTINGS = GeneratedSection(DOCS / "reference/settings.md", "settings", settings_table.reference)
+METRICS = GeneratedSection(DOCS / "reference/metrics.md", "metrics", metrics_table.reference)
+LOGS = GeneratedSection(DOCS / "reference/logs.md", "logs", log_catalog.reference)
 COMMANDS = GeneratedSection(DOCS / "reference/cli.md", "commands", commands.reference)
-ERROR_CODES = GeneratedSection(DOCS / "reference/errors.md", "errors", problems.reference)
+ERROR_CODES = GeneratedSection(DOCS / "reference/errors.md", "errors", errors_table.reference)
 CALLS = GeneratedSection(
-    DOCS / "reference/api.md", "calls", lambda: curl_examples.reference(openapi_document(__version__))
+    DOCS / "reference/api.md", "calls", lambda: api_examples.reference(openapi_document(__version__))
 )
 RESPONSES = GeneratedSection(DOCS / "guides/retries.md", "answers", responses_table.reference)
 SCHEDULES = GeneratedSection(DOCS / "guides/retries.md", "schedules", retry_table.reference)
 REJECTIONS = GeneratedSection(DOCS / "operations/security.md", "refusals", rejections_table.reference)
-VIOLATIONS = GeneratedSection(DOCS / "operations/maintenance.md", "faults", verification.reference)
+VIOLATIONS = GeneratedSection(DOCS / "operations/maintenance.md", "faults", violations_table.reference)
 SWEEP_PAGE = DOCS / "performance.md"
 SWEEP_RESULT = SWEEP_PAGE.with_suffix("") / "sweep.json"
 SWEEP = GeneratedSection(

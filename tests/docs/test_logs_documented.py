@@ -12,15 +12,14 @@ from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import HandBack, HandBackReason, MoveToDeadLetters, OutcomeReason, Received, Retry
 from relay.domain.telemetry import events as t
 from relay.observability.logs import formatting
-from relay.observability.logs.definitions import DIRECT_EVENTS, FIELDS, event_fields, events
-from relay.observability.logs.listener import ATTEMPT_EVENTS, log_listener
+from relay.observability.logs.listener import log_listener
 from relay.settings import LogLevel
+from scripts.docs.log_catalog import ATTEMPT_EVENTS, DIRECT_EVENTS, FIELDS, event_fields, events
 from scripts.generate_docs import COMMAND, LOGS
 from tests.docs.tree import SOURCE, modules
 from tests.support.attempt_facts import DELIVERY, RECEIPT, attempt
 
 LOG_METHODS = {"debug", "info", "warning", "error", "exception", "critical"}
-DEFINITIONS = SOURCE / "observability" / "logs" / "definitions.py"
 
 
 @cache
@@ -78,7 +77,7 @@ def test_logger_calls_use_defined_event_names() -> None:
 
 
 def test_every_defined_event_is_logged_somewhere() -> None:
-    source = "".join(module.read_text() for module in modules() if module != DEFINITIONS)
+    source = "".join(module.read_text() for module in modules())
     assert [name for name in DIRECT_EVENTS if f'"{name}"' not in source] == []
 
 

@@ -4,7 +4,7 @@ Loading does not resolve hostnames, and opens only the files that `*_FILE` varia
 """
 
 from relay.settings.definitions import Origin, SettingDefinition, Settings, setting_definitions
-from relay.settings.display import EffectiveSetting, effective_settings, reference
+from relay.settings.display import EffectiveSetting, effective_settings
 from relay.settings.loader import SettingProblem, SettingsError, check_database, read, security_warnings
 from relay.settings.parsers import BindAddress, LogFormat, LogLevel
 
@@ -21,7 +21,6 @@ __all__ = [
     "check_database",
     "effective_settings",
     "read",
-    "reference",
     "security_warnings",
     "setting_definitions",
 ]

@@ -1,11 +1,10 @@
-"""Format settings for `relay config` and the documentation. Secrets are always masked."""
+"""Format settings for `relay config`. Secrets are always masked."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
 
 from relay.settings.definitions import Origin, SettingDefinition, Settings, setting_definitions
-from relay.settings.parsers import MASK
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,47 +29,3 @@ def _show(row: SettingDefinition, value: object) -> str:
     if value is None and row.default is None:
         return ""
     return row.kind.show(value)
-
-
-_SECTIONS = {
-    "DATABASE_URL": "Database",
-    "RELAY_BIND": "Listening",
-    "RELAY_MAX_PAYLOAD_BYTES": "Accepting events",
-    "RELAY_ALLOW_PRIVATE_ENDPOINTS": "Endpoint addresses (SSRF protection)",
-    "RELAY_CLAIM_BATCH": "Sending",
-    "RELAY_RETRY_MAX_ATTEMPTS": "Retries, circuit breaker and acks",
-    "RELAY_HEARTBEAT_SECS": "Heartbeat and retention",
-    "RELAY_BROKER_URL": "Broker and chat services",
-    "RELAY_LOG_FORMAT": "Logs, metrics and traces",
-    "RELAY_URL": "Client commands and the testkit",
-}
-"""Section headings, keyed by the first setting in each section."""
-
-
-def reference() -> str:
-    """Return the settings as Markdown tables for the documentation."""
-    lines: list[str] = []
-    for row in setting_definitions():
-        if row.name in _SECTIONS:
-            lines += [
-                "",
-                f"### {_SECTIONS[row.name]}",
-                "",
-                "| setting | default | format | description |",
-                "|---|---|---|---|",
-            ]
-        lines.append(f"| `{row.name}` | {_default(row)} | {_format(row)} | {row.about} |")
-    return "\n".join(lines).strip() + "\n"
-
-
-def _default(row: SettingDefinition) -> str:
-    if row.default is None:
-        return f"unset: {row.unset}"
-    text = f"`{row.default}`" if row.default else "none"
-    if row.private_default is None:
-        return text
-    return f"{text}; `{row.private_default}` while `RELAY_ALLOW_PRIVATE_ENDPOINTS` is true"
-
-
-def _format(row: SettingDefinition) -> str:
-    return row.kind.expected + (f" (shown as `{MASK}`)" if row.kind.secret else "")

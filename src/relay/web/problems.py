@@ -294,9 +294,3 @@ def invalid(errors: Iterable[FieldError]) -> ProblemError:
 def pointer(*parts: str | int) -> str:
     """Return the RFC 6901 JSON Pointer for a path."""
     return "".join(f"/{str(part).replace('~', '~0').replace('/', '~1')}" for part in parts)
-
-
-def reference() -> str:
-    """Return the error table as Markdown, for the documentation."""
-    rows = [f"| `{code}` | {kind.status} | {kind.title} | {kind.meaning} |" for code, kind in ERRORS.items()]
-    return "\n".join(["| code | status | title | meaning |", "|---|---|---|---|", *rows, ""])

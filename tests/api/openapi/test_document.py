@@ -12,9 +12,9 @@ import pytest
 from fastapi.routing import APIRoute
 
 from relay import gateway
-from relay.api.openapi import curl_examples
 from relay.api.openapi import document as documentation
 from relay.web.problems import ERRORS, ErrorCode
+from scripts.docs import api_examples
 from tests.api.harness import Harness
 from tests.api.openapi_document import DOCUMENT, media_types, operations
 from tests.support.credentials import bearer
@@ -160,7 +160,7 @@ async def test_docs_page_renders_summaries_parameters_and_examples(harness: Harn
         assert f"<span>{html.escape(operation['summary'])}</span>" in page
         for parameter in operation.get("parameters", ()):
             assert f"<td><code>{parameter['name']}</code>" in page
-    for line in re.findall(r"^curl .*$", curl_examples.reference(DOCUMENT), re.MULTILINE):
+    for line in re.findall(r"^curl .*$", api_examples.reference(DOCUMENT), re.MULTILINE):
         assert f"<pre>{html.escape(line)}</pre>" in page
 
 

@@ -19,8 +19,8 @@ from relay.domain.events.verification import (
     ViolationKind,
     ViolationSummary,
     format_position_range,
-    reference,
 )
+from scripts.docs.violations_table import reference
 
 VIOLATIONS = st.builds(
     Violation,

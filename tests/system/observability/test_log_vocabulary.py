@@ -7,7 +7,7 @@ import signal
 
 import pytest
 
-from relay.observability.logs.definitions import FIELDS, events
+from scripts.docs.log_catalog import FIELDS, events
 from tests.support.installation import Installation, Service, add_endpoint, eventually, free_port, kill, post
 from tests.support.receiver import Receiver
 from tests.system.conftest import SharedRelay

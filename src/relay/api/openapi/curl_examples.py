@@ -36,15 +36,3 @@ def curl(method: str, path: str, operation: Mapping[str, Any], *, base: str = BA
     if body is not None:
         words += ["-H", f"Content-Type: {_JSON}", "-d", json.dumps(body)]
     return shlex.join(words)
-
-
-def reference(document: Mapping[str, Any]) -> str:
-    """Return the commands for all operations as Markdown."""
-    lines: list[str] = []
-    for tag in document["tags"]:
-        lines += [f"### {tag['name'].capitalize()}", "", "```sh"]
-        for method, path, operation in operations(document):
-            if operation["tags"] == [tag["name"]]:
-                lines += [f"# {operation['summary']}: {method} {path}", curl(method, path, operation)]
-        lines += ["```", ""]
-    return "\n".join(lines)

@@ -202,9 +202,3 @@ def format_position_range(partition: int, first: int, last: int) -> str:
     if first == last:
         return str(JournalPosition(partition, first))
     return f"{JournalPosition(partition, first)}-{JournalPosition(partition, last)}"
-
-
-def reference() -> str:
-    """Return the kinds of violations as a Markdown table for the documentation."""
-    rows = [f"| `{kind}` | {VIOLATION_DESCRIPTIONS[kind]} |" for kind in ViolationKind]
-    return "\n".join(["| violation | description |", "|---|---|", *rows]) + "\n"

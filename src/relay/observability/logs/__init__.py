@@ -1,1 +1,1 @@
-"""Structured logs: event definitions, formatting, redaction and output."""
+"""Structured logs: formatting, redaction and output."""

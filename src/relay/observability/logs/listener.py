@@ -115,15 +115,6 @@ LEVELS: dict[type[t.TelemetryEvent], int | Callable[[Any], int]] = {
 }
 
 
-ATTEMPT_EVENTS = {
-    "delivery_acked": ("info", "A delivery was acknowledged, by its response or explicitly."),
-    "delivery_received": ("info", "An endpoint received a delivery and will acknowledge it explicitly."),
-    "delivery_retries": ("info", "An attempt failed, and the delivery will be retried in `in_seconds`."),
-    "delivery_dead": ("warning", "The last attempt failed, and the delivery is in the dead-letter queue."),
-    "delivery_handed_back": ("info", "A delivery was returned to its queue without using an attempt."),
-}
-"""The level and description of the log event for each way in which an attempt can end."""
-
 LOOP_RESUMED = ("loop_resumed", "A blocked loop resumed.")
 
 _TRACE_FIELD = "trace"

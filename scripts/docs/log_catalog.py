@@ -11,7 +11,7 @@ from collections.abc import Callable
 from dataclasses import fields
 
 from relay.domain.telemetry import events as t
-from relay.observability.logs.listener import ATTEMPT_EVENTS, LEVELS, LOOP_RESUMED
+from relay.observability.logs.listener import LEVELS, LOOP_RESUMED
 
 FIELDS: dict[str, str] = {
     "at": "The time by the local clock, in RFC 3339 format, UTC, with milliseconds.",
@@ -86,6 +86,15 @@ FIELDS: dict[str, str] = {
     "unaccounted": "The number of deliveries that the last verification could not account for.",
 }
 """Every log field and its description, in documentation order."""
+
+ATTEMPT_EVENTS = {
+    "delivery_acked": ("info", "A delivery was acknowledged, by its response or explicitly."),
+    "delivery_received": ("info", "An endpoint received a delivery and will acknowledge it explicitly."),
+    "delivery_retries": ("info", "An attempt failed, and the delivery will be retried in `in_seconds`."),
+    "delivery_dead": ("warning", "The last attempt failed, and the delivery is in the dead-letter queue."),
+    "delivery_handed_back": ("info", "A delivery was returned to its queue without using an attempt."),
+}
+"""The level and description of the log event for each way in which an attempt can end."""
 
 DIRECT_EVENTS: dict[str, tuple[str, str]] = {
     "notice": ("warning", "A message from the parent process, in `detail`."),

@@ -1,0 +1,11 @@
+"""Generate the table of error codes."""
+
+from __future__ import annotations
+
+from relay.web.problems import ERRORS
+
+
+def reference() -> str:
+    """Return the error table as Markdown, for the documentation."""
+    rows = [f"| `{code}` | {kind.status} | {kind.title} | {kind.meaning} |" for code, kind in ERRORS.items()]
+    return "\n".join(["| code | status | title | meaning |", "|---|---|---|---|", *rows, ""])
