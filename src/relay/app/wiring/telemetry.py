@@ -31,7 +31,7 @@ def create_spans(process: Process, endpoint: str | None) -> TracingListener | No
     """Return the span exporter, if a collector is configured. Its libraries are imported lazily on its own thread."""
 
     def connect() -> SpanExporter:
-        collector: SpanExporter = import_module("relay.observability.tracing.otlp").Collector(
+        collector: SpanExporter = import_module("relay.observability.tracing.otlp").OtlpExporter(
             endpoint, process=process.value, version=__version__
         )
         return collector
