@@ -13,7 +13,6 @@ from relay import __version__
 from relay.api.app import openapi_document
 from relay.console.pages.endpoints import snippets
 from relay.tools.loadtest.reports import sweep as sweep_report
-from relay.tools.loadtest.scenarios import sweep
 from scripts.docs import (
     api_examples,
     errors_table,
@@ -23,6 +22,7 @@ from scripts.docs import (
     responses_table,
     retry_table,
     settings_table,
+    sweep_file,
     violations_table,
 )
 from scripts.docs import cli_reference as commands
@@ -74,7 +74,9 @@ VIOLATIONS = GeneratedSection(DOCS / "operations/maintenance.md", "faults", viol
 SWEEP_PAGE = DOCS / "performance.md"
 SWEEP_RESULT = SWEEP_PAGE.with_suffix("") / "sweep.json"
 SWEEP = GeneratedSection(
-    SWEEP_PAGE, "sweep", lambda: sweep_report.render_section(sweep.decode(SWEEP_RESULT.read_bytes()), SWEEP_PAGE.stem)
+    SWEEP_PAGE,
+    "sweep",
+    lambda: sweep_report.render_section(sweep_file.decode(SWEEP_RESULT.read_bytes()), SWEEP_PAGE.stem),
 )
 SECTIONS = (SETTINGS, METRICS, LOGS, COMMANDS, ERROR_CODES, CALLS, RESPONSES, SCHEDULES, REJECTIONS, VIOLATIONS, SWEEP)
 
@@ -89,7 +91,7 @@ def receivers() -> dict[Path, str]:
 if __name__ == "__main__":
     for section in SECTIONS:
         section.write()
-    for name, svg in sweep_report.plots(sweep.decode(SWEEP_RESULT.read_bytes())).items():
+    for name, svg in sweep_report.plots(sweep_file.decode(SWEEP_RESULT.read_bytes())).items():
         (SWEEP_RESULT.parent / name).write_text(svg)
     for path, text in receivers().items():
         path.write_text(text, encoding="utf-8")

@@ -7,6 +7,7 @@ from enum import StrEnum
 from typing import TypeVar
 
 from relay.domain.delivery import circuit_breaker, lifecycle
+from scripts.docs.state_tables import BREAKER_TRANSITIONS, DELIVERY_TRANSITIONS
 
 State = TypeVar("State", bound=StrEnum)
 Move = TypeVar("Move", bound=StrEnum)
@@ -23,9 +24,9 @@ def diagram(start: State, moves: Mapping[tuple[State, Move], State]) -> str:
 
 def delivery_diagram() -> str:
     """Render the delivery lifecycle."""
-    return diagram(lifecycle.DeliveryStatus.PENDING, lifecycle.TRANSITIONS)
+    return diagram(lifecycle.DeliveryStatus.PENDING, DELIVERY_TRANSITIONS)
 
 
 def breaker_diagram() -> str:
     """Render the states of an endpoint's circuit breaker."""
-    return diagram(circuit_breaker.BreakerState.CLOSED, circuit_breaker.TRANSITIONS)
+    return diagram(circuit_breaker.BreakerState.CLOSED, BREAKER_TRANSITIONS)

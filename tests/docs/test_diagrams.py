@@ -2,8 +2,9 @@
 
 import re
 
-from relay.domain.delivery import circuit_breaker, lifecycle
+from relay.domain.delivery import circuit_breaker
 from scripts.docs.diagrams import breaker_diagram, delivery_diagram, diagram
+from scripts.docs.state_tables import BREAKER_TRANSITIONS, DELIVERY_TRANSITIONS, BreakerTransition
 
 ARROW = re.compile(r"    (\w+) --> (\w+): (\w+(?:, \w+)*)")
 
@@ -19,15 +20,15 @@ def arrows(text: str) -> dict[tuple[str, str], str]:
 
 
 def test_delivery_diagram_matches_its_table() -> None:
-    assert arrows(delivery_diagram()) == lifecycle.TRANSITIONS
+    assert arrows(delivery_diagram()) == DELIVERY_TRANSITIONS
 
 
 def test_breaker_diagram_matches_its_table() -> None:
-    assert arrows(breaker_diagram()) == circuit_breaker.TRANSITIONS
+    assert arrows(breaker_diagram()) == BREAKER_TRANSITIONS
 
 
 def test_transitions_between_same_states_share_arrow() -> None:
-    state, transition = circuit_breaker.BreakerState, circuit_breaker.BreakerTransition
+    state, transition = circuit_breaker.BreakerState, BreakerTransition
     table = {
         (state.CLOSED, transition.TRIP): state.OPEN,
         (state.OPEN, transition.PROBE): state.CLOSED,

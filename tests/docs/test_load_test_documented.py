@@ -1,7 +1,7 @@
 """Tests that the load test page matches the recorded measurements."""
 
 from relay.tools.loadtest.reports import sweep as sweep_report
-from relay.tools.loadtest.scenarios import sweep
+from scripts.docs import sweep_file
 from scripts.generate_docs import COMMAND, SWEEP, SWEEP_PAGE, SWEEP_RESULT
 
 HINT = f"run `{COMMAND}` and commit the result; `make load-test` repeats the measurement"
@@ -12,12 +12,12 @@ def test_tables_match_recorded_result() -> None:
 
 
 def test_plots_match_recorded_result() -> None:
-    drawn = sweep_report.plots(sweep.decode(SWEEP_RESULT.read_bytes()))
+    drawn = sweep_report.plots(sweep_file.decode(SWEEP_RESULT.read_bytes()))
     assert {path.name: path.read_text() for path in SWEEP_RESULT.parent.glob("*.svg")} == drawn, HINT
 
 
 def test_recorded_run_is_complete_and_lost_nothing() -> None:
-    measured = sweep.decode(SWEEP_RESULT.read_bytes())
+    measured = sweep_file.decode(SWEEP_RESULT.read_bytes())
     assert measured.is_complete
     assert [each.step for each in measured.measured if each.steady is not None and each.steady.lost] == []
 

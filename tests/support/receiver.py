@@ -5,6 +5,7 @@ directly instead of over HTTP. Every wait has a timeout.
 """
 
 import asyncio
+import socket
 import tempfile
 import threading
 import time
@@ -21,11 +22,17 @@ from relay.domain.auth.secret import Secret
 from relay.tools.testkit.app import ReceiverApp, create_app
 from relay.tools.testkit.arrivals import Arrival
 from relay.tools.testkit.keyring import Keyring
-from relay.tools.testkit.server import Tls, listen, serve
+from relay.tools.testkit.server import BACKLOG, Tls, serve
 from tests.support.certificates import ServerCertificate, issue
 
 START_SECONDS = 60.0
 STOP_SECONDS = 60.0
+
+
+def listen(host: str, port: int) -> socket.socket:
+    """Bind and listen. Port 0 selects a free port. May raise `OSError`."""
+    family = socket.AF_INET6 if ":" in host else socket.AF_INET
+    return socket.create_server((host, port), family=family, backlog=BACKLOG)
 
 
 class Receiver:

@@ -7,17 +7,9 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from relay.domain.delivery.circuit_breaker import (
-    TRANSITIONS,
-    Breaker,
-    BreakerObservation,
-    BreakerPolicy,
-    BreakerState,
-    cooldown,
-    grant_probe,
-    may_probe,
-    observe,
-)
+from relay.domain.delivery.circuit_breaker import BreakerPolicy, BreakerState, cooldown
+from scripts.docs.state_tables import BREAKER_TRANSITIONS
+from tests.support.models.circuit_breaker import Breaker, BreakerObservation, grant_probe, may_probe, observe
 
 POLICY = BreakerPolicy()
 DEADLINE = 15.0
@@ -153,5 +145,5 @@ def test_breaker_follows_transition_table_for_any_sequence(data: bytes) -> None:
         assert (breaker.probe is not None) == (breaker.state is HALF_OPEN)
         assert breaker.failures < policy.threshold
         assert breaker == before or breaker.state in {
-            to for (state, _), to in TRANSITIONS.items() if state is before.state
+            to for (state, _), to in BREAKER_TRANSITIONS.items() if state is before.state
         }

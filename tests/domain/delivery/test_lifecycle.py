@@ -4,13 +4,9 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from relay.domain.delivery.lifecycle import (
-    TRANSITIONS,
-    DeliveryStatus,
-    DeliveryTransition,
-    IllegalTransition,
-    next_status,
-)
+from relay.domain.delivery.lifecycle import DeliveryStatus, DeliveryTransition
+from scripts.docs.state_tables import DELIVERY_TRANSITIONS
+from tests.support.models.lifecycle import IllegalTransition, next_status
 
 PENDING, IN_FLIGHT = DeliveryStatus.PENDING, DeliveryStatus.IN_FLIGHT
 DELIVERED, DEAD, VOID = DeliveryStatus.DELIVERED, DeliveryStatus.DEAD, DeliveryStatus.VOID
@@ -40,30 +36,32 @@ def test_table_has_exactly_these_transitions() -> None:
     rows = [line.split() for line in LIFECYCLE.strip().splitlines()]
 
     assert {(status, transition): to for status, _, transition, _, to in rows} == {
-        (status.value, transition.value): to.value for (status, transition), to in TRANSITIONS.items()
+        (status.value, transition.value): to.value for (status, transition), to in DELIVERY_TRANSITIONS.items()
     }
 
 
 def test_every_transition_is_used() -> None:
-    assert {transition for _, transition in TRANSITIONS} == set(DeliveryTransition)
+    assert {transition for _, transition in DELIVERY_TRANSITIONS} == set(DeliveryTransition)
 
 
 def test_every_status_is_reachable_from_pending() -> None:
     reached = {PENDING}
     for _ in DeliveryStatus:
-        reached |= {to for (status, _), to in TRANSITIONS.items() if status in reached}
+        reached |= {to for (status, _), to in DELIVERY_TRANSITIONS.items() if status in reached}
 
     assert reached == set(DeliveryStatus)
 
 
 def test_only_redrive_leaves_delivered() -> None:
-    assert [transition for status, transition in TRANSITIONS if status is DELIVERED] == [DeliveryTransition.REDRIVE]
+    assert [transition for status, transition in DELIVERY_TRANSITIONS if status is DELIVERED] == [
+        DeliveryTransition.REDRIVE
+    ]
 
 
 def test_only_redrive_or_revive_requeues_dead_or_void() -> None:
     back = {
         transition
-        for (status, transition), to in TRANSITIONS.items()
+        for (status, transition), to in DELIVERY_TRANSITIONS.items()
         if status in {DEAD, VOID} and to in {PENDING, IN_FLIGHT}
     }
 
@@ -71,7 +69,7 @@ def test_only_redrive_or_revive_requeues_dead_or_void() -> None:
 
 
 def test_every_status_except_void_can_be_redriven() -> None:
-    assert {status for status, transition in TRANSITIONS if transition is DeliveryTransition.REDRIVE} == set(
+    assert {status for status, transition in DELIVERY_TRANSITIONS if transition is DeliveryTransition.REDRIVE} == set(
         DeliveryStatus
     ) - {VOID}
 
@@ -82,7 +80,7 @@ def test_no_sequence_sends_unclaimed_or_gets_stuck(transitions: list[DeliveryTra
     """For any sequence, each send follows a claim and the delivered status stays reachable."""
     status, claimed = PENDING, False
     for transition in transitions:
-        if (status, transition) not in TRANSITIONS:
+        if (status, transition) not in DELIVERY_TRANSITIONS:
             continue
         claimed = transition in {DeliveryTransition.CLAIM, DeliveryTransition.RECEIVE}
         status = next_status(status, transition)
@@ -94,7 +92,7 @@ def reachable(status: DeliveryStatus) -> set[DeliveryStatus]:
     """Return every status that some sequence of transitions leads to."""
     seen = {status}
     while True:
-        more = {to for (start, _), to in TRANSITIONS.items() if start in seen} - seen
+        more = {to for (start, _), to in DELIVERY_TRANSITIONS.items() if start in seen} - seen
         if not more:
             return seen
         seen |= more
@@ -102,15 +100,17 @@ def reachable(status: DeliveryStatus) -> set[DeliveryStatus]:
 
 def test_only_claim_enters_in_flight() -> None:
     assert {
-        transition for (status, transition), to in TRANSITIONS.items() if to is IN_FLIGHT and status is not IN_FLIGHT
+        transition
+        for (status, transition), to in DELIVERY_TRANSITIONS.items()
+        if to is IN_FLIGHT and status is not IN_FLIGHT
     } == {DeliveryTransition.CLAIM}
 
 
 def test_illegal_transition_error_names_status_and_transition() -> None:
     for status in DeliveryStatus:
         for transition in DeliveryTransition:
-            if (status, transition) in TRANSITIONS:
-                assert next_status(status, transition) is TRANSITIONS[status, transition]
+            if (status, transition) in DELIVERY_TRANSITIONS:
+                assert next_status(status, transition) is DELIVERY_TRANSITIONS[status, transition]
             else:
                 with pytest.raises(IllegalTransition, match=f"(?=.*{status})(?=.*{transition})"):
                     next_status(status, transition)

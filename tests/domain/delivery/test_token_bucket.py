@@ -5,7 +5,7 @@ from dataclasses import replace
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from relay.domain.delivery.token_bucket import CLOCK_RESET_SECONDS, TokenBucket
+from tests.support.models.token_bucket import CLOCK_RESET_SECONDS, TokenBucket
 
 FULL = TokenBucket(rate=10.0, burst=20.0, tokens=20.0, at=100.0)
 TICK = 1 / 64

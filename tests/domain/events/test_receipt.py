@@ -14,9 +14,9 @@ from relay.domain.events.receipt import (
     TimelineEvent,
     TimelineWhat,
     after,
-    closing_outcome,
     timeline,
 )
+from tests.support.models.receipt import closing_outcome
 
 RECEIVED = datetime(2026, 9, 14, 9, 41, 7, 214_000, tzinfo=UTC)
 

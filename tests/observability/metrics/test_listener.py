@@ -14,12 +14,32 @@ from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.telemetry import events as t
 from relay.domain.telemetry import maintenance as h
 from relay.observability.metrics import Metrics, definitions
-from relay.observability.metrics.collector import NOT_COUNTED, MetricsListener
+from relay.observability.metrics.collector import MetricsListener
 from relay.observability.metrics.consumer_labels import ConsumerLabels
 from relay.observability.metrics.definitions import Metric, MetricType
 from relay.observability.metrics.layout import build_layout, label_combinations
 from tests.observability.metrics.scraping import scrape
 from tests.support.attempt_facts import attempt
+
+NOT_COUNTED: frozenset[type[t.TelemetryEvent]] = frozenset(
+    {
+        t.EventsAccepted,  # Counted at commit. Unrouted events are counted as dead letters.
+        t.QuorumLost,  # The failed events are counted individually.
+        t.QuorumRegained,
+        t.DeliveriesClaimed,
+        t.SendsFailedHere,  # Counted as hand-backs.
+        t.BreakerMoved,  # Breaker state is shared, so it comes from the queue measurement.
+        t.LaneHeld,
+        t.EndpointDisabled,
+        t.LoopCrashed,
+        t.DeliveryMetBug,
+        t.LoopStopped,
+        t.ProcessStarted,
+        t.ProcessDraining,
+        t.ProcessStopped,
+    }
+)
+"""The event classes that do not affect any metric."""
 
 GATEWAY, DISPATCHER = t.Process.GATEWAY, t.Process.DISPATCHER
 NOW = 1_700_000_000.5

@@ -11,10 +11,9 @@ from uuid import UUID
 import pytest
 
 from relay.domain.delivery.backoff import DEFAULT
-from relay.domain.delivery.circuit_breaker import Breaker, BreakerObservation, BreakerPolicy, BreakerState, observe
+from relay.domain.delivery.circuit_breaker import BreakerPolicy, BreakerState
 from relay.domain.delivery.lifecycle import ClaimedDelivery, DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import DeferralReason, EndpointFeedback
-from relay.domain.delivery.token_bucket import TokenBucket
 from relay.domain.endpoints.config import EndpointState
 from relay.store.db.database import Database
 from relay.store.endpoints.config import Destinations
@@ -32,6 +31,8 @@ from tests.store.harness import (
     throttled_for,
 )
 from tests.store.reuse import own_database, reuse_database
+from tests.support.models.circuit_breaker import Breaker, BreakerObservation, observe
+from tests.support.models.token_bucket import TokenBucket
 
 pytestmark = reuse_database
 

@@ -34,18 +34,17 @@ from relay.tools.loadtest.scenarios.sweep import (
     BASELINE,
     KNOBS,
     DrainMeasurement,
-    InvalidSweepFile,
     Knob,
     StepResult,
     SweepConfiguration,
     SweepPlan,
     SweepResult,
     SweepStep,
-    decode,
     encode,
     results_for_knob,
     steps,
 )
+from scripts.docs.sweep_file import InvalidSweepFile, decode
 from tests.support.installation import RELAY
 from tests.tools.loadtest.texts import has_line_with, numbers
 

@@ -1,6 +1,6 @@
 """The per-endpoint circuit breaker.
 
-The state lives in the database, where SQL statements implement the same logic. Times are seconds on the database's
+The state lives in the database, where SQL statements implement the logic. Times are seconds on the database's
 clock.
 
 - After a cooldown, exactly one send acts as the probe. A probe that expires is replaced by exactly one other.
@@ -10,9 +10,8 @@ clock.
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from enum import StrEnum
-from uuid import UUID
 
 from relay.domain.delivery.backoff import exponential_delay
 
@@ -25,37 +24,6 @@ class BreakerState(StrEnum):
     HALF_OPEN = "half_open"
 
 
-class BreakerTransition(StrEnum):
-    """An input that changes a circuit breaker."""
-
-    RESET = "reset"
-    """The endpoint responded, which resets the failure count."""
-    COUNT = "count"
-    """A send failed, but the threshold has not been reached."""
-    TRIP = "trip"
-    """A send failed and reached the threshold."""
-    PROBE = "probe"
-    """The cooldown or the previous probe's deadline has passed, so one send is allowed."""
-    RECOVER = "recover"
-    """The probe got a response."""
-    RELAPSE = "relapse"
-    """The probe failed, which doubles the cooldown."""
-    RELEASE = "release"
-    """The probe was inconclusive, so the next send may probe immediately."""
-
-
-TRANSITIONS: dict[tuple[BreakerState, BreakerTransition], BreakerState] = {
-    (BreakerState.CLOSED, BreakerTransition.RESET): BreakerState.CLOSED,
-    (BreakerState.CLOSED, BreakerTransition.COUNT): BreakerState.CLOSED,
-    (BreakerState.CLOSED, BreakerTransition.TRIP): BreakerState.OPEN,
-    (BreakerState.OPEN, BreakerTransition.PROBE): BreakerState.HALF_OPEN,
-    (BreakerState.HALF_OPEN, BreakerTransition.PROBE): BreakerState.HALF_OPEN,
-    (BreakerState.HALF_OPEN, BreakerTransition.RECOVER): BreakerState.CLOSED,
-    (BreakerState.HALF_OPEN, BreakerTransition.RELAPSE): BreakerState.OPEN,
-    (BreakerState.HALF_OPEN, BreakerTransition.RELEASE): BreakerState.OPEN,
-}
-
-
 @dataclass(frozen=True, slots=True)
 class BreakerPolicy:
     """The number of consecutive failures that opens a breaker, and its cooldown, which doubles with each trip."""
@@ -65,82 +33,6 @@ class BreakerPolicy:
     max_cooldown_seconds: float = 300.0
 
 
-@dataclass(frozen=True, slots=True)
-class Breaker:
-    """The full state of one circuit breaker.
-
-    `failures` counts consecutive failures while closed. `trips` counts how often the breaker opened since it was last
-    closed, most recently at `opened_at`. `until` is the end of the cooldown while open, and the probe's deadline while
-    half-open. `probe` is the probe's lease token.
-    """
-
-    state: BreakerState = BreakerState.CLOSED
-    failures: int = 0
-    trips: int = 0
-    opened_at: float = float("-inf")
-    until: float = float("-inf")
-    probe: UUID | None = None
-
-
-@dataclass(frozen=True, slots=True)
-class BreakerObservation:
-    """The result of a send: its lease token, its claim time and whether the endpoint responded.
-
-    `responded` is None if the send was inconclusive, as after a local error, a blocked address or a hand-back.
-    """
-
-    token: UUID
-    started_at: float
-    responded: bool | None
-
-
 def cooldown(policy: BreakerPolicy, trips: int) -> float:
     """Return the cooldown in seconds for the given trip (from 1). The default is 30, 60, 120, 240, 300, 300, ..."""
     return exponential_delay(policy.cooldown_seconds, trips - 1, policy.max_cooldown_seconds)
-
-
-def may_probe(breaker: Breaker, now: float) -> bool:
-    """Return whether the breaker is not closed and its cooldown or probe deadline has passed."""
-    return breaker.state is not BreakerState.CLOSED and now >= breaker.until
-
-
-def grant_probe(breaker: Breaker, token: UUID, now: float, deadline_seconds: float) -> Breaker | None:
-    """Make the send with this lease token the probe. Return None if no probe is allowed yet.
-
-    A probe may never finish, because the endpoint hangs or the process dies. The deadline keeps the breaker from
-    staying half-open forever: the first caller after it gets a new probe.
-    """
-    if not may_probe(breaker, now):
-        return None
-    state = TRANSITIONS[breaker.state, BreakerTransition.PROBE]
-    return replace(breaker, state=state, until=now + deadline_seconds, probe=token)
-
-
-def observe(breaker: Breaker, policy: BreakerPolicy, observation: BreakerObservation, now: float) -> Breaker:
-    """Return the breaker's state after a send has finished."""
-    transition = _transition_for(breaker, policy, observation)
-    if transition is None:
-        return breaker
-    state = TRANSITIONS[breaker.state, transition]
-    if transition is BreakerTransition.RELEASE:
-        return replace(breaker, state=state, until=now, probe=None)
-    if state is BreakerState.OPEN:
-        trips = breaker.trips + 1
-        return Breaker(state, trips=trips, opened_at=now, until=now + cooldown(policy, trips))
-    failures = breaker.failures + 1 if transition is BreakerTransition.COUNT else 0
-    return Breaker(state, failures=failures, opened_at=breaker.opened_at)
-
-
-def _transition_for(
-    breaker: Breaker, policy: BreakerPolicy, observation: BreakerObservation
-) -> BreakerTransition | None:
-    if breaker.state is BreakerState.HALF_OPEN and observation.token == breaker.probe:
-        if observation.responded is None:
-            return BreakerTransition.RELEASE
-        return BreakerTransition.RECOVER if observation.responded else BreakerTransition.RELAPSE
-    is_relevant = breaker.state is BreakerState.CLOSED and observation.started_at >= breaker.opened_at
-    if not is_relevant or observation.responded is None:
-        return None
-    if observation.responded:
-        return BreakerTransition.RESET
-    return BreakerTransition.TRIP if breaker.failures + 1 >= policy.threshold else BreakerTransition.COUNT

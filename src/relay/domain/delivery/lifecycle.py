@@ -1,7 +1,7 @@
 """The delivery state machine.
 
-Every status change is one of `TRANSITIONS`, from which the diagram in the documentation is generated. Every transition
-after a claim checks that claim's lease token.
+Every status change is listed in scripts/docs/state_tables.py, from which the diagram in the documentation is generated.
+Every transition after a claim checks that claim's lease token.
 """
 
 from __future__ import annotations
@@ -38,42 +38,6 @@ class DeliveryTransition(StrEnum):
     REDRIVE = "redrive"
     VOID = "void"
     REVIVE = "revive"
-
-
-TRANSITIONS: dict[tuple[DeliveryStatus, DeliveryTransition], DeliveryStatus] = {
-    (DeliveryStatus.PENDING, DeliveryTransition.CLAIM): DeliveryStatus.IN_FLIGHT,
-    (DeliveryStatus.IN_FLIGHT, DeliveryTransition.HAND_BACK): DeliveryStatus.PENDING,
-    (DeliveryStatus.IN_FLIGHT, DeliveryTransition.REAP): DeliveryStatus.PENDING,
-    (DeliveryStatus.IN_FLIGHT, DeliveryTransition.RECEIVE): DeliveryStatus.IN_FLIGHT,
-    (DeliveryStatus.IN_FLIGHT, DeliveryTransition.ACK): DeliveryStatus.DELIVERED,
-    (DeliveryStatus.IN_FLIGHT, DeliveryTransition.RETRY): DeliveryStatus.PENDING,
-    (DeliveryStatus.IN_FLIGHT, DeliveryTransition.BURY): DeliveryStatus.DEAD,
-    (DeliveryStatus.IN_FLIGHT, DeliveryTransition.REDRIVE): DeliveryStatus.PENDING,
-    (DeliveryStatus.PENDING, DeliveryTransition.BURY): DeliveryStatus.DEAD,
-    # A re-drive can skip the wait for the next retry, or resend a completed delivery.
-    (DeliveryStatus.PENDING, DeliveryTransition.REDRIVE): DeliveryStatus.PENDING,
-    (DeliveryStatus.DELIVERED, DeliveryTransition.REDRIVE): DeliveryStatus.PENDING,
-    # An explicit acknowledgment counts at any time, even while a retry is pending or after dead-lettering.
-    (DeliveryStatus.PENDING, DeliveryTransition.ACK): DeliveryStatus.DELIVERED,
-    (DeliveryStatus.DEAD, DeliveryTransition.ACK): DeliveryStatus.DELIVERED,
-    (DeliveryStatus.DEAD, DeliveryTransition.REDRIVE): DeliveryStatus.PENDING,
-    (DeliveryStatus.PENDING, DeliveryTransition.VOID): DeliveryStatus.VOID,
-    # The delivery is claimed but unsent, because nothing is sent before the quorum has confirmed it.
-    (DeliveryStatus.IN_FLIGHT, DeliveryTransition.VOID): DeliveryStatus.VOID,
-    (DeliveryStatus.VOID, DeliveryTransition.REVIVE): DeliveryStatus.PENDING,
-}
-
-
-class IllegalTransition(ValueError):
-    """The transition is not allowed from this status."""
-
-
-def next_status(status: DeliveryStatus, transition: DeliveryTransition) -> DeliveryStatus:
-    """Return the status after a transition, or raise `IllegalTransition`."""
-    try:
-        return TRANSITIONS[status, transition]
-    except KeyError:
-        raise IllegalTransition(f"cannot {transition} a delivery that is {status}") from None
 
 
 class DeadReason(StrEnum):

@@ -1,7 +1,7 @@
 """Update metrics from telemetry events.
 
 This runs on the hot path, so it writes directly to the cells and never blocks or raises. Every event class either has a
-handler or is listed in `NOT_COUNTED`. Events that affect only another process's metrics are ignored.
+handler or is listed in the tests' `NOT_COUNTED`. Events that affect only another process's metrics are ignored.
 """
 
 from __future__ import annotations
@@ -18,26 +18,6 @@ from relay.observability.metrics import definitions
 from relay.observability.metrics.consumer_labels import ConsumerLabels
 from relay.observability.metrics.definitions import Merge, Metric, MetricType
 from relay.observability.metrics.layout import CellLayout, Labels
-
-NOT_COUNTED: frozenset[type[t.TelemetryEvent]] = frozenset(
-    {
-        t.EventsAccepted,  # Counted at commit. Unrouted events are counted as dead letters.
-        t.QuorumLost,  # The failed events are counted individually.
-        t.QuorumRegained,
-        t.DeliveriesClaimed,
-        t.SendsFailedHere,  # Counted as hand-backs.
-        t.BreakerMoved,  # Breaker state is shared, so it comes from the queue measurement.
-        t.LaneHeld,
-        t.EndpointDisabled,
-        t.LoopCrashed,
-        t.DeliveryMetBug,
-        t.LoopStopped,
-        t.ProcessStarted,
-        t.ProcessDraining,
-        t.ProcessStopped,
-    }
-)
-"""The event classes that do not affect any metric."""
 
 _Handler = Callable[[Any], None]
 

@@ -6,7 +6,7 @@
 -- failure reopens it, and null allows another probe immediately. The cooldown doubles with each consecutive trip, up to
 -- `p_max_cooldown` seconds.
 --
--- This mirrors domain/delivery/circuit_breaker.py.
+-- This mirrors tests/support/models/circuit_breaker.py.
 create or replace function breaker_after(
     s endpoint_state, p_token uuid, p_began timestamptz, p_answered boolean, p_threshold integer,
     p_cooldown double precision, p_max_cooldown double precision, p_now timestamptz

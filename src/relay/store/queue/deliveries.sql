@@ -281,7 +281,8 @@ join endpoints e on e.id = k.id and e.revision > k.revision and e.status <> 'dis
 -- index: deliveries_pkey, endpoint_state_pkey
 -- fenced
 -- Release unsent deliveries and undo their attempt counts. Refund each claim's rate limit tokens, minus the refill
--- since the claim, as in domain/delivery/token_bucket.py. If one was a probe, the next delivery can probe immediately.
+-- since the claim, as in tests/support/models/token_bucket.py. If one was a probe, the next delivery can probe
+-- immediately.
 with held as materialized (
     select d.id, d.endpoint_id, d.claimed_at, d.due_at, o.token
     from unnest($1::uuid[], $2::uuid[]) as o (delivery, token)

@@ -81,12 +81,6 @@ class _Server(uvicorn.Server):
         yield
 
 
-def listen(host: str, port: int) -> socket.socket:
-    """Bind and listen. Port 0 selects a free port. May raise `OSError`."""
-    family = socket.AF_INET6 if ":" in host else socket.AF_INET
-    return socket.create_server((host, port), family=family, backlog=BACKLOG)
-
-
 async def serve(
     app: ReceiverApp,
     listener: socket.socket,

@@ -26,8 +26,6 @@ DIGITS = 3
 """The range is one microsecond to one hour, with three significant digits."""
 
 _HALF_BITS = 10
-_HALF = 1 << _HALF_BITS
-"""Sub-buckets per bucket, which is enough for three digits. The first bucket has twice as many."""
 
 _COOKIE = 0x1C849313
 _COMPRESSED_COOKIE = 0x1C849314

@@ -169,21 +169,6 @@ class SweepResult:
         return [f"{describe_step(each.step)}: {fault}" for each in self.measured for fault in each.errors()]
 
 
-class InvalidSweepFile(ValueError):
-    """The file is not a sweep result in the supported format."""
-
-
-def decode(text: str | bytes) -> SweepResult:
-    """Parse a result file. Raise `InvalidSweepFile` if it is not one."""
-    try:
-        sweep = msgspec.json.decode(text, type=SweepResult)
-    except msgspec.MsgspecError as error:
-        raise InvalidSweepFile(f"not a sweep result: {error}") from error
-    if sweep.form != FORMAT:
-        raise InvalidSweepFile(f"the format is {sweep.form!r}, but {FORMAT!r} was expected")
-    return sweep
-
-
 def encode(sweep: SweepResult) -> str:
     """Return the contents of a result file."""
     return msgspec.json.format(msgspec.json.encode(sweep), indent=1).decode() + "\n"

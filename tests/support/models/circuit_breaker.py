@@ -1,0 +1,85 @@
+"""A model of the circuit breaker that SQL statements implement. Times are seconds on the database's clock."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from uuid import UUID
+
+from relay.domain.delivery.circuit_breaker import BreakerPolicy, BreakerState, cooldown
+from scripts.docs.state_tables import BREAKER_TRANSITIONS, BreakerTransition
+
+
+@dataclass(frozen=True, slots=True)
+class Breaker:
+    """The full state of one circuit breaker.
+
+    `failures` counts consecutive failures while closed. `trips` counts how often the breaker opened since it was last
+    closed, most recently at `opened_at`. `until` is the end of the cooldown while open, and the probe's deadline while
+    half-open. `probe` is the probe's lease token.
+    """
+
+    state: BreakerState = BreakerState.CLOSED
+    failures: int = 0
+    trips: int = 0
+    opened_at: float = float("-inf")
+    until: float = float("-inf")
+    probe: UUID | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class BreakerObservation:
+    """The result of a send: its lease token, its claim time and whether the endpoint responded.
+
+    `responded` is None if the send was inconclusive, as after a local error, a blocked address or a hand-back.
+    """
+
+    token: UUID
+    started_at: float
+    responded: bool | None
+
+
+def may_probe(breaker: Breaker, now: float) -> bool:
+    """Return whether the breaker is not closed and its cooldown or probe deadline has passed."""
+    return breaker.state is not BreakerState.CLOSED and now >= breaker.until
+
+
+def grant_probe(breaker: Breaker, token: UUID, now: float, deadline_seconds: float) -> Breaker | None:
+    """Make the send with this lease token the probe. Return None if no probe is allowed yet.
+
+    A probe may never finish, because the endpoint hangs or the process dies. The deadline keeps the breaker from
+    staying half-open forever: the first caller after it gets a new probe.
+    """
+    if not may_probe(breaker, now):
+        return None
+    state = BREAKER_TRANSITIONS[breaker.state, BreakerTransition.PROBE]
+    return replace(breaker, state=state, until=now + deadline_seconds, probe=token)
+
+
+def observe(breaker: Breaker, policy: BreakerPolicy, observation: BreakerObservation, now: float) -> Breaker:
+    """Return the breaker's state after a send has finished."""
+    transition = _transition_for(breaker, policy, observation)
+    if transition is None:
+        return breaker
+    state = BREAKER_TRANSITIONS[breaker.state, transition]
+    if transition is BreakerTransition.RELEASE:
+        return replace(breaker, state=state, until=now, probe=None)
+    if state is BreakerState.OPEN:
+        trips = breaker.trips + 1
+        return Breaker(state, trips=trips, opened_at=now, until=now + cooldown(policy, trips))
+    failures = breaker.failures + 1 if transition is BreakerTransition.COUNT else 0
+    return Breaker(state, failures=failures, opened_at=breaker.opened_at)
+
+
+def _transition_for(
+    breaker: Breaker, policy: BreakerPolicy, observation: BreakerObservation
+) -> BreakerTransition | None:
+    if breaker.state is BreakerState.HALF_OPEN and observation.token == breaker.probe:
+        if observation.responded is None:
+            return BreakerTransition.RELEASE
+        return BreakerTransition.RECOVER if observation.responded else BreakerTransition.RELAPSE
+    is_relevant = breaker.state is BreakerState.CLOSED and observation.started_at >= breaker.opened_at
+    if not is_relevant or observation.responded is None:
+        return None
+    if observation.responded:
+        return BreakerTransition.RESET
+    return BreakerTransition.TRIP if breaker.failures + 1 >= policy.threshold else BreakerTransition.COUNT
