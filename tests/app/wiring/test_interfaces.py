@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from relay.app.wiring import interfaces
+from relay.app.wiring import egress
 from relay.app.wiring.egress import egress_policy
 from relay.domain.egress.policy import EgressRejectionReason, check_address
 from relay.settings import read
@@ -50,28 +50,28 @@ def tables(tmp_path: Path) -> tuple[Path, Path]:
 
 
 def test_finds_all_interface_addresses_except_loopback(tables: tuple[Path, Path]) -> None:
-    assert {str(each) for each in interfaces.addresses(*tables)} == OWN_ADDRESSES
+    assert {str(each) for each in egress.interface_addresses(*tables)} == OWN_ADDRESSES
 
 
 @pytest.mark.parametrize("text", ["", "nonsense\n\n|-- \n/32 host LOCAL\n", "\xff"])
 def test_unparsable_or_missing_tables_yield_no_addresses(tables: tuple[Path, Path], text: str) -> None:
     for path in tables:
         path.write_text(text, encoding="latin-1")
-    assert interfaces.addresses(*tables) == frozenset()
-    assert interfaces.addresses(tables[0] / "missing", tables[1] / "missing") == frozenset()
+    assert egress.interface_addresses(*tables) == frozenset()
+    assert egress.interface_addresses(tables[0] / "missing", tables[1] / "missing") == frozenset()
 
 
 @pytest.mark.isolated
 def test_includes_outbound_address() -> None:
-    assert ip_address(OWN_ADDRESS) in interfaces.addresses()
+    assert ip_address(OWN_ADDRESS) in egress.interface_addresses()
 
 
 @pytest.mark.parametrize("bind", ["0.0.0.0:9091", "[::]:9091"])
 def test_wildcard_bind_blocks_all_own_addresses(
     tables: tuple[Path, Path], bind: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    known = interfaces.addresses(*tables)
-    monkeypatch.setattr(interfaces, "addresses", lambda: known)
+    known = egress.interface_addresses(*tables)
+    monkeypatch.setattr(egress, "interface_addresses", lambda: known)
     policy = egress_policy(read({"RELAY_METRICS_BIND": bind}))
     assert policy.own_addresses == known
     rejections = [check_address(policy, ip) for ip in ("93.184.215.14", "2a03::7")]

@@ -14,8 +14,8 @@ from relay.domain.delivery.outcome import OutcomeClass, classify_result
 from relay.domain.delivery.request import ErrorClass, PlatformStatus, SendResult
 from relay.domain.endpoints.config import Destination
 from relay.domain.endpoints.signing import InvalidSecret
-from relay.transports.discord import responses as discord
-from relay.transports.telegram import responses as telegram
+from relay.transports.discord import driver as discord
+from relay.transports.telegram import driver as telegram
 from tests.transports.chats import BOT, BOT_SECRET, DISCORD, HOOK, TELEGRAM, event, prepared, read_response
 from tests.transports.samples import CLAIMED, ENTROPY, TIMESTAMP
 

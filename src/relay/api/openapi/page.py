@@ -9,14 +9,15 @@ from __future__ import annotations
 import hashlib
 import json
 import re
+import shlex
 from base64 import b64encode
 from collections.abc import Iterable, Iterator, Mapping
 from html import escape
 from typing import Any
+from urllib.parse import quote, urlencode
 
 from fastapi import APIRouter, Request, Response
 
-from relay.api.openapi.curl_examples import curl, operations
 from relay.web.problems import ERRORS
 
 router = APIRouter(include_in_schema=False)
@@ -51,6 +52,11 @@ _BOUNDS = {
 }
 
 Schema = Mapping[str, Any]
+
+BASE = "http://127.0.0.1:8080"
+"""The gateway's default address."""
+
+_JSON = "application/json"
 
 
 @router.get("/docs")
@@ -162,3 +168,28 @@ def _bounds(schema: Schema) -> str:
 def _text(text: str) -> str:
     """Escape text, and render backticks as code."""
     return _CODE.sub(r"<code>\1</code>", escape(text))
+
+
+def operations(document: Mapping[str, Any]) -> Iterator[tuple[str, str, dict[str, Any]]]:
+    """Yield the method, path and definition of each operation."""
+    for path, methods in document["paths"].items():
+        for method, operation in methods.items():
+            yield method.upper(), path, operation
+
+
+def curl(method: str, path: str, operation: Mapping[str, Any], *, base: str = BASE) -> str:
+    """Generate a runnable curl command for an operation from its examples."""
+    parameters = operation.get("parameters", ())
+    query = {each["name"]: each["example"] for each in parameters if each["in"] == "query" and "example" in each}
+    for each in parameters:
+        if each["in"] == "path":
+            path = path.replace(f"{{{each['name']}}}", quote(each["schema"]["examples"][0]))
+    url = base + path + (f"?{urlencode(query, safe='*:')}" if query else "")
+    words = ["curl", *(["-X", method] if method != "GET" else []), url]
+    for each in parameters:
+        if each["in"] == "header" and "example" in each:
+            words += ["-H", f"{each['name']}: {each['example']}"]
+    body = operation.get("requestBody", {}).get("content", {}).get(_JSON, {}).get("example")
+    if body is not None:
+        words += ["-H", f"Content-Type: {_JSON}", "-d", json.dumps(body)]
+    return shlex.join(words)

@@ -7,10 +7,11 @@ from __future__ import annotations
 import re
 
 from relay.domain.delivery.lifecycle import ClaimedDelivery
+from relay.domain.delivery.request import PlatformStatus, SendResult
 from relay.domain.endpoints.config import Transport
 from relay.transports.chat.driver import CHAT_DEFAULTS, ChatDriver
+from relay.transports.chat.responses import json_body, with_detail, with_retry_after
 from relay.transports.chat.text import LengthUnit, render_payload, truncate
-from relay.transports.discord import responses
 
 _MAX_CONTENT_LENGTH = 2000
 _SUPPRESS_EMBEDS = 1 << 2
@@ -20,6 +21,48 @@ _SNOWFLAKE = re.compile(r"[1-9][0-9]{0,19}")
 _TOKEN_PATH = re.compile(r"/+(?:v[0-9]+/+)?webhooks/+(?P<id>[^/]+)/+[^/]+", re.IGNORECASE)
 _FENCE = "```"
 _FENCES = re.compile("`{3,}")
+
+_BLOCKED_CODE = 40333
+_BLOCKED_SECONDS = 600
+"""How long to wait after Discord's CDN blocks this machine. Discord counts invalid requests over this period."""
+
+_GONE = {
+    401: "the webhook token was rejected: set a valid one with rotate-secret, then resume the endpoint",
+    403: "the webhook is not allowed to post in its channel: restore its access, then resume the endpoint",
+    404: "the webhook does not exist: update the endpoint's URL and token, then resume it",
+}
+
+_FORUM_CODES = frozenset({220001, 220003})
+"""Error codes of a 400 from a channel that accepts only threads."""
+_FORUM = "the webhook's channel does not accept plain messages: use a text channel's webhook, then resume the endpoint"
+
+
+def _interpret(result: SendResult) -> SendResult:
+    """Interpret Discord's responses."""
+    status = result.status_code
+    if status in (200, 204):
+        return result
+    if status is not None and 200 <= status < 300:
+        return with_detail(
+            result, "", status=PlatformStatus.UNPROVEN, advice="expected a 200 or 204 response from Discord"
+        )
+    body = json_body(result)
+    code, message = body.get("code"), body.get("message")
+    if isinstance(code, int) and code and isinstance(message, str):
+        message = f"{message} ({code})"
+    result = with_retry_after(result, body.get("retry_after"))
+    if status == 403 and (code == _BLOCKED_CODE or _is_html(result)):
+        advice = "Discord is blocking this machine, not this webhook"
+        return with_detail(
+            with_retry_after(result, _BLOCKED_SECONDS), message, status=PlatformStatus.THROTTLED, advice=advice
+        )
+    advice = _FORUM if status == 400 and code in _FORUM_CODES else _GONE.get(status or 0, "")
+    return with_detail(result, message, status=PlatformStatus.GONE if advice else None, advice=advice)
+
+
+def _is_html(result: SendResult) -> bool:
+    """Return whether the response is an HTML page, which comes from the CDN instead of the API."""
+    return any(name == "content-type" and value.startswith("text/html") for name, value in result.headers)
 
 
 class DiscordDriver(ChatDriver):
@@ -36,7 +79,7 @@ class DiscordDriver(ChatDriver):
         "letters, digits, _ and -"
     )
     log_redaction = ("/webhooks/", re.compile(r"(?P<kept>/webhooks/[0-9]+/)[A-Za-z0-9._~-]+"))
-    interpret = staticmethod(responses.interpret)
+    interpret = staticmethod(_interpret)
 
     def is_chat_id(self, text: str) -> bool:
         return _SNOWFLAKE.fullmatch(text) is not None and int(text) < 2**64
