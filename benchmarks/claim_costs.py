@@ -17,7 +17,7 @@ from relay.store.db.database import CommitMode, Database
 from relay.store.db.migrate import migrate
 from relay.store.maintenance.health import HealthStore
 from relay.store.queue.deliveries import FIRST_ENDPOINT, Queue
-from relay.tools.embedded import EmbeddedServer
+from relay.tools.embedded.server import EmbeddedServer
 from tests.store import bulk
 from tests.store.harness import new_id
 from tests.support.database import Server

@@ -10,7 +10,8 @@ import time
 
 import pytest
 
-from relay.broker import MAX_IDS_PER_MESSAGE, MAX_WAIT_SECONDS, BrokerBacklog
+from relay.broker import MAX_IDS_PER_MESSAGE
+from relay.broker.interface import MAX_WAIT_SECONDS, BrokerBacklog
 from relay.domain.telemetry.events import BrokerEmptied, BrokerEntriesDropped
 from tests.broker.backends import Backend, deliveries, ids
 

@@ -7,8 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from relay.broker import MAX_WAIT_SECONDS, BrokerAddress, InvalidBrokerUrl, parse_broker_url
+from relay.broker import BrokerAddress, InvalidBrokerUrl, parse_broker_url
 from relay.broker.client import SOCKET_SECONDS
+from relay.broker.interface import MAX_WAIT_SECONDS
 from tests.support.certificates import issue
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from relay.broker import BrokerBacklog
+from relay.broker.interface import BrokerBacklog
 from relay.broker.redis_streams import GROUP, MAX_UNREAD_COUNT
 from tests.broker.backends import RedisBackend, ids
 

@@ -8,7 +8,8 @@ from typing import Any
 
 import pytest
 
-from relay.broker import MAX_WAIT_SECONDS, BrokerBacklog, RedisStreams
+from relay.broker import RedisStreams
+from relay.broker.interface import MAX_WAIT_SECONDS, BrokerBacklog
 from relay.broker.redis_streams import GROUP, MAX_RECREATIONS
 from relay.domain.telemetry.events import BrokerEmptied, TelemetryEvent
 from tests.broker.backends import RedisBackend, deliveries, ids, unavailable_because

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from relay.broker import RedisStreams, ServerFacts
+from relay.broker import RedisStreams
+from relay.broker.client import ServerFacts
 from tests.support.installation import LOOPBACK, free_port
 from tests.support.stream_server import StreamServer
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from relay.settings import setting_definitions
+from relay.settings.definitions import setting_definitions
 from scripts.docs.cli_reference import commands
 from tests.docs.tree import ROOT, project_files
 

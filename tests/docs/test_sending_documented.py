@@ -7,7 +7,7 @@ from relay.domain.delivery.request import ErrorClass
 from relay.domain.egress.rejection import EgressRejectionReason
 from relay.domain.egress.url import MAX_URL_CHARACTERS
 from relay.net import ResolverLimits, SendLimits
-from relay.settings import setting_definitions
+from relay.settings.definitions import setting_definitions
 from scripts.generate_docs import COMMAND, DOCS, REJECTIONS
 
 LIMITS = (DOCS / "reference" / "limits.md").read_text(encoding="utf-8")

@@ -2,7 +2,7 @@
 
 import re
 
-from relay.settings import setting_definitions
+from relay.settings.definitions import setting_definitions
 from scripts.generate_docs import COMMAND, SETTINGS
 from tests.docs.tree import SOURCE
 

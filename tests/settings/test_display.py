@@ -1,6 +1,7 @@
 """Tests for displaying settings."""
 
-from relay.settings import Origin, effective_settings, read, setting_definitions
+from relay.settings import Origin, effective_settings, read
+from relay.settings.definitions import setting_definitions
 
 SECRETS = {
     "DATABASE_URL": "postgresql://relay:hunter2@db/relay",

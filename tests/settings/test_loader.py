@@ -9,16 +9,8 @@ from hypothesis import strategies as st
 
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.backoff import RetryPolicy
-from relay.settings import (
-    LogFormat,
-    Origin,
-    Settings,
-    SettingsError,
-    check_database,
-    read,
-    security_warnings,
-    setting_definitions,
-)
+from relay.settings import LogFormat, Origin, Settings, SettingsError, check_database, read, security_warnings
+from relay.settings.definitions import setting_definitions
 from tests.support.messages import numbers
 
 KEY = "A" * 43 + "="

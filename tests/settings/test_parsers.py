@@ -9,7 +9,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from relay.domain.auth.secret import Secret
-from relay.settings import BindAddress, SettingDefinition, parsers, setting_definitions
+from relay.settings import BindAddress, parsers
+from relay.settings.definitions import SettingDefinition, setting_definitions
 
 DECIMAL = parsers.decimal(0, 100)
 INTEGER = parsers.integer(1, 100)

@@ -25,7 +25,6 @@ import pytest
 
 from relay.store.db.database import Database
 from relay.store.db.migrate import migrate
-from relay.tools.embedded import EmbeddedServer
 from relay.tools.embedded.account import ProgramRunner, account_for, find_runner
 from relay.tools.embedded.credentials import OWNER, PORT, SUPERUSER, DatabasePasswords, read_credentials
 from relay.tools.embedded.files import read_or_none, write_atomically
@@ -33,6 +32,7 @@ from relay.tools.embedded.layout import ServerPaths
 from relay.tools.embedded.postgres.data_directory import create_staging_directory, publish
 from relay.tools.embedded.postgres.postmaster import read_process, wait_until
 from relay.tools.embedded.programs import find_programs
+from relay.tools.embedded.server import EmbeddedServer
 from relay.tools.embedded.sockets import prepare_socket_dir, remove_socket_dir
 from tests.support.installation import WaitTimeout, children, eventually, kill
 from tests.support.postgres import throwaway_directory

@@ -11,7 +11,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from uuid import UUID
 
-from relay.broker import MAX_IDS_PER_MESSAGE, MAX_WAIT_SECONDS, BrokerBacklog, BrokerUnavailable, Message
+from relay.broker import MAX_IDS_PER_MESSAGE, BrokerUnavailable, Message
+from relay.broker.interface import MAX_WAIT_SECONDS, BrokerBacklog
 from relay.domain.telemetry.events import BrokerEmptied, BrokerEntriesDropped, Listener
 
 

@@ -14,10 +14,11 @@ from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
-from relay.tools.embedded import EmbeddedServer, ServerInUse
+from relay.tools.embedded.errors import ServerInUse
 from relay.tools.embedded.layout import ServerPaths
 from relay.tools.embedded.lock import FileLock
 from relay.tools.embedded.postgres.postmaster import Postmaster
+from relay.tools.embedded.server import EmbeddedServer
 from tests.support.installation import children, kill
 
 NON_DURABLE = {"fsync": "off", "full_page_writes": "off", "scram_iterations": "1"}

@@ -24,7 +24,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import TypeVar
 
-from relay.tools.embedded import ServerInUse
+from relay.tools.embedded.errors import ServerInUse
 from relay.tools.embedded.lock import FileLock
 
 T = TypeVar("T")

@@ -10,34 +10,23 @@ from importlib import import_module
 from typing import TYPE_CHECKING
 
 from relay.broker.address import BrokerAddress, InvalidBrokerUrl, parse_broker_url
-from relay.broker.interface import (
-    MAX_IDS_PER_MESSAGE,
-    MAX_WAIT_SECONDS,
-    Broker,
-    BrokerBacklog,
-    BrokerUnavailable,
-    Message,
-)
+from relay.broker.interface import MAX_IDS_PER_MESSAGE, Broker, BrokerUnavailable, Message
 
 if TYPE_CHECKING:
-    from relay.broker.client import ServerFacts
     from relay.broker.redis_streams import RedisStreams
 
 __all__ = [
     "MAX_IDS_PER_MESSAGE",
-    "MAX_WAIT_SECONDS",
     "Broker",
     "BrokerAddress",
-    "BrokerBacklog",
     "BrokerUnavailable",
     "InvalidBrokerUrl",
     "Message",
     "RedisStreams",
-    "ServerFacts",
     "parse_broker_url",
 ]
 
-_LAZY_IMPORTS = {"RedisStreams": "relay.broker.redis_streams", "ServerFacts": "relay.broker.client"}
+_LAZY_IMPORTS = {"RedisStreams": "relay.broker.redis_streams"}
 
 
 def __getattr__(name: str) -> object:

@@ -3,9 +3,9 @@
 Loading does not resolve hostnames, and opens only the files that `*_FILE` variables name.
 """
 
-from relay.settings.definitions import Origin, SettingDefinition, Settings, setting_definitions
+from relay.settings.definitions import Origin, Settings
 from relay.settings.display import EffectiveSetting, effective_settings
-from relay.settings.loader import SettingProblem, SettingsError, check_database, read, security_warnings
+from relay.settings.loader import SettingsError, check_database, read, security_warnings
 from relay.settings.parsers import BindAddress, LogFormat, LogLevel
 
 __all__ = [
@@ -14,13 +14,10 @@ __all__ = [
     "LogFormat",
     "LogLevel",
     "Origin",
-    "SettingDefinition",
-    "SettingProblem",
     "Settings",
     "SettingsError",
     "check_database",
     "effective_settings",
     "read",
     "security_warnings",
-    "setting_definitions",
 ]

@@ -97,7 +97,7 @@ def diagram_for(
 @given(diagrams())
 def test_all_elements_are_within_bounds(drawing: Diagram) -> None:
     positions = [*(tick.x for tick in drawing.ticks), *(station.at_x for station in drawing.stations)]
-    positions += [drawing.routed_x, drawing.accepted_x, drawing.trunk_x, drawing.closed_x, drawing.now_x]
+    positions += [drawing.routed_x, drawing.trunk_x, drawing.closed_x, drawing.now_x]
     positions += [
         position
         for swimlane in drawing.swimlanes

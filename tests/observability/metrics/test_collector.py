@@ -10,14 +10,21 @@ from pathlib import Path
 import pytest
 
 from relay.domain.telemetry import events as t
-from relay.observability.metrics import Metrics, MetricsSlot, expose, prepare_metrics_dir, record_worker_lost
+from relay.observability.metrics import Metrics, MetricsSlot, prepare_metrics_dir, record_worker_lost
 from relay.observability.metrics.consumer_labels import FILE
+from relay.observability.metrics.layout import build_layout
+from relay.observability.metrics.registry import expose_directory
 from tests.docs.tree import ROOT
 from tests.observability.metrics.scraping import Scrape, scrape
 from tests.observability.metrics.test_listener import REPORT
 
 TIMEOUT_SECONDS = 60
 DISPATCHER = t.Process.DISPATCHER
+
+
+def expose(directory: Path, *, consumers: int = 1000) -> tuple[str, bytes]:
+    """Return the content type and body for an instance, without taking a slot."""
+    return expose_directory(build_layout(DISPATCHER, consumers), directory, "")
 
 
 @pytest.fixture
@@ -44,7 +51,7 @@ def start_worker(directory: Path, slot: int, count: int, end: str, *times: int) 
 
 def read(directory: Path) -> Scrape:
     """Scrape the metrics as the parent, which has no slot."""
-    return Scrape(expose(DISPATCHER, directory)[1])
+    return Scrape(expose(directory)[1])
 
 
 def open_slots(directory: Path, *numbers: int, clock: float = 1.0) -> Iterator[Metrics]:
@@ -132,7 +139,7 @@ def test_workers_and_parent_serve_same_metrics(directory: Path) -> None:
     first.listener(t.LeasesReaped(2))
     second.listener(t.LeasesReaped(3))
     second.listener(t.PermitsAwaited(0.2))
-    assert first.exposition() == second.exposition() == expose(DISPATCHER, directory)
+    assert first.exposition() == second.exposition() == expose(directory)
     assert read(directory).value("relay_leases_reaped_total") == 5
     assert read(directory).value("relay_global_wait_seconds_count") == 1
 
@@ -217,7 +224,7 @@ def test_file_with_other_layout_is_ignored_and_replaced(directory: Path) -> None
     (worker,) = open_slots(directory, 0)
     worker.listener(t.LeasesReaped(5))
     worker.close()
-    assert Scrape(expose(DISPATCHER, directory, consumers=7)[1]).value("relay_leases_reaped_total") == 0
+    assert Scrape(expose(directory, consumers=7)[1]).value("relay_leases_reaped_total") == 0
     other = Metrics(DISPATCHER, slot=MetricsSlot(directory, 0), consumers=7)
     other.listener(t.LeasesReaped(1))
     assert scrape(other).value("relay_leases_reaped_total") == 1

@@ -15,7 +15,7 @@ from pathlib import Path
 import httpx
 import pytest
 
-from relay.tools.embedded import EmbeddedServer
+from relay.tools.embedded.server import EmbeddedServer
 from tests.support.installation import Installation, Service, add_endpoint, api, children, eventually, kill
 from tests.support.postgres import throwaway_server
 from tests.support.receiver import Receiver

@@ -17,7 +17,6 @@ from pathlib import Path
 
 import pytest
 
-from relay.tools.embedded import EmbeddedServer, NoUsableAccount
 from relay.tools.embedded.account import (
     SERVICE_ACCOUNTS,
     Account,
@@ -26,7 +25,9 @@ from relay.tools.embedded.account import (
     can_traverse,
     service_account,
 )
+from relay.tools.embedded.errors import NoUsableAccount
 from relay.tools.embedded.programs import PostgresPrograms, find_programs
+from relay.tools.embedded.server import EmbeddedServer
 from tests.tools.embedded.conftest import OtherUser, as_root, fetch, message_with, server_process
 
 MakeServer = Callable[..., EmbeddedServer]

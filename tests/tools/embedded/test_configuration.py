@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from relay.tools.embedded import EmbeddedServer
+from relay.tools.embedded.server import EmbeddedServer
 from tests.tools.embedded.conftest import fetch
 
 

@@ -11,7 +11,9 @@ from urllib.parse import unquote
 import asyncpg
 import pytest
 
-from relay.tools.embedded import EmbeddedServer, StartFailed, UnusableDataDirectory, running_dsn
+from relay.tools.embedded import running_dsn
+from relay.tools.embedded.errors import StartFailed, UnusableDataDirectory
+from relay.tools.embedded.server import EmbeddedServer
 from tests.tools.embedded.conftest import fetch, message_with
 
 MakeServer = Callable[..., EmbeddedServer]

@@ -11,7 +11,8 @@ from pathlib import Path
 
 import pytest
 
-from relay.tools.embedded import EmbeddedReplicas, StartFailed, UnusableDataDirectory, running_dsn
+from relay.tools.embedded import EmbeddedReplicas, running_dsn
+from relay.tools.embedded.errors import StartFailed, UnusableDataDirectory
 from relay.tools.embedded.layout import ServerPaths
 from relay.tools.embedded.postgres.control_file import control_data
 from relay.tools.embedded.postgres.postmaster import Postmaster, read_process, wait_until

@@ -10,9 +10,10 @@ from pathlib import Path
 import asyncpg
 import pytest
 
-from relay.tools.embedded import EmbeddedError, EmbeddedServer, running_dsn
+from relay.tools.embedded import EmbeddedError, running_dsn
 from relay.tools.embedded.postgres.postmaster import Postmaster, wait_until
 from relay.tools.embedded.programs import find_programs
+from relay.tools.embedded.server import EmbeddedServer
 from relay.tools.embedded.timing import Timing
 from tests.tools.embedded.conftest import READY_SECONDS, fetch, rows
 

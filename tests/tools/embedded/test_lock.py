@@ -10,7 +10,9 @@ from pathlib import Path
 
 import pytest
 
-from relay.tools.embedded import EmbeddedServer, ServerInUse, running_dsn
+from relay.tools.embedded import running_dsn
+from relay.tools.embedded.errors import ServerInUse
+from relay.tools.embedded.server import EmbeddedServer
 from tests.tools.embedded.conftest import READY_SECONDS, SERVER_PROGRAM, rows, server_process
 
 

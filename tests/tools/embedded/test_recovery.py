@@ -14,11 +14,13 @@ from pathlib import Path
 import asyncpg
 import pytest
 
-from relay.tools.embedded import EmbeddedServer, ServerInUse, StartFailed, running_dsn
+from relay.tools.embedded import running_dsn
+from relay.tools.embedded.errors import ServerInUse, StartFailed
 from relay.tools.embedded.postgres import postmaster
 from relay.tools.embedded.postgres.log import LogFile, LogTrimmer
 from relay.tools.embedded.postgres.postmaster import find_orphans, read_process, wait_until
 from relay.tools.embedded.programs import find_programs
+from relay.tools.embedded.server import EmbeddedServer
 from relay.tools.embedded.timing import Timing
 from tests.support.logs import logged_text
 from tests.tools.embedded.conftest import READY_SECONDS, cancel_at, fetch, message_with, rows, server_process

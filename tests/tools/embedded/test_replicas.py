@@ -14,7 +14,8 @@ from pathlib import Path
 import asyncpg
 import pytest
 
-from relay.tools.embedded import EmbeddedReplicas, ServerInUse, running_dsn
+from relay.tools.embedded import EmbeddedReplicas, running_dsn
+from relay.tools.embedded.errors import ServerInUse
 from relay.tools.embedded.layout import ServerPaths
 from relay.tools.embedded.postgres.postmaster import Postmaster, pid_path, read_process, wait_until
 from relay.tools.embedded.programs import find_programs, program_environment

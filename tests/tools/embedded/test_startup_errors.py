@@ -8,8 +8,10 @@ from pathlib import Path
 
 import pytest
 
-from relay.tools.embedded import EmbeddedError, EmbeddedServer, StartFailed, UnusableDataDirectory, running_dsn
+from relay.tools.embedded import EmbeddedError, running_dsn
+from relay.tools.embedded.errors import StartFailed, UnusableDataDirectory
 from relay.tools.embedded.layout import ServerPaths
+from relay.tools.embedded.server import EmbeddedServer
 from tests.tools.embedded.conftest import message_with
 
 MakeServer = Callable[..., EmbeddedServer]

@@ -3,7 +3,7 @@
 Every label value comes from an enum or is an endpoint's name. Recording a metric never blocks.
 """
 
-from relay.observability.metrics.registry import Metrics, expose, record_worker_lost
+from relay.observability.metrics.registry import Metrics, record_worker_lost
 from relay.observability.metrics.slots import MetricsSlot, prepare_metrics_dir
 
-__all__ = ["Metrics", "MetricsSlot", "expose", "prepare_metrics_dir", "record_worker_lost"]
+__all__ = ["Metrics", "MetricsSlot", "prepare_metrics_dir", "record_worker_lost"]

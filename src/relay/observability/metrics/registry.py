@@ -1,6 +1,6 @@
 """Record and expose a process's metrics.
 
-Workers that share a directory each write to their own slot, and any of them, or their parent, can expose the totals.
+Workers that share a directory each write to their own slot, and any of them can expose the totals.
 All workers of an instance must use the same process role, directory and endpoint limit.
 """
 
@@ -57,7 +57,7 @@ class Metrics:
         The format is Prometheus text 0.0.4, unless the `Accept` header requests OpenMetrics.
         """
         if self._directory is not None:
-            return _expose(self._layout, self._directory, accept)
+            return expose_directory(self._layout, self._directory, accept)
         workers = [array("d", self._cells.values)]
         return render(InstanceCollector(self._layout, workers, list(self._consumer_labels.indexes)), accept)
 
@@ -65,11 +65,6 @@ class Metrics:
         """Stop recording and release the slot. Its values remain for the other workers and for a replacement."""
         self._listener.stop()
         self._cells.close()
-
-
-def expose(process: Process, directory: Path, *, consumers: int = 1000, accept: str = "") -> tuple[str, bytes]:
-    """Return the content type and body for an instance, from a process without a slot, such as the parent."""
-    return _expose(build_layout(process, consumers), directory, accept)
 
 
 def record_worker_lost(process: Process, slot: MetricsSlot, *, consumers: int = 1000) -> None:
@@ -85,7 +80,7 @@ def record_worker_lost(process: Process, slot: MetricsSlot, *, consumers: int = 
         cells.close()
 
 
-def _expose(layout: CellLayout, directory: Path, accept: str) -> tuple[str, bytes]:
+def expose_directory(layout: CellLayout, directory: Path, accept: str) -> tuple[str, bytes]:
     """Read the labels before the cells, so that every listed endpoint has a value, even if it is zero."""
     labels = ConsumerLabels(layout.consumers, directory)
     workers = list(read_all(directory, layout)) or [array("d", bytes(8 * layout.size))]

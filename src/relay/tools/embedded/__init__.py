@@ -5,25 +5,7 @@ password logins over a Unix socket. The permissions of existing directories are 
 """
 
 from relay.tools.embedded.address import running_dsn
-from relay.tools.embedded.errors import (
-    EmbeddedError,
-    NoUsableAccount,
-    ServerInUse,
-    StartFailed,
-    StopFailed,
-    UnusableDataDirectory,
-)
+from relay.tools.embedded.errors import EmbeddedError
 from relay.tools.embedded.replication.replicas import EmbeddedReplicas
-from relay.tools.embedded.server import EmbeddedServer
 
-__all__ = [
-    "EmbeddedError",
-    "EmbeddedReplicas",
-    "EmbeddedServer",
-    "NoUsableAccount",
-    "ServerInUse",
-    "StartFailed",
-    "StopFailed",
-    "UnusableDataDirectory",
-    "running_dsn",
-]
+__all__ = ["EmbeddedError", "EmbeddedReplicas", "running_dsn"]

@@ -154,7 +154,6 @@ class Diagram:
     swimlanes: tuple[Swimlane, ...]
     swimlanes_end: float
     routed_x: float | None
-    accepted_x: float | None
     trunk_x: float | None
     closed_x: float | None
     is_whole: bool
@@ -189,7 +188,6 @@ def draw(receipt: Json, timelines: Sequence[DeliveryTimeline], now_ms: float) ->
         swimlanes=swimlanes,
         swimlanes_end=swimlanes_end,
         routed_x=_first_position(scale, at, "routed", "committed"),
-        accepted_x=_first_position(scale, at, "accepted"),
         trunk_x=scale.x(timelines[0].steps[0].end) if timelines else None,
         closed_x=closed_x,
         is_whole=str(receipt["outcome"]).startswith("delivered"),
