@@ -4,8 +4,14 @@ Loading does not resolve hostnames, and opens only the files that `*_FILE` varia
 """
 
 from relay.settings.definitions import Origin, Settings
-from relay.settings.display import EffectiveSetting, effective_settings
-from relay.settings.loader import SettingsError, check_database, read, security_warnings
+from relay.settings.loader import (
+    EffectiveSetting,
+    SettingsError,
+    check_database,
+    effective_settings,
+    read,
+    security_warnings,
+)
 from relay.settings.parsers import BindAddress, LogFormat, LogLevel
 
 __all__ = [

@@ -339,3 +339,27 @@ def _malformed(row: SettingDefinition, text: str, error: ValueError) -> SettingP
         return SettingProblem(row.name, f"must be {row.kind.expected}; its value is not shown here")
     item = f", and {error.item!r} is invalid" if isinstance(error, parsers.InvalidItem) and error.item != text else ""
     return SettingProblem(row.name, f"is {text!r}: it must be {row.kind.expected}{item}")
+
+
+@dataclass(frozen=True, slots=True)
+class EffectiveSetting:
+    """One row of `relay config`. `value` is empty if the setting is unset, and masked if it is secret."""
+
+    name: str
+    value: str
+    origin: Origin
+    about: str
+
+
+def effective_settings(settings: Settings) -> tuple[EffectiveSetting, ...]:
+    """Return the effective value of every setting, in documentation order. Secrets are always masked."""
+    return tuple(
+        EffectiveSetting(row.name, _show(row, getattr(settings, row.field)), settings.origin(row.name), row.about)
+        for row in setting_definitions()
+    )
+
+
+def _show(row: SettingDefinition, value: object) -> str:
+    if value is None and row.default is None:
+        return ""
+    return row.kind.show(value)
