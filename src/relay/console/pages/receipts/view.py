@@ -84,14 +84,13 @@ class Phase:
 
 @dataclass(frozen=True, slots=True)
 class AttemptRow:
-    """An attempt, or a deferral if `is_wait` is true."""
+    """An attempt or a deferral."""
 
     number: int
     generation: int
     at: str
     after: str
     state: StatusBadge
-    is_wait: bool
     summary: str
     phases: tuple[Phase, ...]
     total: str
@@ -388,7 +387,6 @@ def _attempt(attempt: AttemptShown, received_at: datetime, longest: float) -> At
         at=attempt.at,
         after=f"+{format_duration(max(milliseconds_between(received_at, parse_timestamp(attempt.at)), 0.0))}",
         state=_OUTCOMES.get(attempt.outcome_class, StatusBadge(str(attempt.outcome_class), "wait")),
-        is_wait=is_wait,
         summary=escape_controls(summary),
         phases=tuple(_phases(attempt, longest)),
         total="" if attempt.total_ms is None else format_duration(float(attempt.total_ms)),
