@@ -3,9 +3,15 @@
 Loading does not resolve hostnames, and opens only the files that `*_FILE` variables name.
 """
 
-from relay.settings.definitions import Origin, SettingDefinition, Settings, setting_definitions
-from relay.settings.display import EffectiveSetting, effective_settings, reference
-from relay.settings.loader import SettingProblem, SettingsError, check_database, read, security_warnings
+from relay.settings.definitions import Origin, Settings
+from relay.settings.loader import (
+    EffectiveSetting,
+    SettingsError,
+    check_database,
+    effective_settings,
+    read,
+    security_warnings,
+)
 from relay.settings.parsers import BindAddress, LogFormat, LogLevel
 
 __all__ = [
@@ -14,14 +20,10 @@ __all__ = [
     "LogFormat",
     "LogLevel",
     "Origin",
-    "SettingDefinition",
-    "SettingProblem",
     "Settings",
     "SettingsError",
     "check_database",
     "effective_settings",
     "read",
-    "reference",
     "security_warnings",
-    "setting_definitions",
 ]

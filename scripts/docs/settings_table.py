@@ -1,36 +1,9 @@
-"""Format settings for `relay config` and the documentation. Secrets are always masked."""
+"""Generate the tables of the settings reference."""
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-
-from relay.settings.definitions import Origin, SettingDefinition, Settings, setting_definitions
+from relay.settings.definitions import SettingDefinition, setting_definitions
 from relay.settings.parsers import MASK
-
-
-@dataclass(frozen=True, slots=True)
-class EffectiveSetting:
-    """One row of `relay config`. `value` is empty if the setting is unset, and masked if it is secret."""
-
-    name: str
-    value: str
-    origin: Origin
-    about: str
-
-
-def effective_settings(settings: Settings) -> tuple[EffectiveSetting, ...]:
-    """Return the effective value of every setting, in documentation order."""
-    return tuple(
-        EffectiveSetting(row.name, _show(row, getattr(settings, row.field)), settings.origin(row.name), row.about)
-        for row in setting_definitions()
-    )
-
-
-def _show(row: SettingDefinition, value: object) -> str:
-    if value is None and row.default is None:
-        return ""
-    return row.kind.show(value)
-
 
 _SECTIONS = {
     "DATABASE_URL": "Database",
