@@ -64,7 +64,7 @@ async def test_replica_rejects_writes_until_promoted(own_server: OwnServer, conn
 
 
 async def test_read_only_server_serves_only_backlog(own_server: OwnServer, connect: Connect) -> None:
-    """A successful `standing` call does not prove that the broker is usable."""
+    """A successful `backlog` call does not prove that the broker is usable."""
     server = own_server()
     broker = connect(server.url)
     await broker.announce([ids(1)])

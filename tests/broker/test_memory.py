@@ -25,7 +25,7 @@ def broker(stream: MemoryStream) -> MemoryBroker:
 async def test_outage_raises_and_keeps_data(stream: MemoryStream, broker: MemoryBroker) -> None:
     await broker.announce([ids(1)])
     stream.is_down = True
-    for call in (broker.standing(), broker.receive(count=1, wait_seconds=0), broker.announce([ids(1, first=2)])):
+    for call in (broker.backlog(), broker.receive(count=1, wait_seconds=0), broker.announce([ids(1, first=2)])):
         with unavailable_because("unreachable"):
             await call
     stream.is_down = False
@@ -35,7 +35,7 @@ async def test_outage_raises_and_keeps_data(stream: MemoryStream, broker: Memory
 async def test_demoted_broker_is_read_only(stream: MemoryStream, broker: MemoryBroker) -> None:
     await broker.announce([ids(1)])
     stream.demote()
-    assert (await broker.standing()).unread == 1
+    assert (await broker.backlog()).unread == 1
     for call in writes(broker):
         with unavailable_because("READONLY"):
             await call
@@ -46,9 +46,9 @@ async def test_demoted_broker_is_read_only(stream: MemoryStream, broker: MemoryB
 async def test_frozen_broker_times_out(stream: MemoryStream, broker: MemoryBroker) -> None:
     stream.freeze()
     with unavailable_because("timeout"):
-        await broker.standing()
+        await broker.backlog()
     stream.thaw()
-    await broker.standing()
+    await broker.backlog()
 
 
 async def test_blocking_read_notices_outage(stream: MemoryStream, broker: MemoryBroker) -> None:
@@ -62,7 +62,7 @@ async def test_blocking_read_notices_outage(stream: MemoryStream, broker: Memory
 
 async def test_calls_are_counted(stream: MemoryStream, broker: MemoryBroker) -> None:
     await broker.announce([ids(1)])
-    await broker.standing()
-    await broker.standing()
+    await broker.backlog()
+    await broker.backlog()
     assert stream.calls == {"announce": 1, "backlog": 2}
     assert stream.announced == [tuple(ids(1))]

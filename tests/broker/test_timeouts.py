@@ -21,7 +21,7 @@ CALLS: dict[str, Callable[[Broker], Awaitable[object]]] = {
     "receive": lambda broker: broker.receive(count=1, wait_seconds=0),
     "reclaim": lambda broker: broker.reclaim(idle_seconds=0, count=1),
     "acknowledge": lambda broker: broker.acknowledge(["1-0"]),
-    "standing": lambda broker: broker.backlog(),
+    "backlog": lambda broker: broker.backlog(),
 }
 
 

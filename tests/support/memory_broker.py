@@ -54,7 +54,7 @@ class MemoryStream:
         self.is_down = False
 
     def demote(self) -> None:
-        """Become a read-only replica, which fails every call but `standing`, including blocked reads."""
+        """Become a read-only replica, which fails every call but `backlog`, including blocked reads."""
         self.is_replica = True
         self._wake()
 
@@ -204,8 +204,8 @@ class MemoryBroker:
             await self._simulate_call("acknowledge")
             self._stream._finish(messages)
 
-    async def standing(self) -> BrokerBacklog:
-        await self._simulate_call("standing")
+    async def backlog(self) -> BrokerBacklog:
+        await self._simulate_call("backlog")
         stream, now = self._stream, asyncio.get_running_loop().time()
         age = now - stream._added[stream._unread[0][0]] if stream._unread else 0.0
         return BrokerBacklog(len(stream._unread), len(stream._pending), age)
@@ -226,7 +226,7 @@ class MemoryBroker:
                 raise BrokerUnavailable("the in-memory broker timed out", reason="timeout") from None
         if stream.is_down:
             raise BrokerUnavailable("the in-memory broker is down", reason="unreachable")
-        if stream.is_replica and call != "standing":
+        if stream.is_replica and call != "backlog":
             raise BrokerUnavailable("the in-memory broker is read-only", reason="READONLY")
 
     def _detect_flush(self) -> None:

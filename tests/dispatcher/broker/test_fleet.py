@@ -133,7 +133,7 @@ async def test_every_message_is_acknowledged(
         await stream.wait_for_consumers()
         await harness.events(100, endpoint)
         await harness.until(lambda: len(attempted(harness)) == 100)
-    backlog = await broker.standing()
+    backlog = await broker.backlog()
     assert (backlog.unread, backlog.pending) == (0, 0)
 
 
@@ -264,7 +264,7 @@ async def test_retry_waits_in_database_and_is_sent_once(
         await harness.event(endpoint)
         await harness.execute("update deliveries set due_at = now() + interval '12 hours'")
         await harness.execute("update endpoints set status = 'active', revision = revision + 1")
-        backlog = await consumer(harness, stream).standing()
+        backlog = await consumer(harness, stream).backlog()
         assert (backlog.unread, backlog.pending) == (0, 0)
         await harness.advance_time(12 * 3600)
         await harness.until(lambda: len(attempted(harness)) == 1)
@@ -277,7 +277,7 @@ async def test_shutdown_reannounces_unclaimed_deliveries(harness: DispatchHarnes
         endpoint = await harness.endpoint(gate.url, max_in_flight=2)
         async with harness.dispatching(replace(TUNING, drain_seconds=0.1), broker=consumer(harness, stream)):
             await holding_two_of_four(harness, gate, endpoint, stream)
-        backlog = await consumer(harness, stream, "other").standing()
+        backlog = await consumer(harness, stream, "other").backlog()
         assert backlog.pending == 0
         assert len({delivery for message in stream.announced for delivery in message}) == 2
 
@@ -418,7 +418,7 @@ async def test_scarce_slots_do_not_evict_held_messages(
         await harness.events(30, *endpoints)
         for number in range(20, 801, 20):
             await until_attempted(harness, number)
-            peak = max(peak, (await other.standing()).pending)
+            peak = max(peak, (await other.backlog()).pending)
     assert 0 < peak <= 12, "at most half of the 24 messages may be pending"
 
 
