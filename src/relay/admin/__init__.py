@@ -1,1 +1,3 @@
-"""Administrative tasks that work directly on the database: doctor, verify, re-encryption and the first key."""
+"""Administrative tasks that access the database directly: diagnostics, verification, re-encrypting secrets and creating
+the first API key.
+"""

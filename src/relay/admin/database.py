@@ -19,7 +19,10 @@ _REPLICA = re.compile(r"r[1-9]")
 
 @asynccontextmanager
 async def ensure_database(settings: Settings, log: LogMessage) -> AsyncIterator[Installation]:
-    """Yield the installation with its database running. A database started here is stopped afterward."""
+    """Yield the database's connection details and encryption keys, starting the embedded database if needed.
+
+    If this call started the database, it stops the database on exit.
+    """
     directory = settings.data_dir.expanduser().absolute()
     try:
         is_running = settings.database_url is not None or running_dsn(directory) is not None
@@ -35,7 +38,7 @@ async def ensure_database(settings: Settings, log: LogMessage) -> AsyncIterator[
 
 
 def _count_replicas(directory: Path) -> int:
-    """Return the number of servers in the data directory, or 1 if there are none yet."""
+    """Return the number of embedded PostgreSQL servers in the data directory, or 1 if there are none yet."""
     servers_dir = directory / "pg"
     return (
         max(1, sum(1 for each in servers_dir.iterdir() if _REPLICA.fullmatch(each.name))) if servers_dir.is_dir() else 1

@@ -1,7 +1,7 @@
 """Create an API key directly in the database (`relay keys create --local`).
 
-The command creates the first key for a gateway that listens on a public address and cannot start without a key. The
-command also restores access when all keys are lost. It grants nothing that database access does not already give.
+A gateway cannot start on a public address until a key exists, so this command is used to create the first one. It also
+restores access when all keys are lost. It gives no privileges beyond those of direct database access.
 """
 
 from __future__ import annotations

@@ -42,8 +42,9 @@ class ReencryptionResult:
     """The result of a re-encryption.
 
     `unreadable` lists the endpoints and sources whose secrets no key can decrypt. `unused` counts undecryptable secrets
-    that nothing uses any more. `lost` counts keys that encrypted secrets but are not configured, which prevents
-    startup. `given_up` counts missing keys that no longer prevent startup. `keys` lists the configured keys in order.
+    that are no longer in use. `lost` counts encryption keys that were used but are now missing from the configuration;
+    Relay does not start while there are any. `given_up` counts missing keys that were retired and so no longer prevent
+    startup. `keys` lists the configured keys in order.
     """
 
     reencrypted: int
@@ -55,7 +56,7 @@ class ReencryptionResult:
 
     @property
     def never_used(self) -> tuple[StoredKey, ...]:
-        """The keys after the first that have never encrypted anything."""
+        """The configured keys, other than the newest, that have never encrypted a secret."""
         return tuple(key for key in self.keys[1:] if not key.was_used)
 
 
@@ -93,9 +94,9 @@ async def _register_keys(installation: Installation, database: Database, *, give
         SERVICES
     ):
         raise CannotRun(
-            "No running gateway or dispatcher was started with the newest key, so they could not decrypt the "
-            "new secrets. Restart all of them with the new key listed after the old one, then again with it "
-            "listed first."
+            "The running gateways and dispatchers do not have the newest key, so they would be unable to "
+            "decrypt re-encrypted secrets. Restart all of them with the new key listed after the old one. "
+            "Then restart them again with the new key listed first."
         )
     return await register_keys(database, vault, allow_missing=MissingKeys.ALL if give_up else MissingKeys.SOME)
 
@@ -113,9 +114,9 @@ class Reencryptor:
         self._reencrypted = 0
 
     async def run(self, *, give_up: bool = False) -> ReencryptionResult:
-        """Repeat until no secret uses an older key.
+        """Re-encrypt the secrets in repeated passes until none uses an older key.
 
-        Raise `CannotRun` if other processes keep encrypting with one. May also raise `KeysRetired`.
+        Raise `CannotRun` if other processes keep encrypting with an older key. May also raise `KeysRetired`.
         """
         total = await self._store.remaining()
         for _ in range(MAX_PASSES):

@@ -1,10 +1,11 @@
 """Verify the whole journal and its receipts and deliveries (`relay verify`).
 
-The scan first checks each partition's positions, up to the last position at the start of the run. It then matches
-events, receipts and deliveries by id, one day at a time, and finally checks the idempotency keys.
+The scan first checks the sequence of event positions in each journal partition, ignoring events added after the scan
+began. It then matches events, receipts and deliveries by id, one day at a time, and finally checks the idempotency
+keys.
 
 The scan is safe on a live system. Each query reads one consistent snapshot, and a violation counts only if a second
-query confirms it. Only one batch of rows is in memory, and an interrupted scan leaves nothing behind.
+query confirms it. Only one batch of rows is in memory, and an interrupted scan needs no cleanup.
 """
 
 from __future__ import annotations
@@ -134,7 +135,9 @@ class Verifier:
         return summary
 
     async def _verify_records(self, extent: JournalExtent, progress: _Progress) -> None:
-        """Check by id all records that existed at the start, one daily partition at a time."""
+        """Match events, receipts and deliveries by id, one day at a time. Events added after the scan began are
+        skipped.
+        """
         day: date | None = date.min
         while day is not None and (day := await self._store.next_day(day)) is not None:
             strays = await _confirmed(partial(self._store.events_of_other_days, day))
@@ -179,7 +182,8 @@ async def verify(
 ) -> VerificationReport:
     """Verify the database and store the result. May raise `CannotRun`.
 
-    The scan uses one connection. On a standby the result cannot be stored, and `warn` is called instead.
+    The scan uses one connection. If the database is a read-only standby, the result cannot be stored and `warn` is
+    called instead.
     """
     async with installation.database("relay verify", 1, timeout=STATEMENT_SECONDS) as database:
         try:

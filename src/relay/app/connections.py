@@ -14,15 +14,15 @@ from relay.store.db.errors import StoreUnavailable
 from relay.store.maintenance.health import HealthStore
 
 GATEWAY_DIRECT_CONNECTIONS = 5
-"""The number of gateway connections that bypass any pooler, because they need their own session or must not wait behind
-API requests. The API gets the rest of `RELAY_DATABASE_POOL`.
+"""The number of database connections per gateway worker that bypass the connection pooler. They either need session
+state or must not wait behind API requests. The API gets the rest of `RELAY_DATABASE_POOL`.
 """
 
 MIN_EMBEDDED_CONNECTIONS = 100
-"""The embedded server's lowest `max_connections`. It is enough to run an additional gateway or dispatcher."""
+"""The minimum `max_connections` for the embedded database. It is enough for an additional gateway or dispatcher."""
 
 MAX_EMBEDDED_CONNECTIONS = 2_000
-"""The embedded server's highest `max_connections`. Each connection needs a process and memory for locks."""
+"""The maximum `max_connections` for the embedded database. Each connection costs a process and memory for locks."""
 
 SPARE_CONNECTIONS = 25
 """Connections for CLI commands, psql and PostgreSQL's reserved slots."""
@@ -48,7 +48,8 @@ def total_connections(settings: Settings) -> int:
 def embedded_max_connections(settings: Settings) -> int:
     """Return `max_connections` for the embedded server. Raise `CannotRun` if it would be too high.
 
-    The result includes 25% headroom, because a killed worker's connections briefly overlap with its replacement's.
+    The result includes 25% headroom, because a killed worker's connections may still be open when its replacement
+    connects.
     """
     needed = total_connections(settings)
     allowed = max(MIN_EMBEDDED_CONNECTIONS, needed + needed // 4 + SPARE_CONNECTIONS)
@@ -61,7 +62,7 @@ def embedded_max_connections(settings: Settings) -> int:
 
 
 async def check_connections(database: Database, needed: int, settings: Settings) -> None:
-    """Raise `CannotRun` unless the server allows this many concurrent connections."""
+    """Raise `CannotRun` unless the database allows `needed` concurrent connections."""
     try:
         allowed = await HealthStore(database).connections_allowed()
     except StoreUnavailable as error:
@@ -74,7 +75,7 @@ async def check_connections(database: Database, needed: int, settings: Settings)
 
 
 async def check_all_connections(installation: Installation, settings: Settings) -> None:
-    """Raise `CannotRun` unless the server allows the connections of all workers of `relay up`."""
+    """Raise `CannotRun` unless the database allows enough connections for all the workers that `relay up` starts."""
     async with installation.database("relay up", 1) as database:
         await check_connections(database, total_connections(settings), settings)
 

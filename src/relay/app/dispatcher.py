@@ -1,6 +1,6 @@
 """Build and run a dispatcher worker.
 
-Metrics are served until the last outcome has been recorded.
+During shutdown, the worker keeps serving metrics until the result of its last delivery attempt has been recorded.
 """
 
 from __future__ import annotations
@@ -68,13 +68,13 @@ NAME = "relay dispatcher"
 logger = logging.getLogger("relay")
 
 MAX_QUORUM_WAIT_SECONDS = 0.25
-"""The maximum time that a batch of claimed deliveries waits for the quorum to confirm its events. It is short because
-the wait also delays later batches.
+"""How long claimed deliveries may wait for their events to be replicated to a quorum of database servers. The limit is
+short because the wait also delays later batches.
 """
 
 QUERY_TIMEOUT_SECONDS = 10.0
-"""The timeout for a claim, a batch of outcomes or a heartbeat. It limits how long a silently dropped database
-connection can delay deliveries.
+"""The timeout for a query that claims deliveries, records attempt results or writes a heartbeat. It limits how long a
+silently dropped database connection can delay deliveries.
 """
 
 _LISTENING, _CLAIMING, _HOUSEKEEPING, _RETAINING, _ANNOUNCING = 1, 1, 2, 1, 1
@@ -130,8 +130,9 @@ async def _apply_settings(pools: _Pools, installation: Installation, settings: S
     capped = await _destinations(pools, installation, settings).exceeding_max_timeout()
     if capped:
         detail = (
-            f"These endpoints have a timeout_seconds above the {_max_timeout(settings):g} s that "
-            "RELAY_LEASE_SECS allows, so it is capped. Lower their timeout or raise RELAY_LEASE_SECS."
+            f"These endpoints have a timeout_seconds above {_max_timeout(settings):g} s, the maximum that "
+            "RELAY_LEASE_SECS allows. Relay uses the maximum instead. Lower their timeout or raise "
+            "RELAY_LEASE_SECS."
         )
         logger.warning("timeouts_cut", extra={"fields": {"endpoints": capped, "detail": detail}})
 
@@ -222,17 +223,15 @@ def dispatcher_config(settings: Settings, *, drain_seconds: float) -> Dispatcher
 
 
 def queue_limits(settings: Settings) -> QueueLimits:
-    """Return the circuit breaker policy and the default request timeout, which the queue uses to hold back an
-    endpoint's deliveries.
-    """
+    """Return the delivery queue's settings: the circuit breaker policy and the default request timeout."""
     return QueueLimits(breaker=settings.breaker_policy, timeout_seconds=settings.total_timeout_secs)
 
 
 def send_limits(settings: Settings) -> SendLimits:
-    """Return the sender's limits.
+    """Return the limits for outgoing HTTP requests.
 
-    Concurrency is limited per endpoint before a request starts. There is no lower per-host limit, because requests to
-    endpoints on one host would then spend their timeouts waiting for each other.
+    Concurrency is limited per endpoint, before a request starts. No stricter limit applies per host. With such a limit,
+    requests to endpoints that share a host could time out while waiting for each other.
     """
     return SendLimits(
         connect_seconds=settings.connect_timeout_secs,
@@ -255,7 +254,7 @@ def _sender(settings: Settings, runtime: Runtime, on_results: OnResults) -> Http
 
 @asynccontextmanager
 async def _pools(installation: Installation, settings: Settings) -> AsyncIterator[_Pools]:
-    """Open the process's pools, which total `RELAY_DATABASE_POOL` connections."""
+    """Open the worker's database pools. Their sizes add up to `RELAY_DATABASE_POOL`."""
     remaining = settings.database_pool - _LISTENING - _CLAIMING - _HOUSEKEEPING - _RETAINING
     if settings.broker_url is not None:
         remaining -= _ANNOUNCING

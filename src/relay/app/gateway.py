@@ -1,7 +1,8 @@
 """The gateway worker, which serves ingest, the API and the console on one socket.
 
-On shutdown, readiness fails first. After the configured delay the socket closes, requests in progress finish, and
-accepted events are appended. No accepted request is dropped before the drain timeout.
+On shutdown, the readiness check starts failing first. After the configured delay, the socket closes, requests in
+progress finish, and accepted events are written to the journal. No accepted request is dropped before the drain
+timeout.
 """
 
 from __future__ import annotations
@@ -302,7 +303,7 @@ def _console_deps(settings: Settings, deps: ServiceDeps, pools: _Pools) -> Conso
 
 @asynccontextmanager
 async def _pools(installation: Installation, settings: Settings) -> AsyncIterator[_Pools]:
-    """Open the process's pools, which total `RELAY_DATABASE_POOL` connections."""
+    """Open the worker's database pools. Their sizes add up to `RELAY_DATABASE_POOL`."""
     remaining = settings.database_pool - GATEWAY_DIRECT_CONNECTIONS
     async with (
         installation.database(f"{NAME} appends", _APPENDING, timeout=APPEND_SECONDS) as appends,

@@ -1,7 +1,7 @@
 """Locate an installation's database and encryption keys, and check them at startup.
 
-The database is either external or embedded. The embedded one keeps its keys in a file that is written atomically and is
-readable only by its owner. Relay never removes a key from that file.
+The database is either external or embedded. With the embedded database, the encryption keys are stored in a file that
+is written atomically and is readable only by its owner. Relay never removes a key from that file.
 """
 
 from __future__ import annotations
@@ -237,9 +237,10 @@ def ensure_keys(directory: Path) -> tuple[Secret, ...]:
 
 
 def add_key(directory: Path) -> int:
-    """Add a new key at the top of the key file and return the number of keys. May raise `CannotRun`.
+    """Add a new encryption key at the top of the key file and return the number of keys. May raise `CannotRun`.
 
-    Concurrent calls may lose one of the new keys, but only before it has encrypted anything.
+    If two calls run concurrently, one may overwrite the other's new key. No data is lost, because that key has not been
+    used yet.
     """
     existing = read_keys(directory)
     if existing is None:

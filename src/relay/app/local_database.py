@@ -1,7 +1,7 @@
 """Start, supervise and stop the embedded PostgreSQL servers for `relay up`.
 
-While a server restarts, the services wait as they would for any database outage. An interrupted start is fully cleaned
-up before the cancellation propagates.
+While a server restarts, the gateway and dispatcher wait as they would for any database outage. If startup is canceled,
+everything started so far is stopped before the cancellation propagates.
 """
 
 from __future__ import annotations
@@ -62,7 +62,9 @@ async def local_database(
 
 
 async def _ensure_key(settings: Settings, directory: Path) -> None:
-    """Create an encryption key if there is none, unless the database holds secrets encrypted with a missing key."""
+    """Create an encryption key if there is none. Raise `CannotRun` instead if the database already holds encrypted
+    secrets, because a new key could not decrypt them.
+    """
     if settings.secret_keys is not None or read_keys(directory) is not None:
         return
     dsn = running_dsn(directory)
@@ -103,7 +105,7 @@ async def _in_thread(work: Callable[..., T], log: LogMessage) -> T:
 
 
 async def _stop(database: EmbeddedReplicas) -> None:
-    """Stop the servers, and finish doing so even if canceled."""
+    """Stop the database servers. Cancellation does not interrupt the shutdown."""
     stop = asyncio.ensure_future(asyncio.to_thread(database.stop))
     try:
         await asyncio.shield(stop)

@@ -1,4 +1,4 @@
-"""The receiver worker, which runs the testkit's server.
+"""The worker that runs the test webhook receiver.
 
 It uses the real clock, so `/verify` rejects expired signatures. Registered secrets survive a restart if a secrets file
 is configured.

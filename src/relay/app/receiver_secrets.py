@@ -1,7 +1,7 @@
-"""Store the secrets registered with the test receiver of `relay up --dev`.
+"""Store the signing secrets registered with the test receiver of `relay up --dev`.
 
-Endpoints outlive the receiver. Without their secrets it would return 401 and every delivery would become a dead letter.
-The file is written atomically and only its owner can read it.
+Endpoints persist across restarts, so the receiver must keep their secrets too. Otherwise it would return 401 and every
+delivery would become a dead letter. The file is written atomically and only its owner can read it.
 """
 
 from __future__ import annotations

@@ -64,7 +64,7 @@ async def worker_pool(
     warn: OnWarning,
     force_stop: asyncio.Event,
 ) -> AsyncIterator[WorkerPool]:
-    """Run a worker pool for the duration of the block. Entering may raise `CannotRun`."""
+    """Run a worker pool for the duration of the block. Raise `CannotRun` if the pool cannot start."""
     with _shared_metrics_dir(role) as metrics_dir:
         spec = WorkerSpec(
             role=role,
@@ -107,7 +107,7 @@ def url_scheme(role: Role, settings: Settings) -> str:
 
 
 def _metrics_cleanup(process: Process, metrics_dir: Path, consumers: int) -> OnWorkerExit:
-    """Return a callback that clears a dead worker's gauges as soon as the parent notices its exit."""
+    """Return a callback that resets a worker's gauges after the worker exits unexpectedly."""
 
     def clean_slot(slot: int) -> None:
         with suppress(OSError):  # The replacement worker clears the gauges too, and reports any error.
@@ -118,7 +118,7 @@ def _metrics_cleanup(process: Process, metrics_dir: Path, consumers: int) -> OnW
 
 @contextmanager
 def _shared_metrics_dir(role: Role) -> Iterator[Path | None]:
-    """Yield the directory in which a pool's workers share metrics, or None for the testkit."""
+    """Yield the directory in which a pool's workers share metrics, or None for the test receiver."""
     if role is Role.RECEIVER:
         yield None
         return

@@ -46,7 +46,7 @@ class LocalStack:
     database_supervisor: asyncio.Task[None] | None
 
     async def watch(self) -> None:
-        """Wait forever, and re-raise any exception from a supervisor."""
+        """Block until canceled. If a task that supervises the workers or the database fails, raise its exception."""
         watched = [pool.watch() for pool in self.pools]
         if self.database_supervisor is not None:
             # Canceling this call must not stop the supervision of the database.
@@ -71,8 +71,8 @@ async def run_local_stack(
 ) -> AsyncIterator[LocalStack]:
     """Run all services for the duration of the block. May raise `CannotRun` or `SettingsError`.
 
-    `replicas` is the number of embedded database servers. `log` receives progress messages and `warn` receives problems
-    that are being recovered from.
+    `replicas` is the number of embedded database servers. `log` receives progress messages and `warn` receives messages
+    about recoverable problems.
     """
     broker_address(settings)
     _check_replicas(settings, replicas)

@@ -16,9 +16,9 @@ from relay.settings import Settings
 class WorkerContext:
     """A worker's settings, listening socket and shutdown events.
 
-    When `stop` is set, the worker accepts no new work, finishes within `drain_seconds` and returns. `leaving` is set at
-    the same time or earlier, and only makes readiness checks fail. `slot` is where metrics are stored, or None to keep
-    them in the process. The worker calls `ready` once, when it has started.
+    When `stop` is set, the worker accepts no new work, finishes within `drain_seconds` and returns. `leaving` is set no
+    later than `stop`, and its only effect is to make readiness checks fail. `slot` identifies the worker's metrics
+    file, or is None to keep metrics in memory. The worker calls `ready` once, when it has started.
     """
 
     settings: Settings

@@ -1,7 +1,7 @@
-"""The socket pair that connects a parent to one worker.
+"""The socket pair that connects a parent process to one worker.
 
 The worker sends one report, `Ready` or `StartupFailure`. After that, each side detects the other's exit because the
-kernel closes the socket. A worker therefore outlives its parent by no more than its stop timeout.
+kernel closes the socket. If the parent exits, the worker shuts down within its stop timeout.
 """
 
 from __future__ import annotations

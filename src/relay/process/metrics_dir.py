@@ -1,7 +1,8 @@
 """Temporary directories in which the workers of a pool share their metrics.
 
-The parent process removes its directory on exit. If the parent is killed, the next parent removes the directory. Every
-process that uses a directory holds a shared lock on it, so a directory in use is never removed as stale.
+The parent process removes its directory on exit. If the parent is killed, the directory is removed the next time the
+service starts. Every process that uses a directory holds a shared lock on it, so a directory in use is never removed as
+stale.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """A minimal init for running as PID 1, as in a container.
 
-PID 1 must reap orphaned processes and only receives signals for which it has a handler. The process therefore forks:
-the parent forwards signals and reaps, and the child runs the service.
+PID 1 must reap orphaned processes, and it receives only the signals for which it has a handler. The process therefore
+forks: the parent forwards signals and reaps orphans, and the child runs the service.
 """
 
 from __future__ import annotations

@@ -9,7 +9,7 @@ from relay.settings import Settings
 
 
 class Role(StrEnum):
-    """A kind of worker. The receiver runs the testkit."""
+    """The type of a worker process: gateway, dispatcher or test receiver."""
 
     GATEWAY = "gateway"
     DISPATCHER = "dispatcher"
@@ -17,7 +17,7 @@ class Role(StrEnum):
 
 
 START_TIMEOUT_SECONDS = 60.0
-"""How long a worker may take to become ready. A worker that takes longer is stuck."""
+"""How long a worker may take to become ready before it is considered stuck."""
 
 GATEWAY_DRAIN_SECONDS = 10.0
 """How long a stopping gateway waits for requests in progress."""
@@ -38,10 +38,10 @@ Closing the broker runs concurrently with the drain and adds no time.
 
 @dataclass(frozen=True, slots=True)
 class ShutdownTimeouts:
-    """The phases of a worker's shutdown, in seconds.
+    """The durations of a worker's shutdown phases, in seconds.
 
-    The worker runs normally for `delay`, then has `drain` to finish its work. The worker is killed after `stop`, which
-    is `delay` plus `drain` plus a margin.
+    The worker keeps running normally for `delay` seconds, then has `drain` seconds to finish its work. It is killed if
+    it is still running after `stop` seconds, which is the sum of the two plus a margin.
     """
 
     drain: float
@@ -52,8 +52,8 @@ class ShutdownTimeouts:
 def shutdown_timeouts(role: Role, settings: Settings) -> ShutdownTimeouts:
     """Return the shutdown timeouts for a role.
 
-    A dispatcher waits for the global request timeout. Deliveries to endpoints with a longer timeout are released back
-    to the queue if they have not finished.
+    A dispatcher's drain timeout equals the default request timeout. If an endpoint has a longer timeout, its unfinished
+    deliveries are returned to the queue.
     """
     drain = settings.total_timeout_secs if role is Role.DISPATCHER else GATEWAY_DRAIN_SECONDS
     delay = settings.shutdown_delay_secs if role is Role.GATEWAY else 0.0

@@ -21,9 +21,9 @@ async def until_interrupted(
 ) -> bool:
     """Run `body` until it finishes or the first signal cancels it. Return whether it was interrupted.
 
-    A later signal sets the event passed to `body`, whose cleanup should then stop waiting. A signal within
+    A second signal sets the event passed to `body`, which tells `body` to cut its cleanup short. A signal within
     `DUPLICATE_SIGNAL_SECONDS` of the previous one is ignored, because some programs signal both a process and its
-    group. Call this once, at the end of the process: the signals stay ignored afterward.
+    process group. Call this only once, as the process's last action, because the signals stay ignored afterward.
     """
     force_stop = asyncio.Event()
     task = asyncio.create_task(body(force_stop))

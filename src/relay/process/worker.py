@@ -32,7 +32,7 @@ from relay.process.roles import Role, ShutdownTimeouts, shutdown_timeouts
 from relay.settings import Settings, SettingsError, read
 
 MAX_OPEN_FILES = 65_536
-"""The open file limit to request. The usual limit of 1,024 is less than one dispatcher may have in flight."""
+"""The open file limit to request. The usual limit of 1,024 is too low for a dispatcher's concurrent connections."""
 
 EXIT_CRASHED = 70
 """The exit status after an unexpected exception (EX_SOFTWARE)."""
@@ -122,8 +122,8 @@ async def _run_worker(
 
 
 class Shutdown:
-    """A worker's shutdown state. `leaving` is set first and makes readiness checks fail. `stop` is set `delay_seconds`
-    later and ends the work.
+    """A worker's shutdown state. The `leaving` event is set first and makes readiness checks fail. The `stop` event is
+    set `delay_seconds` later and tells the worker to finish.
     """
 
     def __init__(self, delay_seconds: float) -> None:
@@ -147,8 +147,8 @@ class Shutdown:
 def ready(control_socket: ControlSocket) -> None:
     """Report to the parent that the worker is ready.
 
-    Objects created at startup live as long as the worker, so they are frozen. Otherwise each full garbage collection
-    would block the event loop for 50 to 100 ms to scan them.
+    Also call `gc.freeze` to exclude long-lived startup objects from garbage collection. Scanning them would block the
+    event loop for 50 to 100 ms in each full collection.
     """
     gc.collect()
     gc.freeze()

@@ -1,8 +1,8 @@
 """Start, restart and stop the worker processes of one gateway or dispatcher.
 
-Workers share a listening socket that the parent binds. Each has a slot number, which its replacement reuses. While the
-pool runs, every slot has a live worker or a restart due within `MAX_RESTART_SECONDS`. No worker is left when `stop`
-returns.
+Workers share a listening socket that the parent binds. Each worker has a slot number, which its replacement reuses. A
+worker that exits while the pool is running is restarted within `MAX_RESTART_SECONDS`. All workers have exited by the
+time `stop` returns.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ from relay.process.roles import START_TIMEOUT_SECONDS, Role, ShutdownTimeouts
 MIN_RESTART_SECONDS = 0.2
 MAX_RESTART_SECONDS = 10.0
 STABLE_SECONDS = 30.0
-"""The restart delay is reset after a worker has run this long."""
+"""How long a worker must run before its restart backoff is reset."""
 
 STDERR = 2
 
@@ -43,7 +43,9 @@ OnWarning = Callable[[str], None]
 """Receives a one-line warning for the operator."""
 
 OnWorkerExit = Callable[[int], None]
-"""Receives the slot of a worker that exited unexpectedly, before its replacement starts. It must not block or raise."""
+"""Called with a worker's slot number after it exits unexpectedly and before its replacement starts. The callback must
+not block or raise.
+"""
 
 
 def _no_cleanup(_: int) -> None:
@@ -89,9 +91,9 @@ class _WorkerExit:
 
 
 class WorkerPool:
-    """A pool of worker processes that runs as an async context manager.
+    """A pool of worker processes, used as an async context manager.
 
-    If a worker cannot start, entering stops all workers and raises `CannotRun`. Setting `force_stop` cuts a shutdown
+    If a worker cannot start, the pool stops all workers and raises `CannotRun`. Setting `force_stop` cuts a shutdown
     short.
     """
 
@@ -153,8 +155,10 @@ class WorkerPool:
             _signal(process, signal.SIGTERM)
 
     async def _wait_shutdown_delay(self, seconds: float) -> None:
-        """Wait while the workers still accept requests before they stop. A forced stop (another signal) ends this wait,
-        and a second forced stop also skips the wait for requests in progress.
+        """Wait for the shutdown delay, during which the workers still accept requests.
+
+        Another stop signal ends the delay early. One more signal after that also skips the wait for requests in
+        progress.
         """
         if self._alive:
             self._warn(
@@ -199,8 +203,8 @@ class WorkerPool:
             )
 
     async def _supervise(self, slot: int, ready: asyncio.Future[None]) -> None:
-        """Keep one worker running. Pass any exception to `ready`, so that startup does not wait for a supervisor that
-        has crashed.
+        """Supervise one worker, and pass any exception to the `ready` future. Otherwise startup would keep waiting
+        after this task has crashed.
         """
         try:
             await self._run_with_restarts(slot, ready)
@@ -290,9 +294,10 @@ class WorkerPool:
 
 
 def _signal(process: asyncio.subprocess.Process, signum: signal.Signals) -> None:
-    """Signal a process that has not been reaped.
+    """Send a signal to a process unless it has already exited.
 
-    `Process.send_signal` polls the process first, which can take its exit status away from the event loop.
+    This avoids `Process.send_signal`, which polls the process first. Polling can reap the process before the event loop
+    reads its exit status.
     """
     if process.returncode is None:
         with contextlib.suppress(ProcessLookupError):

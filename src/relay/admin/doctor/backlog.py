@@ -14,7 +14,7 @@ from relay.store.db.inspection import DatabaseInspector
 from relay.store.maintenance.retention import Retention, RetentionBacklog, RetentionPeriods
 
 MAX_LISTED = 20
-"""The maximum number of endpoints to name per check."""
+"""The maximum number of endpoints that one check lists by name."""
 
 
 async def diagnose_backlog(database: Database, windows: RetentionPeriods) -> Findings:
@@ -64,7 +64,8 @@ def _retention_finding(overdue: RetentionBacklog) -> Finding:
     return warning(
         "retention",
         (
-            f"Some days of data should have been deleted more than a day ago: {days}. Check that a dispatcher "
-            "is running and that no long transaction is using the tables (docs/operations/maintenance.md)."
+            f"Retention is more than a day behind. Days of data awaiting deletion: {days}. Check that a "
+            "dispatcher is running and that no long transaction is using the tables "
+            "(docs/operations/maintenance.md)."
         ),
     )

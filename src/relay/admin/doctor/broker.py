@@ -18,9 +18,9 @@ _TIMEOUT_ADVICE = "Check the server, the Sentinels and the network. Dispatchers 
 
 
 async def diagnose_broker(settings: Settings) -> Findings:
-    """Check that the broker responds, is recent enough, accepts writes and does not evict keys.
+    """Check that the broker responds, runs a supported version, accepts writes and does not evict keys.
 
-    The `settings` check reports an invalid URL.
+    An invalid broker URL is reported by the `settings` check instead.
     """
     try:
         address = broker_address(settings)
@@ -58,7 +58,7 @@ async def _find_foreign_deliveries(address: BrokerAddress, database: Database) -
     if not foreign:
         return ()
     problem = f"{len(foreign)} of {len(deliveries)} deliveries in {address.display_url} are not in this database"
-    cause = "Another installation uses the same stream, which delays the deliveries of both"
+    cause = "Another Relay installation uses the same stream, which delays deliveries in both"
     return (warning("broker", f"{problem}. {cause}. Give each its own Redis database (/1) or stream (?stream=NAME)."),)
 
 

@@ -18,8 +18,10 @@ only milliseconds.
 def compare_clocks(
     component: str, remote_range: tuple[datetime, datetime], sent_at: datetime, received_at: datetime
 ) -> Finding:
-    """Report whether a server's clock differs from this machine's. `remote_range` is the earliest and latest time that
-    the server's response can mean. `sent_at` and `received_at` are local times.
+    """Report whether a server's clock differs from this machine's.
+
+    The server's timestamp may be imprecise, so `remote_range` gives its lower and upper bounds. `sent_at` and
+    `received_at` are the local times of the request and the response.
     """
     check = f"{component} clock"
     earliest, latest = remote_range

@@ -28,8 +28,8 @@ CONNECTIONS = 5
 CONNECT_SECONDS = 5.0
 STATEMENT_SECONDS = 5.0
 LOCK_CHECK_DELAY_SECONDS = 2.0
-"""How long the lock check waits for the other checks to finish. The delay lets it also find a lock that blocks those
-checks.
+"""The maximum time to wait for the other checks before checking for locks. The delay lets the lock check also find a
+lock that is blocking those checks.
 """
 
 MAX_HEARTBEAT_AGE_SECONDS = 30.0
@@ -45,8 +45,8 @@ async def diagnose_database(
 ) -> Findings:
     """Run all database checks.
 
-    A missing database configuration is only a warning if `is_remote` finds Relay running on another machine.
-    `diagnose_contents` runs only if the schema is current.
+    If no database is configured and `is_remote` reports that Relay runs on another machine, return a warning instead of
+    a failure. `diagnose_contents` runs only if all migrations have been applied.
     """
     try:
         installation = find_installation(settings)
@@ -95,7 +95,7 @@ async def _diagnose(
 
 
 async def _catch_unavailable(check: Awaitable[Findings]) -> Findings:
-    """Run a check, and turn a database outage into a finding."""
+    """Run a check, and report a failure instead of raising if the database is unavailable."""
     try:
         return await check
     except StoreUnavailable as error:

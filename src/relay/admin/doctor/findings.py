@@ -1,4 +1,4 @@
-"""The results of the doctor's checks, and the timeout that applies to each check."""
+"""Result types and timeouts for the `relay doctor` checks."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ class Level(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Finding:
-    """The result of one check. The text is one line, and for a problem it says what to do."""
+    """The result of one check. `text` is a single line that includes the remedy if there is a problem."""
 
     check: str
     level: Level

@@ -26,7 +26,7 @@ second.
 
 @dataclass(frozen=True, slots=True)
 class GatewayDiagnosis:
-    """The findings, and whether the response came from Relay."""
+    """The findings of the gateway check, and whether the server that responded is Relay."""
 
     findings: Findings
     is_relay: bool

@@ -81,7 +81,7 @@ def _client_ca_finding(context: ssl.SSLContext, path: Path) -> Finding:
 
 
 def diagnose_disk(settings: Settings) -> Findings:
-    """Check the free space for the embedded server. An external server's disk cannot be checked."""
+    """Check the free disk space for the embedded database. The disk of an external database cannot be checked."""
     if settings.database_url is not None:
         return ()
     directory = settings.data_dir.expanduser().absolute()
@@ -125,7 +125,9 @@ def diagnose_port(
 def _port_in_use_finding(
     check: str, bind: BindAddress, text: str, scheme: str, *, required: bool, within: float
 ) -> Finding:
-    """Report a port that is in use. Relay is recognized by its `/healthz` response."""
+    """Return the finding for a port that is in use. The check passes if a `/healthz` request shows that Relay is the
+    listener.
+    """
     url = local_url(bind, scheme)
     try:
         response = httpx.get(
@@ -139,5 +141,5 @@ def _port_in_use_finding(
         is_relay = False
     if is_relay:
         return ok(check, f"Relay is listening at {url}")  # Other addresses that `bind` covers are not checked.
-    text = f"{text} The process does not respond like Relay."
+    text = f"{text} That process does not appear to be Relay."
     return failure(check, text) if required else warning(check, text)

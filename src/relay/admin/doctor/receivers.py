@@ -25,7 +25,7 @@ from relay.transports.interface import Platforms
 from relay.transports.registry import DRIVERS
 
 PROBE_TIMEOUT_SECONDS = 4.0
-"""The connect timeout for one endpoint, even if deliveries have a longer one."""
+"""The connect timeout for checking one endpoint. It applies even if the timeout for deliveries is longer."""
 
 MAX_ENDPOINTS = 200
 """The maximum number of endpoints to check. They are checked concurrently."""
@@ -53,8 +53,8 @@ async def diagnose_receivers(
 ) -> Findings:
     """Check all active endpoints, or the one with the given name or id.
 
-    A running Relay may use different egress settings than this shell. If `is_relay_running` and this shell sets none,
-    endpoints that the default policy rejects produce a single warning.
+    A running Relay may use different egress settings than this shell. So if Relay is running and this shell has the
+    default egress settings, endpoints that the defaults reject are reported in one warning instead of as failures.
     """
     inspector = DatabaseInspector(database)
     try:
@@ -98,10 +98,10 @@ def _egress_mismatch(rejected: tuple[EndpointAddress, ...]) -> Findings:
         return ()
     subject = f"{len(rejected)} active endpoint{'s' if len(rejected) > 1 else ''} ({rejected[0].name}"
     text = (
-        f"{subject}{', …' if len(rejected) > 1 else ''}) would be rejected by this shell's egress settings, but "
-        "the running Relay accepted them. If it uses other settings (`relay up --dev`, `make run`), set the "
-        f"same values here for {', '.join(_EGRESS_SETTINGS)}. Otherwise their deliveries become dead letters with "
-        "the reason `refused`."
+        f"{subject}{', …' if len(rejected) > 1 else ''}) would be rejected by this shell's egress settings. If "
+        "the running Relay uses other settings (`relay up --dev`, `make run`), set the same values in this "
+        f"shell for {', '.join(_EGRESS_SETTINGS)}. If it uses the same settings, deliveries to rejected "
+        "endpoints become dead letters with the reason `refused`."
     )
     return (warning("egress", text),)
 

@@ -1,6 +1,7 @@
 """Check the database's connection limit and the locks that block Relay.
 
-To count the running workers, the check counts named database connections of which each worker opens exactly one.
+Each worker opens exactly one connection with certain `application_name` values. Counting those connections gives the
+number of running workers.
 """
 
 from __future__ import annotations
@@ -22,7 +23,9 @@ _DISPATCHER_SESSION_NAMES = ("relay dispatcher wake-ups", "relay dispatcher clai
 
 
 async def diagnose_connections(database: Database, settings: Settings) -> Findings:
-    """Check that the server allows enough connections for this machine's workers and for those already connected."""
+    """Check that the database's connection limit is high enough, both for the workers configured on this machine and
+    for the workers that are currently connected.
+    """
     needed = total_connections(settings)
     try:
         await check_connections(database, needed, settings)

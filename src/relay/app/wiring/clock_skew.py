@@ -1,7 +1,7 @@
 """Measure the skew between a gateway's clock and the database's.
 
-The gateway's clock sets an event's receive time, and the database's sets all other times. Dispatchers measure their
-skew in the heartbeat. A database outage does not stop the loop.
+Skew matters because an event's receive time comes from the gateway's clock, while all other timestamps come from the
+database's. Monitoring resumes after a database outage. Dispatchers measure their own skew with each heartbeat.
 """
 
 from __future__ import annotations

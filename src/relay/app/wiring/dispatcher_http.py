@@ -24,7 +24,7 @@ RenderMetrics = Callable[[str], tuple[str, bytes]]
 
 
 BrokerCheck = Callable[[], str | None]
-"""Returns the reason that the broker is not in use, or None if it works."""
+"""Returns the reason that the broker is unavailable, or None if it is available."""
 
 
 def dispatcher_http(

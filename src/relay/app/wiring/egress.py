@@ -41,10 +41,11 @@ def chat_platforms(settings: Settings) -> Platforms:
 
 
 def _own_addresses(*binds: BindAddress) -> Iterator[Address]:
-    """Yield the addresses that Relay listens on, which endpoints must not use.
+    """Yield the IP addresses that Relay listens on, so that endpoints cannot point to them.
 
-    Sending to itself would create a loop, and the API may trust local callers. Loopback is omitted because it has its
-    own rule and other services share it. Addresses behind NAT or a load balancer cannot be detected.
+    A delivery to Relay itself could create a loop or reach an API that trusts local callers. Loopback addresses are
+    omitted, because other services share them and a separate egress rule covers them. Addresses behind NAT or a load
+    balancer cannot be detected.
     """
     for bind in binds:
         for bound in _resolve_bind(bind):
@@ -55,7 +56,7 @@ def _own_addresses(*binds: BindAddress) -> Iterator[Address]:
 
 
 def _own_loopback_ports(*binds: BindAddress) -> Iterator[int]:
-    """Yield the ports on which Relay is reachable over loopback, except those assigned by the kernel."""
+    """Yield the ports on which Relay is reachable over loopback. Ports that the kernel assigns are skipped."""
     for bind in binds:
         if bind.port and any(bound.is_loopback or bound.is_unspecified for bound in _resolve_bind(bind)):
             yield bind.port
@@ -97,7 +98,9 @@ def _lines(table: Path) -> list[str]:
 
 
 def _ipv4(lines: list[str]) -> Iterator[IPv4Address]:
-    """Parse the routing trie, in which a leaf holds an address and the following lines give its route types."""
+    """Yield the local IPv4 addresses in /proc/net/fib_trie. Each leaf line holds an address, and the lines after it
+    give the route types for that address.
+    """
     leaf = ""
     for line in lines:
         if _LEAF in line:

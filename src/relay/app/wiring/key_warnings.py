@@ -15,9 +15,10 @@ logger = logging.getLogger("relay")
 
 
 async def key_warnings(database: Database, vault: Vault, *, identify_keys: bool) -> list[str]:
-    """Return the actions that the operator should take on encryption keys. May raise `StoreUnavailable`.
+    """Return warnings about encryption keys that need the operator's attention. May raise `StoreUnavailable`.
 
-    With `identify_keys`, secrets stored without a key id are decrypted to find their key, at 20 µs each.
+    With `identify_keys`, secrets stored without a key id are decrypted to find out which key they use. This takes about
+    20 µs per secret.
     """
     reencryption = Reencryption(database, vault)
     counts = await reencryption.count_secrets(identify_keys=identify_keys)

@@ -13,7 +13,7 @@ from relay.process.errors import CannotRun
 
 @contextmanager
 def open_metrics(process: Process, context: WorkerContext) -> Iterator[Metrics]:
-    """Yield the worker's metrics, which are stored in its own file. Entering may raise `CannotRun`."""
+    """Yield the worker's metrics, backed by a per-worker file. Raise `CannotRun` if the file cannot be created."""
     try:
         metrics = Metrics(process, slot=context.slot, consumers=context.settings.metric_consumers)
     except OSError as error:

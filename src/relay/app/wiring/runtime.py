@@ -1,4 +1,4 @@
-"""The real clocks, randomness and sleep. Only this module and tests create a `Runtime`."""
+"""Build the production `Runtime`, with real clocks, randomness and sleep. Only this module and tests create one."""
 
 from __future__ import annotations
 
@@ -12,7 +12,9 @@ from relay.domain.runtime import Runtime
 
 
 def system_runtime() -> Runtime:
-    """Return the system's clocks and random bytes, with a seeded non-cryptographic generator for jitter."""
+    """Return a `Runtime` that uses the system's clocks and secure random bytes. Jitter comes from a non-cryptographic
+    generator.
+    """
     return Runtime(
         now=lambda: datetime.now(UTC),
         monotonic=time.monotonic,

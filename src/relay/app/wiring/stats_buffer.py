@@ -1,7 +1,7 @@
-"""Count commit latencies and acks in memory for the health signals, and periodically add the counts to the database.
+"""Buffer commit latencies and acknowledgment counts in memory, and periodically write them to the database.
 
-Counting never waits for the database, and an idle process writes nothing. Counts from a failed write are included in
-the next write, and a final write happens at shutdown.
+Relay's health reports are calculated from these statistics. Counting never waits for the database, and an idle process
+writes nothing. Counts from a failed write are included in the next write, and a final write happens at shutdown.
 """
 
 from __future__ import annotations
@@ -53,7 +53,7 @@ class StatsBuffer:
         }
 
     def __call__(self, event: TelemetryEvent) -> None:
-        """Count the telemetry event if a health signal depends on it."""
+        """Add the telemetry event to the buffered statistics. Events that do not affect them are ignored."""
         # Look up by exact type, because this runs on the hot path and most events are irrelevant.
         handler = self._handlers.get(type(event))
         if handler is not None:
@@ -120,4 +120,4 @@ async def flushing_stats(stats: StatsBuffer, runtime: Runtime, emit: Listener) -
             async with asyncio.timeout(FINAL_FLUSH_SECONDS):
                 await stats.flush()
         except (StoreUnavailable, TimeoutError) as error:
-            emit(LoopHeldUp(Loop.TALLY, f"The last statistics were not saved: {error}", 0.0))
+            emit(LoopHeldUp(Loop.TALLY, f"Could not save the remaining statistics at shutdown: {error}", 0.0))

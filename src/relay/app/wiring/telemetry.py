@@ -1,7 +1,8 @@
-"""Connect a worker's metrics, logs and traces, and report dropped log lines and spans.
+"""Set up a worker's metrics, logs and traces, and report dropped log lines and spans.
 
-Lines and spans are dropped on threads that must not update metrics, so the event loop polls the counts and emits
-telemetry events. Shutdown waits at most `FLUSH_SECONDS` for the trace collector, then reports any remaining drops.
+Background threads may drop log lines and spans, but must not update metrics. The event loop therefore polls the drop
+counts and emits them as telemetry events. Shutdown waits at most `FLUSH_SECONDS` for the trace collector, then reports
+any remaining drops.
 """
 
 from __future__ import annotations
@@ -28,7 +29,9 @@ FLUSH_SECONDS = 2.0
 
 
 def create_spans(process: Process, endpoint: str | None) -> TracingListener | None:
-    """Return the span exporter, if a collector is configured. Its libraries are imported lazily on its own thread."""
+    """Return the tracing listener, or None if no collector is configured. The OpenTelemetry libraries are imported
+    lazily on the export thread.
+    """
 
     def connect() -> SpanExporter:
         collector: SpanExporter = import_module("relay.observability.tracing.otlp").OtlpExporter(

@@ -43,7 +43,8 @@ _ENCODER = msgspec.json.Encoder(enc_hook=str)
 _NEEDS_ESCAPE = re.compile(r"[^ -~\n]")
 
 _SILENCED_LOGGERS = ("urllib3", "opentelemetry")
-"""Libraries that log every failed try, which Relay already counts and logs itself."""
+"""Libraries whose logs are suppressed. They log every failed trace export, which Relay already counts and logs itself.
+"""
 
 
 class LogEntry(NamedTuple):
@@ -69,7 +70,7 @@ class LogFormatter(Protocol):
 class LogHandler(logging.Handler):
     """The process's non-blocking log handler.
 
-    A stream without a file descriptor, as in tests, is written to directly.
+    If the stream has no file descriptor, as in tests, the handler writes to it synchronously.
     """
 
     def __init__(self, formatter: LogFormatter, stream: TextIO, clock: Callable[[], float] = time.time) -> None:
@@ -259,7 +260,9 @@ def _is_ours(record: logging.LogRecord) -> bool:
 
 
 def _event_and_fields(record: logging.LogRecord) -> tuple[str, dict[str, object]]:
-    """Return a record's event name, and the `message` field if it comes from a library."""
+    """Return a log record's event name and extra fields. A library's record has a `message` field, and Relay's own
+    records have none.
+    """
     if _is_ours(record):
         return record.getMessage(), {}
     return LIBRARY_MESSAGE, {"message": record.getMessage()}

@@ -1,8 +1,10 @@
 """Turn telemetry events into log entries.
 
-Every event class has a level, and an entry is built only if that level is enabled. Each attempt produces one line at
-`info` or above. A background loop that a lock or database outage blocks is logged when it becomes blocked, at most once
-a minute after that, and when it resumes. Logging never blocks the caller.
+Every event class has a log level, and an entry is built only if that level is enabled. Each delivery attempt produces
+one line at `info` or above. Logging never blocks the caller.
+
+A lock or a database outage can block a background loop. This is logged when it starts, at most once a minute while it
+lasts, and when the loop resumes.
 """
 
 from __future__ import annotations
@@ -33,17 +35,19 @@ from relay.observability.logs.formatting import LogEntry
 DEBUG, INFO, WARNING, ERROR = logging.DEBUG, logging.INFO, logging.WARNING, logging.ERROR
 
 REPEAT_LOG_SECONDS = 60.0
-"""Minimum interval between lines about the same blocked loop, which retries every few seconds."""
+"""Minimum interval between log lines about the same blocked background loop. Without it, the loop would log each retry,
+every few seconds.
+"""
 
 _LOGGED_WITH_ATTEMPT = frozenset({DeadReason.EXHAUSTED, DeadReason.PERMANENT_FAILURE, DeadReason.REFUSED})
-"""Dead-letter reasons that the attempt's own line already reports."""
+"""Dead-letter reasons that already appear in the log line for the delivery attempt."""
 
 _LOGGED_ELSEWHERE = frozenset({HandBackReason.GATE, HandBackReason.LOCAL})
-"""Reasons for returning a delivery to the queue that another log event already reports."""
+"""Reasons for requeuing a delivery that are logged only at `debug`, because another log event already reports them."""
 
 
 def _dead_letter_level(event: t.DeadLettered) -> int:
-    """debug if an attempt's line reports it, otherwise warning"""
+    """debug if already logged with the delivery attempt, otherwise warning"""
     return DEBUG if event.reason in _LOGGED_WITH_ATTEMPT and not event.delivery_ids else WARNING
 
 
@@ -53,12 +57,12 @@ def _hand_back_level(event: t.DeliveriesHandedBack) -> int:
 
 
 def _breaker_level(event: t.BreakerMoved) -> int:
-    """warning when it opens, otherwise info"""
+    """warning when the circuit breaker opens, otherwise info"""
     return WARNING if event.state is BreakerState.OPEN else INFO
 
 
 def _broker_level(event: t.BrokerModeChanged) -> int:
-    """warning when the broker is lost, info when it is back"""
+    """warning when the broker becomes unavailable, info when it recovers"""
     return INFO if event.active else WARNING
 
 
@@ -227,7 +231,7 @@ class _LogListener:
             self._write(*each)
 
     def _write(self, level: int, name: str, values: dict[str, object], error: BaseException | None = None) -> None:
-        """Build the record directly, which skips the logger's lookup of the calling line."""
+        """Create and log a record directly, to avoid the logger's costly stack inspection."""
         exc_info = None if error is None else (type(error), error, error.__traceback__)
         logger = self._logger
         logger.handle(logger.makeRecord(logger.name, level, "", 0, name, (), exc_info, extra={"fields": values}))

@@ -1,8 +1,8 @@
 """Write log lines on a background thread, so that a slow reader cannot block Relay.
 
 When the buffer is full, lines are dropped and counted, and a notice marks the gap in the stream. The buffer holds at
-most `MAX_BUFFER_BYTES` plus `RESERVED_BYTES`. Writes fit within the pipe's atomic write size, so lines from different
-processes do not interleave unless a single line is longer than that.
+most `MAX_BUFFER_BYTES` plus `RESERVED_BYTES`. Lines are written in chunks small enough for a pipe to write atomically.
+Output from different processes can therefore interleave only if a single line exceeds that size.
 """
 
 from __future__ import annotations

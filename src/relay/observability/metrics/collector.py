@@ -1,7 +1,8 @@
 """Update metrics from telemetry events.
 
-This runs on the hot path, so it writes directly to the cells and never blocks or raises. Every event class either has a
-handler or is listed in the tests' `NOT_COUNTED`. Events that affect only another process's metrics are ignored.
+This code runs on the hot path, so it writes directly to the array of metric values and never blocks or raises. Every
+event class either has a handler or is listed in `NOT_COUNTED` in the tests. Events are ignored if their metrics belong
+to another process role.
 """
 
 from __future__ import annotations
@@ -23,7 +24,7 @@ _Handler = Callable[[Any], None]
 
 
 class MetricsListener:
-    """The listener that updates one worker's metric cells. It is not thread-safe."""
+    """A telemetry listener that updates one worker's metrics. It is not thread-safe."""
 
     def __init__(
         self, layout: CellLayout, values: memoryview[float], labels_index: ConsumerLabels, clock: Callable[[], float]
@@ -111,7 +112,8 @@ class MetricsListener:
     def _observe(self, metric: Metric, times: Sequence[float]) -> None:
         """Add durations to a histogram.
 
-        A negative duration caused by clock skew counts as zero, because a decreasing sum would look like a restart.
+        Clock skew can make a duration negative. It is then counted as zero, because Prometheus would treat a decreasing
+        sum as a counter reset.
         """
         values, bounds, first = self._values, metric.bounds, self._layout.cell(metric)
         total = 0.0
@@ -265,8 +267,9 @@ class MetricsListener:
         self._add(definitions.LOOP_BLOCKED, 1, (event.loop,))
 
     def _on_loop_started(self, event: t.LoopStarted) -> None:
-        """Record the loop's start as its last success if it has none yet, so that the loop does not appear stalled
-        since 1970.
+        """Initialize a background loop's last-success timestamp to the current time if it is unset.
+
+        Otherwise the loop would appear to have been stalled since 1970.
         """
         if not self._values[self._layout.cell(definitions.LOOP_SUCCESS, (event.loop,))]:
             self._set(definitions.LOOP_SUCCESS, self._clock(), (event.loop,))

@@ -33,11 +33,13 @@ class ConsumerLabels:
 
     @property
     def is_full(self) -> bool:
-        """Whether new endpoints are counted under `other`."""
+        """Whether the limit has been reached, so that new endpoints share the `other` label."""
         return len(self._indexes) >= self._limit
 
     def index(self, consumer: str) -> int:
-        """Return the endpoint's index, assigning one if needed. The index `limit` stands for `other`."""
+        """Return the endpoint's index, assigning one if needed. If no index is free, return `limit`, which represents
+        the shared `other` label.
+        """
         known = self._indexes.get(consumer)
         if known is not None:
             return known

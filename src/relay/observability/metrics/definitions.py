@@ -55,8 +55,9 @@ class Label:
 class Metric:
     """A metric definition. `description` is its help text, without a final period.
 
-    `bounds` are a histogram's finite upper bounds. `extra` lists series in addition to the combinations of `labels`.
-    `unreported` is a `REPORT` gauge's value when this instance does not hold the reporting lock.
+    `bounds` are a histogram's finite upper bounds. `extra` lists the label values of additional series that `labels`
+    does not generate. `unreported` is the value of a `Merge.REPORT` gauge on dispatchers that are not currently
+    measuring the queue.
     """
 
     name: str
@@ -153,7 +154,10 @@ JOURNAL_DURABILITY = _gauge(
     "journal_durability",
     _GATEWAY,
     Merge.LATEST,
-    ("Database servers that must store an event before Relay returns 202 (confirmed), and all database servers (of)"),
+    (
+        "Number of database servers: those that must store an event before Relay returns 202 (what=confirmed), "
+        "and the total (what=of)"
+    ),
     _enum_label("what", ("confirmed", "of")),
 )
 
@@ -165,7 +169,10 @@ QUEUE_DEPTH = _reported_gauge(
 QUEUE_AGE = Metric(
     "relay_queue_oldest_pending_age_seconds",
     MetricType.GAUGE,
-    "Lag of the oldest due delivery; 0 if none of the pending deliveries is due, NaN if none is pending",
+    (
+        "Time that the oldest due delivery has been waiting; 0 if no pending delivery is due, NaN if there are no "
+        "pending deliveries"
+    ),
     _DISPATCHER,
     merge=Merge.REPORT,
     unreported=nan,
@@ -179,7 +186,7 @@ ATTEMPTS = _counter(
 DEFERRED = _counter(
     "relay_deliveries_deferred_total",
     _DISPATCHER,
-    "Times that deliveries were postponed by a limit on their endpoint, by reason",
+    "Number of times that an endpoint's limits postponed a delivery, by reason",
     _enum_label("reason", DeferralReason),
 )
 HANDED_BACK = _counter(
@@ -192,7 +199,7 @@ DELIVERY = _histogram(
     "relay_delivery_seconds",
     _BOTH,
     _DELIVERY,
-    "Time from accepting an event until a delivery was acknowledged; the gateway counts explicit acks",
+    "Time from accepting an event until its delivery was acknowledged; explicit acks are measured by the gateway",
 )
 SEND = _histogram("relay_send_seconds", _DISPATCHER, _SEND, "Duration of outgoing requests")
 IN_FLIGHT = _gauge("relay_in_flight", _DISPATCHER, Merge.SUM, "Outgoing requests in flight")
@@ -221,7 +228,10 @@ JOURNAL_DEFAULT_PARTITION = _reported_gauge(
 )
 PARTITIONS_AHEAD = _reported_gauge(
     "relay_partitions_ahead",
-    "Consecutive future days that have a partition; Relay keeps 14 and checks every minute",
+    (
+        "Number of consecutive future days whose partitions already exist; Relay creates them 14 days ahead and "
+        "checks every minute"
+    ),
     _enum_label("table", DayTable),
 )
 DAYS_DROPPED = _counter(
@@ -256,7 +266,7 @@ BROKER_MODE = _gauge(
     "relay_broker_mode", _DISPATCHER, Merge.LATEST, "1 while the dispatcher uses the broker, 0 while it polls"
 )
 BROKER_EMPTIED = _counter(
-    "relay_broker_emptied_total", _DISPATCHER, "Times that this process found that the broker had lost its data"
+    "relay_broker_emptied_total", _DISPATCHER, "Number of times that this process detected data loss in the broker"
 )
 BROKER_ENTRIES_DROPPED = _counter(
     "relay_broker_entries_dropped_total", _DISPATCHER, "Invalid entries removed from the broker's stream"
@@ -264,7 +274,7 @@ BROKER_ENTRIES_DROPPED = _counter(
 BROKER_UNKNOWN_DELIVERIES = _counter(
     "relay_broker_strangers_total",
     _DISPATCHER,
-    "Deliveries announced by the broker that are not in this database (sampled)",
+    "Sampled broker messages that refer to a delivery that does not exist in this database",
 )
 UNACCOUNTED = _reported_gauge(
     "relay_unaccounted_deliveries", "Deliveries that the last verification could not account for"

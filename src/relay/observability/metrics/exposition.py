@@ -21,7 +21,7 @@ WorkerCells = Sequence[float]
 
 
 class InstanceCollector(Collector):
-    """A snapshot of the cells of one or more workers. `consumers` lists the endpoint names in index order."""
+    """A snapshot of the metric values of one or more workers. `consumers` lists the endpoint names in index order."""
 
     def __init__(self, layout: CellLayout, workers: Sequence[WorkerCells], consumers: Sequence[str]) -> None:
         self._layout = layout
@@ -41,7 +41,7 @@ class InstanceCollector(Collector):
                 yield family
 
     def _series(self, metric: Metric) -> Iterator[tuple[Labels, int]]:
-        """Yield the label values and first cell of each series."""
+        """Yield each series' label values and its starting index in the array of metric values."""
         for labels in () if metric.has_consumer else label_combinations(metric):
             yield labels, self._layout.cell(metric, labels)
         for labels in metric.extra:

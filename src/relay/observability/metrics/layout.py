@@ -36,9 +36,10 @@ def label_combinations(metric: Metric) -> Iterator[Labels]:
 
 @dataclass(frozen=True, slots=True)
 class CellLayout:
-    """The cell positions for one process role. `consumers` is the number of endpoint rows.
+    """The position of each metric series in a worker's array of values (cells), for one process role.
 
-    The cell at `reported_at` holds the time of this worker's latest queue measurement, or 0 if it is not reporting.
+    `consumers` is the number of endpoints that get their own row of cells. The cell at `reported_at` holds the time at
+    which this worker last measured the queue, or 0 if this worker does not report queue metrics.
     """
 
     process: Process
@@ -50,7 +51,9 @@ class CellLayout:
     _row_offsets: dict[tuple[str, Labels], int] = field(repr=False)
 
     def cell(self, metric: Metric, labels: Labels = ()) -> int:
-        """Return the first cell of a series that has no `consumer` label or is one of the metric's `extra` series."""
+        """Return the index of a series' first cell. The series must have no `consumer` label or be listed in
+        `metric.extra`.
+        """
         return self._series[metric.name, labels]
 
     def row_offset(self, metric: Metric, labels: Labels = ()) -> int:
@@ -58,12 +61,12 @@ class CellLayout:
         return self._row_offsets[metric.name, labels]
 
     def row(self, consumer: int) -> int:
-        """Return the first cell of the row for an endpoint index."""
+        """Return the index of the first cell in an endpoint's row. `consumer` is the endpoint's index."""
         return self.rows_at + consumer * self.row_cells
 
     @property
     def other(self) -> int:
-        """The index of the row shared by all endpoints beyond the limit."""
+        """The index of the row shared by all endpoints that do not get their own series."""
         return self.consumers
 
     @property
@@ -73,7 +76,7 @@ class CellLayout:
 
     @property
     def fingerprint(self) -> bytes:
-        """A 32-byte hash that changes whenever any position changes."""
+        """A 32-byte hash of the layout, which changes whenever a series moves to a different cell."""
         addresses = (self.process.value, self.consumers, self.rows_at, self.row_cells, self._series, self._row_offsets)
         return sha256(repr(addresses).encode()).digest()
 

@@ -1,7 +1,7 @@
 """Record and expose a process's metrics.
 
-Workers that share a directory each write to their own slot, and any of them can expose the totals.
-All workers of an instance must use the same process role, directory and endpoint limit.
+Each worker writes to its own file (slot) in a shared directory, and any worker can expose the totals. All workers of an
+instance must use the same process role, directory and endpoint limit.
 """
 
 from __future__ import annotations
@@ -21,7 +21,8 @@ from relay.observability.metrics.slots import Cells, MetricsSlot, read_all, slot
 
 
 class Metrics:
-    """One worker's metrics. Without a slot, they are local to the process.
+    """One worker's metrics. They are stored in the file that `slot` identifies, or in process memory if there is no
+    slot.
 
     `consumers` is the number of endpoints that get their own series, and `clock` returns Unix time. Use `listener` and
     `register_consumers` from a single thread. `exposition` is thread-safe and takes a few milliseconds per thousand
@@ -52,7 +53,7 @@ class Metrics:
         self._listener.register_consumers(consumers)
 
     def exposition(self, accept: str = "") -> tuple[str, bytes]:
-        """Return the content type and body for the whole instance.
+        """Render the combined metrics of all workers, and return the content type and body.
 
         The format is Prometheus text 0.0.4, unless the `Accept` header requests OpenMetrics.
         """
@@ -62,7 +63,9 @@ class Metrics:
         return render(InstanceCollector(self._layout, workers, list(self._consumer_labels.indexes)), accept)
 
     def close(self) -> None:
-        """Stop recording and release the slot. Its values remain for the other workers and for a replacement."""
+        """Stop recording and close the metrics file. The file keeps its values, so that other workers can read them and
+        a replacement worker can continue from them.
+        """
         self._listener.stop()
         self._cells.close()
 

@@ -79,7 +79,7 @@ def _matches_layout(path: Path, layout: CellLayout) -> bool:
 
 
 def slot_exists(layout: CellLayout, slot: MetricsSlot) -> bool:
-    """Return whether the slot has a file with this layout."""
+    """Return whether the worker's metrics file exists and uses this layout."""
     return _matches_layout(slot.path, layout)
 
 

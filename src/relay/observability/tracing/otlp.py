@@ -251,7 +251,9 @@ def _event_attributes(event_type: str, event_id: str, forwarded: Sequence[tuple[
 
 
 def _error_type(attempt: AttemptTelemetry) -> str | None:
-    """Return a low-cardinality `error.type`: an error status, or the error class if there was no response."""
+    """Return the span's `error.type`: the HTTP status code if it is 400 or above, or the error class if there was no
+    response.
+    """
     if attempt.status_code is not None:
         return str(attempt.status_code) if attempt.status_code >= 400 else None
     return None if attempt.error_class is None else attempt.error_class.value

@@ -16,7 +16,9 @@ from typing import NamedTuple, Protocol
 from relay.domain.telemetry import events as t
 
 MAX_QUEUED = 8_192
-"""Maximum number of queued attempts and requests. A busy process produces this many in a second or two."""
+"""Maximum number of delivery attempts and ingest requests waiting to be exported as spans. A busy process produces this
+many in a second or two.
+"""
 
 BATCH_SIZE = 512
 """Number of attempts and requests per export."""
