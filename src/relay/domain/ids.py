@@ -19,10 +19,10 @@ SOURCE = "src_"
 AUDIT = "aud_"
 
 ENTROPY_BYTES = 10
-"""Random bytes that `uuid7` needs. It uses 74 bits of them."""
+"""Number of random bytes that `uuid7` requires. Only 74 of the 80 bits are used."""
 
 SIBLING_BYTES = 4
-"""Random bytes that distinguish the deliveries of one receipt."""
+"""Number of random bytes that distinguish the delivery IDs of one receipt."""
 
 EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 
@@ -56,7 +56,7 @@ def delivery_id(receipt: UUID, entropy: bytes) -> UUID:
 
 
 def delivery_ids(receipt: UUID, count: int, entropy: Callable[[int], bytes]) -> Sequence[UUID]:
-    """Return `count` distinct delivery IDs for a receipt, drawing again after a collision."""
+    """Return `count` distinct delivery IDs for a receipt. An ID that collides with another is regenerated."""
     if count == 1:
         return (delivery_id(receipt, entropy(SIBLING_BYTES)),)
     unique: dict[UUID, None] = {}
@@ -88,9 +88,9 @@ def unix_ms(uuid: UUID) -> int:
 
 
 def day_of(uuid: UUID) -> date:
-    """Return the UTC day on which a version 7 UUID was generated. For a receipt, this is its journal day.
+    """Return the UTC day on which a version 7 UUID was generated. A receipt's event is stored under this day.
 
-    A foreign UUID whose timestamp is out of range maps to `date.max`.
+    A UUID that Relay did not generate may have an out-of-range timestamp, in which case the result is `date.max`.
     """
     return date.fromordinal(min(_EPOCH_DAY + unix_ms(uuid) // _DAY_MS, _LAST_DAY))
 

@@ -42,7 +42,7 @@ def parse_standby_names(setting: str) -> SynchronousStandbys:
     if not setting.strip():
         return NO_STANDBYS
     parts = _SYNTAX.fullmatch(setting)
-    assert parts is not None, "the pattern matches any text as a bare list"
+    assert parts is not None, "_SYNTAX must match any text, because its last alternative accepts everything"
     # A bare list means FIRST 1.
     count, listed = (int(parts["count"]), parts["listed"]) if parts["count"] else (1, parts["bare"])
     return SynchronousStandbys(count, tuple(dict.fromkeys(_names(listed))))
@@ -92,7 +92,7 @@ def quorum_problem(settings: ReplicationSettings, quorum: int) -> str | None:
     if ANY_CLIENT in standbys.names:
         return (
             "synchronous_standby_names contains *, which matches any replication client: list the standbys by "
-            "name, or restore a standby if Patroni set it because none was available"
+            "name; if Patroni set * because no standby was available, restore a standby"
         )
     if standbys.awaited < needed:
         return (
@@ -113,5 +113,5 @@ def quorum_problem(settings: ReplicationSettings, quorum: int) -> str | None:
     if settings.fsync != "on":
         return "the server runs with fsync off, so a crash can lose confirmed commits: turn fsync on"
     if not settings.sees_standbys:
-        return "Relay's role cannot see standby replication progress: GRANT pg_monitor TO that role"
+        return "Relay's role cannot see standby replication progress: grant it access with GRANT pg_monitor TO <role>"
     return None

@@ -26,10 +26,10 @@ LEASE_MARGIN_SECS = 5.0
 """Minimum time by which a lease must outlast the longest attempt."""
 
 _MIN_POOL_WITH_BROKER = 7
-"""Publishing to the broker needs one extra database connection."""
+"""Minimum database pool size when a broker is configured. Publishing to the broker needs one extra connection."""
 
 _WIDEST_PREFIX = {4: 8, 6: 7}
-"""The shortest prefixes of private networks: 10.0.0.0/8 and fc00::/7."""
+"""Prefix length of the largest private network for each IP version: 10.0.0.0/8 and fc00::/7."""
 
 _PREFIX = "RELAY_"
 _BY_NAME = {row.name: row for row in setting_definitions()}
@@ -86,8 +86,8 @@ def _at_most(lesser: str, greater: str) -> _Check:
         (lesser, greater),
         lambda s: bool(getattr(s, lesser) <= getattr(s, greater)),
         lambda s: (
-            f"is {parsers.format_number(getattr(s, lesser))}, which exceeds {_describe(s, greater)}: "
-            "lower the first or raise the second"
+            f"is {parsers.format_number(getattr(s, lesser))}, which exceeds {_describe(s, greater)}: lower the "
+            "first setting or raise the second"
         ),
     )
 
@@ -123,16 +123,17 @@ _CHECKS = (
         ("retry_window_secs", "retry_base_secs"),
         lambda s: s.retry_base_secs <= s.retry_window_secs,
         lambda s: (
-            f"is {parsers.format_number(s.retry_window_secs)}, shorter than the first delay, "
-            f"{_describe(s, 'retry_base_secs')}: nothing would be retried; raise the first or lower the second"
+            f"is {parsers.format_number(s.retry_window_secs)}, shorter than the first retry delay "
+            f"({_describe(s, 'retry_base_secs')}), so nothing would be retried: lengthen the retry window or "
+            "shorten the delay"
         ),
     ),
     _Check(
         ("database_pool", "broker_url"),
         lambda s: s.broker_url is None or s.database_pool >= _MIN_POOL_WITH_BROKER,
         lambda s: (
-            f"is {s.database_pool}, but RELAY_BROKER_URL requires an extra connection: set it to at least "
-            f"{_MIN_POOL_WITH_BROKER}"
+            f"is {s.database_pool}, but RELAY_BROKER_URL requires an extra database connection: set the pool "
+            f"size to at least {_MIN_POOL_WITH_BROKER}"
         ),
     ),
     _at_most("breaker_cooldown_secs", "breaker_max_cooldown_secs"),
@@ -323,10 +324,14 @@ def _unknown(name: str) -> SettingProblem:
 
 
 def _nearest(text: str, known: Mapping[str, str]) -> list[str]:
-    """Suggest settings for an unknown name, given without its prefix.
+    """Suggest settings for an unknown variable. `text` is the variable's name without the `RELAY_` prefix.
 
-    In order, this tries a boolean setting with a suffix such as `_ENABLED`, names with one more leading word, names
-    that start with the text, and finally the closest spelling.
+    The first of these searches that succeeds is used:
+
+    1. A boolean setting that matches once a suffix such as `_ENABLED` is removed from `text`.
+    2. Settings that have one extra word before `text`.
+    3. Settings that start with `text`.
+    4. The setting with the closest spelling.
     """
     boolean_setting = known.get(_BOOLEAN_SUFFIX.sub("", text), "")
     if boolean_setting and _BY_NAME[boolean_setting].kind is parsers.BOOLEAN:

@@ -38,8 +38,8 @@ _PASSWORD = re.compile(r"(?s)^([^:/?#]+://[^:/?#]*:).*(?=@)")
 class SettingType(Generic[T]):
     """A type of setting, with its parser and formatter.
 
-    `expected` completes the sentence "must be ...". A `secret` value is displayed only through `show`. Invalid text is
-    quoted in errors only if the type is `quotable`, because it may contain a secret by mistake.
+    `expected` completes the sentence "must be ...". A `secret` value is displayed only through `show`. Error messages
+    quote an invalid value only if `quotable` is true, because some values may contain a secret by mistake.
     """
 
     expected: str
@@ -101,12 +101,12 @@ def _bounded(text: str, pattern: re.Pattern[str], low: float, high: float) -> fl
 
 
 def integer(low: int, high: int) -> SettingType[int]:
-    """Return the type for an integer in an inclusive range."""
+    """Return a setting type that accepts integers from `low` to `high`, inclusive."""
     return SettingType(f"an integer from {low} to {high}", lambda text: int(_bounded(text, _INTEGER, low, high)))
 
 
 def decimal(low: float, high: float) -> SettingType[float]:
-    """Return the type for a decimal number in an inclusive range."""
+    """Return a setting type that accepts decimal numbers from `low` to `high`, inclusive."""
     return SettingType(
         f"a number from {format_number(low)} to {format_number(high)}",
         lambda text: _bounded(text, _DECIMAL, low, high),
@@ -134,7 +134,7 @@ BOOLEAN: SettingType[bool] = SettingType(
 
 
 def choice(members: type[E]) -> SettingType[E]:
-    """Return the type for one of an enum's values, ignoring case."""
+    """Return a setting type that accepts any of an enum's values, ignoring case."""
     names = [member.value for member in members]
     return SettingType(
         f"{', '.join(names[:-1])} or {names[-1]}",
@@ -255,10 +255,11 @@ _SESSIONS = frozenset({"any", "primary", "standby", "prefer-standby", "read-writ
 
 
 def _database_url(text: str) -> Secret:
-    """Validate a PostgreSQL URL with one or more hosts, given in the authority or as parameters.
+    """Validate a PostgreSQL URL with one or more hosts, given in the authority or as query parameters.
 
-    This catches everything that the driver would reject, because the driver's errors can quote part of a password. An @
-    in the query of a URL without a database name indicates a password with an unencoded question mark.
+    Any URL that the database driver would reject is rejected here first, because the driver's errors can quote part of
+    a password. A URL with no database name and an @ in its query is also rejected. It usually comes from a password
+    that contains an unencoded question mark.
     """
     authority = parse_authority(text)
     if authority is not None and authority.remainder.startswith("?") and "@" in authority.remainder:

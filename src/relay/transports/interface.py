@@ -30,7 +30,7 @@ class ValidUrl(NamedTuple):
 
 
 class PreparedDestination(Protocol):
-    """A destination with the precomputed parts of its requests."""
+    """An endpoint that is ready for sending. It builds requests and interprets their results."""
 
     @property
     def display_url(self) -> str:
@@ -41,14 +41,18 @@ class PreparedDestination(Protocol):
         """The timeout for each attempt."""
 
     def request(self, claimed: ClaimedDelivery, *, timestamp: int, entropy: bytes) -> OutboundRequest:
-        """Build one attempt's request. `timestamp` is in Unix seconds, and `entropy` is for `next_traceparent`."""
+        """Build the request for one attempt. `timestamp` is in Unix seconds, and `entropy` provides random bytes for
+        trace and span IDs.
+        """
 
     def read(self, result: SendResult) -> SendResult:
         """Interpret an attempt's result and redact credentials from it."""
 
 
 class TransportDriver(Protocol):
-    """A transport's rules for endpoints. `defaults` overrides the defaults of `EndpointConfig`."""
+    """The interface for validating and preparing a transport's endpoints. `defaults` overrides the defaults of
+    `EndpointConfig`.
+    """
 
     description: str
     defaults: Mapping[str, object]
@@ -63,12 +67,17 @@ class TransportDriver(Protocol):
         """Return the user's secret, or None if Relay should generate one. Raise `InvalidSecret` if it is invalid."""
 
     def token_fingerprint(self, secret: Secret) -> bytes | None:
-        """Return a hash that identifies endpoints with a shared rate limit, or None if endpoints share none."""
+        """Return a hash of the chat token, or None if the transport has no token.
+
+        Endpoints with the same hash share the platform's rate limit, so a 429 for one applies to all of them.
+        """
 
     def server_url(self, url: str, platforms: Platforms) -> str:
-        """Return a URL on the server that receives an endpoint's requests."""
+        """Return the HTTP URL that an endpoint's requests are sent to. For a chat endpoint, the token is masked."""
 
     def prepare(
         self, destination: Destination, *, user_agent: str, timeout_seconds: float, platforms: Platforms, traces: bool
     ) -> PreparedDestination:
-        """Precompute a destination's requests. See `registry.prepare`."""
+        """Precompute the parts of a destination's requests that are the same for every delivery. See
+        `registry.prepare`.
+        """

@@ -1,8 +1,9 @@
 """Redact a request's credentials from a response that echoes them.
 
-A failing receiver often echoes the request, and Relay stores and displays the start of the response. Values are also
-redacted when the snippet's end cuts them off. Encoded values are not detected. NUL bytes are removed first, because
-UTF-16 text would otherwise hide a value from the search and still display it.
+A failing receiver often echoes the request, and Relay stores and displays the start of the response. A credential is
+also redacted if it is cut off at the end of the stored text. Encoded credentials are not detected. NUL bytes are
+removed before searching. Otherwise, a credential in a UTF-16 response would be missed but would still be readable when
+displayed.
 """
 
 from __future__ import annotations
@@ -32,7 +33,7 @@ class Redactor:
         self._prefixes = re.compile(b"|".join(sorted(prefixes)) if prefixes else rb"(?!)")
 
     def redact(self, result: SendResult) -> SendResult:
-        """Replace the values with asterisks in the result's snippet and detail."""
+        """Replace the endpoint's credentials with asterisks in the result's snippet and detail."""
         snippet, detail = result.snippet, result.detail
         if b"\0" in snippet:
             snippet = snippet.replace(b"\0", b"")

@@ -44,7 +44,9 @@ class AuditAction(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class AuditActor:
-    """The caller who requested a change: their credential's name, their tenant and the ID of the audit entry."""
+    """The caller who requested a change. `actor` is the name of the caller's credential, and `entry_id` is the ID of
+    the audit log entry for the change.
+    """
 
     actor: str
     tenant: str
@@ -62,7 +64,7 @@ class FieldChange:
 
 
 _SENSITIVE_FIELDS = frozenset({"url", "headers"})
-"""A URL's path or query, or any header, may contain the receiver's credentials."""
+"""Fields whose values are omitted from the audit log, because they may contain the receiver's credentials."""
 
 
 def config_changes(old: EndpointConfig, new: EndpointConfig) -> tuple[FieldChange, ...]:
@@ -77,7 +79,7 @@ def config_changes(old: EndpointConfig, new: EndpointConfig) -> tuple[FieldChang
 
 
 def source_auth_changes(old: SourceAuth, new: SourceAuth) -> tuple[FieldChange, ...]:
-    """Return the source's authentication fields that differ. A certificate subject is not a secret."""
+    """Return the source's authentication fields that differ. Their values are included, because none is secret."""
     changes = []
     for each in fields(SourceAuth):
         before, after = getattr(old, each.name), getattr(new, each.name)

@@ -1,7 +1,8 @@
 """Match the names in a client certificate against a source's `certificate_subject`.
 
-Names are compared exactly, except that hostnames are case-insensitive. A name signed by a certificate authority can
-never be mistaken for a fingerprint. The HTTP server parses and verifies the certificate itself.
+Names are compared exactly, except that hostnames are case-insensitive. Names that start with `sha256:` are ignored, so
+that a certificate cannot claim another certificate's fingerprint. The HTTP server parses and verifies the certificate
+itself.
 """
 
 from __future__ import annotations

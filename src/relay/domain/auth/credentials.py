@@ -3,8 +3,8 @@
 Signatures are verified in `signed_requests` and certificates by the HTTP server. This module maps their results to an
 identity, following these rules:
 
-- A credential permits only the scopes that it has or that they imply.
-- A source must satisfy every authentication method that it requires.
+- A credential grants only its own scopes and the scopes that they imply.
+- A request must pass every authentication method that its source requires.
 - A certificate that matches two sources identifies neither.
 - The same credentials always resolve to the same identity.
 """
@@ -21,7 +21,8 @@ from uuid import UUID
 from relay.domain.auth.secret import Secret
 
 SECRET_ENTROPY_BYTES = 32
-"""Random bytes in a bearer secret. This is too many to guess, so an unsalted SHA-256 is safe to store."""
+"""Number of random bytes in a bearer secret. The secret is too long to guess, so storing its unsalted SHA-256 is safe.
+"""
 
 KEY_PREFIX = "rlk_"
 
@@ -84,14 +85,17 @@ def hash_secret(secret: str | bytes) -> bytes:
 
 @dataclass(frozen=True, slots=True)
 class SourceAuth:
-    """A source's authentication requirements. `auth` follows the declaration order of `Proof`."""
+    """A source's authentication requirements. `auth` lists the required methods in the order that `Proof` declares
+    them.
+    """
 
     auth: tuple[Proof, ...]
     certificate_subject: str | None
 
     def needs_new_secret(self, before: SourceAuth) -> bool:
-        """Return whether bearer or HMAC authentication was added since `before`. Each stores the secret in its own
-        form, so adding either requires a new secret.
+        """Return whether bearer or HMAC authentication was added since `before`.
+
+        The two methods store the secret in different forms, so adding either one requires a new secret.
         """
         return bool({Proof.BEARER, Proof.HMAC} & (set(self.auth) - set(before.auth)))
 
@@ -113,9 +117,9 @@ class SourceSecret:
 
 @dataclass(frozen=True, slots=True)
 class Source:
-    """A sender that must satisfy every method in `auth`.
+    """A registered sender of events. Its requests must pass every authentication method in `auth`.
 
-    `secrets` holds one or two secrets, newest first. `keyed` is true if a key was ever created for the source.
+    `secrets` holds one or two secrets, newest first. `keyed` is true if an API key was ever created for the source.
     """
 
     tenant: str
@@ -137,7 +141,9 @@ class Source:
 
 @dataclass(frozen=True, slots=True)
 class Key:
-    """An API key. It belongs to a source, or acts as its own sender if `source` is None."""
+    """An API key. `source` names the source that owns it. If `source` is None, the key itself is recorded as the
+    sender.
+    """
 
     tenant: str
     name: str
@@ -182,12 +188,14 @@ class AuthFailureReason(Enum):
     MISSING = auto()
     INVALID = auto()
     UNSIGNED = auto()
-    """The signing secret is not active."""
+    """The request was not signed with an active secret of a known source."""
 
 
 @dataclass(frozen=True, slots=True)
 class AuthFailure:
-    """A failed authentication. `missing` holds the methods that the source still requires, if the source is known."""
+    """A failed authentication. If the source is known, `missing` holds the required methods that the request did not
+    use.
+    """
 
     reason: AuthFailureReason
     missing: frozenset[Proof] = frozenset()

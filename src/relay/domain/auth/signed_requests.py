@@ -20,7 +20,7 @@ from dataclasses import dataclass
 from relay.domain.endpoints.signing import Signer
 
 WINDOW_SECONDS = 300
-"""Maximum difference between a request's timestamp and this clock, in either direction."""
+"""Maximum difference between a request's timestamp and the server's clock, in either direction."""
 
 REPLAY_RETENTION_SECONDS = 900
 """How long a signed request is remembered to detect replays. This is longer than its timestamp stays valid, even with
@@ -51,7 +51,9 @@ class RequestSignature:
         return sum(hmac.compare_digest(expected, code) for code in self.macs) > 0
 
     def digest(self, body: bytes) -> bytes:
-        """Return a hash of the timestamp and body, which identifies a replay whichever secret signed it."""
+        """Return a hash of the timestamp and body, for detecting replays. The hash does not depend on the signing
+        secret.
+        """
         return hashlib.sha256(f"{self.timestamp}.".encode() + hashlib.sha256(body).digest()).digest()
 
 
@@ -78,7 +80,10 @@ def _parse_macs(signature: str) -> tuple[bytes, ...]:
 
 
 def fingerprint(path: str, idempotency_key: str | None, event_type: str | None) -> bytes:
-    """Hash the unsigned parts of a request, which must also match for a replay to count as a duplicate."""
+    """Hash the parts of a request that the signature does not cover.
+
+    A replayed request is treated as a duplicate only if this hash matches the original's.
+    """
     parts = b"\0".join((path.encode(), (idempotency_key or "").encode(), (event_type or "").encode()))
     return hashlib.sha256(parts).digest()
 

@@ -1,6 +1,7 @@
 """Validate the names of sources, keys and tenants.
 
-A source name is always a valid header value, and never collides with a key's name in records.
+A source name is always a valid header value. It cannot contain a colon, so it never collides with the `key:<name>` form
+under which API keys are recorded.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Records of delivery attempts, for the store and for telemetry.
 
-An attempt record identifies its claim by lease token and time. Writing it twice is therefore safe, and it cannot change
-a delivery that another dispatcher has claimed since.
+Each record carries the lease token and time of the claim that it belongs to. Writing a record twice is therefore safe,
+and a late record cannot change a delivery that another dispatcher has since claimed.
 """
 
 from __future__ import annotations
@@ -19,11 +19,11 @@ MAX_SUMMARY_LENGTH = 200
 
 
 class AttemptRecord(NamedTuple):
-    """A finished attempt. This is a tuple because one is created for every delivery.
+    """A finished attempt. This is a named tuple for speed, because one is created for every attempt.
 
-    `move` is ACK, RECEIVE, RETRY (with `delay_seconds`) or BURY (with `dead_reason`). `reason` briefly explains a
-    failure to the user. `snippet` is the result of `snippet_text`. `endpoint_feedback` is None if the attempt revealed
-    nothing about the endpoint.
+    `move` is the delivery's status transition: ACK, RECEIVE, RETRY (with `delay_seconds`) or BURY (dead-letter it, with
+    `dead_reason`). `reason` briefly explains a failure to the user. `snippet` is the start of the response body, as
+    returned by `snippet_text`. `endpoint_feedback` is None if the attempt revealed nothing about the endpoint's health.
     """
 
     delivery_id: UUID
@@ -47,20 +47,20 @@ class AttemptRecord(NamedTuple):
 
 
 class AttemptTelemetry(NamedTuple):
-    """Telemetry for one recorded attempt. This is a tuple, which costs a third as much as a frozen dataclass.
+    """Telemetry for one recorded attempt. This is a named tuple for speed.
 
     These durations use the dispatcher's clock:
 
     - `claim_seconds`: the claim query that returned the delivery.
-    - `gate_seconds`: from the claim until the sender had it, including the quorum check and the wait for a slot.
+    - `gate_seconds`: from the claim until sending began, including the quorum check and any wait for a send slot.
     - `send_seconds`: from then until the attempt ended.
     - `persist_seconds`: from then until the outcome was recorded.
 
     `total_seconds` is the time since the event was accepted, by the database's clock. `delivery_seconds` is the same
     value if this attempt was acknowledged, and None otherwise.
 
-    `forwarded` holds the event's trace context. `trace_entropy` generated the request's span ID, and is empty if no
-    request was made. `display_url` has no credentials.
+    `forwarded` holds the event's trace context. `trace_entropy` holds the random bytes used for the request's span ID,
+    and is empty if no request was made. `display_url` has no credentials.
     """
 
     delivery_id: UUID

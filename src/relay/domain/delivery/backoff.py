@@ -14,7 +14,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 
 _MAX_DOUBLINGS = 1023
-"""The largest exponent of two that fits in a float. A product may overflow to infinity, but nothing raises."""
+"""The largest exponent for which `2.0 ** n` fits in a float. A larger one would raise `OverflowError`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,27 +84,29 @@ PRESETS = {"patient": PATIENT}
 
 
 def delay(policy: RetryPolicy, failed_attempt: int, draw: float) -> float:
-    """Return the seconds to wait after a failed attempt (numbered from 1). `draw` is random in [0, 1)."""
+    """Return the seconds to wait after a failed attempt (numbered from 1). `draw` is a random number in [0, 1) for
+    jitter.
+    """
     return _base_delay(policy, failed_attempt) * (1 + policy.jitter * (2 * draw - 1))
 
 
 def next_retry_delay(
     policy: RetryPolicy, *, failed_attempt: int, age: float, draw: float, retry_after: float = 0.0, soon: bool = False
 ) -> float | None:
-    """Return the seconds until the next attempt, or None if the generation has run out of retries.
+    """Return the seconds until the next attempt, or None if the delivery has run out of retries.
 
     `age` is the time in seconds from the start of the first attempt to the end of the failed one. `retry_after` is the
-    delay that the endpoint requested, already capped. `soon` selects the delay of a first retry, for failures that the
-    endpoint did not cause.
+    delay that the endpoint requested, already capped. If `soon` is true, the first retry's delay is used. This is
+    meant for failures that the endpoint did not cause.
 
     1. No attempt is made beyond `max_attempts`.
-    2. No attempt is scheduled if the policy's own delay would end after the window.
-    3. A scheduled attempt is always made, however long a circuit breaker, rate limit, pause or hold delays it. If it is
+    2. No attempt is scheduled if the policy's own delay would end after `window_seconds`.
+    3. A scheduled attempt is always made, however long a circuit breaker, rate limit, pause or 429 delays it. If it is
        delayed past the window, rule 2 makes it the last.
     4. A `Retry-After` longer than the policy's delay is honored, even past the window. Rule 2 again makes that attempt
        the last. Jitter only lengthens this delay.
 
-    For example, under `DEFAULT`, a failure at age 1600 with a delay of 300 s ends the generation, because 1900 > 1800.
+    For example, under `DEFAULT`, a failure at age 1600 with a delay of 300 s is not retried, because 1900 > 1800.
     A failure at age 62 schedules an attempt at 126. If the circuit breaker stays open until 2400, that attempt is made
     at 2400 and is the last. An endpoint that responds to the first attempt with `Retry-After: 3600` gets one more
     attempt, an hour later.

@@ -3,7 +3,7 @@
 The state lives in the database, where SQL statements implement the logic. Times are seconds on the database's
 clock.
 
-- After a cooldown, exactly one send acts as the probe. A probe that expires is replaced by exactly one other.
+- After a cooldown, exactly one trial request (the probe) is allowed. If the probe expires, one more is allowed.
 - While the breaker is half-open, only the probe's outcome changes its state.
 - A send that started before the breaker opened is ignored.
 """
@@ -17,7 +17,9 @@ from relay.domain.delivery.backoff import exponential_delay
 
 
 class BreakerState(StrEnum):
-    """A circuit breaker's state. `closed` allows all sends, `open` none and `half_open` one."""
+    """A circuit breaker's state. `closed` allows all requests, `open` allows none, and `half_open` allows one trial
+    request.
+    """
 
     CLOSED = "closed"
     OPEN = "open"
@@ -36,5 +38,8 @@ class BreakerPolicy:
 
 
 def cooldown(policy: BreakerPolicy, trips: int) -> float:
-    """Return the cooldown in seconds for the given trip (from 1). The default is 30, 60, 120, 240, 300, 300, ..."""
+    """Return the cooldown in seconds after the breaker has opened `trips` times in a row.
+
+    The default policy gives 30, 60, 120, 240 and then 300 seconds.
+    """
     return exponential_delay(policy.cooldown_seconds, trips - 1, policy.max_cooldown_seconds)

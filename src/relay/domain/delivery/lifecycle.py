@@ -15,7 +15,9 @@ from relay.domain.events.envelope import JournalPosition
 
 
 class DeliveryStatus(StrEnum):
-    """A delivery's status. Users never see `void`, which means that the event was never acknowledged to its sender."""
+    """A delivery's status. `void` means that the quorum did not confirm the event, so the delivery is never shown or
+    sent.
+    """
 
     PENDING = "pending"
     IN_FLIGHT = "in_flight"
@@ -52,12 +54,12 @@ class DeadReason(StrEnum):
 
 
 class ClaimedDelivery(NamedTuple):
-    """A claimed delivery with the envelope fields needed to send it. This is a tuple for speed.
+    """A claimed delivery with the envelope fields needed to send it. This is a named tuple for speed.
 
-    `attempt` numbers this attempt over the delivery's whole life, from 1. Each re-drive starts a new `generation`.
-    `generation_attempt` counts only the attempts since the last re-drive, which is what retry policies limit.
-    `generation_age` is the seconds from the first of those attempts to `claimed_at`, by the database's clock.
-    `sign_with_previous` is true while a replaced signing secret is still valid.
+    `attempt` is the attempt number, starting at 1, and is never reset. `generation` increases with each re-drive.
+    `generation_attempt` counts only the attempts since the last re-drive, and is the count that retry policies limit.
+    `generation_age` is the time in seconds from the first of those attempts to `claimed_at`, by the database's clock.
+    `sign_with_previous` is true while the endpoint's previous signing secret is still valid.
     """
 
     id: UUID

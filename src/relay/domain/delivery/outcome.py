@@ -45,9 +45,7 @@ RETRY_AFTER_CAP_SECONDS = 3600.0
 """Maximum `Retry-After`. Longer values are reduced to this."""
 
 HOLD_CAP_SECONDS = 60.0
-"""Maximum time that sending to an endpoint is paused after a 429 without a usable `Retry-After`, whatever the retry
-policy.
-"""
+"""Maximum time to pause sending to an endpoint after a 429 that has no valid `Retry-After`."""
 
 
 class OutcomeClass(StrEnum):
@@ -80,7 +78,7 @@ class OutcomeReason(StrEnum):
 
 
 class DeferralReason(StrEnum):
-    """The endpoint limit that defers a delivery without using an attempt."""
+    """The reason why sending to an endpoint is postponed. A deferral does not count as an attempt."""
 
     BREAKER = "breaker"
     RATE_LIMIT = "rate_limit"
@@ -95,7 +93,7 @@ class HandBackReason(StrEnum):
     LOCAL = "local"
     """A local error prevented the send, such as running out of file descriptors or memory."""
     GATE = "gate"
-    """The endpoint became blocked after the claim."""
+    """Sending to the endpoint was suspended after the delivery was claimed."""
     QUORUM = "quorum"
     """Too few database servers confirmed the delivery's event in time."""
     LEASE = "lease"
@@ -155,8 +153,8 @@ Verdict = Acked | Received | Retry | MoveToDeadLetters | HandBack
 class EndpointFeedback:
     """The effect of an attempt on its endpoint.
 
-    `responded` feeds the circuit breaker. `hold_seconds` blocks the endpoint for that long, and `disable` blocks it
-    until a user resumes it.
+    `responded` tells the circuit breaker whether the endpoint responded. `hold_seconds` is how long to suspend sending
+    to the endpoint. If `disable` is true, sending stops until a user resumes the endpoint.
     """
 
     responded: bool
@@ -231,7 +229,7 @@ _RECEIVED = Decision(OutcomeClass.SUCCESS, OutcomeReason.ACCEPTED, Received(), _
 
 
 def classify_result(result: SendResult) -> Classification:
-    """Classify a send by the chat platform's status if there is one, else by the HTTP status, else by the error."""
+    """Classify a send result by the first of these that is set: chat platform status, HTTP status, error class."""
     if result.platform_status is not None:
         return _BY_PLATFORM_STATUS[result.platform_status]
     if result.status_code is not None:
@@ -267,8 +265,9 @@ def decide(
 ) -> Decision:
     """Decide what happens to a delivery after an attempt.
 
-    `generation_attempt` and `generation_age` come from the claim. `draw` is random in [0, 1) and provides jitter. `now`
-    is used only to interpret a date in `Retry-After`. See `backoff.next_retry_delay` for when retries run out.
+    `generation_attempt` and `generation_age` are described in `ClaimedDelivery`. `draw` is a random number in [0, 1)
+    for jitter. `now` is used only to interpret a date in `Retry-After`. See `backoff.next_retry_delay` for when retries
+    run out.
     """
     classification = classify_result(result)
     if classification is _ACCEPTED:
@@ -317,7 +316,11 @@ def _feedback(
 
 
 def _hold_seconds(requested_delay: float, retry: RetryPolicy) -> float:
-    """Return how long a 429 blocks the endpoint: the requested delay, or else the capped base delay."""
+    """Return how many seconds to pause sending after a 429.
+
+    This is the delay that the endpoint requested, if any. Otherwise it is the retry policy's base delay, up to
+    `HOLD_CAP_SECONDS`.
+    """
     return requested_delay or min(retry.base_seconds, HOLD_CAP_SECONDS)
 
 

@@ -59,11 +59,11 @@ _OWN_ADDRESS = EgressRejection(
 class EgressPolicy:
     """The destinations that an installation allows. The defaults are safe for production.
 
-    - `allow_private` is for development. It allows loopback, private, carrier-grade NAT and link-local addresses, and
-      Relay's own.
+    - `allow_private` is for development. It allows loopback, private, carrier-grade NAT and link-local addresses, as
+      well as Relay's own addresses.
     - `allowed_ports` is None to allow any port.
     - `allow_cidrs` allows specific non-public ranges. A metadata service must be listed as a single address.
-    - `own_addresses` are Relay's own, and are rejected even inside `allow_cidrs`.
+    - `own_addresses` lists Relay's own addresses, which are rejected even if `allow_cidrs` includes them.
     - `own_loopback_ports` are the ports that stay blocked if `allow_cidrs` includes loopback.
 
     IPv4-mapped addresses are checked as IPv4, so write them as IPv4 in `allow_cidrs` and `own_addresses`.
@@ -78,10 +78,10 @@ class EgressPolicy:
 
 
 def check_url(policy: EgressPolicy, url: str) -> ParsedUrl | EgressRejection:
-    """Check a URL before DNS resolution: its syntax, scheme, port and any IP literal. Never raises.
+    """Check a URL's syntax, scheme, port and any IP literal, without resolving its hostname. Never raises.
 
-    Store and request exactly the normalized `url` of the returned target. Names under `localhost` are treated as
-    loopback without asking a resolver (RFC 6761, 6.3).
+    Callers must store and request the normalized `url` of the result, not the original text. `localhost` and its
+    subdomains are treated as loopback without a DNS lookup (RFC 6761, 6.3).
     """
     target = parse_url(url)
     if isinstance(target, EgressRejection):
@@ -157,7 +157,7 @@ def _check_parsed_address(policy: EgressPolicy, address: Address, port: int | No
 
 
 def _allows(network: Network, special: SpecialRange, address: Address) -> bool:
-    """Return whether an allowed network covers the address. A metadata service must be listed on its own."""
+    """Return whether an allowed network covers the address. Only a /32 or /128 can allow a cloud metadata address."""
     return address in network and (special.reason is not EgressRejectionReason.METADATA or network.num_addresses == 1)
 
 
@@ -167,7 +167,7 @@ def _reject(special: SpecialRange) -> EgressRejection:
     if special.reason not in NEVER_ALLOWED:
         detail += ", or ask the operator to allow it with RELAY_EGRESS_ALLOW_CIDRS"
     if special.reason is EgressRejectionReason.METADATA:
-        detail += ", which must list this address on its own"
+        detail += ", which must list this exact address as a /32 or /128"
     if special.reason in ALLOWED_IN_DEVELOPMENT:
         detail += ", or set RELAY_ALLOW_PRIVATE_ENDPOINTS=true on a development machine"
     return EgressRejection(special.reason, detail)

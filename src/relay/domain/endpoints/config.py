@@ -1,7 +1,7 @@
 """Endpoint configuration.
 
-A configuration that was accepted needs no further syntax checks at send time. Runtime state, such as the circuit
-breaker, rate limit and holds, is stored separately in `endpoint_state`.
+A configuration is validated when it is saved, so it needs no syntax checks at send time. Runtime state, such as the
+circuit breaker, the rate limit and any pause after a 429, is stored separately in `endpoint_state`.
 """
 
 from __future__ import annotations
@@ -119,7 +119,7 @@ class EndpointConfig:
             minimum=1,
             default_setting="RELAY_ENDPOINT_CONCURRENCY (32)",
             section="limits",
-            api_note="Defaults to `RELAY_ENDPOINT_CONCURRENCY` (32), or to 1 for a chat.",
+            api_note="Defaults to `RELAY_ENDPOINT_CONCURRENCY` (32), or to 1 for chat endpoints.",
             api_before="retry",
         ),
     ] = 32
@@ -134,7 +134,7 @@ class EndpointConfig:
             minimum=0.05,
             default_setting="RELAY_TOTAL_TIMEOUT_SECS (10 s) and RELAY_READ_TIMEOUT_SECS (5 s)",
             section="limits",
-            api_note="Null uses the installation's defaults: 10 s for an attempt and 5 s without data.",
+            api_note="If null, the installation's defaults apply: 10 s per attempt and a 5 s read timeout.",
         ),
     ] = None
     retry: dict[str, object] | None = None

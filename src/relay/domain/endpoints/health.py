@@ -78,9 +78,9 @@ class AttemptStats:
 
 
 def window_start(attempts: Sequence[RecentAttempt], *, now: datetime, window_seconds: float, limit: int) -> datetime:
-    """Return the start of the period that `attempts` (newest first) covers completely.
+    """Return the start of the period for which `attempts` (newest first) includes every attempt.
 
-    This is `window_seconds` ago, or later if the list was truncated at `limit`.
+    This is `window_seconds` before `now`, or later if the list was truncated at `limit`.
     """
     bound = now - timedelta(seconds=window_seconds)
     return max(bound, attempts[limit - 1].at) if len(attempts) >= limit else bound

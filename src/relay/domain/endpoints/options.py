@@ -17,7 +17,7 @@ from typing import Any, Literal, get_args, get_type_hints
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Option:
-    """The limits and presentation of an endpoint option."""
+    """An endpoint option's allowed range, and how it appears in the API, CLI and console."""
 
     flag: str
     label: str

@@ -39,12 +39,12 @@ class JournalPosition:
 
 
 class Envelope(NamedTuple):
-    """An event and its metadata, before the journal assigns it a position. This is a tuple for speed.
+    """An event and its metadata, before the journal assigns it a position. This is a named tuple for speed.
 
-    `received_at` is the gateway's time in UTC. `checked_us` and `assigned_us` are the microseconds from the request's
-    arrival until it was validated and until it had a receipt ID. `forwarded` holds the headers that are passed on to
-    each attempt (`traceparent`, `tracestate`, `ce-*`), with lowercase names. `hops` counts the Relay installations that
-    the event has already passed through.
+    `received_at` is when the request arrived, in UTC by the gateway's clock. `checked_us` is the time in microseconds
+    from arrival until validation finished, and `assigned_us` is the time until a receipt ID was assigned. `forwarded`
+    holds the headers that are passed on to each attempt (`traceparent`, `tracestate`, `ce-*`), with lowercase names.
+    `hops` counts the Relay installations that the event has already passed through.
     """
 
     receipt_id: UUID

@@ -1,7 +1,7 @@
 """Receipt outcomes and timelines.
 
-A receipt closes once, when none of its deliveries is outstanding. Its timeline never runs backward, even if clocks
-disagree.
+A receipt is closed exactly once, when it has no outstanding deliveries. Times in its timeline never decrease, even if
+the gateway's and the database's clocks disagree.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ class ReceiptOutcome(StrEnum):
     CLOSED_INCOMPLETE = "closed_incomplete"
     """A user discarded the remaining dead letters."""
     EXPIRED = "expired"
-    """Retention removed the receipt while it was still open."""
+    """The receipt was still open when its retention period ended."""
 
 
 class Boundary(StrEnum):
@@ -72,7 +72,9 @@ _RANK = {what: rank for rank, what in enumerate(_INGEST_STEPS)}
 
 @dataclass(frozen=True, slots=True)
 class TimelineEvent:
-    """A timestamped step in a receipt's history. `consumer` is None if it applies to the whole event."""
+    """A timestamped step in a receipt's history. `consumer` names the endpoint, or is None if the step applies to the
+    whole event.
+    """
 
     what: TimelineWhat
     at: datetime
@@ -115,5 +117,5 @@ def timeline(received_at: datetime, moments: Iterable[TimelineEvent]) -> tuple[T
 
 
 def _sort_key(moment: TimelineEvent) -> tuple[int, datetime, bool]:
-    """Sort the ingest steps first, then by time, with the closing entry last among ties."""
+    """Return a sort key that puts the ingest steps first and orders the rest by time. In a tie, `closed` comes last."""
     return _RANK.get(moment.what, len(_INGEST_STEPS)), moment.at, moment.what is TimelineWhat.CLOSED

@@ -49,7 +49,7 @@ def check_pattern(text: str) -> str:
 
 @dataclass(frozen=True, slots=True)
 class Rule:
-    """An endpoint's subscription to its tenant's events whose type matches any of the patterns."""
+    """A routing rule. It subscribes an endpoint to the tenant's events whose event type matches any of `patterns`."""
 
     endpoint_id: UUID
     consumer: str
@@ -95,7 +95,10 @@ class RuleSet:
         return self._tenants.get(tenant, _NO_RULES).positions.keys()
 
     def with_changes(self, version: int, rules: Iterable[Rule], removed: Iterable[tuple[str, UUID]] = ()) -> RuleSet:
-        """Return a copy with `rules` replaced in place or appended, and without the `removed` (tenant, endpoint) pairs.
+        """Return a copy of the rule set with changes applied.
+
+        Each rule in `rules` replaces its endpoint's existing rule, or is appended if there is none. `removed` lists the
+        (tenant, endpoint ID) pairs whose rules are deleted.
 
         Only the affected tenants are rebuilt. Copying the table for the others takes about 2 ms per 100,000 tenants.
         """
@@ -114,7 +117,11 @@ class RuleSet:
 
 
 class _TenantRules:
-    """One tenant's rules, with a lazy index from each pattern to the positions of its endpoints' first rules."""
+    """One tenant's rules, with an index that is built on first use.
+
+    The index maps each pattern to positions in `rules`. An endpoint with several rules is represented by the position
+    of its first rule.
+    """
 
     __slots__ = ("_places", "rules")
 

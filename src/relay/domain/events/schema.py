@@ -43,7 +43,7 @@ def parse_version(text: str) -> int:
 
 
 def parse_schema_name(text: str) -> SchemaName:
-    """Parse a name such as `invoice.paid/v3`, or raise `InvalidSchemaName`. The type may itself contain slashes."""
+    """Parse a name such as `invoice.paid/v3`, or raise `InvalidSchemaName`. The event type may contain slashes."""
     event_type, slash, number = text.rpartition("/")
     try:
         if slash:

@@ -1,10 +1,11 @@
 """Check a JSON Schema against Relay's limits before it is compiled, and estimate its validation cost.
 
-A schema must not have external references, or reference cycles that never descend into the data. It must also stay
-small when all references are expanded. The compiler checks the keywords themselves.
+A schema must not have external references, or reference cycles that would validate the same value forever. It must also
+stay small when all references are expanded. The schema compiler, not this module, checks that each keyword is valid.
 
-A schema with a bounded weight visits each part of the data at most that many times, so its cost is at most the weight
-times the data size. See JSON Schema 2020-12 Core, sections 8.2, 10.2 and 10.3.
+A schema's weight estimates its number of keywords and values after references are expanded. For most schemas,
+validation costs at most the weight times the data size; `SchemaCost` lists the exceptions. See JSON Schema 2020-12
+Core, sections 8.2, 10.2 and 10.3.
 """
 
 from __future__ import annotations
@@ -100,13 +101,16 @@ def analyze_schema(schema: object) -> SchemaCost:
     if not isinstance(schema, dict):
         if isinstance(schema, bool):
             return SchemaCost(1, is_bounded=True)
-        raise InvalidSchema("", "a schema must be an object, true or false")
+        raise InvalidSchema("", "a schema must be a JSON object or a boolean")
     _check_depth(schema)
     return _Analysis(schema).run()
 
 
 class _Analysis:
-    """The analysis of one schema. Subschemas are keyed by `id()`, because each object occurs only once."""
+    """The state for analyzing one schema.
+
+    Subschemas are keyed by `id()`. This is safe because parsed JSON never contains the same Python dict twice.
+    """
 
     def __init__(self, root: dict[str, object]) -> None:
         self._root = root
@@ -152,7 +156,7 @@ class _Analysis:
                 yield from self._descendants(child.pointer, child.schema)
 
     def _reject_cycles(self) -> None:
-        """Raise `InvalidSchema` if a schema leads back to itself while applied to the same data."""
+        """Raise `InvalidSchema` if a cycle of references would validate the same value forever."""
         done: set[int] = set()
         for start, schema in self._subschemas():
             if id(schema) in done:
@@ -177,7 +181,9 @@ class _Analysis:
         return (each for each in self._applied(pointer, schema) if each.in_place)
 
     def _applied(self, pointer: str, schema: dict[str, object]) -> Iterator[_Child]:
-        """Yield the subschemas and reference targets that a schema applies."""
+        """Yield the direct subschemas and reference targets that take part in validation. This excludes `$defs`
+        entries.
+        """
         yield from (child for child in _children(pointer, schema) if child.in_place is not None)
         for keyword in _REFERENCES:
             if keyword in schema:
@@ -298,7 +304,7 @@ def _own_weight(schema: dict[str, object]) -> int:
 
 
 def _pattern_weight(pattern: str) -> int:
-    """Return an upper bound on the states of the pattern's automaton, counting a character class as one."""
+    """Estimate a regular expression's cost as its length multiplied by each of its `{m,n}` repetition counts."""
     weight = 1 + len(pattern)
     for minimum, maximum in _REPEATED.findall(pattern):
         weight *= max(int(minimum), int(maximum or 0), 1)

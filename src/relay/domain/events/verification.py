@@ -47,15 +47,17 @@ class ViolationKind(StrEnum):
 
 
 VIOLATION_DESCRIPTIONS: Mapping[ViolationKind, str] = {
-    ViolationKind.MISSING_POSITION: "a position below the partition's head that has no event and was not pruned",
+    ViolationKind.MISSING_POSITION: "a gap in the journal: an assigned position that has no event and was not pruned",
     ViolationKind.DUPLICATE_POSITION: "a position that is used by more than one event",
-    ViolationKind.STRAY_POSITION: "an unassigned position: above the head, below 1 or in an unknown partition",
+    ViolationKind.STRAY_POSITION: "an event at a position that is below 1, not yet assigned or in an unknown partition",
     ViolationKind.PRUNED_POSITION: "an event that still exists although its position is recorded as pruned",
     ViolationKind.HASH_MISMATCH: "an event whose payload does not match the hash recorded at ingest",
-    ViolationKind.WRONG_DAY: "an event stored under a different day than its receipt ID, so lookups miss it",
+    ViolationKind.WRONG_DAY: (
+        "an event stored under a day that does not match the date in its receipt ID, so lookups miss it"
+    ),
     ViolationKind.EVENT_WITHOUT_RECEIPT: "an event without a receipt, so its expected number of deliveries is unknown",
     ViolationKind.RECEIPT_WITHOUT_EVENT: "a receipt whose event is not in the journal although its day was not pruned",
-    ViolationKind.RECEIPT_DIFFERS: "a receipt whose tenant, day, type or event ID differs from its event's",
+    ViolationKind.RECEIPT_DIFFERS: "a receipt whose tenant, day, event type or event ID does not match its event",
     ViolationKind.MISSING_DELIVERIES: "an event with fewer deliveries than its receipt expects",
     ViolationKind.SURPLUS_DELIVERIES: "an event with more deliveries than its receipt expects",
     ViolationKind.COUNTERS_DIFFER: "a receipt whose acknowledged or discarded count does not match its deliveries",
@@ -69,18 +71,28 @@ VIOLATION_DESCRIPTIONS: Mapping[ViolationKind, str] = {
     ViolationKind.DELIVERY_WITHOUT_ENDPOINT: (
         "a delivery to an endpoint that never existed or belongs to another tenant"
     ),
-    ViolationKind.IMPOSSIBLE_STATE: "a delivery in a state that no transition produces, where it may be stuck",
-    ViolationKind.VOID_MISMATCH: "a void delivery of an event that is not void, or the reverse",
-    ViolationKind.LEFTOVER_RECEIPT: "a receipt from a pruned day that is still pending or remains a day after pruning",
-    ViolationKind.LEFTOVER_DELIVERY: "a delivery from a pruned day that is pending or remains a day after pruning",
+    ViolationKind.IMPOSSIBLE_STATE: "a delivery in an invalid state, where it may be stuck",
+    ViolationKind.VOID_MISMATCH: (
+        "a delivery that is marked void (not confirmed by the quorum) while its event is not, or the reverse"
+    ),
+    ViolationKind.LEFTOVER_RECEIPT: (
+        "a receipt whose day was pruned, but which is still pending or was not deleted within a day"
+    ),
+    ViolationKind.LEFTOVER_DELIVERY: (
+        "a delivery whose day was pruned, but which is still pending or was not deleted within a day"
+    ),
     ViolationKind.KEY_WITHOUT_EVENT: "an unexpired idempotency key whose event is missing or belongs to another source",
 }
-"""Descriptions for the documentation and the CLI."""
+"""A description of each kind of violation, for the documentation and the CLI."""
 
 
 @dataclass(frozen=True, slots=True)
 class Violation:
-    """One violation: its location, the number of items affected and the deliveries left unaccounted for."""
+    """An integrity violation found at `location`.
+
+    `count` is greater than 1 if the violation covers a range of journal positions. `deliveries` is the number of
+    deliveries that it leaves unaccounted for.
+    """
 
     kind: ViolationKind
     location: str
@@ -90,10 +102,11 @@ class Violation:
 
 @dataclass(frozen=True, slots=True)
 class VerificationCounts:
-    """Totals from a verification. Void events and their deliveries count only toward `void`.
+    """Totals from a verification.
 
-    `matched` is the number of deliveries that the receipts expect. `dead` includes `discarded`. `no_route` counts
-    events that matched no endpoint.
+    `void` counts the events that the quorum did not confirm. Those events and their deliveries are excluded from the
+    other totals. `matched` is the number of deliveries that the receipts expect. `dead` includes `discarded`.
+    `no_route` counts events that matched no endpoint.
     """
 
     events: int = 0
@@ -125,10 +138,10 @@ class VerificationCounts:
 
 @dataclass(frozen=True, slots=True)
 class PartitionSummary:
-    """A summary of the positions in one partition.
+    """A summary of the positions in one journal partition.
 
-    `first` and `last` are None if it has no events. `gaps` counts the ranges that are missing without having been
-    pruned. `missing` and `pruned` count positions.
+    `first` and `last` are None if the partition has no events. `missing` counts the positions that have no event and
+    were not pruned, and `gaps` counts the contiguous ranges that they form. `pruned` counts the pruned positions.
     """
 
     partition: int
@@ -190,7 +203,6 @@ class VerificationBuilder:
                 locations.append(violation.location)
 
     def build(self, partitions: Sequence[PartitionSummary]) -> VerificationReport:
-        """Return the final report."""
         faults = (
             ViolationSummary(kind, self._counts[kind], tuple(self._locations[kind]))
             for kind in ViolationKind

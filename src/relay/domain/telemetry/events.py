@@ -92,7 +92,7 @@ class RequestFailed:
 
 @dataclass(frozen=True, slots=True)
 class RequestServed:
-    """An ingest request finished after `seconds`, with any status. `trace` is used only for spans."""
+    """An ingest request finished, successfully or not, after `seconds`. `trace` is used only to build spans."""
 
     seconds: float
     trace: RequestTrace | None = None
@@ -100,7 +100,7 @@ class RequestServed:
 
 @dataclass(frozen=True, slots=True)
 class EventsAccepted:
-    """The new events of one request were stored durably. `unrouted` of them matched no rule."""
+    """The new events in a request were stored durably. `unrouted` counts those that matched no routing rule."""
 
     count: int
     deliveries: int
@@ -123,33 +123,38 @@ class AppendCommitted:
 
 @dataclass(frozen=True, slots=True)
 class QuorumFailed:
-    """An append was not confirmed in time, or was rejected because an earlier one is still unconfirmed."""
+    """The quorum did not confirm a journal write in time, or the write was rejected because an earlier one is still
+    unconfirmed.
+    """
 
     events: int
 
 
 @dataclass(frozen=True, slots=True)
 class JournalCouldNotWrite:
-    """The database rejected an append because its disk is full or it is a standby."""
+    """The database rejected a journal write because the server is out of disk space or is a standby."""
 
 
 @dataclass(frozen=True, slots=True)
 class QuorumLost:
-    """The quorum stopped confirming the journal, so no events are accepted."""
+    """Too few database servers are confirming journal writes, so no events are accepted."""
 
     why: str
 
 
 @dataclass(frozen=True, slots=True)
 class QuorumRegained:
-    """The quorum is confirming the journal again after an outage of `seconds`."""
+    """Enough database servers are confirming journal writes again, after an outage that lasted `seconds`."""
 
     seconds: float
 
 
 @dataclass(frozen=True, slots=True)
 class DurabilityKnown:
-    """A 202 now waits for `confirmed` copies out of the number in `of`."""
+    """The number of database servers that must store an event before Relay returns 202 was determined or changed.
+
+    `confirmed` is the required number, and `of` is the total number of servers.
+    """
 
     confirmed: int
     of: int
@@ -169,7 +174,10 @@ class DeliveriesClaimed:
 
 @dataclass(frozen=True, slots=True)
 class AttemptsRecorded:
-    """One transaction recorded these attempts in `seconds`. `counts` includes outcome classes with a count of zero."""
+    """A batch of attempts was recorded in one transaction, which took `seconds`.
+
+    `counts` has an entry for every outcome class, even if its count is zero.
+    """
 
     attempts: tuple[AttemptTelemetry, ...]
     counts: dict[OutcomeClass, int]
@@ -185,7 +193,10 @@ class RetriesScheduled:
 
 @dataclass(frozen=True, slots=True)
 class LaneFoundClosed:
-    """A limit is deferring an endpoint's due deliveries. It is emitted once each time the endpoint becomes blocked."""
+    """An endpoint's due deliveries are being postponed, for example by its rate limit or circuit breaker.
+
+    This event is emitted once each time the endpoint becomes blocked.
+    """
 
     consumer: str
     reason: DeferralReason
@@ -193,7 +204,7 @@ class LaneFoundClosed:
 
 @dataclass(frozen=True, slots=True)
 class DeferralsRecorded:
-    """Finished deferrals were recorded as attempts of the class `deferred`."""
+    """Deferrals that have ended were added to the attempt history with the outcome class `deferred`."""
 
     count: int
 
@@ -219,7 +230,10 @@ class SendsFailedHere:
 
 @dataclass(frozen=True, slots=True)
 class DeliveryMetBug:
-    """An unexpected exception interrupted a delivery. It returns to its queue immediately or when its lease expires."""
+    """An unexpected exception interrupted a delivery.
+
+    The delivery is requeued immediately or when its lease expires.
+    """
 
     delivery_id: UUID
     consumer: str
@@ -228,7 +242,7 @@ class DeliveryMetBug:
 
 @dataclass(frozen=True, slots=True)
 class PermitsAwaited:
-    """The claimer waited `seconds` for a free concurrency slot in its process."""
+    """The dispatcher waited `seconds` for a free concurrency slot before claiming more deliveries."""
 
     seconds: float
 
@@ -242,14 +256,14 @@ class InFlightChanged:
 
 @dataclass(frozen=True, slots=True)
 class ClockCompared:
-    """The local clock was compared with the database's. `ahead_seconds` is negative if it is behind."""
+    """The local clock was compared with the database's. `ahead_seconds` is negative if the local clock is behind."""
 
     ahead_seconds: float
 
 
 @dataclass(frozen=True, slots=True)
 class LeasesLost:
-    """Outcomes arrived after their leases were lost, so they were recorded but had no effect."""
+    """Attempts finished after their leases were lost, so they were recorded but did not change their deliveries."""
 
     count: int
     delivery_ids: tuple[UUID, ...] = ()
@@ -266,7 +280,8 @@ class LeasesReaped:
 class DeadLettered:
     """Deliveries were moved to the dead-letter queue.
 
-    `consumer` is empty if no rule matched. `delivery_ids` is set only if no attempt's log entry has the IDs.
+    `consumer` is empty if no routing rule matched. `delivery_ids` is set only if the IDs are not already logged with an
+    attempt.
     """
 
     consumer: str
@@ -292,7 +307,7 @@ class DeliveriesAcked:
 
 @dataclass(frozen=True, slots=True)
 class ReceiptsRedriven:
-    """Receipts were re-driven, on request or by the reconciler."""
+    """Receipts were re-driven, either on request or because an explicit acknowledgment timed out."""
 
     count: int
 
@@ -315,7 +330,7 @@ class BreakerMoved:
 
 @dataclass(frozen=True, slots=True)
 class LaneHeld:
-    """An endpoint returned 429 and is on hold for `seconds`."""
+    """An endpoint returned 429, so sending to it is paused for `seconds`."""
 
     consumer: str
     seconds: float
@@ -323,7 +338,7 @@ class LaneHeld:
 
 @dataclass(frozen=True, slots=True)
 class EndpointDisabled:
-    """An endpoint reported that it is gone, so its deliveries are on hold until you resume it."""
+    """An endpoint reported that it no longer exists, so it was disabled until you resume it."""
 
     consumer: str
     reason: str
@@ -339,12 +354,12 @@ class BrokerModeChanged:
 
 @dataclass(frozen=True, slots=True)
 class BrokerEmptied:
-    """The broker lost its data in a restart, flush, eviction or failover. The deliveries are announced again."""
+    """The broker lost its data in a restart, flush, eviction or failover. Due deliveries are published to it again."""
 
 
 @dataclass(frozen=True, slots=True)
 class BrokerEntriesDropped:
-    """Foreign or corrupt entries were removed from the broker's stream."""
+    """Entries that are corrupt or were not written by Relay were removed from the broker's stream."""
 
     count: int
 
@@ -361,7 +376,10 @@ class LoopStarted:
 
 @dataclass(frozen=True, slots=True)
 class LoopSucceeded:
-    """A loop finished an iteration that processed `handled` rows. `whole` is false if some work is still blocked."""
+    """A background loop finished an iteration that processed `handled` rows.
+
+    `whole` is false if an earlier error still prevents part of the loop's work.
+    """
 
     loop: Loop
     handled: int = 0
@@ -370,9 +388,9 @@ class LoopSucceeded:
 
 @dataclass(frozen=True, slots=True)
 class LoopHeldUp:
-    """An infrastructure error, such as a database outage, blocked a loop, which retries in `restart_seconds`.
+    """A background loop hit an infrastructure error, such as a database outage, and retries in `restart_seconds`.
 
-    It is emitted on every try. `reason` must not be used as a metric label.
+    This event is emitted after every failed try. `reason` must not be used as a metric label.
     """
 
     loop: Loop
@@ -398,7 +416,7 @@ class LoopStopped:
 
 @dataclass(frozen=True, slots=True)
 class LogLinesDropped:
-    """Log lines were dropped because the reader is too slow or the disk is full."""
+    """Log lines were dropped because the process that reads the log output is too slow or the disk is full."""
 
     count: int
 
@@ -489,7 +507,9 @@ EVENT_TYPES: tuple[type[TelemetryEvent], ...] = get_args(TelemetryEvent)
 """Every event class, so that tests can check that each listener handles them all."""
 
 Listener = Callable[[TelemetryEvent], None]
-"""Receives events synchronously and in order. It runs in the emitter's task, so it must not block or raise."""
+"""A callback that receives telemetry events synchronously and in order. It runs in the task that emits the event, so it
+must not block or raise.
+"""
 
 
 _OUTCOME_CLASS = attrgetter("outcome_class")

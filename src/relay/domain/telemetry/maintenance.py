@@ -18,16 +18,18 @@ class DayTable(StrEnum):
 
 
 IDLE_TO_WORK_RATIO = 19.0
-"""A polling loop waits this many times as long as its last poll took, so it spends at most a twentieth of the time
-polling. Polls slow down when an old snapshot keeps dead rows from being vacuumed.
+"""Ratio of a polling loop's wait time to the duration of its last poll.
+
+A ratio of 19 limits polling to 5% of the time. This matters when polls become slow, as they do when an old database
+snapshot prevents dead rows from being vacuumed.
 """
 
 
 def poll_delay(duration: float, *, interval: float, maximum: float, previous_duration: float = math.inf) -> float:
-    """Return the seconds to wait after a poll: `interval` while polls are fast, and at most `maximum`.
+    """Return the seconds to wait after a poll. The wait grows from `interval` to `maximum` as polls get slower.
 
-    The shorter of the last two durations is used. Real slowness persists, whereas a single slow poll usually means that
-    the process or database stalled, which leaves more work to do.
+    The wait is based on the shorter of the last two poll durations, so a single slow poll does not lengthen it. One
+    slow poll usually means that the process or database stalled briefly and now has work to catch up on.
     """
     return min(max(interval, IDLE_TO_WORK_RATIO * min(duration, previous_duration)), maximum)
 
@@ -58,7 +60,7 @@ class QueueMeasured:
 
 @dataclass(frozen=True, slots=True)
 class ReportingEnded:
-    """Another process took over measuring the queue, so this one's measurements no longer apply."""
+    """Another process took over measuring the queue, so this process's measurements are out of date."""
 
 
 # Retention events.
@@ -66,7 +68,7 @@ class ReportingEnded:
 
 @dataclass(frozen=True, slots=True)
 class DaysDropped:
-    """Retention dropped `count` daily partitions of a table."""
+    """`count` daily partitions of a table were dropped because their retention period ended."""
 
     table: DayTable
     count: int
@@ -74,7 +76,10 @@ class DaysDropped:
 
 @dataclass(frozen=True, slots=True)
 class EventsPruned:
-    """Retention deleted `count` events of one day and kept `kept` that are pending, dead-lettered or too recent."""
+    """`count` of a day's events were deleted because their retention period ended.
+
+    `kept` counts the events that remain because they are pending, dead-lettered or too recent.
+    """
 
     day: str
     count: int
@@ -86,9 +91,10 @@ class EventsPruned:
 
 @dataclass(frozen=True, slots=True)
 class BrokerStrangersFound:
-    """The broker announced deliveries that are not in this database.
+    """The broker's stream contained deliveries that are not in this database.
 
-    Another installation uses or used the same stream. Each then consumes the other's messages, which delays deliveries.
+    This means that another Relay installation uses or used the same stream. Installations that share a stream consume
+    each other's messages, which delays deliveries.
     """
 
     count: int

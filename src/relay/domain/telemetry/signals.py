@@ -3,8 +3,9 @@
 Commit latency is kept in a logarithmic histogram. Between `MIN_SECONDS` and `MAX_SECONDS`, a percentile's relative
 error is less than `BUCKET_RATIO - 1`.
 
-A day's range runs from the 5th to the 95th percentile of its intervals, which last 5 minutes (15 for dead letters). The
-normal range runs from the median daily low to the median daily high over 30 days, so a few bad days do not shift it.
+Each signal has one value per 5-minute interval (15 minutes for dead letters). A day's low and high are the 5th and 95th
+percentiles of those values. The normal range runs from the median daily low to the median daily high over 30 days, so a
+few bad days do not shift it.
 """
 
 from __future__ import annotations
@@ -35,7 +36,7 @@ BUCKET_RATIO = math.pow(10, 1 / _BUCKETS_PER_DECADE)
 BOUNDS: tuple[float, ...] = tuple(
     MIN_SECONDS * math.pow(BUCKET_RATIO, index) for index in range(5 * _BUCKETS_PER_DECADE + 1)
 )
-"""The buckets' upper bounds in seconds. One more bucket holds longer times."""
+"""The upper bounds of the histogram's buckets, in seconds. A final overflow bucket holds longer durations."""
 
 BUCKETS = len(BOUNDS) + 1
 
@@ -87,8 +88,8 @@ class NormalRange:
 def dead_letter_verdict(count: int, reasons: Iterable[DeadReason]) -> SignalVerdict:
     """Return the severity of an endpoint's new dead letters.
 
-    Any unrouted event is critical, because it stays undelivered until a rule is added. Any blocked address is at least
-    a warning.
+    An unrouted event is always critical, because it stays undelivered until a routing rule is added. A delivery that
+    the egress policy blocked is at least a warning.
     """
     distinct = set(reasons)
     if DeadReason.NO_ROUTE in distinct:

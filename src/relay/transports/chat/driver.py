@@ -41,9 +41,9 @@ CHAT_DEFAULTS: Mapping[str, object] = {
 }
 """The default options of chat endpoints.
 
-With one message in flight, a rate-limiting platform returns one 429 instead of many, and messages arrive in order
-unless one is retried. The rate is slightly below Discord's limit per webhook, because each 429 counts toward an IP ban.
-Rate limiting can last for hours during a backlog, so retries span a day.
+Only one message is sent at a time. A platform that is rate limiting therefore returns one 429 instead of many, and
+messages arrive in order unless one is retried. The rate is slightly below Discord's limit per webhook, because each 429
+counts toward an IP ban. Rate limiting can last for hours during a backlog, so retries span a day.
 """
 
 _SCHEME = re.compile(r"([A-Za-z][A-Za-z0-9+.-]*)://")
@@ -54,7 +54,7 @@ class ChatDriver(TransportDriver):
 
     name: Transport
     public_urls: tuple[str, ...]
-    """The platform's public base URLs. Their subdomains also match."""
+    """The platform's public base URLs. URLs on their subdomains are also treated as belonging to the platform."""
     url_help: str
     """The error message for an invalid chat URL."""
     token_format: re.Pattern[str]
@@ -83,7 +83,7 @@ class ChatDriver(TransportDriver):
 
     @abstractmethod
     def interpret(self, result: SendResult) -> SendResult:
-        """Return the result with the error details, retry delay and status from the platform's response body."""
+        """Add the error details, retry delay and status from the platform's response body to the result."""
 
     def has_scheme(self, url: str) -> bool:
         scheme = _SCHEME.match(url)
@@ -100,7 +100,7 @@ class ChatDriver(TransportDriver):
         """Return the secret part of a token, or raise `InvalidSecret` with a message that omits the token."""
         match = self.token_format.fullmatch(text) if len(text) <= MAX_TOKEN_LENGTH else None
         if match is None:
-            raise InvalidSecret(f"{self.credential_help}; at most {MAX_TOKEN_LENGTH} characters")
+            raise InvalidSecret(f"{self.credential_help}; the maximum length is {MAX_TOKEN_LENGTH} characters")
         return match["secret"]
 
     def reject_token_in_url(self, target: ParsedUrl, platforms: Platforms) -> EgressRejection | None:
@@ -170,7 +170,7 @@ class ChatDriver(TransportDriver):
 
 @dataclass(frozen=True, slots=True)
 class ChatDestination:
-    """A chat with the precomputed parts of its requests."""
+    """A chat endpoint, with the parts of its requests that are the same for every delivery."""
 
     driver: ChatDriver
     chat_id: str

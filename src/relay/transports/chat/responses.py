@@ -27,7 +27,7 @@ def json_body(result: SendResult) -> Mapping[str, object]:
 
 
 def with_retry_after(result: SendResult, requested: object) -> SendResult:
-    """Add a `Retry-After` header with the `requested` seconds, rounded up, before the result's other headers.
+    """Prepend a `Retry-After` header to the result's headers. Its value is `requested` seconds, rounded up.
 
     Return the result unchanged if an existing header already asks for at least that long.
     """

@@ -17,10 +17,10 @@ import msgspec
 ELLIPSIS = "\N{HORIZONTAL ELLIPSIS}"
 
 _MAX_PAYLOAD_BYTES = 64 * 1024
-"""How much of a payload is read. This is far more than fits in any message."""
+"""Maximum number of payload bytes to render. This is far more than fits in any message."""
 
 _MAX_INDENT = 8
-"""Deeper levels of nesting are not indented further."""
+"""Maximum indentation level for JSON. Deeper values are not indented further."""
 
 _MAX_CLUSTER_LENGTH = 64
 """Maximum number of code points dropped to avoid splitting a grapheme cluster."""
@@ -44,7 +44,7 @@ def text_length(text: str, unit: LengthUnit) -> int:
 
 
 def truncate(text: str, limit: int, unit: LengthUnit, *, is_whole: bool = True) -> str:
-    """Truncate text to the limit. Add an ellipsis if it is too long or was already incomplete."""
+    """Truncate text to `limit`. An ellipsis is added if the text is too long or `is_whole` is false."""
     if is_whole and text_length(text, unit) <= limit:
         return text
     end = _fitting_length(text, limit - text_length(ELLIPSIS, unit), unit)
@@ -131,7 +131,10 @@ def _fitting_length(text: str, limit: int, unit: LengthUnit) -> int:
 
 
 def _boundary(text: str, end: int) -> int:
-    """Return the last grapheme boundary up to `end`, following the main rules of UAX 29, or `end` if none is near."""
+    """Return the last grapheme cluster boundary at or before `end`, or `end` itself if there is none nearby.
+
+    Only the main rules of Unicode text segmentation (UAX 29) are applied.
+    """
     if end >= len(text):
         return end
     for index in range(end, max(end - _MAX_CLUSTER_LENGTH, 0), -1):

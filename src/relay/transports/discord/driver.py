@@ -38,7 +38,7 @@ _FORUM = "the webhook's channel does not accept plain messages: use a text chann
 
 
 def _interpret(result: SendResult) -> SendResult:
-    """Interpret Discord's responses."""
+    """Add Discord's error message, retry delay and platform status to the result, with advice for known errors."""
     status = result.status_code
     if status in (200, 204):
         return result
@@ -52,7 +52,7 @@ def _interpret(result: SendResult) -> SendResult:
         message = f"{message} ({code})"
     result = with_retry_after(result, body.get("retry_after"))
     if status == 403 and (code == _BLOCKED_CODE or _is_html(result)):
-        advice = "Discord is blocking this machine, not this webhook"
+        advice = "Discord is blocking requests from this server; the webhook itself is not the cause"
         return with_detail(
             with_retry_after(result, _BLOCKED_SECONDS), message, status=PlatformStatus.THROTTLED, advice=advice
         )
@@ -75,8 +75,8 @@ class DiscordDriver(ChatDriver):
     url_help = "use discord:// followed by the webhook ID, such as discord://1234567890123456789"
     token_format = re.compile(r"(?P<secret>[A-Za-z0-9_-]+)")
     credential_help = (
-        "the secret of a Discord endpoint must be the webhook token, which is the last part of its URL: "
-        "letters, digits, _ and -"
+        "the secret of a Discord endpoint must be the webhook token, which is the last part of the webhook "
+        "URL and contains only letters, digits, _ and -"
     )
     log_redaction = ("/webhooks/", re.compile(r"(?P<kept>/webhooks/[0-9]+/)[A-Za-z0-9._~-]+"))
     interpret = staticmethod(_interpret)

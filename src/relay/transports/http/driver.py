@@ -17,7 +17,7 @@ from relay.transports.interface import Platforms, PreparedDestination, Transport
 
 
 class HttpDriver(TransportDriver):
-    """The `http` transport. It supports every option, but rejects URLs that contain a token of one of the `chats`."""
+    """The `http` transport. It supports every endpoint option, but rejects chat platform URLs that contain a token."""
 
     description = "a request to your server"
 

@@ -17,9 +17,10 @@ _TOKEN_IN_PATH = re.compile(r"(?P<kept>/(?:bot[0-9]+:|webhooks/[0-9]+/|services/
 SIGNATURE = re.compile(
     rb"(?P<kept>\b(?:v1[=,]|sha256=))(?:[0-9a-f]{64}|[0-9A-Za-z+/]{43}=|[0-9a-f]{8,63}\Z|[0-9A-Za-z+/]{8,43}\Z)"
 )
-"""Matches a request signature in any of Relay's formats. A leaked signature lets anyone replay the request,
-indefinitely with some formats. A signature cut off at the end of the stored response also matches, because the rest
-might be guessed.
+"""Matches a request signature in any of Relay's formats.
+
+Signatures are redacted because a leaked one lets anyone replay the request, and some formats never expire. The pattern
+also matches a signature that is cut off at the end of the stored response, because the rest might be guessed.
 """
 
 

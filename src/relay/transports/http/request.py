@@ -26,7 +26,7 @@ Headers = tuple[tuple[str, str], ...]
 
 @dataclass(frozen=True, slots=True)
 class HttpDestination:
-    """An HTTP destination with the precomputed parts of its requests.
+    """An HTTP endpoint, with the parts of its requests that are the same for every delivery.
 
     `overlap_signer` signs with both the current secret and the previous secret, if there is one. If `traces` is true, a
     trace that starts with a delivery attempt is marked as sampled.
@@ -59,7 +59,10 @@ class HttpDestination:
 def prepare(
     destination: Destination, *, user_agent: str, timeout_seconds: float, traces: bool = False
 ) -> HttpDestination:
-    """Precompute a destination's requests. Raise `ValueError` if a secret is invalid for the signature profile."""
+    """Precompute the parts of a destination's requests that are the same for every delivery.
+
+    Raises `ValueError` if a secret is invalid for the signature profile.
+    """
     secrets = (destination.secret,)
     signer = prepare_signer(destination.signature, secrets)
     overlap_signer = signer

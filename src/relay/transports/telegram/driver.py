@@ -38,7 +38,7 @@ _CHAT_IS_GONE = re.compile(
     r"|(?:not enough|have no) rights to send|need administrator rights|chat_write_forbidden",
     re.IGNORECASE,
 )
-"""Descriptions of a 400 that concern the chat, and therefore apply to every message."""
+"""Matches the 400 error descriptions that mean the bot cannot post in the chat at all, whatever the message."""
 
 _NO_SUCH_CHAT = (
     "the bot cannot post in this chat: correct the endpoint's URL or add the bot to the chat (as an administrator in a"
@@ -65,7 +65,10 @@ def _interpret(result: SendResult) -> SendResult:
     result = with_retry_after(result, parameters.get("retry_after"))
     moved_to, message = parameters.get("migrate_to_chat_id"), body.get("description")
     if isinstance(moved_to, int):
-        advice = f"the group moved to telegram://{moved_to}: update the endpoint's URL, resume it, then re-drive"
+        advice = (
+            f"the group moved to telegram://{moved_to}: update the endpoint's URL, resume the endpoint, then "
+            "re-drive its dead letters"
+        )
     elif status == 400 and isinstance(message, str) and _CHAT_IS_GONE.search(message):
         advice = _NO_SUCH_CHAT
     else:
