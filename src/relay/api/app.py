@@ -36,7 +36,10 @@ def create_api(
     exposition: Callable[[str], tuple[str, bytes]],
     version: str,
 ) -> FastAPI:
-    """Create the application. `exposition` maps an `Accept` header to the content type and text of the metrics."""
+    """Create the API application.
+
+    `exposition` renders the metrics. It takes an `Accept` header and returns the content type and the body.
+    """
     app = _with_routes(version)
     app.state.deps = deps
     app.state.exposition = exposition

@@ -1,7 +1,7 @@
-"""Authenticate every request under `/v1`, using credentials at least as recent as the request.
+"""Authenticate every request under `/v1` against the latest credentials.
 
-The services enforce scopes and the quorum. This middleware runs the same checks early, so that 401, 403 and 503 take
-precedence over routing and parsing errors.
+The services check the caller's scope and the journal's quorum. This middleware runs the same checks earlier, so that
+401, 403 and 503 take precedence over routing and parsing errors.
 """
 
 from __future__ import annotations
@@ -50,7 +50,10 @@ def required_scope(method: str, path: str) -> Scope | None:
 
 
 class AuthMiddleware:
-    """Stores the caller in the ASGI scope, or raises `ProblemError`."""
+    """Middleware that authenticates a request and stores the caller in the ASGI scope.
+
+    It raises `ProblemError` if the request is rejected.
+    """
 
     def __init__(self, app: ASGIApp, *, deps: ServiceDeps, replay_guard: ReplayGuard, bodies: BodyReader) -> None:
         self._app = app
@@ -105,7 +108,7 @@ def _headers(scope: AsgiScope) -> dict[bytes, bytes]:
 
 
 def _replay(body: bytes, receive: Receive) -> Receive:
-    """Return a `receive` that first yields a body that was already read."""
+    """Return an ASGI `receive` function that returns the already-read `body` before any further messages."""
     pending: list[Message] = [{"type": "http.request", "body": body, "more_body": False}]
 
     async def replay() -> Message:

@@ -15,7 +15,10 @@ from relay.web.problems import ErrorCode
 
 router = APIRouter(tags=["health"])
 
-_FOR = "Use `intake` in load balancers. It checks only whether events can be accepted, and ignores deliveries."
+_FOR = (
+    "Set to `intake` for load balancer health checks. Relay then checks only whether it can accept events, not "
+    "whether it can deliver them."
+)
 _METRICS = {"schema": {"type": "string"}, "example": "idempotent_replays_total 0.0\n"}
 _NOT_READY = {
     "ready": False,
@@ -65,7 +68,7 @@ async def readyz(
     response_class=Response,
     responses={
         200: {
-            "description": "Metrics in the format that `Accept` requests.",
+            "description": "The metrics, in the format requested by the `Accept` header.",
             "content": {"text/plain": _METRICS, "application/openmetrics-text": _METRICS},
         }
     },

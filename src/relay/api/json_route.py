@@ -1,6 +1,6 @@
-"""Routes that read a JSON body with a size limit, and reject bad bodies in the same order as ingest.
+"""Route classes that read a JSON body with a size limit. They check the body in the same order as the ingest routes.
 
-FastAPI's own reader has no limit, accepts NaN and returns 500 for an unknown charset.
+They replace FastAPI's body reader, which has no size limit, accepts NaN and returns 500 for an unknown charset.
 """
 
 from __future__ import annotations
@@ -22,10 +22,11 @@ from relay.web.problems import ErrorCode, reject
 
 
 class JsonRoute(APIRoute):
-    """An API route. It requires the `ErrorMiddleware` middleware and a `BodyReader` in the application state.
+    """An API route that validates its JSON body before FastAPI handles the request.
 
-    The body is optional if its parameter has a default. `NO_OBJECT` is the error code for a null body, and `NO_BODY` is
-    the message for a missing one.
+    The application must use `ErrorMiddleware` and have a `BodyReader` in its state. The body is optional if the
+    handler's body parameter has a default. `NO_OBJECT` is the error code for a null body, and `NO_BODY` is the error
+    message for a missing body.
     """
 
     NO_OBJECT: ClassVar[ErrorCode] = ErrorCode.INVALID
@@ -72,7 +73,7 @@ class JsonRoute(APIRoute):
 
 
 class FilterRoute(JsonRoute):
-    """A route whose body is a filter. Validation errors are `bad_filter`, as they are in a query string."""
+    """A route whose body is a filter. An invalid body returns `bad_filter`, like an invalid query string."""
 
     NO_OBJECT = ErrorCode.BAD_FILTER
     NO_BODY = "The request has no body. Send a JSON object with a filter, or {} to select everything."

@@ -69,11 +69,12 @@ class Router:
         route_class: type[APIRoute] = JsonRoute,
         raw: bool = False,
     ) -> Callable[[F], F]:
-        """Register a handler. The first sentence of its docstring is the summary, and the rest is the description.
+        """Register a route handler.
 
-        `operation_id` is part of the released interface. Pass the use case's `scope`, so that a request without it is
-        rejected before its body is read. If `errors` includes `bad_filter`, unknown query parameters are rejected.
-        `raw` means that `responses` describes the content type.
+        The first sentence of the handler's docstring becomes the OpenAPI summary, and the rest becomes the description.
+        `operation_id` is public and must not change. `scope` is the scope that the use case requires. A caller that
+        lacks it is rejected before the body is parsed. If `errors` includes `bad_filter`, unknown query parameters are
+        rejected. Set `raw` if `responses` declares its own content type.
         """
         method, path = request_line.split()
         if method not in READ_METHODS:

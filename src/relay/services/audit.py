@@ -40,7 +40,7 @@ class AuditChange(BaseModel):
 
 
 class AuditShown(BaseModel):
-    """A record of a change, re-drive or discard."""
+    """An audit log entry for a configuration change, a re-drive or a discarded dead letter."""
 
     id: EntryText
     at: Timestamp
@@ -52,7 +52,7 @@ class AuditShown(BaseModel):
         description="The id of the affected resource. Null for bulk operations that are not limited to one receipt.",
         examples=[EXAMPLE_ENDPOINT],
     )
-    name: str | None = Field(description="The resource's name at the time.", examples=["ledger"])
+    name: str | None = Field(description="The resource's name when the entry was recorded.", examples=["ledger"])
     changes: list[AuditChange]
     details: dict[str, Any] = Field(description="Additional details, such as request parameters and counts.")
 
@@ -94,7 +94,8 @@ class AuditQuery(PageQuery):
     since: TimestampInput | None = Field(None, description="Only entries at or after this time (RFC 3339).")
     until: TimestampInput | None = Field(None, description="Only entries before this time (RFC 3339).")
     tenant: FilterText | None = Field(
-        None, description="Operators only: a current or removed tenant, or `*` for all tenants."
+        None,
+        description="Filter by a current or removed tenant, or use `*` for all tenants. For operators only.",
     )
 
 

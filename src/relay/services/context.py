@@ -1,7 +1,7 @@
-"""The rules that apply to every use case: authorization, tenant scoping, audit and the quorum wait.
+"""The rules shared by all use cases: authorization, tenant scoping, audit logging and waiting for the quorum.
 
-Callers hold a `Client`, but the body of a use case needs a `Context`. Only the `@query` and `@command` decorators turn
-one into the other, so a function that lacks a decorator cannot be called with a client.
+Callers pass a `Client`, but a use case's function takes a `Context`. Only the `@query` and `@command` decorators
+convert a `Client` to a `Context`, so a use case cannot skip these rules by accident.
 """
 
 from __future__ import annotations
@@ -35,7 +35,9 @@ R = TypeVar("R")
 logger = logging.getLogger(__name__)
 
 UNAVAILABLE = Problem(ErrorCode.DATABASE_UNAVAILABLE, "The database did not respond. Try again shortly.")
-_NO_QUORUM = Problem(ErrorCode.JOURNAL_QUORUM, "The journal has no quorum, so nothing is changed. Try again shortly.")
+_NO_QUORUM = Problem(
+    ErrorCode.JOURNAL_QUORUM, "The journal has no quorum, so Relay cannot accept changes. Try again shortly."
+)
 _UNCONFIRMED = Problem(
     ErrorCode.JOURNAL_QUORUM,
     "The change was made, but too few replicas confirmed it in time, so it may be lost."
@@ -45,9 +47,9 @@ _UNCONFIRMED = Problem(
 
 @dataclass(frozen=True, slots=True)
 class Client:
-    """An authenticated caller's handle on the services. It is the first argument of every use case.
+    """An authenticated caller and the service dependencies. Every use case takes a `Client` as its first argument.
 
-    `selected_tenant` is the tenant that the caller chose explicitly, as with the `Relay-Tenant` header.
+    `selected_tenant` is the tenant that the caller chose explicitly, for example with the `Relay-Tenant` header.
     """
 
     deps: ServiceDeps
@@ -56,7 +58,10 @@ class Client:
 
 
 class Context:
-    """One authorized call. Its `endpoints`, `schemas` and `credentials` stores record changes in the audit log."""
+    """The context of one authorized call to a use case.
+
+    Changes made through `endpoints`, `schemas` and `credentials` are recorded in the audit log.
+    """
 
     def __init__(self, client: Client) -> None:
         self.deps = client.deps
@@ -86,9 +91,9 @@ class Context:
         return ids.uuid7(int(runtime.now().timestamp() * 1000), runtime.entropy(ids.ENTROPY_BYTES))
 
     def resolve_tenant(self, requested: str | None, reject: Callable[[str, str], ProblemError]) -> str:
-        """Return the tenant named in a `tenant` argument, or the caller's own. Only operators may name another.
+        """Return the `requested` tenant, or the caller's tenant by default. Only operators can request another tenant.
 
-        Raise `reject(field, detail)` if the caller also selected a different tenant, because one must be a mistake.
+        Raise `reject(field, detail)` if `requested` conflicts with the tenant in the `Relay-Tenant` header.
         """
         if requested is None:
             return self.tenant
@@ -130,27 +135,27 @@ class _Decorator:
 
 
 def query(scope: Scope = Scope.READ) -> _Decorator:
-    """Declare a use case that changes nothing."""
+    """Declare a read-only use case."""
     return _Decorator(scope, waits_for_quorum=False)
 
 
 def command(scope: Scope = Scope.ADMIN, *, confirms_itself: bool = False) -> _Decorator:
-    """Declare a use case that changes something. It returns only after the quorum has confirmed the change."""
+    """Declare a use case that writes data. The use case returns only after the quorum has confirmed the write."""
     return _Decorator(scope, waits_for_quorum=not confirms_itself)
 
 
 def require_quorum(barrier: Barrier) -> None:
-    """Raise `ProblemError` if the quorum is known to be missing."""
+    """Raise `ProblemError` if the journal is known to have no quorum."""
     if barrier.standbys_needed and barrier.missing is not None:
         raise ProblemError(_NO_QUORUM)
 
 
 @asynccontextmanager
 async def _confirmed(barrier: Barrier) -> AsyncIterator[None]:
-    """Wait until the standbys of the server that made the block's changes have confirmed them.
+    """Run the `with` block, then wait until enough standbys have confirmed its writes.
 
-    A primary that was frozen during a failover briefly keeps accepting writes, and an idle connection may lead to it.
-    Those writes are lost, so the confirmation must be for the timeline that they were made on.
+    After a failover, the old primary may briefly accept writes on existing connections, and those writes are lost. To
+    detect this, the confirmation must come from the same PostgreSQL timeline as the writes.
     """
     if not barrier.standbys_needed:
         yield

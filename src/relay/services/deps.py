@@ -38,8 +38,9 @@ from relay.web.auth.authenticator import Authenticator
 class EndpointLimits:
     """Installation-wide defaults and limits for endpoint options.
 
-    `in_flight` is the default for `max_in_flight`, and `max_in_flight` is its maximum. `max_timeout_seconds` leaves
-    enough of the lease to record an attempt's result. `retry` is the policy that an endpoint's own settings override.
+    `in_flight` and `max_in_flight` are the default and the maximum for an endpoint's concurrency limit.
+    `max_timeout_seconds` is the longest request timeout that leaves time to record the result before the lease expires.
+    `retry` is the default retry policy.
     """
 
     in_flight: int

@@ -1,7 +1,7 @@
 """Field types and base classes that the request and response models share.
 
-The patterns of ids and timestamps in responses are documentation only and are not validated. Filter types are
-validated, so that the database can compare every value that passes.
+In responses, the patterns for ids and timestamps serve only as documentation and are not enforced. Filter values are
+validated, so that an invalid value never reaches a database query.
 """
 
 from __future__ import annotations
@@ -124,7 +124,7 @@ def request_config(example: JsonDict, *, nullable: Collection[str] = ()) -> Conf
 
 
 class PageQuery(BaseModel):
-    """The page of a list to return."""
+    """The pagination parameters of a list request."""
 
     limit: int = Field(
         paging.DEFAULT_LIMIT, ge=1, le=paging.MAX_LIMIT, description="Maximum number of items to return."
@@ -136,7 +136,7 @@ class PageQuery(BaseModel):
 class Idempotent(Generic[M]):
     """The result of a call that runs once per idempotency key.
 
-    `body` is the result as stored JSON. If `replayed` is true, an earlier call produced it and nothing was done again.
+    `body` is the stored result, as JSON. `replayed` is true if the result comes from an earlier call with the same key.
     """
 
     model: type[M]

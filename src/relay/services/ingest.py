@@ -1,4 +1,4 @@
-"""Publish events. The ingest routes bypass this module for speed, but append through the same code."""
+"""Publish events. The ingest routes bypass this module for speed, but share its code for writing to the journal."""
 
 from __future__ import annotations
 

@@ -49,7 +49,10 @@ class EventAccepted(BaseModel):
 
 
 class Publisher(Protocol):
-    """Appends events to the journal. Both methods return once the quorum has the event, or raise `ProblemError`."""
+    """Appends events to the journal.
+
+    Both methods return after the quorum has confirmed the event. They raise `ProblemError` on failure.
+    """
 
     async def publish(self, caller: Caller, event: NewEvent) -> Idempotent[EventAccepted]:
         """Validate an event and route it to every subscribed endpoint."""

@@ -1,7 +1,7 @@
 """Check whether events can be accepted and delivered.
 
-Concurrent callers share one round of checks, and results are cached to limit database load. The ingest checks can run
-alone, so that a blocked delivery queue does not delay them.
+Concurrent callers share one run of the checks, and results are cached to limit database load. The ingest checks can run
+separately, so that a lock on the delivery queue does not delay them.
 """
 
 from __future__ import annotations
@@ -41,8 +41,9 @@ Checks = Mapping[str, str]
 class Readiness:
     """The readiness checks of one process.
 
-    `intake` runs checks on the ingest routes' database connections. `health` has separate connections, because a lock
-    can block the queue check. `late_seconds` is how overdue the oldest due delivery may be.
+    The `intake` store uses the same database connections as the ingest routes. The `health` store has its own
+    connections, because the delivery queue check can block on a lock. That check fails if a delivery is more than
+    `late_seconds` overdue.
     """
 
     def __init__(
@@ -66,7 +67,10 @@ class Readiness:
         self._late_so_far = self._late_before = 0.0
 
     async def checks(self) -> Checks:
-        """Return `ok` or a problem for each check. Results are cached briefly, or until the quorum changes."""
+        """Return `ok` or an error message for each check.
+
+        Results are cached briefly. The cache expires early if the quorum is lost or regained.
+        """
         return await self._all.result()
 
     async def ingest_checks(self) -> Checks:
@@ -123,7 +127,8 @@ class Readiness:
     async def _lateness(self) -> float:
         """Return how overdue the oldest due delivery is, in seconds.
 
-        With many endpoint queues, each call scans the next portion and uses earlier results for the rest.
+        If there are many endpoints, each call scans only the next batch of them and reuses earlier results for the
+        rest.
         """
         scan = await self._health.sample_lag(self._scan_position)
         self._late_so_far = max(self._late_so_far, scan.late or 0.0)
@@ -149,7 +154,7 @@ class _CachedChecks:
         self._was_missing = False
 
     async def result(self) -> Checks:
-        """Return the running or cached round's result, or start a new round."""
+        """Return the cached result if it is still fresh. Otherwise run the checks, or wait for the run in progress."""
         if self._task is None or (self._task.done() and not self._is_fresh()):
             self._task = asyncio.create_task(self._run(), name="readiness")
         # A canceled caller must not cancel the round for the others.

@@ -1,4 +1,4 @@
-"""Report whether this process is ready. This is public information, so it needs no caller."""
+"""Report whether this process is ready. Readiness is public, so it requires no authentication."""
 
 from __future__ import annotations
 

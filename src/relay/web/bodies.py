@@ -1,7 +1,8 @@
 """Read request bodies within size and time limits, and send responses.
 
-The limits apply to both fixed-length and chunked bodies, whatever `Content-Length` claims. Incomplete bodies use at
-most `MAX_BUFFERED_BYTES` in total. If a response is sent before the body has been read, the connection is closed.
+The limits apply to both fixed-length and chunked bodies, regardless of `Content-Length`. Partially read bodies use at
+most `MAX_BUFFERED_BYTES` of memory in total. If a response is sent before the body has been read, the connection is
+closed.
 """
 
 from __future__ import annotations
@@ -23,7 +24,7 @@ the byte limit is reached.
 """
 
 MAX_BUFFERED_BYTES = 128 * 1024 * 1024
-"""Maximum total size of incomplete bodies in one process."""
+"""Maximum total size of the partially read request bodies in one process."""
 
 _SWEEP_SECONDS = 1.0
 _CLOSE = (b"connection", b"close")
@@ -43,7 +44,10 @@ class BodyBudget:
         self._limit = limit
 
     def reserve(self, held: int, size: int) -> None:
-        """Reserve `size` more bytes for a body that already has `held`. Raises `ProblemError` (`overloaded`)."""
+        """Reserve `size` more bytes for a body that has already reserved `held` bytes.
+
+        Raises `ProblemError` (`overloaded`) if that would exceed the budget.
+        """
         if self.bytes + size > self._limit and self.bytes > held:
             raise reject(ErrorCode.OVERLOADED, "Too many large requests are in progress. Try again in a moment.")
         self.bytes += size
@@ -120,9 +124,9 @@ def too_large(limit: int) -> ProblemError:
 
 
 class BodyReader:
-    """A reader that limits each body to `limit` bytes and `READ_SECONDS`.
+    """Reads request bodies with a size limit of `limit` bytes and a time limit of `READ_SECONDS`.
 
-    A single timer checks all reads once a second. A timer per read would add a tenth to the cost of ingesting an event.
+    A single timer checks all reads once a second. A timer per read would make ingesting an event 10% more expensive.
     """
 
     def __init__(

@@ -1,7 +1,8 @@
 """Keyset pagination with opaque cursors.
 
-A cursor holds the position of the last item returned. Every page therefore costs the same, and concurrent inserts and
-deletes never repeat an item. A cursor is valid only for the list and filters that produced it.
+A cursor holds the position of the last item returned. Later pages are therefore as fast as the first, and no item
+appears twice when rows are inserted or deleted concurrently. A cursor is valid only for the list and filters that
+produced it.
 """
 
 from __future__ import annotations
@@ -77,7 +78,7 @@ class Paginator(Generic[P]):
         return _encode(self._prefix() + self.codec.write(position))
 
     def read_cursor(self, text: str) -> P:
-        """Return the position in a cursor from `write_cursor`. Otherwise raise `ProblemError` (`bad_cursor`)."""
+        """Return the position encoded in a cursor. Raise `ProblemError` (`bad_cursor`) if the cursor is invalid."""
         try:
             raw = urlsafe_b64decode(text[:_MAX_CURSOR_LENGTH].encode("ascii") + b"=" * (-len(text) % 4))
             prefix = self._prefix()

@@ -97,7 +97,7 @@ ERRORS: Mapping[ErrorCode, ErrorKind] = {
     ErrorCode.RELAY_LOOP: ErrorKind(
         400,
         "Relay loop",
-        "The event passed through more than eight Relay instances. An endpoint probably points back to Relay.",
+        ("The event passed through more than eight Relay instances. An endpoint's URL probably points back to Relay."),
         _R.LOOP,
     ),
     ErrorCode.CREDENTIAL_MISSING: ErrorKind(
@@ -127,7 +127,7 @@ ERRORS: Mapping[ErrorCode, ErrorKind] = {
     ErrorCode.IDEMPOTENCY_KEY_REUSED: ErrorKind(
         409,
         "Idempotency key reused",
-        "This `Idempotency-Key` was already used with a different type, path or body. Nothing was stored.",
+        "This `Idempotency-Key` was already used with a different event type, path or body. Nothing was stored.",
         _R.IDEMPOTENCY,
     ),
     ErrorCode.NOT_REDRIVABLE: ErrorKind(
@@ -174,7 +174,7 @@ ERRORS: Mapping[ErrorCode, ErrorKind] = {
     ErrorCode.SCHEMA_VIOLATION: ErrorKind(
         422,
         "Schema violation",
-        "The payload does not match the schema for its type. `errors` has a JSON Pointer for each error.",
+        "The payload does not match the schema for its event type. `errors` has a JSON Pointer for each error.",
         _R.SCHEMA,
     ),
     ErrorCode.URL_REFUSED: ErrorKind(
@@ -278,12 +278,12 @@ class ProblemError(Exception):
 
 
 def reject(code: ErrorCode, detail: str, **extra: object) -> ProblemError:
-    """Return the exception for a problem with these fields."""
+    """Return a `ProblemError` with this code, detail and extra fields."""
     return ProblemError(Problem(code, detail, extra))
 
 
 def invalid(errors: Iterable[FieldError]) -> ProblemError:
-    """Return the exception for a body with one or more field errors."""
+    """Return a `ProblemError` (`invalid`) that lists the field errors."""
     listed = [{"pointer": error.pointer, "detail": error.detail} for error in islice(errors, MAX_FIELD_ERRORS)]
     first = listed[0]
     where = f"{first['pointer']}: " if first["pointer"] else ""

@@ -12,7 +12,7 @@ from relay.web.problems import ErrorCode, reject
 
 _MAX_ECHOED_LENGTH = 40
 _MAX_ECHOED_NAMES = 5
-"""Limits on the client input that an error message repeats."""
+"""Maximum number of parameter names from the request to quote in an error message."""
 
 
 def check_query_names(given: Iterable[str], allowed: Iterable[str], *, no_parameters_hint: str) -> None:

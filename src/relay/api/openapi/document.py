@@ -35,9 +35,10 @@ SCHEMES: dict[str, dict[str, str]] = {
         "in": "header",
         "name": "Relay-Signature",
         "description": (
-            "`v1=` followed by the hex HMAC-SHA256 of `<timestamp>.<raw body>`, keyed with the secret of a source "
-            "whose `auth` includes `hmac`. An identical repeated request is processed once. A signature reused "
-            "with a different `Idempotency-Key`, type or path is rejected."
+            "`v1=` followed by the hex HMAC-SHA256 of `<timestamp>.<raw body>`. The key is the secret of a "
+            "source whose `auth` includes `hmac`. If you repeat an identical request, Relay processes it only "
+            "once. Relay rejects a signature that is reused with a different `Idempotency-Key`, event type or "
+            "path."
         ),
     },
     "hmacSource": {"type": "apiKey", "in": "header", "name": "Relay-Source", "description": "The source's name."},
@@ -95,7 +96,7 @@ def _add_tenant_header(operation: dict[str, Any]) -> None:
         "name": "Relay-Tenant",
         "in": "header",
         "required": False,
-        "description": "The tenant to act on. Defaults to the credential's tenant. Only operators may name another.",
+        "description": "The tenant to act on. Only operators can change it from the credential's tenant.",
         "schema": {"type": "string", "examples": ["default"]},
     }
     operation["parameters"] = [*operation.get("parameters", ()), header]
@@ -114,7 +115,10 @@ def _add_security(operation: dict[str, Any], scope: Scope | None) -> None:
 
 
 def _add_summary(operation: dict[str, Any], schemas: dict[str, Any]) -> None:
-    """Use the first sentence of the docstring as the summary, and describe responses by their models."""
+    """Split the operation's docstring into a summary (the first sentence) and a description.
+
+    Also replace FastAPI's default response descriptions with those of the response models.
+    """
     first, _, rest = operation["description"].partition(".")
     operation["summary"] = first
     operation["description"] = " ".join(rest.split())
@@ -137,7 +141,7 @@ def _drop_fastapi_errors(responses: dict[str, Any]) -> None:
 
 
 def _drop_null(schema: dict[str, Any]) -> None:
-    """Remove null from a parameter's schema, where it only means that the parameter is optional."""
+    """Remove the null type from a parameter's schema. FastAPI adds it to optional parameters."""
     choices = [each for each in schema.get("anyOf", ()) if each != {"type": "null"}]
     if len(choices) == 1:
         del schema["anyOf"]

@@ -23,7 +23,10 @@ _ACCEPTED: dict[str, Any] = {
         },
         "journal_pos": {
             "type": "string",
-            "description": "The journal partition and the event's gapless sequence number in it.",
+            "description": (
+                "The event's journal partition and its sequence number in that partition. Sequence numbers have "
+                "no gaps."
+            ),
             "pattern": "^p[0-9]{2}:[0-9]+$",
             "examples": ["p06:18442913"],
         },
@@ -74,7 +77,10 @@ _SINGLE_EVENT_HEADERS: Mapping[str, Header] = {
     ),
     "ce-specversion": ("The CloudEvents version in binary mode: `1.0`.", "1.0"),
     "ce-id": (
-        "The CloudEvent's id, used as the event id. Together with the source, it is the idempotency key.",
+        (
+            "The CloudEvent's id, used as the event id. The id and the CloudEvent's source together form the "
+            "idempotency key."
+        ),
         "4711",
     ),
     "ce-source": ("The CloudEvent's source, a URI reference.", "/billing"),
@@ -86,11 +92,11 @@ _SINGLE_EVENT_HEADERS: Mapping[str, Header] = {
 
 _HEADERS: Mapping[str, Header] = {
     "traceparent": (
-        "W3C trace context, continued on each attempt.",
+        "The W3C trace context. Relay propagates it to each delivery attempt.",
         "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01",
     ),
     "tracestate": ("W3C trace context.", "vendor=value"),
-    "Relay-Hops": ("How many Relay installations the event has passed through. More than 8 is rejected.", "1"),
+    "Relay-Hops": ("How many Relay installations the event has passed through. Values above 8 are rejected.", "1"),
 }
 
 _ERRORS = (

@@ -92,12 +92,12 @@ _EXAMPLES: dict[ErrorCode, tuple[str, dict[str, Any]]] = {
 
 
 def problems(*codes: ErrorCode) -> Responses:
-    """Return the responses for these error codes and those that every route under `/v1` can return."""
+    """Return the OpenAPI responses for these error codes, plus the errors common to all `/v1` routes."""
     return problems_at_root(*codes, *_COMMON)
 
 
 def problems_at_root(*codes: ErrorCode) -> Responses:
-    """Return the responses for exactly these error codes."""
+    """Return the OpenAPI responses for these error codes only, without the common `/v1` errors."""
     by_status: dict[int, list[ErrorCode]] = {}
     for code in codes:
         same = by_status.setdefault(ERRORS[code].status, [])

@@ -38,8 +38,8 @@ _ERRORS = (*BODY_ERRORS, ErrorCode.INVALID)
 async def create_source(client: ApiClient, body: SourceNew, response: Response) -> SourceCreated:
     """Create a source. The response includes its secret, which is not shown again.
 
-    Depending on `auth`, the secret is a bearer token, a signing key or both. If it is both, create a key for the source
-    to use as the bearer token. The secret is then used only for signing.
+    Depending on `auth`, the secret is a bearer token, a signing key or both. If the source uses both methods, create a
+    separate API key for it to use as the bearer token. The source's secret is then used only for signing.
     """
     source = await sources.create_source(client, body)
     response.headers["location"] = f"/v1/sources/{source.id}"
@@ -71,7 +71,7 @@ async def change_source(client: ApiClient, source_id: SourceId, body: SourceChan
     ErrorCode.OVERLOADED,
 )
 async def rotate_source(client: ApiClient, source_id: SourceId) -> SourceRotated:
-    """Rotate a source's secret. Both secrets work until the old one expires. A source has at most two secrets."""
+    """Rotate a source's secret. The old secret keeps working until it expires. A source has at most two secrets."""
     return await sources.rotate_source(client, source_id)
 
 

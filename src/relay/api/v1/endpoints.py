@@ -33,7 +33,9 @@ router = Router("endpoints")
 _ETAG = re.compile(r'"([1-9][0-9]{0,18})"')
 _ETAG_HELP = "The value for `If-Match`. It changes whenever the configuration, state or secret changes."
 _WITH_ETAG = {"headers": {"ETag": {"description": _ETAG_HELP, "schema": {"type": "string"}}}}
-_IF_MATCH_HELP = "The endpoint's `ETag`, with its quotes. The request fails if the endpoint has changed since."
+_IF_MATCH_HELP = (
+    "The endpoint's `ETag`, including the quotes. The request fails if the endpoint has changed since you read it."
+)
 
 _CHANGE_ERRORS = (ErrorCode.NOT_FOUND, ErrorCode.PRECONDITION_FAILED, *BODY_ERRORS, ErrorCode.INVALID)
 _NO_SECRET = SecretGiven()
@@ -43,7 +45,10 @@ async def _revisions(
     request: Request,
     _: Annotated[str | None, Header(alias="If-Match", description=_IF_MATCH_HELP, examples=['"1"'])] = None,
 ) -> frozenset[int] | None:
-    """Return the revisions in `If-Match`, or None for any revision. A malformed tag matches nothing."""
+    """Return the endpoint revisions listed in `If-Match`, or None if any revision is acceptable.
+
+    A malformed ETag matches no revision.
+    """
     # The `_` parameter only documents `If-Match`. It would hold just the first value of a repeated header.
     tags = [each.strip() for line in request.headers.getlist("if-match") for each in line.split(",")]
     if tags in ([], ["*"]):
@@ -135,9 +140,9 @@ async def remove_endpoint(client: ApiClient, endpoint_id: EndpointId) -> Respons
     responses={200: _WITH_ETAG},
 )
 async def pause_endpoint(client: ApiClient, endpoint_id: EndpointId, response: Response) -> EndpointShown:
-    """Pause an endpoint. New events still match it, but its deliveries are on hold until you resume it.
+    """Pause an endpoint. New events are still routed to it, but nothing is sent until you resume it.
 
-    An endpoint that was disabled after it returned 410 (for chats: 401, 403 or 404) stays disabled.
+    Pausing does not change an endpoint that was disabled for returning 410 (401, 403 or 404 for chat endpoints).
     """
     return _with_etag(response, await service.pause_endpoint(client, endpoint_id))
 
@@ -168,7 +173,9 @@ async def resume_endpoint(client: ApiClient, endpoint_id: EndpointId, response: 
     },
 )
 async def send_test_event(client: ApiClient, endpoint_id: EndpointId) -> Response:
-    """Send a test event to an endpoint. Only this endpoint gets the `relay.test` event, whatever it subscribes to."""
+    """Send a test event to an endpoint. The `relay.test` event goes only to this endpoint, regardless of its
+    subscriptions.
+    """
     return Response((await ingest.send_test_event(client, endpoint_id)).body, 202, media_type="application/json")
 
 
@@ -191,7 +198,7 @@ async def rotate_secret(
 
 @router.operation("list_endpoint_health", "GET /endpoint-health", health.list_endpoint_health.scope, *LIST_ERRORS)
 async def list_endpoint_health(client: ApiClient, params: Annotated[EndpointQuery, Query()]) -> EndpointHealthPage:
-    """List the health of endpoints, newest first. Pages match those of `GET /v1/endpoints`."""
+    """List the health of endpoints, newest first. Pagination is the same as for `GET /v1/endpoints`."""
     return await health.list_endpoint_health(client, params)
 
 

@@ -65,7 +65,8 @@ _ALL_ENDPOINTS = ReceiptToRedrive()
 async def list_receipts(client: ApiClient, params: Annotated[ReceiptQuery, Query()]) -> ReceiptPage:
     """List receipts, newest first. Each includes up to 100 deliveries, and `delivery_count` has the total.
 
-    With a selective filter, a page can be short or empty even though more follow. Continue until `next_cursor` is null.
+    If few receipts match the filter, a page can be short or empty even though more pages follow. Continue until
+    `next_cursor` is null.
     """
     return await service.list_receipts(client, params)
 
@@ -133,8 +134,8 @@ async def get_delivery(client: ApiClient, delivery_id: DeliveryId) -> DeliveryDe
 async def acknowledge(client: ApiClient, receipt_id: ReceiptId, body: AckGiven) -> AckShown:
     """Acknowledge a delivery. This confirms that the endpoint has processed the event.
 
-    You can acknowledge at any time: before you respond to the delivery, while a retry is pending, or after it became a
-    dead letter.
+    You can acknowledge a delivery at any time, even before you respond to its request, while a retry is pending, or
+    after it has become a dead letter.
     """
     return await service.acknowledge(client, receipt_id, body)
 
@@ -235,7 +236,9 @@ async def redrive_delivery(client: ApiClient, delivery_id: DeliveryId, key: Idem
     ErrorCode.BAD_CURSOR,
 )
 async def redrive_dead_letters(client: ApiClient, key: IdempotencyKey, body: DeadLettersWanted) -> Response:
-    """Re-drive dead letters, oldest first. Skips removed endpoints and events that still match no endpoint."""
+    """Re-drive dead letters, oldest first. Deliveries to removed endpoints are skipped, as are events that still match
+    no endpoint.
+    """
     return _accepted(await redrive.redrive_dead_letters(client, body, key))
 
 

@@ -29,7 +29,10 @@ _BUSY = Problem(ErrorCode.OVERLOADED, "Too many credential changes are in progre
 
 
 async def apply_change(ctx: Context, change: Callable[[int], Awaitable[T]]) -> T:
-    """Call `change` with the credentials version that authorized the caller. Raise `ProblemError` if it fails."""
+    """Call `change` with the version of the credentials that the caller was authorized against.
+
+    Changes in one process run one at a time. Raise `ProblemError` if the change is rejected.
+    """
     lock = ctx.deps.authenticator.credential_cache.change_lock
     try:
         async with asyncio.timeout(ctx.deps.credential_turn_seconds):
@@ -49,7 +52,10 @@ async def apply_change(ctx: Context, change: Callable[[int], Awaitable[T]]) -> T
         detail = "Only an operator can revoke an operator's key."
         raise reject(ErrorCode.SCOPE_MISSING, detail, scope=str(Scope.OPERATOR)) from None
     except OperatorRequired:
-        detail = "Certificate names apply across tenants. With several tenants, only an operator can assign one."
+        detail = (
+            "Only an operator can set certificate_subject when there are several tenants, because all tenants "
+            "share certificate names."
+        )
         raise reject(ErrorCode.SCOPE_MISSING, detail, scope=str(Scope.OPERATOR)) from None
     except TenantInUse:
         detail = "You cannot remove the default tenant, or a tenant that still has endpoints, sources or keys."

@@ -62,8 +62,8 @@ class KeyNew(BaseModel):
     source: SourceName | None = Field(
         None,
         description=(
-            "The source that the key authenticates as. If omitted, events sent with the key name the key itself "
-            "as their source."
+            "The source that the key authenticates as. If omitted, the key itself is recorded as the source "
+            "of its events."
         ),
     )
     tenant: TenantId | None = Field(None, description=_TENANT_HELP)
@@ -128,7 +128,7 @@ class SourceNew(BaseModel):
     @model_validator(mode="after")
     def _check_together(self) -> SourceNew:
         if (Proof.MTLS in self.auth) != (self.certificate_subject is not None):
-            raise ValueError("certificate_subject and mtls require each other. Set both or neither")
+            raise ValueError("Set both certificate_subject and mtls, or neither")
         return self
 
 
@@ -141,10 +141,12 @@ class SourceChange(BaseModel):
 
     auth: Auth | None = Field(
         None,
-        description="The authentication methods, all of which are required. Removing `mtls` also removes the subject.",
+        description=(
+            "Requests must pass every listed authentication method. Removing `mtls` also removes `certificate_subject`."
+        ),
     )
     certificate_subject: Subject | None = Field(
-        None, description=f"{_SUBJECT_HELP} Null removes it, in which case `auth` must not include `mtls`."
+        None, description=f"{_SUBJECT_HELP} Set it to null to remove it. `auth` must then not include `mtls`."
     )
 
     @field_validator("auth", mode="before")
@@ -216,7 +218,7 @@ class TenantChange(BaseModel):
     model_config = request_config({"strict_schemas": True})
 
     strict_schemas: Annotated[bool, Field(strict=True)] | None = Field(
-        None, description="Whether to reject events whose type has no schema."
+        None, description="Whether to reject an event if its event type has no schema."
     )
 
     @field_validator("strict_schemas", mode="before")

@@ -141,8 +141,8 @@ def _taken(error: NameTaken) -> ProblemError:
 def _changed_auth(change: SourceChange, source: SourceRow) -> SourceAuth:
     """Return the source's authentication settings after the change.
 
-    Removing `mtls` also removes the certificate subject. The reverse is an error, because weakening a source's
-    authentication must be explicit.
+    Removing `mtls` also removes the certificate subject. Removing only the subject is an error, so that `mtls` is never
+    turned off by accident.
     """
     auth, subject = source.auth, source.certificate_subject
     if change.auth is not None:
@@ -151,5 +151,5 @@ def _changed_auth(change: SourceChange, source: SourceRow) -> SourceAuth:
     if "certificate_subject" in change.model_fields_set:
         subject = change.certificate_subject
     if (Proof.MTLS in auth) != (subject is not None):
-        raise invalid_field(None, "certificate_subject and mtls require each other. Set both or neither.")
+        raise invalid_field(None, "Set both certificate_subject and mtls, or neither.")
     return SourceAuth(auth, subject)

@@ -1,4 +1,4 @@
-"""Manage tenants. Only operators can change tenants or see any but their own."""
+"""Manage tenants. Only operators can change tenants. Other callers can see only their own tenant."""
 
 from __future__ import annotations
 

@@ -53,7 +53,8 @@ class DeadLettersWanted(BaseModel):
         False, description="Count the matching dead letters without changing them."
     )
     limit: Annotated[int, Field(strict=True, ge=1, le=MAX_LIMIT)] = Field(
-        DEFAULT_LIMIT, description="Maximum number to process. If the response has `more: true`, call again."
+        DEFAULT_LIMIT,
+        description="Maximum number of dead letters to process. If the response has `more: true`, call again.",
     )
 
     cursor: Annotated[str, Field(strict=True)] | None = Field(
@@ -67,7 +68,7 @@ class DeadLettersWanted(BaseModel):
 
 
 class DeadLettersCounted(BaseModel):
-    """How many dead letters were processed, or would be in a dry run, and whether more match."""
+    """The number of dead letters processed, and whether more match the filter. A dry run only counts them."""
 
     dry_run: bool
     count: int = Field(examples=[17])
@@ -114,7 +115,7 @@ class DeadGroupShown(BaseModel):
     )
     reason: DeadReason
     count: int = Field(examples=[17])
-    more: bool = Field(description="Whether the count was capped, so that there are more than `count`.")
+    more: bool = Field(description="Whether `count` was capped. If true, the actual number is higher.")
     oldest_at: Timestamp
     newest_at: Timestamp
 

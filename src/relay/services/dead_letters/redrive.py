@@ -45,7 +45,10 @@ _MAX_PAUSE_SECONDS = 0.25
 
 
 def request_key(key: str, *request: bytes) -> RequestKey:
-    """Bind an idempotency key to the parts that identify a request. Only the last part may contain a NUL byte."""
+    """Return the parsed idempotency key with a hash of the `request` values.
+
+    The values are joined with NUL bytes, so only the last value may contain one.
+    """
     try:
         return RequestKey(parse_key(key), hashlib.sha256(b"\0".join(request)).digest())
     except InvalidIdempotencyKey as error:

@@ -68,7 +68,7 @@ def store_filter(params: DeadLetterQuery | DeadLettersWanted) -> DeadLetterFilte
 
 
 def listing_of(name: str, matching: DeadLetterFilter) -> paging.Paginator[DeadLetterCursor]:
-    """Return the cursor codec for a list with this filter."""
+    """Return the paginator for a dead-letter list with this name and filter."""
     receipt = None if matching.receipt is None else str(matching.receipt)
     times = isoformat(matching.since), isoformat(matching.until)
     return paging.Paginator(

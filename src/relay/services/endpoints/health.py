@@ -51,7 +51,8 @@ class EndpointHealthListed(BaseModel):
     in_flight: int = Field(description=_COUNTED, examples=[1])
     dead: int = Field(description=f"Dead letters that have not been discarded. {_COUNTED}")
     attempts: int = Field(
-        description=f"The number of attempts in the last day, up to the latest {LIST_SAMPLE_SIZE}.", examples=[20]
+        description=f"The number of attempts in the last day. Only the latest {LIST_SAMPLE_SIZE} are counted.",
+        examples=[20],
     )
     succeeded: int = Field(examples=[19])
     p50_ms: float | None = Field(
@@ -74,13 +75,17 @@ class BreakerShown(BaseModel):
     """The state of an endpoint's circuit breaker."""
 
     state: BreakerState
-    failures: int = Field(description="Consecutive attempts that got a 5xx or no response.", examples=[1])
+    failures: int = Field(
+        description="The number of consecutive attempts that got a 5xx response or no response.", examples=[1]
+    )
     trips: int = Field(description="How many times the breaker has opened since it was last closed.")
     opened_at: Timestamp | None = Field(description="When the breaker last opened. Null while it is closed.")
     cooldown_until: Timestamp | None = Field(
         description="When a probe delivery is allowed. Null unless the breaker is open."
     )
-    probe_until: Timestamp | None = Field(description="The deadline for the probe. Null unless one is in progress.")
+    probe_until: Timestamp | None = Field(
+        description="The deadline for the probe delivery. Null unless a probe is in progress."
+    )
 
 
 class BucketShown(BaseModel):
@@ -95,7 +100,10 @@ class BucketShown(BaseModel):
 
 
 class SlotShown(BaseModel):
-    """Attempts that started in one interval, by outcome. `deferred` counts deferrals, which are not attempts."""
+    """The number of attempts that started in one interval, by outcome.
+
+    `deferred` counts deliveries that a limit postponed. These do not count as attempts.
+    """
 
     at: Timestamp
     success: int = Field(examples=[2])
@@ -123,7 +131,7 @@ class RatesShown(BaseModel):
 
 
 class FailuresShown(BaseModel):
-    """Attempts in the last day that failed for the same cause, with the ids of the latest one."""
+    """The attempts in the last day that failed for one cause, with the ids that identify the latest failure."""
 
     outcome_class: OutcomeClass = Field(examples=["retryable"])
     reason: str | None = Field(examples=["server_error"])
@@ -150,7 +158,7 @@ class EndpointHealthShown(BaseModel):
         )
     )
     opens_at: Timestamp | None = Field(
-        description="When the limit in `closed_by` lifts. Null if it does not lift at a known time."
+        description="When the limit in `closed_by` stops blocking deliveries. Null if that time is unknown."
     )
     pending: int = Field(description=_COUNTED, examples=[2])
     in_flight: int = Field(description=_COUNTED, examples=[1])
@@ -159,7 +167,10 @@ class EndpointHealthShown(BaseModel):
     bucket: BucketShown
     rates: RatesShown
     failures: list[FailuresShown] = Field(
-        description="Failure causes among the newest deliveries of each status, most frequent first."
+        description=(
+            "The causes of recent failures, most frequent first. They are sampled from the newest deliveries in "
+            "each status."
+        )
     )
 
 
@@ -211,7 +222,7 @@ def _detail(endpoint: Endpoint, health: EndpointHealth) -> EndpointHealthShown:
 
 
 def _breaker(queue: EndpointQueueHealth) -> BreakerShown:
-    """Return the breaker's state, without timestamps that belong to an earlier state."""
+    """Return the circuit breaker's state. Timestamps that do not apply to the current state are None."""
     is_closed = queue.breaker is BreakerState.CLOSED
     is_open = queue.breaker is BreakerState.OPEN
     return BreakerShown(

@@ -1,7 +1,7 @@
 """Request and response models for endpoints.
 
-The scalar options are added from their declarations on `EndpointConfig`. Limits that depend on settings are checked in
-`validation`.
+Fields for scalar options are generated from their declarations in `EndpointConfig`. The `validation` module checks the
+limits that depend on settings.
 """
 
 from __future__ import annotations
@@ -150,8 +150,8 @@ class EndpointNew(BaseModel):
 
     url: Text = Field(
         description=(
-            "Where to send events. It must use HTTPS unless the installation allows HTTP. For a chat, use "
-            "`telegram://` with a chat id or @channel, or `discord://` with a webhook id."
+            "Where to send events. The URL must use HTTPS unless the installation allows HTTP. For a chat "
+            "endpoint, use `telegram://` with a chat id or @channel, or `discord://` with a webhook id."
         )
     )
     name: Name | None = Field(None, description="Unique within the tenant. Generated from the URL's host if omitted.")
@@ -161,13 +161,13 @@ class EndpointNew(BaseModel):
     )
     retry: RetryRule | None = Field(None, description="The retry policy. Null uses the installation's default.")
     headers: CustomHeaders = Field(
-        {}, description="Additional request headers, such as Authorization. Not supported for chats."
+        {}, description="Additional request headers, such as Authorization. Not supported for chat endpoints."
     )
     secret: SecretStr | None = Field(
         None,
         description=(
-            "The signing secret. Generated if omitted. For a chat, this is the bot or webhook token, and it is "
-            "required."
+            "The signing secret. Generated if omitted. For a chat endpoint, you must set it to the bot or "
+            "webhook token."
         ),
     )
 
@@ -215,7 +215,7 @@ class EndpointShown(BaseModel, _OptionTypes):
         )
     )
     opens_at: Timestamp | None = Field(
-        description="When the limit in `closed_by` lifts. Null if it does not lift at a known time."
+        description="When the limit in `closed_by` stops blocking deliveries. Null if that time is unknown."
     )
     previous_secret_expires_at: Timestamp | None
     created_at: Timestamp
@@ -246,8 +246,8 @@ class SecretGiven(BaseModel):
 
 
 class SecretRotated(BaseModel):
-    """The new secret, which is not shown again. Requests are also signed with the previous secret until it expires. A
-    chat's previous token stops being used immediately.
+    """The new secret, which is not shown again. Requests are also signed with the previous secret until it expires. For
+    a chat endpoint, the new token replaces the old one immediately.
     """
 
     id: EndpointText

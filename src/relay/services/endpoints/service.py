@@ -1,7 +1,7 @@
 """Create, read, change and remove endpoints.
 
-A secret is returned only when it is created or rotated. A change that passes `revisions` is applied only if the
-endpoint is at one of those revisions.
+A secret is returned only when it is created or rotated. If the caller passes `revisions`, a change is applied only if
+the endpoint's current revision is among them.
 """
 
 from __future__ import annotations
@@ -59,7 +59,10 @@ _STALE = Problem(
 
 @dataclass(frozen=True, slots=True)
 class Versioned(Generic[T]):
-    """A result and the endpoint's revision, which changes with its configuration, state or secret."""
+    """A result together with the endpoint's revision.
+
+    The revision changes whenever the endpoint's configuration, state or secret changes.
+    """
 
     value: T
     revision: int

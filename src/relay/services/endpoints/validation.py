@@ -62,7 +62,7 @@ def read_secret(body: EndpointNew) -> Secret | None:
 
 
 def read_rotation(endpoint: Endpoint, given: SecretGiven) -> Secret | None:
-    """Return a chat's new token, or None if Relay should generate the new secret."""
+    """Return a chat endpoint's new token, or None if Relay should generate the new secret."""
     config = endpoint.config
     if config.transport in CHAT_TRANSPORTS:
         return _validate_secret(config.transport, given.secret, config.signature)
@@ -124,7 +124,10 @@ def _validate_secret(transport: Transport, secret: SecretStr | None, signature: 
 
 
 def check_profile(profile: SignatureProfile, secrets: Iterable[Secret]) -> None:
-    """Check that the secrets are valid for the signature profile. A `stripe` secret may not be valid for `standard`."""
+    """Check that the secrets are valid for the signature profile.
+
+    For example, a secret that is valid for the `stripe` profile may be invalid for the `standard` profile.
+    """
     for secret in secrets:
         try:
             check_secret(profile, secret.expose())
@@ -155,7 +158,7 @@ def _limit_errors(deps: ServiceDeps, given: Mapping[str, Any]) -> Iterator[Field
 
 
 def _retry_conflict(installation: RetryPolicy, rule: Mapping[str, object]) -> str:
-    """Describe a conflict between the rule and the defaults that it overrides, or return an empty string."""
+    """Return an error message if an endpoint's retry settings conflict with the defaults, or "" if they do not."""
     policy = installation.with_overrides(rule)
     if policy.schedule:
         return ""

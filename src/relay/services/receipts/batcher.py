@@ -1,7 +1,7 @@
-"""Write concurrent acknowledgments in shared transactions.
+"""Batch concurrent acknowledgments into shared transactions.
 
-At most one transaction runs at a time, and acknowledgments that arrive meanwhile share the next one. Many endpoints
-that acknowledge the same event therefore do not queue on its receipt's lock.
+Only one transaction runs at a time. Acknowledgments that arrive while it runs go into the next one. This avoids
+contention for a receipt's lock when many endpoints acknowledge the same event.
 """
 
 from __future__ import annotations
@@ -22,9 +22,7 @@ MAX_BATCH = 500
 
 _MAX_ATTEMPTS = 4
 _PAUSE_SECONDS = 0.02
-"""Retry settings for lock conflicts. `_MAX_ATTEMPTS` limits the tries. `_PAUSE_SECONDS` is the minimum pause between
-tries.
-"""
+"""Minimum delay before retrying a batch after a lock conflict. A batch is tried at most `_MAX_ATTEMPTS` times."""
 
 _Call = tuple[AckRequest, "asyncio.Future[Ack | None]"]
 
@@ -43,7 +41,7 @@ class AckBatcher:
     async def acknowledge(self, requested: AckRequest) -> Ack | None:
         """Record an acknowledgment. Return None if the delivery does not exist.
 
-        Raises `StoreUnavailable`, in which case it may or may not have been recorded.
+        If this raises `StoreUnavailable`, the acknowledgment may or may not have been recorded.
         """
         future: asyncio.Future[Ack | None] = asyncio.get_running_loop().create_future()
         self._calls.append((requested, future))

@@ -39,7 +39,10 @@ class DeliveryShown(BaseModel):
     generation: int
     acked_at: Timestamp | None = Field(examples=["2026-11-30T09:05:00.164Z"])
     next_attempt_at: Timestamp | None = Field(
-        description="When the next attempt is due. Null if none is scheduled or the endpoint is blocked indefinitely."
+        description=(
+            "When the next attempt is due. Null if no attempt is scheduled, or if it is unknown when the endpoint "
+            "will be available."
+        )
     )
     waiting_for: str | None = Field(
         description=(
@@ -50,8 +53,8 @@ class DeliveryShown(BaseModel):
     reason: DeadReason | None = Field(description="Why the delivery became a dead letter.")
     boundary: Boundary = Field(
         description=(
-            "The stage that the delivery must pass next, or where it ended: B3 (Route) until the endpoint has "
-            "received the event, then B4 (Prove)."
+            "The delivery's current or final stage. It is B3 (Route) until the endpoint receives the event, "
+            "and B4 (Prove) after that."
         ),
         examples=["B4"],
     )
@@ -83,7 +86,7 @@ class Moment(BaseModel):
     at_ms: float = Field(examples=[0.2])
     consumer: str | None
     delivery_id: DeliveryText | None = Field(
-        description="Identifies the delivery, because a removed endpoint can have the same `consumer` name."
+        description="The delivery's id. `consumer` can be ambiguous, because endpoint names can be reused."
     )
 
 
@@ -143,7 +146,10 @@ class RedrivenShown(BaseModel):
     endpoint_id: EndpointText
     consumer: str = Field(examples=["ledger"])
     generation: int = Field(
-        description="How many times the delivery has been re-driven. 0 if the event was just routed to this endpoint.",
+        description=(
+            "How many times the delivery has been re-driven. It is 0 if this re-drive routed the event to the "
+            "endpoint for the first time."
+        ),
         examples=[1],
     )
 
@@ -163,7 +169,9 @@ class AckGiven(BaseModel):
     delivery_id: DeliveryText | None = Field(
         None, description="The value of the delivery's `Relay-Delivery-Id` header."
     )
-    consumer: Consumer | None = Field(None, description="The name of the endpoint, which may have been removed.")
+    consumer: Consumer | None = Field(
+        None, description="The endpoint's name. The names of removed endpoints also work."
+    )
 
     @field_validator("delivery_id", "consumer", mode="before")
     @classmethod
@@ -190,9 +198,11 @@ class AckShown(BaseModel):
 
 
 class AttemptShown(BaseModel):
-    """An attempt, or a deferral (`deferred`): a period in which a limit kept the delivery from being sent. A deferral
-    has the previous attempt's number and appears once the limit lifts. `at` is when the request was sent. `wait_ms` is
-    the time from when a dispatcher claimed the delivery until then. Durations are in milliseconds.
+    """A delivery attempt or a deferral.
+
+    A deferral (`deferred`) is a period during which a limit prevented the delivery from being sent. It is listed after
+    it ends, and has the same number as the previous attempt. `at` is when the request was sent. `wait_ms` is the time
+    between a dispatcher claiming the delivery and sending the request. Durations are in milliseconds.
     """
 
     attempt: int = Field(examples=[1])

@@ -30,7 +30,7 @@ WAITS_FOR_ACK = "ack"
 def show_receipt(view: ReceiptView, *, confirmed_by_commit: bool) -> ReceiptShown:
     """Return a receipt with its deliveries and timeline.
 
-    If standbys must confirm events, the timeline omits the confirmation. Recording it would cost a second write per
+    The timeline does not show when standbys confirmed the event. Recording that time would require a second write per
     event.
     """
     return ReceiptShown(
@@ -90,7 +90,10 @@ def waiting_for(view: DeliveryView) -> str | None:
 
 
 def next_attempt_at(view: DeliveryView) -> datetime | None:
-    """Return the later of the due time and the time when the endpoint is unblocked, or None if that is unknown."""
+    """Return the earliest time at which the delivery is both due and allowed by the endpoint's limits.
+
+    Return None if no attempt is scheduled or the time is unknown.
+    """
     if view.status is not DeliveryStatus.PENDING or view.endpoint_state is not EndpointState.ACTIVE:
         return None
     if view.held_reason == DeferralReason.ENDPOINT_CONCURRENCY and view.held_until is None:
@@ -170,7 +173,10 @@ def _past(view: ReceiptView) -> Iterator[receipt.TimelineEvent]:
 
 
 def _routing(view: ReceiptView) -> Iterator[receipt.TimelineEvent]:
-    """Yield the routing result at commit time. An event that matched nothing got its deliveries from a re-drive."""
+    """Yield the timeline entry that shows whether the event matched an endpoint when it was committed.
+
+    An event that matched no endpoint appears as a dead letter, even if a later re-drive created deliveries for it.
+    """
     if view.expected and view.routed_at is None:
         yield receipt.TimelineEvent(TimelineWhat.ROUTED, view.committed_at)
     elif view.routed_at is not None or view.reason is not None:

@@ -1,4 +1,4 @@
-"""Wait for receipts to close. One polling query serves all waiters, and nothing runs while there are none."""
+"""Wait for receipts to close. A single polling query serves all waiting requests, and runs only while there are any."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from relay.web.problems import ErrorCode, reject
 POLL_SECONDS = 0.05
 
 MAX_WAITERS = 1_000
-"""Maximum number of waiters per process, which also bounds the size of the query."""
+"""Maximum number of waiting requests per process. This also limits the size of the polling query."""
 
 
 class ReceiptWatcher:
@@ -36,9 +36,10 @@ class ReceiptWatcher:
         self._poller: asyncio.Task[None] | None = None
 
     async def until_closed(self, receipt: UUID, *, seconds: float, gone: asyncio.Future[None]) -> None:
-        """Return when the receipt closes, the time runs out, the process drains or `gone` completes.
+        """Wait up to `seconds` for the receipt to close.
 
-        Raises `ProblemError` (`overloaded`), or any error from polling, such as `StoreUnavailable`.
+        Return early if the process starts shutting down or the client disconnects (`gone` completes). Raises
+        `ProblemError` (`overloaded`), or any error from polling, such as `StoreUnavailable`.
         """
         if self._count >= self._max_waiters:
             raise reject(ErrorCode.OVERLOADED, "Too many requests are waiting for receipts. Try again shortly.")
@@ -67,7 +68,7 @@ class ReceiptWatcher:
             self._waiters.pop(receipt, None)
 
     async def _poll(self) -> None:
-        """Poll until there are no waiters, and pass any error to all of them."""
+        """Poll the database while any request is waiting. If polling fails, every waiting request gets the error."""
         try:
             while self._waiters:
                 if self._is_draining():

@@ -1,7 +1,7 @@
-"""Cache each tenant's health signals, and share one database read among concurrent callers.
+"""Cache each tenant's health signals, and share one database query among concurrent callers.
 
-The slower the read, the longer its result is cached, so that reading takes at most 5% of the time. No result is cached
-for more than 30 seconds.
+Results of slow queries are cached longer, so that the query runs at most 5% of the time. No result is cached for more
+than 30 seconds.
 """
 
 from __future__ import annotations
@@ -25,7 +25,10 @@ class SignalsCache:
         self._until: dict[str, float] = {}
 
     async def get(self, tenant: str) -> SignalsSnapshot:
-        """Return signals that are at most a second old, unless reading is slow. Raises `StoreUnavailable`."""
+        """Return the tenant's signals, cached for one second or longer if the query is slow.
+
+        Raises `StoreUnavailable`.
+        """
         task = self._reads.get(tenant)
         if task is None or (task.done() and self._runtime.monotonic() >= self._until.get(tenant, 0.0)):
             self._evict()
@@ -41,7 +44,7 @@ class SignalsCache:
         return read
 
     def _evict(self) -> None:
-        """Drop expired and failed reads."""
+        """Remove cache entries that have expired or whose query failed."""
         now = self._runtime.monotonic()
         for tenant in [each for each, task in self._reads.items() if task.done() and self._until.get(each, 0.0) <= now]:
             del self._reads[tenant]

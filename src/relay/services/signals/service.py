@@ -53,7 +53,9 @@ class CommitShown(BaseModel):
 
 
 class OldestOpenShown(BaseModel):
-    """The oldest receipt with a delivery that has not passed its retry time limit or acknowledgment deadline."""
+    """The oldest open receipt. Only receipts with a delivery that is still within its retry time limit or
+    acknowledgment deadline are considered.
+    """
 
     seconds: float = Field(description="The receipt's age, or 0 if none is open.", examples=[41.7])
     receipt_id: ReceiptText | None = Field(examples=[EXAMPLE_RECEIPT])
@@ -70,7 +72,10 @@ class InflowShown(BaseModel):
     reasons: dict[DeadReason, int] = Field(examples=[{"exhausted": 7}])
     normal: NormalShown | None = Field(description=_NORMAL, examples=[{"low": 0.0, "high": 1.0, "days": 30}])
     verdict: SignalVerdict = Field(
-        description="The status by threshold. Any `no_route` is critical, and any `refused` is a warning.",
+        description=(
+            "The status according to the thresholds. A single `no_route` dead letter is critical, and a single "
+            "`refused` one is a warning."
+        ),
         examples=["warn"],
     )
 
@@ -86,7 +91,7 @@ class InflowShown(BaseModel):
 
 
 class DeadLetterInflowShown(BaseModel):
-    """New dead letters by endpoint. Lists endpoints with new dead letters, and some endpoints that had dead letters
+    """New dead letters by endpoint. The list also includes some endpoints that have no new dead letters but had some
     yesterday.
     """
 
@@ -126,7 +131,7 @@ class LaneShown(BaseModel):
 
 
 class ClosedLanesShown(BaseModel):
-    """The endpoints that have due deliveries but are blocked by the same limit."""
+    """The endpoints whose due deliveries are blocked for the same reason."""
 
     lanes: int
     first: list[LaneShown] = Field(description="The first 100 of these endpoints, ordered by name.")
@@ -151,7 +156,9 @@ class SignalsShown(BaseModel):
     oldest_open_receipt: OldestOpenShown
     dead_letter_inflow: DeadLetterInflowShown
     throughput: ThroughputShown
-    late_seconds: float = Field(description="How far the most overdue endpoint queue is behind, or 0 if none is.")
+    late_seconds: float = Field(
+        description="How overdue the oldest due delivery is, in seconds. It is 0 if no delivery is overdue."
+    )
     depth: DepthShown
     closed_lanes: dict[str, ClosedLanesShown] = Field(
         description=(

@@ -1,7 +1,7 @@
 """Authenticate a request from its headers, client certificate and signature.
 
-Authorization is up to each route. A signature is verified over the exact bytes of the body, and takes the same time
-whether or not its source exists.
+Each route does its own authorization. Signatures are verified against the exact bytes of the body. Verification takes
+the same time whether or not the named source exists.
 """
 
 from __future__ import annotations
@@ -44,7 +44,7 @@ _DUMMY_SECRET_ID = UUID(int=0)
 _MTLS_HINT = ". A source that uses only mtls is identified by its certificate and does not need Relay-Source"
 
 _MAX_SECRETS = 2
-"""Maximum number of secrets per source: the old and the new secret while one replaces the other."""
+"""Maximum number of secrets per source. A source has two while its secret is being rotated."""
 
 
 class Authenticated(NamedTuple):
@@ -59,7 +59,7 @@ class Authenticated(NamedTuple):
 
 
 class Authenticator:
-    """The authenticator of one process's requests."""
+    """Authenticates the requests that one process receives."""
 
     def __init__(self, *, credential_cache: CredentialCache, signers: Signers, runtime: Runtime) -> None:
         self.credential_cache = credential_cache
@@ -97,9 +97,10 @@ class Authenticator:
         )
 
     async def authenticate_digest(self, secret_sha256: bytes | None, tenant: str | None) -> Caller:
-        """Authenticate a bearer secret's digest against the latest credentials. Raises `ProblemError`.
+        """Authenticate a bearer secret's SHA-256 digest against the latest credentials. Raises `ProblemError`.
 
-        `tenant` defaults to the credential's own. Without a digest, the caller is anonymous if that is still allowed.
+        `tenant` defaults to the credential's tenant. If the digest is None, the caller is anonymous, provided that
+        anonymous access is still enabled.
         """
         credentials = await self.credential_cache.latest()
         result = self._identify(credentials, PresentedCredentials(secret_sha256), tenant, None, b"")
@@ -153,7 +154,7 @@ class Authenticator:
         signed: RequestSignature | None,
         body: bytes,
     ) -> Caller | Problem:
-        """Identify the caller from these credentials, acting in the requested tenant."""
+        """Verify the signature, if any, and return the caller for the requested tenant or an authentication error."""
         if signed is not None:
             secret_id = self._signing_secret(credentials.source(signed.source), signed, body)
             if secret_id is None:
@@ -165,7 +166,8 @@ class Authenticator:
     def _signing_secret(self, source: Source | None, signed: RequestSignature, body: bytes) -> UUID | None:
         """Return the id of the secret that signed the body, or None.
 
-        A failure always tries two secrets, so timing does not reveal whether the source exists or how many it has.
+        A failed verification always tries two secrets, so timing does not reveal whether the source exists or how many
+        secrets it has.
         """
         secrets = () if source is None or Proof.HMAC not in source.auth else source.secrets
         ids = [secret.secret_id or _DUMMY_SECRET_ID for secret in secrets]

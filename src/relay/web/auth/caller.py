@@ -1,7 +1,7 @@
 """The authenticated caller and the cache of credentials.
 
-A request can read and change only its caller's tenant. It is never rejected because of credentials that were loaded
-before it arrived.
+A request can access only the data of its caller's tenant. The cache is refreshed before a request is rejected, so a new
+credential works immediately.
 """
 
 from __future__ import annotations
@@ -40,8 +40,8 @@ class Caller:
     """The identity and permissions of a request.
 
     `actor` names the credential for the audit log: `key:<name>`, `source:<name>` or `anonymous`. `scopes` includes
-    implied scopes. `presented` is what the request authenticated with, and `version` is the version of the credentials
-    that accepted it. `home` is an operator's own tenant while it acts in another.
+    implied scopes. `presented` holds the credentials that the request sent. `version` is the version of the credential
+    set that they were checked against. `home` is the operator's own tenant if the operator is acting on another tenant.
     """
 
     tenant: str
@@ -59,13 +59,17 @@ class Caller:
 
 
 ANONYMOUS = Caller("acct_default", "anonymous", "anonymous", effective_scopes({Scope.OPERATOR}))
-"""The caller of every request until a credential is configured. The first migration creates its tenant and source."""
+"""The caller used for all requests until a credential is configured.
+
+The first migration creates the anonymous caller's tenant and source.
+"""
 
 
 class CredentialCache:
     """One process's cache of credentials.
 
-    `is_private` means that only this machine can connect. Requests are then anonymous as long as no credential exists.
+    `is_private` means that only local clients can connect. In that case, anonymous requests are allowed until the first
+    credential is created.
     """
 
     def __init__(self, load: LoadCredentials, *, monotonic: Callable[[], float], is_private: bool) -> None:
@@ -86,10 +90,10 @@ class CredentialCache:
         return self._cached or await self.latest()
 
     async def latest(self) -> CredentialSet:
-        """Return credentials that are at least as new as this call. Raises `StoreUnavailable`.
+        """Return the current credentials from the database. Raises `StoreUnavailable`.
 
-        One query runs at a time. Callers that arrive during a query share the next one, because the current one may
-        have started too early for them.
+        One query runs at a time. Callers that arrive during a query share the next one, because the running query could
+        miss a recent change.
         """
         self._requested += 1
         ticket = self._requested
@@ -142,7 +146,7 @@ class CredentialCache:
                 assert_never(result)
 
     def recheck(self, credentials: CredentialSet, caller: Caller) -> Problem | None:
-        """Return why these credentials reject an already authenticated caller, or None if they accept it."""
+        """Recheck a caller against `credentials`. Return the error, or None if the caller is still valid."""
         result = self.identify(credentials, caller.presented)
         if isinstance(result, Problem):
             return result
@@ -208,7 +212,7 @@ def read_bearer(authorization: bytes | None) -> bytes | None:
 
 
 def in_tenant(caller: Caller, credentials: CredentialSet, tenant: str | None) -> Caller | Problem:
-    """Return the caller acting in `tenant` (by default its own), or a problem if it has no access."""
+    """Return the caller switched to `tenant`, or an error if access is denied. None selects the caller's own tenant."""
     if tenant is None or tenant == caller.tenant:
         return caller
     if Scope.OPERATOR not in caller.scopes or tenant not in credentials.tenants:

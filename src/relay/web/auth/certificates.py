@@ -1,8 +1,8 @@
 """Parse client certificates from a TLS connection or a proxy's `Client-Cert` header.
 
-The chain has already been verified in Relay's or the proxy's handshake. The header is read only on connections from a
-trusted proxy, and the proxy's own certificate is ignored. The validity period is checked on every request, however old
-the connection is.
+Relay or the proxy has already verified the certificate chain during the TLS handshake. The header is read only on
+connections from a trusted proxy, and the proxy's own certificate is ignored. The validity period is checked on every
+request, because a certificate can expire while a connection is open.
 """
 
 from __future__ import annotations
@@ -151,7 +151,10 @@ def _parse_header(value: bytes) -> ClientCertificate:
 
 
 def _pem_body(pem: bytes) -> bytes:
-    """Return the Base64 between the PEM boundaries. With several certificates, the result fails to decode."""
+    """Return the Base64 text between the PEM boundaries.
+
+    If `pem` contains several certificates, the result is not valid Base64.
+    """
     pem = pem.strip()
     if not (pem.startswith(_BEGIN) and pem.endswith(_END)):
         raise InvalidCertificate("the header is neither a byte sequence nor PEM")

@@ -16,8 +16,9 @@ ORIGIN = b"origin"
 SITE = b"sec-fetch-site"
 
 LANGUAGE = b"accept-language"
-"""A header that browsers always send. Its value is ignored, because a web page can send `*` just as Node's `fetch`
-does.
+"""A header that browsers always send, used to recognize their requests.
+
+Only its presence is checked. Node's `fetch` sends the value `*`, but a web page can send that value too.
 """
 
 HEADERS = frozenset({HOST, ORIGIN, SITE, LANGUAGE})
@@ -33,9 +34,9 @@ _SAME_ORIGIN_VALUES = frozenset({b"same-origin", b"none"})
 
 
 def is_local_host(host: str) -> bool:
-    """Return whether `host` is an IP address, a name in a reserved zone, or a name without a dot.
+    """Return whether `host` is an IP address, a name in a reserved DNS zone, or a name without a dot.
 
-    The owner of any other name could have pointed it at this machine.
+    Any other name could belong to an attacker who points it at this machine (DNS rebinding).
     """
     try:
         name = urlsplit(f"//{host}").hostname or ""
@@ -50,8 +51,8 @@ def is_local_host(host: str) -> bool:
 def is_same_origin(headers: Mapping[bytes, bytes]) -> bool:
     """Return False if the browser reports that the request came from another origin.
 
-    Browsers send `Sec-Fetch-Site` only over TLS or to localhost. `Origin` is the fallback, because comparing it with
-    `Host` fails if a proxy rewrites the host.
+    `Sec-Fetch-Site` is checked first, but browsers send it only over TLS or to localhost. Without it, `Origin` is
+    compared with `Host`. That comparison is less reliable, because a proxy may rewrite `Host`.
     """
     site = headers.get(SITE)
     if site is not None:

@@ -1,8 +1,8 @@
 """Replay protection for signed requests.
 
-A signature does not cover the path, idempotency key or event type. The first request with a signature records their
-fingerprint in the database. While the timestamp is valid, every process accepts that signature only with the same
-fingerprint.
+A signature does not cover the path, idempotency key or event type. Relay therefore stores a fingerprint of these values
+in the database when a signature is first used. Until the signature's timestamp expires, every process rejects requests
+that reuse the signature with a different fingerprint.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ class _Claim(NamedTuple):
 
 
 class ReplayGuard:
-    """One process's check for reused signatures. Requests that arrive during a database query share the next query."""
+    """Detects reused signatures. Requests that arrive during a database query are batched into the next query."""
 
     def __init__(self, requests: SignedRequests) -> None:
         self._requests = requests
@@ -39,10 +39,10 @@ class ReplayGuard:
         self._claiming: asyncio.Task[None] | None = None
 
     async def check(self, authenticated: Authenticated, fingerprint: bytes, keys: Sequence[str] = ()) -> None:
-        """Accept a request that is unsigned, the first with its signature, or a repeat with the same `fingerprint`.
+        """Reject the request if its signature was already used with a different `fingerprint`.
 
-        Any of its idempotency `keys` that already exist are retained as long as the signature is. Raises `ProblemError`
-        (`signature_invalid`) or `StoreUnavailable`.
+        Unsigned requests always pass. `keys` are the request's idempotency keys. Those that are already stored are kept
+        until the signature's record expires. Raises `ProblemError` (`signature_invalid`) or `StoreUnavailable`.
         """
         if authenticated.digest is None:
             return
@@ -51,7 +51,7 @@ class ReplayGuard:
             raise ProblemError(SIGNATURE_REUSED)
 
     async def _claim(self, request: SignedRequest, fingerprint: bytes, keys: Sequence[str]) -> bytes:
-        """Return the fingerprint of the first request with this signature, which may be this one."""
+        """Store `fingerprint` if the signature is new, and return the fingerprint stored for the signature."""
         future = asyncio.get_running_loop().create_future()
         first = self._waiting.setdefault(request, _Claim(fingerprint, keys, future)).first
         if self._claiming is None:

@@ -1,7 +1,7 @@
 """Accept connections one at a time from a socket that several workers share.
 
 Event loops normally accept all pending connections at once, so one worker would get a whole burst of long-lived
-connections. Accepting one per loop iteration gives the other workers their share.
+connections. Accepting one connection per loop iteration spreads them across the workers.
 """
 
 from __future__ import annotations
@@ -61,7 +61,7 @@ class Acceptor:
             _log_accept_error(error)
 
     async def wait_opened(self) -> None:
-        """Wait until every accepted connection has a protocol. TLS handshakes are not awaited."""
+        """Wait until all accepted connections are set up. With TLS, return immediately."""
         if self._tls is None:
             await self.wait_closed()
 

@@ -1,6 +1,6 @@
 """Identify the peer of each new connection.
 
-Only the source address determines whether a peer is a trusted proxy. Nothing that it sends can affect that.
+A peer is recognized as a trusted proxy only by its IP address, never by data that it sends.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from relay.web.auth.certificates import UNREADABLE, ClientCertificate, InvalidCe
 
 
 class PeerIdentifier:
-    """The peer identification for one listener. `proxies` are the networks of trusted proxies."""
+    """Identifies the peers that connect to one listener. `proxies` are the networks of trusted proxies."""
 
     def __init__(self, proxies: Sequence[Network] = ()) -> None:
         self._proxies = proxies

@@ -1,7 +1,8 @@
 """Serve an ASGI app with uvicorn on an already bound socket, adding the limits that uvicorn lacks.
 
-Everything that a client sends outside of request bodies is limited in size and time. After `stop` is set, `serve`
-returns within about `drain_seconds`. It never resets a plaintext connection on which a request may be arriving.
+Request lines, headers and other non-body data have size and time limits. After `stop` is set, `serve` returns within
+about `drain_seconds`. Plaintext connections are closed gracefully, so that a client that is sending a request does not
+get a TCP reset.
 """
 
 from __future__ import annotations
@@ -42,7 +43,10 @@ HEAD_BYTES = 64 * 1024
 _FRAMING = (b"content-length", b"transfer-encoding")
 
 HALF_CLOSED_SECONDS = 10.0
-"""Time allowed for a response after the client half-closes the connection. Most such clients are gone."""
+"""Time allowed for a response after the client half-closes the connection.
+
+Most clients that half-close have in fact disconnected.
+"""
 
 GRACE_SECONDS = 0.5
 """How long a keep-alive connection can still send a request after shutdown begins.
@@ -51,14 +55,17 @@ An active client then learns from `Connection: close` that it must reconnect.
 """
 
 LINGER_SECONDS = 0.4
-"""How long to discard input after closing a keep-alive connection. Unread data would turn the close into a reset."""
+"""How long to keep reading and discarding input while closing a keep-alive connection.
+
+Closing a socket with unread data would send a TCP reset.
+"""
 
 TICK_SECONDS = 1.0
 """Interval between updates of the `Date` header."""
 
 
 NO_PROXIES = PeerIdentifier()
-"""The default, for listeners that trust no proxies."""
+"""The default `PeerIdentifier`, which trusts no proxies."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -108,7 +115,11 @@ async def serve(
 
 
 class _Server(uvicorn.Server):
-    """A uvicorn server that stops on an event instead of signals, ticks once a second, and shares its socket fairly."""
+    """A uvicorn server that stops when `stop` is set, instead of handling signals.
+
+    It runs uvicorn's periodic tasks once a second, and accepts connections one at a time so that workers share them
+    evenly.
+    """
 
     def __init__(
         self,
@@ -159,10 +170,10 @@ class _Server(uvicorn.Server):
 
 
 class BoundedHttpProtocol(HttpToolsProtocol):
-    """uvicorn's HTTP protocol, with limits on non-body data and problem documents for errors.
+    """uvicorn's HTTP protocol, extended to limit non-body data and to return errors as problem documents.
 
-    Headers, trailers and chunk extensions share one counter: the bytes read since the last body chunk or completed
-    request. In the usual case, where the headers arrive in one read, the check is a single comparison.
+    Headers, trailers and chunk extensions count toward one size limit. The count restarts after each body chunk and
+    each completed request. The headers usually arrive in one read, so the check costs a single comparison.
     """
 
     _overhead_bytes = 0
@@ -207,7 +218,11 @@ class BoundedHttpProtocol(HttpToolsProtocol):
     # Closing keep-alive connections.
 
     def shutdown(self) -> None:
-        """Close the connection after the current response, or after the next if a request arrives soon."""
+        """Begin a graceful shutdown of this connection.
+
+        The connection closes after the current response. An idle connection stays open for a short grace period, so
+        that it can serve one more request.
+        """
         self._shutting_down = True
         cycle: RequestResponseCycle | None = self.cycle
         if cycle is None or cycle.response_started:
@@ -219,9 +234,10 @@ class BoundedHttpProtocol(HttpToolsProtocol):
         self._close_gracefully()
 
     def _close_gracefully(self) -> None:
-        """Close a keep-alive connection with a FIN instead of a reset.
+        """Close a keep-alive connection with a TCP FIN instead of a reset.
 
-        A client whose request is in transit then knows that it was not read. TLS has its own close notification.
+        The FIN tells a client with a request in transit that the request was not read. TLS connections use the TLS
+        close notification instead.
         """
         cycle: RequestResponseCycle | None = self.cycle
         if self.transport.is_closing():
@@ -269,7 +285,10 @@ class BoundedHttpProtocol(HttpToolsProtocol):
         super().on_body(body)
 
     def on_message_complete(self) -> None:
-        """Complete the request, unless the parser stopped early at an `Upgrade` header and a body follows."""
+        """Mark the request as complete, unless its body is still to come.
+
+        The parser also calls this method after the headers of an `Upgrade` request, before it has read the body.
+        """
         if self.parser.should_upgrade() and self._framing():
             return
         self._advanced = True
@@ -298,8 +317,8 @@ class BoundedHttpProtocol(HttpToolsProtocol):
     def _parse(self, data: bytes) -> bool:
         """Parse all the data. Return False if it is not valid HTTP.
 
-        The parser stops after headers that offer an upgrade, which Java's client does in every request. Relay ignores
-        the offer (RFC 9110, section 7.8) and continues with the request.
+        The parser stops after the headers of a request with `Upgrade`, which Java's HTTP client sends in every request.
+        Relay ignores the header (RFC 9110, section 7.8) and continues parsing the request.
         """
         while data:
             try:
@@ -324,7 +343,7 @@ class BoundedHttpProtocol(HttpToolsProtocol):
         self._resuming = False
 
     def _framing(self) -> bytes:
-        """Return the current request's framing header lines, or empty bytes if it has no body."""
+        """Return the request's `Content-Length` and `Transfer-Encoding` lines, or empty bytes if it has no body."""
         lines = (b"%b: %b\r\n" % header for header in self.headers if header[0] in _FRAMING and header[1] != b"0")
         return b"".join(lines)
 
@@ -342,10 +361,10 @@ class BoundedHttpProtocol(HttpToolsProtocol):
         self.transport.close()
 
     def _reject(self, detail: str) -> None:
-        """Respond with a 400 problem document and close the connection.
+        """Respond to invalid data with a 400 problem document, and close the connection.
 
-        If the invalid data belongs to a request whose response has not started, this is its response. If it follows
-        complete requests, their responses are sent first and the connection then closes.
+        The 400 is sent only if no other response is in progress. If complete requests came before the invalid data,
+        they get their normal responses and the connection then closes.
         """
         self._cancel_head_timer()
         if self.transport.is_closing():

@@ -11,7 +11,7 @@ TICKS = (
     *((_MINUTE, "1 min"), (10 * _MINUTE, "10 min"), (_HOUR, "1 h"), (10 * _HOUR, "10 h")),
     *((_DAY, "1 d"), (10 * _DAY, "10 d"), (100 * _DAY, "100 d")),
 )
-"""Round durations in milliseconds and their labels, for a logarithmic axis."""
+"""The tick marks of a logarithmic time axis. Each is a duration in milliseconds and its label."""
 
 
 def format_duration(milliseconds: float) -> str:

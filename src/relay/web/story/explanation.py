@@ -18,7 +18,7 @@ Json = Mapping[str, Any]
 
 
 class Advice(Protocol):
-    """Names the user's actions: commands in the CLI, and buttons in the console."""
+    """Describes how the user performs an action: with a command in the CLI, or with a button in the console."""
 
     def redrive(self, receipt: Json, consumer: str | None) -> str:
         """Name the action that re-drives an event to one endpoint, or to all if `consumer` is None."""
@@ -34,7 +34,7 @@ class Advice(Protocol):
 
 
 def explain(receipt: Json, endpoints: Mapping[str, Json], now: datetime, advice: Advice) -> str:
-    """Return the explanation. `endpoints` holds the endpoints that were looked up, by id."""
+    """Explain in one line whether the event was delivered. `endpoints` maps ids to the endpoints that are known."""
     if receipt["state"] == "closed":
         return _explain_closed(receipt)
     if not receipt["deliveries"]:
@@ -55,7 +55,7 @@ def explain(receipt: Json, endpoints: Mapping[str, Json], now: datetime, advice:
 
 
 def no_route_reason(receipt: Json) -> str:
-    """Explain why an event has no deliveries. An endpoint may have subscribed since."""
+    """Explain why an event has no deliveries. The text describes the subscriptions at the time the event arrived."""
     return f"no endpoint was subscribed to {receipt['type']} when the event arrived"
 
 
@@ -76,7 +76,7 @@ def _explain_closed(receipt: Json) -> str:
 
 
 def _urgency(delivery: Json) -> int:
-    """Rank dead letters first, then paused deliveries, then those that wait for anything else."""
+    """Return a sort key that puts dead letters first, then paused deliveries, then other waiting deliveries."""
     if delivery["status"] == "dead":
         return 0
     if delivery["waiting_for"] == PAUSED:
@@ -154,7 +154,10 @@ def due_time(timestamp: str, now: datetime) -> tuple[str, str]:
 
 
 def _earliest_other_attempt(missing: Sequence[Json], explained: Json, now: datetime) -> str:
-    """Describe the earliest next attempt in `missing`. Return "" if there is none or it belongs to `explained`."""
+    """Describe the earliest upcoming attempt among the `missing` deliveries.
+
+    Return "" if no attempt is scheduled, or if the earliest belongs to the delivery that was already `explained`.
+    """
     waiting = [each for each in missing if each["next_attempt_at"] and each["status"] == "pending"]
     if not waiting:
         return ""

@@ -1,4 +1,4 @@
-"""Explain why an endpoint is blocked."""
+"""Explain why Relay is not sending deliveries to an endpoint."""
 
 from __future__ import annotations
 

@@ -27,7 +27,7 @@ def format_count(number: float) -> str:
 
 
 def format_seconds(value: float) -> str:
-    """Format a duration, omitting decimals that add nothing."""
+    """Format a duration given in seconds, without a trailing `.0`."""
     if value == 0 or 1.0 <= value < 120.0:
         return f"{value:.0f} s"
     return format_duration(value * 1000).replace(".0 ", " ")

@@ -28,7 +28,7 @@ class Interval(StrEnum):
 
 
 class Milestone(StrEnum):
-    """Something that happened at one point in time."""
+    """An instantaneous event on a delivery's timeline, such as a failure or an acknowledgment."""
 
     FAILED = "failed attempt"
     RECEIVED = "2xx"
@@ -89,13 +89,13 @@ def steps(receipt: Json, delivery: Json, attempts: Iterable[Json], now: datetime
 
 
 def _caused_dead_letter(attempt: Step, step: Step, delivery: Json) -> bool:
-    """Return whether this attempt caused the dead letter, as opposed to the endpoint's removal."""
+    """Return whether `step` is a dead letter caused by the failed `attempt`, rather than by removing the endpoint."""
     is_removal = delivery["reason"] == DeadReason.ENDPOINT_REMOVED
     return attempt.mark is Milestone.FAILED and step.mark is Milestone.DEAD and not is_removal
 
 
 def waits(ordered: Iterable[Step]) -> Iterator[tuple[Step, float, str]]:
-    """Yield each step with the length of the gap before it and the reason, which is empty if it was not a wait."""
+    """Yield each step, the time since the previous step, and the reason for that wait ("" if there is none)."""
     before: Step | None = None
     for step in ordered:
         gap = step.start - before.end if before else 0.0
@@ -105,7 +105,10 @@ def waits(ordered: Iterable[Step]) -> Iterator[tuple[Step, float, str]]:
 
 
 def _order(step: Step) -> tuple[float, bool, bool]:
-    """Sort by time. On a tie, a response comes before its consequence, and a re-drive comes last."""
+    """Return a sort key that orders steps by end time.
+
+    On a tie, attempts come first, then re-drives, then acknowledgments and dead letters.
+    """
     return step.end, step.mark in (Milestone.ACKED, Milestone.DEAD), step.mark is Milestone.REDRIVEN
 
 
@@ -125,8 +128,9 @@ def _not_before(step: Step, limit: float) -> Step:
 def _clip_attempt(step: Step, milestones: Iterable[tuple[int, Step]]) -> Step:
     """Shorten an attempt that appears to end after its outcome was recorded.
 
-    The dispatcher measures the duration, but PostgreSQL timestamps the outcome. An ack that is earlier by more than the
-    clock skew did arrive during the attempt, so that attempt is left unchanged.
+    This can happen because the dispatcher measures the duration, while PostgreSQL timestamps the outcome. The attempt
+    is left unchanged if an acknowledgment precedes its end by more than the maximum clock skew, because that
+    acknowledgment really arrived during the attempt.
     """
     if step.attempt is None or step.mark is None:
         return step
