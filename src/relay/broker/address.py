@@ -26,7 +26,7 @@ from relay.broker.interface import MAX_WAIT_SECONDS
 from relay.domain.url_authority import parse_authority
 
 DEFAULT_STREAM = "relay.deliveries"
-"""The default stream key. Installations that share a server must each set their own."""
+"""The default stream key. Relay installations that share a Redis server must each use a different key."""
 
 SERVER_PORT, SENTINEL_PORT = 6379, 26379
 _SCHEMES = {
@@ -43,9 +43,9 @@ class InvalidBrokerUrl(ValueError):
 
 @dataclass(frozen=True, slots=True)
 class BrokerAddress:
-    """A parsed broker URL. If `service` is set, it names the primary and `hosts` lists the Sentinels.
+    """A parsed broker URL. For a Sentinel URL, `service` is the primary's name and `hosts` lists the Sentinels.
 
-    `socket_timeout` is None for the default, and otherwise greater than `MAX_WAIT_SECONDS`.
+    `socket_timeout` is greater than `MAX_WAIT_SECONDS`, or None to use the default.
     """
 
     display_url: str
@@ -96,8 +96,8 @@ def parse_broker_url(url: str) -> BrokerAddress:
 
 
 _UNENCODED_CREDENTIAL = (
-    "the broker URL has an @ after its hosts: percent-encode special characters in the user and password (/ "
-    "as %2F, ? as %3F, # as %23), and write an @ in an option as %40"
+    "the broker URL has an @ after the host: percent-encode special characters in the username and password "
+    "(/ as %2F, ? as %3F, # as %23), and encode any @ in a query option as %40"
 )
 """The error for an unencoded user or password. It does not quote the URL, which may contain part of a password."""
 
@@ -138,7 +138,9 @@ def _file(text: str) -> str:
 
 
 def _check_tls_files(tls: Mapping[str, str | bool]) -> None:
-    """Load the TLS files to validate them. A bad file would otherwise fail on connect, like a server error."""
+    """Validate the TLS files by loading them. Otherwise, a bad file would only fail on connect and look like a server
+    error.
+    """
     context = ssl.create_default_context()
     ca_file, certificate, key = (tls.get(name) for name in ("ssl_ca_certs", "ssl_certfile", "ssl_keyfile"))
     try:
@@ -151,8 +153,8 @@ def _check_tls_files(tls: Mapping[str, str | bool]) -> None:
             context.load_cert_chain(str(certificate), str(key) if key else None, password="")
     except OSError:
         raise InvalidBrokerUrl(
-            f"ssl_certfile in the broker URL: {certificate!r} must be a certificate whose unencrypted key is "
-            f"in {key or certificate!r}"
+            f"ssl_certfile in the broker URL cannot be loaded: check that {certificate!r} contains a "
+            f"certificate and that {key or certificate!r} contains its unencrypted private key"
         ) from None
 
 
@@ -172,8 +174,8 @@ def _seconds(text: str) -> float:
     seconds = float(text)
     if not MAX_WAIT_SECONDS < seconds < 3600:
         raise InvalidBrokerUrl(
-            f"socket_timeout={text} in the broker URL must be longer than an idle read, which blocks for "
-            f"{MAX_WAIT_SECONDS:g} s; omit it to use the default"
+            f"socket_timeout={text} in the broker URL must be longer than the {MAX_WAIT_SECONDS:g} s that "
+            "Relay waits for new messages; omit it to use the default"
         )
     return seconds
 

@@ -29,7 +29,7 @@ SENTINEL_SECONDS = 1.0
 """Timeout for connecting to one Sentinel. The same timeout applies separately to that Sentinel's response."""
 
 SOCKET_SECONDS = MAX_WAIT_SECONDS + 2 * RESPONSE_SECONDS
-"""A fallback timeout for socket operations that no call's own timeout covers."""
+"""The socket timeout. It is a fallback for operations that have no timeout of their own."""
 
 MAX_CONNECTIONS = 32
 

@@ -1,7 +1,7 @@
 """Encode and decode stream entries.
 
-An entry has one field, whose value is the concatenated 16-byte delivery IDs. Any other entry is foreign or corrupt, and
-is reported separately.
+A valid entry has one field, which contains concatenated 16-byte delivery IDs. Any other entry is corrupt or was written
+by another program, and is reported as invalid.
 """
 
 from __future__ import annotations

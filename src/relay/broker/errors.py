@@ -48,8 +48,8 @@ _TLS_HINT = "; RELAY_BROKER_URL uses TLS (rediss), so check that the server does
 
 _ID_EXHAUSTED_ERRORS = ("invalid start ID for the interval", "exhausted the last possible ID")
 _ID_EXHAUSTED = (
-    "has a foreign entry with the maximum ID under the key {stream}, so nothing can be added: delete the key "
-    "(DEL {stream}), and Relay will announce the deliveries again"
+    "cannot add messages because the stream {stream} has an entry with the highest possible ID, which Relay "
+    "did not write: delete the key (DEL {stream}), and Relay will announce the deliveries again"
 )
 
 _NO_PRIMARY = (
@@ -65,16 +65,16 @@ class UnsupportedServer(RedisError):
 
 
 def error_code(error: BaseException) -> str:
-    """Return a Redis error code such as `NOGROUP`. redis-py moves some codes out of the message."""
+    """Return the Redis error code, such as `NOGROUP`, even if redis-py has removed it from the message."""
     if isinstance(error, BusyLoadingError):
         return "LOADING"
     return str(getattr(error, "status_code", None) or str(error).split(" ", 1)[0])
 
 
 def is_group_missing(error: BaseException) -> bool:
-    """Return whether the error means that the stream or consumer group is gone.
+    """Return whether the error means that the stream or consumer group no longer exists.
 
-    A blocked read gets UNBLOCKED before Redis 7.2, and NOGROUP since.
+    In that case, a blocking read fails with UNBLOCKED before Redis 7.2 and with NOGROUP in later versions.
     """
     return isinstance(error, ResponseError) and error_code(error) in {"NOGROUP", "UNBLOCKED"}
 

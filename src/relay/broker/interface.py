@@ -3,14 +3,15 @@
 Every implementation must pass the broker conformance tests, which check these rules:
 
 - Each message is read by one consumer, and is *pending* until that consumer acknowledges it. `reclaim` takes over
-  messages from consumers that are gone. A message may arrive twice, late or never. The claim in PostgreSQL handles the
-  first two cases, and the sweep handles the third.
+  messages from consumers that are gone. A message may arrive twice, late or never. Duplicate and late messages are
+  harmless because a delivery must still be claimed in PostgreSQL. A periodic scan announces lost deliveries again.
 - Every call times out after a few seconds, plus `wait_seconds` for `receive`. Canceling a call is safe, but it may or
   may not have taken effect.
 - Any call may raise `BrokerUnavailable`. The next call reconnects immediately, so a caller that loops must back off.
 - Data loss (restart, FLUSHALL, eviction or failover) is not an error. The call that detects it recreates the consumer
-  group from the first entry, emits `BrokerEmptied` once, and continues. The sweep announces the lost deliveries again.
-- Foreign or corrupt entries are deleted and reported with `BrokerEntriesDropped`. They are never returned.
+  group from the first entry, emits `BrokerEmptied` once, and continues. The periodic scan recovers the lost messages.
+- Entries that are corrupt or were written by another program are never returned. They are deleted and reported with
+  `BrokerEntriesDropped`.
 - Calls may run concurrently. A blocked `receive` does not delay other calls.
 """
 

@@ -1,8 +1,8 @@
 """The Redis Streams broker: one stream, one consumer group and one consumer per process.
 
-The stream is never trimmed, because that would delete unread messages. Acknowledged messages are deleted, and the
-publisher limits the rest. The group is created from the first entry, so that it reads messages published while it did
-not exist. A consumer is removed only if it has no pending messages.
+The stream is never trimmed, because that would delete unread messages. It stays small because acknowledged messages are
+deleted and the publisher limits how many it adds. A new consumer group starts at the stream's first entry, so it also
+reads messages that were published before it existed. A consumer is removed only if it has no pending messages.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from relay.domain.telemetry.events import BrokerEmptied, BrokerEntriesDropped, L
 
 GROUP = "dispatchers"
 MAX_UNREAD_COUNT = 1_000
-"""Unread messages are counted only this far, because callers mainly need to know whether there are any."""
+"""Maximum number of unread messages to count. Callers mainly need to know whether there are any."""
 
 CONSUMER_IDLE_SECONDS = 3_600.0
 """Idle time after which a consumer without pending messages is removed. Its next read recreates it."""
@@ -58,10 +58,12 @@ class RedisStreams:
         self._response_timeout = response_timeout(address)
         self._claim_cursor = _START
         self._group_generation = 0
-        """How often this process has created or found the consumer group."""
+        """The number of times that this process has set up the consumer group. Finding an existing group counts as the
+        first time.
+        """
         self._group_lock = asyncio.Lock()
         self._connection_slots = asyncio.Semaphore(MAX_CONNECTIONS)
-        """Makes callers wait for a free connection. redis-py would raise instead."""
+        """Makes callers wait for a free connection, because redis-py raises an error when its pool is exhausted."""
         self._recreated_at: deque[float] = deque(maxlen=MAX_RECREATIONS)
 
     async def announce(self, batches: Sequence[Sequence[UUID]]) -> None:
@@ -88,7 +90,9 @@ class RedisStreams:
         return await self._drop_invalid(entries)
 
     async def acknowledge(self, messages: Sequence[str]) -> None:
-        """Acknowledge and delete messages. If the group is gone, XACK returns 0 and nothing is pending anyway."""
+        """Acknowledge and delete messages. A missing consumer group is not an error, because it has no pending
+        messages.
+        """
         if messages:
             await self._with_timeout(self._response_timeout, lambda: self._run(ACK_AND_DELETE, *messages))
 

@@ -19,7 +19,8 @@ return {0, 0, 0}
 """
 """Return the unread count (up to `ARGV[2]`), the pending count and the age of the oldest unread entry in ms.
 
-This counts entries because the server's own `lag` is null after deletes, and wrong after trims before Redis 7.4.2.
+The script counts entries itself because the `lag` field that Redis reports is unreliable. That field is null after
+entries are deleted and, before Redis 7.4.2, wrong after the stream is trimmed.
 """
 
 REPAIR_GROUP = """
@@ -59,7 +60,8 @@ for _, consumer in ipairs(redis.call('XINFO', 'CONSUMERS', KEYS[1], ARGV[1])) do
 end
 return forgotten
 """
-"""Remove consumers that have no pending messages and have been idle for `ARGV[2]` ms. `ARGV[3]` is an optional name.
+"""Remove consumers that have no pending messages and have been idle for `ARGV[2]` ms. If `ARGV[3]` is not empty, only
+the consumer with that name can be removed.
 
 Removing a consumer discards its pending messages, so the check and the removal must be atomic.
 """
@@ -73,6 +75,6 @@ for at = 2, #ARGV, 1000 do
 end
 return known
 """
-"""Acknowledge and delete the entries from `ARGV[2]` on. An acknowledged entry would otherwise stay in the stream
-forever.
+"""Acknowledge and delete the entries whose IDs are in `ARGV[2]` and later arguments. Acknowledging an entry does not by
+itself remove it from the stream.
 """

@@ -35,7 +35,9 @@ AUDIT_NEWEST = AuditCursor(*DEAD_NEWEST)
 
 @dataclass(frozen=True, slots=True)
 class AuditFilter:
-    """Filters for audit entries. `subject` is a public id. `since` is inclusive and `until` is exclusive."""
+    """Filters for audit entries. `subject` is the public id of the changed resource. `since` is inclusive and `until`
+    is exclusive.
+    """
 
     actor: str | None = None
     action: AuditAction | None = None

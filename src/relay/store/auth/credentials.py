@@ -388,7 +388,9 @@ class CredentialStore:
     async def _store_secret(
         self, connection: Connection, auth: Collection[Proof], secret: Secret | None, secret_id: UUID
     ) -> tuple[bytes | None, UUID | None]:
-        """Store a secret, hashed for bearer authentication and encrypted for HMAC. Return the hash and the id."""
+        """Store a secret as a hash for bearer authentication and as ciphertext for HMAC. Return the hash and the id of
+        the encrypted secret.
+        """
         if secret is None:
             return None, None
         encrypted_id = None

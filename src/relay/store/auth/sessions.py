@@ -1,7 +1,7 @@
 """Store console sessions.
 
-Only the hash of a session token is stored. Closing or expiry takes effect in all processes immediately. A session has
-no permissions of its own: its API key is checked on every request.
+Only the hash of a session token is stored. A closed or expired session stops working in all processes immediately. A
+session has no permissions of its own: its API key is checked on every request.
 """
 
 from __future__ import annotations

@@ -1,7 +1,8 @@
 """Record signed requests so that replays can be detected.
 
-While a timestamp is valid, every claim for the same signed content returns the first request's fingerprint. A claim
-does not need a synchronous commit: it precedes the event's append, so it is durable whenever the append is.
+While a signature's timestamp is valid, recording the same signed content again returns the first request's fingerprint.
+The record does not need a synchronous commit. It is written before the event, so it reaches the disk no later than the
+event does.
 """
 
 from __future__ import annotations
@@ -35,10 +36,11 @@ class SignedRequests:
         *,
         seconds: float = REPLAY_RETENTION_SECONDS,
     ) -> dict[SignedRequest, bytes]:
-        """Record distinct requests for `seconds`, and return the first fingerprint seen for each.
+        """Remember each signed request for `seconds`, and return the first fingerprint recorded for each.
 
-        Existing `idempotency_keys` (tenant, source, key) are extended to last as long, so a replay never finds its key
-        expired. Can raise `StoreUnavailable`.
+        `requests` must not contain duplicates. `idempotency_keys` holds (tenant, source, key) tuples. Those keys that
+        exist are also kept for at least `seconds`, so that they cannot expire while a replay is possible. Can raise
+        `StoreUnavailable`.
         """
         arguments = [
             [*column] for column in zip(*((*request, fingerprint) for request, fingerprint in requests), strict=True)

@@ -1,7 +1,7 @@
-"""Prevent a tenant's removal while one of its resources is being created.
+"""Lock a tenant so that it cannot be removed while one of its resources is being created.
 
-The lock ensures that a removed tenant never gains a resource. Credentials do not need it because their changes are
-serialized. Events do not need it because the append checks the credentials version.
+Credential changes do not need this lock because they are serialized. Appending an event does not need it either,
+because the append checks the credentials version.
 """
 
 from __future__ import annotations

@@ -53,9 +53,11 @@ async def connect_through_pooler(
     dsn: str | None = None,
     **arguments: Any,  # noqa: ANN401 - passed through to asyncpg
 ) -> asyncpg.Connection:
-    """Connect to a transaction pooler. With several hosts, use the first whose server is writable.
+    """Connect to a transaction pooler. If the DSN lists several poolers, use the first one whose PostgreSQL server is
+    writable.
 
-    asyncpg's own check takes two steps, which a pooler may send to different servers.
+    asyncpg's own check for a writable server is not used. It takes two steps, which a pooler may send to different
+    servers.
     """
     # Ignore the DSN's target, because each transaction checks for itself that it can write.
     arguments = {**arguments, "target_session_attrs": SessionAttribute.any}
@@ -130,7 +132,9 @@ def split_hosts(dsn: str) -> list[str]:
 
 
 def _rank(error: Exception) -> int:
-    """Rank errors by usefulness: a server's rejection, then an unreachable host, then a standby."""
+    """Rank a connection error by how useful it is to report. A rejection by the server is the most useful, followed by
+    an unreachable host and then by a host that is a standby.
+    """
     if isinstance(error, asyncpg.PostgresError):
         return 0
     return 2 if isinstance(error, asyncpg.TargetServerAttributeNotMatched) else 1

@@ -65,7 +65,8 @@ _SESSION_SETTINGS = {
 
 
 async def _skip_reset(_: Connection) -> None:
-    """Replace asyncpg's connection reset, which costs a round trip each time a connection is released.
+    """Do nothing. This replaces asyncpg's connection reset, which costs a round trip each time a connection is
+    released.
 
     No reset is needed: settings change only inside transactions, and code that takes a session lock releases it.
     """
@@ -82,8 +83,8 @@ class CommitMode(Enum):
     """
 
     LAZY = "off"
-    """Commit without waiting for the disk. Used for claims and wake-ups, where a lost commit can cause a duplicate but
-    cannot lose an event.
+    """Commit without waiting for the disk. This mode is used to claim deliveries and wake dispatchers. Losing such a
+    commit can cause a duplicate delivery, but cannot lose an event.
     """
 
     LOCAL = "local"
@@ -317,7 +318,9 @@ def _redact_dsn_errors() -> Iterator[None]:
 
 @contextmanager
 def _discard_if_interrupted(connection: Connection) -> Iterator[None]:
-    """Discard the connection if the block is interrupted, and distinguish a lost connection from API misuse."""
+    """Discard the connection if the block is interrupted. If asyncpg reports a usage error because the connection was
+    lost, raise a connection error instead.
+    """
     try:
         yield
     except (asyncio.CancelledError, TimeoutError):

@@ -19,7 +19,7 @@ _ERRNO_PREFIX = re.compile(r"\[Errno -?[0-9]+\] ")
 class StoreUnavailable(Exception):
     """The database did not respond, so the operation may or may not have happened.
 
-    Subclasses name specific causes, and all of them mean that nothing was changed.
+    Subclasses identify specific causes. When a subclass is raised, nothing was changed.
     """
 
 
@@ -56,13 +56,15 @@ class StoreBusy(StoreUnavailable):
 
 
 class KeysRetired(StoreUnavailable):
-    """All of this process's encryption keys are retired, so other processes might not decrypt what it stores."""
+    """All of this process's encryption keys are retired. Other processes might be unable to decrypt a secret that it
+    stored.
+    """
 
 
 class WriteRejected(Exception):
     """The database rejected a write, and nothing was changed.
 
-    Unless a subclass is raised, the write violated a constraint, which indicates a bug.
+    This class is raised directly only for a constraint violation, which indicates a bug.
     """
 
 
@@ -87,7 +89,7 @@ class NoSuchTenant(Exception):
 
 
 class EndpointChanged(Exception):
-    """The endpoint's revision is not one that the caller expected."""
+    """The endpoint's current revision does not match any revision that the caller expected."""
 
 
 class NameTaken(Exception):
@@ -150,7 +152,7 @@ _CLOSED_MESSAGE = re.compile(r"\b(?:connection|pool) (?:is|was) (?:closed|closin
 
 @contextmanager
 def translate_errors() -> Iterator[None]:
-    """Translate driver errors for an unavailable, busy or rejecting database into store exceptions."""
+    """Translate driver errors into store exceptions when the database is unavailable, is busy or rejects a write."""
     try:
         yield
     except TimeoutError as error:

@@ -15,8 +15,8 @@ from relay.store.db import statements
 from relay.store.db.database import Connection
 
 MAX_ENDPOINTS_PER_NAME = 100
-"""Maximum number of endpoints that a name matches: the current one and the most recently removed ones. Each adds an
-index scan.
+"""Maximum number of endpoints that a name filter matches. A name can refer to the current endpoint and to removed ones,
+of which the most recent are used. Each matching endpoint adds an index scan.
 """
 
 

@@ -108,7 +108,9 @@ async def _missing(connection: Connection) -> list[Migration]:
     bundled = migrations()
     unknown = applied.keys() - {migration.number for migration in bundled}
     if unknown:
-        raise NotMigrated(f"the database has migration {max(unknown)}, which this version does not know: upgrade Relay")
+        raise NotMigrated(
+            f"the database has migration {max(unknown)}, which is unknown to this version of Relay: upgrade Relay"
+        )
     for migration in bundled:
         if applied.get(migration.number, migration.sha256) != migration.sha256:
             raise NotMigrated(

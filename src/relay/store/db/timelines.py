@@ -1,7 +1,7 @@
-"""Track which PostgreSQL timelines handled a piece of work.
+"""Track the PostgreSQL timelines on which a block of code writes.
 
-A failover starts a new timeline, so a caller that waits for the quorum needs to know where its writes went. Inside
-`track_timelines`, every connection that can write records its server's timeline.
+A failover starts a new timeline and can lose recent commits, so a caller that waits for the quorum must know which
+timeline it wrote to. Inside `track_timelines`, every connection that can write records its server's timeline.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ def track_timelines() -> Iterator[set[int]]:
 
 
 async def record_timeline(connection: asyncpg.pool.PoolConnectionProxy | asyncpg.Connection) -> None:
-    """Record the connection's timeline if tracking is active. On a standby this fails as a write would."""
+    """Record the connection's timeline if tracking is active. The query fails on a standby, just as a write does."""
     tracker = _TRACKER.get()
     if tracker is not None and tracker.is_open:
         tracker.timelines.add(await connection.fetchval(statements.text("tell_timeline")))

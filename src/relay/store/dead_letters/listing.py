@@ -30,9 +30,10 @@ MIN_TIME = datetime.min.replace(tzinfo=UTC)
 
 MAX_COUNTED = 10_000
 MAX_COUNTED_PER_GROUP = 10_000
-"""`MAX_COUNTED` limits the dead letters counted for one page of the summary by endpoint and reason.
-`MAX_COUNTED_PER_GROUP` limits the count for each endpoint and reason. The limits keep the cost constant with millions
-of dead letters, where each row that has not been vacuumed yet needs a heap fetch.
+"""Limits on counting for the summary of dead letters by endpoint and reason.
+
+`MAX_COUNTED` applies to a whole page, and `MAX_COUNTED_PER_GROUP` applies to each combination of endpoint and reason.
+Counting millions of dead letters would be slow, because PostgreSQL must fetch each unvacuumed row from the table.
 """
 
 _FIRST = UUID(int=0)
@@ -84,16 +85,17 @@ class GroupCursor(NamedTuple):
 
 
 FIRST_GROUP = GroupCursor(_FIRST, DeadReason.EXHAUSTED)
-"""The cursor for the first page of the dead-letter summary. Its endpoint id belongs to no endpoint, and stands for
-unrouted events, which are listed first.
+"""The cursor for the first page of the dead-letter summary. Its endpoint id is the nil UUID, which represents unrouted
+events. They are listed first.
 """
 
 
 @dataclass(frozen=True, slots=True)
 class DeadLetterGroup:
-    """The dead letters of one endpoint and reason. Unrouted events form one group without an endpoint.
+    """A summary of the dead letters that share an endpoint and a reason. Unrouted events form one group without an
+    endpoint.
 
-    `more` means that counting stopped at `count`.
+    `more` means that the group has more than `count` dead letters, because counting stopped at a limit.
     """
 
     endpoint_id: UUID | None
@@ -213,7 +215,9 @@ async def pick(
 
 
 def _routable(tenant: str, rules: RuleSet | None) -> tuple[bool, list[str], list[str]]:
-    """Return the SQL arguments for routable event types: whether all match, the exact types, and the prefixes."""
+    """Return SQL arguments that select the event types that have a routing rule: a match-all flag, a list of exact
+    types and a list of prefixes.
+    """
     if rules is None:
         return True, [], []
     patterns = [type_match(pattern) for pattern in rules.patterns(tenant)]
@@ -242,7 +246,9 @@ def _pick_scan(
     statement: tuple[str, tuple[object, ...]],
     unrouted: set[UUID],
 ) -> WindowScan[DeadLetterCursor]:
-    """Like `_list_scan`, but oldest first."""
+    """Return a function that scans one batch of dead letters, oldest first. The function also adds the receipt ids of
+    unrouted events to `unrouted`.
+    """
     name, more = statement
     match = type_match(filters.type)
 

@@ -229,7 +229,7 @@ class RedriveTransaction:
     ) -> BulkResult:
         """Discard the oldest `limit` matching dead letters. With `dry_run`, only count them.
 
-        A receipt with nothing else outstanding closes as incomplete. Can raise `UnknownConsumer`.
+        A receipt that has no outstanding deliveries left is closed as incomplete. Can raise `UnknownConsumer`.
         """
         picked = await pick(
             self._connection, self._tenant, filters, limit=limit, after=after, windows=self._limits.windows
@@ -291,8 +291,8 @@ class RedriveTransaction:
         )
 
     async def _reopen(self, rows: Sequence[asyncpg.Record]) -> None:
-        """Reopen the receipts of these re-driven deliveries, and subtract the deliveries from the receipts'
-        acknowledged and discarded counts.
+        """Reopen the receipts of re-driven deliveries, and update each receipt's counts of acknowledged and discarded
+        deliveries.
         """
         acks: Counter[UUID] = Counter()
         discards: Counter[UUID] = Counter()
@@ -326,7 +326,9 @@ class RedriveTransaction:
     async def _create_deliveries(
         self, locked: Sequence[asyncpg.Record], rules: RuleSet
     ) -> tuple[list[_NewDelivery], bool]:
-        """Create deliveries for these events. Return them and whether any events were left for another call."""
+        """Create deliveries for unrouted events, up to the fan-out limit. Return the new deliveries and whether the
+        limit left any events unprocessed.
+        """
         created: list[_NewDelivery] = []
         fan_outs: dict[UUID, int] = {}
         has_more = False
@@ -361,7 +363,7 @@ class RedriveTransaction:
         ]
 
     async def _lock(self, receipts: Iterable[UUID]) -> Sequence[asyncpg.Record]:
-        """Lock receipts in id order. Pass all receipts of a change in one call to avoid deadlocks."""
+        """Lock receipts in id order. To avoid deadlocks, lock all the receipts that an operation needs in one call."""
         rows: Sequence[asyncpg.Record] = await self._connection.fetch(
             statements.text("lock_receipts"), self._tenant, list(receipts)
         )
@@ -381,7 +383,7 @@ class RedriveTransaction:
 
 
 class RedriveStore:
-    """A runner for re-drive and discard requests."""
+    """Runs each re-drive or discard request in its own transaction."""
 
     def __init__(
         self,

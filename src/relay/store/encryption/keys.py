@@ -1,8 +1,9 @@
-"""Check this process's encryption keys against the database, and store secrets with them.
+"""Check this process's encryption keys against the database, and store encrypted secrets.
 
-Each key that has been any process's newest key has a marker: a known text encrypted with it, plus its fingerprint. A
-starting process must decrypt every active marker, so a missing key fails at startup instead of stalling deliveries.
-Nothing is encrypted with a retired key, so a retired key can safely be deleted.
+When a key is first used as the newest key, the database stores a marker for it: a known text encrypted with the key,
+plus the key's fingerprint. At startup, a process must decrypt the marker of every key that is not retired. A missing
+key therefore causes a startup error instead of stalled deliveries. Nothing is encrypted with a retired key, so it can
+safely be deleted.
 """
 
 from __future__ import annotations
@@ -28,14 +29,16 @@ class EncryptionKeyMismatch(Exception):
 
 @dataclass(frozen=True, slots=True)
 class KeyMarker:
-    """A known text encrypted with a key. `key_id` is None for markers that predate fingerprints."""
+    """A known text encrypted with a key, used to check whether a process has that key. `key_id` is the key's
+    fingerprint, or None if the marker was stored without one.
+    """
 
     ciphertext: bytes
     key_id: bytes | None
 
 
 class MissingKeys(Enum):
-    """How many of the encryption keys that the database uses may be absent from this process's keys."""
+    """How many of the database's encryption keys this process is allowed to be missing."""
 
     NONE = "none"
     SOME = "some"
@@ -45,7 +48,8 @@ class MissingKeys(Enum):
 async def register_keys(
     database: Database, vault: Vault, *, allow_missing: MissingKeys = MissingKeys.NONE
 ) -> list[KeyMarker]:
-    """Add a marker for the vault's newest key if needed, and return the markers of missing keys.
+    """Register the vault's newest key in the database if needed. Return the markers of active keys that the vault does
+    not have.
 
     Raise `EncryptionKeyMismatch` if more active keys are missing than `allow_missing` permits. Can raise
     `StoreUnavailable`.
@@ -87,7 +91,9 @@ async def check_keys(database: Database, vault: Vault) -> bool:
 
 
 async def registered_keys(database: Database, vault: Vault) -> dict[bytes, bool]:
-    """Map each of the vault's keys that has a marker to whether it is retired. Can raise `StoreUnavailable`."""
+    """Return the vault's keys that are registered in the database, as a mapping from fingerprint to whether the key is
+    retired. Can raise `StoreUnavailable`.
+    """
     async with database.connection() as connection:
         rows = await connection.fetch(statements.text("list_key_marks"))
     found = {row["key_id"] or vault.key_of(row["sealed"]): row["is_retired"] for row in rows}

@@ -19,7 +19,7 @@ from relay.store.encryption.vault import Vault
 
 FIRST = UUID(int=0)
 
-_RETIRED = "the newest key is retired: put the key that replaced it first in RELAY_SECRET_KEYS"
+_RETIRED = "the newest key is retired: move its replacement to the front of RELAY_SECRET_KEYS"
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,8 +84,8 @@ class Reencryption:
     async def count_secrets(self, *, identify_keys: bool = True, window: int = 1_000) -> SecretCounts:
         """Count the stored secrets by the key that encrypted them.
 
-        With `identify_keys`, find the key of secrets that have no key fingerprint by decrypting them, in batches of
-        `window`.
+        Some secrets are stored without a key fingerprint. If `identify_keys` is set, decrypt those secrets in batches
+        of `window` to determine their keys.
         """
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("count_secrets_by_key"))

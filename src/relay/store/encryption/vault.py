@@ -1,7 +1,7 @@
 """Encrypt secrets at rest with Fernet (AES-128-CBC and HMAC-SHA256).
 
-The first key is the newest and encrypts. Any key can decrypt. Keys are identified by fingerprints that reveal nothing
-about them. Plaintext is always returned as a `Secret`.
+The first key in the list is the newest and is used for encryption. All keys are tried for decryption. A key is
+identified by a fingerprint that does not reveal the key. Plaintext is always returned as a `Secret`.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
 """Store endpoint configuration and secrets.
 
 A change that affects routing increments the rules version in the same transaction. Once the change is confirmed, no
-event can be appended with older rules. Holds, circuit breakers and automatic disabling are written by the delivery
-queue instead.
+event can be appended with older rules. State that results from delivery attempts is written by the delivery queue
+instead: pauses after a 429, circuit breaker state and automatic disabling.
 """
 
 from __future__ import annotations
@@ -156,8 +156,8 @@ class EndpointStore:
     ) -> Endpoint | None:
         """Activate a new secret. Return None if the endpoint does not exist.
 
-        The previous secret also signs for `overlap_seconds`. Raise `EndpointChanged` if `revisions` is given and does
-        not contain the current revision.
+        Requests are also signed with the previous secret for `overlap_seconds`. Raise `EndpointChanged` if `revisions`
+        is given and does not contain the current revision.
         """
         async with self._database.transaction() as connection:
             locked = await connection.fetchrow(statements.text("lock_endpoint"), tenant, endpoint_id)
@@ -193,7 +193,7 @@ class EndpointStore:
 
 
 class Destinations:
-    """The dispatcher's endpoint loader, with a cache of decrypted secrets."""
+    """Loads endpoints for the dispatcher and caches their decrypted secrets."""
 
     def __init__(
         self,

@@ -27,9 +27,11 @@ LOOKBACK_SECONDS = 86_400.0
 
 DETAIL_SAMPLE_SIZE = 250
 LIST_SAMPLE_SIZE = 20
-"""Number of deliveries sampled in each category: delivered, in flight, and failed or re-driven. `DETAIL_SAMPLE_SIZE`
-applies to one endpoint's detail view, and `LIST_SAMPLE_SIZE` to lists of endpoints. The sample includes at least that
-many of the latest attempts.
+"""Number of deliveries sampled to find an endpoint's recent attempts. `DETAIL_SAMPLE_SIZE` applies when reading one
+endpoint, and `LIST_SAMPLE_SIZE` applies when listing endpoints.
+
+This many deliveries are taken from each of three categories: delivered, in flight, and failed or re-driven. The sample
+therefore includes at least this many of the latest attempts.
 """
 
 _MAX_ATTEMPTS = 1_000

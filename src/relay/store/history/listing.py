@@ -38,7 +38,7 @@ _VISIBLE_STATUSES = tuple(status for status in DeliveryStatus if status is not D
 
 @dataclass(frozen=True, slots=True)
 class _ScanPlan:
-    """A scan statement and its filter arguments. `over_deliveries` marks a scan of the deliveries table."""
+    """A SQL statement and its filter arguments. `over_deliveries` means that it scans the deliveries table."""
 
     statement: str
     arguments: tuple[object, ...]
@@ -60,7 +60,8 @@ class History:
         limit: int,
         deliveries: int = MAX_DELIVERIES,
     ) -> Page[ReceiptView, UUID]:
-        """List the tenant's receipts older than `before`, each with up to `deliveries` of its deliveries.
+        """List the tenant's receipts older than `before`. `deliveries` is the maximum number of deliveries to include
+        with each receipt.
 
         Can raise `UnknownConsumer`.
         """

@@ -1,6 +1,7 @@
-"""Roll per-minute signal data up into daily normal ranges, and prune old data.
+"""Aggregate per-minute health signal data into each day's normal range, and delete old data.
 
-A day is recomputed until it includes all of its minutes, so a crash or a clock change cannot skew its totals.
+A day's totals are recomputed until they include all the data recorded for that day, so a crash or a clock change cannot
+skew them.
 """
 
 from __future__ import annotations
@@ -24,7 +25,7 @@ class SignalRollup:
         self._database = database
 
     async def roll_up(self) -> None:
-        """Roll up each completed day that does not yet include all of its minutes."""
+        """Compute daily totals for each past day that has per-minute data not yet included in its totals."""
         async with self._try_lock() as connection:
             if connection is not None:
                 await connection.execute(statements.text("condense_dead_letters"), *signals.DAILY_QUANTILES)

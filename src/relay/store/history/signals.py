@@ -25,7 +25,7 @@ GATEWAY_SESSION = "relay gateway checks"
 """The `application_name` used to count gateway workers. Each worker has exactly one database session with this name."""
 
 COMMIT_MINUTES = 5
-"""The period covered by the p99 commit latency, which matches the duration of its alert."""
+"""Number of minutes over which the p99 commit latency is computed. The commit latency alert uses the same period."""
 
 MAX_CONSUMERS = 100
 MAX_CONSUMERS_FROM_YESTERDAY = 20
@@ -78,7 +78,7 @@ class EndpointRef:
 
 @dataclass(frozen=True, slots=True)
 class BlockedEndpoints:
-    """The endpoints whose due deliveries are blocked by the same limit. `lanes` counts the endpoints, and `first` lists
+    """The endpoints whose due deliveries are blocked by the same limit. `total` counts the endpoints, and `first` lists
     the first few.
     """
 
@@ -88,7 +88,9 @@ class BlockedEndpoints:
 
 @dataclass(frozen=True, slots=True)
 class EndpointQueueSummary:
-    """A tenant's worst delivery lag, blocked endpoints by limit, and open circuit breakers."""
+    """A summary of a tenant's endpoint queues: the worst delivery lag, the endpoints that each limit blocks, and the
+    open circuit breakers.
+    """
 
     late_seconds: float
     gates: Mapping[str, BlockedEndpoints]

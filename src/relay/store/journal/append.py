@@ -1,7 +1,7 @@
 """Append events with their receipts, idempotency keys and deliveries in one transaction and one round trip.
 
 A batch is atomic: when `append` returns, every appended event and all of its deliveries are on this server's disk.
-Events that the quorum does not confirm in time can be voided afterward.
+Events that the quorum does not confirm in time can be voided (canceled) afterward.
 """
 
 from __future__ import annotations
@@ -62,7 +62,9 @@ class AppendResult(StrEnum):
 
     APPENDED = "appended"
     REVIVED = "revived"
-    """An earlier request stored this event, but it was voided for lack of a quorum. This request restored the event."""
+    """An earlier request stored this event, but it was canceled because the quorum did not confirm it. This request
+    restored the event.
+    """
     REPLAYED = "replayed"
     CONFLICT = "conflict"
 
@@ -96,7 +98,9 @@ class VoidResult(StrEnum):
 
 
 class StaleSnapshot(Exception):
-    """Rules, credentials or schemas changed after the snapshot. Nothing was written. Reload and try again."""
+    """The routing rules, credentials or schemas changed after the caller loaded them. Nothing was written. Reload them
+    and try again.
+    """
 
 
 class Journal:
@@ -125,7 +129,7 @@ class Journal:
             rows = await connection.fetch(statements.text("append_events"), *arguments)
         if rows and rows[0]["ordinal"] == 0:
             raise StaleSnapshot
-        assert len(rows) == len(group), "an existing key stays locked until its row is read"
+        assert len(rows) == len(group), "an existing idempotency key stays locked until its row is read"
         results: list[Appended] = [_UNSET] * len(group)
         for ordinal, result, number, head, tail, earlier, lsn_before, timeline in rows:
             position = None if number is None else JournalPosition(group[ordinal - 1].partition, number)
@@ -142,11 +146,12 @@ class Journal:
         names: Sequence[str],
         standby_setting: str | None,
     ) -> dict[UUID, VoidResult]:
-        """Void events that were committed after `lsn_before` on `timeline` but not confirmed in time.
+        """Void (cancel) events that the quorum did not confirm in time, and return the result for each receipt.
 
-        They count as confirmed if `standbys` of the servers in `names` have now flushed them and
-        `synchronous_standby_names` still equals `standby_setting`. After `StoreUnavailable`, the events may still be
-        voided.
+        The events were committed on `timeline`, after the WAL position `lsn_before`. `names` lists the standbys, and
+        `standbys` is the number that must confirm a commit. If that many have flushed the events by now and
+        `synchronous_standby_names` still equals `standby_setting`, the events are confirmed instead. If this raises
+        `StoreUnavailable`, the events may still have been voided.
         """
         async with self._database.connection() as connection:
             rows = await connection.fetch(
@@ -161,7 +166,9 @@ class Journal:
         return {receipt: VoidResult(result) for receipt, result in rows}
 
     async def not_voided(self, receipts: Sequence[UUID]) -> set[UUID]:
-        """Return the receipts that are not void, after waiting for any concurrent attempt to void them."""
+        """Return the receipts whose events have not been voided (canceled). Wait for any concurrent cancellation to
+        finish first.
+        """
         async with self._database.transaction() as connection:
             return {row[0] for row in await connection.fetch(statements.text("lock_standing"), list(receipts))}
 
@@ -180,7 +187,7 @@ def _appended(
 ) -> Appended:
     if result == AppendResult.CONFLICT:
         return _UNSET
-    assert position is not None, "a day is not dropped while an unexpired key refers to it"
+    assert position is not None, "a journal partition is not dropped while an unexpired idempotency key refers to it"
     response = None if head is None or tail is None else head + str(position).encode() + tail
     return Appended(AppendResult(result), position, response, earlier, lsn_before, timeline)
 

@@ -1,7 +1,7 @@
-"""Load routing rules for a gateway: all rules once, in pages, and then only the changes.
+"""Load a gateway's routing rules and keep them up to date.
 
-A snapshot is consistent with its versions. No statement reads more than one page or the changed rules, so the delay
-after an endpoint change does not grow with the number of endpoints.
+The first load reads all rules in pages, and later loads read only the changes. The time to apply an endpoint change
+therefore does not grow with the number of endpoints. The rules in a snapshot always match its version numbers.
 """
 
 from __future__ import annotations
@@ -25,10 +25,10 @@ _FIRST = UUID(int=0)
 
 @dataclass(frozen=True, slots=True)
 class RoutingSnapshot:
-    """The routing configuration at specific versions.
+    """The routing configuration and its version numbers.
 
-    `partitions` maps tenants to journal partitions. `mark` is a unique id of the rules version, which tells apart two
-    versions that have the same number. `mark` is None until the rules first change.
+    `partitions` maps tenants to journal partitions. `mark` is a unique id for this version of the rules, and
+    distinguishes it from another version with the same number. `mark` is None until the rules first change.
     """
 
     versions: Versions
@@ -52,7 +52,7 @@ async def snapshot(
 
 
 async def _load_all(database: Database, page_size: int) -> RoutingSnapshot:
-    """Load all rules in pages, with the versions from before the first page. Later pages may be newer."""
+    """Load all rules in pages. The version numbers are read first, so the pages may include later changes."""
     async with database.connection() as connection:
         row = await connection.fetchrow(statements.text("changed_rules"), None, None, None)
     assert row is not None, "the first migration creates the versions row"

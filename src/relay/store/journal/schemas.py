@@ -22,15 +22,17 @@ from relay.store.db.database import Database
 from relay.store.db.errors import SchemaLimitReached
 
 MAX_SCHEMAS = 10_000
-"""Maximum number of schemas per tenant, across all types and versions. Every gateway keeps the list in memory."""
+"""Maximum number of schemas per tenant, across all event types and versions. Every gateway keeps the list of schemas in
+memory.
+"""
 
 
 @dataclass(frozen=True, slots=True)
 class SchemaCatalog:
-    """The schemas that exist at one `version` of the catalog.
+    """The schemas that exist in one version of the catalog.
 
-    `numbers` maps (tenant, type) to ascending schema versions. `strict` holds the tenants that reject types without a
-    schema.
+    `numbers` maps each (tenant, event type) pair to its schema versions in ascending order. `strict` holds the tenants
+    that reject event types without a schema.
     """
 
     version: int

@@ -1,8 +1,8 @@
 """Follow the journal by position and report the status of its events.
 
-Positions are gapless and in commit order, so a reader that resumes from its last position gets no gaps or duplicates,
-whichever process it asks. An event is reported only after it reaches the quorum, and void events are never reported. No
-new event can appear below a returned position.
+Positions are consecutive and in commit order, and no new event can appear before a position that was already returned.
+A reader can therefore resume from its last position, through any process, without gaps or duplicates. An event is
+reported only after it reaches the quorum. Voided (canceled) events are never reported.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from relay.store.db.database import Database
 from relay.store.replication.barrier import Barrier
 
 MAX_LOOKBACK = 10_000
-"""Maximum number of positions scanned, including those of other tenants in the same partition."""
+"""Maximum number of journal positions scanned per poll, including those of other tenants in the same partition."""
 
 MAX_EVENTS = 500
 """Maximum number of events returned per poll. The rest are only counted."""
@@ -79,7 +79,9 @@ class JournalTail:
     async def follow(
         self, tenant: str, after: int, *, from_day: date, limit: int = MAX_EVENTS, consumer: str | None = None
     ) -> TailPage | None:
-        """Return the events after position `after`, from `from_day` on. Return None until the quorum confirms them."""
+        """Return the events after position `after`, searching `from_day` and later days. Return None if the quorum has
+        not confirmed them.
+        """
         timeline = self._barrier.timeline
         async with self._database.connection() as connection:
             rows = await connection.fetch(
@@ -90,19 +92,23 @@ class JournalTail:
         return await self._confirmed(_tail_page(rows), after, timeline)
 
     async def at(self, tenant: str, numbers: Collection[int], *, from_day: date) -> list[JournalEntry]:
-        """Return the tenant's events at previously reported positions, from `from_day` on."""
+        """Return the tenant's events at the given journal positions, searching `from_day` and later days. The positions
+        must come from an earlier call to `follow`.
+        """
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("events_at"), tenant, list(numbers), from_day)
         return [_entry(row) for row in rows]
 
     async def statuses(self, tenant: str, receipts: Collection[UUID]) -> dict[UUID, EventStatus]:
-        """Return each event's status, omitting void and pruned events and those of other tenants."""
+        """Return each event's status. Omit events that were canceled, were pruned or belong to another tenant."""
         return {
             row["id"]: _event_status(row) for row in await self._fetch_for_receipts("sum_up_receipts", tenant, receipts)
         }
 
     async def blocking_limits(self, tenant: str, receipts: Collection[UUID]) -> dict[UUID, set[str]]:
-        """Return the limits, including `paused`, that block the first 100 pending deliveries of each event."""
+        """Return the reasons why each event's pending deliveries are blocked, such as a rate limit or a paused
+        endpoint. Only the first 100 pending deliveries of each event are checked.
+        """
         found: dict[UUID, set[str]] = {each: set() for each in receipts}
         for row in await self._fetch_for_receipts("gates_of_receipts", tenant, receipts):
             found[row["receipt_id"]].add(row["gate"])

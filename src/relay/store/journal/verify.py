@@ -40,9 +40,10 @@ _DELIVERY_FAULTS = {
 
 @dataclass(frozen=True, slots=True)
 class JournalExtent:
-    """The journal's size at one time: each partition's next number, and the highest id (None if empty).
+    """The size of the journal at one point in time.
 
-    `positions` counts the assigned positions that have not been pruned.
+    `next_numbers` maps each partition to the next position that it will assign. `last_id` is the highest id, or None if
+    the journal is empty. `positions` counts the assigned positions that have not been pruned.
     """
 
     next_numbers: dict[int, int]
@@ -103,15 +104,15 @@ class JournalVerifier:
     async def extent(self) -> JournalExtent:
         """Return the journal's current size.
 
-        Every number below a partition's next number is final, because an append locks the partition's head until it
-        commits or rolls back. A number that is missing there will never appear.
+        The positions that a partition has already assigned are final, so a missing one will never appear later. This
+        holds because an append locks the partition's position counter until it commits or rolls back.
         """
         row = await self._row("measure_extent")
         heads = dict(zip(row["partitions"], row["next_numbers"], strict=True))
         return JournalExtent(heads, row["last_id"], max(sum(heads.values()) - len(heads) - row["pruned"], 0))
 
     async def strays(self) -> StrayScan:
-        """Find positions that no partition head has assigned."""
+        """Find events at journal positions that their partition has not assigned."""
         rows = await self._rows("stray_positions", MAX_STRAYS)
         positions = (JournalPosition(row["partition"], row["number"]) for row in rows)
         return StrayScan(tuple(Violation(ViolationKind.STRAY_POSITION, str(position)) for position in positions))
@@ -154,10 +155,10 @@ class JournalVerifier:
         return StrayScan(tuple(_fault(ViolationKind.WRONG_DAY, row["receipt_id"]) for row in rows))
 
     async def end_of_window(self, day: date, first: UUID, last: UUID, window: int) -> UUID:
-        """Return the id that ends a batch starting at `first`, with about `window` rows per table. The id is at most
-        `last`.
+        """Return the last id of the batch that starts at `first`.
 
-        A batch never separates a receipt from its deliveries.
+        The batch has about `window` rows per table and ends at `last` or earlier. A receipt and its deliveries are
+        always in the same batch.
         """
         row = await self._row("end_of_window", first, last, day, window)
         beyond: UUID | None = row[0]
@@ -199,7 +200,7 @@ class JournalVerifier:
         return KeyScan(KeyCursor(row["last_tenant"], row["last_source"], row["last_key"]), faults)
 
     async def save_result(self, verification: VerificationReport) -> None:
-        """Store the result of a completed verification for the metrics."""
+        """Store the result of a completed verification so that it can be reported in metrics."""
         async with self._database.connection() as connection:
             await connection.execute(
                 statements.text("keep_verification"),

@@ -33,12 +33,15 @@ REPORTING_INTERVAL_SECONDS = 5.0
 """Interval between queue measurements."""
 
 MEASUREMENT_TIMEOUT_SECONDS = 30.0
-"""Timeout for each measurement query. It overrides the pool's timeout because counts grow with the queue."""
+"""Timeout for each query that measures the queue. It overrides the pool's timeout because counting takes longer as the
+queue grows.
+"""
 
 REPORTER_IDLE_TIMEOUT_SECONDS = REPORTING_INTERVAL_SECONDS + MEASUREMENT_TIMEOUT_SECONDS + 5.0
-"""Idle time after which the server ends the session of the process that measures the queue, which frees the reporting
-lock. By then, a disconnected process has timed out, and a stalled process serves no metrics. Two processes therefore
-never report at once.
+"""Idle session timeout for the process that holds the reporting lock. Ending the session frees the lock.
+
+The timeout is long enough that two processes never report queue metrics at once. When it expires, a disconnected
+process has already timed out, and a stalled process is not serving metrics anyway.
 """
 
 PRESENT_SECONDS = 30.0
@@ -72,7 +75,7 @@ class WalStats:
 class DeliveryDeadlines:
     """How long a delivery may be retried by default, and how long it may wait for an explicit ack, in seconds.
 
-    A delivery past these deadlines no longer counts toward the oldest open receipt.
+    Deliveries past these deadlines are ignored when computing the age of the oldest open receipt.
     """
 
     retry_window_seconds: float = DEFAULT.window_seconds
@@ -82,8 +85,8 @@ class DeliveryDeadlines:
 DEFAULT_DEADLINES = DeliveryDeadlines()
 
 _PROBE_KILOBYTES = 1000
-"""Amount of data written to check for free disk space. It exceeds the amount by which a table grows at once, and takes
-a few milliseconds to write.
+"""Amount of data written to check for free disk space. It is more than PostgreSQL allocates when it extends a table,
+and takes a few milliseconds to write.
 """
 
 
@@ -95,8 +98,8 @@ LAG_SCAN_SIZE = 20_000
 class LagSample:
     """The worst delivery lag in a range of endpoints.
 
-    `late` is in seconds, or None if none of them can receive deliveries. `resume_after` is None after the last
-    endpoint.
+    `late` is the lag in seconds, or None if none of the endpoints can receive deliveries. `resume_after` is the cursor
+    for the next range, or None after the last endpoint.
     """
 
     late: float | None
@@ -124,7 +127,7 @@ class QueueReporter:
         await self._lost.wait()
 
     async def measure(self, deadlines: DeliveryDeadlines = DEFAULT_DEADLINES) -> QueueMeasured:
-        """Measure the queue."""
+        """Return the queue metrics, including delivery counts, delivery lag and open circuit breakers."""
         connection, timeout = self._connection, self._measuring_seconds
         row = await connection.fetchrow(
             statements.text("measure_queue"),
@@ -159,7 +162,7 @@ class QueueReporter:
         )
 
     async def save_oldest_open(self) -> None:
-        """Store each tenant's oldest open receipt age from the last measurement."""
+        """Store the age of each tenant's oldest open receipt, as of the last measurement."""
         oldest = self._oldest_open
         await self._connection.execute(
             statements.text("keep_oldest_open"), list(oldest), list(oldest.values()), timeout=self._measuring_seconds

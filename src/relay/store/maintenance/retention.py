@@ -22,8 +22,10 @@ STEP_TIMEOUT_SECONDS = 30.0
 
 @dataclass(frozen=True, slots=True)
 class RetentionPeriods:
-    """Retention periods in days. `delivered_days` applies to an event, from when its receipt closes. `dead_days`
-    applies to a dead letter, from when it failed. `attempts_days` applies to attempt records.
+    """Retention periods in days.
+
+    An event is kept for `delivered_days` after its receipt closes. A dead letter is kept for `dead_days` after it
+    failed. Attempt records are kept for `attempts_days`.
     """
 
     delivered_days: int = 30
@@ -67,10 +69,10 @@ class ExpiredDeadLetters:
 
 @dataclass(frozen=True, slots=True)
 class RetentionBacklog:
-    """How many days of data retention is behind on.
+    """The number of days of expired data that have not been deleted yet.
 
-    `attempts` counts days whose attempts were not dropped, and `events` counts days whose events were not pruned.
-    `unswept` counts pruned days whose receipts and deliveries were not deleted.
+    `attempts` counts the days with expired attempts, and `events` counts the days with expired events. `unswept` counts
+    the days whose events were deleted but whose receipts and deliveries remain.
     """
 
     attempts: int
@@ -88,8 +90,8 @@ class UnsweptDay:
 
 @dataclass(frozen=True, slots=True)
 class SweepResult:
-    """The numbers of receipts and deliveries of pruned events that one batch deleted. `reached` is the next cursor, or
-    None at the end.
+    """The result of deleting one batch of receipts and deliveries that belonged to pruned events. `reached` is the next
+    cursor, or None at the end.
     """
 
     receipts: int
@@ -98,7 +100,9 @@ class SweepResult:
 
 
 class Retention:
-    """The retention steps. All methods can raise `StoreUnavailable`, including `StoreBusy` for lock conflicts."""
+    """Operations that delete expired data. All methods can raise `StoreUnavailable`, including `StoreBusy` for lock
+    conflicts.
+    """
 
     def __init__(self, database: Database, *, step_seconds: float = STEP_TIMEOUT_SECONDS) -> None:
         self._database = database
@@ -109,7 +113,7 @@ class Retention:
         return await self._remove("prune_idempotency_keys", batch)
 
     async def prune_request_keys(self, *, batch: int) -> int:
-        """Delete up to `batch` expired re-drive and discard idempotency keys and return the count."""
+        """Delete up to `batch` expired idempotency keys of re-drive and discard requests. Return the count."""
         return await self._remove("prune_request_keys", batch)
 
     async def prune_signed_requests(self, *, batch: int) -> int:
@@ -117,7 +121,9 @@ class Retention:
         return await self._remove("prune_signed_requests", batch)
 
     async def expire_dead_letters(self, days: float, *, batch: int) -> ExpiredDeadLetters:
-        """Discard about `batch` dead letters older than `days`. Receipts with nothing left close as `expired`."""
+        """Discard about `batch` dead letters older than `days`. Close receipts that have no outstanding deliveries left
+        as `expired`.
+        """
         async with self._database.transaction(self._step_seconds) as connection:
             await set_lock_timeout(connection)
             row = await connection.fetchrow(statements.text("expire_dead_letters"), days, batch)
@@ -125,9 +131,9 @@ class Retention:
         return ExpiredDeadLetters(row["deliveries"] + row["events"], row["closed"])
 
     async def drop_day_of_attempts(self, days: float) -> date | None:
-        """Drop and return the oldest day of attempts that ended at least `days` ago.
+        """Drop the oldest daily partition of attempts if its day ended at least `days` days ago, and return its date.
 
-        Return None if there is no such day or another process holds the lock.
+        Return None if there is no such partition or another process holds the lock.
         """
         async with self._database.transaction(self._step_seconds) as connection:
             await set_lock_timeout(connection)
@@ -182,12 +188,12 @@ class Retention:
         return SweepResult(row["receipts"], row["deliveries"], row["reached"])
 
     async def mark_swept(self, old: UnsweptDay) -> None:
-        """Record that no rows of the day's pruned events remain."""
+        """Record that all receipts and deliveries of the day's pruned events have been deleted."""
         async with self._database.connection(self._step_seconds) as connection:
             await connection.execute(statements.text("mark_day_swept"), old.day, old.pruned_at)
 
     async def overdue(self, periods: RetentionPeriods) -> RetentionBacklog:
-        """Count the days that retention should have processed at least a day ago."""
+        """Count the days of data whose deletion is at least a day overdue."""
         async with self._database.connection(self._step_seconds) as connection:
             row = await connection.fetchrow(
                 statements.text("overdue_days"),

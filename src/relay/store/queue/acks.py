@@ -63,8 +63,8 @@ class AckStore:
     async def acknowledge(self, requests: Sequence[AckRequest]) -> list[Ack | None]:
         """Record acks in one transaction. Return the results in order, with None for unknown deliveries.
 
-        If several requests name one delivery, the first is the new ack. Only one request is reported as closing a
-        receipt.
+        If several requests acknowledge the same delivery, only the first can have `is_new` set. At most one request per
+        receipt has `closed` set.
         """
         async with self._database.connection() as connection:
             rows = await connection.fetch(
@@ -96,7 +96,7 @@ class AckStore:
         return results
 
     async def reconcile(self, *, batch: int, deadline_seconds: float, max_generations: int) -> ReconcileResult:
-        """Re-drive up to `batch` received deliveries whose ack deadline has passed.
+        """Re-drive up to `batch` deliveries that got a 2xx response but no explicit ack before the deadline.
 
         A delivery that has missed the deadline `max_generations` times is dead-lettered instead. A manual re-drive
         resets that count.

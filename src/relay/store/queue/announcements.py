@@ -21,26 +21,32 @@ PUBLISHING_LOCK = 0x52454C50
 """The advisory lock held by the publishing dispatcher."""
 
 LEADER_IDLE_TIMEOUT_SECONDS = 5.0
-"""Idle time after which the server frees the lock. The leader must query more often than this."""
+"""Idle time after which PostgreSQL ends the session that holds the publishing lock. The publishing dispatcher must send
+queries more often than this.
+"""
 
 MAX_ENDPOINTS, MAX_OPEN_ENDPOINTS = 512, 64
-"""`MAX_ENDPOINTS` limits the endpoints that one scan visits. `MAX_OPEN_ENDPOINTS` limits how many of them may be
-unblocked and responsive. Both values must match the `find_ready` statement.
+"""Limits on one scan for ready deliveries. The scan stops after `MAX_ENDPOINTS` endpoints, or after
+`MAX_OPEN_ENDPOINTS` responsive endpoints that can accept deliveries now. Both values must match the `find_ready`
+statement.
 """
 
 MAX_PER_ENDPOINT = 2_000
 """Maximum number of deliveries per endpoint in one scan, regardless of the number of dispatchers."""
 
 ReadyDelivery = tuple[UUID, datetime | None]
-"""A delivery id and its last claim time. After another claim, the publisher treats the delivery as new."""
+"""A delivery id and the time of its last claim. If that time changes, the publisher treats the delivery as not yet
+published.
+"""
 
 
 @dataclass(frozen=True, slots=True)
 class ReadyQueue:
-    """An endpoint's claimable deliveries in due order. `rows` is empty if the endpoint is blocked.
+    """An endpoint's claimable deliveries, earliest due first. `rows` is empty if the endpoint is blocked, for example
+    by a circuit breaker.
 
-    `block_marker` changes whenever the endpoint has been blocked. `is_suspect` means that the endpoint failed to
-    respond last time or has not responded recently.
+    `block_marker` is an opaque value that changes each time the endpoint is blocked. `is_suspect` means that the
+    endpoint did not respond to its last request or has not responded recently.
     """
 
     endpoint_id: UUID
@@ -51,10 +57,10 @@ class ReadyQueue:
 
 @dataclass(frozen=True, slots=True)
 class ReadyScan:
-    """The result of scanning the endpoints after `after`.
+    """The result of one scan for ready deliveries, which started at the cursor `after`.
 
-    `resume_after` is the next cursor, or `FIRST_ENDPOINT` after the last endpoint. `is_unmarked` means that an
-    endpoint is blocked and no claim has recorded that yet.
+    `resume_after` is the next cursor, or `FIRST_ENDPOINT` if the scan reached the end. `is_unmarked` means that the
+    scan found a blocked endpoint that no claim has marked as blocked yet.
     """
 
     after: UUID
@@ -71,9 +77,10 @@ class PublisherSession:
         self._limits = limits
 
     async def scan(self, *, after: UUID, max_per_endpoint: int) -> ReadyScan:
-        """Return the claimable deliveries of the next endpoints, up to `max_per_endpoint` per running dispatcher.
+        """Return the claimable deliveries of the endpoints that follow the cursor `after`.
 
-        Driver errors are translated by the enclosing `leading` block.
+        Each endpoint is limited to `max_per_endpoint` deliveries times the number of running dispatchers. The enclosing
+        `PublisherElection.leading` block translates driver errors.
         """
         rows = await self._connection.fetch(
             statements.text("find_ready"),
@@ -102,8 +109,8 @@ class PublisherSession:
         )
 
     async def seconds_to_next_due(self) -> float | None:
-        """Return the seconds until a delivery can be claimed, as `Queue.seconds_to_next_due` does for a process with
-        nothing in flight.
+        """Return the seconds until a delivery can be claimed, ignoring concurrency limits. See
+        `Queue.seconds_to_next_due`.
         """
         everything = FULL_ALLOWANCE
         seconds: float | None = await self._connection.fetchval(

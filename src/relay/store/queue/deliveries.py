@@ -44,7 +44,7 @@ UNBOUNDED = 1_000_000
 """A concurrency limit so high that it never restricts a claim."""
 
 PROBE_GRACE_SECONDS = 5.0
-"""Extra time after a circuit breaker's probe request times out before another delivery may become the probe."""
+"""How long to wait after a circuit breaker's probe request should have timed out before allowing another probe."""
 
 _PAIRS = msgspec.json.Decoder(tuple[tuple[str, str], ...])
 
@@ -56,13 +56,15 @@ class Claim:
     Attributes:
         resume_after: The cursor for the next claim, or `FIRST_ENDPOINT` if this one visited every endpoint.
         wrapped_around: Whether the scan passed the last endpoint.
-        contended: Whether another process had locked an unblocked endpoint, so that a retry may find more.
-        newly_blocked: The names of blocked endpoints and the limit that blocks each, reported once per block.
-        suspect: Endpoints that failed to respond last time or have not responded recently.
+        contended: Whether an eligible endpoint was skipped because another process had locked it. If so, claiming
+            again may find more deliveries.
+        newly_blocked: (endpoint name, reason) pairs for endpoints that a limit has just started to block.
+        suspect: Endpoints that did not respond to their last request or have not responded recently.
         deferrals: The number of deferrals that this claim recorded.
         written_by: The low 32 bits of the transaction id that queued each delivery, or None if the event is gone.
         event_ages: The seconds since each delivery's event was appended.
-        before_xid: An upper bound on the `written_by` ids, valid in `numbering`.
+        before_xid: An upper bound on the transaction ids in `written_by`.
+        numbering: The timeline and session within which those transaction ids can be compared.
         left_over: Announced deliveries that were not claimed but can be retried, mapped to their endpoints.
     """
 
@@ -82,12 +84,12 @@ class Claim:
 
 @dataclass(frozen=True, slots=True)
 class Allowance:
-    """The number of deliveries that this process may claim per endpoint: the endpoint's concurrency limit minus its
-    deliveries in flight.
+    """Limits on how many more deliveries this process may claim for each endpoint.
 
-    `endpoints`, `busy` (deliveries in flight) and `windows` (concurrency limits) are parallel sequences. Unlisted
-    endpoints have the limit `others`. `suspect` limits the total across unresponsive endpoints. `stuck` lists endpoints
-    that have been at their concurrency limit long enough to record a deferral.
+    For each endpoint in `endpoints`, `windows` gives its concurrency limit and `busy` gives its number of deliveries in
+    flight. The process may claim the difference. `others` is the limit for endpoints that are not listed. `suspect` is
+    a combined limit for all unresponsive endpoints. `stuck` lists the endpoints that have been at their concurrency
+    limit long enough for a deferral to be recorded.
     """
 
     endpoints: Sequence[UUID] = ()
@@ -99,7 +101,7 @@ class Allowance:
 
 
 FULL_ALLOWANCE = Allowance()
-"""The allowance of a process with nothing in flight."""
+"""An allowance that does not restrict claims."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -163,11 +165,14 @@ class Queue:
     ) -> Claim:
         """Lease up to `batch` (at least 1) due deliveries, visiting endpoints round-robin from `after`.
 
-        Each endpoint is bounded by its limits and by `allowance`. A `narrow` claim skips rows that were claimed before,
-        so it stays fast when vacuum cannot remove them. It can miss deliveries that were committed late, and it covers
-        fewer backlogs when many endpoints are idle.
+        The endpoint's own limits and `allowance` cap the number claimed for each endpoint.
 
-        If `announced` is given, only those deliveries are claimed, subject to the same limits and batch shares.
+        With `narrow`, the scan skips rows that were claimed before, so it stays fast when vacuum cannot remove them.
+        However, it can miss deliveries that were committed late. It also reaches fewer endpoints with pending
+        deliveries when many other endpoints are idle.
+
+        If `announced` is given, only those deliveries can be claimed. The same limits apply, and the batch is divided
+        among endpoints in the same way.
         """
         async with self._claims.connection() as connection:
             session = connection.get_server_pid()
@@ -231,8 +236,9 @@ class Queue:
         return {row[0] for row in rows}
 
     async def release(self, leases: Sequence[tuple[UUID, UUID]], *, delay_seconds: float = 0.0) -> int:
-        """Release unsent (delivery, token) leases without counting an attempt. Return how many of the leases were still
-        valid.
+        """Release the leases of deliveries that were not sent, without counting an attempt.
+
+        `leases` holds (delivery id, lease token) pairs. Return the number of leases that were still valid.
         """
         async with self._records.connection() as connection:
             rows = await connection.fetch(
@@ -244,7 +250,9 @@ class Queue:
         return len(rows)
 
     async def still_held(self, leases: Sequence[tuple[UUID, UUID]]) -> set[UUID]:
-        """Return the deliveries whose (id, token) lease is still valid, after waiting for concurrent writers."""
+        """Return the ids of the deliveries whose leases are still valid. Wait for concurrent changes to those
+        deliveries first.
+        """
         async with self._claims.transaction() as connection:
             rows = await connection.fetch(
                 statements.text("lock_held"), [delivery for delivery, _ in leases], [token for _, token in leases]
@@ -294,14 +302,15 @@ class Queue:
     async def seconds_to_next_due(self, allowance: Allowance = FULL_ALLOWANCE) -> float | None:
         """Return the seconds until a delivery can be claimed: negative if one is due, and None if none is scheduled.
 
-        Endpoints with no free concurrency slot in `allowance` are ignored, because time alone does not unblock them.
-        The result accounts for blocks that end at a known time, such as a rate limit or a circuit breaker's cooldown.
-        An endpoint with a probe in flight is rechecked soon. After an empty claim, the caller can sleep for the
-        returned time.
+        After an empty claim, the caller can sleep for this long. The result includes delays that end at a known time,
+        such as a rate limit or a circuit breaker's cooldown. An endpoint with a circuit breaker probe in flight is
+        rechecked soon. Endpoints with no free concurrency slot in `allowance` are ignored, because it is not known when
+        a slot will be free.
 
-        Only the first 512 endpoints with a backlog are checked. A retry for a later endpoint waits at most
-        `RELAY_POLL_SECS` plus two passes over all endpoints, at 10 ms per 512 endpoints. That is 1.4 s with the default
-        poll and 10,000 backlogs. Checking every endpoint would add up to 80 ms to every sleep to save at most a second.
+        Only the first 512 endpoints with pending deliveries are checked, because checking them all would add up to 80
+        ms to every call. A retry for any other endpoint can be late by `RELAY_POLL_SECS` plus two scans of all
+        endpoints, at 10 ms per 512 endpoints. With the default poll interval and 10,000 such endpoints, that is at most
+        1.4 s.
         """
         async with self._claims.connection() as connection:
             seconds: float | None = await connection.fetchval(
@@ -423,7 +432,9 @@ def _columns(attempts: Sequence[AttemptRecord]) -> tuple[list[object], ...]:
 
 
 def _hold(attempt: AttemptRecord) -> float | None:
-    """Return the seconds for which the attempt blocks its endpoint. Infinity disables it until it is resumed."""
+    """Return how many seconds to pause the endpoint after this attempt, or None for no pause. Infinity means that the
+    endpoint is disabled until someone resumes it.
+    """
     notice = attempt.endpoint_feedback
     if notice is None or not (notice.disable or notice.hold_seconds):
         return None

@@ -1,14 +1,15 @@
-"""Wait until earlier commits have reached the quorum, with one check shared by all waiters.
+"""Wait until earlier commits have reached the quorum. All waiting callers share one check.
 
-Standbys usually receive a local commit almost immediately, so they are polled briefly first. If they lag, a barrier is
-sent: an empty synchronous commit that the server holds until the standbys have flushed it.
+Standbys usually receive a commit almost immediately, so their progress is polled briefly first. If they lag, this
+module makes an empty synchronous commit, called a barrier. PostgreSQL does not complete that commit until the standbys
+have flushed it.
 
-`confirmed` returns True only if the standbys' flush positions, read after the caller's commit and on the same timeline,
-cover that commit. A barrier that merely returns is not enough, and neither is a confirmation from a newly promoted
-server.
+A completed barrier does not prove that the caller's commit was replicated. `confirmed` also reads the standbys' flush
+positions, and returns True only if they include the caller's commit. The positions must be on the same timeline as that
+commit, so a newly promoted server cannot confirm it.
 
-While the quorum is missing, barriers also act as probes. They hold no locks. Each is canceled and sent again after
-`BARRIER_TIMEOUT_SECONDS`, in case the server has silently gone away.
+While the quorum is unavailable, barriers are also used to detect when it returns. They hold no locks. Each is canceled
+and sent again after `BARRIER_TIMEOUT_SECONDS`, in case the connection was silently lost.
 """
 
 from __future__ import annotations
@@ -35,7 +36,9 @@ BARRIER_TIMEOUT_SECONDS = 5.0
 """Time limit for one barrier, which is an empty synchronous commit that waits for the standbys."""
 
 FORGOTTEN_FACTOR = 2
-"""A synchronous commit that has waited this many times its time limit is assumed to belong to a killed process."""
+"""A synchronous commit that has waited this multiple of its timeout is assumed to have been abandoned by a killed
+process.
+"""
 
 POLL_SECONDS = 0.1
 """How long to poll the standbys' progress before making a synchronous commit to wait for them."""
@@ -121,11 +124,12 @@ class Barrier:
         return self._quorum - 1
 
     async def confirmed(self, timeline: int | None = None, *, now: bool = False) -> bool:
-        """Wait until everything committed before this call has reached the quorum. Return False if it has not in time.
+        """Wait until everything committed before this call has reached the quorum. Return whether it did so in time.
 
-        `timeline` is the server's timeline at commit, so that a commit lost in a failover is never confirmed. You can
-        pass `self.timeline` if you read it before the commit. `now` forces a new commit to check that the standbys are
-        responding. Without it, data that they flushed earlier is confirmed even if they have since failed.
+        Pass the server's timeline at the time of the commit as `timeline`, so that a commit lost in a failover is never
+        confirmed. You can use `self.timeline` if you read it before the commit. Set `now` to make a new commit that
+        checks whether the standbys are still responding. Otherwise, data that they flushed earlier is confirmed even if
+        they have since failed.
         """
         if self._quorum == 1:
             return True
@@ -184,7 +188,9 @@ class Barrier:
                 self._settle(waiters, confirmed=False)
 
     async def _wait_for_work(self) -> None:
-        """Wait for a caller. While the quorum is missing, pause only briefly so that probing continues."""
+        """Wait until a caller needs a confirmation. While the quorum is unavailable, wait only briefly so that the
+        standbys keep being checked.
+        """
         if self.missing is None:
             await self._wakeup.wait()
         elif not self._waiting:
@@ -286,7 +292,9 @@ class Barrier:
 
 
 async def cancel_and_wait(task: asyncio.Task[Any]) -> None:
-    """Cancel a task repeatedly until it ends. A cancellation that coincides with a timeout can be swallowed."""
+    """Cancel a task and wait for it to end. The cancellation is repeated because it can be lost if it coincides with a
+    timeout in the task.
+    """
     while not task.done():
         task.cancel()
         await asyncio.wait([task], timeout=CANCEL_AGAIN_SECONDS)

@@ -1,7 +1,7 @@
 """Read which standbys have flushed the WAL, and whether the server is configured for the quorum.
 
-A confirmation means that the required number of listed standbys, and the primary, had the data on disk at the time of
-the query. Waiting for a confirmation is in `barrier`.
+Data is confirmed if it was on disk on the primary and on the required number of standbys at the time of the query. Only
+standbys in `synchronous_standby_names` count. To wait for a confirmation, use the `barrier` module.
 """
 
 from __future__ import annotations
@@ -20,8 +20,8 @@ Lsn = int
 """A WAL position in bytes."""
 
 VOID_AFTER_SECONDS = 0.05
-"""Minimum time after its commit before an unconfirmed event may be voided (canceled). An event that the quorum confirms
-sooner cannot have been voided.
+"""Minimum time between an event's commit and its cancellation for lack of a quorum. If the quorum confirms an event
+within this time, the event cannot have been canceled.
 """
 
 _XID_MODULUS = 1 << 32
@@ -42,7 +42,7 @@ class XidEpoch(NamedTuple):
 class ReplicatedSnapshot:
     """A PostgreSQL snapshot whose committed transactions have all reached the quorum.
 
-    All transactions before `xid` (64 bits) had ended, and so had those before `end` that are not in `running`.
+    `xid`, `end` and `running` are the snapshot's `xmin`, `xmax` and in-progress transactions, as 64-bit ids.
     """
 
     numbering: XidEpoch
@@ -53,8 +53,9 @@ class ReplicatedSnapshot:
     def covers(self, numbering: XidEpoch, before_xid: int, written_by: int) -> bool:
         """Return whether a committed transaction has reached the quorum.
 
-        `written_by` is the low 32 bits of the transaction's id, which is lower than `before_xid`. An id too old to
-        reconstruct from 32 bits is treated as newer, which can only delay its confirmation.
+        `written_by` is the low 32 bits of the transaction's id. The full id is taken to be the highest id below
+        `before_xid` that has those bits. A very old transaction can therefore be mistaken for a newer one, which only
+        delays its confirmation.
         """
         newest = before_xid - 1
         xid = newest - (newest - written_by) % _XID_MODULUS
@@ -64,11 +65,12 @@ class ReplicatedSnapshot:
 
 @dataclass(frozen=True, slots=True)
 class ReplicationStatus:
-    """The replication state at one time.
+    """The replication state at one point in time.
 
-    `streaming` counts the connected listed standbys, and `standbys` counts those that have flushed up to `lsn`.
-    `releasing` counts the currently synchronous standbys that have flushed that far. `horizon` identifies the
-    transactions that had committed, and is valid only if `lsn` was the end of the flushed WAL.
+    `streaming` counts the standbys in `synchronous_standby_names` that are connected, and `standbys` counts those that
+    have flushed the WAL up to `lsn`. `releasing` is like `standbys`, but counts only those that are currently
+    synchronous. `horizon` identifies the transactions that had committed. It is valid only if `lsn` was the end of the
+    flushed WAL.
     """
 
     lsn: Lsn
@@ -88,16 +90,18 @@ class ReplicationStatus:
         return self.standbys >= quorum - 1 and self.configuration_problem(quorum) is None
 
     def replaces_barrier(self, quorum: int) -> bool:
-        """Return whether the quorum is confirmed and a synchronous commit at `lsn` would not have to wait.
+        """Return whether the quorum has confirmed `lsn` and a synchronous commit at that position would complete
+        immediately.
 
-        The server may be configured to wait for more standbys than the quorum, and failover relies on that setting.
+        The second condition matters when PostgreSQL is configured to wait for more standbys than the quorum requires.
+        Failover relies on that setting, so Relay waits for those standbys too.
         """
         return self.confirms(quorum) and self.releasing >= self.listed.awaited
 
     def describe_missing(self, quorum: int) -> str:
         """Explain why the quorum is not confirmed."""
         return self.configuration_problem(quorum) or (
-            f"{self.standbys} of the standbys {', '.join(self.listed.names)} have the journal on disk, but "
+            f"{self.standbys} of the standbys ({', '.join(self.listed.names)}) have the journal on disk, but "
             f"RELAY_JOURNAL_QUORUM={quorum} requires {quorum - 1}: check that they are running and not lagging"
         )
 
