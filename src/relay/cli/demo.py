@@ -1,8 +1,8 @@
 """The demo of `relay up --demo`: send one event and show its progress.
 
-The demo is an ordinary API client that uses `RELAY_API_KEY`. If its endpoint exists from an earlier run, the secret is
-rotated, because the old one cannot be retrieved and the receiver may have lost it. A failed demo is reported and does
-not stop Relay.
+The demo is an ordinary API client that uses `RELAY_API_KEY`. If its endpoint exists from an earlier run, the demo
+rotates the signing secret, because the old secret cannot be retrieved. A failed demo is reported and does not stop
+Relay.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ POLL_INTERVAL_SECONDS = 0.02
 
 
 class Demo:
-    """A blocking run of the demo. Setting `stopped` from another thread ends it after the current request."""
+    """Runs the demo synchronously. Setting `stopped` from another thread ends the demo after the current request."""
 
     def __init__(self, site: LocalStack, settings: Settings, streams: Streams, stopped: threading.Event) -> None:
         self._site = site
@@ -56,7 +56,7 @@ class Demo:
             self._print_result(receipt)
 
     def _subscribe(self, relay: ApiClient) -> None:
-        """Subscribe the receiver's signature-verifying endpoint and give the receiver its secret."""
+        """Register the test receiver as an endpoint, and give it the secret that it needs to verify signatures."""
         url = f"{self._site.receiver}/verify/{NAME}"
         existing = next((each for each in relay.pages("/v1/endpoints") if each["name"] == NAME), None)
         if existing is None:

@@ -9,7 +9,7 @@ INTERRUPTED = 130
 
 
 class CommandFailed(Exception):
-    """A command failed. The message goes to stderr, with one line per error that also says what to do."""
+    """A command failed. The message is printed to stderr. Each line states one error and how to fix it."""
 
     def __init__(self, text: str, exit_code: int = FAILED) -> None:
         super().__init__(text)

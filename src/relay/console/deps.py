@@ -15,16 +15,16 @@ from relay.store.replication.quorum import ReplicationStatus
 
 @dataclass(frozen=True, slots=True)
 class BulkLimits:
-    """The sizes that bound a bulk re-drive or discard."""
+    """Size limits for a bulk re-drive or discard."""
 
     step: int = 500
     """Dead letters re-driven or discarded per batch. A batch takes well under a second, so the page shows steady
     progress.
     """
     max_counted: int = 2_500
-    """Dead letters counted at a time. Beyond this number, the page reports that there are more."""
+    """Maximum number of dead letters counted at a time. Above this limit, the page reports only that there are more."""
     max_groups: int = 50
-    """Maximum number of endpoint-and-reason groups of dead letters listed on the confirmation page."""
+    """Maximum number of rows in the confirmation page's summary of dead letters by endpoint and reason."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,8 +1,8 @@
 """Stream live page updates as server-sent events (WHATWG HTML, 9.2).
 
 Clients that watch the same data share one polling task, which stops when the last client leaves. A client that falls
-behind is disconnected and reconnects. A stream ends with its session or when the process drains. Any process can resume
-a stream.
+behind is disconnected and reconnects. A stream ends when the user's session ends or the process shuts down. Any process
+can resume a stream.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ MAX_STREAMS_PER_TENANT = 64
 """Maximum number of open streams per tenant, so that one tenant cannot use all of a process's streams."""
 
 PAUSE_SECONDS = 1.0
-"""Maximum delay before a stream notices that it must end."""
+"""Maximum interval between a stream's checks of whether it should close."""
 
 SESSION_CHECK_SECONDS = 15.0
 """Interval between a stream's checks that its session is still valid. Each check also sends a keepalive for proxies."""
@@ -80,7 +80,7 @@ _KEEPALIVE = ServerSentEvent("", "")
 """A placeholder event that is sent as a comment line to keep the connection open."""
 
 Poll = Callable[[], Awaitable[Any]]
-"""Returns a snapshot of the watched data, or None if there is nothing to send."""
+"""A function that returns a snapshot of the watched data, or None if there is nothing to send."""
 
 
 @dataclass(eq=False)
@@ -154,7 +154,7 @@ class _Feed:
 
 
 class Feeds:
-    """The feeds of one process, by tenant and key."""
+    """The polling tasks behind one process's live pages, indexed by tenant and feed key."""
 
     def __init__(self, runtime: Runtime, is_draining: Callable[[], bool], limits: FeedLimits | None = None) -> None:
         self._limits = limits or FeedLimits()

@@ -32,7 +32,7 @@ _TIME = re.compile(r"(\d{4}-\d\d-\d\d)(?:[Tt ](\d\d:\d\d)(?::(\d\d(?:\.\d+)?))?)
 
 
 def to_rfc3339(text: str) -> str:
-    """Complete a partial timestamp. The default offset is UTC and the default time is midnight.
+    """Expand a partial timestamp to RFC 3339. The default offset is UTC and the default time is midnight.
 
     Return any other text unchanged, so that the service can report the error.
     """
@@ -71,7 +71,7 @@ class ListRequest:
 
     @property
     def filter(self) -> dict[str, str]:
-        """Return the non-empty fields, with timestamps completed."""
+        """Return the non-empty fields, with partial timestamps expanded to RFC 3339."""
         return {name: to_rfc3339(text) if name in self.time_fields else text for name, text in self.given.items()}
 
     def params(self, model: type[Q], **fixed: int) -> Q:
@@ -102,7 +102,9 @@ class PageLinks:
 
 
 def filter_errors(rejection: ProblemError, names: Iterable[str]) -> dict[str, str]:
-    """Return filter errors by field, with general errors under "". Re-raise any other rejection."""
+    """Return filter errors by field name, with general errors under the key "". Re-raise `rejection` if it is not about
+    the filter or cursor.
+    """
     if rejection.problem.code is ErrorCode.BAD_CURSOR:
         return {"": "This page link does not match the list or its filter. Start from the first page."}
     if rejection.problem.code is not ErrorCode.BAD_FILTER:
@@ -115,9 +117,10 @@ def filter_errors(rejection: ProblemError, names: Iterable[str]) -> dict[str, st
 
 
 def form_errors(rejection: ProblemError, fields: Collection[str], *, nested: str = "") -> dict[str, str]:
-    """Return a form's errors by field, with general errors under "". Re-raise a rejection that the input did not cause.
+    """Return a form's errors by field name, with general errors under the key "".
 
-    `nested` is the JSON Pointer prefix of an object whose members have their own fields in the form.
+    Re-raise `rejection` if it was not caused by the user's input. `nested` is the JSON Pointer prefix of a nested
+    object, such as `/retry/`, whose members are separate fields in the form.
     """
     problem = rejection.problem
     if problem.kind.status not in {400, 409, 413, 422}:

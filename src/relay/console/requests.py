@@ -160,7 +160,7 @@ class PageVisit:
     async def reject_duplicate(self) -> None:
         """Raise `DuplicateSubmission` if any process has already seen the form's one-time token.
 
-        The token is remembered for the length of a session, so it outlives any cookie that could submit it.
+        The token is remembered for the full session lifetime, so the form cannot be replayed within its session.
         """
         given = self.form.text("once")
         if not given:
@@ -171,7 +171,7 @@ class PageVisit:
             raise DuplicateSubmission
 
     def with_cookie(self, response: Response) -> Response:
-        """Set the cookie if the browser has none yet."""
+        """Set the session cookie on the response if the browser does not have one yet."""
         if self.visitor.is_new:
             set_session_cookie(self.request, response, self.visitor.token)
         return response
@@ -233,9 +233,10 @@ def page_endpoint(
 ) -> Endpoint:
     """Turn a page handler into a route endpoint.
 
-    `parameters` are the allowed query parameters. Unknown or repeated ones are rejected, unless `is_page` is false. A
-    form submission requires `form_scope`, so that a 403 takes precedence over validation errors. `in_any_tenant`
-    accepts a form that was rendered before the session switched tenants.
+    `parameters` are the allowed query parameters. Unknown or repeated ones are rejected, unless `is_page` is false.
+    `form_scope` is the scope needed to submit a form. It is checked before the handler runs, so a 403 takes precedence
+    over validation errors. If `in_any_tenant` is true, a form is accepted even if the session switched tenants after
+    the form was rendered.
     """
 
     async def endpoint(request: Request) -> Response:
@@ -274,9 +275,10 @@ def page_endpoint(
 
 
 def _without_tenant(request: Request) -> tuple[Request, str | None]:
-    """Remove the tenant parameter, and return the request and the parameter's value.
+    """Remove the tenant query parameter, and return the request and the parameter's value.
 
-    A live section must not continue with another tenant's data after the session switches tenants.
+    The caller compares the value with the session's tenant, so that a live page never shows another tenant's data after
+    a tenant switch.
     """
     params = parse_qsl(request.scope["query_string"].decode("latin-1"), keep_blank_values=True)
     tenant = next((value for name, value in params if name == TENANT_PARAMETER), None)
@@ -309,7 +311,9 @@ def redirect_to_sign_in(request: Request) -> Response:
 
 
 def _redirect(request: Request, url: str) -> Response:
-    """Redirect the whole page, even for an htmx request. A stream ends instead, which makes its page reload."""
+    """Redirect the whole page, even for an htmx request. For an event stream, end the stream instead, which makes the
+    browser reload the page.
+    """
     if _is_stream(request):
         return ended_stream()
     if request.headers.get("hx-request"):
@@ -340,7 +344,7 @@ def problem_page(
 
 
 def _require_form_scope(visit: PageVisit, scope: Scope) -> None:
-    """Raise `ProblemError` if the visitor lacks the scope, and count the rejection as the API does."""
+    """Raise `ProblemError` if the visitor lacks the scope, and record the rejection in the same metric as the API."""
     try:
         require_scope(visit.caller, scope)
     except ProblemError:

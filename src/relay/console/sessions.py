@@ -1,8 +1,8 @@
 """Session cookies and CSRF tokens.
 
-The session's key is checked on every request, so revoking a key ends its sessions. A form submission needs the CSRF
-token for its cookie and must come from the same origin. Signing in always issues a new session token. While no keys
-exist, the console serves only requests addressed to the local host.
+The API key behind a session is checked on every request, so revoking a key ends its sessions. A form submission must
+come from the same origin and include the CSRF token that matches its cookie. Signing in always issues a new session
+token. While no keys exist, the console serves only requests addressed to the local host.
 """
 
 from __future__ import annotations
@@ -55,7 +55,9 @@ class Visitor:
 
     @property
     def form_token(self) -> str:
-        """Return the CSRF token. It is bound to the tenant, so a form cannot act on a tenant selected later."""
+        """Return the CSRF token. It is bound to the current tenant, so a form rendered before a tenant switch is
+        rejected.
+        """
         tenant = "" if self.caller is None else self.caller.tenant
         return self._token_part(_FORM) + self._token_part(f"{_FORM}:{tenant}")
 
@@ -64,7 +66,11 @@ class Visitor:
 
 
 async def find_visitor(deps: ConsoleDeps, request: Request) -> Visitor:
-    """Identify the visitor. Raise `StoreUnavailable`, or `ProblemError` for an anonymous request to another host."""
+    """Identify the visitor from the session cookie.
+
+    Raise `StoreUnavailable` if the database is down, or `ProblemError` if an anonymous request is not addressed to the
+    local host.
+    """
     submitted = request.cookies.get(COOKIE)
     token = submitted or new_token(deps)
     session = None if submitted is None else await deps.sessions.read(submitted)
@@ -124,7 +130,8 @@ def delete_session_cookie(response: Response) -> None:
 def is_https(request: Request) -> bool:
     """Return whether the browser used TLS to reach Relay or its proxy.
 
-    A forged header only gives the client a cookie that its browser will not send back.
+    Trusting `X-Forwarded-Proto` is safe here. A client that forges it only gets a Secure cookie that its browser will
+    not send back.
     """
     return request.url.scheme == "https" or request.headers.get("x-forwarded-proto") == "https"
 

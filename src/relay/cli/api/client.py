@@ -30,8 +30,8 @@ PAGE_SIZE = 100
 
 _HOSTNAME_MISMATCH_CODES = frozenset({62, 64})
 _VALIDITY_PERIOD_CODES = frozenset({9, 10})
-"""OpenSSL certificate verification codes. The first set means that the hostname or IP address does not match. The
-second set means that the certificate is expired or not yet valid.
+"""OpenSSL certificate verification error codes. `_HOSTNAME_MISMATCH_CODES` mean that the hostname or IP address does
+not match. `_VALIDITY_PERIOD_CODES` mean that the certificate is expired or not yet valid.
 """
 
 NO_FILTERS: Mapping[str, str | None] = MappingProxyType({})
@@ -69,9 +69,9 @@ class ApiClient:
         self._http = http
 
     def call(self, method: str, path: str, *, body: object = None, key: str | None = None) -> Any:  # noqa: ANN401 - the result is arbitrary JSON
-        """Send an optional JSON body and return the JSON response, or None if it is empty. Raise `CommandFailed`.
+        """Send a request with an optional JSON body. Return the JSON response, or None if the response is empty.
 
-        `key` is the idempotency key: requests that share it take effect only once.
+        `key` is the idempotency key: requests that share it take effect only once. Raise `CommandFailed` on failure.
         """
         content = b"" if body is None else json.dumps(body).encode()
         headers = {} if body is None else {"content-type": "application/json"}
@@ -124,7 +124,10 @@ class ApiClient:
 
 @contextmanager
 def connect(settings: Settings, timeout: httpx.Timeout | float = TIMEOUT) -> Iterator[ApiClient]:
-    """Open a client for `RELAY_URL` that authenticates with `RELAY_API_KEY`. Raise `CommandFailed`."""
+    """Open a client for `RELAY_URL` that authenticates with `RELAY_API_KEY`.
+
+    Raise `CommandFailed` if the API key is malformed or the CA certificates cannot be read.
+    """
     headers = {"user-agent": f"relay-cli/{__version__}", "accept": "application/json"}
     if settings.api_key is not None:
         key = settings.api_key.expose()
@@ -226,7 +229,7 @@ def _error_message(response: httpx.Response, problem: dict[str, Any] | None, ser
 
 
 def _format_field_error(error: Mapping[str, Any]) -> str:
-    """Prefix the error with its JSON Pointer, unless it concerns the whole body."""
+    """Format a validation error, prefixed with its field's JSON Pointer unless the error concerns the whole body."""
     pointer = error.get("pointer")
     return f"{pointer}: {error.get('detail')}" if pointer else str(error.get("detail"))
 

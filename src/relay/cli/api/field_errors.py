@@ -23,7 +23,7 @@ CREDENTIAL_FIELD_OPTIONS: Mapping[str, str] = MappingProxyType(
         "id": "--id",
     }
 )
-"""The option for each request field of keys, sources and tenants."""
+"""Maps the request fields of API keys, sources and tenants to their command-line options."""
 
 
 @contextmanager

@@ -15,9 +15,9 @@ _RETRYABLE_STATUSES = frozenset({502, 503, 504})
 
 
 def post_idempotent(relay: ApiClient, path: str, body: object) -> Any:  # noqa: ANN401 - the result is arbitrary JSON
-    """POST with a new idempotency key, and retry transient failures with the same key. Raise `CommandFailed`.
+    """POST with a new idempotency key, and retry transient failures with the same key.
 
-    If the first attempt cannot connect, fail immediately.
+    Raise `CommandFailed` if the request fails. If the first attempt cannot connect, it is not retried.
     """
     key = f"relay-cli-{uuid4().hex}"
     for attempt, delay in enumerate(RETRY_DELAYS_SECONDS):

@@ -12,13 +12,13 @@ from relay.cli.errors import CommandFailed
 
 
 def find_id(relay: ApiClient, path: str, kind: str, id_or_name: str) -> str:
-    """Return the ID of the resource with this ID or name. Raise `CommandFailed`."""
+    """Return the ID of the resource with this ID or name. Raise `CommandFailed` if a name is unknown or ambiguous."""
     found: str = find_resource(relay, path, kind, id_or_name)["id"]
     return found
 
 
 def find_resource(relay: ApiClient, path: str, kind: str, id_or_name: str) -> dict[str, Any]:
-    """Return the list item with this ID or name. Raise `CommandFailed`."""
+    """Return the resource with this ID or name. Raise `CommandFailed` unless exactly one resource matches."""
     matches = []
     for each in relay.pages(path):
         if each["id"] == id_or_name:

@@ -67,7 +67,7 @@ def _fetch(client: httpx.Client) -> str:
 
 @contextmanager
 def open_scraper(urls: Sequence[str]) -> Iterator[Scraper]:
-    """Open a scraper for one or more base URLs. Raise `CommandFailed`."""
+    """Open a scraper for one or more base URLs. Raise `CommandFailed` if the CA certificates cannot be read."""
     with ThreadPoolExecutor(len(urls)) as threads, ExitStack() as stack:
         yield Scraper({url: stack.enter_context(_client(url)) for url in urls}, threads)
 

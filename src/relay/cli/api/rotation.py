@@ -1,4 +1,4 @@
-"""Ask for confirmation before replacing a secret again would expire the previous secret early."""
+"""Ask for confirmation before a secret rotation that would expire the previous secret early."""
 
 from __future__ import annotations
 

@@ -107,8 +107,9 @@ def _attempts_table(attempts: list[dict[str, Any]]) -> Iterator[RenderableType]:
 
 
 def _attempt_row(attempt: Mapping[str, Any]) -> tuple[object, ...]:
-    """Build an attempt's table row. A deferral (a postponed send) has no attempt number, and shows its wait instead of
-    a request duration.
+    """Build the table row for an attempt or a deferral (a postponed send).
+
+    A deferral has no attempt number, and its row shows the time waited instead of a request duration.
     """
     reason = f": {attempt['reason']}" if attempt["reason"] else ""
     is_deferral = attempt["outcome_class"] == "deferred"

@@ -33,7 +33,9 @@ BATCH_SIZE = 1_000
 """Dead letters changed per API call, which is about one second of work."""
 
 MAX_IDLE_CALLS = 3
-"""Stop after this many consecutive calls make no progress because another client is changing the same dead letters."""
+"""Maximum number of consecutive API calls that may make no progress before the command stops. Calls make no progress
+while another client is changing the same dead letters.
+"""
 
 MAX_COUNTED = 10_000
 """Counting stops at this many dead letters. A larger number is reported as "more than" this."""
@@ -138,7 +140,7 @@ def discard(streams: Streams, /, limit: int | None, dry_run: bool, yes: bool, **
 
 
 def _change(action: str, streams: Streams, filters: Filters, limit: int | None, *, dry_run: bool, yes: bool) -> None:
-    """Re-drive or discard the dead letters that match now. Raise `CommandFailed`."""
+    """Re-drive or discard the dead letters that currently match the filters. Raise `CommandFailed` on failure."""
     body = {name: value for name, value in filters.items() if value is not None}
     with connect(read_settings()) as relay:
         counted = _count(relay, action, body, limit)
@@ -182,7 +184,7 @@ def _count(relay: ApiClient, action: str, body: dict[str, str], limit: int | Non
 def _change_in_batches(
     relay: ApiClient, action: str, body: dict[str, str], counted: CappedCount, limit: int | None, streams: Streams
 ) -> int:
-    """Change the counted dead letters in batches, each with its own idempotency key. Return the number changed."""
+    """Re-drive or discard dead letters in batches, each with its own idempotency key. Return the number processed."""
     changed, idle, more = 0, 0, counted.known > 0
     cursor: dict[str, str] = {}
     with ProgressBar(
@@ -218,11 +220,10 @@ def _change_in_batches(
 def _rounds(
     relay: ApiClient, action: str, body: dict[str, str], counted: CappedCount, limit: int | None, streams: Streams
 ) -> Iterator[int]:
-    """Yield the number of dead letters to change in each round, until none remain that existed when the command
-    started.
+    """Yield the number of dead letters to re-drive or discard in each round.
 
-    Several rounds are needed if there are too many dead letters to count at once. The oldest are changed first, so a
-    round may change the current count minus the number added since the start.
+    Counts are capped, so a large queue takes several rounds. Each round takes the current count minus the dead letters
+    added since the command started. The oldest are processed first, so the added ones are left alone.
     """
     newest = next(relay.pages(PATH, body, size=1), None) if counted.more else None
     if newest is None:

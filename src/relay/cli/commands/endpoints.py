@@ -81,7 +81,7 @@ def list_all(streams: Streams) -> None:
 @json_option
 @click.pass_obj
 def add(streams: Streams, /, url: str, **given: Any) -> None:  # noqa: ANN401 - the types depend on the flags
-    """Subscribe URL to events. The generated signing secret is shown only once.
+    """Add an endpoint at URL. The generated signing secret is shown only once.
 
     URL starts with https://. For a chat, use telegram:// with a chat ID or @channel, or discord:// with a webhook ID.
     """
@@ -242,8 +242,11 @@ def rotate_secret(streams: Streams, endpoint: str, force: bool, secret_file: str
     streams.mark_done(
         "the token was replaced"
         if body
-        else f"the secret was rotated (the old one also signs until {rotated['previous_secret_expires_at']}; to rotate"
-        " again before then, run `relay endpoints rotate-secret --force`)"
+        else (
+            "the secret was rotated (requests are also signed with the old one until "
+            f"{rotated['previous_secret_expires_at']}; to rotate again before then, run `relay endpoints "
+            "rotate-secret --force`)"
+        )
     )
     rotated = _mask_given_secret(rotated, token, streams)
     if streams.json:

@@ -68,7 +68,7 @@ def list_all(streams: Streams) -> None:
     "scopes",
     multiple=True,
     type=click.Choice([scope.value for scope in Scope]),
-    help="Scope to grant. Repeatable. admin includes read and ingest; operator is admin in every tenant.",
+    help="Scope to grant. Repeatable. 'admin' includes read and ingest. 'operator' covers all tenants.",
 )
 @click.option(
     "--source",
@@ -86,9 +86,9 @@ def create(
 
     The first key must have the admin or operator scope. Creating it disables anonymous access immediately.
 
-    --local does not need a running gateway. Use it to create the first key for a gateway that listens on a non-loopback
-    address, which does not start without one. It uses DATABASE_URL, or the embedded database in RELAY_DATA_DIR, which
-    it starts if necessary.
+    A gateway that listens on a non-loopback address does not start until a key exists. Create that first key with
+    --local, which needs no running gateway. It connects to DATABASE_URL or to the embedded database in RELAY_DATA_DIR,
+    starting the embedded database if necessary.
     """
     if local and source is not None:
         raise click.UsageError("--local cannot create a key for a source. Omit --source or --local.")

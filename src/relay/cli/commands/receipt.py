@@ -112,8 +112,8 @@ def _show(relay: ApiClient, receipt: dict[str, Any], streams: Streams) -> None:
 
 
 def _load_story(relay: ApiClient, receipt: dict[str, Any]) -> ReceiptView:
-    """Build the receipt's view. Fetch the attempts of each displayed delivery, and any paused or disabled endpoints
-    among them.
+    """Build the view of a receipt. Fetch each displayed delivery's attempts, and its endpoint if that is paused or
+    disabled.
     """
     deliveries = timeline_deliveries(receipt)
     attempts = {each["id"]: _attempts(relay, each["id"]) for each in deliveries}
@@ -124,7 +124,7 @@ def _load_story(relay: ApiClient, receipt: dict[str, Any]) -> ReceiptView:
 
 
 def _attempts(relay: ApiClient, delivery_id: str) -> list[dict[str, Any]]:
-    """Return a delivery's attempts, or none if it was pruned after its receipt was read."""
+    """Return a delivery's attempts, or an empty list if the delivery was deleted after its receipt was read."""
     try:
         found: list[dict[str, Any]] = relay.call("GET", f"/v1/deliveries/{quote(delivery_id, safe='')}")["attempts"]
     except ApiError as error:
@@ -181,7 +181,7 @@ def _wait_for_close(relay: ApiClient, path: str, seconds: float) -> dict[str, An
 
 
 def _why_open(receipt: dict[str, Any], timeout: float) -> Iterator[str]:
-    """Yield sentences that explain why the receipt is open. The caller explains blocked endpoints."""
+    """Yield sentences that explain why the receipt is open. The caller reports paused and disabled endpoints."""
     if not is_settled(receipt):
         yield f"The receipt is still open after {timeout:g} s. The status of each delivery shows why."
         return

@@ -77,7 +77,7 @@ def _print_receipt(response: dict[str, Any], streams: Streams) -> None:
 def _print_notes(
     relay: ApiClient, receipt: dict[str, Any], response: dict[str, Any], consumer: str | None, streams: Streams
 ) -> None:
-    """Explain why some deliveries were not re-driven, and why any pending deliveries are blocked."""
+    """Explain why some deliveries were not re-driven, and why pending deliveries cannot be sent yet."""
     deliveries = [each for each in receipt["deliveries"] if consumer in (None, each["consumer"])]
     redriven = {each["id"] for each in response["redriven"]}
     if not deliveries:

@@ -36,7 +36,7 @@ def command() -> None:
 def list_all(streams: Streams, limit: int | None, event_type: str | None) -> None:
     """List schemas by event type and version.
 
-    The highest version of a type applies unless the sender specifies another.
+    An event is validated against the highest schema version for its type, unless the sender specifies another.
     """
     with connect(read_settings()) as relay:
         schemas = fetch_list(relay, PATH, {"type": event_type}, limit, streams)

@@ -112,7 +112,9 @@ def _cli_errors(streams: Streams, *, has_key: bool) -> Iterator[None]:
             text = text.replace("the same Idempotency-Key", "the same --key")
         else:
             for words in (" so that it cannot count twice", " if it had one", ""):
-                text = text.replace(f", with the same Idempotency-Key{words}", "; without --key it may count twice")
+                text = text.replace(
+                    f", with the same Idempotency-Key{words}", "; without --key, this may create a duplicate event"
+                )
         raise error.with_message(text) from error
 
 
@@ -127,8 +129,8 @@ def _read_payload(file: str | None, streams: Streams) -> bytes:
 
 
 def _header_value(text: str, option: str) -> str:
-    """Return `text` if it is valid in an HTTP header, or raise `click.UsageError`. The gateway checks the value's
-    meaning.
+    """Return `text` if it is a valid HTTP header value, or raise `click.UsageError`. Further validation is left to the
+    gateway.
     """
     if not (text.isascii() and text.isprintable()):
         raise click.UsageError(f"{option} must contain only printable ASCII characters.")

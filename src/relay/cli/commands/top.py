@@ -97,7 +97,10 @@ def command(streams: Streams, every: float, once: bool, urls: tuple[str, ...]) -
 
 
 def _default_urls(settings: Settings) -> list[str]:
-    """Return the gateway and dispatcher URLs for one machine. A wildcard bind address uses the gateway's host."""
+    """Return the default metrics URLs of the gateway and the dispatcher.
+
+    If RELAY_METRICS_BIND is a wildcard address, the dispatcher is assumed to run on the gateway's host.
+    """
     bind = settings.metrics_bind
     host = (urlsplit(settings.url).hostname or "") if bind.host in ANY_ADDRESS else bind.host
     return [settings.url, f"http://[{host}]:{bind.port}" if ":" in host else f"http://{host}:{bind.port}"]

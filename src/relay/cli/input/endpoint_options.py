@@ -43,7 +43,7 @@ _FLAGS = {
 """The flag for each field of the request body."""
 
 RESETTABLE = {"retry": "retry", **{each.flag.removeprefix("--"): each.name for each in OPTIONS if each.nullable}}
-"""The field that each choice of `--reset` sets to null."""
+"""Maps each `--reset` choice to the request field that it sets to null."""
 
 
 def endpoint_options(*, defaults: bool) -> Callable[[F], F]:

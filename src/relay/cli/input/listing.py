@@ -1,4 +1,4 @@
-"""Options and pagination that list commands share. A truncated list is always reported as truncated."""
+"""Options and pagination that list commands share. If a list is truncated, the user is always told."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ def limit_options(command: F) -> F:
 def fetch_list(
     relay: ApiClient, path: str, query: Mapping[str, str | None], limit: int | None, streams: Streams
 ) -> Sequence[dict[str, Any]]:
-    """Return up to `limit` items, with a note on stderr if there are more. Raise `CommandFailed`."""
+    """Return up to `limit` results, with a note on stderr if there are more. Raise `CommandFailed` on failure."""
     if limit is None:
         return list(relay.pages(path, query))
     items = list(islice(relay.pages(path, query, size=limit + 1), limit + 1))
@@ -63,7 +63,7 @@ class TimestampType(click.ParamType[str]):
     name = "instant"
 
     def convert(self, value: str, param: click.Parameter | None, ctx: click.Context | None) -> str:
-        """Return the time in RFC 3339 format. Raise `click.BadParameter`."""
+        """Return the time in RFC 3339 format. Raise `click.BadParameter` if the value is invalid."""
         try:
             timestamp = _parse_time(value)
         except (ValueError, OverflowError):

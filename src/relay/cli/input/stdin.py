@@ -1,4 +1,4 @@
-"""Read stdin and prompt for confirmation. A command that is waiting for input says so."""
+"""Read stdin and prompt for confirmation. A hint is printed if the command is left waiting for input."""
 
 from __future__ import annotations
 

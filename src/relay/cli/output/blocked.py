@@ -17,7 +17,7 @@ from relay.cli.output.streams import Streams
 from relay.web.story.limits import blocked_note
 
 MAX_ENDPOINTS = 5
-"""Maximum number of blocked endpoints to fetch and explain."""
+"""Maximum number of blocked endpoints to fetch and explain. An endpoint is blocked while Relay is not sending to it."""
 
 _UNBLOCKED_REASONS = (None, "retry", "ack")
 _NOT_FOUND = 404
@@ -48,12 +48,14 @@ def resume_command(name: str) -> str:
 
 
 def endpoint_note(endpoint: Mapping[str, Any]) -> str | None:
-    """Explain why the endpoint is blocked and what unblocks it. Return None if it is not blocked."""
+    """Explain why Relay is not sending to the endpoint and when sending resumes. Return None if nothing prevents
+    sending.
+    """
     return blocked_note(endpoint, resume_command(endpoint["name"]))
 
 
 def blocked_notes(relay: ApiClient, deliveries: Iterable[Mapping[str, Any]]) -> Iterator[str]:
-    """Yield one explanation for each blocked endpoint among the pending deliveries."""
+    """Yield an explanation for each endpoint that has one of these deliveries pending but cannot be sent to now."""
     waiting = [each for each in deliveries if each["status"] == "pending"]
     endpoint_ids = dict.fromkeys(
         each["endpoint_id"] for each in waiting if each["waiting_for"] not in _UNBLOCKED_REASONS
@@ -67,7 +69,9 @@ def blocked_notes(relay: ApiClient, deliveries: Iterable[Mapping[str, Any]]) -> 
 
 @contextmanager
 def best_effort(streams: Streams) -> Iterator[None]:
-    """Print a note instead of failing if a follow-up lookup fails after the change has succeeded."""
+    """Report a failed API call in the block as a note instead of an error. Use this after the command's change has
+    succeeded.
+    """
     try:
         yield
     except CommandFailed as error:
@@ -75,7 +79,7 @@ def best_effort(streams: Streams) -> Iterator[None]:
 
 
 def find_endpoint(relay: ApiClient, endpoint_id: str) -> dict[str, Any] | None:
-    """Return the endpoint, or None if it was removed. Raise `CommandFailed`."""
+    """Return the endpoint, or None if it was removed. Raise `CommandFailed` on any other error."""
     try:
         endpoint: dict[str, Any] = relay.call("GET", f"/v1/endpoints/{quote(endpoint_id, safe='')}")
     except ApiError as error:

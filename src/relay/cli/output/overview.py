@@ -54,7 +54,9 @@ class ProcessMetrics:
             self._samples.popleft()
 
     def record_failure(self, error: str) -> None:
-        """Record a failed scrape. Rates restart afterward, but dead letters added during the gap are still counted."""
+        """Record a failed scrape and reset the rate calculation. Dead letters added before the next successful scrape
+        are still counted.
+        """
         self.error = error
         self._samples.clear()
 
@@ -133,7 +135,7 @@ def _reporting(sources: Iterable[ProcessMetrics], metric: Metric) -> list[Proces
 
 
 def _rates(sources: Sequence[ProcessMetrics], metric: Metric) -> dict[str, float] | None:
-    """Return each series' increase per second, keyed by its first label."""
+    """Return the per-second rate of each of the metric's series, keyed by the value of its first label."""
     reporting = [each for each in _reporting(sources, metric) if each.window_seconds() > 0]
     if not reporting:
         return None
@@ -186,7 +188,7 @@ def _breakers(sources: Sequence[ProcessMetrics]) -> list[str] | None:
 
 
 def _dead_letter_counts(sources: Sequence[ProcessMetrics]) -> list[DeadLetterCount] | None:
-    """Return the endpoints that have dead letters, those with the most new ones first."""
+    """Return the dead-letter counts per endpoint, sorted by the number of new dead letters in descending order."""
     waiting = _as_integers(_summed(sources, definitions.DLQ_DEPTH))
     if waiting is None:
         return None

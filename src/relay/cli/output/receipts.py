@@ -54,7 +54,7 @@ def receipts_table(receipts: Iterable[Receipt]) -> RenderableType:
 
 
 def _undelivered(receipt: Receipt) -> str:
-    """Count a receipt's undelivered deliveries by status and wait reason, to distinguish retries from dead letters."""
+    """Summarize a receipt's outstanding deliveries as counts by status and wait reason."""
     kinds = Counter(_kind(each) for each in receipt["deliveries"] if each["status"] != "delivered")
     return ", ".join(f"{count} {kind}" for kind, count in kinds.items())
 

@@ -48,10 +48,10 @@ class SignalsView:
 
 
 def follow_signals(api: ApiClient) -> Iterator[SignalsView]:
-    """Yield the current signals indefinitely, making one request per item.
+    """Yield the current signals indefinitely, fetching them again on each iteration.
 
-    After a 401 or 403, no more requests are made: the key cannot change, and each attempt would add to the gateway's
-    rejection metrics.
+    After a 401 or 403 response, no more requests are made. They would fail with the same API key and inflate the
+    gateway's count of rejected requests.
     """
     while True:
         try:
@@ -94,8 +94,9 @@ def _row(name: str, value: float | None, signal: Json, unit: Callable[[float], s
 
 
 def _normal(signal: Json, unit: Callable[[float], str]) -> str | None:
-    """Format a signal's normal range. Return None for the total of new dead letters, which has a normal range only per
-    endpoint.
+    """Format a signal's normal range, or return None if it has none.
+
+    New dead letters have a normal range for each endpoint, but not for the total.
     """
     if "normal" not in signal:
         return None

@@ -201,8 +201,10 @@ def _render_delivery(
 
 
 def _strip(timeline: Sequence[Step], scale: _Scale, story: ReceiptView) -> list[_Cell]:
-    """Return one cell per column of a delivery's timeline. Milestones overwrite intervals, and a later milestone
-    overwrites an earlier one.
+    """Return one cell per column of a delivery's timeline.
+
+    If several things fall in the same column, a milestone takes precedence over an interval, and the latest milestone
+    wins.
     """
     cells: list[_Cell] = [Interval.NOTHING] * scale.width
     for number, step in enumerate(timeline):

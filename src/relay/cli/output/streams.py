@@ -65,7 +65,7 @@ class Streams:
             out.flush()
 
     def error(self, text: str) -> None:
-        """Write an error to stderr, prefixing each line."""
+        """Write an error message to stderr, starting each line with `relay:`."""
         for line in text.splitlines():
             self.note(line)
 

@@ -24,7 +24,7 @@ from relay.settings import SettingsError
 from relay.store.encryption.reencryption import SecretUser, StoredKey
 
 _PROGRESS_THRESHOLD = 2_000
-"""Re-encrypting at most this many secrets is so quick that no progress bar is shown."""
+"""A progress bar is shown only if there are more than this many secrets to re-encrypt."""
 
 _MAX_LISTED = 20
 """Maximum number of unreadable secrets listed on stderr. The JSON output lists all of them."""
@@ -94,8 +94,10 @@ def _unused_key_advice(result: ReencryptionResult) -> str | None:
         return None
     names = " and ".join(describe_key(key) for key in result.never_used)
     if result.reencrypted:
-        return f"Never used: {names}. Keep an unused key if you plan to make it the first key next."
-    return f"The first key was already in use. Never used: {names}. Check that the new key is listed first."
+        return f"Never used: {names}. Keep an unused key if you plan to rotate to it."
+    return (
+        f"All readable secrets already used the first key. Never used: {names}. Check that the new key is listed first."
+    )
 
 
 def _document(result: ReencryptionResult) -> dict[str, Any]:
@@ -129,7 +131,7 @@ def _state(key: StoredKey) -> str:
 
 
 def _unreadable_message(result: ReencryptionResult) -> str:
-    """List the unreadable secrets and the remedy in one line."""
+    """Return a one-line message that lists the secrets that cannot be decrypted and says how to fix them."""
     users = [printable(_describe_user(each)) for each in result.unreadable[:_MAX_LISTED]]
     more = ", …" if len(result.unreadable) > _MAX_LISTED else ""
     summary = f"No key can decrypt {_count_secrets(len(result.unreadable))} ({', '.join(users)}{more})"

@@ -21,10 +21,10 @@ from relay.process.errors import CannotRun
 from relay.settings import SettingsError
 
 _MAX_EXAMPLES = 5
-"""Maximum number of locations shown for each kind of violation. The JSON output has more."""
+"""Maximum number of examples shown for each kind of integrity violation. The JSON output includes more."""
 
 _PROGRESS_THRESHOLD = 100_000
-"""A verification with at most this many steps takes only a second or two, so it shows no progress bar."""
+"""A progress bar is shown only if verification has more than this many steps. Smaller runs take a second or two."""
 
 
 @click.command("verify", epilog=example("relay verify --data ~/.local/share/relay"))

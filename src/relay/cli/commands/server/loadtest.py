@@ -172,13 +172,13 @@ def bench_command(
     "--throttle",
     type=TIMED_SHARE,
     metavar="SHARE:SECONDS",
-    help="Fraction of delivery requests that return 429, and the Retry-After seconds that they return.",
+    help="Fraction of delivery requests that get a 429, and the Retry-After value in seconds.",
 )
 @click.option(
     "--slow",
     type=TIMED_SHARE,
     metavar="SHARE:SECONDS",
-    help="Fraction of delivery requests that return 200 late, and their delay in seconds.",
+    help="Fraction of delivery requests that get a delayed 200, and the delay in seconds.",
 )
 @click.option("--dead", type=SHARE, default=0.0, metavar="SHARE", help="Fraction of endpoints that refuse connections.")
 @click.option("--seed", type=int, default=0, show_default=True, help="Random seed.")
@@ -276,7 +276,7 @@ def _load(options: _SteadyOptions) -> steady.LoadSpec:
     type=click.Path(dir_okay=False, exists=True, path_type=Path),
     metavar="FILE",
     help=(
-        "Markdown page whose sweep section receives the tables. Plots go into a directory beside it with the same name."
+        "Markdown file to update with the result tables. Plots are saved next to it, in a directory of the same name."
     ),
 )
 @output_option

@@ -91,7 +91,7 @@ def command(streams: Streams, dev: bool, demo: bool, workers: int | None, data: 
 
 
 async def _greet(site: LocalStack, settings: Settings, streams: Streams, *, demo: bool) -> None:
-    """Print the welcome message, then run the demo if it was requested and no API key is missing."""
+    """Print the welcome message, then run the demo if requested. Skip the demo if a required API key is missing."""
     lacks_key = site.requires_auth and settings.api_key is None
     print_welcome(site, streams, with_demo=demo and not lacks_key)
     if demo and lacks_key:

@@ -54,7 +54,7 @@ _JOB_PARAMETERS = ("as_of", "run", "total", "more", "step", "done", "cursor", "c
 
 @dataclass(frozen=True, slots=True)
 class BulkAction:
-    """A bulk action with its path, its service and the forms of its verb."""
+    """A bulk re-drive or discard: its URL path, the service function to call, and the verb forms shown on its pages."""
 
     path: str
     call: UseCase[[DeadLettersWanted, RequestKey | None], Idempotent[DeadLettersCounted]]
@@ -71,9 +71,10 @@ ACTIONS = (
 
 @dataclass(frozen=True, slots=True)
 class BulkJob:
-    """The progress of a bulk action. `total` is the number counted so far, and `more` means that the count was capped.
+    """The progress of a bulk re-drive or discard.
 
-    `clock` is when the job last started or resumed, and `base` is the value of `done` at that time.
+    `total` is the number of matching dead letters counted so far, and `more` is true if that count was capped. `clock`
+    is when the job last started or resumed, and `base` is the value of `done` at that time.
     """
 
     fields: Mapping[str, str]
@@ -128,7 +129,7 @@ class BulkJob:
 
     @property
     def body(self) -> dict[str, str]:
-        """Return the selection of the remaining dead letters."""
+        """Return the request body that selects the remaining dead letters."""
         position = {"cursor": self.cursor} if self.cursor else {}
         return {**filter_of(self.fields), "until": self.until, **position}
 
@@ -166,7 +167,7 @@ def throughput(job: BulkJob, now: datetime) -> Throughput:
 
 
 def filter_of(fields: Mapping[str, str]) -> dict[str, str]:
-    """Return the non-empty fields, with timestamps completed."""
+    """Return the non-empty fields, with partial timestamps expanded to RFC 3339."""
     return {name: to_rfc3339(text) if name in TIME_FIELDS else text for name, text in fields.items() if text}
 
 
@@ -234,15 +235,16 @@ async def _confirmation_context(visit: PageVisit, kind: BulkAction, listing: Lis
 def _is_count_expensive(
     selection: Mapping[str, str], groups: Sequence[DeadLetterGroup], max_counted: int, *, has_more_groups: bool
 ) -> bool:
-    """Return whether counting the selected dead letters may be slow, because filtering by event type reads each one's
-    receipt.
+    """Return whether counting the selected dead letters may be slow.
+
+    Filtering by event type requires reading the receipt of every dead letter.
     """
     is_large = has_more_groups or any(each.more for each in groups) or sum(each.count for each in groups) > max_counted
     return "type" in selection and "receipt_id" not in selection and is_large
 
 
 def _cutoff(selection: Mapping[str, str], counted: DeadLettersCounted) -> str:
-    """Return the time of the count or the filter's `until`, whichever is earlier."""
+    """Return the job's cutoff time: when the dead letters were counted, or the filter's `until` if that is earlier."""
     now = counted.as_of
     until = selection.get("until")
     try:
@@ -306,7 +308,11 @@ async def _count_remaining(visit: PageVisit, kind: BulkAction, job: BulkJob) -> 
 
 
 async def _show_stopped(visit: PageVisit, kind: BulkAction) -> Response:
-    """Show a stopped job. Anyone can forge its URL, so recount the remainder and ask again to confirm a discard."""
+    """Show the progress page of a stopped job.
+
+    The job's state comes from the URL and could be forged. The remaining dead letters are therefore counted again, and
+    a discard must be confirmed again.
+    """
     require_scope(visit.caller, Scope.ADMIN)
     job = await _count_remaining(visit, kind, BulkJob.read(visit.request.query_params))
     return _progress_page(visit, kind, replace(job, clock=""), is_stopped=True)

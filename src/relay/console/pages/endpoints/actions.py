@@ -1,7 +1,7 @@
 """Pause, resume, test or remove an endpoint, or rotate its secret.
 
 Every action has a confirmation page. A secret appears only in the response that created it. Submitting the rotation
-form twice rotates once, because a second rotation would invalidate the secret in use.
+form twice rotates the secret only once. A second rotation would invalidate the secret that the receiver still uses.
 """
 
 from __future__ import annotations
@@ -61,7 +61,7 @@ async def current_endpoint(visit: PageVisit) -> Versioned[EndpointShown]:
 
 
 def etag(endpoint: Versioned[EndpointShown]) -> str:
-    """Return the value of a form's `seen` field, which detects concurrent changes."""
+    """Return the endpoint's ETag. Forms submit it in their `seen` field so that concurrent changes are detected."""
     return f'"{endpoint.revision}"'
 
 
@@ -76,7 +76,14 @@ async def show_pause(visit: PageVisit) -> Response:
     else:
         effect = "Attempts in progress will finish. All other deliveries wait until you resume the endpoint."
     confirmation = Confirmation(
-        "Pause", (effect, "New events still create deliveries. Waiting deliveries use no attempts and are not lost.")
+        "Pause",
+        (
+            effect,
+            (
+                "New events are still queued for this endpoint. Waiting deliveries do not use up attempts and are not "
+                "lost."
+            ),
+        ),
     )
     return _confirm(visit, endpoint, "pause", confirmation)
 
@@ -116,7 +123,7 @@ async def _rotation_page(visit: PageVisit, errors: dict[str, str]) -> Response:
     current = await current_endpoint(visit)
     endpoint = current.value
     if is_chat(endpoint):
-        paragraphs: tuple[str, ...] = ("The new token replaces the old one from the next message.",)
+        paragraphs: tuple[str, ...] = ("The new token replaces the old one, starting with the next message.",)
     else:
         paragraphs = ("Relay generates a new secret and shows it once, on the next page.",)
         if endpoint.signature == "github":
@@ -182,7 +189,7 @@ async def show_test(visit: PageVisit) -> Response:
         (
             "Relay sends an event of type relay.test to this endpoint only, regardless of its subscriptions.",
             "The event is signed, retried and listed like any other.",
-            "If the endpoint is paused or blocked, the test event waits too.",
+            "If the endpoint's deliveries are on hold or delayed, the test event waits too.",
         ),
     )
     test_result = None if receipt_id is None else await _test_result(visit, receipt_id, endpoint.id)

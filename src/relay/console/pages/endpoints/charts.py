@@ -28,7 +28,7 @@ class Bar:
 
 @dataclass(frozen=True, slots=True)
 class Chart:
-    """Attempts over time, with the count of the tallest bar and a text alternative."""
+    """A chart of attempts over time, with the value of its tallest bar and a description for screen readers."""
 
     bars: Sequence[Bar]
     peak: int

@@ -1,7 +1,7 @@
-"""Convert between an endpoint and the values of its form. The endpoint service validates them.
+"""Convert between an endpoint and its form values. The endpoint service validates the values.
 
-A submitted value that may be a credential is never displayed again. A change contains only the fields that the user
-edited.
+A submitted value that may be a credential is never displayed again. An update request contains only the fields that the
+user edited.
 """
 
 from __future__ import annotations
@@ -25,7 +25,9 @@ DEFAULT, CUSTOM = "", "own"
 """The retry choices other than the presets: the installation's policy, or custom values."""
 
 REENTER = f"{MASK}type-again{MASK}"
-"""The text that replaces a hidden part of a submitted URL. Asterisks alone could be mistaken for the stored URL."""
+"""The placeholder for credentials in a submitted URL when the form is shown again. It differs from `MASK` so that the
+result cannot be mistaken for the masked form of the stored URL.
+"""
 
 _AFTER_CHAT_SCHEME = "|".join(f"(?<=^{name}://)" for name in CHAT_TRANSPORTS)
 _URL_CREDENTIALS = re.compile(
@@ -51,7 +53,7 @@ FORM_CONTEXT: Mapping[str, object] = {
         *((name, f"{name}: {each.description}") for name, each in DRIVERS.items()),
     ],
 }
-"""The values from which the form's template renders the options and transports."""
+"""The template variables that the endpoint form needs to render its options and transports."""
 
 
 def form_values(endpoint: Mapping[str, Any]) -> dict[str, str]:
@@ -94,7 +96,7 @@ def _without_credentials(form: Form) -> Iterator[str]:
 
 
 def _first_word(line: str) -> str:
-    """Return the name from a header line without a colon. The rest may be its value."""
+    """Return the first word of a header line that has no colon. The rest is dropped because it may be a secret."""
     return _NAME_END.split(line, maxsplit=1)[0][:64]
 
 
@@ -147,7 +149,9 @@ def _url_error(form: Form) -> dict[str, str]:
 
 
 def _retry(form: Form, before: Mapping[str, str]) -> tuple[dict[str, Any] | None, dict[str, str]]:
-    """Return the selected retry policy, and an error if the user entered values that it would ignore."""
+    """Return the selected retry policy and any errors. Entering custom values without selecting the custom policy is an
+    error.
+    """
     choice = form.text("retry")
     numbers = {name: form.text(name) for name in RETRY_NUMBERS if form.text(name)}
     if choice == CUSTOM:
@@ -194,5 +198,5 @@ def _parse_option(option: Option, text: str) -> object:
 
 
 def with_summary(errors: Mapping[str, str]) -> dict[str, str]:
-    """Add the message above the form to the field errors."""
+    """Return the field errors together with a general error message to show above the form."""
     return {"": "Nothing was changed. Correct the errors below.", **errors}

@@ -92,7 +92,7 @@ async def change(visit: PageVisit) -> Response:
 
 
 def _errors_by_field(rejection: ProblemError) -> dict[str, str]:
-    """Return the errors by field. A rejected URL has no JSON Pointer."""
+    """Return the errors by field. An error for a rejected URL has no JSON Pointer, so it is assigned to `url` here."""
     if rejection.problem.code is ErrorCode.URL_REFUSED:
         return {"url": rejection.problem.detail}
     return form_errors(rejection, FIELDS, nested="/retry/")

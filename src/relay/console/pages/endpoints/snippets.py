@@ -25,7 +25,7 @@ FILES: Mapping[str, tuple[str, str]] = {
     "libraries.py.txt": ("docs/guides/receiving.md", "standardwebhooks.Webhook"),
     "libraries.js.txt": ("docs/guides/receiving.md", "new Webhook"),
 }
-"""For each file, its source document and the start of a line that identifies its code block."""
+"""Maps each snippet file to the document that it is extracted from and a line prefix that identifies its code block."""
 
 _SAFE_SECRET = re.compile(r"[A-Za-z0-9_+/=.-]+", re.ASCII)
 _LANGUAGES = {
@@ -41,7 +41,7 @@ _LIBRARIES: Mapping[str, tuple[str, ...]] = {
     SignatureProfile.STRIPE: ("stripe.", "new Stripe("),
     SignatureProfile.GITHUB: ("await verifyWithFallback(",),
 }
-"""The prefixes of the lines that belong to each profile's libraries."""
+"""For each signature profile, the prefixes that select its lines from the library snippet files."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -111,12 +111,12 @@ def endpoint_status(endpoint: EndpointShown) -> StatusBadge:
 
 
 def blocked_reason(endpoint: EndpointShown) -> str:
-    """Explain why the endpoint receives no deliveries, or return "" if it does."""
+    """Explain why Relay is not sending to the endpoint, or return "" if nothing prevents sending."""
     if endpoint.state == "paused":
         return "This endpoint is paused. Its deliveries are on hold until you resume it."
     if endpoint.state == "disabled":
         return (
-            f"Relay disabled this endpoint because of its response ({endpoint.state_reason}). Its deliveries "
+            f"Relay disabled this endpoint after an error response ({endpoint.state_reason}). Its deliveries "
             "are on hold until you resume it."
         )
     limit = endpoint.closed_by
@@ -219,7 +219,10 @@ def describe_retry(rule: Mapping[str, object] | None) -> str:
 def describe_breaker(breaker: BreakerShown) -> str:
     failed = breaker.failures
     if breaker.state == "open":
-        return "Open. Consecutive attempts got a 5xx or no response, so deliveries wait until a probe gets through."
+        return (
+            "Open. Consecutive attempts got a 5xx or no response, so deliveries wait until a trial delivery gets "
+            "through."
+        )
     if breaker.state == "half_open":
         return "Half open. One delivery is probing whether the endpoint has recovered."
     if not failed:

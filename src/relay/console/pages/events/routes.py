@@ -90,7 +90,9 @@ def _status(outcome: str | None, reason: str | None, dead: int, waiting_for: Col
 
 
 async def _rows(visit: PageVisit, receipts: Sequence[ReceiptShown]) -> list[EventRow]:
-    """Build the rows. The database aggregates the deliveries, because one page can have thousands."""
+    """Build the rows of the event list. Delivery statuses are aggregated in the database, because a page's events can
+    have thousands of deliveries.
+    """
     tail, tenant = visit.deps.tail, visit.caller.tenant
     listed = {ids.parse(ids.RECEIPT, each.receipt_id): each for each in receipts}
     statuses = await tail.statuses(tenant, listed)
@@ -168,7 +170,7 @@ async def _find_by_id(client: Client, text: str) -> str:
 
 
 async def _find_in_list(client: Client, fields: dict[str, str]) -> str | None:
-    """Search by event id or type. Senders choose event ids, so any text can be an event id."""
+    """Search by event id or event type, and return the URL of the result, or None if nothing matches."""
     listing = ListRequest(PATH, fields)
     try:
         found = await list_receipts(client, listing.params(ReceiptQuery, limit=2, deliveries=0))

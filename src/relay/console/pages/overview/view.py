@@ -46,7 +46,7 @@ _MIN_RANGE_WIDTH = 0.01
 """Minimum width of the normal range, as a fraction of the gauge."""
 
 _EDGE_MARGIN = 0.1
-"""The fraction of a gauge's width, from its left edge, in which a centered label would be clipped."""
+"""Width of the zone at a gauge's left edge where a centered label would be clipped, as a fraction of the gauge."""
 
 MAX_ENDPOINTS, MIN_ENDPOINTS = 12, 4
 """The maximum and minimum number of endpoints listed in the section on new dead letters."""
@@ -135,7 +135,7 @@ class EndpointLink:
 
 @dataclass(frozen=True, slots=True)
 class BlockedGroup:
-    """The endpoints that are blocked by the same limit. `first` lists some of them, and `more` counts the rest."""
+    """Endpoints that Relay cannot send to for the same reason. `first` lists some, and `more` counts the rest."""
 
     name: str
     label: str
@@ -191,7 +191,10 @@ def overview(signals: SignalsShown) -> Overview:
 
 
 def _dispatcher_alerts(signals: SignalsShown) -> list[Alert]:
-    """Alert if there is a backlog but no dispatcher. The signals would show this only after deliveries are late."""
+    """Return an alert if deliveries are pending but no dispatcher is running.
+
+    The health signals would not reveal this until the deliveries were already late.
+    """
     depth = signals.depth
     if signals.processes.dispatchers or not depth.pending + depth.in_flight:
         return []
@@ -223,10 +226,7 @@ def _alerts(
         *(
             Alert(
                 _state("warn"),
-                (
-                    f"{each.name} was disabled because of an error response that it returned. Its deliveries are "
-                    "on hold."
-                ),
+                (f"{each.name} was disabled after it returned an error response. Its deliveries are on hold."),
                 each.url,
             )
             for each in _endpoint_links(disabled)
@@ -331,9 +331,13 @@ def _facts(signals: SignalsShown) -> list[Statistic]:
     return [
         Statistic("Accepted", f"{throughput.accepted_per_second:.1f}", "events per second, last minute"),
         Statistic(
-            "Acked", f"{throughput.acked_per_second:.1f}", "deliveries per second, in the minute ending 20 s ago"
+            "Acked", f"{throughput.acked_per_second:.1f}", "deliveries per second, one-minute average as of 20 s ago"
         ),
-        Statistic("Lag", format_seconds(round(signals.late_seconds, 1)), "longest delay at an unblocked endpoint"),
+        Statistic(
+            "Lag",
+            format_seconds(round(signals.late_seconds, 1)),
+            "longest delay at an endpoint that is ready to receive",
+        ),
         Statistic("Pending", _format_capped(depth.pending, cap), "deliveries"),
         Statistic("In flight", _format_capped(depth.in_flight, cap), "deliveries"),
         Statistic("Dispatchers", str(processes.dispatchers), "processes"),

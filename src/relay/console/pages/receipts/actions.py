@@ -38,7 +38,7 @@ MAX_LISTED = 50
 
 
 _LONG_LIMITS = ("breaker", "retry_after")
-"""Limits that can block an endpoint for longer than a user would wait."""
+"""Limits that can delay an endpoint's deliveries long enough to be mentioned in the re-drive preview."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,7 +52,9 @@ class DeliveryEffect:
 
 @dataclass(frozen=True, slots=True)
 class ActionPreview:
-    """The deliveries that an action affects and skips, and how many of each are not listed."""
+    """A preview of an action: the deliveries that it affects, those that it skips, and the number omitted from each
+    list.
+    """
 
     affected: tuple[DeliveryEffect, ...]
     unaffected: tuple[DeliveryEffect, ...]
@@ -61,7 +63,9 @@ class ActionPreview:
 
 
 def redrive_plan(receipt: ReceiptShown, consumer: str | None, limits: Mapping[str, str | None]) -> ActionPreview:
-    """Preview a re-drive. `limits` maps endpoint ids to the limit that blocks them."""
+    """Preview a re-drive. `limits` maps each endpoint id to the limit that delays its deliveries, such as an open
+    circuit breaker.
+    """
     affected, unaffected = [], []
     for each in receipt.deliveries:
         if consumer in (None, each.consumer) and can_redrive(each):
@@ -85,7 +89,7 @@ def _plan(affected: list[DeliveryEffect], unaffected: list[DeliveryEffect]) -> A
 
 
 def _send_time(delivery: DeliveryShown, limit: str | None) -> str:
-    """Describe when the delivery will be sent. A re-drive does not unblock an endpoint."""
+    """Describe when a re-driven delivery will be sent. A re-drive does not bypass a paused endpoint or its limits."""
     state = delivery.endpoint_state
     if state != "active":
         return f"on hold until you resume the endpoint, which is {state}"
@@ -129,8 +133,9 @@ async def confirm_redrive(visit: PageVisit) -> Response:
 
 
 async def _blocking_limits(visit: PageVisit, receipt: ReceiptShown, consumer: str | None) -> dict[str, str | None]:
-    """Look up the limit that blocks each dead letter's endpoint. A delivery reports this limit only while it is
-    pending.
+    """Return the limit, such as an open circuit breaker, that delays each dead letter's endpoint, by endpoint id.
+
+    The endpoints must be loaded because only pending deliveries report this limit.
     """
     selected = [each for each in receipt.deliveries if consumer in (None, each.consumer)]
     dead = [each.endpoint_id for each in selected if each.status == "dead" and can_redrive(each)]
@@ -258,7 +263,7 @@ async def _receipt(visit: PageVisit) -> ReceiptShown:
 
 
 def _idempotency_key(visit: PageVisit, body: BaseModel) -> RequestKey:
-    """Derive the key from the form's one-time token."""
+    """Derive an idempotency key from the form's one-time token."""
     token = quote(visit.form.text("once")[:100], safe="") or new_token(visit.deps)
     return request_key(token, visit.request.url.path.encode(), body.model_dump_json().encode())
 

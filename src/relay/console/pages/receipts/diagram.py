@@ -62,7 +62,7 @@ _MARKER_KINDS = {
     Milestone.NEXT: "next",
 }
 _COVERED = {("received", "acked"), ("failed", "dead")}
-"""Pairs of markers in which the second replaces the first at the same position."""
+"""Pairs of marker kinds. If both occur at the same position, only the second is drawn."""
 
 _PASSAGES = {StageStatus.PASSED: "passed", StageStatus.STOPPED: "stopped", StageStatus.AHEAD: "ahead"}
 _STAGE_ROLES = {
@@ -77,8 +77,8 @@ _STAGE_ROLES = {
 class Station:
     """One of the four stages, drawn at the top of the diagram.
 
-    `passage` is the event's status at this stage: passed, stopped or ahead. `reached` is the status of the line that
-    leads to the stage. `at_x` is the stage's position on the time axis.
+    `passage` says whether the event passed this stage, stopped at it or has not reached it yet. `reached` is the status
+    of the line that leads to the stage. `at_x` is the stage's position on the time axis.
     """
 
     x: float
@@ -283,7 +283,7 @@ def _segments(steps: Sequence[Step], scale: TimeScale) -> Iterator[Segment]:
 
 
 def _wait_reason(step: Step) -> str:
-    """Return the reason for the current wait, which is the step's first fact."""
+    """Return why the delivery is waiting during this step, or "" if no limit is delaying it."""
     return step.facts[0].removeprefix("waiting: ") if step.line is Interval.BLOCKED and step.facts else ""
 
 
@@ -298,7 +298,7 @@ def _line_segment(start: float, end: float, line: Interval, why: str, scale: Tim
 
 
 def _phases(step: Step, attempt: Json, scale: TimeScale) -> Iterator[Segment]:
-    """Yield an attempt's phases in order, or one segment if they are too short to see."""
+    """Yield a segment for each phase of an attempt, or a single segment if the phases are too short to see."""
     title = ", ".join(fact for fact in step.facts if fact)
     start, end = scale.x(step.start), scale.x(step.end)
     if end - start < _ATTEMPT_WIDTH:
@@ -319,7 +319,7 @@ def _phases(step: Step, attempt: Json, scale: TimeScale) -> Iterator[Segment]:
 
 
 def _merged(segments: Iterable[Segment]) -> Iterator[Segment]:
-    """Merge overlapping segments, which bounds their number."""
+    """Merge overlapping segments to limit the number of shapes in the diagram."""
     kept: Segment | None = None
     for piece in segments:
         if kept is not None and piece.end - kept.x < _ATTEMPT_WIDTH + 1:

@@ -24,7 +24,7 @@ from relay.web.story.limits import PAUSED
 from relay.web.story.stages import MAX_TIMELINES, is_outstanding, status_rank
 
 MAX_ENDPOINTS = 5
-"""Maximum number of blocked endpoints to look up."""
+"""Maximum number of endpoints to load when explaining why deliveries are waiting."""
 
 FIELDS = ("consumer", "show", "start")
 """The page's query parameters."""
@@ -47,7 +47,7 @@ _IDLE_POLLS, _IDLE_SLOWDOWN = 15, 5
 
 @dataclass(frozen=True, slots=True)
 class Selection:
-    """The deliveries to show: by endpoint name, by status or all, starting at an offset."""
+    """Selects the deliveries to show: an optional endpoint name, an optional status filter and a page offset."""
 
     consumer: str | None = None
     show: str | None = None
@@ -88,14 +88,17 @@ class ReceiptSnapshot:
 
 
 class TimedSnapshot(NamedTuple):
-    """A snapshot and the monotonic time by which its receipt had been read."""
+    """A snapshot and a monotonic timestamp taken after its receipt was read."""
 
     snapshot: ReceiptSnapshot
     read_by: float
 
 
 def require_consumer(receipt: ReceiptShown, consumer: str | None) -> None:
-    """Raise `ProblemError` if the event has no delivery to `consumer`, so a typo does not look like no results."""
+    """Raise `ProblemError` if the event has no delivery to the endpoint named `consumer`.
+
+    Otherwise, a mistyped name would silently produce an empty list.
+    """
     names = [each.consumer for each in receipt.deliveries]
     if consumer is None or consumer in names:
         return

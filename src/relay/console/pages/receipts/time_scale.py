@@ -12,8 +12,8 @@ LEFT, RIGHT = 26.0, 974.0
 """The ends of the axis."""
 
 MAX_LINEAR_RATIO = 50.0
-"""The time axis is linear if the total time is at most this multiple of the time until the event was routed. Otherwise
-it is logarithmic.
+"""The largest ratio of total time to routing time for which the axis is linear. Above this ratio, it is logarithmic.
+Routing time is the time from the request until the event was routed.
 """
 
 _LOG_UNIT_MS = 1.0
@@ -49,7 +49,7 @@ class TimeScale:
         return f"time since the request reached the gateway, {kind}"
 
     def ticks(self) -> tuple[Tick, ...]:
-        """Return as many ticks at round times as fit."""
+        """Return tick marks at round time values, as many as fit on the axis."""
         kept: list[Tick] = [Tick(self.x(0.0), "0")]
         for at, name in self._round_times():
             tick = Tick(self.x(at), name)

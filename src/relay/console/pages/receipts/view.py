@@ -104,7 +104,9 @@ class AttemptRow:
 
 @dataclass(frozen=True, slots=True)
 class AttemptList:
-    """A delivery's first and last attempts. `left_out` attempts are omitted after the first `before` rows."""
+    """A delivery's earliest and latest attempts. `left_out` is the number omitted in between, and `before` is the
+    number of rows above that gap.
+    """
 
     consumer: str
     delivery_id: str
@@ -222,7 +224,7 @@ def story(snapshot: ReceiptSnapshot, selection: Selection, now: datetime) -> Sto
 
 
 def _with_countdowns(explanation: str, receipt: ReceiptShown, now: datetime) -> Iterator[tuple[str, str | None]]:
-    """Split the explanation into `(text, due time)` parts, so that the browser can count the relative times down."""
+    """Split the explanation into `(text, due time)` parts, so that the browser can show due times as countdowns."""
     times = {each.next_attempt_at for each in receipt.deliveries if each.next_attempt_at}
     phrases = {phrase: at for at in times if (phrase := ", ".join(due_time(at, now))) in explanation}
     for part in re.split(f"({'|'.join(map(re.escape, phrases))})", explanation) if phrases else [explanation]:
@@ -433,7 +435,10 @@ def durability(receipt: ReceiptShown) -> str:
     if "committed" not in at:
         return "Not recorded."
     if "confirmed" in at:
-        return f"On disk {at['committed']} after the request. With one journal copy, the commit confirms it."
+        return (
+            f"Written to disk {at['committed']} after the request. The journal has one copy, so no replica had to "
+            "confirm it."
+        )
     return (
         f"Committed {at['committed']} after the request. The quorum confirmed it before the 202 response and "
         "the first attempt. The time of confirmation is not recorded."

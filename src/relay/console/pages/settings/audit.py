@@ -29,7 +29,9 @@ _ACTIONS = [("", "any action"), *((each.value, each.value) for each in AuditActi
 
 @dataclass(frozen=True, slots=True)
 class AuditRow:
-    """A formatted audit entry. `actor` includes its tenant if that differs. `facts` lists the changes and details."""
+    """A formatted audit entry. `actor` includes the actor's tenant if the actor belongs to another tenant. `facts`
+    lists the changes and details.
+    """
 
     at: str
     actor: str

@@ -80,7 +80,9 @@ async def show_sources(visit: PageVisit) -> Response:
 
 
 async def _sources_page(visit: PageVisit, errors: dict[str, str] | None = None, editing_id: str = "") -> Response:
-    """Render the page. The errors belong to the source `editing_id`, or to the creation form if that is empty."""
+    """Render the sources page. `errors` are shown on the form of the source with id `editing_id`, or on the creation
+    form if `editing_id` is empty.
+    """
     listing = ListRequest.read(SOURCES, visit.request.query_params, ())
     result = await sources.list_sources(visit.client, listing.params(PageQuery, limit=PAGE_SIZE))
     return visit.page(

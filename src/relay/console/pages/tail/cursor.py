@@ -24,8 +24,8 @@ _OFFSET = re.compile("[0-9]{0,18}")
 class TailCursor:
     """A journal position and the sequence numbers of the visible rows, oldest first.
 
-    Each row is encoded as its offset from the position, and `NO_EVENT` as an empty string. `p07:90.40..1.0` has the
-    rows 50, "and 38 more", 89 and 90.
+    Each row is encoded as its offset from the position, and `NO_EVENT` as an empty string. For example,
+    `p07:90.40..1.0` means position 90 with four rows: event 50, a summary row, event 89 and event 90.
     """
 
     place: JournalPosition

@@ -1,7 +1,7 @@
 """Follow the end of a tenant's journal and send new events to each listener.
 
-A listener receives every event after its cursor once, in journal order, or a count of the events that were skipped. The
-cursor is part of the stream, so any process can resume it.
+A listener receives each event after its cursor once, in journal order. If events have to be skipped, it receives their
+count instead. The cursor is part of the stream, so any process can resume the stream.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ WATCHED_FOR = timedelta(minutes=10)
 """How long an event's status is kept up to date after it arrives."""
 
 MAX_REST_SECONDS = 10.0
-"""Maximum pause after an expensive poll."""
+"""Maximum pause between polls. Polling backs off after a slow poll to limit the database load."""
 
 
 class TailEntry:
@@ -72,7 +72,9 @@ class TailFilter:
     consumer: str | None = None
 
     def matching(self, found: TailPage) -> list[JournalEntry]:
-        """Return the matching events. `found` must have been read with this filter's consumer."""
+        """Return the events in `found` that match this filter. The query that produced `found` must have filtered by
+        the same endpoint.
+        """
         return [
             each
             for each in found.arrivals
@@ -125,7 +127,7 @@ class TailPoller:
         return snapshot
 
     async def missed(self, cursor: TailCursor) -> TailSnapshot:
-        """Return the events after one page's cursor, and the current status of that page's rows."""
+        """Return what a client missed: the events after its cursor, and the current status of its visible rows."""
         since = cursor.place.number
         found = await self.read_after(since) or TailPage(cursor.place, 0, ())
         new = self._filter.matching(found)
@@ -144,7 +146,7 @@ class TailPoller:
         )
 
     async def lines(self, arrivals: Collection[JournalEntry]) -> dict[int, TailEntry]:
-        """Return the events' current entries by sequence number, in order."""
+        """Look up each event's current status, and return the resulting entries keyed by sequence number."""
         at = self._runtime.monotonic()
         became = await self._tail.statuses(self._tenant, [each.receipt_id for each in arrivals])
         limits = await self._tail.blocking_limits(
@@ -170,7 +172,9 @@ class TailPoller:
 
 
 class Listener:
-    """One client's position in the tail. `missed` covers the gap between its cursor and the start of this stream."""
+    """Tracks one client's position in the live tail. `missed` holds the events that arrived between the client's cursor
+    and the start of this stream.
+    """
 
     def __init__(
         self, tail_filter: TailFilter, at: TailCursor | None = None, missed: TailSnapshot | None = None
@@ -180,7 +184,9 @@ class Listener:
         self._missed = missed
 
     def write(self, snapshot: TailSnapshot) -> Iterator[ServerSentEvent]:
-        """Yield the events for a snapshot. Status changes are sent only for rows that the page has."""
+        """Yield the server-sent events for a snapshot. Status changes are sent only for rows that the client is
+        showing.
+        """
         at, snapshots = self._at or TailCursor(snapshot.place), [snapshot]
         lines, changed = snapshot.lines, snapshot.changed
         if self._missed is not None:
@@ -220,5 +226,7 @@ def _changes(lines: Iterator[TailEntry]) -> Iterator[ServerSentEvent]:
 
 
 def first_day(now: datetime) -> date:
-    """Return the oldest journal day to read. Events from around midnight may belong to yesterday."""
+    """Return yesterday's date, the oldest journal day to read. Just after midnight, recent events may still be stored
+    under that date.
+    """
     return now.date() - timedelta(days=1)

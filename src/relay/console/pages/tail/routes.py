@@ -46,9 +46,11 @@ async def show_tail(visit: PageVisit) -> Response:
 
 
 async def _rows(visit: PageVisit, listing: ListRequest) -> tuple[list[TailRow], TailCursor | None]:
-    """Return the latest events and the cursor for the stream. Without a quorum there is no cursor.
+    """Return rows for the latest events, and the cursor at which the stream starts. The cursor is None if the journal
+    has no quorum.
 
-    The receipt list supplies older events and validates the filter. Events after the cursor are left to the stream.
+    Older events come from `list_receipts`, which also validates the filter. Events after the cursor are omitted because
+    the stream sends them.
     """
     tail_filter = parse_tail_filter(listing.fields)
     poller = TailPoller(visit.deps.tail, visit.caller.tenant, tail_filter, visit.deps.runtime)

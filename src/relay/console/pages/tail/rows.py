@@ -44,7 +44,9 @@ class TailRow:
 
     @property
     def next_at(self) -> str | None:
-        """Return the time of the next attempt, or None if the endpoint is blocked and the time would mislead."""
+        """Return the time of the next attempt, if any. Return None while a limit delays the endpoint, because the
+        attempt may not happen on time.
+        """
         at = self.became.next_at
         return at.isoformat() if at and self.became.outcome is None and not self.limits else None
 
@@ -63,7 +65,7 @@ def tail_row(arrival: JournalEntry, became: EventStatus, limits: frozenset[str])
 
 
 def to_arrival(receipt: ReceiptShown) -> JournalEntry:
-    """Convert a receipt from a list that was already filtered by consumer."""
+    """Convert a receipt to a journal entry. The receipt must already match the live tail's endpoint filter."""
     return JournalEntry(
         JournalPosition.parse(receipt.journal_pos).number,
         ids.parse(ids.RECEIPT, receipt.receipt_id),
