@@ -1,8 +1,8 @@
 """Choose the account that runs PostgreSQL, which cannot run as root.
 
-Relay never changes the permissions of existing directories. If the account cannot reach the data directory, the server
-gets the weakest Linux capability that works. Relay tries each capability in turn, because mode bits do not reflect
-ACLs.
+Relay never changes the permissions of existing directories. If the account cannot reach the data directory, Relay
+grants the server the least powerful Linux capability that gives it access. Relay finds that capability by trial,
+because permission bits alone do not show what ACLs allow.
 """
 
 from __future__ import annotations
@@ -23,7 +23,9 @@ from relay.tools.embedded.errors import NoUsableAccount, StartFailed
 from relay.tools.embedded.programs import PostgresPrograms, program_environment
 
 SERVICE_ACCOUNTS = ("relay", "postgres", "nobody")
-"""The accounts that root may use for a new server, in order of preference. Relay never creates one."""
+"""The accounts that can run a new server when Relay runs as root, in order of preference. Relay never creates an
+account.
+"""
 
 _PROBE_TIMEOUT_SECONDS = 30.0
 _MAX_OUTPUT_LENGTH = 1500
@@ -31,7 +33,7 @@ _POLL_SECONDS = 0.1
 """How often to check for cancellation while a program runs."""
 
 OnOutput = Callable[[bytes], None]
-"""Receives all of a program's output so far."""
+"""A callback that receives all the output that a program has written so far."""
 
 
 class RunMode(Enum):
@@ -108,8 +110,8 @@ def _account_for_new_directory(current: Account) -> Account:
         return service_account()
     if current.name == str(current.uid):
         raise NoUsableAccount(
-            f"User {current.uid} has no name, which PostgreSQL's initdb requires. Add it to /etc/passwd, or run "
-            "Relay as a named user."
+            f"User {current.uid} has no username, and PostgreSQL's initdb requires one. Add the user to "
+            "/etc/passwd, or run Relay as a user that has a name."
         )
     return current
 
@@ -129,7 +131,7 @@ class ProgramRunner:
     programs: PostgresPrograms
     mode: RunMode
     is_canceled: Callable[[], bool] = bool
-    """Returns true once the caller has canceled. The default always returns false."""
+    """A callback that returns True if the caller has canceled the operation. The default always returns False."""
 
     def command(self, program: str, *arguments: str) -> list[str]:
         """Return the command line that runs a program under the account."""
@@ -213,10 +215,10 @@ class ProgramRunner:
 
 
 def _with_capability(account: Account, capability: str) -> list[str]:
-    """Return a command prefix that switches to `account` and permanently keeps one capability.
+    """Return a command prefix that runs a program as `account` with one Linux capability.
 
-    PostgreSQL locates its programs with access(2), which ignores a non-root user's capabilities unless the secure bit
-    `no_setuid_fixup` is set.
+    The prefix also sets the `no_setuid_fixup` secure bit. PostgreSQL locates its executables with access(2), which
+    ignores a non-root user's capabilities unless that bit is set.
     """
     return [
         shutil.which("setpriv") or "setpriv",
@@ -271,7 +273,11 @@ def blocking_directory(path: Path, account: Account) -> Path | None:
 
 
 def can_traverse(directory: os.stat_result, account: Account) -> bool:
-    """Return whether the account has execute permission. Only the most specific of user, group and other applies."""
+    """Return whether the directory's permission bits let the account enter it.
+
+    The owner bits apply if the account owns the directory, the group bits if its group does, and the "other" bits
+    otherwise.
+    """
     if directory.st_uid == account.uid:
         bit = 0o100
     elif directory.st_gid == account.gid:

@@ -17,10 +17,10 @@ from relay.tools.embedded.sockets import choose_socket_dir
 
 
 def running_dsn(data_dir: Path) -> str | None:
-    """Return the owner's URL for the database running in this directory, or None if none is running.
+    """Return the connection URL of the database running in `data_dir`, or None if none is running.
 
-    The server may have been started by another process and may still be recovering. Raise `EmbeddedError` if the
-    directory is inaccessible.
+    The URL logs in as the database owner. The server may have been started by another process and may still be
+    recovering. Raise `EmbeddedError` if the directory is inaccessible.
     """
     layout = ServerPaths(data_dir)
     with translate_os_errors(layout):
@@ -42,7 +42,7 @@ def _is_listening(layout: ServerPaths) -> bool:
 
 
 def _socket_dir(layout: ServerPaths, existing: tuple[str, ...]) -> Path:
-    """Return a running server's socket directory, or the one it will use."""
+    """Return the server's socket directory. If the server is not running, return the directory that it will use."""
     running = Postmaster.running(layout.cluster)
     pid_file = running.read_status() if running is not None else None
     if pid_file is not None and pid_file.sockets:

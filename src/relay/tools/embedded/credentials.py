@@ -1,4 +1,7 @@
-"""The embedded server's passwords. Their file is written atomically and only its owner can read it."""
+"""Generate and store the embedded server's passwords.
+
+The password file is written atomically and is readable only by its owner.
+"""
 
 from __future__ import annotations
 
@@ -31,7 +34,7 @@ class DatabasePasswords:
 
     @classmethod
     def new(cls) -> DatabasePasswords:
-        """Generate 192-bit passwords in hexadecimal, which never needs quoting."""
+        """Generate random 192-bit passwords. They are hex-encoded, so they never need quoting."""
         return cls(Secret(secrets.token_hex(24)), Secret(secrets.token_hex(24)))
 
     def url(self, *sockets: Path, superuser: bool = False) -> str:

@@ -12,7 +12,7 @@ class UnusableDataDirectory(EmbeddedError):
 
 
 class ServerInUse(EmbeddedError):
-    """Another process is managing this server, or Relay cannot rule that out."""
+    """Another process is using this server, or may be using it."""
 
 
 class NoUsableAccount(EmbeddedError):

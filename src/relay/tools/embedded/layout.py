@@ -35,7 +35,10 @@ class ServerPaths:
 
     @property
     def staging_prefix(self) -> str:
-        """The prefix of staging directories. Only the lock's holder creates, renames or removes them."""
+        """The name prefix of the temporary directories in which a new data directory is built.
+
+        Only the process that holds the server's lock file may create, rename or remove them.
+        """
         return f"{self.replica}.new-"
 
     @property
@@ -78,7 +81,7 @@ class ServerPaths:
 
 @contextlib.contextmanager
 def translate_os_errors(layout: ServerPaths) -> Iterator[None]:
-    """Convert `OSError` into a `UnusableDataDirectory` that names the data directory."""
+    """Convert an `OSError` into an `UnusableDataDirectory` error that names the data directory."""
     try:
         yield
     except OSError as error:

@@ -37,7 +37,8 @@ class PsqlClient:
     def query(self, statement: str, *, timeout: float = QUERY_TIMEOUT_SECONDS) -> list[list[str]]:
         """Run one statement and return its rows as text. May raise `QueryFailed`.
 
-        SCRAM is required, because it also proves that the server knows the password and is not an impostor.
+        The connection requires SCRAM authentication. SCRAM also proves that the server knows the password, so another
+        process cannot impersonate the server.
         """
         login = program_environment(
             PGHOST=str(self.sockets),

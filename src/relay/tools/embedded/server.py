@@ -25,8 +25,9 @@ def ignore_progress(_: str) -> None:
 class EmbeddedServer:
     """One local PostgreSQL server in `DIR/pg/<replica>`.
 
-    `connections` sets `max_connections`. `settings` override Relay's defaults and are meant for tests. `group`
-    configures replication. Nothing happens until `start` is called. This class is not thread-safe.
+    `connections` sets `max_connections`. `settings` overrides Relay's default PostgreSQL settings and is meant for
+    tests. `group` lists the servers that replicate the database. Nothing happens until `start` is called. This class is
+    not thread-safe.
     """
 
     def __init__(
@@ -74,9 +75,10 @@ class EmbeddedServer:
     ) -> None:
         """Start the server, if it is not started yet, and return when it accepts queries. May raise `EmbeddedError`.
 
-        A missing data directory is initialized, or copied from the running server `source` as a standby. `rebuild`
-        replaces an existing directory. A crashed server recovers first, and one left running by a killed Relay is
-        adopted. Set `cancel` from another thread to abort.
+        If the data directory is missing, it is initialized or, if `source` is given, copied from that running server to
+        create a standby. With `rebuild`, an existing directory is replaced. After a crash, the server runs recovery
+        first. If an earlier Relay process left the server running, this process takes it over. Set `cancel` from
+        another thread to abort.
         """
         self.start_with(
             StartupProgress(on_progress, cancel.is_set if cancel is not None else bool), source=source, rebuild=rebuild

@@ -1,7 +1,7 @@
 """Choose and create the directory for the server's Unix socket.
 
-Only the server's account and Relay's user (or, for root, its group) can enter it, so other users cannot even attempt to
-log in.
+Only the server's account and the user who runs Relay can enter the directory, so other users cannot even attempt to log
+in. If Relay runs as root, members of its group can also enter it.
 """
 
 from __future__ import annotations
@@ -90,7 +90,7 @@ def _open_directory(directory: Path) -> int:
 def remove_stale_sockets(directory: Path) -> None:
     """Remove a killed server's socket and lock file. The server must not be running.
 
-    PostgreSQL does not start if another process has reused the pid in the lock file.
+    A stale lock file prevents PostgreSQL from starting if another process has reused the pid in it.
     """
     for name in (SOCKET_NAME, f"{SOCKET_NAME}.lock"):
         (directory / name).unlink(missing_ok=True)

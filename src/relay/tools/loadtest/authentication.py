@@ -21,15 +21,18 @@ from relay.tools.loadtest import backlog
 
 SOURCE = "bench"
 SECRET_VARIABLE = "RELAY_LOADTEST_SECRET"  # noqa: S105 - the name of a variable, not a secret
-"""The variable that passes the source's secret to the generator. Arguments would be visible to other users."""
+"""The environment variable that passes the source's secret to the load generator. A command-line argument would be
+visible to other users.
+"""
 
 _TIMEOUT_SECONDS = 10.0
 
 
 def create_source(url: str, method: Proof) -> str:
-    """Create an admin key, which disables anonymous access, then create a source and return its secret.
+    """Create an event source and return its secret.
 
-    Raise `RuntimeError` if the gateway rejects either request.
+    An admin key is created first, which disables anonymous access. Raise `RuntimeError` if the gateway rejects either
+    request.
     """
     admin = _post(f"{url}/v1/keys", {"name": "bench-admin", "scopes": ["admin"]}, {})["secret"]
     source = _post(f"{url}/v1/sources", {"name": SOURCE, "auth": [method]}, {"Authorization": f"Bearer {admin}"})
@@ -49,7 +52,7 @@ def _post(url: str, document: Mapping[str, Any], headers: Mapping[str, str]) -> 
 
 @dataclass(frozen=True, slots=True)
 class RequestAuthenticator:
-    """A builder of authenticated requests. `secret` is None for anonymous requests."""
+    """Adds authentication to load test requests. `secret` is None for anonymous requests."""
 
     method: Proof | None
     secret: Secret | None

@@ -75,9 +75,11 @@ async def add_endpoints(
     max_in_flight: int,
     endpoints_per_type: int | None = None,
 ) -> list[UUID]:
-    """Create one endpoint per URL, limited only by `max_in_flight`.
+    """Create one endpoint per URL and return their IDs. Rate limits are set so high that only `max_in_flight` restricts
+    deliveries.
 
-    With `endpoints_per_type`, each group of that size subscribes to its own event type. Otherwise all share one type.
+    With `endpoints_per_type`, each set of that many endpoints subscribes to its own event type. Otherwise, all
+    endpoints subscribe to the same event type.
     """
     store = EndpointStore(database, vault)
     endpoint_ids = []
@@ -96,7 +98,7 @@ async def add_endpoints(
 
 
 async def remove_endpoints(database: Database, vault: Vault) -> None:
-    """Remove all endpoints and dead-letter their backlog, so that nothing else is routed or claimed."""
+    """Remove all endpoints and dead-letter their pending deliveries, so that later measurements are unaffected."""
     store = EndpointStore(database, vault)
     while page := await store.list(TENANT, limit=100):
         for endpoint in page:
@@ -106,7 +108,7 @@ async def remove_endpoints(database: Database, vault: Vault) -> None:
 
 
 async def fill(database: Database, vault: Vault, endpoints: Sequence[UUID], shape: BacklogShape) -> None:
-    """Append the events, assigning endpoints round-robin."""
+    """Write a backlog of synthetic events to the journal, assigning them to the endpoints round-robin."""
     snapshot = await EndpointStore(database, vault).snapshot()
     journal = Journal(database, key_retention_seconds=86_400)
     body = payload(shape.payload_bytes)

@@ -1,6 +1,7 @@
-"""A temporary Relay deployment for load tests: database servers with durable defaults, a key, and Relay's processes.
+"""A temporary Relay deployment for load tests.
 
-Its directory and everything started in it are removed when the block exits.
+It consists of database servers with default durability settings, an encryption key and Relay's processes. When the
+`bench_environment` block exits, the processes are stopped and the temporary directory is removed.
 """
 
 from __future__ import annotations
@@ -26,7 +27,7 @@ from relay.tools.loadtest.processes import ChildProcess, child_process
 ProgressCallback = Callable[[str], None]
 
 UNUSED_URL = "http://127.0.0.1:1/none"
-"""The URL of endpoints that never receive a request."""
+"""A placeholder URL for endpoints in tests that send no HTTP requests."""
 
 MAX_IN_FLIGHT = 256
 """The highest `max_in_flight` that Relay allows, per endpoint and dispatcher."""
@@ -36,10 +37,10 @@ DEFAULT_IN_FLIGHT = 32
 
 
 class BenchEnvironment:
-    """A database to run load tests against. Create one with `bench_environment`.
+    """A temporary Relay deployment to run load tests against. Create one with `bench_environment`.
 
-    `settings` adds environment variables to the processes that it starts. `in_flight` is the `max_in_flight` of the
-    endpoints that it creates.
+    `settings` holds additional environment variables for the gateway and dispatcher processes. `in_flight` is the
+    `max_in_flight` of the endpoints that receive the load.
     """
 
     def __init__(self, servers: EmbeddedReplicas, dsn: str, directory: Path, report: ProgressCallback) -> None:
@@ -72,7 +73,9 @@ class BenchEnvironment:
             await database.close()
 
     async def usage_with(self, cpu: Mapping[str, float], health: HealthStore) -> ResourceUsage:
-        """Sample the resource usage of the database and machine, and add the given CPU times."""
+        """Sample the resource usage of the database and the whole machine, and include the per-component CPU times in
+        `cpu`.
+        """
         wal = await health.wal_stats()
         servers = {POSTGRES: self.postgres_seconds(), MACHINE: machine_seconds()}
         return ResourceUsage(time.monotonic(), {**cpu, **servers}, wal)
@@ -104,7 +107,9 @@ class BenchEnvironment:
         await self._prepare(urls, None, endpoints_per_type=endpoints_per_type)
 
     async def add_backlog(self, urls: Sequence[str], events: int, payload_bytes: int) -> None:
-        """Add one endpoint per URL, each with a backlog of `events`. The generated load does not go to them."""
+        """Add one endpoint per URL, each with `events` pending deliveries. These endpoints do not receive events from
+        the load generator.
+        """
         database = await Database.connect(self.dsn, name="relay-bench", size=2)
         try:
             added = await backlog.add_endpoints(
@@ -116,7 +121,7 @@ class BenchEnvironment:
             await database.close()
 
     async def fill(self, url: str, shape: BacklogShape) -> None:
-        """Replace all endpoints and give the new ones a backlog."""
+        """Replace all endpoints with new ones that point to `url`, and create a backlog for them."""
         await self._prepare([url] * shape.endpoints, shape)
 
     async def count_pending(self) -> int:
@@ -205,6 +210,8 @@ def defer_interrupts() -> Iterator[None]:
 
 
 def sink_url(sink: ChildProcess) -> str:
-    """Return the URL of a sink (the load test's HTTP receiver) that has just started, from its first output line."""
+    """Read a newly started sink's address from its first output line, and return its URL. The sink is the load test's
+    HTTP receiver.
+    """
     address = sink.read_json()
     return f"http://{address['host']}:{address['port']}/sink"

@@ -15,10 +15,11 @@ class TimedShare:
 
 @dataclass(frozen=True, slots=True)
 class ReceiverBehavior:
-    """The failure rates of the receivers.
+    """The failure rates of the simulated receivers.
 
-    `failing` requests get a 500, `throttled` requests a 429 with Retry-After, and `slow` requests a delayed 200. `dead`
-    is the fraction of endpoints that refuse connections. `seed` makes a run reproducible.
+    `failing` is the fraction of requests that get a 500. `throttled` configures 429 responses with Retry-After, and
+    `slow` configures delayed 200 responses. `dead` is the fraction of endpoints that refuse connections. `seed` makes a
+    run reproducible.
     """
 
     failing: float = 0.0

@@ -47,13 +47,13 @@ _ROW = struct.Struct("<36sd")
 class SinkCounts:
     """The sink's counters.
 
-    `bytes_in` includes headers. `malformed` requests got a 400. Among `requests`, `failed` got a 500, `throttled` got a
-    429, and `cut` got no response because the client disconnected. The rest got a 200, and `slow` counts the delayed
-    ones.
+    `bytes_in` includes headers. `malformed` counts requests that got a 400. `requests` counts all well-formed requests.
+    Of those, `failed` counts 500 responses, `throttled` counts 429 responses, and `cut` counts requests whose client
+    disconnected before the response. The rest got a 200, and `slow` counts how many of these were delayed.
 
-    `unrecorded` requests had no delivery ID or did not fit in the arrival log. `cpu_seconds` is the user and system
-    time since the sink started listening. `unix` and `monotonic` are simultaneous readings of both clocks. Recorded
-    times are monotonic.
+    `unrecorded` counts requests that had no delivery ID or did not fit in the arrival log. `cpu_seconds` is the user
+    and system time since the sink started listening. `unix` and `monotonic` are simultaneous readings of the two
+    clocks, for converting the log's monotonic times to Unix time.
     """
 
     requests: int = 0
@@ -199,7 +199,10 @@ class _Connection(asyncio.Protocol):
             self._transport.abort()
 
     def _reject(self, transport: asyncio.Transport) -> None:
-        """Respond to the complete requests, then send a 400 unless the invalid data follows the final request."""
+        """Handle invalid HTTP data: respond to the valid requests that preceded it, then send a 400.
+
+        No 400 is sent if an earlier request already asked to close the connection.
+        """
         self._respond(transport)
         if not self._is_last:
             self._counts.malformed += 1

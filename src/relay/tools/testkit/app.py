@@ -1,7 +1,7 @@
-"""The receiver's ASGI application.
+"""The test receiver's ASGI application.
 
-Each complete request to a mode is recorded exactly once, before its response is sent. A client that has seen the
-response therefore finds the request in the log.
+Each complete request to a mode path, such as `/ok`, is recorded exactly once. It is recorded before the response is
+sent, so a client that has received the response can always find the request in the log.
 """
 
 from __future__ import annotations

@@ -77,7 +77,7 @@ class IncomingRequest:
 
 
 def delivery_id_of(headers: Iterable[tuple[bytes, bytes]]) -> str | None:
-    """Return the delivery id from the header of any signature profile."""
+    """Return the delivery id, or None if there is none. The header that carries it depends on the signature profile."""
     found = {name: value for name, value in headers if name in _ID_HEADERS}
     for name in _ID_HEADERS:
         if 0 < len(found.get(name, b"")) <= _MAX_ID_LENGTH:

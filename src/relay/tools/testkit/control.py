@@ -62,7 +62,7 @@ class StreamedJson:
 
 @dataclass(frozen=True, slots=True)
 class ControlRequest:
-    """A request to a control route. `query` has the last value of each option."""
+    """A request to a control route. If a query parameter is repeated, `query` holds its last value."""
 
     method: str
     segments: tuple[str, ...]
@@ -256,9 +256,10 @@ def _filter(query: Mapping[str, str]) -> Callable[[Arrival], bool]:
 
 
 def _since(text: str) -> Callable[[Arrival], bool]:
-    """Parse `since` as an arrival number (exclusive) if it is small, or else as a time (inclusive).
+    """Parse the `since` parameter and return a filter for arrivals.
 
-    A time is RFC 3339, Unix seconds or Unix milliseconds.
+    A number below one billion is an arrival number, and selects later arrivals. Any other value is a time, and selects
+    arrivals at or after it. A time can be in RFC 3339 format, Unix seconds or Unix milliseconds.
     """
     if not _NUMBER.fullmatch(text):
         return _since_timestamp(text)

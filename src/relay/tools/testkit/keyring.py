@@ -26,8 +26,9 @@ def _no_persistence(_: RegisteredSecrets) -> None:
 class Keyring:
     """The test receiver's signing secrets, by name, newest first.
 
-    `configured` secrets are defaults that rank after registered ones. `registered` restores an earlier state. `persist`
-    is called after each change. If `persist` raises, the exception propagates but the change still applies.
+    `configured` holds default secrets, which are listed after any defaults added with `add`. `registered` holds secrets
+    saved by an earlier run. `persist` is called after each change. If `persist` raises, the exception propagates but
+    the change still applies.
     """
 
     def __init__(

@@ -165,7 +165,7 @@ def _always500(_: ModeRequest) -> Reply:
 def _status(request: ModeRequest) -> Reply:
     code = request.rest[0] if request.rest else ""
     if not re.fullmatch(r"[2-5][0-9]{2}", code):
-        raise InvalidOption("Give a status from 200 to 599, for example /status/503.")
+        raise InvalidOption("Specify a status code from 200 to 599, for example /status/503.")
     return _plain(int(code))
 
 

@@ -1,7 +1,7 @@
 """Write each kind of `Reply` to the connection.
 
-A connection that is held open is closed when the client disconnects, when `release` is called, or after
-`MAX_HOLD_SECONDS`.
+Some replies, such as `Hang`, keep the connection open. Such a connection is closed when the client disconnects, when
+`release` is called, or after `MAX_HOLD_SECONDS`.
 """
 
 from __future__ import annotations
@@ -85,7 +85,9 @@ class Responder:
                     assert_never(reply)
 
     def release(self) -> None:
-        """Abort all connections that are held open, now and in the future."""
+        """Abort all connections that replies such as `Hang` are keeping open. Later replies of that kind are aborted
+        immediately.
+        """
         self._released = True
         for transport in tuple(self._held):
             transport.abort()
@@ -192,7 +194,9 @@ async def _flushed(transport: asyncio.Transport) -> None:
 
 @cache
 def _bomb_parts() -> tuple[bytes, bytes]:
-    """Return a repeatable deflate block for one mebibyte of zeros, and the end of the stream."""
+    """Return the two parts of a gzip bomb: a deflate block that expands to one mebibyte of zeros and can be repeated,
+    and the bytes that end the deflate stream.
+    """
     # A full flush aligns the block to a byte and resets the history, which makes it repeatable.
     compressor = zlib.compressobj(9, zlib.DEFLATED, -zlib.MAX_WBITS)
     block = compressor.compress(bytes(_MEBIBYTE)) + compressor.flush(zlib.Z_FULL_FLUSH)

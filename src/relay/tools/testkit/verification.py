@@ -18,7 +18,9 @@ from enum import StrEnum
 from relay.domain.auth.secret import Secret
 
 TOLERANCE_SECONDS = 300.0
-"""The maximum difference between a timestamp and now, which matches common receiver libraries."""
+"""The maximum allowed difference between a request's timestamp and the current time. Common webhook libraries use the
+same value.
+"""
 
 _TIMESTAMP = re.compile(rb"[0-9]{1,12}")
 _HEX_DIGEST = re.compile(rb"[0-9a-f]{64}")
@@ -93,7 +95,9 @@ class _Received:
             )
 
     def require_match(self, offered: Sequence[bytes], expected: Iterable[bytes]) -> None:
-        """Reject the request unless an offered signature matches. Every pair is compared in constant time."""
+        """Reject the request unless one of its signatures matches an expected one. Every pair is compared in constant
+        time.
+        """
         known = list(expected)
         if not known:
             raise _Rejected(VerificationFailureReason.SECRET_MISSING, "No secret is registered. POST one to /secret.")
@@ -134,7 +138,10 @@ def verify(
 
 
 def _check_relay(received: _Received) -> None:
-    """Check `v1=<hex>[,v1=<hex>]` over `<timestamp>.<body>`. The key is the secret's full text."""
+    """Verify a Relay signature of the form `v1=<hex>[,v1=<hex>]`.
+
+    The signed content is `<timestamp>.<body>`, and the HMAC key is the entire secret string.
+    """
     timestamp = received.header(b"relay-timestamp")
     signature = received.header(b"relay-signature")
     received.header(b"relay-delivery-id")
@@ -151,7 +158,10 @@ def _check_relay(received: _Received) -> None:
 
 
 def _check_stripe(received: _Received) -> None:
-    """Check `t=<seconds>,v1=<hex>[,v1=<hex>][,v0=<hex>]` over `<t>.<body>`. The key is the secret's full text."""
+    """Verify a Stripe signature of the form `t=<seconds>,v1=<hex>[,v1=<hex>][,v0=<hex>]`.
+
+    The signed content is `<t>.<body>`, and the HMAC key is the entire secret string.
+    """
     match = _STRIPE_SIGNATURE.fullmatch(received.header(b"stripe-signature"))
     if match is None:
         raise _Rejected(
@@ -167,7 +177,10 @@ def _check_stripe(received: _Received) -> None:
 
 
 def _check_github(received: _Received) -> None:
-    """Check `sha256=<hex>` over the body. The key is the secret's full text."""
+    """Verify a GitHub signature of the form `sha256=<hex>`.
+
+    The signed content is the body, and the HMAC key is the entire secret string.
+    """
     received.header(b"x-github-event")
     received.header(b"x-github-delivery")
     scheme, _, digest = received.header(b"x-hub-signature-256").partition(b"=")

@@ -1,6 +1,7 @@
-"""Generate `relay.conf`, which `postgresql.conf` includes, and `pg_hba.conf` at each start.
+"""Generate `relay.conf` and `pg_hba.conf` each time the server starts.
 
-The settings make acknowledged commits survive a power loss, and require a password for every login.
+`postgresql.conf` includes `relay.conf`. The settings ensure that acknowledged commits survive a power loss and that
+every login requires a password.
 """
 
 from __future__ import annotations
@@ -17,7 +18,7 @@ INCLUDE = f"""
 # Relay rewrites this included file at each start. Settings below this line override it.
 include '{SETTINGS_FILE}'
 """
-"""The text that is appended to `postgresql.conf` once."""
+"""The `include` directive that is appended to `postgresql.conf` when the data directory is created."""
 
 HBA_TEXT = """\
 # Written by Relay at each start. Only password logins over the Unix socket are allowed.
@@ -39,7 +40,7 @@ DEFAULT_MAX_CONNECTIONS = 100
 
 @dataclass(frozen=True, slots=True)
 class ServerEnvironment:
-    """The inputs to a server's settings. `memory` is in bytes."""
+    """The values from which a server's settings are generated. `memory` is in bytes."""
 
     version: str
     built_with: str
@@ -101,17 +102,21 @@ def _access(environment: ServerEnvironment) -> Sequence[PostgresSetting]:
             "unix_socket_directories", str(environment.sockets), "Only authorized users can enter this directory."
         ),
         PostgresSetting(
-            "unix_socket_permissions", "0777", "The directory controls access, since Relay may run as another user."
+            "unix_socket_permissions",
+            "0777",
+            "Directory permissions control access instead, because Relay may run as a different user.",
         ),
         PostgresSetting("port", str(environment.port), "Used only in the socket's name."),
-        PostgresSetting("password_encryption", "scram-sha-256", "Never send the password itself."),
+        PostgresSetting(
+            "password_encryption", "scram-sha-256", "Use SCRAM, so that clients never send the password itself."
+        ),
         PostgresSetting(
             "max_connections", str(environment.connections), "Sized for Relay's workers. Each connection is a process."
         ),
         PostgresSetting(
             "client_connection_check_interval",
             "5s",
-            "Release a killed client's locks without waiting for its statement.",
+            "Detect a disconnected client during a statement, so that its locks are released promptly.",
         ),
     )
 
@@ -124,15 +129,21 @@ def _durability(environment: ServerEnvironment) -> Sequence[PostgresSetting]:
         PostgresSetting("full_page_writes", "on", "Allow recovery from torn pages."),
         PostgresSetting("wal_level", "replica", "Allow adding standbys without a restart."),
         PostgresSetting(
-            "max_slot_wal_keep_size", "4GB", "Rebuild an absent standby instead of letting its WAL fill the disk."
+            "max_slot_wal_keep_size",
+            "4GB",
+            "Keep an offline standby from filling the disk with WAL. Beyond this limit, the standby is rebuilt.",
         ),
         PostgresSetting("max_wal_size", "3GB", "Avoid extra checkpoints, each of which causes full-page writes."),
         PostgresSetting("min_wal_size", "256MB", "Reuse WAL segments instead of creating them under load."),
-        PostgresSetting("checkpoint_timeout", "15min", "Limit full-page writes while keeping recovery within minutes."),
+        PostgresSetting(
+            "checkpoint_timeout",
+            "15min",
+            "Checkpoint rarely to reduce full-page writes. Crash recovery still takes minutes at most.",
+        ),
         PostgresSetting(
             "wal_compression",
             compression,
-            "lz4 is cheap. pglz costs 75 µs of CPU time per page to save 40%.",
+            "Use lz4 if available. Avoid pglz, which takes 75 µs of CPU time per page to save 40% of the space.",
         ),
     )
 
@@ -149,9 +160,11 @@ def _memory(environment: ServerEnvironment) -> Sequence[PostgresSetting]:
             "The expected size of the operating system's cache.",
         ),
         PostgresSetting("random_page_cost", "1.1", "Assume SSDs. The queue is read by index."),
-        PostgresSetting("jit", "off", "Compilation takes longer than Relay's statements do."),
+        PostgresSetting("jit", "off", "JIT compilation would take longer than running Relay's queries."),
         PostgresSetting(
-            "max_parallel_workers_per_gather", "0", "Cores are scarce, and /dev/shm is small in containers."
+            "max_parallel_workers_per_gather",
+            "0",
+            "Disable parallel queries. They need spare cores and /dev/shm, which is small in containers.",
         ),
     )
 
@@ -166,7 +179,7 @@ def _autovacuum() -> Sequence[PostgresSetting]:
 
 def _logging(environment: ServerEnvironment) -> Sequence[PostgresSetting]:
     return (
-        PostgresSetting("timezone", "UTC", "Use UTC days regardless of the machine's time zone."),
+        PostgresSetting("timezone", "UTC", "Calculate dates in UTC, regardless of the machine's time zone."),
         PostgresSetting("log_timezone", "UTC", "Log in UTC."),
         PostgresSetting("lc_messages", "C", "Keep messages in English, so that they are searchable."),
         PostgresSetting("logging_collector", "off", "Relay rotates the log file."),
@@ -174,5 +187,5 @@ def _logging(environment: ServerEnvironment) -> Sequence[PostgresSetting]:
         PostgresSetting("log_min_messages", "warning", "Do not log routine activity."),
         PostgresSetting("log_startup_progress_interval", "2s", "Show progress during a long recovery."),
         PostgresSetting("log_line_prefix", "%m [%p] %q%u %a ", "Log the time, process, user and application."),
-        PostgresSetting("cluster_name", environment.cluster_name, "Identify this server's processes in their titles."),
+        PostgresSetting("cluster_name", environment.cluster_name, "Include this server's name in its process titles."),
     )

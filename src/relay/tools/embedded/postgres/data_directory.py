@@ -1,7 +1,7 @@
 """Validate and create PostgreSQL data directories.
 
-A new directory is built under a staging name. It is renamed only when its roles, database and access rules are
-complete.
+A new data directory is built under a temporary name (the staging directory). It is renamed into place only after its
+roles, database and access rules have been created.
 """
 
 from __future__ import annotations
@@ -139,7 +139,7 @@ def publish(directory: Path, layout: ServerPaths) -> None:
 
 
 def discard(layout: ServerPaths) -> None:
-    """Delete a stopped server's data directory, renaming it first so that it vanishes atomically."""
+    """Delete a stopped server's data directory. It is renamed first, so that a partial deletion is never visible."""
     trash = Path(tempfile.mkdtemp(prefix=layout.staging_prefix, dir=layout.home))
     layout.cluster.rename(trash)
     shutil.rmtree(trash)

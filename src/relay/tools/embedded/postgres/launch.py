@@ -1,6 +1,6 @@
 """Launch the server, wait for it to recover, test a login, and stop it.
 
-Every wait has a timeout. A long recovery is awaited only while the server is alive and logging progress.
+Every wait has a timeout. Relay waits for a long recovery only while the server is running and logging progress.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ _STILL_ATTACHED = "pre-existing shared memory block"
 
 @dataclass(frozen=True, slots=True)
 class StartupProgress:
-    """The caller's hooks for receiving progress messages and canceling a start."""
+    """Callbacks that report startup progress and check whether startup was canceled."""
 
     report: Callable[[str], None]
     is_canceled: Callable[[], bool]
@@ -45,17 +45,19 @@ class StartupProgress:
     def raise_if_canceled(self) -> None:
         """Raise `StartFailed` if the start was canceled."""
         if self.is_canceled():
-            raise StartFailed("The start was canceled before PostgreSQL was ready.")
+            raise StartFailed("Startup was canceled before PostgreSQL was ready.")
 
 
 def clean_up_after_crash(
     layout: ServerPaths, sockets: Path, cluster_name: str, progress: StartupProgress, timing: Timing
 ) -> None:
-    """Remove a killed server's child processes, pid file and socket. The server must not be running.
+    """Stop a killed server's child processes, and remove its pid file and socket. The server must not be running.
 
-    The pid file would keep PostgreSQL from starting if another process has reused the pid. If the old server is in fact
-    alive but hidden from this process, its shared memory still prevents a second server from starting. Raise
-    `StartFailed` if the children do not exit.
+    A stale pid file prevents PostgreSQL from starting if another process has reused the pid. Removing the file is safe
+    even if the old server is still running but invisible to this process, because PostgreSQL also detects a running
+    server by its shared memory.
+
+    Raise `StartFailed` if the child processes do not exit.
     """
     if remaining := find_orphans(cluster_name):
         progress.report(f"Waiting for {len(remaining)} processes of a killed server to exit")
@@ -70,9 +72,10 @@ def clean_up_after_crash(
 def launch(
     layout: ServerPaths, runner: ProgramRunner, clear: Callable[[], None], progress: StartupProgress, timing: Timing
 ) -> Postmaster:
-    """Start the server and wait until it accepts queries. `clear` is called before each attempt.
+    """Start the server and wait until it accepts queries. `clear` is called before each attempt, to remove anything
+    that a crashed server left behind.
 
-    If this raises `StartFailed` or is interrupted, the server is stopped again.
+    If startup fails with `StartFailed` or is interrupted, the server is stopped.
     """
     deadline = time.monotonic() + timing.orphans
     while True:

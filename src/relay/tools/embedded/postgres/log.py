@@ -1,7 +1,7 @@
 """Read and rotate the server's log file.
 
-While Relay runs the server, it rotates the log within `TRIM_INTERVAL_SECONDS` of it exceeding `MAX_LOG_BYTES`. One
-older file is kept.
+While the server runs, Relay checks the log every `TRIM_INTERVAL_SECONDS` and rotates it if it is larger than
+`MAX_LOG_BYTES`. One rotated file is kept.
 """
 
 from __future__ import annotations

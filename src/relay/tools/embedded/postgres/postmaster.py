@@ -1,7 +1,7 @@
 """Find and signal server processes using `postmaster.pid` and `/proc`.
 
-A process is signaled only if it is verified to be this data directory's server or one of its orphans. A pid alone is
-not enough, because it may have been reused after a crash or a reboot.
+Before sending a signal, Relay verifies that the process is this data directory's server or an orphaned child of that
+server. A pid alone is not enough, because it may have been reused after a crash or a reboot.
 """
 
 from __future__ import annotations
@@ -43,7 +43,7 @@ class PidFile:
 
     @property
     def ready(self) -> bool:
-        """Whether the server accepts queries, which on a standby are read-only."""
+        """Whether the server accepts queries. A standby is ready once it accepts read-only queries."""
         return self.status in ("ready", "standby")
 
 
@@ -58,7 +58,9 @@ def read_pid_file(cluster: Path) -> PidFile | None:
 
 @dataclass(frozen=True, slots=True)
 class ProcessInfo:
-    """An entry in the process table. `args` holds the arguments, or the title that replaced them."""
+    """An entry in the process table. `args` holds the command-line arguments, or the process title if the process has
+    set one.
+    """
 
     pid: int
     parent: int
@@ -82,8 +84,8 @@ def read_process(pid: int) -> ProcessInfo | None:
 def is_server_of(process: ProcessInfo, cluster: Path) -> bool:
     """Return whether the process is, or may be, the server of this data directory.
 
-    A server started without an absolute `-D` is identified by its working directory. If that is hidden, it is assumed
-    to match, so that a live server is never treated as dead.
+    A server started without an absolute `-D` path is identified by its working directory. If the working directory
+    cannot be read, return True, so that a running server is never mistaken for a stopped one.
     """
     if Path(process.args[0]).name not in ("postgres", "postmaster") or process.args[0].startswith("postgres:"):
         return False
@@ -196,13 +198,13 @@ class Postmaster:
         if process is not None and _data_directory(process) is None:
             raise ServerInUse(
                 f"Process {self.pid} is a PostgreSQL server that may be using {self._cluster}, but Relay "
-                f"cannot inspect it. Stop it as its owner, or delete {pid_path(self._cluster)} if it uses "
-                "another directory."
+                "cannot inspect it. Log in as the user who owns the process and stop it. If the process uses "
+                f"a different directory, delete {pid_path(self._cluster)} instead."
             )
 
 
 def find_strays(cluster: Path) -> list[int]:
-    """Return servers that were started at this path but whose directory has since been deleted or replaced."""
+    """Return the pids of running servers whose data directory at this path has been deleted or replaced."""
     return [
         found.pid
         for found in _processes()
@@ -230,9 +232,9 @@ def _processes() -> list[ProcessInfo]:
 
 
 def find_orphans(cluster_name: str) -> list[int]:
-    """Return the children of a killed server that are still running.
+    """Return the pids of child processes that are still running after their server was killed.
 
-    Children show the `cluster_name` in their titles. Those whose parent is a live server are excluded.
+    They are identified by the `cluster_name` in their process titles. Children of a running server are excluded.
     """
     processes = _processes()
     servers = {found.pid for found in processes if Path(found.args[0]).name in ("postgres", "postmaster")}

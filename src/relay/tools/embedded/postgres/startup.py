@@ -58,7 +58,9 @@ CATCH_UP_SECONDS = 15.0
 
 @dataclass(frozen=True, slots=True)
 class ServerSpec:
-    """The configuration of a server. `settings` override Relay's defaults. `group` is None without replication."""
+    """The configuration of a server. `settings` overrides Relay's default PostgreSQL settings. `group` lists the
+    servers that replicate the database, or is None for a standalone server.
+    """
 
     layout: ServerPaths
     connections: int
@@ -106,7 +108,8 @@ class ServerStartup:
     def run(self, source: CopySource | None, *, rebuild: bool) -> RunningServer:
         """Start the server. May raise `EmbeddedError` or `OSError`.
 
-        If the data directory is missing or `rebuild` is set, it is copied from `source`, or else initialized.
+        A new data directory is created if none exists or `rebuild` is set. It is copied from `source` if one is given,
+        and initialized with `initdb` otherwise.
         """
         exists = not rebuild and cluster.exists(self._layout.cluster, self._programs.major)
         # Validate the directory and the account before creating anything.
@@ -149,7 +152,10 @@ class ServerStartup:
                 self._report(f"Cannot remove {path.name} yet: {error.strerror}")
 
     def _runner(self, account: Account) -> ProgramRunner:
-        """Find a way to run programs under the account, by having `postgres` read a test configuration."""
+        """Return a runner that can execute PostgreSQL's programs as `account`.
+
+        Access is checked by having `postgres` read an empty configuration file.
+        """
         try:
             probe = cluster.create_staging_directory(self._layout, account)
             write_atomically(probe / "postgresql.conf", "", owner=account.chown_ids)
@@ -157,9 +163,9 @@ class ServerStartup:
             if account.is_current:
                 raise
             raise NoUsableAccount(
-                f"This root user cannot create and read files owned by {account.name} ({error.strerror}). Run "
-                "Relay as a non-root user, or grant it the capabilities CHOWN, DAC_OVERRIDE, SETUID, SETGID "
-                "and KILL."
+                f"Relay is running as root but cannot create and read files owned by {account.name} "
+                f"({error.strerror}). Run Relay as a non-root user, or grant it the capabilities CHOWN, "
+                "DAC_OVERRIDE, SETUID, SETGID and KILL."
             ) from error
         try:
             runner = find_runner(account, self._programs, probe)
@@ -221,7 +227,11 @@ class ServerStartup:
         return credentials
 
     def _take_over(self, sockets: Path, credentials: DatabasePasswords) -> Postmaster | None:
-        """Adopt a server that a killed Relay left running. Return None if there is none or it needs a restart."""
+        """Take over a server that was left running when an earlier Relay process was killed.
+
+        Return None if no server is running. If the server is shutting down or its settings are out of date, stop it and
+        return None.
+        """
         running = Postmaster.running(self._layout.cluster)
         if running is None:
             return None
@@ -251,8 +261,10 @@ class ServerStartup:
         )
 
     def _cluster_name(self, directory: Path) -> str:
-        """Return the server's `cluster_name`. The name includes the directory's inode number, so it survives a rename
-        but differs for a copy.
+        """Return the server's `cluster_name` setting.
+
+        The name includes the data directory's inode number. It therefore stays the same when the directory is renamed,
+        and a copy of the directory gets a different name.
         """
         return f"relay-{self._layout.replica}-{directory.stat().st_ino:x}"
 

@@ -38,8 +38,9 @@ def copy_server(
 ) -> None:
     """Copy the server in `cluster` into an empty directory for the standby `name`. May raise `EmbeddedError`.
 
-    The standby's slot is recreated first, so that it retains the WAL written during the copy. The copy uses a different
-    slot, because the named slot must reflect only what the standby has.
+    The standby's replication slot is recreated first, so that the primary retains the WAL written during the copy.
+    `pg_basebackup` streams through a separate slot, because the standby's slot must advance only when the standby
+    itself receives WAL.
     """
     for statement in _NEW_SLOT:
         client.query(statement.format(name=name))
@@ -60,7 +61,7 @@ def copy_server(
 
 
 class _ProgressReporter:
-    """Periodically reports the percentage in the output of `pg_basebackup`."""
+    """Periodically reports the completion percentage that `pg_basebackup` prints."""
 
     def __init__(self, name: str, report: Callable[[str], None]) -> None:
         self._name = name

@@ -51,19 +51,29 @@ def replication_settings(group: ReplicationGroup, name: str, sockets: Mapping[st
         PostgresSetting(
             "synchronous_standby_names",
             f"ANY {group.quorum - 1} ({', '.join(others)})" if group.quorum > 1 else "",
-            "As primary: the standbys that a commit waits for.",
+            "When this server is the primary, commits wait for these standbys.",
         ),
-        PostgresSetting("hot_standby", "on", "As standby: allow queries about replay progress."),
+        PostgresSetting(
+            "hot_standby",
+            "on",
+            "When this server is a standby, allow queries so that Relay can check its replay progress.",
+        ),
         PostgresSetting(
             "primary_conninfo",
             _primary_conninfo(name, [sockets[other] for other in others]),
-            "As standby: find the primary.",
+            "When this server is a standby, connect to whichever server accepts writes.",
         ),
         PostgresSetting("primary_slot_name", name, "The primary retains the WAL that this server still needs."),
-        PostgresSetting("recovery_target_timeline", "latest", "As standby: follow a promoted server."),
+        PostgresSetting(
+            "recovery_target_timeline",
+            "latest",
+            "When this server is a standby, follow the new primary after a failover.",
+        ),
         PostgresSetting("wal_keep_size", "256MB", "Keep WAL that other standbys may need after a promotion."),
         PostgresSetting("wal_retrieve_retry_interval", "500ms", "Find a new primary quickly."),
-        PostgresSetting("wal_receiver_timeout", "10s", "All servers are local, so silence is not a network delay."),
+        PostgresSetting(
+            "wal_receiver_timeout", "10s", "Use a short timeout, because all servers are on the same machine."
+        ),
         PostgresSetting("wal_sender_timeout", "10s", "Match wal_receiver_timeout."),
         PostgresSetting("wal_receiver_status_interval", "1s", "Report the standby's position even when idle."),
     )
@@ -87,6 +97,7 @@ def _quoted(value: str) -> str:
 def password_text(credentials: DatabasePasswords) -> str:
     """Return the contents of the libpq password file.
 
-    Storing the superuser's password exposes nothing, because the server's account already owns all of its files.
+    The file contains the superuser's password. This grants no additional access, because the account that can read the
+    file already owns all of the database's files.
     """
     return f"*:*:*:{SUPERUSER}:{credentials.superuser.expose()}\n"

@@ -12,8 +12,8 @@ from enum import Enum
 from relay.tools.embedded.query import PsqlClient
 
 MAX_STALL_SECONDS = 600.0
-"""The longest time that a disconnected standby may make no progress before Relay acts. The allowed time doubles, up to
-this limit, after each rebuild that did not help.
+"""The upper limit on how long Relay waits for a disconnected standby to make progress before rebuilding it. The wait
+doubles after each rebuild, up to this limit, until the standby reconnects.
 """
 
 _STANDBY_STATUS = """
@@ -75,7 +75,10 @@ class StandbyWatchdog:
         self._since: float | None = None
 
     def decide(self, now: float, status: StandbyStatus, lsn: str | None) -> RecoveryAction:
-        """Choose an action. `lsn` is the standby's replay position, or None if unknown. `now` is monotonic seconds."""
+        """Decide whether to restart the standby, rebuild it or leave it alone.
+
+        `lsn` is the standby's replay position, or None if unknown. `now` is the monotonic time in seconds.
+        """
         if status.connected:
             self._limit, self._restarted, self._since = self._standstill, False, None
             return RecoveryAction.NONE

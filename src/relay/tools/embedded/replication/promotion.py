@@ -1,7 +1,7 @@
 """Choose and promote a standby after the primary is lost.
 
-Positions are compared only after the old primary is gone and every standby has replayed all the WAL it received. The
-standby that is furthest ahead is promoted.
+Relay waits until the old primary is gone and every standby has replayed all the WAL it received. It then compares their
+WAL positions and promotes the standby that is furthest ahead.
 """
 
 from __future__ import annotations
@@ -52,9 +52,10 @@ def furthest(positions: Mapping[str, WalPosition]) -> str:
 
 
 def final_positions(clients: Mapping[str, PsqlClient], progress: StartupProgress) -> Mapping[str, WalPosition]:
-    """Wait until all standbys have finished replaying, and return their positions. May raise `EmbeddedError`.
+    """Wait until all standbys have finished replaying WAL, and return their WAL positions. May raise `EmbeddedError`.
 
-    Two consecutive samples must agree, because WAL that has just arrived may briefly show in neither position.
+    The positions must be the same in two consecutive polls. WAL that has just arrived may briefly be missing from both
+    the receive position and the replay position that a standby reports.
     """
     deadline = time.monotonic() + REPLAY_TIMEOUT_SECONDS
     previous: Mapping[str, WalPosition] = {}

@@ -45,7 +45,7 @@ from relay.tools.embedded.server import EmbeddedServer, ignore_progress
 from relay.tools.embedded.timing import DEFAULT_TIMING, Timing
 
 STREAMING_TIMEOUT_SECONDS = 15.0
-"""How long startup waits for the standbys to stream before continuing without them."""
+"""How long startup waits for the standbys to begin streaming WAL before it continues without them."""
 
 _POLL_SECONDS = 0.1
 
@@ -91,8 +91,8 @@ class EmbeddedReplicas:
     ) -> None:
         """Start all servers and return when the primary accepts writes.
 
-        Set `cancel` from another thread to abort. A standby that fails to start is reported and left to `repair`. If
-        this raises `EmbeddedError`, no server is running.
+        Set `cancel` from another thread to abort. If a standby fails to start, the failure is reported and `repair`
+        retries it later. If this method raises `EmbeddedError`, no server is running.
         """
         progress = _startup_progress(_deduplicated(on_progress), cancel)
         with translate_os_errors(self._layout), contextlib.ExitStack() as undo:
@@ -190,7 +190,7 @@ class EmbeddedReplicas:
             create_slots(server.client(), self._group.others(name))
 
     def _await_standbys(self, progress: StartupProgress) -> None:
-        """Wait briefly for the standbys to stream, then report each server's role."""
+        """Wait briefly for the standbys to begin streaming WAL, then report each server's role."""
         name = self._read_roles().primary
         if self._group is None or name is None:
             return

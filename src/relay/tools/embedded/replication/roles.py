@@ -1,6 +1,7 @@
 """Determine which server is the primary: the one whose data directory has no `standby.signal`.
 
-If the directories are ambiguous, nothing starts, and the error says what to do.
+If the data directories do not identify a single primary and no standby can be promoted safely, startup fails with an
+error that says what to do.
 """
 
 from __future__ import annotations
@@ -16,8 +17,8 @@ from relay.tools.embedded.programs import PostgresPrograms
 from relay.tools.embedded.replication.configuration import REPLICAS, is_standby
 
 ALONE_FILE = "r1.alone"
-"""The name of a marker file that means that the standbys may lack some writes. The file is created when server r1 runs
-without its standbys, and removed when they have caught up.
+"""The name of a marker file that indicates that the standbys may be missing writes. The file is created when server r1
+runs without its standbys, and removed when they have caught up.
 """
 
 
@@ -70,8 +71,9 @@ def check_standalone(data_dir: Path) -> None:
     other_primaries = [name for name, cluster in clusters.items() if not is_gone(cluster) and not is_standby(cluster)]
     if other_primaries:
         raise UnusableDataDirectory(
-            f"{' and '.join(other_primaries)} in {layout.home} took over from {layout.replica}, which may lack later "
-            f"writes. {advice} to compare them, or move away the one whose data you do not want."
+            f"{' and '.join(other_primaries)} in {layout.home} took over from {layout.replica} as the primary, "
+            f"so {layout.replica} may be missing recent writes. {advice} to compare the servers, or move away "
+            "the directory whose data you do not want."
         )
     write_atomically(
         layout.home / ALONE_FILE, "r1 has run without its standbys, so they may lack some of its writes.\n"

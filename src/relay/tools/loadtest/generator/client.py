@@ -1,7 +1,7 @@
 """A minimal keep-alive HTTP client for the load generator.
 
-It has no SSRF checks, response size limit or TLS, which halves its CPU cost on the machine under test. Each request is
-reported exactly once, with its response or error. Requests are not pipelined.
+It omits SSRF checks, response size limits and TLS. This halves the CPU time that it takes from the machine under test.
+Each request is reported exactly once, with its response or error. Requests are not pipelined.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """An open-loop load generator, which sends requests on a fixed schedule.
 
-A closed-loop generator waits for each response, so a stall reduces the load and hides itself (coordinated omission).
-Here, latency is measured from each request's scheduled time.
+A closed-loop generator waits for each response, so it sends fewer requests when the server stalls and underreports
+latency (coordinated omission). This generator measures latency from each request's scheduled time.
 
 Run it as `python -m relay.tools.loadtest.generator.open_loop --url … --rate …`. It prints JSON progress lines, writes
 each delivery's scheduled time to a file, and prints a final JSON line with the results.
@@ -38,7 +38,8 @@ TIMEOUT_SECONDS = 30.0
 ACCEPTED = "202"
 
 GC_THRESHOLD = 50_000
-"""A high garbage collection threshold keeps the generator's own pauses out of the measurement."""
+"""The garbage collection threshold. It is high so that collection pauses in the generator do not distort the results.
+"""
 
 
 MAX_PREBUILT_BYTES = 64 * 1024 * 1024
@@ -81,11 +82,11 @@ class EventBodies:
 
 @dataclass(slots=True)
 class LoadResults:
-    """The results of a load.
+    """The results of one run of the load generator.
 
-    `latencies` are measured from the scheduled time to the 202. `due_at` is each delivery's scheduled time.
-    `undeliverable` counts deliveries to dead endpoints. `max_lag` is the longest delay in sending a request, in
-    seconds.
+    `latencies` are measured from each request's scheduled time to its 202 response. `due_at` maps each delivery ID to
+    its request's scheduled time. `undeliverable` counts deliveries to endpoints that refuse connections. `max_lag` is
+    the furthest that sending fell behind schedule, in seconds.
     """
 
     latencies: Histogram = field(default_factory=Histogram)
@@ -96,7 +97,7 @@ class LoadResults:
 
 
 class LoadGenerator:
-    """A sender of events that follows a schedule regardless of responses."""
+    """Sends events on a fixed schedule, without waiting for responses."""
 
     def __init__(
         self,
@@ -207,7 +208,9 @@ def _options() -> argparse.Namespace:
     parser.add_argument("--types", type=int, default=0, help="number of event types to cycle through; 0 for one type")
     parser.add_argument("--dead", type=float, default=0.0, help="fraction of endpoints that refuse connections")
     parser.add_argument("--parts", type=int, default=1, help="number of progress lines")
-    parser.add_argument("--due-at", type=Path, required=True, help="JSON file for each delivery's scheduled time")
+    parser.add_argument(
+        "--due-at", type=Path, required=True, help="JSON file to write each delivery's scheduled time to"
+    )
     parser.add_argument("--auth", type=Proof, help="authentication method; the secret comes from the environment")
     return parser.parse_args()
 

@@ -1,7 +1,7 @@
 """Sample each component's resource usage while a steady load runs.
 
 The cost of a load is the difference between two samples. The first is taken just before the load starts. The second is
-the earliest sample after the load ends in which the backlog is empty.
+taken once the load has ended and the backlog is empty.
 """
 
 from __future__ import annotations
@@ -43,13 +43,13 @@ class UsageRecorder:
     samples: list[UsageSample] = field(default_factory=list)
 
     def usage(self) -> ResourceUsage:
-        """Return the usage from just before the load started until its backlog was drained.
+        """Return the resource usage from just before the load started until its backlog was drained.
 
-        Raise `RuntimeError` if no sample saw the generator.
+        Raise `RuntimeError` if no sample was taken while the load generator was running.
         """
         posting = [index for index, each in enumerate(self.samples) if each.posting]
         if not posting:
-            raise RuntimeError("the load was too short to sample")
+            raise RuntimeError("the load ended before resource usage could be sampled")
         after = self.samples[posting[-1] + 1 :]
         last = next((each for each in after if not each.backlog), self.samples[-1])
         return last.usage.since(self.samples[max(posting[0] - 1, 0)].usage)

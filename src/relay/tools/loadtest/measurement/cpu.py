@@ -36,7 +36,7 @@ class ResourceUsage:
         )
 
     def per_item(self, number: int) -> DeliveryCost:
-        """Return the average cost of each of `number` items."""
+        """Divide this usage by `number` to get the average cost per delivery or event."""
         return DeliveryCost(
             {component: round(seconds / number * 1e6, 1) for component, seconds in self.cpu.items()},
             round(self.wal.bytes / number, 1),
@@ -82,8 +82,9 @@ def tree(root: int) -> set[int]:
 
 
 def child_seconds(*arguments: str) -> float | None:
-    """Return the CPU time of the child process trees started with these consecutive arguments, or None if there are
-    none.
+    """Return the total CPU time of matching child processes and their descendants, or None if no child matches.
+
+    A child matches if its command line contains `arguments` consecutively.
     """
     pattern = b"\0" + b"\0".join(each.encode() for each in arguments) + b"\0"
     own_pid = os.getpid()
@@ -115,7 +116,7 @@ def _seconds(pid: int) -> float:
 
 
 def _fields(pid: int) -> list[str]:
-    """Return the fields of /proc/PID/stat that follow the name, or none if the process has exited."""
+    """Return the fields of /proc/PID/stat that follow the process name, or an empty list if the process has exited."""
     try:
         return Path(f"/proc/{pid}/stat").read_text(encoding="ascii", errors="replace").rpartition(")")[2].split()
     except OSError:

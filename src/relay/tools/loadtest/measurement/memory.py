@@ -13,7 +13,8 @@ from pathlib import Path
 from relay.tools.loadtest.measurement.cpu import tree
 
 WARMUP_FRACTION = 0.25
-"""Growth is measured only after this fraction of the run, during which caches and pools fill."""
+"""The fraction of the run that counts as warm-up. Memory growth is ignored during warm-up, while caches and pools fill.
+"""
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,7 +1,7 @@
 """Sample progress, backlog and memory while a load runs.
 
-A sample is taken for each progress line of the load generator, so short and long loads are both covered. Sampling adds
-only four database queries, which count the backlog after each quarter of the load.
+A sample is taken each time the load generator prints a progress line. The backlog is counted only after each quarter of
+the load, so sampling adds just four database queries.
 """
 
 from __future__ import annotations
@@ -21,7 +21,8 @@ MAX_SAMPLES = 240
 """Maximum number of samples per load."""
 
 IN_FLIGHT_SECONDS = 0.25
-"""A backlog of up to this many seconds' worth of deliveries is normal work in progress and does not count as growth."""
+"""The normal size of the backlog, expressed in seconds of traffic. A backlog up to this size does not count as growing.
+"""
 
 MAX_GROWTH_RATIO = 1.5
 
@@ -40,8 +41,10 @@ class BacklogTrend:
 
     @property
     def is_flat(self) -> bool:
-        """Return whether Relay kept up: the final backlog is close to the halfway backlog, or no larger than the normal
-        work in progress.
+        """Return whether Relay kept up with the load.
+
+        Relay kept up if the final backlog is at most `MAX_GROWTH_RATIO` times the backlog at the halfway point, or at
+        most `under_way`. The number of unanswered requests must pass the same test.
         """
         return all(
             waiting[-1] <= max(MAX_GROWTH_RATIO * waiting[1], self.under_way)
@@ -52,8 +55,8 @@ class BacklogTrend:
 
 @dataclass(slots=True)
 class LoadObserver:
-    """Samples one running load of `rate` deliveries per second. `trees` maps each component's name to the PID of its
-    root process.
+    """Samples progress, backlog and memory during a load of `rate` deliveries per second. `trees` maps each component's
+    name to the PID of its root process.
     """
 
     env: BenchEnvironment

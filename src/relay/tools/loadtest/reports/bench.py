@@ -19,12 +19,14 @@ GOAL_DRAIN = 12_000.0
 
 TARGET_US = 190.0
 GOAL_US = 130.0
-"""The target and the stretch goal for combined dispatcher and PostgreSQL CPU microseconds per backlog delivery."""
+"""The target and the stretch goal for CPU time per delivery when draining a backlog, in microseconds. The time includes
+the dispatcher and PostgreSQL.
+"""
 
 TARGET_RATE = 4_000.0
 GOAL_RATE = 5_000.0
-"""The target and the stretch goal for events per second, sent one per request, that are delivered without a growing
-backlog.
+"""The target and the stretch goal for sustained throughput, in events per second. Each request carries one event, and
+the backlog must not grow.
 """
 
 TARGET_P99_MS = 106.0
@@ -125,7 +127,7 @@ def _table(report: BenchReport) -> Iterator[str]:
 
 
 def _baseline_components(floor: Baseline) -> dict[str, float]:
-    """Return a baseline's CPU times, with its client in the dispatcher column."""
+    """Return a baseline's CPU times by table column. The baseline process's time goes in the dispatcher column."""
     return {"dispatcher": floor.client_us, "machine": floor.machine_us}
 
 
@@ -159,7 +161,10 @@ def _verdicts(report: BenchReport) -> Iterator[str]:
     for each in targets(report):
         yield f"  {each.name}: {each.measured:,g}, target {each.wanted}: {'met' if each.met else 'missed'}"
     if not is_reference_machine(report):
-        yield f"  this machine differs: load average {report.busy:.1f} before the run, {report.cores} cores"
+        yield (
+            f"  the targets may not apply to this machine: load average {report.busy:.1f} before the run, "
+            f"{report.cores} cores"
+        )
 
 
 def as_json(report: BenchReport) -> str:

@@ -1,6 +1,6 @@
-"""Format a sweep's results as text, as a generated section of a page, and as plots.
+"""Format the results of a parameter sweep as text, as a generated section of a Markdown page, and as plots.
 
-The output depends only on the results, so the same results always produce the same page.
+The output is deterministic: the same results always produce the same page.
 """
 
 from __future__ import annotations
@@ -26,7 +26,9 @@ from relay.tools.loadtest.scenarios.sweep import (
 )
 
 MIN_GAIN = 1.1
-"""Recommend a change only if it speeds up the drain by this factor, and by at least twice the run-to-run variation."""
+"""The minimum speedup in delivery rate for which a change is recommended. The improvement must also be at least twice
+the variation between runs.
+"""
 
 SECTION = re.compile(r"(<!-- sweep: made by [^>]*-->\n\n)(.*?)(\n<!-- sweep: end -->)", re.DOTALL)
 TIMES_PLOT = "times.svg"
@@ -94,7 +96,7 @@ def _value(knob: Knob, configuration: SweepConfiguration) -> int:
 
 
 def render_section(sweep: SweepResult, directory: str) -> str:
-    """Render the generated section of a page whose plots are in this directory."""
+    """Render the results as a Markdown section. `directory` is the path that its links to the plots use."""
     return "\n".join(
         [
             *_machine(sweep),
@@ -249,7 +251,10 @@ def plots(sweep: SweepResult) -> dict[str, str]:
 
 
 def _plotted_processes(sweep: SweepResult) -> tuple[int, int]:
-    """Return the gateway and dispatcher counts to plot: the baseline's if they were measured, otherwise the first."""
+    """Return the numbers of gateways and dispatchers whose latencies are plotted.
+
+    Use the baseline configuration's numbers if the plan includes them, and otherwise the first pair in the plan.
+    """
     default = (BASELINE.gateways, BASELINE.dispatchers)
     return default if default in sweep.plan.loads else sweep.plan.loads[0]
 
@@ -261,7 +266,7 @@ def _line(step: SweepStep, steady: SteadyResult) -> plot.LineSeries:
 
 
 def plot_name(knob: Knob) -> str:
-    """Return the file name of a knob's plot."""
+    """Return the file name of the plot for one setting."""
     return f"{knob.name.replace('_', '-')}.svg"
 
 
@@ -287,7 +292,10 @@ def check_page(page: Path) -> None:
 
 
 def write_page(page: Path, sweep: SweepResult) -> None:
-    """Write the results into a page, and the plots into the adjacent directory of the same name. Raise `OSError`."""
+    """Write the results into a Markdown page, and the plots into a directory with the same name next to it.
+
+    May raise `OSError`.
+    """
     directory = page.with_suffix("")
     directory.mkdir(exist_ok=True)
     for name, svg in plots(sweep).items():

@@ -1,7 +1,7 @@
-"""`make bench`: drain a backlog and sustain a steady load, and compare them with two baselines.
+"""`make bench`: measure how fast Relay drains a backlog and how it handles a steady load.
 
-No test depends on these timings. Every value in a report comes from one run on one machine, because only ratios are
-comparable between machines.
+Two baselines are measured for comparison: the HTTP client alone and the queue alone. They are measured in the same run,
+because absolute timings vary between machines and only the ratios can be compared. No test depends on these timings.
 """
 
 from __future__ import annotations
@@ -42,7 +42,9 @@ class BenchPlan:
 
 @dataclass(frozen=True, slots=True)
 class Baseline:
-    """The throughput of one component in isolation, with its CPU microseconds, WAL bytes and commits per item."""
+    """The throughput of the HTTP client or the queue in isolation, with CPU microseconds, WAL bytes and commits per
+    delivery.
+    """
 
     rate: float
     client_us: float
@@ -127,7 +129,7 @@ class _Bench:
         self._env = env
 
     async def client_floor(self) -> Baseline:
-        """Send as many requests as the backlog has deliveries, without a queue."""
+        """Measure the HTTP client alone, by sending one request per planned delivery without using the queue."""
         shape = self._plan.shape
         await self._env.migrate()
         self._env.report("baseline: HTTP client only")
@@ -137,7 +139,7 @@ class _Bench:
             )
 
     async def queue_floor(self) -> Baseline:
-        """Claim and record a backlog without sending it."""
+        """Measure the queue alone, by claiming deliveries and recording them as delivered without sending them."""
         await self._env.fill(UNUSED_URL, self._plan.shape)
         self._env.report("baseline: queue only")
         with contextlib.ExitStack() as stack:
@@ -217,9 +219,10 @@ async def _collect_baseline(env: BenchEnvironment, clients: list[ChildProcess], 
 async def wait_for_drain(
     env: BenchEnvironment, expected: int, *, sink: ChildProcess, dispatcher: ChildProcess
 ) -> tuple[float, DeliveryCost]:
-    """Return the seconds from the first delivery until all are recorded, and the cost per delivery.
+    """Wait until the backlog is drained, and return the elapsed seconds and the cost per delivery.
 
-    Raise `RuntimeError` if the dispatcher exits or the drain times out.
+    The time runs from the first delivery's arrival until all deliveries are recorded. Raise `RuntimeError` if the
+    dispatcher exits or the drain times out.
     """
     deadline = time.monotonic() + DRAIN_TIMEOUT_SECONDS
     before = await env.usage(sink=sink, dispatcher=dispatcher)

@@ -1,6 +1,7 @@
-"""`make bench-fairness`: measure delivery latency to healthy endpoints, alone and next to failing ones.
+"""`make bench-fairness`: measure delivery latency to healthy endpoints, with and without failing endpoints present.
 
-No test depends on the target. The cases alternate within one run, because only ratios are comparable between machines.
+All cases are measured in turn in the same run, because absolute timings vary between machines and only the ratios can
+be compared. No test depends on the target.
 """
 
 from __future__ import annotations
@@ -24,15 +25,19 @@ TARGET_RATIO = 1.5
 
 LOOPBACK = "127.0.0.1"
 LISTEN_BACKLOG = 4096
-"""The number of connections that the kernel accepts for a receiver that never reads them."""
+"""The listen queue size of the hanging endpoint. The kernel accepts this many connections, which the endpoint never
+reads.
+"""
 
 
 @dataclass(frozen=True, slots=True)
 class FairnessPlan:
     """The parameters of a fairness test.
 
-    The `healthy` endpoints receive `rate` events per second in total, for `seconds` in each of three cases per round.
-    The hanging endpoint has a backlog of `owed` events, and the `dead` endpoints share a backlog of the same size.
+    Each round runs the same load three times: with healthy endpoints only, with a hanging endpoint added, and with
+    unreachable endpoints added. The load sends `rate` events per second for `seconds`, spread over `healthy` endpoints.
+    The hanging endpoint has a backlog of `owed` events. `dead` is the number of unreachable endpoints, which share a
+    backlog of the same size.
     """
 
     rate: float
@@ -46,7 +51,9 @@ class FairnessPlan:
 
 @dataclass(frozen=True, slots=True)
 class FairnessRound:
-    """The same load measured alone, next to a hanging endpoint, and next to dead endpoints."""
+    """The results of one load in three cases: healthy endpoints only, with a hanging endpoint, and with unreachable
+    endpoints.
+    """
 
     alone: SteadyResult
     hanging: SteadyResult
@@ -154,7 +161,10 @@ def text(report: FairnessReport) -> str:
         lines += [latency_row(f"round {number}: {name}", steady.arrived_ms) for name, steady in cases]
     lines.append(_outcome(report))
     for name, key in (("the hanging endpoint", "hanging"), ("the dead endpoints", "dead")):
-        lines.append(f"with {name}, relative to alone: p50 {ratios[key]['p50']}, p99 {ratios[key]['p99']}")
+        lines.append(
+            f"latency with {name}, relative to healthy endpoints alone: p50 {ratios[key]['p50']}, p99 "
+            f"{ratios[key]['p99']}"
+        )
     lines.append(_verdict(report))
     return "\n".join(lines)
 
@@ -170,7 +180,10 @@ def _outcome(report: FairnessReport) -> str:
 def _verdict(report: FairnessReport) -> str:
     verdict = "met" if report.met else "missed"
     busy = f"load average {report.busy:.1f} on {report.cores} cores before the run"
-    return f"target: p99 at most {TARGET_RATIO} x alone: {report.worst} x, {verdict} ({busy})"
+    return (
+        f"target: p99 at most {TARGET_RATIO} x that of healthy endpoints alone; measured {report.worst} x, "
+        f"{verdict} ({busy})"
+    )
 
 
 def as_json(report: FairnessReport) -> str:

@@ -1,8 +1,9 @@
-"""`make bench-fan-out`: compare the cost of deliveries that share a receipt with deliveries that have their own.
+"""`make bench-fan-out`: measure the cost per delivery when one event goes to many endpoints.
 
-Both backlogs have the same deliveries per endpoint, and several processes claim and record them without HTTP. The only
-difference is whether a receipt needs one ack or many acks to close. The run fails unless every receipt is reported as
-closed exactly once.
+The benchmark compares two backlogs with the same number of deliveries per endpoint. In one, each delivery has its own
+event and receipt. In the other, each event goes to all endpoints, so its receipt closes only after many acks. Several
+processes claim the deliveries and record them as delivered without sending them. The run fails unless every receipt is
+reported as closed exactly once.
 """
 
 from __future__ import annotations
@@ -25,7 +26,7 @@ receipt.
 
 @dataclass(frozen=True, slots=True)
 class FanOutPlan:
-    """The parameters of a fan-out test. `events` is per endpoint."""
+    """The parameters of a fan-out test. `events` is the number of events that each endpoint receives."""
 
     endpoints: int
     events: int
@@ -50,7 +51,9 @@ class AckCost:
 
 @dataclass(frozen=True, slots=True)
 class FanOutRound:
-    """The same deliveries measured with one receipt each, and with one receipt for all endpoints."""
+    """The cost per delivery when each delivery has its own receipt (`own`), and when an event's deliveries to all
+    endpoints share one receipt (`shared`).
+    """
 
     own: AckCost
     shared: AckCost
@@ -64,7 +67,9 @@ class FanOutReport:
     rounds: tuple[FanOutRound, ...]
 
     def ratios(self) -> dict[str, float]:
-        """Return the median cost of a shared receipt relative to separate ones."""
+        """Return the cost per delivery with shared receipts divided by the cost with separate receipts, as the median
+        of all rounds.
+        """
         clock = [each.shared.clock_us / each.own.clock_us for each in self.rounds]
         cpu = [each.shared.cpu_us / each.own.cpu_us for each in self.rounds]
         return {"clock": round(statistics.median(clock), 2), "processor": round(statistics.median(cpu), 2)}
@@ -113,7 +118,10 @@ def text(report: FanOutReport) -> str:
     """Format the report as text."""
     plan, ratios = report.plan, report.ratios()
     lines = [
-        f"{plan.events} events to each of {plan.endpoints:,} endpoints, recorded by {plan.workers} processes; µs each",
+        (
+            f"{plan.events} events to each of {plan.endpoints:,} endpoints, recorded by {plan.workers} processes; "
+            "times in µs per delivery"
+        ),
         f"{'':34}{'clock':>10}{'Python':>10}{'PostgreSQL':>12}",
     ]
     for number, measured in enumerate(report.rounds, 1):
@@ -125,8 +133,8 @@ def text(report: FanOutReport) -> str:
     verdict = "met" if report.met else "missed"
     lines.append("each receipt closed once")
     lines.append(
-        f"target: at most {TARGET_RATIO} x: {ratios['clock']} x wall-clock time, {ratios['processor']} x CPU "
-        f"time, {verdict}"
+        f"target: cost ratio at most {TARGET_RATIO} x; measured {ratios['clock']} x wall-clock time, "
+        f"{ratios['processor']} x CPU time, {verdict}"
     )
     return "\n".join(lines)
 

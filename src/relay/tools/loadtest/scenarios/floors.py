@@ -1,8 +1,10 @@
-"""The two baselines: the HTTP client without a queue, and the queue without HTTP.
+"""Run one process of a baseline measurement: the HTTP client without the queue, or the queue without HTTP.
 
-`bench` runs as many of these processes as it runs dispatchers. The slower baseline is the rate that an ideal dispatcher
-could reach. Run it as `python -m relay.tools.loadtest.scenarios.floors client|queue …`. It prints one JSON line with
-`done`, `seconds`, `cpu_seconds` and `closed`.
+`bench` starts one such process for each dispatcher that it tests. The slower of the two baselines is the highest rate
+that an ideal dispatcher could reach.
+
+Run it as `python -m relay.tools.loadtest.scenarios.floors client|queue …`. It prints one JSON line with `done`,
+`seconds`, `cpu_seconds` and `closed`.
 """
 
 from __future__ import annotations
@@ -72,7 +74,7 @@ async def client(url: str, requests: int, in_flight: int, payload_bytes: int, ca
 
 
 async def queue(dsn: str, batch: int) -> None:
-    """Claim and record deliveries until none are due."""
+    """Claim deliveries and record them as delivered, without sending them, until none are due."""
     claims = await Database.connect(dsn, name="relay-floor", size=1, commits=CommitMode.LAZY)
     records = await Database.connect(dsn, name="relay-floor", size=1)
     store = Queue(claims, records)
@@ -116,7 +118,7 @@ def delivered(claimed: ClaimedDelivery) -> AttemptRecord:
 
 
 class _StartTime:
-    """The wall-clock and CPU times at the start of the work, so that process startup is excluded."""
+    """The wall-clock and CPU times at which the measured work began. Measuring from here excludes process startup."""
 
     def __init__(self) -> None:
         self.monotonic = time.monotonic()
@@ -143,7 +145,9 @@ def main() -> None:
     bare.add_argument(
         "--authority", dest="ca_file", type=Path, help="CA certificate in PEM format; defaults to the system's"
     )
-    claims = commands.add_parser("queue", help="claim and record deliveries in DATABASE_URL")
+    claims = commands.add_parser(
+        "queue", help="claim deliveries from the database at DATABASE_URL and record them without sending"
+    )
     claims.add_argument("--batch", type=int, default=300)
     options = parser.parse_args()
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:

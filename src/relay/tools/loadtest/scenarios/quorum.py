@@ -1,7 +1,8 @@
-"""`make bench-quorum`: compare ingest latency with a quorum of two, with one server, and with bare replication.
+"""`make bench-quorum`: measure ingest latency when two servers must store each event.
 
-No test depends on the target. Every value in a report comes from one run on the same three servers, because only ratios
-are comparable between machines.
+The result is compared with a quorum of one, and with a baseline of PostgreSQL replication without Relay. All three
+cases run on the same three servers, because absolute timings vary between machines and only the ratios can be compared.
+No test depends on the target.
 """
 
 from __future__ import annotations
@@ -41,7 +42,8 @@ class QuorumPlan:
 
 @dataclass(frozen=True, slots=True)
 class QuorumReport:
-    """The results of one run: bare replication, the load confirmed by one server, and the load confirmed by two.
+    """The results of one run: replication without Relay (`floor`), a load with a quorum of one (`alone`), and a load
+    with a quorum of two (`quorum`).
 
     `busy` is the one-minute load average before the run.
     """
@@ -84,7 +86,7 @@ def run(plan: QuorumPlan, on_progress: ProgressCallback) -> QuorumReport:
     """Measure all three cases. Raise `RuntimeError` if a child process fails."""
     busy = os.getloadavg()[0]
     with bench_environment(on_progress, servers=SERVERS, quorum=QUORUM) as env:
-        on_progress("baseline: commit, barrier and confirmation without Relay")
+        on_progress("baseline: replicated commits without Relay")
         floor = asyncio.run(_measure_baseline(plan, env))
         on_progress("load confirmed by one server")
         alone = asyncio.run(measure(_load(plan, 1), env))

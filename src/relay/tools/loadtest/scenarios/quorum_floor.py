@@ -1,8 +1,9 @@
 """The quorum baseline: measure how long small commits take to reach a quorum of servers, without Relay.
 
-A barrier is an extra commit that waits for the standbys, and so shows that they have all earlier commits. Like the
-gateway, this baseline keeps one commit and one barrier in progress, each covering everything that became due in the
-meantime. Relay can be faster, because it skips the barrier when the standbys have already confirmed the commit.
+A barrier is an extra commit that waits for the standbys. When it returns, the standbys also have all earlier commits.
+Like the gateway, this baseline runs at most one commit and one barrier at a time, and batches the work that arrives in
+the meantime into the next one. Relay can be faster, because it skips the barrier when the standbys have already
+confirmed the commit.
 
 Run it as `python -m relay.tools.loadtest.scenarios.quorum_floor --rate …`. It prints a `QuorumBaseline` as one JSON
 line.
@@ -28,7 +29,7 @@ from relay.tools.loadtest.generator.open_loop import TICK_SECONDS
 from relay.tools.loadtest.measurement.histogram import percentiles
 
 WAIT_SECONDS = 60.0
-"""Time allowed for confirmations after the last commit is due."""
+"""How long to wait for the quorum to confirm all commits, counted from the last commit's scheduled time."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -121,7 +122,7 @@ async def measure(dsn: str, rate: float, number: int, quorum: int) -> QuorumBase
 def main() -> None:
     parser = argparse.ArgumentParser(
         prog="python -m relay.tools.loadtest.scenarios.quorum_floor",
-        description="Measure replicated commits at a fixed rate in DATABASE_URL.",
+        description="Commit at a fixed rate to the database at DATABASE_URL and measure replication latency.",
     )
     parser.add_argument("--rate", type=float, required=True, help="commits per second")
     parser.add_argument("--number", type=int, required=True, help="total number of commits")

@@ -32,8 +32,8 @@ from relay.tools.loadtest.sink import read_arrivals
 START_TIMEOUT_SECONDS = 60.0
 
 SETTLE_SECONDS = 60.0
-"""How long to wait for another delivery after the most recent one arrived. This exceeds a retry delay and a circuit
-breaker's first cooldown.
+"""Stop waiting for the remaining deliveries if none arrives for this long. The value is longer than a retry delay and
+longer than a circuit breaker's first cooldown.
 """
 
 
@@ -41,9 +41,11 @@ breaker's first cooldown.
 class LoadSpec:
     """The parameters of a steady load.
 
-    Each event goes to all `endpoints`, or round-robin to one of them (`in_turn`) or to `fan_out` of them. `quorum`
-    servers store an event before its 202. `auth` is None for anonymous requests. `payload_mix` overrides
-    `payload_bytes` with alternating sizes.
+    By default, each event goes to all `endpoints`. With `in_turn`, it goes to one endpoint, and with `fan_out`, to that
+    many endpoints. In both cases the endpoints are chosen round-robin.
+
+    `quorum` is the number of servers that must store an event before the gateway returns 202. `auth` is None for
+    anonymous requests. If `payload_mix` is set, requests cycle through those sizes instead of using `payload_bytes`.
     """
 
     rate: float
@@ -102,12 +104,14 @@ class BacklogSpec:
 
 @dataclass(frozen=True, slots=True)
 class SteadyResult:
-    """The results of a steady load. Costs are CPU microseconds per event.
+    """The results of a steady load. Fields that end in `_us` are CPU microseconds per event.
 
-    `answered_ms` and `arrived_ms` are percentiles of the latency to Relay's 202 and to the endpoint's 200. `answered`
-    and `arrived` are the encoded histograms. `lost` deliveries were accepted but did not arrive, and `owed` of those
-    are still pending in the database. A delivery to a dead endpoint is lost only if it is no longer pending. `late_ms`
-    is the longest delay in sending a request.
+    `answered_ms` holds the latency percentiles until Relay's 202, and `arrived_ms` those until the endpoint's 200.
+    `answered` and `arrived` are the corresponding encoded histograms. `late_ms` is the furthest that sending fell
+    behind schedule.
+
+    `lost` counts accepted deliveries that did not arrive. `owed` is how many of those are still pending in the
+    database. A delivery to an endpoint that refuses connections counts as lost only if it is no longer pending.
     """
 
     load: LoadSpec
@@ -134,7 +138,7 @@ class SteadyResult:
         """Return a message for each failure of the run."""
         messages = []
         if not self.deliveries:
-            messages.append("no accepted event had a delivery")
+            messages.append("no deliveries were created during the run")
         if self.lost > self.owed:
             messages.append(f"{self.lost - self.owed:,} of {self.deliveries:,} accepted deliveries were lost")
         if self.owed:
@@ -154,7 +158,8 @@ def run(load: LoadSpec, on_progress: ProgressCallback) -> tuple[SteadyResult, Ma
 async def measure(load: LoadSpec, env: BenchEnvironment, *, other_backlog: BacklogSpec | None = None) -> SteadyResult:
     """Run the load and wait until the accepted events are delivered. Raise `RuntimeError` on failure.
 
-    `other_backlog` is created before the load starts and is not waited for.
+    `other_backlog` adds endpoints with pending deliveries before the load starts. The run does not wait for those
+    deliveries.
     """
     bind = f"127.0.0.1:{_free_port()}"
     record, due_at = env.directory / "arrivals", env.directory / "due"
@@ -217,9 +222,11 @@ async def measure(load: LoadSpec, env: BenchEnvironment, *, other_backlog: Backl
 
 
 def with_arrivals(steady: SteadyResult, record: Path, due: Mapping[str, float], *, check_backlog: bool) -> SteadyResult:
-    """Return `steady` with delivery latencies, losses and duplicates computed from the sink's arrival log in `record`.
+    """Return a copy of `steady` with delivery latencies, losses and duplicates computed from the sink's arrival log in
+    `record`.
 
-    In the `steady` that is passed in, `owed` is the total backlog and `duplicates` counts every arrival.
+    On input, `steady.owed` must be the total remaining backlog, and `steady.duplicates` the total number of arrivals.
+    Both are replaced by their final values.
     """
     arrived, distinct = Histogram(), 0
     for _, seconds in _first_arrivals(record, due):
@@ -266,7 +273,9 @@ def _generator_arguments(load: LoadSpec, url: str, due_at: Path, parts: int) -> 
 
 
 def _first_arrivals(record: Path, due: Mapping[str, float]) -> Iterator[tuple[str, float | None]]:
-    """Yield each delivery's ID and the latency of its first arrival, which is None if it was not part of the load."""
+    """Yield each delivery's ID and the latency of its first arrival. The latency is None for a delivery that is not in
+    `due`.
+    """
     seen = set()
     for delivery, at in read_arrivals(record):
         if delivery not in seen:

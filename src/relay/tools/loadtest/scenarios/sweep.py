@@ -60,7 +60,8 @@ BASELINE = SweepConfiguration()
 class Knob:
     """A setting to vary: its field in `SweepConfiguration`, its display name, and the values to try.
 
-    Each measurement drains `share` of the plan's events to `endpoints` endpoints that respond after `delay` seconds.
+    Each measurement delivers a backlog to `endpoints` endpoints that respond after `delay` seconds. `share` is the size
+    of that backlog as a fraction of `SweepPlan.events`.
     """
 
     name: str
@@ -113,7 +114,7 @@ class SweepPlan:
 
 @dataclass(frozen=True, slots=True)
 class DrainMeasurement:
-    """A drain's deliveries per second, with the CPU microseconds, WAL bytes and commits per delivery."""
+    """The rate at which a backlog was delivered, with the CPU microseconds, WAL bytes and commits per delivery."""
 
     rate: float
     dispatcher_us: float
@@ -169,7 +170,7 @@ class SweepResult:
         return len(self.measured) == self.steps
 
     def errors(self) -> list[str]:
-        """Return a message for each loss of deliveries and each failed step."""
+        """Return the error messages of all steps, each prefixed with a description of its step."""
         return [f"{describe_step(each.step)}: {fault}" for each in self.measured for fault in each.errors()]
 
 
@@ -179,7 +180,10 @@ def encode(sweep: SweepResult) -> str:
 
 
 def steps(plan: SweepPlan) -> list[SweepStep]:
-    """Return the steps in order. Only the baseline drain repeats: it runs first, halfway and last."""
+    """Return the steps in execution order.
+
+    The baseline configuration runs first, halfway and last. Every other step runs once.
+    """
     found: list[SweepStep] = []
     for knob in plan.knobs:
         events = max(1, round(plan.events * knob.share))
@@ -201,8 +205,9 @@ def _same_measurement(one: SweepStep, other: SweepStep) -> bool:
 
 
 def results_for_knob(sweep: SweepResult, knob: Knob) -> list[StepResult]:
-    """Return the results for one varied setting, sorted by its value. This includes configurations that were measured
-    once for several settings.
+    """Return the results for one setting, sorted by the setting's value.
+
+    A configuration that several settings share is measured only once, and appears in the results for each of them.
     """
     configurations = set(knob.configurations())
     found = [

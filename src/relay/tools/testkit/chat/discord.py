@@ -1,7 +1,7 @@
 """A fake of Discord's `POST /api/webhooks/<id>/<token>`, with its documented errors and limits.
 
-Any well-formed token is accepted. Mentions that the message does not suppress are recorded as pings. As on Discord, a
-dropped message looks like a success unless `wait=true` is set.
+Any well-formed token is accepted. Mentions that would notify someone are recorded in the message's `pings`. As on
+Discord, a request whose message is discarded still gets a success response unless `wait=true` is set.
 """
 
 from __future__ import annotations

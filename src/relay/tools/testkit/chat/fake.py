@@ -36,7 +36,11 @@ class RateLimit:
 
 @dataclass(frozen=True, slots=True)
 class ScriptedError:
-    """A named error to return, with its retry delay or migration target."""
+    """An error that a chat is configured to return.
+
+    `retry_after` is the delay for a rate limit error, and `migrate_to` is the new chat id for a Telegram migration
+    error.
+    """
 
     error: str
     retry_after: float = 1.0
@@ -65,7 +69,9 @@ class _ChatState:
 
 
 class FakeChatService:
-    """The chats of one service. `default_limit` returns the rate limit of a chat that has none configured."""
+    """The in-memory state of one fake chat service. `default_limit` returns the rate limit for a chat that has none
+    configured.
+    """
 
     def __init__(self, errors: tuple[str, ...], default_limit: Callable[[str], RateLimit]) -> None:
         self.errors = errors
