@@ -1,6 +1,6 @@
 """Assemble, start and stop one dispatcher process.
 
-When `run` returns, the process has released every lease that it could.
+The dispatcher tries to release all its leases before `run` returns.
 """
 
 from __future__ import annotations
@@ -61,9 +61,9 @@ class DispatcherConfig:
     """The dispatcher's settings.
 
     `concurrency` limits simultaneous sends, and `drain_seconds` is the time they get to finish at shutdown. A delivery
-    is sent only after `quorum` servers have its event, and a batch waits up to `quorum_seconds` for that. `deadlines`
-    says when deliveries are overdue, and `windows` sets retention. Broker announcements older than `sweep_seconds` are
-    repeated.
+    is sent only after its event is stored on `quorum` servers, and a batch waits up to `quorum_seconds` for that.
+    `deadlines` defines when deliveries are overdue, and `windows` sets the retention periods. Broker announcements
+    older than `sweep_seconds` are repeated.
 
     An idle recorder reports that it is alive every `quiet_seconds`. Daily statistics are rolled up every
     `condense_seconds`. A broker that failed is not used for at least `broker_rest_seconds`.
@@ -245,7 +245,7 @@ class Dispatcher:
         await self._stores.wakeups.listen(self._on_wakeup, self._on_listener_alive)
 
     def _on_wakeup(self) -> None:
-        """Handle a notification, or a new connection of the listener."""
+        """Wake the claimer when a database notification arrives or the listener connects."""
         self._wakeup.notify()
         self._on_listener_alive()
 

@@ -1,7 +1,7 @@
 """Keep every loop running until the process stops.
 
-Each failure emits an event, and the loop restarts with exponential backoff, within `MAX_RESTART_SECONDS`. An
-unavailable or busy database is reported as a delay. Any other exception is reported as a crash.
+A loop that fails is restarted with exponential backoff of up to `MAX_RESTART_SECONDS`. Each failure emits a telemetry
+event. An unavailable or busy database is reported as a delay. Any other exception is reported as a crash.
 """
 
 from __future__ import annotations
@@ -42,7 +42,10 @@ async def supervise(loops: Mapping[Loop, LoopBody], *, runtime: Runtime, emit: L
 
 
 async def _cancel_all(tasks: set[asyncio.Task[None]]) -> None:
-    """Cancel repeatedly until every task ends. Before Python 3.12, the driver's `wait_for` can lose a cancellation."""
+    """Cancel the tasks repeatedly until they all end.
+
+    Before Python 3.12, `asyncio.wait_for`, which the database driver uses, can swallow a cancellation.
+    """
     pending = {task for task in tasks if not task.done()}
     while pending:
         for task in pending:

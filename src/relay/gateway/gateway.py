@@ -44,10 +44,10 @@ class IngestLimits:
 
 @dataclass(frozen=True, slots=True)
 class IngestRules:
-    """The sources of routing rules and schemas.
+    """The stores that provide routing rules and schemas.
 
-    `endpoints` and `catalog` use the append's connections. `schemas` loads individual schemas and must use other
-    connections, so that it cannot delay an append.
+    `endpoints` and `catalog` share database connections with journal appends. `schemas` loads individual schemas and
+    must use separate connections, so that it cannot delay an append.
     """
 
     endpoints: EndpointStore
@@ -97,8 +97,8 @@ def create_gateway(
 ) -> Gateway:
     """Create a gateway.
 
-    `wakeups` needs its own connection pool, or a pool with a connection to spare during an append. `barrier` waits for
-    the standbys to confirm writes. The caller runs `barrier` and the validator pool, and must keep them running until
+    `wakeups` needs its own connection pool, or a pool that has a spare connection during an append. `barrier` is the
+    component that waits for the standbys to confirm writes. The caller must run `barrier` and the validator pool until
     the gateway has drained.
     """
     route_cache = RouteCache(rules.endpoints, rules.catalog)

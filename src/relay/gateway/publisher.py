@@ -46,7 +46,10 @@ class JournalPublisher:
         return await self._append(caller, posted, validated, None)
 
     async def publish_to(self, caller: Caller, event: NewEvent, endpoint: UUID) -> Idempotent[EventAccepted]:
-        """Raise `ProblemError` (`not_found`) and store nothing if the endpoint has just been removed."""
+        """Publish an event to one endpoint, without schema validation.
+
+        If the endpoint has been removed, store nothing and raise `ProblemError` (`not_found`).
+        """
         return await self._append(caller, _parse(event), NOT_VALIDATED, endpoint)
 
     async def _append(

@@ -18,7 +18,7 @@ from relay.web.middleware import INTERNAL_ERROR
 from relay.web.problems import ErrorCode, Problem
 
 RETRY_WINDOW_SECONDS = 5.0
-"""How long an event is revalidated while the catalog keeps changing, before its request fails."""
+"""Maximum time to keep revalidating an event while the schema catalog keeps changing. After that, the request fails."""
 
 SCHEMAS_CHANGING = Problem(
     ErrorCode.DATABASE_UNAVAILABLE, "The schemas are changing too quickly to validate the event. Send it again."
@@ -81,7 +81,7 @@ class Revalidator:
             self._requeue(valid)
 
     async def _revalidate(self, submission: Submission) -> bool:
-        """Return whether the event is valid under the current catalog. If not, resolve it with the error."""
+        """Return whether the event is valid under the current schema catalog. If not, set the error as its outcome."""
         if submission.accepted_at <= self._runtime.monotonic() - RETRY_WINDOW_SECONDS:
             submission.resolve(SCHEMAS_CHANGING)
             return False

@@ -1,7 +1,7 @@
 """Cache the routing rules and the schema catalog.
 
-The append rejects outdated versions, and the cache then loads the changes. A snapshot is immutable, so routes computed
-from it stay valid as long as it does.
+The database rejects an append that used an outdated version of either, and the cache then loads the changes. Each
+snapshot is immutable, so routes computed from it stay valid until it is replaced.
 """
 
 from __future__ import annotations
@@ -88,6 +88,6 @@ class RouteCache:
             return self._routes
 
     def invalidate(self, stale: RoutingTable) -> None:
-        """Reload the routing table on next use, unless the table `stale` has already been replaced."""
+        """Discard the cached routing table if it is still `stale`, so that the next use reloads it."""
         if self._routes is stale:
             self._routes = None

@@ -1,8 +1,10 @@
 """Choose the schema for an event and validate its payload.
 
-Cheap validations run on the event loop. Their cost is estimated as the schema's weight (a measure of its complexity)
-times the payload's size. The rest run in the sandbox under a time limit. A payload is rejected only under the latest
-schema catalog, and never if its idempotency key has already been accepted. Payloads are not modified.
+The cost of a validation is estimated as the schema's weight (a measure of its complexity) times the payload's size.
+Cheap validations run on the event loop, and the rest run in the sandbox process under a time limit.
+
+Before rejecting a payload, the validator checks that it used the latest schema catalog. It never rejects a payload
+whose idempotency key has already been accepted. Payloads are not modified.
 """
 
 from __future__ import annotations
@@ -36,10 +38,11 @@ MAX_INLINE_CONTAINERS = 1_000
 """Maximum number of objects and arrays in a payload parsed on the event loop. This bounds its depth."""
 
 MAX_CACHE_BYTES = 32 * 1024 * 1024
-"""The schema cache is cleared when its texts exceed this size."""
+"""The schema cache is cleared when the total size of the cached schemas exceeds this limit."""
 
 MAX_CATALOG_CHANGES = 10
-"""Maximum number of times that validation restarts because the schema catalog changed. The last result is then final.
+"""Maximum number of times that validation restarts because the schema catalog changed. After that, the last result is
+used.
 """
 
 UNAVAILABLE = Problem(
@@ -75,7 +78,7 @@ class _LoadedSchema:
 
 
 class PayloadValidator:
-    """One process's payload validator. `schemas` should not share the append's connections."""
+    """One process's payload validator. `schemas` should not share database connections with journal appends."""
 
     def __init__(self, *, route_cache: RouteCache, schemas: SchemaStore, pool: ValidatorPool, runtime: Runtime) -> None:
         self.route_cache = route_cache
@@ -195,7 +198,7 @@ class PayloadValidator:
 
 
 def violation(detail: str, field_errors: Sequence[FieldError] = ()) -> Problem:
-    """Return a `schema_violation` problem. Without `faults`, `detail` applies to the whole payload."""
+    """Return a `schema_violation` problem. Without `field_errors`, `detail` applies to the whole payload."""
     listed = field_errors or (FieldError("", detail),)
     errors = [{"pointer": error.pointer, "detail": error.detail} for error in listed]
     return Problem(ErrorCode.SCHEMA_VIOLATION, detail, {"errors": errors})

@@ -1,6 +1,6 @@
 """Outbound HTTP: libcurl, DNS, SSRF protection at connect time, size limits and timeouts.
 
-This package sends finished requests and reports the results. The domain classifies them.
+This package sends fully built requests and reports the results. `relay.domain` classifies the results.
 """
 
 from relay.net.ca_bundle import CaBundleNotFound

@@ -1,7 +1,7 @@
 """Limit concurrent requests, in total and per origin, and queue the excess.
 
-A free slot goes to the longest-waiting request whose origin is below its limit, without scanning the queues. Every
-origin that has both capacity and a waiter is in the `_offers` heap, so no free slot goes unused.
+A free slot goes to the longest-waiting request whose origin is below its limit. To find that request without scanning
+the queues, the `_offers` heap lists every origin that is below its limit and has a waiting request.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Map libcurl and system error codes to Relay's error classes.
 
-An unknown code is classified as a protocol error, whose retries are counted and eventually stop. Local errors are
-retried without limit, so they would be an unsafe default.
+An unknown code is classified as a protocol error, so the delivery's retry limit applies. Classifying it as a local
+error would be unsafe, because local errors are retried without limit.
 """
 
 from __future__ import annotations
@@ -102,7 +102,7 @@ CONNECT_CLASSES: dict[int, ErrorClass] = {
 STALE_CONNECTION_CODES = frozenset(
     {pycurl.E_SEND_ERROR, pycurl.E_RECV_ERROR, pycurl.E_GOT_NOTHING, pycurl.E_FTP_WEIRD_SERVER_REPLY}
 )
-"""Codes that, on a reused connection, mean that it was dead or had stray data on it."""
+"""libcurl error codes that indicate a reused connection was already closed or had unexpected data on it."""
 
 URL_REASONS = frozenset(
     {
@@ -116,7 +116,7 @@ URL_REASONS = frozenset(
         EgressRejectionReason.CREDENTIAL,
     }
 )
-"""Rejections caused by the URL itself. All others are caused by the address that it resolves to."""
+"""Egress rejection reasons that concern the URL itself. All other reasons concern the address that it resolves to."""
 
 _TLS_LIBRARY = "SSL"
 _PINNED_HOSTNAME = re.compile(r" via \S+")
@@ -138,5 +138,8 @@ def rejection_class(reason: EgressRejectionReason) -> ErrorClass:
 
 
 def clean_message(text: str) -> str:
-    """Remove the pinned hostname from libcurl's message and truncate it. The message never contains the URL."""
+    """Remove the `via HOST` part from a libcurl error message, and truncate the message.
+
+    The message never contains the URL.
+    """
     return _PINNED_HOSTNAME.sub("", text)[:MAX_DETAIL_LENGTH]

@@ -38,18 +38,18 @@ class SendLimits:
 
     `connections` limits both active requests and open connections, including idle ones. `connections_per_host` limits
     active requests to one host and port, which endpoints may share. Further requests wait, and the wait counts toward
-    their timeout. A connection is not reused after `idle_seconds` unused or `lifetime_seconds` in total.
+    their timeout. A connection is not reused once it has been idle for `idle_seconds` or open for `lifetime_seconds`.
 
     `ca_file` (PEM) replaces the system's CA bundle.
 
-    The sender checks its requests for silence every `sweep_seconds`. A check that is more than `stall_seconds` late
-    shows that this process stalled, so no timeout from that period is blamed on an endpoint.
+    The sender checks for read timeouts every `sweep_seconds`. If a check runs more than `stall_seconds` late, this
+    process has stalled, and timeouts from that period do not count against endpoints.
 
-    One wake-up of the event loop serves sockets for at most `busy_seconds`. epoll is level-triggered, so it reports the
-    remaining sockets at the next wake-up, where they come before those that always have more to read.
+    The sender handles ready sockets for at most `busy_seconds` per event loop iteration. epoll reports the remaining
+    sockets again in the next iteration. They are then handled before sockets that are receiving data continuously.
 
-    libcurl remembers pinned addresses for `pinned_seconds`. It scans all of them after every request, so this is as
-    short as its clock reliably allows.
+    libcurl caches the addresses that Relay resolved for `pinned_seconds`. It scans that whole cache after every
+    request, so the value is the shortest that libcurl's clock can measure reliably.
     """
 
     connect_seconds: float = 3.0

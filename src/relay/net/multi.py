@@ -1,10 +1,11 @@
 """Run a libcurl multi handle on the event loop.
 
-Its sockets are in a private epoll set, which is a single reader on the loop. One wakeup serves all ready sockets,
-within a time budget that stops TLS handshakes from starving other work. There are no threads, futures or tasks.
+libcurl's sockets are in a private epoll set, and the event loop watches only that set's descriptor. Each wakeup handles
+the ready sockets within a time budget, so that TLS handshakes cannot starve other work. There are no threads, futures
+or tasks.
 
-Any call into libcurl can finish transfers, so finished transfers are collected after each one. A socket that libcurl
-closed must never be mistaken for a registered one (see `forget_idle`).
+Any call into libcurl can finish transfers, so finished transfers are collected after each call. libcurl can also close
+an idle socket without notice, which leaves a stale epoll registration (see `forget_idle`).
 """
 
 from __future__ import annotations
@@ -41,7 +42,9 @@ ACTIONS = tuple(
 """libcurl's action flags, indexed by the five low bits of the epoll event: in, pri, out, err, hup."""
 
 FinishedTransfer = tuple[pycurl.Curl, int, str]
-"""A finished transfer's handle, which must still be removed, and libcurl's error code (0 for none) and message."""
+"""A finished transfer's handle, libcurl's error code (0 for none) and the error message. The receiver must remove the
+handle from the multi handle.
+"""
 
 OnError = Callable[[str, BaseException], None]
 """A callback for unexpected errors. It receives a message and the exception."""
@@ -50,8 +53,9 @@ OnError = Callable[[str, BaseException], None]
 class MultiHandle:
     """A running multi handle. Call its methods only from the thread of `loop`.
 
-    `on_finished` receives finished transfers, from the loop or from inside any method that runs transfers. `on_busy` is
-    called only from the loop, with the sockets that had unusually many events for one request.
+    `on_finished` receives finished transfers. It may be called from the event loop or from inside any method that runs
+    transfers. `on_busy` is called only from the event loop, with the sockets that had unusually many epoll events for
+    one request.
     """
 
     def __init__(
@@ -169,7 +173,10 @@ class MultiHandle:
         self._arm()
 
     def _fair_order(self, ready: list[tuple[int, int]]) -> list[tuple[int, int]]:
-        """Move busy sockets to the end, starting with those that the last wakeup did not serve."""
+        """Sort the ready sockets so that busy ones come last.
+
+        Among the busy sockets, those that the previous wakeup skipped come first.
+        """
         positions = {fd: index for index, fd in enumerate(self._unserved)}
         self._unserved = []
         event_counts = self._event_counts
@@ -181,9 +188,9 @@ class MultiHandle:
         )
 
     def _check_idle(self) -> None:
-        """Check idle connections before they can be reused.
+        """Check idle connections for unexpected data before they can be reused.
 
-        libcurl checks at most once a second, and would read stray bytes as the next request's response.
+        libcurl makes this check at most once a second, so it could mistake such data for the next request's response.
         """
         if self._idle:
             self._discard_readable_idle(self._epoll.poll(0, len(self._watched)))
@@ -265,7 +272,10 @@ class MultiHandle:
     # libcurl's timer, implemented with one event loop timer.
 
     def _arm(self) -> None:
-        """Schedule a wakeup for libcurl's timer. An earlier timer is kept, and rearms itself when it fires."""
+        """Schedule a wakeup for libcurl's next timeout.
+
+        If an earlier wakeup is already scheduled, keep it. It schedules the next one when it fires.
+        """
         due_at = self._due_at
         if due_at is None or (self._timer is not None and self._timer_at <= due_at):
             return

@@ -1,8 +1,8 @@
 """Inspect a transfer's socket directly, to measure its progress or prevent its reuse.
 
-The read timeout uses kernel counters instead of libcurl's low-speed timer, which has one-second resolution, fires two
-seconds late and treats a slow trickle as silence. Any byte counts as progress, including request bytes that a slow peer
-has acknowledged. libcurl knows only what it has handed to the kernel.
+The read timeout uses the kernel's TCP counters. libcurl's low-speed timer is unsuitable: it has one-second resolution,
+fires two seconds late and treats a slow transfer as no progress. Here, any byte counts as progress, including request
+bytes that a slow peer has acknowledged. libcurl cannot see those acknowledgments.
 """
 
 from __future__ import annotations
@@ -44,7 +44,8 @@ def borrow_socket(fd: int) -> Iterator[socket.socket]:
 def prevent_reuse(fd: int) -> None:
     """Shut down a connection whose stray data could be mistaken for the next response.
 
-    libcurl has no API for this. It notices on its first write and uses another connection.
+    libcurl has no API for discarding a connection. It detects the shutdown on its next write and uses another
+    connection.
     """
     with suppress(OSError), borrow_socket(fd) as connection:
         for _ in range(MAX_READS):
@@ -78,7 +79,7 @@ def bytes_transferred(curl: pycurl.Curl, fd: int, *, exclusive: bool) -> int:
 
 
 def bytes_received(curl: pycurl.Curl, fd: int) -> int | None:
-    """Return the bytes received on the connection, or None unless the status line has shown it to be HTTP/1."""
+    """Return the number of bytes received on the connection, or None unless the response is known to be HTTP/1."""
     if fd < 0 or curl.getinfo(pycurl.INFO_HTTP_VERSION) not in _HTTP1_VERSIONS:
         return None
     counters = _tcp_counters(fd)

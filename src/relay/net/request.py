@@ -19,7 +19,9 @@ MAX_CACHED_NAME_SETS = 4_096
 _TOKEN = re.compile(r"[A-Za-z0-9!#$%&'*+.^_`|~-]+")
 
 _additions: dict[tuple[str, ...], tuple[str, ...]] = {}
-"""A cache of validated header name sets, about one per endpoint, with the lines that suppress libcurl's defaults."""
+"""A cache that maps each validated set of header names to the extra lines that suppress libcurl's default headers. It
+has about one entry per endpoint.
+"""
 
 
 class UnsendableRequest(ValueError):

@@ -1,8 +1,8 @@
 """Resolve hostnames with c-ares and check the addresses against the egress policy.
 
 There is one lookup per hostname at a time, with IPv4 and IPv6 queried in parallel. Results and failures are cached
-briefly. Only addresses that passed `check_addresses` are returned. Every caller gets a result within its timeout,
-regardless of other lookups or bugs.
+briefly. Only addresses that passed `check_addresses` are returned. Every caller gets a result within its timeout, even
+if other lookups hang or an unexpected exception occurs.
 
 libcurl's resolver is not used, because it has twenty threads and ten unresponsive hostnames can block them all. c-ares
 honors the hosts file and resolves `localhost` itself.
@@ -28,8 +28,9 @@ FIRST_TRY_SECONDS = 1.0
 TRIES = 4
 """The timeout of the first DNS query, and the number of tries.
 
-c-ares first waits one second for an unknown server and a quarter second for a fast server, and doubles the wait with
-each try. Four tries leave enough time for a hostname that takes a second to resolve.
+On the first try, c-ares waits one second for a DNS server that it has not used yet, or a quarter second for one that is
+known to be fast. The wait doubles with each try. Four tries leave enough time for a hostname that takes a second to
+resolve.
 """
 
 ADDRESSES_PER_FAMILY = 8

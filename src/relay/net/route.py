@@ -32,10 +32,11 @@ class AddressPin:
 
 
 def pin(target: ParsedUrl, addresses: Sequence[str]) -> AddressPin:
-    """Pin the target to one or more addresses in canonical form.
+    """Return the libcurl options that restrict the target to `addresses`, which must be in canonical form.
 
-    A single address is used directly. Several addresses get a synthetic hostname, so that libcurl tries them with Happy
-    Eyeballs (RFC 8305). The `+` prefix lets that DNS entry expire, so it must be set again before each request.
+    A single address is used directly. Several addresses are added to libcurl's DNS cache under a synthetic hostname, so
+    that libcurl tries them with Happy Eyeballs (RFC 8305). The cache entry has a `+` prefix, which lets it expire, so
+    it must be set again before each request.
     """
     if len(addresses) == 1:
         via, resolve = _in_brackets(addresses[0]), []

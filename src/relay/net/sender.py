@@ -39,7 +39,7 @@ READ_TIMEOUT_MESSAGE = (
 )
 
 WALL_CLOCK_TIMEOUTS = frozenset({ErrorClass.DNS_TIMEOUT, ErrorClass.CONNECT_TIMEOUT, ErrorClass.TOTAL_TIMEOUT})
-"""Timeouts that keep running while this process is stalled."""
+"""Timeouts that a stall of this process can trigger, because they measure elapsed time."""
 
 OnResults = Callable[[list[tuple[Token, SendResult]]], None]
 
@@ -299,7 +299,7 @@ class HttpSender(Generic[Token]):
     def _retry_on_new_connection(self, transfer: Transfer[Token], now: float) -> None:
         """Retry once, immediately, after a reused connection turned out to be dead. The request keeps its slot."""
         since = transfer.active_since
-        assert since is not None, "only an active transfer can lose its connection"
+        assert since is not None, "cannot retry a transfer that is not active"
         transfer.may_have_sent = True
         self._deactivate(transfer)
         transfer.prepare_retry(now)
@@ -337,7 +337,9 @@ class HttpSender(Generic[Token]):
             self._free.append(transfer)
 
     def _discount_stall(self, transfer: Transfer[Token], result: SendResult) -> SendResult:
-        """Reclassify a timeout that a stall of this process may have caused."""
+        """Reclassify a timeout so that it does not count against the endpoint, if this process stalled during the
+        request.
+        """
         if result.error_class not in WALL_CLOCK_TIMEOUTS or result.status_code is not None:
             return result
         if not (transfer.was_stalled or self._is_stalled(self._clock())):
@@ -374,7 +376,7 @@ class HttpSender(Generic[Token]):
     # The periodic sweep.
 
     def _sweep(self) -> None:
-        """Abort transfers that have been silent or queued too long, or have received too much data.
+        """Abort transfers that have made no progress or been queued for too long, or have received too much data.
 
         This check runs twice a second while any request is in flight.
         """
@@ -398,8 +400,9 @@ class HttpSender(Generic[Token]):
         self._sweep_timer = self._loop.call_later(self._limits.sweep_seconds, self._sweep)
 
     def _mark_stalled(self, now: float) -> None:
-        """After this process stalls, restart each read timeout, and mark each transfer so that its other timeouts do
-        not count against the endpoint.
+        """Restart every read timeout after this process stalls.
+
+        Also mark each transfer, so that its other timeouts do not count against the endpoint.
         """
         for transfer in self._live.values():
             transfer.was_stalled = True
@@ -427,9 +430,7 @@ class HttpSender(Generic[Token]):
             self._abort(transfer, ErrorClass.SILENCE_TIMEOUT, READ_TIMEOUT_MESSAGE.format(allowed), now)
 
     def _check_busy_sockets(self, fds: set[int]) -> None:
-        """Check busy sockets for oversized responses now, because reading them could use a lot of CPU time before the
-        next periodic check.
-        """
+        """Check busy sockets for oversized responses now. Waiting for the periodic check could waste CPU time."""
         now = self._clock()
         for transfer in list(self._live.values()):
             if transfer.active_since is not None and (fd := progress.socket_of(transfer.curl)) in fds:
@@ -437,7 +438,7 @@ class HttpSender(Generic[Token]):
         self._launch_waiting(now)
 
     def _abort_if_flooded(self, fd: int, transfer: Transfer[Token], now: float) -> bool:
-        """Abort the transfer if it has received far more data than a response allows. Return whether it was aborted."""
+        """Abort the transfer if its response far exceeds the size limit. Return whether it was aborted."""
         flooded = transfer.is_flooded(fd)
         if flooded:
             self._abort(transfer, ErrorClass.PROTOCOL, "the response exceeded the size limit", now)

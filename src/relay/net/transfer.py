@@ -1,8 +1,9 @@
 """A reusable libcurl handle and its current request.
 
-This module sets libcurl's options, implements its callbacks and builds the result. Callbacks never raise. Each address
-must be pinned, and is checked against the egress policy again just before connecting. A cleared transfer keeps only the
-pin and its URL, which the next request may share.
+This module sets libcurl's options, implements its callbacks and builds the result. Callbacks never raise. libcurl may
+connect only to addresses that Relay has resolved (pinned), and each is checked against the egress policy again just
+before connecting. Between requests, a transfer keeps only the URL and its addresses, in case the next request uses them
+too.
 """
 
 from __future__ import annotations
@@ -107,7 +108,7 @@ class Transfer(Generic[Token]):
         self._set_options()
 
     def begin(self, token: Token, request: OutboundRequest, route: UrlRoute, now: float) -> None:
-        """Assign a request and start its timeout. The connect timeout restarts if it has to wait for a slot."""
+        """Assign a request and start its timeout. The connect timeout restarts if the request waits for a slot."""
         self.token, self.request, self.route = token, request, route
         self.submitted_at = self.connecting_since = now
         self.had_to_wait = self.may_have_sent = self.was_stalled = False
@@ -122,7 +123,7 @@ class Transfer(Generic[Token]):
         `UnsendableRequest`.
         """
         curl, request, pin = self.curl, self.request, self.route.pin
-        assert pin is not None, "a route is resolved before a transfer uses it"
+        assert pin is not None, "the route must be resolved before a transfer uses it"
         curl.setopt(pycurl.HTTPHEADER, header_lines(request.headers))
         if pin is not self._pin:
             curl.setopt(pycurl.URL, pin.url)
@@ -135,8 +136,8 @@ class Transfer(Generic[Token]):
     def failed_on_stale_connection(self, code: int) -> bool:
         """Return whether a reused connection failed before the response began, which is not the endpoint's fault.
 
-        libcurl retries on other idle connections but gives up after five, and all may be dead. By the time it opens a
-        new one, the pinned addresses may have expired.
+        libcurl's own retries are not enough. It gives up after five idle connections, all of which may be dead. If it
+        does open a new connection, the addresses that Relay gave it may have expired by then.
         """
         if self._opened_connection or self._head or self._is_retry:
             return False
@@ -154,7 +155,7 @@ class Transfer(Generic[Token]):
 
     def _set_addresses(self) -> None:
         """Give libcurl the pinned addresses. It reads them once, at the start of a transfer."""
-        assert self._pin is not None, "a transfer is prepared before it is retried"
+        assert self._pin is not None, "the transfer must be prepared before it is retried"
         if self._pin.resolve:
             self.curl.setopt(pycurl.RESOLVE, self._pin.resolve)
 
@@ -188,8 +189,8 @@ class Transfer(Generic[Token]):
     def is_flooded(self, fd: int) -> bool:
         """Return whether the connection has received more than the largest allowed response.
 
-        libcurl reads framing data, especially chunk extensions, without any limit or callback. On a reused connection,
-        counting starts at the first check, because earlier bytes may belong to other responses.
+        This check is needed because libcurl does not limit or report framing data such as chunk extensions. On a reused
+        connection, counting starts at the first check, because earlier bytes may belong to other responses.
         """
         received = progress.bytes_received(self.curl, fd)
         if received is None:
@@ -352,8 +353,9 @@ class Transfer(Generic[Token]):
     def _may_have_sent_bytes(self) -> bool:
         """Return whether any byte of the request may have been sent. If unsure, return True.
 
-        libcurl writes as soon as the connection is ready, but counts the bytes only afterward, and over TLS only per
-        complete block. Its count does include bytes written to a reused connection that then failed.
+        libcurl's count of sent bytes can lag. It writes as soon as the connection is ready and updates the count
+        afterward. Over TLS, it counts only complete blocks. The count does include bytes written to a reused connection
+        that then failed.
         """
         if self.may_have_sent or self.active_since is None:
             return self.may_have_sent
@@ -361,7 +363,7 @@ class Transfer(Generic[Token]):
 
     def _phases(self, now: float) -> PhaseTimings:
         """Split the transfer's duration into consecutive phases. libcurl reports microseconds since the start."""
-        assert self.active_since is not None, "only a started transfer has phases"
+        assert self.active_since is not None, "cannot time the phases of a transfer that has not started"
         getinfo = self.curl.getinfo
         total_ms = (now - self.submitted_at) * 1000
         ready = self._connected_after()
@@ -397,8 +399,8 @@ class Transfer(Generic[Token]):
     def _classify_error(self, code: int, text: str, now: float) -> tuple[ErrorClass, str]:
         """Return a failure's error class and message. Local causes take precedence over libcurl's error.
 
-        A rejected address matters only if no address connected. A failure to create a socket matters only if no other
-        address was tried.
+        An egress rejection is reported only if no other address connected. A failure to create a socket is reported
+        only if no other address was tried.
         """
         getinfo = self.curl.getinfo
         system_error = getinfo(pycurl.OS_ERRNO)

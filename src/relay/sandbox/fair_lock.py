@@ -11,7 +11,7 @@ from contextlib import asynccontextmanager
 class FairLock:
     """A lock granted round-robin across tenants, and first in, first out within each tenant.
 
-    A tenant's next waiter waits for the current holder and at most one waiter of each other tenant.
+    The first task in a tenant's queue waits only for the current holder and at most one task from each other tenant.
     """
 
     def __init__(self) -> None:

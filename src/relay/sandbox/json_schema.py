@@ -69,7 +69,7 @@ def parse_json(text: bytes) -> object:
 
 
 def compile_schema(schema: object) -> CompiledSchema:
-    """Compile a schema that has passed the domain's limits. Raises `SchemaCompileError`."""
+    """Compile a schema that has already passed the limit checks in `relay.domain`. Raises `SchemaCompileError`."""
     try:
         return _validator(schema, mask="the value")
     except ValidationError:

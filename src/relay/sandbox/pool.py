@@ -1,9 +1,9 @@
 """Validate schemas and payloads in child processes that are killed if they take too long.
 
-Threads would not work: the library holds the GIL, and even a small schema can take unbounded time. There are two
-workers, each started on first use and handling one request at a time. The main worker has a spare, so it is replaced
-without delay. Tenants that recently had a slow request use the second worker, where they delay only each other. Every
-request finishes, and none affects another's result.
+Threads would not work: the JSON Schema library holds the GIL, and even a small schema can take unbounded time. There
+are two workers, each started on first use and handling one request at a time. A spare process is kept ready to replace
+the main worker without delay. Tenants that recently had a slow request use the second worker, where they delay only
+each other. Every request finishes, and none affects another's result.
 """
 
 from __future__ import annotations
@@ -52,9 +52,10 @@ QUEUE_TIMEOUT_SECONDS = 5.0
 """Maximum time that a request waits for a worker."""
 
 RESPONSE_TIMEOUT_SECONDS = 5.0
-"""Maximum time for a response, including starting the worker.
+"""Maximum time to wait for a worker's response, including the worker's startup.
 
-Time in the queue does not count. Otherwise each late request in a long queue would start, time out and kill a worker.
+Time spent in the queue does not count. If it did, requests at the end of a long queue would time out just after
+starting, and each timeout would kill a worker.
 """
 
 OVERLOADED = Problem(ErrorCode.OVERLOADED, "Too many payloads are waiting for schema validation. Try again later.")
@@ -87,7 +88,7 @@ class AcceptedSchema:
 
 @dataclass(frozen=True, slots=True)
 class ValidatorLimits:
-    """The queue and time limits of schema validation. The constants that supply the defaults explain each one."""
+    """The queue and time limits for schema validation. See the default constants for the meaning of each field."""
 
     most_waiting: int = MAX_WAITING
     long_seconds: float = SLOW_SECONDS
@@ -176,7 +177,7 @@ class _ValidatorProcess:
 
     @asynccontextmanager
     async def acquire(self, tenant: str) -> AsyncIterator[None]:
-        """Hold the worker for one of the tenant's requests. Raises `ProblemError` (`overloaded`)."""
+        """Reserve the worker for one of the tenant's requests. Raises `ProblemError` (`overloaded`)."""
         if self._waiting[tenant] >= self._limits.most_waiting:
             raise ProblemError(OVERLOADED)
         self._waiting[tenant] += 1
@@ -196,7 +197,7 @@ class _ValidatorProcess:
                 del self._waiting[tenant]
 
     async def call(self, request: WorkerRequest) -> WorkerResponse:
-        """Send a request while holding the worker.
+        """Send a request to the worker, which the caller must have reserved with `acquire`.
 
         Raises `ValidationLimitExceeded`, `ProblemError` (`overloaded`) or `TimeoutError`.
         """
@@ -213,7 +214,7 @@ class _ValidatorProcess:
                 self._spare = await _start(self._niceness)
 
     async def _call_with_retry(self, request: WorkerRequest) -> WorkerResponse:
-        """Send a request, and retry once on a new worker if something else killed the first."""
+        """Send a request. If the worker dies for an unrelated reason, retry once on a new worker."""
         try:
             return await self._call_once(request)
         except _WorkerLost as error:

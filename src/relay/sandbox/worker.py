@@ -119,7 +119,7 @@ def serve(requests: BinaryIO, responses: BinaryIO) -> None:
 
 
 def main() -> None:
-    """Serve the parent process. The only argument is the niceness."""
+    """Handle requests from the parent process. The only command-line argument is the process's nice value."""
     os.nice(int(sys.argv[1]))
     # Ctrl-C reaches the whole process group. Ignore it, because this process exits when its pipe closes.
     signal.signal(signal.SIGINT, signal.SIG_IGN)

@@ -1,14 +1,16 @@
 """Track the deliveries that the publisher has announced to the broker, and choose the ones to announce next.
 
-The state is in memory only, so a new leader starts empty. Every tracked delivery was pending at the last scan of its
-endpoint, and there are at most `MAX_ANNOUNCED` of them. This limit bounds the stream and its pending list, so neither
-is ever trimmed.
+The state is kept only in memory, so a newly elected publisher starts with none. Every tracked delivery was pending at
+the last scan of its endpoint. At most `MAX_ANNOUNCED` deliveries are tracked. This limit bounds the size of the Redis
+stream and its pending list, so neither needs trimming.
 
-The capacity is split into two pools. Unresponsive ("suspect") endpoints, whose deliveries may stay unclaimed for a long
-time, share a tenth. Healthy endpoints share the rest. Half of the healthy pool is reserved for each endpoint's first
-announcement. In the other half, one endpoint may take half of whatever is unused. Slow endpoints with large backlogs
-therefore cannot block another endpoint's first announcement. When a pool is full and an endpoint is waiting, endpoints
-that already have announcements get no more until those are claimed, so all endpoints take turns.
+The capacity is split into two pools. Unresponsive ("suspect") endpoints share a tenth of it, because their deliveries
+may stay unclaimed for a long time. Healthy endpoints share the rest.
+
+Half of the healthy pool is reserved for endpoints that have no announcement yet, so slow endpoints with large backlogs
+cannot crowd them out. One endpoint may take up to half of the free space in the other half. When an endpoint is waiting
+for a full pool, the endpoints in that pool get no new announcements until their current ones are claimed. All endpoints
+therefore take turns.
 """
 
 from __future__ import annotations
@@ -33,7 +35,7 @@ class _AnnouncedQueue:
 
 
 class AnnouncementTracker:
-    """The deliveries that one leader has announced. Times are monotonic seconds."""
+    """The deliveries that the elected publisher has announced. Times are monotonic seconds."""
 
     def __init__(self, limit: int = MAX_ANNOUNCED) -> None:
         self._limit = limit
@@ -49,9 +51,9 @@ class AnnouncementTracker:
     def select_new(self, scan: ReadyScan, now: float, *, stale_before: float | None = None) -> list[UUID]:
         """Return the deliveries to announce after this scan, grouped by endpoint, and mark them as announced.
 
-        A delivery is announced once, and again after it was claimed or its endpoint was blocked. Announcements made
-        before `stale_before` are also repeated. Deliveries that no longer appear in their endpoint's scan are
-        forgotten.
+        A delivery is normally announced once. It is announced again if it becomes due again after a claim, if its
+        endpoint was blocked in the meantime, or if its announcement is older than `stale_before`. Deliveries that no
+        longer appear in their endpoint's scan are no longer tracked.
         """
         if scan.after == FIRST_ENDPOINT:
             self._starved_last_round, self._starved = self._starved, frozenset()
@@ -82,7 +84,7 @@ class AnnouncementTracker:
         return [delivery for delivery, _ in fresh]
 
     def _queue_limit(self, is_suspect: bool) -> int:
-        """Return how many announcements one endpoint may have, given those of the others."""
+        """Return how many announcements one endpoint may have, given the capacity that other endpoints are using."""
         pool_size = self._suspect_limit if is_suspect else self._limit - self._suspect_limit
         size = self._sizes[is_suspect]
         # An endpoint that becomes unresponsive moves its announcements to the suspect pool, which can then exceed its

@@ -1,17 +1,21 @@
 """Claim the deliveries that broker messages announce, and fall back to polling when the broker is unavailable.
 
-Ownership comes from the lease, not from the message. Each delivery is claimed by id, subject to every limit, and is
-dropped if another dispatcher claimed it first. A message or delivery is "held" while this process has read it from the
-broker but has not finished claiming it. A message is acknowledged after the last of its deliveries has been claimed and
-committed, or immediately if other held messages cover all its deliveries. Reads are limited by the free concurrency
-slots, except that stalled messages are reclaimed up to `MAX_HELD`. The consumer also polls if no message arrives for a
-sweep interval.
+A message does not give this process ownership of a delivery; only a lease does. Each delivery is claimed by id, subject
+to the usual limits, and is skipped if another dispatcher claimed it first. The consumer also polls the database if no
+message arrives for one sweep interval.
 
-Deliveries whose endpoint has no free slot in this process stay held and are retried when a send finishes. They do not
-count against reads, so a full endpoint does not delay the others. When the process itself is short of slots, reading
-stops at half of `MAX_HELD`, so that newer messages do not evict older ones. Each endpoint may have twice its
-concurrency limit in held deliveries. The rest are announced again for other dispatchers, with backoff. Above
-`MAX_HELD`, the oldest messages are dropped, to be reclaimed later.
+A message or delivery is "held" from when this process reads it until the process has finished claiming it. A message is
+acknowledged once the claims for all its deliveries have been committed. It is acknowledged immediately if other held
+messages already contain all its deliveries.
+
+The number of free concurrency slots determines how many new messages are read. Messages left unacknowledged for too
+long are reclaimed regardless of free slots. If more than `MAX_HELD` deliveries are held, the oldest messages are
+dropped and reclaimed later. To avoid that, a process that is short of slots stops reading at half of `MAX_HELD`.
+
+If a delivery's endpoint has no free slot in this process, the claim is retried when a send finishes. Reading continues
+in the meantime, so a busy endpoint does not delay the others. For each endpoint, the process holds up to twice as many
+deliveries as the endpoint's concurrency limit. It announces the rest again, with backoff, for other dispatchers to
+claim.
 """
 
 from __future__ import annotations
@@ -42,8 +46,8 @@ RECLAIM_INTERVAL_SECONDS, RECLAIM_IDLE_SECONDS, RECLAIM_MESSAGES = 5.0, 10.0, 20
 """
 
 RETRY_ALL_SECONDS = 0.25
-"""Interval between attempts to claim every delivery that was read but not claimed, even if its endpoint has no free
-slot.
+"""Interval between attempts to claim all deliveries that were read but not yet claimed. These attempts include
+endpoints that have no free slot.
 """
 
 PROBE_SECONDS = 1.0
@@ -56,8 +60,9 @@ RELEASE_TIMEOUT_SECONDS = 2.0
 """Time allowed at shutdown for returning unclaimed deliveries to the broker."""
 
 UNKNOWN_CHECK_SECONDS, UNKNOWN_REPORT_SECONDS = 1.0, 60.0
-"""Checks for another installation's messages run at most every `UNKNOWN_CHECK_SECONDS`. After a check finds some, the
-next check waits for `UNKNOWN_REPORT_SECONDS`.
+"""Intervals between checks for messages that belong to another Relay installation.
+
+`UNKNOWN_REPORT_SECONDS` applies after a check that found such messages, and `UNKNOWN_CHECK_SECONDS` otherwise.
 """
 
 MAX_HELD = 2_000
@@ -69,7 +74,7 @@ MAX_CLAIM_IDS = 500
 
 @dataclass(frozen=True, slots=True)
 class ConsumerTuning:
-    """The intervals and limits of a consumer. Each is described at the constant that is its default."""
+    """A broker consumer's intervals and limits. See the default constants for the meaning of each field."""
 
     wait_seconds: float = WAIT_SECONDS
     reclaim_every_seconds: float = RECLAIM_INTERVAL_SECONDS
@@ -82,7 +87,8 @@ class ConsumerTuning:
 class HeldMessages:
     """The messages that this process has read but not acknowledged, oldest first, and their unclaimed deliveries.
 
-    A delivery's endpoint is known only after a claim has requested the delivery and left it unclaimed.
+    Messages contain only delivery ids. A delivery's endpoint becomes known when an attempt to claim the delivery leaves
+    it unclaimed.
     """
 
     def __init__(self) -> None:
@@ -110,11 +116,11 @@ class HeldMessages:
         return redundant
 
     def fresh(self) -> list[UUID]:
-        """Return the deliveries that no claim has requested yet."""
+        """Return the deliveries that this process has not tried to claim yet."""
         return [delivery for delivery, endpoint in self._unclaimed.items() if endpoint is None]
 
     def left_over(self) -> list[tuple[UUID, UUID]]:
-        """Return (delivery, endpoint) pairs for the deliveries that a claim requested but could not take yet."""
+        """Return (delivery, endpoint) pairs for the deliveries that this process has tried but failed to claim."""
         return [(delivery, endpoint) for delivery, endpoint in self._unclaimed.items() if endpoint is not None]
 
     def settle(self, requested: Iterable[UUID], left_over: dict[UUID, UUID]) -> list[str]:
@@ -196,9 +202,7 @@ class BrokerConsumer:
         self._rebalancer.is_enabled = dispatchers > 1
 
     async def close(self) -> None:
-        """Return unclaimed deliveries to the broker so that other dispatchers get them immediately, then close the
-        broker.
-        """
+        """Return unclaimed deliveries to the broker for other dispatchers to claim, then close the connection."""
         messages, deliveries = self._held.pop_all()
         try:
             with contextlib.suppress(BrokerUnavailable, TimeoutError):  # Another consumer reclaims the messages later.
@@ -226,10 +230,10 @@ class BrokerConsumer:
             await _cancel_and_wait(probing)
 
     async def _probe(self) -> None:
-        """Run every command that a consumer needs until all succeed.
+        """Try each broker command that the consumer needs, and repeat until they all succeed.
 
-        A read-only check is not enough. A replica, or a server that cannot save, rejects only writes, and a group read
-        is a write. A Redis user may also lack permission for a single command.
+        A read-only check is not enough. A Redis replica, or a server that cannot save to disk, rejects only writes, and
+        Redis treats a consumer group read as a write. A Redis user may also lack permission for a single command.
         """
         while True:
             while cooldown := self._mode.cooldown_seconds:
@@ -360,7 +364,7 @@ class BrokerConsumer:
                 self._emit(BrokerStrangersFound(count))
 
     async def _poll_after_silence(self) -> None:
-        """Check the database after a long silence, in case no publisher is running.
+        """Poll the database when no message has arrived for a long time, in case no publisher is running.
 
         If there is work, keep polling until a message arrives.
         """
@@ -374,7 +378,7 @@ class BrokerConsumer:
         await self._claimer.run(lambda: not receiving.done())
 
     def _receive(self) -> asyncio.Task[Sequence[Message]]:
-        """Return the read in progress, starting one if needed."""
+        """Return the task that is reading from the broker, starting one if needed."""
         if self._receiving is None:
             count = max(1, self._claimer.capacity // MAX_IDS_PER_MESSAGE)
             self._receiving = asyncio.ensure_future(

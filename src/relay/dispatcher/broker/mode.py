@@ -1,8 +1,11 @@
 """Track whether deliveries arrive through the broker or by polling.
 
-The broker is used only when it works for both the consumer and the publisher. Each change of mode emits one event and
-wakes the claimer. A failure starts a cooldown, which doubles up to a maximum if the broker had not been stable. Without
-it, a broker that accepts some commands and rejects others would switch the mode many times per second.
+The broker is used only when it works for both the consumer and the publisher. Each change of mode emits one telemetry
+event and wakes the claimer.
+
+After a failure, the broker is not used for a cooldown period. The cooldown doubles, up to a maximum, if the broker
+fails again soon after recovering. Without a cooldown, a broker that accepts some commands and rejects others would
+switch the mode many times per second.
 """
 
 from __future__ import annotations
@@ -13,8 +16,8 @@ from relay.dispatcher.pipeline.wakeup import Wakeup
 from relay.domain.telemetry.events import BrokerModeChanged, Listener, Loop
 
 MIN_COOLDOWN_SECONDS, MAX_COOLDOWN_SECONDS, STABLE_SECONDS = 1.0, 60.0, 30.0
-"""After a failure, the broker is not used for between `MIN_COOLDOWN_SECONDS` and `MAX_COOLDOWN_SECONDS`. The cooldown
-returns to the minimum once the broker has worked for `STABLE_SECONDS`.
+"""Bounds of the cooldown after a broker failure. The cooldown returns to the minimum once the broker has worked for
+`STABLE_SECONDS`.
 """
 
 

@@ -1,12 +1,15 @@
-"""Announce due deliveries to the broker. One elected process does this for all dispatchers.
+"""Announce due deliveries to the broker. One elected process, the leader, does this for all dispatchers.
 
-Only due deliveries of unblocked endpoints are announced, up to each endpoint's limit. A sweep repeats lost
-announcements within the sweep interval plus the time that messages wait in the broker. When idle, the publisher scans
-once per poll interval.
+Deliveries are announced up to each endpoint's limit. Endpoints that are blocked, for example by an open circuit
+breaker, are skipped. When idle, the publisher scans the database once per poll interval.
 
-The sweep skips announcements that may still be unread, because duplicates would only lengthen the stream. The broker is
-read in order, so it skips everything announced later than one sweep interval before the oldest unread message. A new
-leader does not know what was announced, so it waits until everything has been read and then sweeps.
+Announcements can be lost, so a periodic sweep repeats those that are still unclaimed. A lost announcement is repeated
+within the sweep interval plus the time that messages wait in the broker.
+
+The sweep skips announcements that may still be unread, because duplicates would only lengthen the stream. Messages are
+read in order, so the sweep repeats only announcements that are at least one sweep interval older than the oldest unread
+message. A new leader does not know what was already announced, so it waits until all messages have been read before it
+announces anything.
 """
 
 from __future__ import annotations
@@ -26,18 +29,18 @@ from relay.store.queue.announcements import PublisherElection, PublisherSession
 from relay.store.queue.deliveries import FIRST_ENDPOINT
 
 MAX_PER_ENDPOINT = 500
-"""Maximum deliveries that one scan returns per endpoint and dispatcher. A dispatcher cannot claim this many before the
-next scan.
+"""Maximum number of deliveries that one scan returns for each endpoint, per running dispatcher. This is more than a
+dispatcher can claim between two scans.
 """
 
 MAX_PAUSE_SECONDS = 0.1
 """Maximum pause between scans while announcements are unclaimed. The pause doubles from `PACE_SECONDS`."""
 
 IDLE_TO_SCAN_RATIO = 4
-"""After a pass over all endpoints announces nothing, pause for this multiple of the pass's query time, up to
-`KEEPALIVE_SECONDS`.
+"""Length of the pause after a pass over all endpoints finds nothing to announce, as a multiple of the pass's query
+time.
 
-The pause limits database load when thousands of endpoints hang.
+The pause is capped at `KEEPALIVE_SECONDS`. It limits database load when thousands of endpoints hang.
 """
 
 BACKLOG_CHECK_SECONDS = 1.0
@@ -54,8 +57,9 @@ RETRY_SECONDS = 1.0
 class PublisherConfig:
     """The publisher's settings.
 
-    A process tries to become leader every `poll_seconds`. Announcements older than `sweep_seconds` are repeated, except
-    possibly unread ones if `skip_unread` is set. `max_announced` limits unclaimed announcements.
+    A process tries to become leader every `poll_seconds`. Announcements older than `sweep_seconds` are repeated. If
+    `skip_unread` is set, announcements that may still be unread are not repeated. `max_announced` limits the number of
+    unclaimed announcements.
     """
 
     poll_seconds: float
@@ -122,11 +126,10 @@ class BrokerPublisher:
             await self._runtime.sleep(pause)
 
     async def _retry_rejected(self) -> None:
-        """If the broker rejected the last announcement, announce one of its deliveries again before trying to become
-        leader.
+        """Test a broker that rejected the last announcement by announcing one of those deliveries again.
 
-        A server can respond and still reject writes, so only a successful announcement shows that the server has
-        recovered.
+        This runs before the process tries to become leader. A server can respond and still reject writes, so only a
+        successful announcement shows that it has recovered.
         """
         if self._rejected_id is not None:
             await self._broker.announce([[self._rejected_id]])
@@ -201,7 +204,10 @@ class BrokerPublisher:
         await self._wakeup.wait(max_wait if seconds is None else min(max(seconds, PACE_SECONDS), max_wait))
 
     async def _schedule_sweep(self) -> None:
-        """Make the next pass over the endpoints repeat old announcements, or every one if the broker is empty."""
+        """Make the next pass over the endpoints repeat old announcements.
+
+        If the broker has no unread or unacknowledged messages, the pass repeats all announcements.
+        """
         now = self._runtime.monotonic()
         if not self._announced.size or now < self._backlog_checked_at + self._config.standing_seconds:
             return

@@ -1,8 +1,8 @@
 """Choose which unclaimed deliveries a broker consumer passes on to other dispatchers.
 
-For each endpoint, the consumer keeps twice as many deliveries as the endpoint's concurrency limit. The only running
-dispatcher keeps them all. Handoffs for an endpoint back off to one per `MAX_PAUSE_SECONDS`, so deliveries do not
-circulate quickly when every dispatcher is full.
+For each endpoint, the consumer keeps twice as many deliveries as the endpoint's concurrency limit. If no other
+dispatcher is running, it keeps them all. The pause between handoffs for an endpoint grows up to `MAX_PAUSE_SECONDS`.
+This stops dispatchers from rapidly passing deliveries back and forth when all of them are busy.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ MIN_PAUSE_SECONDS, MAX_PAUSE_SECONDS = 0.1, 2.0
 
 
 class Rebalancer:
-    """The selector of surplus deliveries for other dispatchers. Times are monotonic seconds."""
+    """Selects surplus deliveries to pass on to other dispatchers. Times are monotonic seconds."""
 
     def __init__(self, queues: EndpointQueues) -> None:
         self._queues = queues
@@ -49,9 +49,7 @@ class Rebalancer:
         return selected
 
     def _try_start_pause(self, endpoint: UUID, now: float) -> bool:
-        """Start the endpoint's next pause between handoffs and return True, or return False if the previous pause has
-        not ended.
-        """
+        """Start a new pause between handoffs for the endpoint. Return False if the previous pause has not ended."""
         until, pause = self._pauses.get(endpoint, (now, MIN_PAUSE_SECONDS / 2))
         if now < until:
             return False

@@ -1,7 +1,7 @@
 """Resend deliveries that were received but not acknowledged in time, and eventually dead-letter them.
 
-These deliveries have no retry scheduled, so no other loop handles them. Each is resent to its own endpoint within
-`MAX_INTERVAL_SECONDS` of its deadline. `MAX_GENERATIONS` limits how often that happens.
+These deliveries have no retry scheduled, so no other loop handles them. Each is resent to its original endpoint within
+`MAX_INTERVAL_SECONDS` of its ack deadline. `MAX_GENERATIONS` limits the number of resends.
 """
 
 from __future__ import annotations
@@ -13,7 +13,8 @@ from relay.domain.telemetry.events import DeadLettered, Listener, Loop, LoopSucc
 from relay.store.queue.acks import AckStore
 
 MAX_INTERVAL_SECONDS, MIN_INTERVAL_SECONDS = 5.0, 0.25
-"""Bounds of the interval between checks for overdue acks. Within them, the interval is a quarter of the ack deadline.
+"""Bounds of the interval between checks for overdue acks. The interval is a quarter of the ack deadline, clamped to
+these bounds.
 """
 
 BATCH = 500

@@ -1,7 +1,7 @@
-"""Create daily partitions in advance and drop expired partitions of attempts.
+"""Create daily partitions in advance and drop expired partitions of the attempts table.
 
-The loop runs at startup and then every minute. While any dispatcher runs, tomorrow's partitions exist, and only lock
-contention can keep attempts past their retention period.
+The loop runs at startup and then every minute, so tomorrow's partitions exist as long as a dispatcher is running.
+Attempts outlive their retention period only if lock contention delays the drop.
 """
 
 from __future__ import annotations
@@ -16,8 +16,8 @@ from relay.store.maintenance.health import HealthStore
 from relay.store.maintenance.retention import Retention
 
 INTERVAL_SECONDS = 60.0
-"""Interval between partition checks. It is short because the check is cheap, and a loop that reports rarely appears
-stalled.
+"""Interval between partition checks. The check is cheap, and a longer interval would make the loop look stalled to
+monitoring.
 """
 DAYS_AHEAD = 14
 DROP_PAUSE_SECONDS = 0.2
@@ -37,10 +37,10 @@ class PartitionMaintainer:
         self._emit = emit
 
     async def run(self) -> None:
-        """Run until canceled. Raises `StoreUnavailable`, except for `StoreBusy`.
+        """Run until canceled. Raises `StoreUnavailable`.
 
-        A step that cannot get its lock waits for the next round, because each try blocks queries that read all
-        partitions. Such a round does not report success.
+        If a step cannot get its lock (`StoreBusy`), it is retried in the next iteration, and the current iteration does
+        not report success. Retrying immediately would repeatedly block queries that read all partitions.
         """
         while True:
             created = await self._unless_busy(self._store.ensure_partitions(DAYS_AHEAD))

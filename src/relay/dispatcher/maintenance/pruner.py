@@ -22,8 +22,8 @@ SECRET_BATCH = 200
 SECRET_GRACE_SECONDS = 3600.0
 """How long an unused secret is kept, so that processes with cached configuration can finish using it."""
 IDLE_TO_WORK_RATIO = 2.0
-"""After deleting a batch of a pruned day's receipts and deliveries, pause for this multiple of the time that the batch
-took.
+"""Length of the pause after deleting a batch of old receipts and deliveries, as a multiple of the time that the
+deletion took.
 """
 
 
@@ -40,7 +40,7 @@ class Pruner:
     async def run(self) -> None:
         """Run until canceled. Raises `StoreUnavailable`.
 
-        `StoreBusy` during the hourly steps is not raised. They are retried a minute later.
+        If an hourly retention step fails with `StoreBusy`, the steps are retried a minute later instead of raising.
         """
         due = self._runtime.monotonic()
         while True:
@@ -59,7 +59,7 @@ class Pruner:
                 return
 
     async def _apply_retention(self) -> bool:
-        """Run the hourly steps. Return whether all of them completed without lock contention."""
+        """Run the hourly retention steps. Return whether all of them completed without lock contention."""
         completed = True
         for step in (self._expire_dead_letters, self._prune_journal, self._sweep, self._delete_secrets):
             try:

@@ -1,7 +1,8 @@
-"""Measure the queue for the gauges, in one process at a time.
+"""Collect the delivery queue's gauge metrics.
 
-Only the holder of the reporting lock reports, so a sum across instances counts each row once. It also stores the age of
-the oldest open receipts and the number of new dead letters, for the health signals.
+Only the process that holds the reporting lock reports them, so summing across instances counts each row once. That
+process also stores two inputs to the health signals: the age of the oldest open receipts and the number of new dead
+letters.
 """
 
 from __future__ import annotations

@@ -1,7 +1,8 @@
 """Requeue deliveries whose lease has expired, and dead-letter the pending deliveries of removed endpoints.
 
-An expired lease is reaped within `INTERVAL_SECONDS`, even without traffic. While an old snapshot is open, each query
-must skip the dead rows of every delivery since then, and the interval grows up to `MAX_INTERVAL_SECONDS`.
+An expired lease is normally reaped within `INTERVAL_SECONDS`, even without traffic. A long-running transaction prevents
+PostgreSQL from vacuuming dead rows, which slows the reaper's queries. The interval then grows, up to
+`MAX_INTERVAL_SECONDS`.
 """
 
 from __future__ import annotations
@@ -66,7 +67,11 @@ class Reaper:
         return reaped
 
     async def _reap_one(self) -> int:
-        """Reap one delivery. Omit its attempt record if that is rejected, so that it cannot block the others."""
+        """Reap one delivery.
+
+        If the database rejects the attempt record, reap the delivery without it, so that other deliveries are not
+        blocked.
+        """
         try:
             return await self._queue.reap(batch=1)
         except WriteRejected:

@@ -1,4 +1,4 @@
-"""Roll up per-minute signal statistics into daily rows, and delete expired rows of both kinds.
+"""Roll up per-minute health statistics into daily rows, and delete expired per-minute and daily rows.
 
 The rollup runs at startup and then hourly. It shares a connection with the pruner but is a separate loop, so that its
 failures do not stop retention.
@@ -11,10 +11,10 @@ from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded
 from relay.store.history.signal_rollup import SignalRollup
 
 INTERVAL_SECONDS = 60.0
-"""Interval between success reports. A loop that reports rarely appears stalled."""
+"""Interval at which the loop reports success. A longer interval would make the loop look stalled to monitoring."""
 ROLLUP_INTERVAL_SECONDS = 3600.0
-"""Interval between rollups. Finding the days to roll up counts every tenant's per-minute rows, which is too expensive
-to do each minute.
+"""Interval between rollups. Each rollup counts every tenant's per-minute rows, which is too expensive to do every
+minute.
 """
 BATCH = 1000
 """Maximum number of per-minute rows, and of daily rows, to delete at once."""

@@ -1,7 +1,7 @@
-"""Admit claimed deliveries for sending.
+"""Check whether claimed deliveries may be sent, and queue (admit) those that may.
 
-A delivery is admitted if its event has reached the quorum and its endpoint is usable. Every other delivery in the claim
-is released unsent, even after an exception.
+A delivery is admitted if its event is replicated to a quorum of servers and its endpoint is usable. The leases of all
+other claimed deliveries are released, even if an exception occurs.
 """
 
 from __future__ import annotations
@@ -92,7 +92,7 @@ class Admission:
         await self._quorum_check.refresh()
 
     def release_claim(self, claim: Claim) -> None:
-        """Release a whole claim because the process is stopping."""
+        """Release all deliveries in a claim without sending them, because the process is stopping."""
         self._release(claim.deliveries, HandBackReason.DRAINING, 0.0)
 
     def _release(self, deliveries: Sequence[ClaimedDelivery], reason: HandBackReason, delay_seconds: float) -> None:

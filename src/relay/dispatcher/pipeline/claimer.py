@@ -1,7 +1,8 @@
-"""Claim due deliveries, slightly ahead of the capacity to send them.
+"""Claim due deliveries shortly before send slots become free.
 
-The claimer keeps the round-robin cursor over endpoints and paces the claims. It claims only after a notification, a
-freed slot, a due time or the poll interval, so an idle dispatcher claims once per poll.
+The claimer visits endpoints in round-robin order and limits how often claims run. It wakes up when a notification
+arrives, a slot is freed, a delivery becomes due or the poll interval passes. An idle dispatcher therefore runs one
+claim per poll interval.
 """
 
 from __future__ import annotations
@@ -29,26 +30,28 @@ from relay.domain.telemetry.events import (
 from relay.store.queue.deliveries import FIRST_ENDPOINT, Allowance, Claim, Queue
 
 PACE_SECONDS = 0.010
-"""Minimum time from a partial claim to the next claim.
+"""Minimum time between a claim that did not fill its batch and the next claim.
 
-Under load, this merges many notifications into large claims. An event in an idle system is not delayed.
+Under load, this pause lets one large claim serve many notifications. It does not delay an event in an idle system.
 """
 
 
 CONTENDED_SECONDS = 0.003
-"""The pause used instead of `PACE_SECONDS` when another dispatcher's claim had an endpoint locked. Such a lock lasts a
-few milliseconds.
+"""The pause used instead of `PACE_SECONDS` when a claim skipped an endpoint that another dispatcher had locked. Such a
+lock lasts only a few milliseconds.
 """
 
 
 SLOW_SECONDS, SLOW_SECONDS_PER_ROW = 0.030, 0.000_150
 """A claim is slow if it takes longer than `SLOW_SECONDS` plus `SLOW_SECONDS_PER_ROW` for each claimed row.
 
-A slow claim is skipping dead rows that cannot be vacuumed, because some transaction holds an old snapshot. The
-following claims use the narrow scan, which reads only a recent part of each endpoint's queue. A full (wide) scan locks
-its endpoints against other processes, so wide scans are limited to a fortieth of the time. That limit is calculated
-from the shorter of the last two wide scans, because a single slow scan usually means that the process or the database
-stalled, which is also when rows arrive late.
+Claims become slow when a long-running transaction prevents PostgreSQL from vacuuming dead rows. After a slow claim, the
+claimer temporarily switches to a "narrow" scan, which reads only the recent part of each endpoint's queue. A full
+("wide") scan locks other processes out of its endpoints, so full scans may use only a fortieth of the time.
+
+The time until the next full scan is based on the faster of the last two. A single slow scan usually means that the
+process or the database stalled. Rows also arrive late after a stall, so the next full scan should not be postponed for
+long.
 """
 NARROW_SECONDS, NARROW_TO_WIDE_RATIO = 2.0, 40.0
 
@@ -138,9 +141,9 @@ class Claimer:
         return len(await self._queue.unknown_ids(announced))
 
     async def mark_blocked(self, after: UUID) -> None:
-        """Record the blocked endpoints after `after` that have due deliveries, without claiming any.
+        """Record which endpoints are blocked while they have due deliveries, without claiming anything.
 
-        Raises `StoreUnavailable`.
+        Only endpoints with an id greater than `after` are checked. Raises `StoreUnavailable`.
         """
         self._emit_blocked(
             await self._queue.claim_due(
@@ -153,9 +156,10 @@ class Claimer:
         )
 
     def _all_queues_empty(self, claim: Claim) -> bool:
-        """Return whether every endpoint was found empty since the last nonempty claim or idle wait.
+        """Return whether every endpoint's queue has been found empty since the claimer last claimed a delivery or
+        slept.
 
-        An endpoint that another dispatcher was claiming from does not count as empty.
+        A queue that another dispatcher had locked does not count as empty.
         """
         if claim.deliveries or claim.contended:
             self._empty_rounds = 0
@@ -169,7 +173,11 @@ class Claimer:
         return True
 
     async def _shielded_claim(self, announced: Sequence[UUID] | None) -> Claim:
-        """Run a claim. If canceled, let it finish and release its leases, which nothing else knows about."""
+        """Run a claim, shielded from cancellation.
+
+        If the caller is canceled, wait for the claim to finish and release its leases. No other code could release
+        them.
+        """
         task = asyncio.ensure_future(self._claim(announced))
         try:
             return await asyncio.shield(task)
@@ -214,9 +222,9 @@ class Claimer:
     async def _wait_for_work(self) -> None:
         """Sleep until a delivery may be due.
 
-        Deliveries that are due but were not claimed, such as locked rows, are retried after `PACE_SECONDS`. While
-        claims scan only part of each queue (the narrow scan), such retries could stay empty for a long time, so wait
-        for the poll interval instead.
+        If a due delivery could not be claimed, for example because its row was locked, wake up after `PACE_SECONDS`.
+        While claims scan only the recent part of each queue, wait for the poll interval instead. Such a scan may keep
+        missing the delivery, so quick retries would be wasted.
         """
         if self._use_narrow_scan:
             await self._wakeup.wait(self._config.poll_seconds)
@@ -226,7 +234,7 @@ class Claimer:
         await self._wakeup.wait(poll if seconds is None else min(max(seconds, PACE_SECONDS), poll))
 
     async def pace(self, requested_at: float, claim: Claim) -> None:
-        """Wait for the minimum interval after a partial claim."""
+        """Wait for the minimum interval after a claim that did not fill its batch."""
         seconds = CONTENDED_SECONDS if claim.contended else PACE_SECONDS
         remaining = requested_at + seconds - self._runtime.monotonic()
         if remaining > 0:

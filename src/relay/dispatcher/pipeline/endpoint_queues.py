@@ -1,9 +1,10 @@
 """Track each endpoint's in-flight deliveries and its adaptive concurrency limit (its "window") in this process.
 
-As in TCP slow start, a window starts small, grows with each response and shrinks with each failure. It is capped by the
-endpoint's `max_in_flight` and by half of the process's slots. An endpoint is "suspect" if its last attempt got no
-response or it has not responded for a while. Suspect endpoints share half of the slots, so the other half stays
-available to healthy endpoints however many hang.
+As in TCP slow start, the limit starts small, grows with each response and shrinks with each failure. It cannot exceed
+the endpoint's `max_in_flight` or half of the process's slots.
+
+An endpoint is "suspect" if its last attempt got no response or it has not responded for a while. Suspect endpoints
+share half of the slots. The other half stays available to healthy endpoints, no matter how many endpoints hang.
 """
 
 from __future__ import annotations
@@ -39,8 +40,9 @@ class EndpointQueue:
     """One endpoint's concurrency state in this process.
 
     `window` is the current concurrency limit. `last_activity_at` is when a send last finished, or when the endpoint
-    stopped being idle. `full_since` is None while a slot is free. `limited` is whether the last acquired slot reached
-    the limit; the limit grows only in that case. `peak` is the highest number of deliveries in flight so far.
+    stopped being idle. `full_since` is when the endpoint reached its limit, or None while a slot is free. `limited` is
+    whether the most recently admitted delivery took the last free slot. The limit grows only if it did. `peak` is the
+    highest number of deliveries in flight so far.
     """
 
     __slots__ = ("endpoint", "full_since", "in_flight", "last_activity_at", "limited", "peak", "suspect", "window")
@@ -81,7 +83,7 @@ class EndpointQueues:
         return queue
 
     def release(self, queue: EndpointQueue) -> None:
-        """Return a slot."""
+        """Free one of the endpoint's slots."""
         queue.in_flight -= 1
         queue.full_since = None
         if not queue.in_flight:
@@ -91,15 +93,16 @@ class EndpointQueues:
                 self._idle.popitem(last=False)
 
     def mark_suspect(self, endpoints: Collection[UUID]) -> None:
-        """Limit endpoints that the database reports as unresponsive to one send at a time, until they respond."""
+        """Mark endpoints as unresponsive, which limits each to one send at a time until it responds."""
         for endpoint in endpoints:
             if (queue := self._active.get(endpoint)) is not None and not queue.suspect:
                 queue.suspect = queue.limited = True
                 queue.window = 1
 
     def on_response(self, queue: EndpointQueue, now: float, *, is_complete: bool = True) -> None:
-        """Record a response of any status. Raise the concurrency limit by one if the endpoint had reached it and the
-        response is complete.
+        """Record a response of any status.
+
+        If the response is complete and the endpoint had reached its concurrency limit, raise the limit by one.
         """
         queue.suspect = False
         queue.last_activity_at = now
@@ -123,11 +126,14 @@ class EndpointQueues:
         self._paused.add(endpoint)
 
     def resume(self, endpoint: UUID) -> None:
-        """Undo `pause`. Call this once the endpoint's block is stored in the database, which then enforces it."""
+        """Resume claiming for a paused endpoint.
+
+        Call this once the database records the endpoint as blocked. The claim query enforces the block from then on.
+        """
         self._paused.discard(endpoint)
 
     def mark_blocked(self, endpoints: Collection[UUID], now: float) -> None:
-        """Record that the database has blocked these endpoints. Deliveries claimed earlier must not be sent."""
+        """Note that these endpoints are now blocked in the database, so deliveries claimed earlier must not be sent."""
         if endpoints:
             recent = {each: at for each, at in self._blocked_at.items() if now - at < CLAIM_SECONDS}
             self._blocked_at = {**recent, **dict.fromkeys(endpoints, now)}
@@ -137,7 +143,7 @@ class EndpointQueues:
         return bool(self._blocked_at) and self._blocked_at.get(endpoint, -math.inf) >= requested_at
 
     def is_paused(self, endpoint: UUID) -> bool:
-        """Return whether a response has blocked the endpoint and may not be recorded in the database yet."""
+        """Return whether claims for the endpoint are paused until the database records it as blocked."""
         return endpoint in self._paused
 
     def has_capacity(self, endpoint: UUID) -> bool:
@@ -145,9 +151,7 @@ class EndpointQueues:
         return endpoint not in self._paused and (queue is None or queue.in_flight < queue.window)
 
     def effective_window(self, endpoint: UUID) -> int:
-        """Return the endpoint's usable concurrency: its adaptive limit, or its peak number of deliveries in flight if
-        that is lower.
-        """
+        """Return the lower of the endpoint's concurrency limit and its peak number of deliveries in flight."""
         queue = self._active.get(endpoint) or self._idle.get(endpoint)
         return INITIAL_WINDOW if queue is None else min(queue.window, queue.peak)
 

@@ -33,7 +33,9 @@ LOCAL_DELAY_SECONDS = 1.0
 """Delay for a delivery that could not be sent because of a local error."""
 
 LOG_INTERVAL_SECONDS = 10.0
-"""Minimum interval between log lines about local send failures, which recur every second for each delivery."""
+"""Minimum interval between log lines about local send failures. Such a failure can recur every second for each
+delivery.
+"""
 
 ABORTED_DELAY_SECONDS = 30.0
 """Delay for a delivery whose request could not be built. It is long because a bug is likely to recur."""
@@ -42,7 +44,7 @@ CompletedSend = tuple[InFlightDelivery, SendResult]
 
 
 class Executor:
-    """The step between claiming and recording. Set `sender` before the first send."""
+    """Sends claimed deliveries and passes their outcomes to the recorder. Set `sender` before the first send."""
 
     def __init__(
         self,
@@ -68,7 +70,7 @@ class Executor:
 
     def send_ready(self) -> None:
         """Submit waiting deliveries to the sender, up to the process's concurrency limit."""
-        assert self.sender is not None, "the sender is set before anything is claimed"
+        assert self.sender is not None, "the sender must be set before deliveries are claimed"
         # Loop, because an unsendable delivery leaves its slot to the next one.
         while ready := self.in_flight.pop_ready():
             self._send(ready)
@@ -101,7 +103,7 @@ class Executor:
         return request
 
     def _submit(self, requests: list[tuple[InFlightDelivery, OutboundRequest]]) -> None:
-        assert self.sender is not None, "the sender is set before anything is claimed"
+        assert self.sender is not None, "the sender must be set before deliveries are claimed"
         try:
             self.sender.submit(requests)
         except Exception as error:  # noqa: BLE001 - the slots must be freed after any error
@@ -132,7 +134,7 @@ class Executor:
 
     def _handle_result(self, delivery: InFlightDelivery, result: SendResult, now: datetime) -> None:
         claimed, endpoint = delivery.claimed, delivery.endpoint
-        assert delivery.started_at is not None, "only started deliveries have results"
+        assert delivery.started_at is not None, "received a result for a delivery that was never started"
         result = endpoint.prepared.read(result)
         decision = decide(
             result,

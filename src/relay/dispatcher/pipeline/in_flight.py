@@ -1,7 +1,8 @@
-"""Track the deliveries that this process holds from claim to response, and their concurrency slots.
+"""Track this process's deliveries and their concurrency slots, from claim to response.
 
-A delivery takes an endpoint slot when it is admitted and a process slot when it starts. `finish` frees both and is
-idempotent. Nothing else changes the counts, so they always match the deliveries held.
+A delivery takes one of its endpoint's slots when it is admitted, and one of the process's slots when its send starts.
+`finish` frees both and is idempotent. Nothing else changes the slot counts, so they always match the tracked
+deliveries.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
 """Prevent sending events that a failover could still lose.
 
-A delivery is sent only after a check of the standbys, before or after its claim, has shown its event on a quorum of
-servers. If the confirmation came so late that the gateway may have voided the event, the delivery must also still have
-its lease token.
+A delivery is sent only after a replication check has shown that its event is on a quorum of servers. The check may run
+before or after the claim. The gateway cancels (voids) events that are not replicated in time, so after a late
+confirmation the dispatcher also verifies that it still holds the delivery's lease.
 
 Events older than the last confirmation need no new check. A backlog therefore adds no cost, and confirmed events are
 still delivered while the quorum is unavailable.
@@ -68,8 +68,8 @@ class QuorumCheck:
     async def refresh(self) -> None:
         """Check replication progress while there is nothing to claim. Raises `StoreUnavailable`.
 
-        If an endpoint is at its concurrency limit, its new deliveries are claimed later, possibly after the quorum is
-        lost. Checking now lets this dispatcher learn that their events were confirmed, so it can still send them then.
+        Deliveries to an endpoint at its concurrency limit may not be claimed until after the quorum is lost. This check
+        records that their events are already replicated, so that they can still be sent.
         """
         if self._quorum > 1:
             status = await self._queue.replication_status()
@@ -83,7 +83,10 @@ class QuorumCheck:
         return set(await self._queue.still_held([(each.id, each.lease_token) for each in deliveries]))
 
     async def _wait_for_quorum(self) -> bool:
-        """Return whether everything committed so far reaches the quorum in time. Do not wait if the quorum is lost."""
+        """Wait for everything committed so far to reach the quorum, and return whether it did so in time.
+
+        Do not wait if the quorum is already known to be lost.
+        """
         started = self._runtime.monotonic()
         deadline = started + self._timeout if self._unconfirmed is None else started
         if self._unconfirmed is not None and self._confirms(
@@ -104,7 +107,9 @@ class QuorumCheck:
         return True
 
     def _confirms(self, status: ReplicationStatus, first: ReplicationStatus) -> bool:
-        """Return whether `status` confirms the WAL position of `first` on the same server."""
+        """Return whether `status` comes from the same server as `first` and shows a quorum at the WAL position of
+        `first`.
+        """
         return status.confirms(self._quorum) and status.horizon.numbering == first.horizon.numbering
 
     def _mark_confirmed(self, confirmed: ReplicationStatus) -> None:

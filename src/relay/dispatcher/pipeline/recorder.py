@@ -1,8 +1,8 @@
 """Write attempt outcomes to the database in batches, and emit telemetry for them.
 
-One batch is written at a time, and outcomes that arrive meanwhile join the next. An outcome stays buffered until it is
-written, or until the database rejects even its minimal form. A crash of the loop or a lost connection therefore repeats
-a batch and never drops one.
+One batch is written at a time, and outcomes that arrive meanwhile join the next batch. An outcome stays buffered until
+it is written. It is dropped only if the database rejects it even without its response details. If the loop crashes or
+loses its connection, the batch is written again.
 """
 
 from __future__ import annotations
@@ -62,14 +62,14 @@ PACE_SECONDS = 0.010
 """Minimum time between the starts of two small batches."""
 
 SMALL_BATCH = 100
-"""Batches below this size wait for `PACE_SECONDS`."""
+"""A batch with fewer outcomes than this is delayed by up to `PACE_SECONDS`."""
 
 MAX_DETAIL_LENGTH = 500
 """Maximum number of characters stored from an error message."""
 
 
 class PendingOutcome(NamedTuple):
-    """A classified attempt that has not been written yet. It is a tuple because one is created per delivery.
+    """A classified attempt that has not been written yet. A tuple is used because it is cheap to create.
 
     `accepted_at` and `finished_at` are monotonic times. `accepted_at` is derived from the event's age on the database's
     clock, so this machine's wall clock does not affect it.
@@ -148,7 +148,7 @@ class Recorder:
         self._signal_work()
 
     async def run(self) -> None:
-        """Write until canceled. Raises `StoreUnavailable`, which loses no buffered outcomes."""
+        """Write outcomes until canceled. Raises `StoreUnavailable`, in which case unwritten outcomes stay buffered."""
         while True:
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(self._quiet_seconds):
@@ -281,7 +281,7 @@ class Recorder:
         disable_reasons: dict[UUID, str] = {}
         for outcome in filter(_blocks_endpoint, batch):
             feedback, endpoint = outcome.decision.endpoint_feedback, outcome.record.endpoint_id
-            assert feedback is not None, "only endpoint feedback blocks an endpoint"
+            assert feedback is not None, "an endpoint cannot be blocked without endpoint feedback"
             hold_seconds[endpoint] = max(
                 hold_seconds.get(endpoint, 0.0), math.inf if feedback.disable else feedback.hold_seconds
             )
@@ -404,13 +404,13 @@ def _transition(decision: Decision) -> tuple[DeliveryTransition, float, DeadReas
         case MoveToDeadLetters(dead_reason=reason):
             return DeliveryTransition.BURY, 0.0, reason
         case HandBack():
-            raise AssertionError("a release is not an attempt")
+            raise AssertionError("a lease release cannot be recorded as an attempt")
         case verdict:
             assert_never(verdict)
 
 
 def _failure_reason(result: SendResult, decision: Decision) -> str:
-    """Describe why the attempt was not an ack. For a permanent rejection, include a summary of the response body."""
+    """Describe why the attempt was not acknowledged. For a permanent rejection, summarize the response body too."""
     status = str(result.status_code) if result.status_code is not None else str(result.error_class or "not sent")
     detail = f": {result.detail}" if result.detail else f" ({decision.reason})"
     if isinstance(decision.verdict, MoveToDeadLetters) and decision.reason is OutcomeReason.REJECTED:

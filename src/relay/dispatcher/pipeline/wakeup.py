@@ -1,6 +1,6 @@
-"""Wake the claimer for a notification, a freed slot or a known due time.
+"""Wake the claimer when a notification arrives, a slot is freed or a delivery becomes due.
 
-A notification between two waits is not lost.
+A notification that arrives while the claimer is not waiting is kept for its next wait.
 """
 
 from __future__ import annotations

@@ -1,8 +1,10 @@
-"""Group commit: events that arrive during one append share the next.
+"""Append events to the journal using group commit.
 
-One append runs at a time. Appended groups wait for the quorum concurrently with the next append. A queued event is
-appended even if its client disconnects. Each request gets exactly one outcome, after the append and, if required, the
-quorum's confirmation. If the database rejects one event, only that event fails.
+One append runs at a time. Events that arrive in the meantime are written together, as a group, by the next append. The
+next append can start while earlier groups are still waiting for the quorum.
+
+A queued event is appended even if its client disconnects. Each request gets exactly one outcome, after the append and,
+if required, the quorum's confirmation. If the database rejects one event, only that event fails.
 """
 
 from __future__ import annotations
@@ -47,15 +49,19 @@ rejected immediately.
 """
 
 RETRY_WINDOW_SECONDS = 5.0
-"""How long an event is retried after routing changes, lock contention or the database's rejection of its append."""
+"""How long to keep retrying an event whose append failed because of a routing change, lock contention or a rejected
+write.
+"""
 
 APPEND_SECONDS = 4.0
-"""Timeout for one append or one read of the routing rules. Open their connection pool with this timeout."""
+"""Timeout for one append or one read of the routing rules. The connection pool for these queries must use this timeout.
+"""
 
 RESPONSE_TIMEOUT_SECONDS = 5.0
 """Maximum time that a client waits for a response while the database hangs.
 
-After a failed append, queued requests also fail if one more append timeout would take them past this limit.
+After a failed append, a queued request fails immediately if waiting for another append to time out would exceed this
+limit.
 """
 
 MIN_BACKOFF_SECONDS = 0.01
@@ -90,17 +96,17 @@ UNSTORABLE = Problem(
 logger = logging.getLogger(__name__)
 
 BUSY_REQUESTS = 4
-"""An append that serves this many requests indicates load."""
+"""The gateway is considered under load when one append serves at least this many requests."""
 
 MAX_DELAY_SECONDS = 0.01
 
 
 class AppendPacer:
-    """The pacing state of one process. Times are monotonic seconds.
+    """Delays appends under load, so that each one writes more events. Times are monotonic seconds.
 
-    Delay the next append under load, so that more events share it. Each append has a fixed cost for the round trip,
-    commit and locks, about equal to the cost of fifteen events. Under load, the next append waits as long as the last
-    one took, up to `MAX_DELAY_SECONDS`, so a busier machine does fewer appends. Under light load there is no delay.
+    Each append has a fixed cost for the round trip, commit and locks, about equal to the cost of fifteen events. Under
+    load, the next append waits as long as the last one took, up to `MAX_DELAY_SECONDS`, so a busier machine does fewer
+    appends. Under light load there is no delay.
     """
 
     def __init__(self, longest_seconds: float = MAX_DELAY_SECONDS) -> None:
@@ -118,7 +124,7 @@ class AppendPacer:
 
 @dataclass(frozen=True, slots=True)
 class AppendTuning:
-    """The appender's size and time limits. The constants that supply the defaults explain each one."""
+    """The appender's size and time limits. See the default constants for the meaning of each field."""
 
     waiting_bytes: int = MAX_WAITING_BYTES
     redone_seconds: float = RETRY_WINDOW_SECONDS
@@ -172,7 +178,7 @@ class Appender:
         self._lock_failures = 0
 
     def submit(self, submission: Submission) -> None:
-        """Queue an event, or reject it immediately. Its `outcome` receives the result.
+        """Queue an event, or reject it immediately. The result is set on `submission.outcome`.
 
         The event is appended even if the caller stops waiting.
         """
@@ -314,7 +320,7 @@ class Appender:
             self._confirm(group, appended)
 
     def _confirm(self, group: AppendGroup, appended: Sequence[Appended]) -> None:
-        """Respond to the appended events now, or after the quorum confirms them if standbys are required."""
+        """Respond to the requests for the appended events. If standbys are required, wait for the quorum first."""
         if self._barrier.standbys_needed:
             self._confirmer.submit(group, appended)
         else:
@@ -336,7 +342,7 @@ class Appender:
         self._ensure_running()
 
     def _reject_waiting(self) -> None:
-        """Reject the whole queue while the quorum is unavailable. Anything written now would have to be voided."""
+        """Reject all queued events while there is no quorum. If written now, they would have to be canceled."""
         waiting = self._queue.take(len(self._queue))
         self._emit(QuorumFailed(len(waiting)))
         _resolve_all(waiting, QUORUM_UNAVAILABLE)
@@ -348,11 +354,11 @@ class Appender:
         _resolve_all([each for each in submissions if each.accepted_at <= accepted_after], problem)
 
     def _bisect(self, group: AppendGroup, error: WriteRejected) -> None:
-        """Isolate the event that the database rejects by retrying its group in halves.
+        """Find the event that the database rejects by splitting the failed append in half and retrying each half.
 
-        One bad event among n costs about 2 log n appends, and n bad events cost 2n. The usual retry window applies. An
-        event that is rejected alone fails. Other requests with its idempotency key are retried, because their content
-        may differ.
+        Finding one bad event among n takes about 2 log n appends, and n bad events take 2n. Retries stop after
+        `RETRY_WINDOW_SECONDS`. An event fails once the database rejects it on its own. Other requests with the same
+        idempotency key are retried, because their content may differ.
         """
         suspects = group.submissions
         if len(group.members) == 1:
@@ -366,7 +372,7 @@ class Appender:
         self._retry_or_fail(suspects, OVERLOADED)
 
     def _abandon(self, group: AppendGroup | None) -> None:
-        """Fail everything left when the drain times out. The group being appended may or may not be durable."""
+        """Fail all remaining events when the drain times out. Those being appended may or may not have been stored."""
         in_progress = () if group is None else group.submissions
         waiting = self._queue.take(len(self._queue))
         self._abandoned += len(in_progress) + len(waiting)

@@ -1,8 +1,8 @@
-"""Wait for the quorum to confirm appended groups of events, and void (cancel) those that it does not confirm in time.
+"""Wait for a quorum of servers to confirm appended events, and void (cancel) events that are not confirmed in time.
 
-Each event ends in one of three states. A confirmed event gets a 202. A voided event is never delivered unless it is
-sent again with its idempotency key. Otherwise the state is unknown, and the response says that the event may be
-delivered.
+Each event ends up confirmed, voided or in an unknown state. A confirmed event gets a 202. A voided event is never
+delivered unless the client sends it again with the same idempotency key. If the state is unknown, the response says
+that the event may be delivered.
 """
 
 from __future__ import annotations
@@ -66,8 +66,9 @@ logger = logging.getLogger(__name__)
 class ConfirmationResult:
     """The result of waiting for the quorum to confirm the events of one append.
 
-    If the append is not `confirmed`, `void_results` has the result of voiding (canceling) each event that it wrote.
-    `not_voided` has the replayed events that are still valid, or is None if they could not be checked.
+    If `confirmed` is false, `void_results` has the result of voiding (canceling) each event that the append wrote.
+    `not_voided` applies to idempotent replays. It has the ids of the original events that have not been voided, or is
+    None if they could not be checked.
     """
 
     confirmed: bool
@@ -75,7 +76,7 @@ class ConfirmationResult:
     not_voided: set[UUID] | None
 
     def problem_for(self, receipt: UUID, result: AppendResult) -> Problem | None:
-        """Return the error to report for an event, or None if the result of its append is final."""
+        """Return the error to report for an event, or None if the append's result should be reported unchanged."""
         match result:
             case AppendResult.CONFLICT:
                 return None
@@ -97,8 +98,9 @@ class ConfirmationResult:
 
 
 class QuorumConfirmer:
-    """Waits for the quorum to confirm this process's appends, then calls `finish` with the events whose result is
-    final.
+    """Waits for the quorum to confirm this process's appends.
+
+    It then calls `finish` with the events that did not fail for lack of a quorum.
     """
 
     def __init__(
@@ -129,7 +131,7 @@ class QuorumConfirmer:
         return bool(self._tasks)
 
     def submit(self, group: AppendGroup, appended: Sequence[Appended]) -> None:
-        """Wait for the quorum in the background, then resolve the group's submissions."""
+        """Wait for the quorum in the background, then set the outcome of each submission in `group`."""
         task = asyncio.create_task(self._confirm(group, appended), name="confirm")
         requests, size = len(group.submissions), sum([len(each.envelope.payload) for each in group.submissions])
         self.waiting += requests
@@ -183,9 +185,9 @@ class QuorumConfirmer:
         )
 
     async def _not_voided(self, appended: Sequence[Appended]) -> set[UUID] | None:
-        """Return the replayed events that have not been voided, or None if the check fails.
+        """For idempotent replays, return the ids of the original events that have not been voided (canceled).
 
-        The original request may have been voided while this group was waiting.
+        An original event can be voided while its replay waits for the quorum. Return None if the check fails.
         """
         replayed = {each.earlier for each in appended if each.result is AppendResult.REPLAYED and each.earlier}
         if not replayed:

@@ -1,8 +1,10 @@
-"""Form the group of events for one append, and derive each request's outcome. This module does no I/O.
+"""Choose the events to write together in one append, and derive each request's outcome. This module does no I/O.
 
-An append requires distinct idempotency keys, so a request that repeats a key in the group follows the first one's
-result. An event for one specific endpoint is not appended if that endpoint has been removed. It would become an
-unrouted dead letter, and a re-drive would send it to other endpoints.
+The idempotency keys in one append must be distinct. If several requests share a key, only the first is appended, and
+its result determines the outcome of the others.
+
+An event addressed to one specific endpoint is not appended if that endpoint has been removed. Otherwise it would become
+an unrouted dead letter, and a re-drive would send it to other endpoints.
 """
 
 from __future__ import annotations
@@ -21,16 +23,16 @@ from relay.web.auth.caller import Caller
 from relay.web.problems import ErrorCode, Problem
 
 MAX_ROWS = 2_000
-"""Maximum deliveries per append. An unrouted event counts as one. Larger groups only add latency."""
+"""Maximum deliveries per append. An unrouted event counts as one delivery. Larger appends would only add latency."""
 
 MAX_BYTES = 8 * 1024 * 1024
 """Maximum payload bytes per append."""
 
 MAX_BATCH_ROWS = 20_000
 MAX_BATCH_BYTES = 32 * 1024 * 1024
-"""The higher limits on deliveries and payload bytes per append that apply within one batch request.
+"""Limits on deliveries and payload bytes for an append that contains a batch request.
 
-A batch request is split across appends only if it exceeds one of these limits.
+These limits are higher than the normal ones. A batch request is split across appends only if it exceeds one of them.
 """
 
 KEY_REUSED = Problem(
@@ -43,14 +45,16 @@ NO_ENDPOINT = Problem(ErrorCode.NOT_FOUND, "The endpoint no longer exists.")
 Entropy = Callable[[int], bytes]
 
 RecheckCaller = Callable[[Caller], Problem | None]
-"""A function that returns why the current credentials reject an already authenticated caller, or None."""
+"""A function that checks an authenticated caller against the current credentials. It returns the error, or None if the
+caller is still valid.
+"""
 
 
 class GroupMember(NamedTuple):
-    """One event in the group that an append writes. This class is a tuple because tuples are cheap to create.
+    """One event in an append. A tuple is used because it is cheap to create.
 
-    `head` and `tail` are the response body before and after the journal position. `followers` are later requests with
-    the same idempotency key, in arrival order.
+    `head` and `tail` are the parts of the response body before and after the journal position. `followers` are later
+    requests with the same idempotency key, in arrival order.
     """
 
     submission: Submission
@@ -141,10 +145,11 @@ def take_group(
 
 
 def outcomes(member: GroupMember, appended: Appended) -> Iterator[tuple[Submission, SubmissionOutcome | None]]:
-    """Yield each request that waits for this event with its outcome, or with None if it must be appended separately.
+    """Yield a (submission, outcome) pair for each request that is waiting for this event.
 
-    None is yielded when the first request conflicts with a stored idempotency key and a later request with that key has
-    different content. The later request may still match the stored one.
+    An outcome of None means that the request must be appended separately. This happens when the first request conflicts
+    with a stored idempotency key and a later request with that key has different content. The later request may still
+    match the stored event.
     """
     leader = member.submission
     body: bytes | None

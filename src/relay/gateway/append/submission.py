@@ -1,7 +1,7 @@
 """Events waiting to be appended to the journal, their outcomes, and their queue.
 
-Code that takes a submission from the queue must resolve it or put it back. A client that disconnects does not affect
-its event.
+Code that takes a submission from the queue must set its outcome or put it back. An event stays queued even if its
+client disconnects.
 """
 
 from __future__ import annotations
@@ -47,7 +47,7 @@ class Validated(NamedTuple):
 
 
 NOT_VALIDATED = Validated(None, None)
-"""The result for events that Relay generates itself."""
+"""The validation result for events that Relay generates itself, which are not validated."""
 
 
 def _future() -> asyncio.Future[SubmissionOutcome]:
@@ -58,10 +58,12 @@ def _future() -> asyncio.Future[SubmissionOutcome]:
 class Submission:
     """A validated event and its pending outcome.
 
-    `key` and `fingerprint` are None without an idempotency key. `accepted_at` is a monotonic time. `max_group_size` is
-    None until the database rejects the event's group, and halves with each rejection. `batch` is an opaque marker
-    shared by the events of one batch request. `target_endpoint` restricts the event to one endpoint. `catalog_version`
-    is the version of the schema catalog that validated the payload, if any.
+    `key` and `fingerprint` are None without an idempotency key. `accepted_at` is a monotonic time. `max_group_size`
+    limits the number of events in this event's next append. It is None until the database rejects an append that
+    contains the event, and halves with each rejection.
+
+    `batch` is an opaque marker shared by the events of one batch request. `target_endpoint` restricts the event to one
+    endpoint. `catalog_version` is the version of the schema catalog that validated the payload, if any.
     """
 
     envelope: Envelope
@@ -115,7 +117,7 @@ class SubmissionQueue:
         return self.take(sum(1 for _ in takewhile(lambda each: each.accepted_at < cutoff, self._submissions)))
 
     def take_outdated(self, current_version: int) -> list[Submission]:
-        """Remove and return the submissions that were validated against another catalog version."""
+        """Remove and return the submissions that were validated against a different version of the schema catalog."""
         outdated = [
             each
             for each in self._submissions

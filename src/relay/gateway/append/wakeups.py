@@ -1,8 +1,8 @@
 """Notify dispatchers that deliveries are due.
 
-Notifications are sent after the append, one at a time, and coalesced over `MIN_INTERVAL_SECONDS`. Each one wakes
-several processes, and a dispatcher that was just woken claims again after that interval anyway. A failed notification
-only delays deliveries until the next poll.
+Notifications are sent after the append, one at a time, and at most once per `MIN_INTERVAL_SECONDS`. Sending more would
+be wasteful: each one wakes several processes, and a woken dispatcher claims again after that interval anyway. A failed
+notification only delays deliveries until the next poll.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ logger = logging.getLogger(__name__)
 
 
 class DispatcherNotifier:
-    """The sender of one process's dispatcher notifications."""
+    """Sends this process's wakeup notifications to the dispatchers."""
 
     def __init__(self, sender: WakeupSender, runtime: Runtime) -> None:
         self._sender = sender

@@ -76,7 +76,8 @@ _scanner = JSONDecoder(parse_int=str, parse_float=str, strict=False)
 def parse_batch(body: bytes, max_payload_bytes: int) -> list[BatchEvent | Problem]:
     """Return an event or a problem for each element, in order.
 
-    Raises `ProblemError` (`malformed`, `payload_too_large`) unless the body is an array of at most `MAX_EVENTS`.
+    Raises `ProblemError` (`malformed`, `payload_too_large`) unless the body is an array of at most `MAX_EVENTS`
+    elements.
     """
     try:
         decoded, raw = decode_json(_split, body)
@@ -129,7 +130,7 @@ def _parse_event(raw: msgspec.Raw, max_payload_bytes: int) -> BatchEvent | Probl
 
 
 def _parse_with_duplicates(raw: msgspec.Raw) -> _EventFields | Problem:
-    """Parse an element that failed typed decoding. A later duplicate key may override the invalid value."""
+    """Parse an element that failed typed decoding, in case a later duplicate key overrides the invalid value."""
     try:
         members = _untyped.decode(raw)
     except msgspec.ValidationError as error:
@@ -180,10 +181,10 @@ def _slices(raw: Sequence[msgspec.Raw], body: bytes) -> Iterator[bytes]:
 
 
 def _payload_offset(payload: bytes, element: bytes) -> int:
-    """Return the offset of the last `payload` value in an element. Both arguments are valid JSON.
+    """Return the offset of the last `payload` value in an element. Both arguments must be valid JSON.
 
-    The payload is not a number, so it cannot be a prefix of another value. Only the other members are parsed, and they
-    are short unless `payload` is repeated.
+    The payload is found by prefix comparison, which is safe because it is never a number. Only the element's other
+    members are parsed. They are short unless the `payload` key is repeated.
     """
     # Latin-1 maps each byte to one character, so text offsets equal byte offsets.
     text = element.decode("latin-1")
@@ -206,5 +207,8 @@ def _skip_separators(text: str, offset: int) -> int:
 
 
 def _match_end(match: re.Match[Any] | None, offset: int) -> int:
-    """Return the end of the match, or `offset`. A regex is used because a body can have millions of spaces."""
+    """Return the end of the match, or `offset` if there is no match.
+
+    Callers skip whitespace with a regex for speed, because a body can contain millions of spaces.
+    """
     return offset if match is None else match.end()

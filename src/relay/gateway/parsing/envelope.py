@@ -36,7 +36,8 @@ class RequestInfo(NamedTuple):
 class PostedEvent(NamedTuple):
     """One event as the client sent it. `key` is its idempotency key.
 
-    Without an `event_id`, it gets its receipt id with a different prefix, so it can be found without another index.
+    If `event_id` is None, the event id is the receipt id with a different prefix. Lookups by that id then need no extra
+    index.
     """
 
     type: str

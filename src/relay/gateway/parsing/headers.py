@@ -1,7 +1,7 @@
-"""Parse the request headers that ingest uses.
+"""Parse the headers of an ingest request.
 
-A repeated header is combined into a list (RFC 9110, section 5.3) or rejected. One of two conflicting values is never
-chosen silently.
+A repeated header is combined into a list (RFC 9110, section 5.3) or rejected. Relay never silently picks one of two
+conflicting values.
 """
 
 from __future__ import annotations
@@ -51,7 +51,7 @@ _INGEST_HEADERS = frozenset(
 )
 
 MAX_HOPS = 8
-"""An event that has passed through more Relay instances than this is in a loop."""
+"""Maximum number of Relay instances that an event may pass through. More hops indicate a forwarding loop."""
 
 DEFAULT_CONTENT_TYPE = "application/octet-stream"
 
@@ -80,8 +80,8 @@ def read_headers(raw: Iterable[tuple[bytes, bytes]]) -> Headers:
 def read_content_type(headers: Headers) -> str:
     """Return the payload's content type. Raises `ProblemError` (`content_type`).
 
-    Without `Relay-Event-Type`, the type is read from the payload, so it must be UTF-8 JSON. A content encoding is
-    always rejected, because it would have to be forwarded and endpoints may not support it.
+    Without `Relay-Event-Type`, the event type is read from the payload, so the payload must be UTF-8 JSON.
+    `Content-Encoding` is always rejected, because Relay would have to forward it and endpoints may not support it.
     """
     if EVENT_TYPE in headers:
         return read_any_content_type(headers)
@@ -176,7 +176,10 @@ def _opaque_type_error(value: bytes) -> str | None:
 
 
 def _read_tracestate(text: str) -> str:
-    """Return `tracestate`, or "" if it is invalid. To shorten it, drop long members first, then the last ones."""
+    """Return `tracestate`, or "" if it is invalid.
+
+    If the value is too long, drop long list members first, then members from the end.
+    """
     members = [member for part in text.split(",") if (member := part.strip(" \t"))]
     if len(members) > _MAX_STATE_MEMBERS or not all(map(_STATE_MEMBER.fullmatch, members)):
         return ""

@@ -44,7 +44,7 @@ PATH = "/v1/events/batch"
 _PAYLOAD_TYPE = "application/json"
 
 VALIDATION_TIMEOUT_SECONDS = 10.0
-"""Time limit for validating one batch. The remaining events fail with `overloaded`."""
+"""Time limit for validating one batch. Events that are not validated in time fail with `overloaded`."""
 
 _SINGLE_EVENT_HEADERS = {
     IDEMPOTENCY_KEY: "A batch cannot have an Idempotency-Key header. Give each event an `event_id` instead.",
@@ -118,7 +118,7 @@ class BatchHandler(IngestHandler):
         return self._response(outcomes)
 
     async def _validate(self, caller: Caller, posted: Sequence[PostedEvent | Problem]) -> list[Validated | Problem]:
-        """Validate each event against its schema. Earlier problems pass through."""
+        """Validate each event against its schema. Parsing errors in `posted` are returned unchanged."""
         deadline = self._runtime.monotonic() + VALIDATION_TIMEOUT_SECONDS
         validated: list[Validated | Problem] = []
         for each in posted:
@@ -142,16 +142,17 @@ class BatchHandler(IngestHandler):
             if isinstance(result, Problem):
                 prepared.append(result)
                 continue
-            assert isinstance(event, PostedEvent), "an event that failed parsing keeps its problem"
+            assert isinstance(event, PostedEvent), "an event that failed parsing cannot pass validation"
             event_entropy = entropy[index * EVENT_ENTROPY_BYTES : (index + 1) * EVENT_ENTROPY_BYTES]
             prepared.append(build_submission(request, event, result, event_entropy, self._runtime))
         return prepared
 
     def _response(self, outcomes: Sequence[SubmissionOutcome]) -> HttpResponse:
-        """Return one result per event, or fail the whole request in two cases.
+        """Build the response, which normally has one result per event.
 
-        If every event failed with the same server error, clients that check only the status must see it and retry. If
-        the credential has become invalid and no event was accepted, the response is a 401.
+        The whole request fails in two cases. If every event failed with the same server error, that error is returned,
+        so that clients that check only the status code will retry. If the credential has become invalid and no event
+        was accepted, the response is a 401.
         """
         if not any(isinstance(each, Stored | Replayed) for each in outcomes):
             for each in outcomes:

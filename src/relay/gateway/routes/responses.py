@@ -50,7 +50,7 @@ def tail(received_at: datetime, durability: Durability, deliveries: Iterable[tup
 
 
 def target(rule: Rule) -> str:
-    """Return the endpoint's part of a delivery object. It is the same for every event."""
+    """Return the JSON fragment that describes the endpoint in a delivery object. It is the same for every event."""
     return f'"endpoint_id":"{ids.write(ids.ENDPOINT, rule.endpoint_id)}","consumer":{_json_string(rule.consumer)}}}'
 
 

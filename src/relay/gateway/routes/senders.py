@@ -1,6 +1,7 @@
 """Authenticate and authorize ingest requests, and protect signed requests against replay.
 
-This is the only source of an event's tenant and source. A request that is rejected here stores nothing.
+An event's tenant and source are determined only by authentication. Nothing is stored for a request that is rejected
+here.
 """
 
 from __future__ import annotations
@@ -54,7 +55,7 @@ class IngestAuth:
     async def recheck(self, caller: Caller) -> None:
         """Raise `ProblemError` if the caller's credential is no longer valid.
 
-        An append normally makes this check, so call this method for requests that append nothing.
+        Appending an event already includes this check. Call this method only for requests that append nothing.
         """
         try:
             rejection = self.credential_cache.recheck(await self.credential_cache.latest(), caller)

@@ -40,7 +40,7 @@ class RequestTracer:
         self._published: PublishSpan | None = None
 
     def forwarded_context(self, context: Forwarded) -> Forwarded:
-        """Return the client's trace headers with `traceparent` replaced by the publish span's."""
+        """Return the client's trace headers, with `traceparent` changed to refer to the publish span."""
         return (("traceparent", str(self._producer)), *(each for each in context if each[0] != "traceparent"))
 
     def record_publish(self, after: float, until: float, caller: Caller, count: int) -> None:
@@ -49,7 +49,7 @@ class RequestTracer:
 
     def record_event(self, event_type: str, event_id: str, receipt_id: UUID, forwarded: Forwarded) -> None:
         """Add the details of a single event to the publish span."""
-        assert self._published is not None, "the publish is recorded before its event"
+        assert self._published is not None, "record_publish must be called before record_event"
         self._published = self._published._replace(
             event_type=event_type, event_id=event_id, receipt_id=receipt_id, forwarded=forwarded
         )
