@@ -147,13 +147,13 @@ def message_with(*values):
 
 def cancel_at(*values):
     """Return arguments for `start` that cancel it at the first progress line that contains all these values."""
-    give_up = threading.Event()
+    cancel = threading.Event()
 
     def on_progress(line):
         if all(str(value) in line for value in values):
-            give_up.set()
+            cancel.set()
 
-    return {"on_progress": on_progress, "give_up": give_up}
+    return {"on_progress": on_progress, "cancel": cancel}
 
 
 @pytest.fixture
