@@ -65,7 +65,8 @@ async def acknowledger(
 
 async def settled(sender: Acknowledger) -> AckCounts:
     async with asyncio.timeout(TIMEOUT_SECONDS):
-        await sender.wait_until_idle()
+        while sender._tasks:
+            await asyncio.wait(sender._tasks)
     return sender.counts()
 
 

@@ -65,11 +65,6 @@ class Acknowledger:
     def counts(self) -> AckCounts:
         return AckCounts(len(self._tasks), self._sent, self._failed, self._last_failure)
 
-    async def wait_until_idle(self) -> None:
-        """Wait until every scheduled ack has been sent or has failed."""
-        while self._tasks:
-            await asyncio.wait(self._tasks)
-
     async def close(self) -> None:
         """Cancel pending acks and close the connections."""
         tasks = tuple(self._tasks)
