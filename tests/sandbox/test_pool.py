@@ -35,7 +35,7 @@ async def validator_pool(request: pytest.FixtureRequest) -> AsyncIterator[Valida
 
 
 def with_limits(**limits: float) -> pytest.MarkDecorator:
-    return pytest.mark.parametrize("judge", [limits], indirect=True)
+    return pytest.mark.parametrize("validator_pool", [limits], indirect=True)
 
 
 def pid_of(validator_pool: ValidatorPool) -> int:

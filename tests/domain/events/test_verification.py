@@ -25,7 +25,7 @@ from scripts.docs.violations_table import reference
 VIOLATIONS = st.builds(
     Violation,
     kind=st.sampled_from(ViolationKind),
-    place=st.text(max_size=3),
+    location=st.text(max_size=3),
     count=st.integers(1, 5),
     deliveries=st.integers(0, 5),
 )
