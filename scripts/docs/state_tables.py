@@ -14,9 +14,9 @@ DELIVERY_TRANSITIONS: dict[tuple[DeliveryStatus, DeliveryTransition], DeliverySt
     (DeliveryStatus.IN_FLIGHT, DeliveryTransition.RECEIVE): DeliveryStatus.IN_FLIGHT,
     (DeliveryStatus.IN_FLIGHT, DeliveryTransition.ACK): DeliveryStatus.DELIVERED,
     (DeliveryStatus.IN_FLIGHT, DeliveryTransition.RETRY): DeliveryStatus.PENDING,
-    (DeliveryStatus.IN_FLIGHT, DeliveryTransition.BURY): DeliveryStatus.DEAD,
+    (DeliveryStatus.IN_FLIGHT, DeliveryTransition.DEAD_LETTER): DeliveryStatus.DEAD,
     (DeliveryStatus.IN_FLIGHT, DeliveryTransition.REDRIVE): DeliveryStatus.PENDING,
-    (DeliveryStatus.PENDING, DeliveryTransition.BURY): DeliveryStatus.DEAD,
+    (DeliveryStatus.PENDING, DeliveryTransition.DEAD_LETTER): DeliveryStatus.DEAD,
     # A re-drive can skip the wait for the next retry, or resend a completed delivery.
     (DeliveryStatus.PENDING, DeliveryTransition.REDRIVE): DeliveryStatus.PENDING,
     (DeliveryStatus.DELIVERED, DeliveryTransition.REDRIVE): DeliveryStatus.PENDING,

@@ -102,7 +102,7 @@ class Harness:
 
         `tuning` sets fields of `AppendTuning`. A validator pool that is passed in stays open.
         """
-        tuning = {"redone_seconds": DEADLINE, "void_seconds": DEADLINE, **tuning}
+        tuning = {"retry_window_seconds": DEADLINE, "void_seconds": DEADLINE, **tuning}
         database = await until_available(partial(Database.connect, dsn, name="relay-tests", size=4, timeout=timeout))
         vault, recorder, effective_runtime = vault or Vault([new_key()]), EventRecorder(), runtime or real_runtime()
         endpoints, schemas, own_pool = (

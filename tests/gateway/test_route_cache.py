@@ -99,7 +99,7 @@ async def test_target_endpoint_is_found_despite_stale_cache(harness: Harness) ->
 
 
 async def test_stale_rules_return_503_after_retry_window(database_dsn: str) -> None:
-    async with Harness.start(database_dsn, redone_seconds=0.0) as harness:
+    async with Harness.start(database_dsn, retry_window_seconds=0.0) as harness:
         await harness.gateway.start()
         await harness.subscribe()
         reply = await harness.post()

@@ -115,7 +115,7 @@ async def test_slow_tenant_does_not_block_others(validator_pool: ValidatorPool) 
         await asyncio.wait(rest)
 
 
-@with_limits(watched_questions=2)
+@with_limits(probation_requests=2)
 async def test_slow_tenant_returns_to_main_worker_after_probation(validator_pool: ValidatorPool) -> None:
     assert await validator_pool.validate(OTHER, BOMB, b"{}") == []
     with pytest.raises(ValidationLimitExceeded):
@@ -150,7 +150,7 @@ async def test_concurrent_requests_get_their_own_results(validator_pool: Validat
     assert [not errors for errors in await asyncio.gather(*requests)] == [n < 7 for n in range(60)]
 
 
-@with_limits(most_waiting=2)
+@with_limits(max_waiting=2)
 async def test_too_many_waiters_are_rejected(validator_pool: ValidatorPool) -> None:
     results = await asyncio.gather(
         *(validator_pool.validate(TENANT, b"{}", b"1") for _ in range(3)), return_exceptions=True

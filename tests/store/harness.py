@@ -39,7 +39,7 @@ OUTCOME_CLASSES = {
     DeliveryTransition.ACK: OutcomeClass.SUCCESS,
     DeliveryTransition.RECEIVE: OutcomeClass.SUCCESS,
     DeliveryTransition.RETRY: OutcomeClass.RETRYABLE,
-    DeliveryTransition.BURY: OutcomeClass.PERMANENT,
+    DeliveryTransition.DEAD_LETTER: OutcomeClass.PERMANENT,
 }
 
 

@@ -81,19 +81,19 @@ async def populate_all_states(world: Harness) -> ReceiptsByState:
     await _add_other_tenant(world)
     await _add_unrouted(world)
     await _add_revived(world, endpoints)
-    both_acked = await _add_with_transitions(world, endpoints, DeliveryTransition.ACK, DeliveryTransition.BURY)
+    both_acked = await _add_with_transitions(world, endpoints, DeliveryTransition.ACK, DeliveryTransition.DEAD_LETTER)
     # An ack also counts for a dead letter.
     assert await AckStore(world.database).acknowledge([AckRequest(TENANT, both_acked, consumer="second")]) != [None]
-    redelivered = await _add_with_transitions(world, endpoints, DeliveryTransition.ACK, DeliveryTransition.BURY)
+    redelivered = await _add_with_transitions(world, endpoints, DeliveryTransition.ACK, DeliveryTransition.DEAD_LETTER)
     await redrive(world, redelivered)
     await _deliver(world)
-    given_up = await _add_with_transitions(world, endpoints, DeliveryTransition.ACK, DeliveryTransition.BURY)
+    given_up = await _add_with_transitions(world, endpoints, DeliveryTransition.ACK, DeliveryTransition.DEAD_LETTER)
     await discard(world)
     return ReceiptsByState(
         delivered=both_acked,
         redelivered=redelivered,
         given_up=given_up,
-        dead=await _add_with_transitions(world, endpoints, DeliveryTransition.ACK, DeliveryTransition.BURY),
+        dead=await _add_with_transitions(world, endpoints, DeliveryTransition.ACK, DeliveryTransition.DEAD_LETTER),
         awaiting_ack=await _add_with_transitions(world, endpoints, DeliveryTransition.RECEIVE, DeliveryTransition.ACK),
         in_flight=await _add_with_transitions(world, endpoints),
         waiting=await _append(world, endpoints),
@@ -173,7 +173,7 @@ async def _add_with_transitions(world: Harness, endpoints: tuple[UUID, ...], *tr
     """Add an event, claim its deliveries, and apply the transitions in endpoint order."""
     receipt = await _append(world, endpoints)
     claimed = sorted((await world.claim()).deliveries, key=lambda each: endpoints.index(each.endpoint_id))
-    dead = {DeliveryTransition.BURY: DeadReason.EXHAUSTED}
+    dead = {DeliveryTransition.DEAD_LETTER: DeadReason.EXHAUSTED}
     await world.record(
         *(
             attempt(each, transition, dead=dead.get(transition))

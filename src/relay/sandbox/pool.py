@@ -90,9 +90,9 @@ class AcceptedSchema:
 class ValidatorLimits:
     """The queue and time limits for schema validation. See the default constants for the meaning of each field."""
 
-    most_waiting: int = MAX_WAITING
+    max_waiting: int = MAX_WAITING
     long_seconds: float = SLOW_SECONDS
-    watched_questions: int = PROBATION_REQUESTS
+    probation_requests: int = PROBATION_REQUESTS
     waiting_seconds: float = QUEUE_TIMEOUT_SECONDS
     answering_seconds: float = RESPONSE_TIMEOUT_SECONDS
 
@@ -143,12 +143,12 @@ class ValidatorPool:
         try:
             response = await validator.call(request)
         except (ValidationLimitExceeded, TimeoutError) as error:
-            self._probation[tenant] = self._limits.watched_questions
+            self._probation[tenant] = self._limits.probation_requests
             if isinstance(error, TimeoutError):
                 raise ProblemError(OVERLOADED) from None
             raise
         if response.seconds > self._limits.long_seconds:
-            self._probation[tenant] = self._limits.watched_questions
+            self._probation[tenant] = self._limits.probation_requests
         elif tenant in self._probation:
             self._probation[tenant] -= 1
             if not self._probation[tenant]:
@@ -178,7 +178,7 @@ class _ValidatorProcess:
     @asynccontextmanager
     async def acquire(self, tenant: str) -> AsyncIterator[None]:
         """Reserve the worker for one of the tenant's requests. Raises `ProblemError` (`overloaded`)."""
-        if self._waiting[tenant] >= self._limits.most_waiting:
+        if self._waiting[tenant] >= self._limits.max_waiting:
             raise ProblemError(OVERLOADED)
         self._waiting[tenant] += 1
         try:

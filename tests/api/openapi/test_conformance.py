@@ -117,7 +117,7 @@ async def _seed(harness: Harness) -> dict[str, Sequence[str]]:
 _ATTEMPTS = [
     (DeliveryTransition.ACK, OutcomeClass.SUCCESS, None, 0.0),
     (DeliveryTransition.RETRY, OutcomeClass.RETRYABLE, None, 600.0),
-    (DeliveryTransition.BURY, OutcomeClass.PERMANENT, DeadReason.PERMANENT_FAILURE, 0.0),
+    (DeliveryTransition.DEAD_LETTER, OutcomeClass.PERMANENT, DeadReason.PERMANENT_FAILURE, 0.0),
 ]
 
 

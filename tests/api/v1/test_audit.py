@@ -53,7 +53,10 @@ async def create_dead_letter(harness: Harness) -> Any:
     await harness.create(name="ledger")
     accepted = await harness.post_event()
     await harness.attempt(
-        DeliveryTransition.BURY, OutcomeClass.PERMANENT, status_code=404, dead_reason=DeadReason.PERMANENT_FAILURE
+        DeliveryTransition.DEAD_LETTER,
+        OutcomeClass.PERMANENT,
+        status_code=404,
+        dead_reason=DeadReason.PERMANENT_FAILURE,
     )
     return accepted
 

@@ -65,11 +65,15 @@ async def test_backlog_counts_exclude_discarded_deliveries(harness: Harness) -> 
     endpoint = await harness.create(name="ledger")
     for _ in range(2):
         await post_and_attempt(
-            harness, DeliveryTransition.BURY, OutcomeClass.PERMANENT, DeadReason.PERMANENT_FAILURE, status_code=422
+            harness,
+            DeliveryTransition.DEAD_LETTER,
+            OutcomeClass.PERMANENT,
+            DeadReason.PERMANENT_FAILURE,
+            status_code=422,
         )
     await harness.send("POST", "/v1/dead-letters/discard", {"consumer": "ledger"})
     await post_and_attempt(
-        harness, DeliveryTransition.BURY, OutcomeClass.PERMANENT, DeadReason.PERMANENT_FAILURE, status_code=422
+        harness, DeliveryTransition.DEAD_LETTER, OutcomeClass.PERMANENT, DeadReason.PERMANENT_FAILURE, status_code=422
     )
     await post_and_attempt(harness, DeliveryTransition.RETRY, OutcomeClass.RETRYABLE)
     await harness.post_event()
@@ -101,7 +105,7 @@ async def test_rates_use_only_recent_attempts(harness: Harness) -> None:
     """The success rate reflects recent attempts, however many dead letters there are."""
     endpoint = await harness.create(name="ledger", rate_per_second=100_000, burst=100_000, max_in_flight=256)
     dead = {"dead_reason": DeadReason.PERMANENT_FAILURE, "status_code": 422}
-    await attempt_many(harness, DETAIL_SAMPLE_SIZE + 1, DeliveryTransition.BURY, OutcomeClass.PERMANENT, **dead)
+    await attempt_many(harness, DETAIL_SAMPLE_SIZE + 1, DeliveryTransition.DEAD_LETTER, OutcomeClass.PERMANENT, **dead)
     await attempt_many(harness, DETAIL_SAMPLE_SIZE + 1, DeliveryTransition.ACK, OutcomeClass.SUCCESS)
     found = await health(harness, endpoint)
     assert found["rates"]["attempts"] >= DETAIL_SAMPLE_SIZE

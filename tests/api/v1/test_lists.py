@@ -196,7 +196,9 @@ async def test_deliveries_are_filtered_by_status(harness: Harness) -> None:
     expected["delivered"] = await harness.post_event()
     await harness.attempt(DeliveryTransition.ACK, OutcomeClass.SUCCESS)
     expected["dead"] = await harness.post_event()
-    await harness.attempt(DeliveryTransition.BURY, OutcomeClass.PERMANENT, dead_reason=DeadReason.PERMANENT_FAILURE)
+    await harness.attempt(
+        DeliveryTransition.DEAD_LETTER, OutcomeClass.PERMANENT, dead_reason=DeadReason.PERMANENT_FAILURE
+    )
     expected["in_flight"] = await harness.post_event()
     await harness.claim()
     expected["pending"] = await harness.post_event()

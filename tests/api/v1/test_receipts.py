@@ -161,7 +161,7 @@ async def test_dead_letter_keeps_receipt_open_and_has_reason(harness: Harness) -
     await harness.create(name="ledger")
     accepted = await harness.post_event()
     await harness.attempt(
-        DeliveryTransition.BURY,
+        DeliveryTransition.DEAD_LETTER,
         OutcomeClass.PERMANENT,
         status_code=404,
         dead_reason=DeadReason.PERMANENT_FAILURE,

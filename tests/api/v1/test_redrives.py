@@ -28,7 +28,10 @@ async def dead_letter(harness: Harness) -> Any:
     """Post an event and dead-letter its only delivery."""
     accepted = await harness.post_event()
     await harness.attempt(
-        DeliveryTransition.BURY, OutcomeClass.PERMANENT, status_code=404, dead_reason=DeadReason.PERMANENT_FAILURE
+        DeliveryTransition.DEAD_LETTER,
+        OutcomeClass.PERMANENT,
+        status_code=404,
+        dead_reason=DeadReason.PERMANENT_FAILURE,
     )
     return accepted
 
@@ -132,7 +135,9 @@ async def test_timeline_keeps_history_across_redrives(harness: Harness) -> None:
     accepted = await harness.post_event()
     await harness.create(name="ledger")
     await post(harness, f"/v1/receipts/{accepted['receipt_id']}/redrive")
-    await harness.attempt(DeliveryTransition.BURY, OutcomeClass.PERMANENT, dead_reason=DeadReason.PERMANENT_FAILURE)
+    await harness.attempt(
+        DeliveryTransition.DEAD_LETTER, OutcomeClass.PERMANENT, dead_reason=DeadReason.PERMANENT_FAILURE
+    )
     await post(harness, f"/v1/receipts/{accepted['receipt_id']}/redrive")
     view = await get_receipt(harness, accepted)
     assert [each["generation"] for each in view["deliveries"]] == [1]
@@ -594,7 +599,7 @@ async def test_bulk_change_emits_events_and_wakes_dispatchers(harness: Harness) 
     await post(harness, f"{DEAD_LETTERS}/redrive", {})
     assert harness.recorder.of_type(ReceiptsRedriven) == [ReceiptsRedriven(1)]
     await harness.wakeups.until_sent(sent_before + 1)
-    await harness.attempt(DeliveryTransition.BURY, OutcomeClass.PERMANENT, dead_reason=DeadReason.EXHAUSTED)
+    await harness.attempt(DeliveryTransition.DEAD_LETTER, OutcomeClass.PERMANENT, dead_reason=DeadReason.EXHAUSTED)
     await post(harness, f"{DEAD_LETTERS}/discard", {})
     assert harness.recorder.of_type(ReceiptsClosed) == [ReceiptsClosed(ReceiptOutcome.CLOSED_INCOMPLETE, 1)]
 

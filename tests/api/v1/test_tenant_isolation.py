@@ -135,7 +135,9 @@ async def create_tenants(harness: Harness) -> TwoTenants:
     harness.default_headers[:] = ours
     endpoint = await harness.create(name="ours")
     accepted = await harness.post_event()
-    await harness.attempt(DeliveryTransition.BURY, OutcomeClass.PERMANENT, dead_reason=DeadReason.PERMANENT_FAILURE)
+    await harness.attempt(
+        DeliveryTransition.DEAD_LETTER, OutcomeClass.PERMANENT, dead_reason=DeadReason.PERMANENT_FAILURE
+    )
     schema = await call(
         harness.app, "PUT", "/v1/schemas/our.type/v1", headers=[*ours, ("Content-Type", "application/json")], body=b"{}"
     )

@@ -68,7 +68,7 @@ async def test_group_links_to_its_receipts(harness: ConsoleHarness, browser: Bro
 
 async def test_capped_group_count_has_plus_sign(harness: ConsoleHarness) -> None:
     state = harness.relay.api.state
-    state.deps = replace(state.deps, dead_letters=DeadLetters(harness.relay.database, most_of_a_group=2))
+    state.deps = replace(state.deps, dead_letters=DeadLetters(harness.relay.database, max_per_group=2))
     browser = ConsoleHarness.wrapping(harness.relay).browser()
     await harness.relay.create(name="ledger")
     await harness.relay.post_batch(3)

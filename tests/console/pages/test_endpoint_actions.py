@@ -209,7 +209,7 @@ async def test_test_event_page_shows_status_and_links_to_receipt(harness: Consol
     ("move", "outcome", "reason", "status"),
     [
         (DeliveryTransition.ACK, OutcomeClass.SUCCESS, None, "delivered"),
-        (DeliveryTransition.BURY, OutcomeClass.PERMANENT, DeadReason.PERMANENT_FAILURE, "dead"),
+        (DeliveryTransition.DEAD_LETTER, OutcomeClass.PERMANENT, DeadReason.PERMANENT_FAILURE, "dead"),
     ],
 )
 async def test_finished_test_event_shows_result_and_stops_polling(

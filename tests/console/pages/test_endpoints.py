@@ -74,7 +74,10 @@ async def test_dead_letter_count_links_to_dead_letters(harness: ConsoleHarness, 
     await harness.relay.create(name="led & ger")
     await harness.relay.post_event()
     await harness.relay.attempt(
-        DeliveryTransition.BURY, OutcomeClass.PERMANENT, status_code=422, dead_reason=DeadReason.PERMANENT_FAILURE
+        DeliveryTransition.DEAD_LETTER,
+        OutcomeClass.PERMANENT,
+        status_code=422,
+        dead_reason=DeadReason.PERMANENT_FAILURE,
     )
     assert 'href="/console/dead-letters?consumer=led+%26+ger">1</a>' in (await browser.get(PATH)).markup
 

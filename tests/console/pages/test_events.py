@@ -67,7 +67,7 @@ async def test_each_event_state_has_its_own_label(harness: ConsoleHarness, brows
     await harness.relay.create(name="ledger", event_types=["invoice.*"])
     for move, outcome, reason in [
         (DeliveryTransition.ACK, OutcomeClass.SUCCESS, None),
-        (DeliveryTransition.BURY, OutcomeClass.PERMANENT, DeadReason.PERMANENT_FAILURE),
+        (DeliveryTransition.DEAD_LETTER, OutcomeClass.PERMANENT, DeadReason.PERMANENT_FAILURE),
         (DeliveryTransition.RETRY, OutcomeClass.RETRYABLE, None),
     ]:
         await harness.relay.post_event("invoice.paid")
@@ -197,7 +197,7 @@ async def test_event_awaiting_ack_is_labeled_as_such(harness: ConsoleHarness, br
 @pytest.mark.parametrize("path", [PATH, "/console/tail"])
 async def test_all_consumers_of_an_event_are_counted(harness: ConsoleHarness, path: str) -> None:
     """This includes an event that is too old for the tail to read from the journal."""
-    tail = JournalTail(harness.relay.database, harness.relay.barrier, most_back=0)
+    tail = JournalTail(harness.relay.database, harness.relay.barrier, max_lookback=0)
     browser = ConsoleHarness.wrapping(harness.relay, tail=tail).browser()
     for _ in range(103):
         await harness.relay.create()

@@ -240,7 +240,7 @@ async def test_the_page_shows_the_tenants_signals(harness: ConsoleHarness, brows
     await harness.relay.create(name="ledger")
     await harness.relay.post_event()
     await harness.relay.attempt(
-        DeliveryTransition.BURY, OutcomeClass.PERMANENT, reason="400", dead_reason=DeadReason.PERMANENT_FAILURE
+        DeliveryTransition.DEAD_LETTER, OutcomeClass.PERMANENT, reason="400", dead_reason=DeadReason.PERMANENT_FAILURE
     )
     await harness.relay.post_event()
     page = await browser.get("/console/")
@@ -255,7 +255,7 @@ async def test_consumer_name_is_escaped(harness: ConsoleHarness, browser: Browse
     await harness.relay.create(name="<b>x</b>")
     await harness.relay.post_event()
     await harness.relay.attempt(
-        DeliveryTransition.BURY, OutcomeClass.PERMANENT, reason="400", dead_reason=DeadReason.PERMANENT_FAILURE
+        DeliveryTransition.DEAD_LETTER, OutcomeClass.PERMANENT, reason="400", dead_reason=DeadReason.PERMANENT_FAILURE
     )
     page = await browser.get("/console/")
     assert "<b>x</b>" not in page.markup

@@ -86,7 +86,7 @@ async def dead_event(harness: Harness) -> Any:
     """Post an event whose only delivery is a dead letter."""
     accepted = await pending_event(harness)
     await harness.attempt(
-        DeliveryTransition.BURY,
+        DeliveryTransition.DEAD_LETTER,
         OutcomeClass.PERMANENT,
         status_code=400,
         reason="HTTP status 400",

@@ -197,7 +197,10 @@ async def test_dead_letter_and_retry_show_their_reason(harness: ConsoleHarness, 
     await harness.relay.attempt(DeliveryTransition.RETRY, OutcomeClass.RETRYABLE, status_code=503, delay_seconds=600.0)
     await harness.relay.post_event()
     await harness.relay.attempt(
-        DeliveryTransition.BURY, OutcomeClass.PERMANENT, status_code=404, dead_reason=DeadReason.PERMANENT_FAILURE
+        DeliveryTransition.DEAD_LETTER,
+        OutcomeClass.PERMANENT,
+        status_code=404,
+        dead_reason=DeadReason.PERMANENT_FAILURE,
     )
     page = await browser.get(PATH)
     assert page.states == ["bad", "warn"]
@@ -251,7 +254,7 @@ async def test_untrusted_text_is_escaped(harness: ConsoleHarness, browser: Brows
     url = live_url(await browser.get(PATH))
     await harness.relay.post_event()
     await harness.relay.attempt(
-        DeliveryTransition.BURY, OutcomeClass.PERMANENT, reason=HOSTILE, dead_reason=DeadReason.PERMANENT_FAILURE
+        DeliveryTransition.DEAD_LETTER, OutcomeClass.PERMANENT, reason=HOSTILE, dead_reason=DeadReason.PERMANENT_FAILURE
     )
     await harness.relay.sql("update deliveries set last_error = $1", HOSTILE)
     async with open_stream(harness, url) as stream:

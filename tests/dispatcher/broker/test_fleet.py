@@ -291,7 +291,7 @@ async def test_shutdown_drains_while_broker_hangs(harness: DispatchHarness, stre
     async with ManualReceiver() as gate:
         endpoint = await harness.endpoint(gate.url, max_in_flight=2)
         async with harness.dispatching(
-            config_with(let_go_seconds=3_600.0), broker=consumer(harness, stream)
+            config_with(release_timeout_seconds=3_600.0), broker=consumer(harness, stream)
         ) as running:
             await holding_two_of_four(harness, gate, endpoint, stream)
             stream.freeze()
@@ -305,7 +305,9 @@ async def test_shutdown_wait_for_hanging_broker_is_bounded(harness: DispatchHarn
     stream.timeout_seconds = 3_600.0
     async with ManualReceiver() as gate:
         endpoint = await harness.endpoint(gate.url, max_in_flight=2)
-        async with harness.dispatching(config_with(let_go_seconds=0.1), broker=consumer(harness, stream)) as running:
+        async with harness.dispatching(
+            config_with(release_timeout_seconds=0.1), broker=consumer(harness, stream)
+        ) as running:
             await holding_two_of_four(harness, gate, endpoint, stream)
             stream.freeze()
             running.stop.set()
@@ -391,7 +393,7 @@ async def test_failed_claims_do_not_delay_leftover_deliveries(
     monkeypatch.setattr(Queue, "claim_due", spy)
     async with ManualReceiver() as gate:
         endpoint = await harness.endpoint(gate.url, max_in_flight=1)
-        async with harness.dispatching(config_with(again_seconds=3_600.0), broker=consumer(harness, stream)):
+        async with harness.dispatching(config_with(retry_all_seconds=3_600.0), broker=consumer(harness, stream)):
             await stream.wait_for_consumers()
             await harness.events(2, endpoint)
             (first,) = await gate.next_requests(1, DEADLINE)
@@ -410,7 +412,7 @@ async def test_scarce_slots_do_not_evict_held_messages(
     """An evicted message would stay pending at the broker until it is reclaimed."""
     endpoints = [await harness.endpoint(receiver.url("/slow?ms=50")) for _ in range(40)]
     config = replace(
-        TUNING, concurrency=32, claim=replace(TUNING.claim, batch=32), consumer=ConsumerTuning(most_held=300)
+        TUNING, concurrency=32, claim=replace(TUNING.claim, batch=32), consumer=ConsumerTuning(max_held=300)
     )
     other, peak = consumer(harness, stream, "other"), 0
     async with harness.dispatching(config, broker=consumer(harness, stream)):
@@ -601,7 +603,7 @@ async def test_reclaimed_messages_respect_held_limit(
     harness: DispatchHarness, stream: MemoryStream, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """A dead consumer left 300 messages for an endpoint at its concurrency limit. Only some are kept."""
-    config = config_with(reclaim_every_seconds=0.05, reclaim_idle_seconds=0.0, most_held=120)
+    config = config_with(reclaim_every_seconds=0.05, reclaim_idle_seconds=0.0, max_held=120)
     peak: list[int] = []
     take = consuming.HeldMessages.add
 

@@ -69,7 +69,7 @@ async def publishing(
             sweep_seconds=sweep,
             skip_unread=skip_unread,
             max_announced=max_announced,
-            standing_seconds=0.05,
+            backlog_check_seconds=0.05,
         ),
         runtime=runtime,
         emit=harness.recorder,

@@ -155,7 +155,9 @@ def clock() -> FakeClock:
 @pytest.fixture
 async def fake_clock_harness(database_dsn: str, clock: FakeClock) -> AsyncIterator[Harness]:
     """Run a gateway on the fake clock."""
-    async with Harness.start(database_dsn, runtime=clock.runtime(), redone_seconds=RETRY_WINDOW_SECONDS) as created:
+    async with Harness.start(
+        database_dsn, runtime=clock.runtime(), retry_window_seconds=RETRY_WINDOW_SECONDS
+    ) as created:
         yield created
 
 

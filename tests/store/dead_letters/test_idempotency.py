@@ -29,7 +29,7 @@ async def delivery(harness: Harness) -> UUID:
     """Create a dead letter and return its id."""
     await harness.enqueue(1, await harness.add_endpoint())
     claimed = await harness.claim_one()
-    await harness.record(attempt(claimed, DeliveryTransition.BURY, dead=DeadReason.EXHAUSTED))
+    await harness.record(attempt(claimed, DeliveryTransition.DEAD_LETTER, dead=DeadReason.EXHAUSTED))
     return claimed.id
 
 

@@ -55,7 +55,7 @@ async def dead_letter(world: Harness, number: int) -> None:
     claimed = (await world.claim(batch=number)).deliveries
     await world.record(
         *(
-            attempt(each, DeliveryTransition.BURY, dead=reason, reason="server_error")
+            attempt(each, DeliveryTransition.DEAD_LETTER, dead=reason, reason="server_error")
             for each, reason in zip(claimed, cycle(REASONS), strict=False)
         )
     )
@@ -183,7 +183,7 @@ async def test_dead_letter_includes_failure_details(harness: Harness, store: Dea
     added = event(to=(endpoint,))
     await harness.append(added)
     claimed = await harness.claim_one()
-    record = attempt(claimed, DeliveryTransition.BURY, dead=DeadReason.PERMANENT_FAILURE, reason="not_found")
+    record = attempt(claimed, DeliveryTransition.DEAD_LETTER, dead=DeadReason.PERMANENT_FAILURE, reason="not_found")
     await harness.record(record)
     (letter,) = await read_all(store, DeadLetterFilter())
     assert letter == DeadLetter(
@@ -277,14 +277,14 @@ async def test_group_reports_oldest_and_newest(harness: Harness, store: DeadLett
 
 
 async def test_group_count_is_capped(harness: Harness) -> None:
-    store = DeadLetters(harness.database, most_of_a_group=3)
+    store = DeadLetters(harness.database, max_per_group=3)
     await add_dead_letters(harness, 100)
     groups = (await store.groups(TENANT, limit=100)).groups
     assert {(each.count, each.more) for each in groups} == {(3, True)}
 
 
 async def test_total_count_is_capped_per_page_of_groups(harness: Harness) -> None:
-    store = DeadLetters(harness.database, most_counted=12)
+    store = DeadLetters(harness.database, max_counted=12)
     await add_dead_letters(harness, 100)
     of_endpoints = [each for each in (await store.groups(TENANT, limit=100)).groups if each.endpoint_id]
     assert {(each.count, each.more) for each in of_endpoints} == {(2, True)}

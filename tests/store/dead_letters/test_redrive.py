@@ -96,7 +96,7 @@ async def add_dead_letters(
     claimed = (await world.claim(batch=number * len(to))).deliveries
     assert {each.receipt_id for each in claimed} == set(receipts)
     await world.record(
-        *(attempt(each, DeliveryTransition.BURY, dead=reason, reason="server_error") for each in claimed)
+        *(attempt(each, DeliveryTransition.DEAD_LETTER, dead=reason, reason="server_error") for each in claimed)
     )
     return receipts
 
@@ -141,7 +141,7 @@ async def test_only_unacknowledged_deliveries_are_redriven(harness: Harness, red
     first, second, third = (await harness.claim(batch=3)).deliveries
     await harness.record(
         attempt(first),
-        attempt(second, DeliveryTransition.BURY, dead=DeadReason.REFUSED),
+        attempt(second, DeliveryTransition.DEAD_LETTER, dead=DeadReason.REFUSED),
         attempt(third, DeliveryTransition.RETRY, delay=3600.0),
     )
     redriven, _ = await redrive_receipt(redrives, receipt)
@@ -357,7 +357,7 @@ async def test_bulk_redrive_affects_only_its_tenant(harness: Harness, redrives: 
     await harness.append(*(event(to=(theirs,), tenant=OTHER, partition=1) for _ in range(2)))
     await harness.append(event(tenant=OTHER, partition=1))
     for each in (await harness.claim()).deliveries:
-        await harness.record(attempt(each, DeliveryTransition.BURY, dead=DeadReason.EXHAUSTED))
+        await harness.record(attempt(each, DeliveryTransition.DEAD_LETTER, dead=DeadReason.EXHAUSTED))
     for call in (False, True):
         with pytest.raises(UnknownConsumer):
             await run_bulk(redrives, DeadLetterFilter(consumer="theirs"), discard=call)
@@ -453,7 +453,7 @@ async def test_bulk_call_applies_filter(
     await add_dead_letters(harness, *endpoints, number=2, reason=DeadReason.REFUSED)
     await harness.append(with_type(event(to=endpoints), "user.added"))
     for each in (await harness.claim()).deliveries:
-        await harness.record(attempt(each, DeliveryTransition.BURY, dead=DeadReason.EXHAUSTED))
+        await harness.record(attempt(each, DeliveryTransition.DEAD_LETTER, dead=DeadReason.EXHAUSTED))
     await harness.append(with_type(event(), "user.added"))
     assert (await run_bulk(redrives, criteria, discard=discard, dry_run=True))[0] == BulkResult(count, more=False)
     assert (await run_bulk(redrives, criteria, discard=discard))[0] == BulkResult(count, more=False)
@@ -493,7 +493,7 @@ async def test_receipt_closes_incomplete_on_last_discard(harness: Harness, redri
 async def test_ack_after_partial_discard_closes_receipt_incomplete(harness: Harness, redrives: RedriveStore) -> None:
     (receipt,) = await harness.enqueue(1, *(await harness.add_endpoints(2)))
     first, second = (await harness.claim()).deliveries
-    await harness.record(attempt(first, DeliveryTransition.BURY, dead=DeadReason.EXHAUSTED))
+    await harness.record(attempt(first, DeliveryTransition.DEAD_LETTER, dead=DeadReason.EXHAUSTED))
     await run_bulk(redrives, discard=True)
     assert (await harness.record(attempt(second))).closed == {receipt: ReceiptOutcome.CLOSED_INCOMPLETE}
 

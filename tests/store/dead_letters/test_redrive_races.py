@@ -59,7 +59,7 @@ async def set_up(world: Harness) -> Scenario:
     await world.append(added)
     await world.add_endpoint(EndpointConfig(name="all", url="http://h/"))
     first, second, third, fourth, leased = (await world.claim(batch=5, lease=-1.0)).deliveries
-    to_dead = DeliveryTransition.BURY
+    to_dead = DeliveryTransition.DEAD_LETTER
     await world.record(
         attempt(first, to_dead, dead=DeadReason.EXHAUSTED),
         attempt(second),
@@ -102,7 +102,7 @@ async def record_ack(world: Harness, scenario: Scenario) -> None:
 
 
 async def record_dead_letter(world: Harness, scenario: Scenario) -> None:
-    await world.record(attempt(scenario.leased, DeliveryTransition.BURY, dead=DeadReason.EXHAUSTED))
+    await world.record(attempt(scenario.leased, DeliveryTransition.DEAD_LETTER, dead=DeadReason.EXHAUSTED))
 
 
 async def reap(world: Harness, scenario: Scenario) -> None:
@@ -208,7 +208,7 @@ async def test_bulk_change_skips_delivery_that_failed_again_during_wait(
         inside = Harness.for_database(single_connection(connection))
         await redrive_receipt(inside, scenario)
         claimed = (await inside.claim()).deliveries
-        to_dead = DeliveryTransition.BURY
+        to_dead = DeliveryTransition.DEAD_LETTER
         await inside.record(*(attempt(each, to_dead, dead=DeadReason.EXHAUSTED) for each in claimed))
         task = asyncio.create_task(bulk(harness, until))
         await harness.until_blocked(task)
@@ -259,14 +259,16 @@ async def test_mixed_concurrent_changes_do_not_deadlock_or_miscount(harness: Har
             transitions = (
                 DeliveryTransition.ACK,
                 DeliveryTransition.RETRY,
-                DeliveryTransition.BURY,
+                DeliveryTransition.DEAD_LETTER,
                 DeliveryTransition.RECEIVE,
             )
             outcomes = [(each, rng.choice(transitions)) for each in claimed]
             await other.record(
                 *(
                     attempt(
-                        each, transition, dead=DeadReason.EXHAUSTED if transition is DeliveryTransition.BURY else None
+                        each,
+                        transition,
+                        dead=DeadReason.EXHAUSTED if transition is DeliveryTransition.DEAD_LETTER else None,
                     )
                     for each, transition in outcomes
                 )

@@ -40,7 +40,7 @@ async def attempted_receipts(world: Harness, endpoint: UUID) -> tuple[list[UUID]
 
 async def attempt_all_due(world: Harness, transition: DeliveryTransition, *, delay: float = 0.0) -> None:
     """Claim every due delivery and record the given transition."""
-    dead = DeadReason.EXHAUSTED if transition is DeliveryTransition.BURY else None
+    dead = DeadReason.EXHAUSTED if transition is DeliveryTransition.DEAD_LETTER else None
     claimed = (await world.claim(batch=MANY)).deliveries
     await world.record(*(attempt(each, transition, dead=dead, delay=delay) for each in claimed))
 
@@ -63,17 +63,19 @@ async def test_failure_is_found_behind_large_unattempted_backlog(harness: Harnes
 async def test_failure_of_pending_redriven_delivery_is_found(harness: Harness) -> None:
     endpoint = await harness.add_endpoint()
     failed = await harness.enqueue(1, endpoint)
-    await attempt_all_due(harness, DeliveryTransition.BURY)
+    await attempt_all_due(harness, DeliveryTransition.DEAD_LETTER)
     await redrive(harness, failed[0])
     await harness.enqueue(MANY, endpoint)
     assert await attempted_receipts(harness, endpoint) == (failed, failed)
 
 
-@pytest.mark.parametrize("transition", [DeliveryTransition.ACK, DeliveryTransition.RETRY, DeliveryTransition.BURY])
+@pytest.mark.parametrize(
+    "transition", [DeliveryTransition.ACK, DeliveryTransition.RETRY, DeliveryTransition.DEAD_LETTER]
+)
 async def test_redriven_old_event_has_latest_attempt(harness: Harness, transition: DeliveryTransition) -> None:
     endpoint = await harness.add_endpoint()
     (old,) = await harness.enqueue(1, endpoint)
-    await attempt_all_due(harness, DeliveryTransition.BURY)
+    await attempt_all_due(harness, DeliveryTransition.DEAD_LETTER)
     await harness.enqueue(MANY, endpoint)
     await attempt_all_due(harness, transition, delay=600.0)
     await redrive(harness, old)

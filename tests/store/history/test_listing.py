@@ -122,12 +122,16 @@ async def test_paging_is_stable_during_concurrent_changes(
         timestamp = ids.unix_ms(thousand_receipts[0])
         await harness.append(*(event(to=endpoints, receipt=new_id(unix_ms=timestamp)) for _ in range(3)), event())
         transitions = cycle(
-            (DeliveryTransition.ACK, DeliveryTransition.ACK, DeliveryTransition.RETRY, DeliveryTransition.BURY)
+            (DeliveryTransition.ACK, DeliveryTransition.ACK, DeliveryTransition.RETRY, DeliveryTransition.DEAD_LETTER)
         )
         claimed = (await harness.claim(batch=20)).deliveries
         await harness.record(
             *(
-                attempt(each, transition, dead=DeadReason.EXHAUSTED if transition is DeliveryTransition.BURY else None)
+                attempt(
+                    each,
+                    transition,
+                    dead=DeadReason.EXHAUSTED if transition is DeliveryTransition.DEAD_LETTER else None,
+                )
                 for each, transition in zip(claimed, transitions, strict=False)
             )
         )
@@ -150,7 +154,7 @@ async def test_closed_receipt_is_listed_only_as_closed(harness: Harness, history
 
 async def test_receipt_with_dead_letter_is_listed_as_open(harness: Harness, history: History) -> None:
     (receipt,) = await harness.enqueue(1, await harness.add_endpoint())
-    await harness.record(attempt(await harness.claim_one(), DeliveryTransition.BURY, dead=DeadReason.EXHAUSTED))
+    await harness.record(attempt(await harness.claim_one(), DeliveryTransition.DEAD_LETTER, dead=DeadReason.EXHAUSTED))
     assert await read_receipts(history, ReceiptFilter(open=True)) == [receipt]
 
 
@@ -320,14 +324,14 @@ STATUSES = [None, DeliveryStatus.PENDING, DeliveryStatus.IN_FLIGHT, DeliveryStat
 async def progress(world: Harness, number: int) -> None:
     """Claim deliveries. Of every five, ack one, retry one, dead-letter one and leave two in flight."""
     claimed = (await world.claim(batch=number)).deliveries
-    transitions = (DeliveryTransition.ACK, DeliveryTransition.RETRY, DeliveryTransition.BURY, None, None)
+    transitions = (DeliveryTransition.ACK, DeliveryTransition.RETRY, DeliveryTransition.DEAD_LETTER, None, None)
     await world.record(
         *(
             attempt(
                 each,
                 transition,
                 delay=3600.0,
-                dead=DeadReason.EXHAUSTED if transition is DeliveryTransition.BURY else None,
+                dead=DeadReason.EXHAUSTED if transition is DeliveryTransition.DEAD_LETTER else None,
             )
             for each, transition in zip(claimed, cycle(transitions), strict=False)
             if transition is not None

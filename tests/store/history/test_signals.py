@@ -46,7 +46,7 @@ async def dead_letter(world: Harness, number: int, reason: DeadReason = DeadReas
     claimed = (await world.claim(batch=number)).deliveries
     assert len(claimed) == number
     await world.record(
-        *(attempt(each, DeliveryTransition.BURY, dead=reason, reason="server_error") for each in claimed)
+        *(attempt(each, DeliveryTransition.DEAD_LETTER, dead=reason, reason="server_error") for each in claimed)
     )
 
 
@@ -124,7 +124,9 @@ async def test_concurrent_aggregation_counts_each_dead_letter_once(
     async def dead_letter_all(database: Database) -> None:
         queue = Queue(database, database)
         while claimed := (await Harness.for_database(database).claim(batch=7)).deliveries:
-            await queue.record([attempt(each, DeliveryTransition.BURY, dead=DeadReason.EXHAUSTED) for each in claimed])
+            await queue.record(
+                [attempt(each, DeliveryTransition.DEAD_LETTER, dead=DeadReason.EXHAUSTED) for each in claimed]
+            )
 
     async def aggregate(database: Database) -> None:
         while not done.is_set():

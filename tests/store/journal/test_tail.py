@@ -117,7 +117,7 @@ async def test_limit_returns_newest_events_and_counts_all(harness: Harness, tail
 
 
 async def test_lookback_is_limited(harness: Harness) -> None:
-    tail = JournalTail(harness.database, single_node_barrier(harness.database), most_back=2)
+    tail = JournalTail(harness.database, single_node_barrier(harness.database), max_lookback=2)
     added = await harness.enqueue(5)
     assert receipts(await poll(tail)) == added[-2:]
 
@@ -128,7 +128,7 @@ async def test_status_reflects_delivery_progress(harness: Harness, tail: Journal
     status = (await tail.statuses(TENANT, [receipt]))[receipt]
     assert (status.expected, status.acked, status.retrying) == (1, 0, 0)
     claimed = await harness.claim_one()
-    await harness.record(attempt(claimed, DeliveryTransition.BURY, dead=DeadReason.EXHAUSTED))
+    await harness.record(attempt(claimed, DeliveryTransition.DEAD_LETTER, dead=DeadReason.EXHAUSTED))
     status = (await tail.statuses(TENANT, [receipt]))[receipt]
     assert (status.dead, status.outcome) == (1, None)
     assert status.trouble is not None

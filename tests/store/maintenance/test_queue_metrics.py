@@ -50,8 +50,11 @@ async def test_counts_by_status_and_dead_letters_by_endpoint(harness: Harness, h
     claimed = (await harness.claim(batch=9)).deliveries
     by_endpoint = {endpoint: [each for each in claimed if each.endpoint_id == endpoint] for endpoint in endpoints}
     await harness.record(
-        *(attempt(each, DeliveryTransition.BURY, dead=DeadReason.EXHAUSTED) for each in by_endpoint[endpoints[0]][:2]),
-        attempt(by_endpoint[endpoints[1]][0], DeliveryTransition.BURY, dead=DeadReason.REFUSED),
+        *(
+            attempt(each, DeliveryTransition.DEAD_LETTER, dead=DeadReason.EXHAUSTED)
+            for each in by_endpoint[endpoints[0]][:2]
+        ),
+        attempt(by_endpoint[endpoints[1]][0], DeliveryTransition.DEAD_LETTER, dead=DeadReason.REFUSED),
         attempt(by_endpoint[endpoints[2]][0]),
     )
     measured = await measure(health)

@@ -68,7 +68,7 @@ async def delivered(world: Harness, *to: UUID, days: int, number: int = 1) -> li
 async def dead(world: Harness, *, days: int) -> UUID:
     """Create an event that has been a dead letter for `days`."""
     (receipt,) = await world.enqueue(1, await world.add_endpoint())
-    await world.record(attempt(await world.claim_one(), DeliveryTransition.BURY, dead=DeadReason.EXHAUSTED))
+    await world.record(attempt(await world.claim_one(), DeliveryTransition.DEAD_LETTER, dead=DeadReason.EXHAUSTED))
     return (await backdate(world.database, [receipt], days))[0]
 
 
@@ -155,7 +155,7 @@ async def test_expired_dead_letter_keeps_receipt_open_for_pending_sibling(
 ) -> None:
     endpoints = await harness.add_endpoints(2)
     (receipt,) = await harness.enqueue(1, *endpoints)
-    await harness.record(attempt(await harness.claim_one(), DeliveryTransition.BURY, dead=DeadReason.EXHAUSTED))
+    await harness.record(attempt(await harness.claim_one(), DeliveryTransition.DEAD_LETTER, dead=DeadReason.EXHAUSTED))
     (old,) = await backdate(harness.database, [receipt], 100)
     assert await retention.expire_dead_letters(DEAD_DAYS, batch=10) == ExpiredDeadLetters(1, 0)
     assert await run_retention(retention) == [(PruneResult.KEPT, 0, 1)]
@@ -188,7 +188,9 @@ async def test_expired_receipt_is_delivered_only_after_all_late_acks(
 ) -> None:
     (receipt,) = await harness.enqueue(1, *await harness.add_endpoints(2))
     for _ in range(2):
-        await harness.record(attempt(await harness.claim_one(), DeliveryTransition.BURY, dead=DeadReason.EXHAUSTED))
+        await harness.record(
+            attempt(await harness.claim_one(), DeliveryTransition.DEAD_LETTER, dead=DeadReason.EXHAUSTED)
+        )
     (old,) = await backdate(harness.database, [receipt], 100)
     assert await retention.expire_dead_letters(DEAD_DAYS, batch=10) == ExpiredDeadLetters(2, 1)
     acks = [
@@ -204,7 +206,7 @@ async def test_expired_receipt_is_delivered_only_after_all_late_acks(
 async def test_recently_delivered_sibling_keeps_event(harness: Harness, retention: Retention) -> None:
     endpoints = await harness.add_endpoints(2)
     (receipt,) = await harness.enqueue(1, *endpoints)
-    await harness.record(attempt(await harness.claim_one(), DeliveryTransition.BURY, dead=DeadReason.EXHAUSTED))
+    await harness.record(attempt(await harness.claim_one(), DeliveryTransition.DEAD_LETTER, dead=DeadReason.EXHAUSTED))
     await backdate(harness.database, [receipt], 100)
     await harness.record(attempt(await harness.claim_one()))
     assert await retention.expire_dead_letters(DEAD_DAYS, batch=10) == ExpiredDeadLetters(1, 1)
@@ -219,7 +221,7 @@ async def test_thinning_keeps_only_required_events(harness: Harness, retention: 
     by_receipt = {each.receipt_id: each for each in claimed}
     transitions = [
         DeliveryTransition.ACK,
-        DeliveryTransition.BURY,
+        DeliveryTransition.DEAD_LETTER,
         DeliveryTransition.ACK,
         DeliveryTransition.RECEIVE,
         DeliveryTransition.ACK,
@@ -229,7 +231,7 @@ async def test_thinning_keeps_only_required_events(harness: Harness, retention: 
             attempt(
                 by_receipt[receipt],
                 transition,
-                dead=DeadReason.EXHAUSTED if transition is DeliveryTransition.BURY else None,
+                dead=DeadReason.EXHAUSTED if transition is DeliveryTransition.DEAD_LETTER else None,
             )
             for receipt, transition in zip(receipts, transitions, strict=True)
         )
@@ -323,7 +325,7 @@ async def test_outstanding_delivery_of_pruned_event_is_kept_for_verify(harness: 
 
 async def test_past_generations_are_removed_with_delivery(harness: Harness, retention: Retention) -> None:
     (receipt,) = await harness.enqueue(1, await harness.add_endpoint())
-    await harness.record(attempt(await harness.claim_one(), DeliveryTransition.BURY, dead=DeadReason.EXHAUSTED))
+    await harness.record(attempt(await harness.claim_one(), DeliveryTransition.DEAD_LETTER, dead=DeadReason.EXHAUSTED))
     await redrive(harness, receipt)
     await harness.record(attempt(await harness.claim_one()))
     await backdate(harness.database, [receipt], 40)

@@ -58,7 +58,7 @@ async def retried(world: Harness) -> ClaimedDelivery:
 async def dead_lettered(world: Harness) -> ClaimedDelivery:
     """Create a dead letter."""
     claimed = await in_flight(world)
-    await world.record(attempt(claimed, DeliveryTransition.BURY, dead=DeadReason.EXHAUSTED))
+    await world.record(attempt(claimed, DeliveryTransition.DEAD_LETTER, dead=DeadReason.EXHAUSTED))
     return claimed
 
 
@@ -161,11 +161,13 @@ async def test_attempt_is_recorded_after_concurrent_ack(harness: Harness, acks: 
     assert await harness.sql("select late from delivery_attempts") == [(False,)]
 
 
-@pytest.mark.parametrize("transition", [DeliveryTransition.ACK, DeliveryTransition.RETRY, DeliveryTransition.BURY])
+@pytest.mark.parametrize(
+    "transition", [DeliveryTransition.ACK, DeliveryTransition.RETRY, DeliveryTransition.DEAD_LETTER]
+)
 async def test_outcome_cannot_undo_ack(harness: Harness, acks: AckStore, transition: DeliveryTransition) -> None:
     claimed = await in_flight(harness)
     await ack(acks, claimed.receipt_id, claimed.id)
-    dead = DeadReason.EXHAUSTED if transition is DeliveryTransition.BURY else None
+    dead = DeadReason.EXHAUSTED if transition is DeliveryTransition.DEAD_LETTER else None
     recorded = await harness.record(attempt(claimed, transition, dead=dead))
     assert recorded.acked_concurrently == {(claimed.id, claimed.lease_token)}
     assert (await harness.delivery(claimed.id))["status"] == DeliveryStatus.DELIVERED
@@ -213,7 +215,7 @@ async def test_acked_dead_letter_passes_verification(
     harness: Harness, acks: AckStore, reason: DeadReason, discarded: bool, redriven: bool
 ) -> None:
     claimed = await in_flight(harness)
-    await harness.record(attempt(claimed, DeliveryTransition.BURY, dead=reason))
+    await harness.record(attempt(claimed, DeliveryTransition.DEAD_LETTER, dead=reason))
     if discarded:
         await discard(harness)
     result = await ack(acks, claimed.receipt_id, claimed.id)
@@ -248,7 +250,8 @@ async def test_ack_closes_receipt_incomplete_if_sibling_was_discarded(harness: H
     await harness.enqueue(1, *await harness.add_endpoints(2))
     dead, late = (await harness.claim()).deliveries
     await harness.record(
-        attempt(dead, DeliveryTransition.BURY, dead=DeadReason.EXHAUSTED), attempt(late, DeliveryTransition.RECEIVE)
+        attempt(dead, DeliveryTransition.DEAD_LETTER, dead=DeadReason.EXHAUSTED),
+        attempt(late, DeliveryTransition.RECEIVE),
     )
     await harness.sql("update deliveries set discarded_at = now() where status = 'dead'")
     await harness.sql("update receipts set discarded = 1")
@@ -321,7 +324,7 @@ async def test_only_received_unacked_deliveries_are_redriven(harness: Harness, a
     acked, dead, void, later, _held, late = (await harness.claim()).deliveries
     await harness.record(
         attempt(acked),
-        attempt(dead, DeliveryTransition.BURY, dead=DeadReason.EXHAUSTED),
+        attempt(dead, DeliveryTransition.DEAD_LETTER, dead=DeadReason.EXHAUSTED),
         attempt(void, DeliveryTransition.RECEIVE),
         attempt(later, DeliveryTransition.RETRY, delay=3600.0),
         attempt(late, DeliveryTransition.RECEIVE),
@@ -362,7 +365,7 @@ async def test_delivery_is_dead_after_twelve_unacked_generations(harness: Harnes
 async def test_manual_redrive_resets_generation_limit(harness: Harness, acks: AckStore) -> None:
     """The limit resets whether the delivery was received, acked or dead."""
     claimed = await received(harness)
-    for state in (None, DeliveryTransition.ACK, DeliveryTransition.BURY, None):
+    for state in (None, DeliveryTransition.ACK, DeliveryTransition.DEAD_LETTER, None):
         for _ in range(GENERATIONS - 1):
             assert (await reconcile_overdue(harness, acks)).redriven == 1
             await receive_again(harness)
@@ -372,7 +375,7 @@ async def test_manual_redrive_resets_generation_limit(harness: Harness, acks: Ac
             continue
         redriven = await harness.claim_one()
         await harness.record(
-            attempt(redriven, state, dead=DeadReason.EXHAUSTED if state is DeliveryTransition.BURY else None)
+            attempt(redriven, state, dead=DeadReason.EXHAUSTED if state is DeliveryTransition.DEAD_LETTER else None)
         )
         await perform(harness, lambda change: change.delivery(claimed.id))
         await receive_again(harness)

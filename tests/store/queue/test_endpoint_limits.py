@@ -737,7 +737,7 @@ async def test_record_returns_every_endpoint_it_blocked(harness: Harness) -> Non
     }
     recorded = await harness.record(
         attempt(by_endpoint[throttled][0], DeliveryTransition.RETRY, feedback=throttled_for(30.0)),
-        attempt(by_endpoint[gone][0], DeliveryTransition.BURY, dead=DeadReason.PERMANENT_FAILURE, feedback=GONE),
+        attempt(by_endpoint[gone][0], DeliveryTransition.DEAD_LETTER, dead=DeadReason.PERMANENT_FAILURE, feedback=GONE),
         *(attempt(each, DeliveryTransition.RETRY, feedback=FAILED) for each in by_endpoint[dead]),
     )
     assert recorded.blocked == {throttled, sibling, gone, dead}

@@ -87,7 +87,7 @@ async def test_redriven_receipt_closes_as_delivered_after_redrive(harness: Harne
 async def test_partly_discarded_receipt_closes_incomplete(harness: Harness) -> None:
     (receipt,) = await harness.enqueue(1, *await harness.add_endpoints(2))
     acked, dead_lettered = (await harness.claim()).deliveries
-    await harness.record(attempt(dead_lettered, DeliveryTransition.BURY, dead=DeadReason.EXHAUSTED))
+    await harness.record(attempt(dead_lettered, DeliveryTransition.DEAD_LETTER, dead=DeadReason.EXHAUSTED))
     await harness.sql("update receipts set discarded = 1")
     assert (await harness.record(attempt(acked))).closed == {receipt: ReceiptOutcome.CLOSED_INCOMPLETE}
 
@@ -117,7 +117,7 @@ async def test_retry_keeps_receipt_open(harness: Harness) -> None:
 async def test_dead_letter_is_not_retried_and_keeps_receipt_open(harness: Harness, dead: DeadReason) -> None:
     (receipt,) = await harness.enqueue(1, await harness.add_endpoint())
     claimed = await harness.claim_one()
-    recorded = await harness.record(attempt(claimed, DeliveryTransition.BURY, dead=dead, reason="rejected"))
+    recorded = await harness.record(attempt(claimed, DeliveryTransition.DEAD_LETTER, dead=dead, reason="rejected"))
     assert recorded == RecordResult(NOTHING_LOST, {})
     view = await harness.receipts.get(TENANT, receipt)
     assert view is not None
@@ -158,7 +158,7 @@ async def test_stalled_worker_cannot_overwrite_successor(harness: Harness) -> No
     stalled = await harness.claim_expired()
     await harness.queue.reap(batch=10)
     successor = await harness.claim_one()
-    recorded = await harness.record(attempt(stalled, DeliveryTransition.BURY, dead=DeadReason.EXHAUSTED))
+    recorded = await harness.record(attempt(stalled, DeliveryTransition.DEAD_LETTER, dead=DeadReason.EXHAUSTED))
     assert recorded.lost == {(stalled.id, stalled.lease_token)}
     row = await harness.delivery(successor.id)
     assert (row["status"], row["lease_token"]) == (DeliveryStatus.IN_FLIGHT, successor.lease_token)
@@ -185,7 +185,7 @@ async def test_only_current_token_counts_within_batch(harness: Harness) -> None:
     await harness.queue.reap(batch=10)
     successor = await harness.claim_one()
     dead = DeadReason.PERMANENT_FAILURE
-    recorded = await harness.record(attempt(stalled, DeliveryTransition.BURY, dead=dead), attempt(successor))
+    recorded = await harness.record(attempt(stalled, DeliveryTransition.DEAD_LETTER, dead=dead), attempt(successor))
     assert recorded == RecordResult(frozenset({(stalled.id, stalled.lease_token)}), {receipt: ReceiptOutcome.DELIVERED})
     assert (await harness.delivery(successor.id))["status"] == DeliveryStatus.DELIVERED
 
@@ -203,7 +203,7 @@ async def test_recording_batch_twice_changes_nothing(harness: Harness) -> None:
     batch = [
         attempt(acked),
         attempt(retried, DeliveryTransition.RETRY, delay=60.0),
-        attempt(dead_lettered, DeliveryTransition.BURY, dead=DeadReason.EXHAUSTED),
+        attempt(dead_lettered, DeliveryTransition.DEAD_LETTER, dead=DeadReason.EXHAUSTED),
         attempt(received, DeliveryTransition.RECEIVE),
     ]
     first = await harness.record(*batch)
@@ -280,7 +280,9 @@ async def test_410_disables_endpoint_until_resumed(harness: Harness) -> None:
     endpoint_id = await harness.add_endpoint()
     await harness.enqueue(2, endpoint_id)
     claimed = await harness.claim_one()
-    await harness.record(attempt(claimed, DeliveryTransition.BURY, dead=DeadReason.PERMANENT_FAILURE, feedback=GONE))
+    await harness.record(
+        attempt(claimed, DeliveryTransition.DEAD_LETTER, dead=DeadReason.PERMANENT_FAILURE, feedback=GONE)
+    )
     endpoint = await harness.endpoints.get(TENANT, endpoint_id)
     assert endpoint is not None
     assert endpoint.state is EndpointState.DISABLED
@@ -295,7 +297,7 @@ async def test_disabled_endpoint_has_reason_without_status_code(harness: Harness
     endpoint_id = await harness.add_endpoint()
     await harness.enqueue(1, endpoint_id)
     record = attempt(
-        await harness.claim_one(), DeliveryTransition.BURY, dead=DeadReason.PERMANENT_FAILURE, feedback=GONE
+        await harness.claim_one(), DeliveryTransition.DEAD_LETTER, dead=DeadReason.PERMANENT_FAILURE, feedback=GONE
     )
     await harness.record(record._replace(status_code=None, reason=None))
     endpoint = await harness.endpoints.get(TENANT, endpoint_id)
@@ -310,7 +312,9 @@ async def test_410_does_not_overwrite_pause(harness: Harness) -> None:
     await harness.enqueue(1, endpoint_id)
     claimed = await harness.claim_one()
     await harness.endpoints.set_state(TENANT, endpoint_id, EndpointState.PAUSED, "maintenance")
-    await harness.record(attempt(claimed, DeliveryTransition.BURY, dead=DeadReason.PERMANENT_FAILURE, feedback=GONE))
+    await harness.record(
+        attempt(claimed, DeliveryTransition.DEAD_LETTER, dead=DeadReason.PERMANENT_FAILURE, feedback=GONE)
+    )
     endpoint = await harness.endpoints.get(TENANT, endpoint_id)
     assert endpoint is not None
     assert (endpoint.state, endpoint.state_reason) == (EndpointState.PAUSED, "maintenance")
@@ -319,7 +323,9 @@ async def test_410_does_not_overwrite_pause(harness: Harness) -> None:
 async def test_pause_does_not_overwrite_disabled_state(harness: Harness) -> None:
     endpoint = await harness.add_endpoint()
     await harness.enqueue(1, endpoint)
-    gone = attempt(await harness.claim_one(), DeliveryTransition.BURY, dead=DeadReason.PERMANENT_FAILURE, feedback=GONE)
+    gone = attempt(
+        await harness.claim_one(), DeliveryTransition.DEAD_LETTER, dead=DeadReason.PERMANENT_FAILURE, feedback=GONE
+    )
     await harness.record(gone)
     paused = await harness.endpoints.set_state(TENANT, endpoint, EndpointState.PAUSED)
     assert paused is not None

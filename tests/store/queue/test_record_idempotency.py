@@ -56,7 +56,7 @@ async def test_repeat_of_committed_batch_reports_no_lost_leases(
     batch = [
         attempt(acked),
         attempt(retried, DeliveryTransition.RETRY, delay=60.0),
-        attempt(dead_lettered, DeliveryTransition.BURY, dead=DeadReason.EXHAUSTED),
+        attempt(dead_lettered, DeliveryTransition.DEAD_LETTER, dead=DeadReason.EXHAUSTED),
         attempt(received, DeliveryTransition.RECEIVE),
     ]
     recorded = await record_after_lost_response(link, queue, batch)
@@ -88,7 +88,7 @@ async def test_repeated_batch_distinguishes_late_attempts(harness: Harness, link
     stalled = await harness.claim_expired()
     await harness.queue.reap(batch=10)
     successor = await harness.claim_one()
-    late = attempt(stalled, DeliveryTransition.BURY, dead=DeadReason.PERMANENT_FAILURE)
+    late = attempt(stalled, DeliveryTransition.DEAD_LETTER, dead=DeadReason.PERMANENT_FAILURE)
     recorded = await record_after_lost_response(link, queue, [late, attempt(successor)])
     assert recorded == RecordResult(frozenset({(stalled.id, stalled.lease_token)}), {receipt: ReceiptOutcome.DELIVERED})
 

@@ -79,9 +79,9 @@ class ConsumerTuning:
     wait_seconds: float = WAIT_SECONDS
     reclaim_every_seconds: float = RECLAIM_INTERVAL_SECONDS
     reclaim_idle_seconds: float = RECLAIM_IDLE_SECONDS
-    again_seconds: float = RETRY_ALL_SECONDS
-    let_go_seconds: float = RELEASE_TIMEOUT_SECONDS
-    most_held: int = MAX_HELD
+    retry_all_seconds: float = RETRY_ALL_SECONDS
+    release_timeout_seconds: float = RELEASE_TIMEOUT_SECONDS
+    max_held: int = MAX_HELD
 
 
 class HeldMessages:
@@ -206,7 +206,7 @@ class BrokerConsumer:
         messages, deliveries = self._held.pop_all()
         try:
             with contextlib.suppress(BrokerUnavailable, TimeoutError):  # Another consumer reclaims the messages later.
-                async with asyncio.timeout(self._tuning.let_go_seconds):
+                async with asyncio.timeout(self._tuning.release_timeout_seconds):
                     if deliveries:
                         await self._broker.announce(split_into_messages(deliveries))
                     if messages:
@@ -284,7 +284,7 @@ class BrokerConsumer:
         if receiving.done():
             messages, self._receiving = receiving.result(), None
             redundant = self._held.add(messages)
-            self._held.trim(self._tuning.most_held)
+            self._held.trim(self._tuning.max_held)
             if redundant:
                 await self._broker.acknowledge(redundant)
             if messages:
@@ -294,8 +294,8 @@ class BrokerConsumer:
     async def _reclaim(self, now: float) -> None:
         stalled = await self._broker.reclaim(idle_seconds=self._tuning.reclaim_idle_seconds, count=RECLAIM_MESSAGES)
         redundant = self._held.add(stalled)
-        is_full = len(self._held) >= self._tuning.most_held
-        self._held.trim(self._tuning.most_held)
+        is_full = len(self._held) >= self._tuning.max_held
+        self._held.trim(self._tuning.max_held)
         if redundant:
             await self._broker.acknowledge(redundant)
         if is_full or len(stalled) < RECLAIM_MESSAGES:  # Otherwise the next read reclaims more.
@@ -330,7 +330,7 @@ class BrokerConsumer:
         """Return the newly read deliveries, plus earlier unclaimed deliveries that are due for another try."""
         requested = self._held.fresh()
         if now >= self._retry_all_at:
-            self._retry_all_at = now + self._tuning.again_seconds
+            self._retry_all_at = now + self._tuning.retry_all_seconds
             requested += [delivery for delivery, _ in self._held.left_over()]
         elif now >= self._retry_at():
             queues = self._in_flight.queues
@@ -343,8 +343,8 @@ class BrokerConsumer:
         claim = await self._claimer.claim_batch(requested)
         done = self._held.settle(requested, dict(claim.left_over))
         # Half a batch counts as saturated, because endpoints with few deliveries leave their share unfilled.
-        self._is_saturated = 2 * len(self._held) >= self._tuning.most_held and 2 * len(claim.deliveries) >= limit
-        self._pause = PACE_SECONDS if claim.deliveries else min(2 * self._pause, self._tuning.again_seconds)
+        self._is_saturated = 2 * len(self._held) >= self._tuning.max_held and 2 * len(claim.deliveries) >= limit
+        self._pause = PACE_SECONDS if claim.deliveries else min(2 * self._pause, self._tuning.retry_all_seconds)
         if surplus := self._rebalancer.select_surplus(self._held.left_over(), requested_at):
             # Announce the surplus before forgetting it. If announcing fails, its messages can still be reclaimed.
             await self._broker.announce(split_into_messages(surplus))

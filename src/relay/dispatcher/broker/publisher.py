@@ -66,7 +66,7 @@ class PublisherConfig:
     sweep_seconds: float
     skip_unread: bool = True
     max_announced: int = MAX_ANNOUNCED
-    standing_seconds: float = BACKLOG_CHECK_SECONDS
+    backlog_check_seconds: float = BACKLOG_CHECK_SECONDS
 
 
 class BrokerPublisher:
@@ -209,7 +209,7 @@ class BrokerPublisher:
         If the broker has no unread or unacknowledged messages, the pass repeats all announcements.
         """
         now = self._runtime.monotonic()
-        if not self._announced.size or now < self._backlog_checked_at + self._config.standing_seconds:
+        if not self._announced.size or now < self._backlog_checked_at + self._config.backlog_check_seconds:
             return
         backlog = await self._broker.backlog()
         self._backlog_checked_at = now

@@ -402,7 +402,7 @@ def _transition(decision: Decision) -> tuple[DeliveryTransition, float, DeadReas
         case Retry(delay_seconds=delay):
             return DeliveryTransition.RETRY, delay, None
         case MoveToDeadLetters(dead_reason=reason):
-            return DeliveryTransition.BURY, 0.0, reason
+            return DeliveryTransition.DEAD_LETTER, 0.0, reason
         case HandBack():
             raise AssertionError("a lease release cannot be recorded as an attempt")
         case verdict:

@@ -36,7 +36,7 @@ class DeliveryTransition(StrEnum):
     """The endpoint returned 2xx, and its explicit acknowledgment is outstanding."""
     ACK = "ack"
     RETRY = "retry"
-    BURY = "bury"
+    DEAD_LETTER = "bury"
     REDRIVE = "redrive"
     VOID = "void"
     REVIVE = "revive"

@@ -127,7 +127,7 @@ class AppendTuning:
     """The appender's size and time limits. See the default constants for the meaning of each field."""
 
     waiting_bytes: int = MAX_WAITING_BYTES
-    redone_seconds: float = RETRY_WINDOW_SECONDS
+    retry_window_seconds: float = RETRY_WINDOW_SECONDS
     pacing_seconds: float = MAX_DELAY_SECONDS
     void_seconds: float = VOID_SECONDS
 
@@ -169,7 +169,7 @@ class Appender:
         self._revalidator = Revalidator(validator=validator, runtime=runtime, requeue=self._requeue)
         self._max_waiting = max_waiting
         self._most_waiting_bytes = tuning.waiting_bytes
-        self._redone_seconds = tuning.redone_seconds
+        self._retry_window_seconds = tuning.retry_window_seconds
         self._queue = SubmissionQueue()
         self._pacer = AppendPacer(tuning.pacing_seconds)
         self._appending: asyncio.Task[None] | None = None
@@ -349,7 +349,7 @@ class Appender:
 
     def _retry_or_fail(self, submissions: Sequence[Submission], problem: Problem) -> None:
         """Requeue the unwritten submissions whose retry time limit has not passed, and fail the rest with `problem`."""
-        accepted_after = self._runtime.monotonic() - self._redone_seconds
+        accepted_after = self._runtime.monotonic() - self._retry_window_seconds
         self._queue.put_back([each for each in submissions if each.accepted_at > accepted_after])
         _resolve_all([each for each in submissions if each.accepted_at <= accepted_after], problem)
 

@@ -140,11 +140,11 @@ class DeadLetters:
     """Read access to the dead-letter queue."""
 
     def __init__(
-        self, database: Database, *, most_counted: int = MAX_COUNTED, most_of_a_group: int = MAX_COUNTED_PER_GROUP
+        self, database: Database, *, max_counted: int = MAX_COUNTED, max_per_group: int = MAX_COUNTED_PER_GROUP
     ) -> None:
         self._database = database
-        self._most_counted = most_counted
-        self._most_of_a_group = most_of_a_group
+        self._max_counted = max_counted
+        self._max_per_group = max_per_group
 
     async def list(
         self, tenant: str, filters: DeadLetterFilter, *, before: DeadLetterCursor = DEAD_NEWEST, limit: int
@@ -164,14 +164,14 @@ class DeadLetters:
     async def groups(self, tenant: str, *, after: GroupCursor = FIRST_GROUP, limit: int) -> GroupPage:
         """List the tenant's dead letters grouped and ordered by endpoint and reason."""
         async with self._database.snapshot() as connection:
-            unrouted = await connection.fetchrow(statements.text("group_unrouted"), tenant, self._most_of_a_group)
+            unrouted = await connection.fetchrow(statements.text("group_unrouted"), tenant, self._max_per_group)
             rows = await connection.fetch(
                 statements.text("group_dead_letters"),
                 tenant,
                 *after,
                 limit + 1,
-                self._most_counted,
-                self._most_of_a_group,
+                self._max_counted,
+                self._max_per_group,
             )
         assert unrouted is not None, "an aggregate returns one row"
         if after == FIRST_GROUP and unrouted["count"]:

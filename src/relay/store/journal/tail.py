@@ -71,8 +71,8 @@ class TailPage:
 class JournalTail:
     """A reader for the end of the journal. All methods can raise `StoreUnavailable`."""
 
-    def __init__(self, database: Database, barrier: Barrier, *, most_back: int = MAX_LOOKBACK) -> None:
-        self._most_back = most_back
+    def __init__(self, database: Database, barrier: Barrier, *, max_lookback: int = MAX_LOOKBACK) -> None:
+        self._max_lookback = max_lookback
         self._database = database
         self._barrier = barrier
 
@@ -85,7 +85,7 @@ class JournalTail:
         timeline = self._barrier.timeline
         async with self._database.connection() as connection:
             rows = await connection.fetch(
-                statements.text("follow_journal"), tenant, after, from_day, self._most_back, limit, consumer
+                statements.text("follow_journal"), tenant, after, from_day, self._max_lookback, limit, consumer
             )
         if not rows:
             return None
