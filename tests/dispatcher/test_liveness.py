@@ -22,7 +22,7 @@ PERIODS = (
     (reaper, "INTERVAL_SECONDS"),
     (queue_metrics, "INTERVAL_SECONDS"),
     (recorder, "QUIET_SECONDS"),
-    (wakeups, "QUIET_SECONDS"),
+    (wakeups, "PING_INTERVAL_SECONDS"),
 )
 
 

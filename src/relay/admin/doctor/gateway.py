@@ -46,7 +46,7 @@ async def diagnose_gateway(url: str, *, trust_env: bool, verify: ssl.SSLContext 
         if (tls_error := _certificate_error(error)) is not None:
             return _failed(
                 f"The certificate of {url} is not trusted ({tls_error}). Set SSL_CERT_FILE to its certificate "
-                "authority, or use a hostname from the certificate in RELAY_URL."
+                "authority, or change RELAY_URL to a hostname that the certificate covers."
             )
         reason = " ".join(str(error).split()) or type(error).__name__
         return _failed(f"Cannot connect to {url} ({reason}). Run `relay up` or `relay gateway`, or set RELAY_URL.")

@@ -102,7 +102,7 @@ class SourceAuth:
 
 @dataclass(frozen=True, slots=True)
 class SourceSecret:
-    """One of a source's secrets: its hash for bearer authentication, and its ID for signatures.
+    """A source's secret. The hash verifies bearer tokens, and the ID identifies the signing key.
 
     `until` is the expiry time on the process's monotonic clock, in seconds. It is None for the current secret.
     """

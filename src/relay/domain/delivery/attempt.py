@@ -21,7 +21,7 @@ MAX_SUMMARY_LENGTH = 200
 class AttemptRecord(NamedTuple):
     """A finished attempt. This is a named tuple for speed, because one is created for every attempt.
 
-    `move` is the delivery's status transition: ACK, RECEIVE, RETRY (with `delay_seconds`) or DEAD_LETTER (dead-letter it, with
+    `move` is the delivery's status transition: ACK, RECEIVE, RETRY (with `delay_seconds`) or DEAD_LETTER (with
     `dead_reason`). `reason` briefly explains a failure to the user. `snippet` is the start of the response body, as
     returned by `snippet_text`. `endpoint_feedback` is None if the attempt revealed nothing about the endpoint's health.
     """

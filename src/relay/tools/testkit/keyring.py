@@ -58,7 +58,7 @@ class Keyring:
         return (*registered, *(each for each in self._configured if each not in registered))
 
     def forget(self, name: str | None = None) -> None:
-        """Remove the secrets of one name, or all secrets."""
+        """Remove the secrets stored under the given name, or all secrets if no name is given."""
         if name is None:
             self._by_name = {DEFAULT_NAME: ()}
         elif name == DEFAULT_NAME:

@@ -119,7 +119,7 @@ class ChatDriver(TransportDriver):
         if given.get("headers"):
             yield "headers", f"Custom headers are not supported for {self.name}. Omit `headers`."
         if given.get("ack", AckMode.RESPONSE) is not AckMode.RESPONSE:
-            yield "ack", f"Explicit acknowledgments are not supported for {self.name}. Use `response`."
+            yield "ack", f"Explicit acknowledgments are not supported for {self.name}. Set `ack` to `response`."
 
     def validate_url(self, url: str, policy: EgressPolicy, platforms: Platforms) -> ValidUrl | EgressRejection:
         chat_id = self.parse_url(url)

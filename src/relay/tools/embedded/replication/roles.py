@@ -46,7 +46,7 @@ def read_roles(data_dir: Path, names: tuple[str, ...], programs: PostgresProgram
         checkpoints = "; ".join(f"{name}: {describe_checkpoint(programs, clusters[name])}" for name in primaries)
         raise UnusableDataDirectory(
             f"{' and '.join(primaries)} in {ServerPaths(data_dir).home} both claim to be the primary ({checkpoints}). "
-            "Move away the one whose data you do not want. Relay then rebuilds it from the other."
+            "Move the unwanted data directory elsewhere. Relay then rebuilds it from the other."
         )
     return ServerRoles(primaries[0] if primaries else None, standbys, gone)
 
@@ -72,7 +72,7 @@ def check_standalone(data_dir: Path) -> None:
     if other_primaries:
         raise UnusableDataDirectory(
             f"{' and '.join(other_primaries)} in {layout.home} took over from {layout.replica} as the primary, "
-            f"so {layout.replica} may be missing recent writes. {advice} to compare the servers, or move away "
+            f"so {layout.replica} may be missing recent writes. {advice} to compare the servers, or set aside "
             "the directory whose data you do not want."
         )
     write_atomically(
