@@ -82,7 +82,7 @@ test-fast: $(DEV)  ## Run the quickest tests (about a minute)
 
 # Compile the tests once. Otherwise every worker of the first run would compile all of them.
 $(VENV)/.collected: $(DEV)
-	@$(BIN)/python -m pytest --collect-only -qqq --ignore tests/domain
+	@$(BIN)/python -m pytest --collect-only -q --ignore tests/domain > $@.log || { tail -n 50 $@.log; exit 1; }
 	@touch $@
 
 # domain-coverage runs tests/domain, so the main run leaves that directory out.
