@@ -32,7 +32,8 @@ from relay.tools.embedded.server import EmbeddedServer
 SERVER_PROGRAM = """
 import sys
 from pathlib import Path
-from relay.tools.embedded import EmbeddedError, EmbeddedServer
+from relay.tools.embedded import EmbeddedError
+from relay.tools.embedded.server import EmbeddedServer
 server = EmbeddedServer(Path(sys.argv[1]))
 try:
     server.start()

@@ -167,7 +167,7 @@ async def test_start_waits_for_stopping_server(initialized: Path, make_server: M
 INTERRUPTED = """
 import os, signal, sys
 from pathlib import Path
-from relay.tools.embedded import EmbeddedServer
+from relay.tools.embedded.server import EmbeddedServer
 from relay.tools.embedded.postgres import data_directory
 
 def killed(*_):
