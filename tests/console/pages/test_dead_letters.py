@@ -48,6 +48,11 @@ async def test_dead_letters_are_grouped_by_consumer_and_reason_newest_first(
     await harness.relay.post_batch(3)
     await dead_letter_pending(harness, consumer="ledger")
     await dead_letter_pending(harness, "refused", consumer="mailer")
+    # The page sorts by millisecond timestamps, and these steps can finish within one millisecond.
+    await harness.relay.sql(
+        "update deliveries set dead_at = dead_at + interval '1 second'"
+        " * case dead_reason when 'refused' then 2 else 1 end"
+    )
     displayed = groups(await browser.get(PATH))
     assert [row.split(" ")[0] for row in displayed[:2]] == ["mailer", "ledger"]
     assert " 3 " in displayed[0]
