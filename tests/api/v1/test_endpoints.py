@@ -209,7 +209,10 @@ async def test_generated_name_is_truncated_for_long_host(harness: Harness) -> No
 
 
 async def test_list_returns_each_endpoint_once_newest_first(harness: Harness) -> None:
-    created = [(await harness.create())["id"] for _ in range(5)]
+    created = []
+    for _ in range(5):
+        created.append((await harness.create())["id"])
+        await asyncio.sleep(0.002)  # IDs from the same millisecond sort randomly.
     seen: list[str] = []
     path = f"{ENDPOINTS}?limit=2"
     sizes: list[int] = []

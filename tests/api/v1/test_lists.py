@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import re
 from datetime import UTC, datetime, timedelta, timezone
 from typing import Any
@@ -135,7 +136,9 @@ async def test_receipt_filters_select_exact_matches(harness: Harness) -> None:
     await harness.create(name="ledger", event_types=["invoice.*"])
     paid = await harness.post_event("invoice.paid", Idempotency_Key="k1")
     await harness.attempt(DeliveryTransition.ACK, OutcomeClass.SUCCESS)
+    await asyncio.sleep(0.002)  # IDs from the same millisecond sort randomly.
     sent = await harness.post_event("invoice.sent")
+    await asyncio.sleep(0.002)
     unrouted = await harness.post_event("nobody.wants")
     cases = {
         "state=open": [unrouted, sent],

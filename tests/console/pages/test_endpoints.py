@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import re
 from html import unescape
 from typing import Any
@@ -101,7 +102,10 @@ async def test_unknown_state_shows_field_error(browser: Browser) -> None:
 
 
 async def test_pagination_lists_every_endpoint_once(harness: ConsoleHarness, browser: Browser) -> None:
-    endpoint = [(await harness.relay.create(name=f"e{number}"))["id"] for number in range(endpoints_page.PAGE_SIZE + 2)]
+    endpoint = []
+    for number in range(endpoints_page.PAGE_SIZE + 2):
+        endpoint.append((await harness.relay.create(name=f"e{number}"))["id"])
+        await asyncio.sleep(0.002)  # IDs from the same millisecond sort randomly.
     seen: list[str] = []
     path: str | None = PATH
     while path:
