@@ -1,7 +1,7 @@
 """Create an API key directly in the database (`relay keys create --local`).
 
-A gateway cannot start on a public address until a key exists, so this command is used to create the first one. It also
-restores access when all keys are lost. It gives no privileges beyond those of direct database access.
+Operators use this command to create the first key, or to regain access after losing all keys. It gives no privileges
+beyond those of direct database access.
 """
 
 from __future__ import annotations

@@ -11,12 +11,12 @@ from dataclasses import dataclass
 from uuid import UUID
 
 from relay.admin.database import ensure_database
-from relay.app.installation import Installation, database_error
+from relay.app.installation import Installation, database_errors
 from relay.app.local_database import LogMessage
 from relay.process.errors import CannotRun
 from relay.settings import Settings
 from relay.store.db.database import CommitMode, Database
-from relay.store.db.errors import KeysRetired, NotMigrated, StoreUnavailable
+from relay.store.db.errors import KeysRetired, NotMigrated
 from relay.store.db.migrate import check_migrated
 from relay.store.encryption.keys import EncryptionKeyMismatch, KeyMarker, MissingKeys, register_keys, registered_keys
 from relay.store.encryption.reencryption import FIRST, Reencryption, SecretUser, StoredKey
@@ -26,33 +26,25 @@ BATCH_SIZE = 200
 
 TIMEOUT_SECONDS = 10.0
 MAX_PASSES = 20
-"""The maximum number of passes over all secrets. One pass may not be enough, because running processes may still
-encrypt with an older key.
-"""
+"""The maximum number of passes over all secrets. Passes repeat while other processes encrypt with an older key."""
 
 SERVICES = ("relay gateway", "relay dispatcher")
 """The `application_name` prefixes of the services' connections."""
 
 OnProgress = Callable[[int, int], None]
-"""Receives the number of processed secrets and the total."""
+"""A callback that receives the number of secrets processed so far and the total number of secrets."""
 
 
 @dataclass(frozen=True, slots=True)
 class ReencryptionResult:
-    """The result of a re-encryption.
-
-    `unreadable` lists the endpoints and sources whose secrets no key can decrypt. `unused` counts undecryptable secrets
-    that are no longer in use. `lost` counts encryption keys that were used but are now missing from the configuration;
-    Relay does not start while there are any. `given_up` counts missing keys that were retired and so no longer prevent
-    startup. `keys` lists the configured keys in order.
-    """
+    """The result of re-encrypting all stored secrets."""
 
     reencrypted: int
-    unreadable: tuple[SecretUser, ...]
-    unused: int
-    lost: int
-    keys: tuple[StoredKey, ...] = ()
-    given_up: int = 0
+    unreadable: tuple[SecretUser, ...]  # The endpoints and sources whose secrets no key can decrypt.
+    unused: int  # The number of secrets that no key can decrypt and that nothing uses.
+    lost: int  # The number of required keys that are missing from the configuration. Missing keys prevent startup.
+    keys: tuple[StoredKey, ...] = ()  # The configured keys, in order.
+    given_up: int = 0  # The number of missing keys that were retired and no longer prevent startup.
 
     @property
     def never_used(self) -> tuple[StoredKey, ...]:
@@ -73,21 +65,18 @@ async def reencrypt(
         # An older key may be dropped only after the new ciphertexts have reached the synchronous standbys.
         installation.database("relay keys", 1, commits=CommitMode.SERVER_DEFAULT, timeout=TIMEOUT_SECONDS) as database,
     ):
-        try:
+        with database_errors(NotMigrated, EncryptionKeyMismatch, KeysRetired):
             await check_migrated(database)
             lost = await _register_keys(installation, database, give_up=give_up)
             return await Reencryptor(Reencryption(database, installation.vault()), lost, on_progress).run(
                 give_up=give_up
             )
-        except (NotMigrated, EncryptionKeyMismatch, KeysRetired) as error:
-            raise CannotRun(str(error)) from error
-        except StoreUnavailable as error:
-            raise database_error(error) from error
 
 
 async def _register_keys(installation: Installation, database: Database, *, give_up: bool) -> list[KeyMarker]:
-    """Register the configured keys, and return the database's records of keys that are no longer configured. Raise
-    `CannotRun` if running services may lack the newest key.
+    """Record the configured keys in the database, and return the recorded keys that are no longer configured.
+
+    Raise `CannotRun` if a running gateway or dispatcher may lack the newest key.
     """
     vault = installation.vault()
     if vault.newest not in await registered_keys(database, vault) and await Reencryption(database, vault).sessions(
@@ -138,7 +127,7 @@ class Reencryptor:
         )
 
     async def _run_pass(self, total: int) -> list[UUID]:
-        """Re-encrypt all secrets once. Return the ids of those that no key can decrypt."""
+        """Make one pass over all secrets, and return the IDs of the secrets that no key can decrypt."""
         unreadable: list[UUID] = []
         last: UUID | None = FIRST
         done = 0

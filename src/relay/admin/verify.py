@@ -17,12 +17,11 @@ from functools import partial
 from typing import TypeVar
 from uuid import UUID
 
-from relay.app.installation import Installation, database_error, one_line
+from relay.app.installation import Installation, database_errors, one_line
 from relay.app.wiring.runtime import system_runtime
 from relay.domain import ids
 from relay.domain.events.verification import PartitionSummary, VerificationBuilder, VerificationReport, ViolationKind
-from relay.process.errors import CannotRun
-from relay.store.db.errors import CannotWrite, NotMigrated, StoreUnavailable
+from relay.store.db.errors import CannotWrite, NotMigrated
 from relay.store.db.migrate import check_migrated
 from relay.store.journal.verify import (
     JournalExtent,
@@ -41,7 +40,7 @@ POSITIONS_WINDOW = 20_000
 KEYS_WINDOW = 5_000
 
 OnProgress = Callable[[int, int], None]
-"""Receives the number of completed steps and the total."""
+"""A callback that receives the number of completed steps and the total number of steps."""
 
 
 ScanResult = TypeVar("ScanResult", StrayScan, PositionScan, RecordScan, KeyScan)
@@ -81,7 +80,7 @@ class _Progress:
 
 
 class Verifier:
-    """One verification run. `clock` is a monotonic clock in seconds."""
+    """A single scan of the journal for integrity violations. `clock` returns monotonic time in seconds."""
 
     def __init__(
         self,
@@ -135,9 +134,7 @@ class Verifier:
         return summary
 
     async def _verify_records(self, extent: JournalExtent, progress: _Progress) -> None:
-        """Match events, receipts and deliveries by id, one day at a time. Events added after the scan began are
-        skipped.
-        """
+        """Check that events, receipts and deliveries match. Skip events that were added after the scan began."""
         day: date | None = date.min
         while day is not None and (day := await self._store.next_day(day)) is not None:
             strays = await _confirmed(partial(self._store.events_of_other_days, day))
@@ -168,7 +165,7 @@ class Verifier:
 
 
 async def _confirmed(query: Callable[[], Awaitable[ScanResult]]) -> ScanResult:
-    """Run the query. If it finds violations, run it again and keep only those found both times."""
+    """Run a verification query. If it finds violations, repeat it and keep only the violations found both times."""
     result = await query()
     if not result.faults:
         return result
@@ -186,15 +183,11 @@ async def verify(
     called instead.
     """
     async with installation.database("relay verify", 1, timeout=STATEMENT_SECONDS) as database:
-        try:
+        with database_errors(NotMigrated):
             await check_migrated(database)
             store = JournalVerifier(database)
             report = await Verifier(store, clock=system_runtime().monotonic, on_progress=on_progress).run()
             await _save_report(store, report, warn)
-        except NotMigrated as error:
-            raise CannotRun(str(error)) from error
-        except StoreUnavailable as error:
-            raise database_error(error) from error
     return report
 
 

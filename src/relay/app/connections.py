@@ -6,26 +6,26 @@ workers may open.
 
 from __future__ import annotations
 
-from relay.app.installation import Installation, database_error
+from relay.app.installation import Installation, database_errors
 from relay.process.errors import CannotRun
 from relay.settings import Settings
 from relay.store.db.database import Database
-from relay.store.db.errors import StoreUnavailable
 from relay.store.maintenance.health import HealthStore
 
 GATEWAY_DIRECT_CONNECTIONS = 5
-"""The number of database connections per gateway worker that bypass the connection pooler. They either need session
-state or must not wait behind API requests. The API gets the rest of `RELAY_DATABASE_POOL`.
+"""The number of database connections per gateway worker that always bypass the connection pooler.
+
+These connections need session state or must not wait behind API requests.
 """
 
 MIN_EMBEDDED_CONNECTIONS = 100
-"""The minimum `max_connections` for the embedded database. It is enough for an additional gateway or dispatcher."""
+"""The minimum `max_connections` for the embedded database, which leaves capacity for an extra gateway or dispatcher."""
 
 MAX_EMBEDDED_CONNECTIONS = 2_000
 """The maximum `max_connections` for the embedded database. Each connection costs a process and memory for locks."""
 
 SPARE_CONNECTIONS = 25
-"""Connections for CLI commands, psql and PostgreSQL's reserved slots."""
+"""The number of connections set aside for CLI commands, psql and PostgreSQL's reserved slots."""
 
 
 def dispatcher_connections(settings: Settings) -> int:
@@ -46,12 +46,9 @@ def total_connections(settings: Settings) -> int:
 
 
 def embedded_max_connections(settings: Settings) -> int:
-    """Return `max_connections` for the embedded server. Raise `CannotRun` if it would be too high.
-
-    The result includes 25% headroom, because a killed worker's connections may still be open when its replacement
-    connects.
-    """
+    """Return `max_connections` for the embedded server. Raise `CannotRun` if the workers need too many connections."""
     needed = total_connections(settings)
+    # Add 25%, because a killed worker's connections may still be open when its replacement connects.
     allowed = max(MIN_EMBEDDED_CONNECTIONS, needed + needed // 4 + SPARE_CONNECTIONS)
     if allowed > MAX_EMBEDDED_CONNECTIONS:
         raise CannotRun(
@@ -63,10 +60,8 @@ def embedded_max_connections(settings: Settings) -> int:
 
 async def check_connections(database: Database, needed: int, settings: Settings) -> None:
     """Raise `CannotRun` unless the database allows `needed` concurrent connections."""
-    try:
+    with database_errors():
         allowed = await HealthStore(database).connections_allowed()
-    except StoreUnavailable as error:
-        raise database_error(error) from error
     if needed > allowed.connections:
         raise CannotRun(
             f"{_describe_demand(needed, settings)}, but the database allows {allowed.connections}. Raise its "

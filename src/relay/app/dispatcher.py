@@ -68,19 +68,14 @@ NAME = "relay dispatcher"
 logger = logging.getLogger("relay")
 
 MAX_QUORUM_WAIT_SECONDS = 0.25
-"""How long claimed deliveries may wait for their events to be replicated to a quorum of database servers. The limit is
-short because the wait also delays later batches.
-"""
+"""How long a batch of deliveries may wait for its events to be replicated. Waiting also delays later batches."""
 
 QUERY_TIMEOUT_SECONDS = 10.0
-"""The timeout for a query that claims deliveries, records attempt results or writes a heartbeat. It limits how long a
-silently dropped database connection can delay deliveries.
-"""
+"""The timeout for the dispatcher's routine queries. Without it, a dead connection could stall deliveries."""
 
 _LISTENING, _CLAIMING, _HOUSEKEEPING, _RETAINING, _ANNOUNCING = 1, 1, 2, 1, 1
-"""The number of database connections reserved for each job: wake-up notifications, claims, housekeeping, retention and
-publishing to the broker. One housekeeping connection holds the lock that selects which dispatcher reports queue
-metrics. The rest of `RELAY_DATABASE_POOL` records outcomes and reads endpoints.
+"""The number of database connections reserved for wake-up notifications, claims, housekeeping, retention and publishing
+to the broker. The remaining connections record attempt results and read endpoints.
 """
 
 RETENTION_TIMEOUT_SECONDS = 900.0
@@ -116,12 +111,12 @@ async def run_dispatcher(work: WorkerContext) -> None:
                     broker_error = None if work.settings.broker_url is None else dispatcher.broker_error
                     http = dispatcher_http(metrics.exposition, work.stop.is_set, broker_error)
                     await _run(dispatcher, http, work)
-            except ExceptionGroup as broker_error:
-                if broker_error.subgroup(CaBundleNotFound) is None:
+            except ExceptionGroup as errors:
+                if errors.subgroup(CaBundleNotFound) is None:
                     raise
                 raise CannotRun(
                     "No CA bundle was found, so endpoints cannot be verified. Install the ca-certificates package."
-                ) from broker_error
+                ) from errors
 
 
 async def _apply_settings(pools: _Pools, installation: Installation, settings: Settings) -> None:
@@ -223,21 +218,17 @@ def dispatcher_config(settings: Settings, *, drain_seconds: float) -> Dispatcher
 
 
 def queue_limits(settings: Settings) -> QueueLimits:
-    """Return the delivery queue's settings: the circuit breaker policy and the default request timeout."""
     return QueueLimits(breaker=settings.breaker_policy, timeout_seconds=settings.total_timeout_secs)
 
 
 def send_limits(settings: Settings) -> SendLimits:
-    """Return the limits for outgoing HTTP requests.
-
-    Concurrency is limited per endpoint, before a request starts. No stricter limit applies per host. With such a limit,
-    requests to endpoints that share a host could time out while waiting for each other.
-    """
     return SendLimits(
         connect_seconds=settings.connect_timeout_secs,
         silence_seconds=settings.read_timeout_secs,
         response_cap_bytes=settings.response_cap_bytes,
         connections=settings.global_concurrency,
+        # With a lower limit, endpoints that share a host could time out waiting for each other. Each endpoint's
+        # concurrency is already limited before its requests start.
         connections_per_host=settings.global_concurrency,
     )
 
@@ -264,6 +255,7 @@ async def _pools(installation: Installation, settings: Settings) -> AsyncIterato
             f"{NAME} claims", _CLAIMING, commits=CommitMode.LAZY, timeout=QUERY_TIMEOUT_SECONDS
         ) as claims,
         installation.database(f"{NAME} records", remaining, timeout=QUERY_TIMEOUT_SECONDS) as records,
+        # One housekeeping connection holds the lock that selects which dispatcher reports queue metrics.
         installation.database(f"{NAME} housekeeping", _HOUSEKEEPING, timeout=QUERY_TIMEOUT_SECONDS) as housekeeping,
         installation.database(f"{NAME} retention", _RETAINING, timeout=RETENTION_TIMEOUT_SECONDS) as retention,
     ):

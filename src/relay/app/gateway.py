@@ -26,7 +26,7 @@ from relay.app.installation import (
     check_public_bind,
     check_quorum,
     check_ready,
-    database_error,
+    database_errors,
     find_installation,
     unused_standbys_warning,
 )
@@ -56,7 +56,6 @@ from relay.store.auth.sessions import Sessions
 from relay.store.auth.signed_requests import SignedRequests
 from relay.store.auth.snapshot import CredentialReader
 from relay.store.db.database import CommitMode, Database
-from relay.store.db.errors import StoreUnavailable
 from relay.store.dead_letters.listing import DeadLetters
 from relay.store.dead_letters.redrive import RedriveStore
 from relay.store.encryption.vault import Vault
@@ -89,16 +88,15 @@ logger = logging.getLogger("relay")
 
 _APPENDING, _WAKING, _CHECKING = 2, 1, 1
 _BARRIER = GATEWAY_DIRECT_CONNECTIONS - _APPENDING - _WAKING - _CHECKING
-"""The number of database connections reserved for each job: journal appends and routing rules, wake-up notifications,
-readiness checks, and waiting for the quorum to confirm appends (`_BARRIER`). The API gets the rest of
-`RELAY_DATABASE_POOL`, optionally through a pooler, so API load cannot delay ingest or fail health checks.
+"""The number of database connections reserved for journal appends, wake-up notifications, readiness checks and waiting
+for replication. The API has a separate pool, so API load cannot delay ingest or fail health checks.
 """
 
 API_SECONDS = 8.0
-"""The database timeout for an API request."""
+"""The timeout for an API request's database queries."""
 
 API_BODY_BYTES = 1024 * 1024
-"""The maximum size of an API request body. The largest valid endpoint is about a tenth of this."""
+"""The maximum size of an API request body. The largest valid endpoint definition is about a tenth of this size."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -143,10 +141,10 @@ async def run_gateway(work: WorkerContext) -> None:
             telemetry = telemetry_tasks(work.log_writer, spans, stats, runtime, emit)
             async with telemetry, clocks, barrier.running(), validator_pool() as validators:
                 authenticator = _authenticator(work, pools, vault, runtime)
-                rulebook = IngestRules(
+                rules = IngestRules(
                     EndpointStore(pools.appends, vault), SchemaStore(pools.appends), SchemaStore(pools.api), validators
                 )
-                gateway = _gateway(work.settings, pools, rulebook, authenticator, runtime, barrier, emit)
+                gateway = _gateway(work.settings, pools, rules, authenticator, runtime, barrier, emit)
                 parts = _Parts(gateway, authenticator, validators, barrier, emit)
                 deps = _deps(work, pools, vault, parts)
                 await _serve(work, gateway, _api_and_console(work.settings, deps, pools, metrics), emit)
@@ -155,10 +153,8 @@ async def run_gateway(work: WorkerContext) -> None:
 async def _serve(work: WorkerContext, gateway: Gateway, fallback: ASGIApp, emit: Listener) -> None:
     """Serve requests until asked to stop, then drain the gateway."""
     tls = tls_from_settings(work.settings)
-    try:
+    with database_errors():
         await gateway.start()
-    except StoreUnavailable as error:
-        raise database_error(error) from error
     draining = asyncio.create_task(_report_drain(work.stop, emit))
     try:
         emit(ProcessStarted(Process.GATEWAY, str(bound_address(work.listener))))
@@ -187,9 +183,7 @@ def _barrier(settings: Settings, pools: _Pools, runtime: Runtime, emit: Listener
 
 
 async def _warn_of_unused_standbys(pools: _Pools, settings: Settings) -> None:
-    """Warn if the database has synchronous standbys but the quorum is 1. The operator probably expects events to reach
-    the standbys before Relay returns 202.
-    """
+    """Warn if Relay is configured to return 202 without waiting for the database's synchronous standbys."""
     unused = unused_standbys_warning(
         await check_quorum_configuration(pools.checks, settings.journal_quorum), settings.journal_quorum
     )
@@ -200,10 +194,10 @@ async def _warn_of_unused_standbys(pools: _Pools, settings: Settings) -> None:
 def _authenticator(work: WorkerContext, pools: _Pools, vault: Vault, runtime: Runtime) -> Authenticator:
     """Create the authenticator. Without credentials, anonymous access is allowed only on a loopback address."""
     reader = CredentialReader(pools.appends, vault, monotonic=runtime.monotonic)
-    register = CredentialCache(
+    cache = CredentialCache(
         reader.read, monotonic=runtime.monotonic, is_private=bound_address(work.listener).is_loopback
     )
-    return Authenticator(credential_cache=register, signers=reader.signer, runtime=runtime)
+    return Authenticator(credential_cache=cache, signers=reader.signer, runtime=runtime)
 
 
 def _signals(pools: _Pools, settings: Settings) -> SignalStore:
@@ -213,7 +207,7 @@ def _signals(pools: _Pools, settings: Settings) -> SignalStore:
 def _gateway(
     settings: Settings,
     pools: _Pools,
-    rulebook: IngestRules,
+    rules: IngestRules,
     authenticator: Authenticator,
     runtime: Runtime,
     barrier: Barrier,
@@ -221,7 +215,7 @@ def _gateway(
 ) -> Gateway:
     return create_gateway(
         journal=Journal(pools.appends, key_retention_seconds=settings.idempotency_retention_secs),
-        rules=rulebook,
+        rules=rules,
         senders=IngestAuth(authenticator=authenticator, requests=SignedRequests(pools.wakeups)),
         wakeups=WakeupSender(pools.wakeups),
         runtime=runtime,
@@ -278,9 +272,9 @@ def _deps(work: WorkerContext, pools: _Pools, vault: Vault, parts: _Parts) -> Se
 
 
 def _api_and_console(settings: Settings, deps: ServiceDeps, pools: _Pools, metrics: Metrics) -> ASGIApp:
-    once = ReplayGuard(SignedRequests(pools.wakeups))
+    guard = ReplayGuard(SignedRequests(pools.wakeups))
     api = create_api(
-        deps, replay_guard=once, max_body_bytes=API_BODY_BYTES, exposition=metrics.exposition, version=__version__
+        deps, replay_guard=guard, max_body_bytes=API_BODY_BYTES, exposition=metrics.exposition, version=__version__
     )
     if not settings.console:
         return api

@@ -9,8 +9,8 @@ from __future__ import annotations
 import errno
 import os
 import tempfile
-from collections.abc import AsyncIterator, Awaitable, Callable
-from contextlib import asynccontextmanager
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
+from contextlib import asynccontextmanager, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -52,7 +52,6 @@ _ADVICE = (
     (UnexpectedPooler, "Point DATABASE_URL directly at the server. Only RELAY_API_POOLER_URL may use a pooler."),
     (NotPermitted, "Make the role in DATABASE_URL the owner: `ALTER DATABASE name OWNER TO role`."),
 )
-"""The remedy for each kind of database error."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,10 +77,8 @@ class Installation:
 
         Raise `CannotRun` if the database is unavailable.
         """
-        try:
+        with database_errors():
             return await Database.connect(self.dsn.expose(), name=name, size=size, commits=commits, timeout=timeout)
-        except StoreUnavailable as error:
-            raise database_error(error) from error
 
     @asynccontextmanager
     async def pooled(self, name: str, size: int, *, timeout: float) -> AsyncIterator[Database]:
@@ -108,7 +105,6 @@ class Installation:
     async def database(
         self, name: str, size: int, *, commits: CommitMode = CommitMode.LOCAL, timeout: float | None = None
     ) -> AsyncIterator[Database]:
-        """Open a pool, and close it when the block exits."""
         database = await self.open(name, size, commits=commits, timeout=timeout)
         try:
             yield database
@@ -143,24 +139,18 @@ def find_installation(settings: Settings) -> Installation:
 
 async def check_ready(database: Database, vault: Vault) -> None:
     """Raise `CannotRun` unless the database is migrated and its secrets are encrypted with the vault's keys."""
-    try:
+    with database_errors(NotMigrated, EncryptionKeyMismatch):
         await check_migrated(database)
         await register_keys(database, vault)
-    except (NotMigrated, EncryptionKeyMismatch) as error:
-        raise CannotRun(str(error)) from error
-    except StoreUnavailable as error:
-        raise database_error(error) from error
 
 
 async def check_pooler(installation: Installation, direct: Database, pooled: Database) -> None:
     """Raise `CannotRun` if the pooler points to a different database."""
     if installation.pooler is None:
         return
-    try:
+    with database_errors():
         if await HealthStore(direct).identity() != await HealthStore(pooled).identity():
             raise CannotRun("RELAY_API_POOLER_URL and DATABASE_URL must point to the same database.")
-    except StoreUnavailable as error:
-        raise database_error(error) from error
 
 
 async def check_quorum(check: Callable[[], Awaitable[object]]) -> None:
@@ -175,11 +165,9 @@ async def check_quorum(check: Callable[[], Awaitable[object]]) -> None:
 
 async def check_public_bind(credentials: CredentialStore, address: BindAddress) -> None:
     """Raise `CannotRun` if the address is reachable from other machines and no credential exists."""
-    try:
+    with database_errors():
         if address.is_loopback or not await credentials.is_open():
             return
-    except StoreUnavailable as error:
-        raise database_error(error) from error
     raise CannotRun(
         f"RELAY_BIND is {address}, which other machines can reach, but no credential exists yet. Create one "
         f"with `relay keys create --local`, or set RELAY_BIND to 127.0.0.1:{address.port}."
@@ -196,6 +184,17 @@ def unused_standbys_warning(status: ReplicationStatus, quorum: int) -> str | Non
     )
 
 
+@contextmanager
+def database_errors(*also: type[Exception]) -> Iterator[None]:
+    """Raise `CannotRun` if the database is unavailable, or if the block raises one of the `also` exceptions."""
+    try:
+        yield
+    except also as error:
+        raise CannotRun(str(error)) from error
+    except StoreUnavailable as error:
+        raise database_error(error) from error
+
+
 def database_error(error: StoreUnavailable) -> CannotRun:
     """Convert a database error into a `CannotRun` that includes the remedy."""
     advice = next((advice for kind, advice in _ADVICE if isinstance(error, kind)), _DEFAULT_ADVICE)
@@ -203,7 +202,6 @@ def database_error(error: StoreUnavailable) -> CannotRun:
 
 
 def one_line(error: BaseException) -> str:
-    """Return the error's message without line breaks."""
     return " ".join(str(error).split())
 
 

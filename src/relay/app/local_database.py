@@ -15,11 +15,18 @@ from pathlib import Path
 from typing import TypeVar
 
 from relay.app.connections import embedded_max_connections
-from relay.app.installation import KEY_FILE, Installation, database_error, ensure_keys, one_line, read_keys
+from relay.app.installation import (
+    KEY_FILE,
+    Installation,
+    database_errors,
+    ensure_keys,
+    one_line,
+    read_keys,
+)
+from relay.app.wiring.runtime import background_task
 from relay.domain.auth.secret import Secret
 from relay.process.errors import CannotRun
 from relay.settings import Settings
-from relay.store.db.errors import StoreUnavailable
 from relay.store.encryption.keys import has_encrypted_data
 from relay.tools.embedded import EmbeddedError, EmbeddedReplicas, running_dsn
 
@@ -37,10 +44,10 @@ T = TypeVar("T")
 async def local_database(
     settings: Settings, replicas: int, *, log: LogMessage, warn: LogMessage
 ) -> AsyncIterator[asyncio.Task[None]]:
-    """Run `replicas` servers during the block, ensure that an encryption key exists, and yield the supervisor task.
+    """Run `replicas` embedded database servers during the block, and yield the task that restarts failed servers.
 
-    The task ends only on an unexpected exception. `log` receives progress messages and `warn` receives problems. May
-    raise `CannotRun`.
+    Create an encryption key if there is none. `log` receives progress messages and `warn` receives problems. The task
+    ends only on an unexpected exception. May raise `CannotRun`.
     """
     directory = settings.data_dir.expanduser().absolute()
     database = EmbeddedReplicas(
@@ -54,27 +61,22 @@ async def local_database(
             await _in_thread(database.start, log)
             stack.callback(log, "Stopping the database")
             await _ensure_key(settings, directory)
-            supervisor = asyncio.create_task(_supervise(database, warn), name="database")
-            stack.push_async_callback(_cancel_and_wait, supervisor)
-            yield supervisor
+            async with background_task(_supervise(database, warn), name="database") as supervisor:
+                yield supervisor
     except EmbeddedError as error:
         raise CannotRun(one_line(error)) from error
 
 
 async def _ensure_key(settings: Settings, directory: Path) -> None:
-    """Create an encryption key if there is none. Raise `CannotRun` instead if the database already holds encrypted
-    secrets, because a new key could not decrypt them.
-    """
+    """Create an encryption key if there is none. Raise `CannotRun` if stored secrets need a key that is missing."""
     if settings.secret_keys is not None or read_keys(directory) is not None:
         return
     dsn = running_dsn(directory)
     if dsn is None:
         raise CannotRun(f"The database in {directory} stopped unexpectedly. Check its log there, then try again.")
     async with Installation(Secret(dsn), ()).database("relay up", 1) as database:
-        try:
+        with database_errors():
             has_secrets = await has_encrypted_data(database)
-        except StoreUnavailable as error:
-            raise database_error(error) from error
     if has_secrets:
         raise CannotRun(
             f"{directory / KEY_FILE} is missing, and the database holds secrets encrypted with its key. Restore "
@@ -84,9 +86,7 @@ async def _ensure_key(settings: Settings, directory: Path) -> None:
 
 
 async def _in_thread(work: Callable[..., T], log: LogMessage) -> T:
-    """Run `work` in a thread and forward its messages to `log`. On cancellation, ask `work` to stop and wait for the
-    thread.
-    """
+    """Run `work` in a thread and forward its messages to `log`. If canceled, stop `work` and wait for it."""
     loop = asyncio.get_running_loop()
     cancel = threading.Event()
 
@@ -125,8 +125,3 @@ async def _supervise(database: EmbeddedReplicas, warn: LogMessage) -> None:
             healthy = False
         if not healthy:
             await asyncio.sleep(RETRY_SECONDS)
-
-
-async def _cancel_and_wait(task: asyncio.Task[None]) -> None:
-    task.cancel()
-    await asyncio.wait([task])

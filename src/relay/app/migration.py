@@ -4,18 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from relay.app.installation import Installation, database_error
-from relay.process.errors import CannotRun
-from relay.store.db.errors import NotMigrated, StoreUnavailable, WriteRejected
+from relay.app.installation import Installation, database_errors
+from relay.store.db.errors import NotMigrated, WriteRejected
 from relay.store.db.migrate import MIGRATION_TIMEOUT_SECONDS, migrate
 
 
 async def migrate_database(installation: Installation, log: Callable[[str], None]) -> list[str]:
     """Apply pending migrations and return their names. `log` receives progress messages. May raise `CannotRun`."""
     async with installation.database("relay migrate", 1, timeout=MIGRATION_TIMEOUT_SECONDS) as database:
-        try:
+        with database_errors(NotMigrated, WriteRejected):
             return await migrate(database, log)
-        except (NotMigrated, WriteRejected) as error:
-            raise CannotRun(str(error)) from error
-        except StoreUnavailable as error:
-            raise database_error(error) from error

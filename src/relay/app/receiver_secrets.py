@@ -16,7 +16,6 @@ from relay.tools.embedded.files import read_or_none, write_atomically
 from relay.tools.testkit.keyring import RegisteredSecrets
 
 SECRETS_FILE = "receiver-secrets"
-"""The file's name in the data directory."""
 
 
 def read_receiver_secrets(path: Path) -> RegisteredSecrets:

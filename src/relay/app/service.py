@@ -39,7 +39,7 @@ def bind_socket(role: Role, settings: Settings) -> socket.socket:
 
 
 def bind_sockets(roles: Iterable[Role], settings: Settings) -> dict[Role, socket.socket]:
-    """Bind the sockets of all roles. If any fails, close the others and raise `CannotRun` with every error."""
+    """Bind a socket for each role. If any bind fails, close every socket and raise `CannotRun` with all errors."""
     bound: dict[Role, socket.socket] = {}
     errors: list[str] = []
     for role in roles:

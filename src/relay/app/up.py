@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from relay.app.connections import check_all_connections
-from relay.app.installation import Installation, database_error, find_installation
+from relay.app.installation import Installation, database_errors, find_installation
 from relay.app.local_database import LogMessage, local_database
 from relay.app.migration import migrate_database
 from relay.app.receiver_secrets import SECRETS_FILE
@@ -26,7 +26,6 @@ from relay.process.sockets import bound_address, local_url
 from relay.process.worker_pool import WorkerPool
 from relay.settings import Settings
 from relay.store.auth.credentials import CredentialStore
-from relay.store.db.errors import StoreUnavailable
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,7 +93,8 @@ async def run_local_stack(
         await migrate_database(installation, log)
         requires_auth = await _requires_auth(installation)
         pools = []
-        overrides = {"RELAY_URL": urls[Role.GATEWAY], **_receiver_environment(settings)}
+        secrets_file = settings.testkit_secrets_file or settings.data_dir.expanduser().absolute() / SECRETS_FILE
+        overrides = {"RELAY_URL": urls[Role.GATEWAY], "RELAY_TESTKIT_SECRETS_FILE": str(secrets_file)}
         for role in roles:
             log(f"Starting the {role}")
             pool = worker_pool(
@@ -130,12 +130,5 @@ def _check_replicas(settings: Settings, replicas: int) -> None:
 
 async def _requires_auth(installation: Installation) -> bool:
     async with installation.database("relay up", 1) as database:
-        try:
+        with database_errors():
             return not await CredentialStore(database, installation.vault()).is_open()
-        except StoreUnavailable as error:
-            raise database_error(error) from error
-
-
-def _receiver_environment(settings: Settings) -> dict[str, str]:
-    file = settings.testkit_secrets_file or settings.data_dir.expanduser().absolute() / SECRETS_FILE
-    return {"RELAY_TESTKIT_SECRETS_FILE": str(file)}

@@ -34,16 +34,15 @@ POLL_INTERVAL_SECONDS = 0.02
 
 
 class Demo:
-    """Runs the demo synchronously. Setting `stopped` from another thread ends the demo after the current request."""
+    """The demo of `relay up --demo`. Set `stopped` from another thread to end the demo after its current request."""
 
-    def __init__(self, site: LocalStack, settings: Settings, streams: Streams, stopped: threading.Event) -> None:
-        self._site = site
-        self._settings = replace(settings, url=site.gateway)
+    def __init__(self, stack: LocalStack, settings: Settings, streams: Streams, stopped: threading.Event) -> None:
+        self._stack = stack
+        self._settings = replace(settings, url=stack.gateway)
         self._streams = streams
         self._stopped = stopped
 
     def run(self) -> None:
-        """Send the event and print its progress."""
         try:
             with connect(self._settings) as relay:
                 self._subscribe(relay)
@@ -57,7 +56,7 @@ class Demo:
 
     def _subscribe(self, relay: ApiClient) -> None:
         """Register the test receiver as an endpoint, and give it the secret that it needs to verify signatures."""
-        url = f"{self._site.receiver}/verify/{NAME}"
+        url = f"{self._stack.receiver}/verify/{NAME}"
         existing = next((each for each in relay.pages("/v1/endpoints") if each["name"] == NAME), None)
         if existing is None:
             endpoint = relay.call("POST", "/v1/endpoints", body={"url": url, "name": NAME})
@@ -68,7 +67,7 @@ class Demo:
             endpoint = relay.call("POST", f"{path}/rotate-secret")
         secret = str(endpoint["secret"])
         with httpx.Client(timeout=TIMEOUT, trust_env=False) as http:
-            ApiClient(http).send("POST", f"{self._site.receiver}/secret/{NAME}", content=secret.encode(), headers={})
+            ApiClient(http).send("POST", f"{self._stack.receiver}/secret/{NAME}", content=secret.encode(), headers={})
 
     def _follow(self, relay: ApiClient, receipt_id: str) -> dict[str, Any]:
         """Print timeline entries as they appear, and return the final receipt."""
@@ -103,7 +102,6 @@ class Demo:
 
 
 def report_missing_key(streams: Streams) -> None:
-    """Report that the demo was skipped because it needs an API key."""
     reason = (
         "Skipped the demo because this Relay requires an API key. Create one with `relay keys create "
         "--local`, export RELAY_API_KEY=… and restart."

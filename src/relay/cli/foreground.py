@@ -11,26 +11,20 @@ import os
 from collections.abc import Callable, Coroutine, Mapping
 
 from relay.app.service import run_service
-from relay.cli.errors import WRONG_USAGE, CommandFailed
-from relay.cli.input.settings import read_settings
+from relay.cli.input.settings import read_settings, startup_errors
 from relay.cli.output.streams import Streams
 from relay.observability.logs.formatting import configure, install_exception_hooks
-from relay.process.errors import CannotRun
 from relay.process.pid1 import fork_if_pid1
 from relay.process.roles import Role
 from relay.process.signals import until_interrupted
-from relay.settings import LogLevel, Settings, SettingsError
+from relay.settings import LogLevel, Settings
 
 
 def run(body: Callable[[asyncio.Event], Coroutine[None, None, None]]) -> None:
     """Run `body` until a signal stops it. Raise `CommandFailed` if it cannot run."""
     fork_if_pid1()
-    try:
+    with startup_errors():
         asyncio.run(until_interrupted(body))
-    except SettingsError as error:
-        raise CommandFailed(str(error), WRONG_USAGE) from error
-    except CannotRun as error:
-        raise CommandFailed(str(error)) from error
 
 
 def configure_logging(settings: Settings) -> None:
@@ -42,12 +36,10 @@ def configure_logging(settings: Settings) -> None:
 
 
 def log_notice(text: str) -> None:
-    """Log a warning for the operator."""
     logging.getLogger("relay").warning("notice", extra={"fields": {"detail": text}})
 
 
 def worker_environment(command_line: Mapping[str, str]) -> dict[str, str]:
-    """Return this process's environment with the command-line overrides applied."""
     return {**os.environ, **command_line}
 
 
@@ -58,13 +50,13 @@ def serve(role: Role, streams: Streams, workers: int | None) -> None:
     configure_logging(settings)
 
     def started(url: str) -> None:
-        if streams.json:
-            streams.record({"running": role, "url": url, "workers": settings.workers})
-        else:
-            streams.line(f"Running {role} at {url} with {settings.workers} worker(s). Press Ctrl-C to stop.")
+        streams.status(
+            {"running": role, "url": url, "workers": settings.workers},
+            f"Running {role} at {url} with {settings.workers} worker(s). Press Ctrl-C to stop.",
+        )
 
     run(
-        lambda hurry: run_service(
-            role, settings, worker_environment(command_line), on_started=started, warn=log_notice, force_stop=hurry
+        lambda force_stop: run_service(
+            role, settings, worker_environment(command_line), on_started=started, warn=log_notice, force_stop=force_stop
         )
     )

@@ -58,11 +58,9 @@ class _LazyGroup(click.Group):
     """A group that imports each command only when it is invoked."""
 
     def list_commands(self, ctx: click.Context) -> list[str]:
-        """Return the command names in the order that a new user needs them."""
         return list(COMMANDS)
 
     def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
-        """Import a command, or return None if the name is unknown."""
         entry = COMMANDS.get(cmd_name)
         if entry is None:
             return None
@@ -90,7 +88,6 @@ class _LazyGroup(click.Group):
         return [*commands, *click.Command.shell_complete(self, ctx, incomplete)]
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        """Write the list of commands in the help."""
         with formatter.section("Commands"):
             formatter.write_dl([(name, entry.summary) for name, entry in COMMANDS.items()])
 

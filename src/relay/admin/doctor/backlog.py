@@ -1,6 +1,6 @@
-"""Check for disabled endpoints, open circuit breakers, dead letters and data that should already have been deleted.
+"""Warn about disabled endpoints, open circuit breakers, dead letters and data that is overdue for deletion.
 
-These findings are only warnings, because Relay itself works. Their cause is a receiver or a long-running transaction.
+These conditions are not failures of Relay. They are caused by a receiver or by a long-running transaction.
 """
 
 from __future__ import annotations
@@ -8,6 +8,7 @@ from __future__ import annotations
 import shlex
 
 from relay.admin.doctor.findings import Finding, Findings, failure, warning
+from relay.app.installation import one_line
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
 from relay.store.db.inspection import DatabaseInspector
@@ -18,7 +19,6 @@ MAX_LISTED = 20
 
 
 async def diagnose_backlog(database: Database, windows: RetentionPeriods) -> Findings:
-    """Report conditions that need an operator's attention."""
     inspector = DatabaseInspector(database)
     try:
         disabled = await inspector.disabled(MAX_LISTED + 1)
@@ -26,7 +26,7 @@ async def diagnose_backlog(database: Database, windows: RetentionPeriods) -> Fin
         dead = await inspector.dead_letters()
         overdue = await Retention(database).overdue(windows)
     except StoreUnavailable as error:
-        return (failure("standing", " ".join(str(error).split())),)
+        return (failure("standing", one_line(error)),)
     findings = [
         warning(
             f"endpoint {name}",

@@ -30,18 +30,14 @@ async def diagnose_broker(settings: Settings) -> Findings:
 
 
 async def diagnose_shared_stream(settings: Settings, database: Database) -> Findings:
-    """Warn if the broker's stream contains deliveries that are not in this database. A broker outage is ignored here,
-    because `diagnose_broker` reports it.
-    """
+    """Warn if another Relay installation appears to share the broker's stream."""
     try:
         address = broker_address(settings)
     except SettingsError:
         return ()
-    return (
-        ()
-        if address is None
-        else await with_timeout("broker", _find_foreign_deliveries(address, database), _TIMEOUT_ADVICE)
-    )
+    if address is None:
+        return ()
+    return await with_timeout("broker", _find_foreign_deliveries(address, database), _TIMEOUT_ADVICE)
 
 
 async def _find_foreign_deliveries(address: BrokerAddress, database: Database) -> Findings:
@@ -52,7 +48,7 @@ async def _find_foreign_deliveries(address: BrokerAddress, database: Database) -
         }
         foreign = await Queue(database, database).unknown_ids(list(deliveries)) if deliveries else []
     except (BrokerUnavailable, StoreUnavailable):
-        return ()
+        return ()  # Other checks report the outage.
     finally:
         await broker.close()
     if not foreign:

@@ -10,9 +10,7 @@ from datetime import datetime
 from relay.admin.doctor.findings import Finding, ok, warning
 
 TOLERANCE_SECONDS = 2.0
-"""The largest clock skew that causes no warning. Signatures tolerate 300 seconds, but a synchronized clock is off by
-only milliseconds.
-"""
+"""The largest clock skew that causes no warning. A clock that is synchronized with NTP is off by only milliseconds."""
 
 
 def compare_clocks(

@@ -6,13 +6,13 @@ The checks write nothing. They are skipped if the server is unreachable.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Coroutine
 from datetime import UTC, datetime
 
 from relay.admin.doctor.clocks import compare_clocks
 from relay.admin.doctor.findings import Finding, Findings, failure, ok, warning, with_timeout
 from relay.admin.doctor.sessions import diagnose_connections, diagnose_locks
-from relay.app.installation import Installation, check_pooler, find_installation, unused_standbys_warning
+from relay.app.installation import Installation, check_pooler, find_installation, one_line, unused_standbys_warning
 from relay.app.wiring.key_warnings import key_warnings
 from relay.process.errors import CannotRun
 from relay.settings import Settings, SettingsError
@@ -28,9 +28,7 @@ CONNECTIONS = 5
 CONNECT_SECONDS = 5.0
 STATEMENT_SECONDS = 5.0
 LOCK_CHECK_DELAY_SECONDS = 2.0
-"""The maximum time to wait for the other checks before checking for locks. The delay lets the lock check also find a
-lock that is blocking those checks.
-"""
+"""How long the other checks get to run before the lock check starts."""
 
 MAX_HEARTBEAT_AGE_SECONDS = 30.0
 """The heartbeat age at which `/readyz` reports that no dispatcher is running."""
@@ -43,10 +41,9 @@ async def diagnose_database(
     is_remote: Callable[[], Awaitable[bool]],
     diagnose_contents: Callable[[Database], Awaitable[Findings]],
 ) -> Findings:
-    """Run all database checks.
+    """Run all database checks, then call `diagnose_contents` if the schema is up to date.
 
-    If no database is configured and `is_remote` reports that Relay runs on another machine, return a warning instead of
-    a failure. `diagnose_contents` runs only if all migrations have been applied.
+    A missing database configuration is only a warning if `is_remote` reports that Relay runs on another machine.
     """
     try:
         installation = find_installation(settings)
@@ -74,32 +71,32 @@ async def _diagnose(
     diagnose_contents: Callable[[Database], Awaitable[Findings]],
 ) -> Findings:
     checks = [
-        with_timeout("database", _catch_unavailable(_server(database)), _TIMEOUT_ADVICE),
-        with_timeout("connections", _catch_unavailable(diagnose_connections(database, settings)), _TIMEOUT_ADVICE),
-        with_timeout("schema", _catch_unavailable(_schema(database)), _TIMEOUT_ADVICE),
+        _run_check("database", _server(database)),
+        _run_check("connections", diagnose_connections(database, settings)),
+        _run_check("schema", _schema(database)),
     ]
     basics = [finding for findings in await asyncio.gather(*checks) for finding in findings]
     if any(finding.check == "schema" and finding.level != "ok" for finding in basics):
         return tuple(basics)
     rest = asyncio.gather(
-        with_timeout("keys", _catch_unavailable(_keys(database, installation)), _TIMEOUT_ADVICE),
-        with_timeout("quorum", _catch_unavailable(_quorum(database, settings.journal_quorum)), _TIMEOUT_ADVICE),
-        with_timeout("dispatcher", _catch_unavailable(_dispatcher(database)), _TIMEOUT_ADVICE),
+        _run_check("keys", _keys(database, installation)),
+        _run_check("quorum", _quorum(database, settings.journal_quorum)),
+        _run_check("dispatcher", _dispatcher(database)),
         with_timeout("pooler", _pooler(database, installation), _TIMEOUT_ADVICE),
         diagnose_contents(database),
     )
-    # A lock that blocks Relay also blocks these checks.
+    # Give the other checks a head start, so that the lock check also finds any lock that blocks them.
     await asyncio.wait([rest], timeout=LOCK_CHECK_DELAY_SECONDS)
-    locks = await with_timeout("locks", _catch_unavailable(diagnose_locks(database)), _TIMEOUT_ADVICE)
+    locks = await _run_check("locks", diagnose_locks(database))
     return (*basics, *locks, *(finding for findings in await rest for finding in findings))
 
 
-async def _catch_unavailable(check: Awaitable[Findings]) -> Findings:
-    """Run a check, and report a failure instead of raising if the database is unavailable."""
+async def _run_check(name: str, check: Coroutine[None, None, Findings]) -> Findings:
+    """Run a check with a timeout. Report a timeout or an unavailable database as a failed check."""
     try:
-        return await check
+        return await with_timeout(name, check, _TIMEOUT_ADVICE)
     except StoreUnavailable as error:
-        return (failure("database", " ".join(str(error).split())),)
+        return (failure("database", one_line(error)),)
 
 
 async def _server(database: Database) -> Findings:
@@ -137,7 +134,6 @@ async def _schema(database: Database) -> Findings:
 
 
 async def _pooler(database: Database, installation: Installation) -> Findings:
-    """Check the connection pooler, if one is configured."""
     if installation.pooler is None:
         return ()
     try:

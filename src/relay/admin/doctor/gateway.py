@@ -12,16 +12,13 @@ import httpx
 
 from relay.admin.doctor.clocks import compare_clocks
 from relay.admin.doctor.findings import Finding, Findings, failure, ok, warning
+from relay.app.installation import one_line
 
 RESPONSE_TIMEOUT_SECONDS = 4.0
-"""The timeout for the `/readyz` request. It must be below `CHECK_TIMEOUT_SECONDS` and above the two seconds that
-`/readyz` may take.
-"""
+"""The timeout for the `/readyz` request, which can take two seconds. Keep it below `CHECK_TIMEOUT_SECONDS`."""
 
 _DATE_PRECISION = timedelta(seconds=2)
-"""How far the `Date` header may lag behind the gateway's clock. The header has whole seconds and is refreshed once per
-second.
-"""
+"""How far the `Date` header may lag: up to one second from rounding, and one more because the server caches it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,7 +30,7 @@ class GatewayDiagnosis:
 
 
 async def diagnose_gateway(url: str, *, trust_env: bool, verify: ssl.SSLContext | bool = True) -> GatewayDiagnosis:
-    """Request `/readyz`. `trust_env` enables proxy environment variables, and `verify` configures TLS verification."""
+    """Check the gateway's readiness and clock by requesting `/readyz`. `trust_env` and `verify` are passed to httpx."""
     sent_at = datetime.now(UTC)
     try:
         async with httpx.AsyncClient(
@@ -48,7 +45,7 @@ async def diagnose_gateway(url: str, *, trust_env: bool, verify: ssl.SSLContext 
                 f"The certificate of {url} is not trusted ({tls_error}). Set SSL_CERT_FILE to its certificate "
                 "authority, or change RELAY_URL to a hostname that the certificate covers."
             )
-        reason = " ".join(str(error).split()) or type(error).__name__
+        reason = one_line(error) or type(error).__name__
         return _failed(f"Cannot connect to {url} ({reason}). Run `relay up` or `relay gateway`, or set RELAY_URL.")
     received_at = datetime.now(UTC)
     checks = _parse_readiness(response)

@@ -22,17 +22,14 @@ from relay.web.server.tls import tls_from_settings
 PORT_TIMEOUT_SECONDS = 2.0
 
 NEARLY_FULL, FULL = 0.10, 0.02
-"""Thresholds for the free fraction of the disk. Below `NEARLY_FULL` the check warns. Below `FULL` it fails, because
-PostgreSQL stops when it has no space for WAL.
-"""
+"""Fractions of free disk space below which the check warns and fails. PostgreSQL stops when the disk is full."""
 
 GIB = 1 << 30
 ENOUGH_FREE_BYTES = 20 * GIB
-"""This much free space is always enough, regardless of the disk's size."""
+"""The disk check always passes if at least this many bytes are free."""
 
 
 def diagnose_settings(settings: Settings) -> Findings:
-    """Report invalid or inadvisable settings."""
     try:
         broker_address(settings)
     except SettingsError as error:
@@ -42,7 +39,6 @@ def diagnose_settings(settings: Settings) -> Findings:
 
 
 def diagnose_ca_bundle() -> Findings:
-    """Check the CA bundle used to verify endpoints."""
     try:
         bundle = find(None)
     except CaBundleNotFound as error:
@@ -69,7 +65,7 @@ def diagnose_certificate(settings: Settings) -> Findings:
 
 
 def _client_ca_finding(context: ssl.SSLContext, path: Path) -> Finding:
-    """Check whether any client certificate authority in `context` has expired."""
+    """Warn if the certificate of any authority that signs client certificates has expired."""
     count, now = context.cert_store_stats()["x509"], time.time()
     expired = sum(ssl.cert_time_to_seconds(str(each["notAfter"])) < now for each in context.get_ca_certs())
     if expired:
@@ -86,7 +82,8 @@ def diagnose_disk(settings: Settings) -> Findings:
         return ()
     directory = settings.data_dir.expanduser().absolute()
     try:
-        usage = shutil.disk_usage(_nearest_existing(directory))
+        existing = next(each for each in (directory, *directory.parents) if each.exists())
+        usage = shutil.disk_usage(existing)
     except OSError as error:
         return (failure("disk", f"Cannot access {directory}: {error.strerror}."),)
     free_fraction = usage.free / usage.total if usage.total else 0.0
@@ -96,11 +93,6 @@ def diagnose_disk(settings: Settings) -> Findings:
     if free_fraction < NEARLY_FULL and usage.free < ENOUGH_FREE_BYTES:
         return (warning("disk", f"{text}. Free up space soon."),)
     return (ok("disk", text),)
-
-
-def _nearest_existing(directory: Path) -> Path:
-    """Return the directory, or its nearest ancestor that exists."""
-    return next(each for each in (directory, *directory.parents) if each.exists())
 
 
 def diagnose_port(
@@ -125,9 +117,7 @@ def diagnose_port(
 def _port_in_use_finding(
     check: str, bind: BindAddress, text: str, scheme: str, *, required: bool, within: float
 ) -> Finding:
-    """Return the finding for a port that is in use. The check passes if a `/healthz` request shows that Relay is the
-    listener.
-    """
+    """Check that the process listening on the port is Relay, by requesting `/healthz`."""
     url = local_url(bind, scheme)
     try:
         response = httpx.get(

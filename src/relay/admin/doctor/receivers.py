@@ -10,6 +10,7 @@ from uuid import UUID
 
 from relay.admin.doctor.findings import Finding, Findings, failure, ok, warning
 from relay.app.dispatcher import send_limits
+from relay.app.installation import one_line
 from relay.app.wiring.egress import chat_platforms, egress_policy, log_sender_bug
 from relay.domain import ids
 from relay.domain.egress.policy import check_url
@@ -25,7 +26,7 @@ from relay.transports.interface import Platforms
 from relay.transports.registry import DRIVERS
 
 PROBE_TIMEOUT_SECONDS = 4.0
-"""The connect timeout for checking one endpoint. It applies even if the timeout for deliveries is longer."""
+"""The maximum time to wait for a connection to one endpoint."""
 
 MAX_ENDPOINTS = 200
 """The maximum number of endpoints to check. They are checked concurrently."""
@@ -51,11 +52,7 @@ async def diagnose_receivers(
     *,
     within: float = PROBE_TIMEOUT_SECONDS,
 ) -> Findings:
-    """Check all active endpoints, or the one with the given name or id.
-
-    A running Relay may use different egress settings than this shell. So if Relay is running and this shell has the
-    default egress settings, endpoints that the defaults reject are reported in one warning instead of as failures.
-    """
+    """Check that all active endpoints are reachable, or only the endpoint with the given name or ID."""
     inspector = DatabaseInspector(database)
     try:
         if endpoint is None:
@@ -63,22 +60,24 @@ async def diagnose_receivers(
         else:
             found = await inspector.find_endpoints(endpoint, _parse_id(endpoint))
     except StoreUnavailable as error:
-        return (failure("endpoints", " ".join(str(error).split())),)
+        return (failure("endpoints", one_line(error)),)
     if not found:
         return (_no_endpoints(endpoint),)
     selected = found[:MAX_ENDPOINTS]
+    # A running Relay may have looser egress settings than this shell's defaults. Endpoints that only the defaults
+    # reject therefore get one warning instead of failures.
     rejected = (
         await asyncio.to_thread(_rejected_by_policy, selected, settings)
         if _has_default_egress(settings) and await is_relay_running()
         else ()
     )
     probed = await _probe_all(tuple(each for each in selected if each not in rejected), settings, within)
-    truncated = (
-        ()
-        if len(found) <= MAX_ENDPOINTS
-        else (warning("endpoints", f"Only {MAX_ENDPOINTS} endpoints were checked. Use --endpoint to check another."),)
-    )
-    return (*_egress_mismatch(rejected), *probed, *truncated)
+    findings = [*_egress_mismatch(rejected), *probed]
+    if len(found) > MAX_ENDPOINTS:
+        findings.append(
+            warning("endpoints", f"Only {MAX_ENDPOINTS} endpoints were checked. Use --endpoint to check another.")
+        )
+    return tuple(findings)
 
 
 def _has_default_egress(settings: Settings) -> bool:
@@ -142,7 +141,6 @@ async def _probe_all(endpoints: tuple[EndpointAddress, ...], settings: Settings,
 
 
 def _request_url(endpoint: EndpointAddress, platforms: Platforms) -> str:
-    """Return the URL that the endpoint's requests are sent to."""
     return DRIVERS[endpoint.transport].server_url(endpoint.url, platforms)
 
 

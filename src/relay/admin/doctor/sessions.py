@@ -1,8 +1,4 @@
-"""Check the database's connection limit and the locks that block Relay.
-
-Each worker opens exactly one connection with certain `application_name` values. Counting those connections gives the
-number of running workers.
-"""
+"""Check the database's connection limit, and find locks that block Relay."""
 
 from __future__ import annotations
 
@@ -16,22 +12,21 @@ from relay.store.maintenance.health import HealthStore
 from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
 
 MIN_LOCK_WAIT_SECONDS = 1.0
-"""The shortest lock wait to report. Relay's own statements block each other for a much shorter time."""
+"""The shortest lock wait to report. Waits during normal operation are much shorter."""
 
 _GATEWAY_SESSION_NAMES = ("relay gateway wake-ups", "relay gateway checks", BARRIER)
 _DISPATCHER_SESSION_NAMES = ("relay dispatcher wake-ups", "relay dispatcher claims")
 
 
 async def diagnose_connections(database: Database, settings: Settings) -> Findings:
-    """Check that the database's connection limit is high enough, both for the workers configured on this machine and
-    for the workers that are currently connected.
-    """
+    """Check that the database allows enough connections for both the configured workers and the running workers."""
     needed = total_connections(settings)
     try:
         await check_connections(database, needed, settings)
     except CannotRun as error:
         return (failure("connections", str(error)),)
     names = await DatabaseInspector(database).sessions()
+    # A worker opens at most one connection with each of these names, so the highest count is the number of workers.
     gateways, dispatchers = (
         max(names.get(name, 0) for name in kind) for kind in (_GATEWAY_SESSION_NAMES, _DISPATCHER_SESSION_NAMES)
     )

@@ -22,7 +22,6 @@ class DaemonThreadExecutor(ThreadPoolExecutor):
     """
 
     def submit(self, work: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
-        """Start the call in a new thread."""
         future: Future[T] = Future()
 
         def run() -> None:

@@ -6,10 +6,10 @@ database's. Monitoring resumes after a database outage. Dispatchers measure thei
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 
+from relay.app.wiring.runtime import background_task
 from relay.domain.clock_skew import seconds_ahead
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import ClockCompared, Listener
@@ -22,12 +22,8 @@ async def monitor_clock_skew(
     health: HealthStore, runtime: Runtime, *, interval_seconds: float, emit: Listener
 ) -> AsyncIterator[None]:
     """Periodically emit how far this machine's clock is ahead of the database's."""
-    task = asyncio.create_task(_compare(health, runtime, interval_seconds, emit), name="comparing clocks")
-    try:
+    async with background_task(_compare(health, runtime, interval_seconds, emit), name="comparing clocks"):
         yield
-    finally:
-        task.cancel()
-        await asyncio.wait([task])
 
 
 async def _compare(health: HealthStore, runtime: Runtime, interval_seconds: float, emit: Listener) -> None:

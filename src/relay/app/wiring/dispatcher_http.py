@@ -20,11 +20,11 @@ from relay.web.responses import JSON, HttpResponse
 logger = logging.getLogger(__name__)
 
 RenderMetrics = Callable[[str], tuple[str, bytes]]
-"""Maps an `Accept` header to a content type and the rendered metrics. It may be slow, so it runs in a thread."""
+"""A function that takes an `Accept` header and returns the content type and body of the metrics response."""
 
 
 BrokerCheck = Callable[[], str | None]
-"""Returns the reason that the broker is unavailable, or None if it is available."""
+"""A function that returns why the broker is unavailable, or None if the broker is available."""
 
 
 def dispatcher_http(

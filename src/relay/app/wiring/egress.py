@@ -36,7 +36,6 @@ def egress_policy(settings: Settings) -> EgressPolicy:
 
 
 def chat_platforms(settings: Settings) -> Platforms:
-    """Return the base URLs of the chat platforms' APIs."""
     return Platforms(telegram=settings.telegram_url, discord=settings.discord_url)
 
 
@@ -76,7 +75,6 @@ def _resolve_bind(bind: BindAddress) -> list[Address]:
 
 
 def log_sender_bug(detail: str, bug: BaseException) -> None:
-    """Log an unexpected exception in the sender."""
     logger.error("sender_met_bug", exc_info=bug, extra={"fields": {"detail": detail}})
 
 
@@ -98,9 +96,7 @@ def _lines(table: Path) -> list[str]:
 
 
 def _ipv4(lines: list[str]) -> Iterator[IPv4Address]:
-    """Yield the local IPv4 addresses in /proc/net/fib_trie. Each leaf line holds an address, and the lines after it
-    give the route types for that address.
-    """
+    """Yield the local IPv4 addresses in /proc/net/fib_trie, where each address is followed by its route types."""
     leaf = ""
     for line in lines:
         if _LEAF in line:
@@ -112,7 +108,7 @@ def _ipv4(lines: list[str]) -> Iterator[IPv4Address]:
 
 
 def _ipv6(lines: list[str]) -> Iterator[IPv6Address]:
-    """Parse a table in which each line starts with an address as 32 hexadecimal digits."""
+    """Yield the IPv6 addresses in /proc/net/if_inet6, where each line starts with 32 hexadecimal digits."""
     for line in lines:
         digits = line.partition(" ")[0]
         address = _parse_address(":".join(digits[start : start + 4] for start in range(0, 32, 4)))

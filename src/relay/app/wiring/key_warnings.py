@@ -4,9 +4,8 @@ from __future__ import annotations
 
 import logging
 
-from relay.app.installation import database_error
+from relay.app.installation import database_errors
 from relay.store.db.database import Database
-from relay.store.db.errors import StoreUnavailable
 from relay.store.encryption.keys import registered_keys
 from relay.store.encryption.reencryption import Reencryption, StoredKey
 from relay.store.encryption.vault import Vault
@@ -43,16 +42,13 @@ async def key_warnings(database: Database, vault: Vault, *, identify_keys: bool)
 
 
 def describe_key(key: StoredKey) -> str:
-    """Identify a key by its position and a prefix of its fingerprint."""
     return f"key {key.position}, fingerprint {key.fingerprint[:8]}"
 
 
 async def log_key_warnings(database: Database, vault: Vault) -> None:
     """Log the warnings at service startup. May raise `CannotRun`."""
-    try:
+    with database_errors():
         warnings = await key_warnings(database, vault, identify_keys=False)
-    except StoreUnavailable as error:
-        raise database_error(error) from error
     for message in warnings:
         logger.warning("secret_keys", extra={"fields": {"detail": message}})
 

@@ -12,6 +12,7 @@ from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 from typing import Any
 
+from relay.app.wiring.runtime import background_task
 from relay.dispatcher.supervisor import supervise
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.runtime import Runtime
@@ -33,7 +34,6 @@ from relay.store.history.signals import AGGREGATION_BATCH_SIZE, SignalStore
 FLUSH_INTERVAL_SECONDS = 10.0
 
 FINAL_FLUSH_SECONDS = 2.0
-"""How long shutdown waits for the final write."""
 
 
 class StatsBuffer:
@@ -53,7 +53,6 @@ class StatsBuffer:
         }
 
     def __call__(self, event: TelemetryEvent) -> None:
-        """Add the telemetry event to the buffered statistics. Events that do not affect them are ignored."""
         # Look up by exact type, because this runs on the hot path and most events are irrelevant.
         handler = self._handlers.get(type(event))
         if handler is not None:
@@ -108,14 +107,11 @@ class StatsBuffer:
 @asynccontextmanager
 async def flushing_stats(stats: StatsBuffer, runtime: Runtime, emit: Listener) -> AsyncIterator[None]:
     """Flush the buffer periodically during the block and once when it exits."""
-    task = asyncio.create_task(
-        supervise({Loop.TALLY: lambda: stats.run(emit)}, runtime=runtime, emit=emit), name="tallying"
-    )
+    flush_loop = supervise({Loop.TALLY: lambda: stats.run(emit)}, runtime=runtime, emit=emit)
     try:
-        yield
+        async with background_task(flush_loop, name="stats flush"):
+            yield
     finally:
-        task.cancel()
-        await asyncio.wait([task])
         try:
             async with asyncio.timeout(FINAL_FLUSH_SECONDS):
                 await stats.flush()

@@ -13,6 +13,7 @@ from contextlib import asynccontextmanager
 from importlib import import_module
 
 from relay import __version__
+from relay.app.wiring.runtime import background_task
 from relay.app.wiring.stats_buffer import StatsBuffer, flushing_stats
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.broadcast import Broadcast
@@ -29,11 +30,10 @@ FLUSH_SECONDS = 2.0
 
 
 def create_spans(process: Process, endpoint: str | None) -> TracingListener | None:
-    """Return the tracing listener, or None if no collector is configured. The OpenTelemetry libraries are imported
-    lazily on the export thread.
-    """
+    """Return the listener that exports traces to the collector at `endpoint`, or None if `endpoint` is None."""
 
     def connect() -> SpanExporter:
+        # Import the OpenTelemetry SDK lazily, on the export thread.
         collector: SpanExporter = import_module("relay.observability.tracing.otlp").OtlpExporter(
             endpoint, process=process.value, version=__version__
         )
@@ -54,9 +54,7 @@ def create_emitter(
 async def telemetry_tasks(
     log_writer: LogHandler, spans: TracingListener | None, stats: StatsBuffer, runtime: Runtime, emit: Listener
 ) -> AsyncIterator[None]:
-    """While the block runs, periodically save statistics and report dropped log lines and spans. Do both once more on
-    exit.
-    """
+    """Save statistics and report dropped log lines and spans, periodically during the block and once at its end."""
     async with reporting_drops(log_writer, spans, emit), flushing_stats(stats, runtime, emit):
         yield
 
@@ -65,12 +63,10 @@ async def telemetry_tasks(
 async def reporting_drops(log_writer: LogHandler, spans: TracingListener | None, emit: Listener) -> AsyncIterator[None]:
     """Report dropped log lines and spans periodically and when the block exits."""
     monitor = _DropMonitor(log_writer, spans, emit)
-    task = asyncio.create_task(monitor.run(), name="drop monitor")
     try:
-        yield
+        async with background_task(monitor.run(), name="drop monitor"):
+            yield
     finally:
-        task.cancel()
-        await asyncio.wait([task])
         if spans is not None:
             await asyncio.to_thread(spans.close, FLUSH_SECONDS)
         monitor.poll()

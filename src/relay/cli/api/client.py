@@ -24,15 +24,12 @@ from relay.cli.errors import WRONG_USAGE, CommandFailed
 from relay.settings import Settings
 
 TIMEOUT = httpx.Timeout(30.0, connect=5.0)
-"""Timeout in seconds for each write and each read."""
 
 PAGE_SIZE = 100
 
 _HOSTNAME_MISMATCH_CODES = frozenset({62, 64})
 _VALIDITY_PERIOD_CODES = frozenset({9, 10})
-"""OpenSSL certificate verification error codes. `_HOSTNAME_MISMATCH_CODES` mean that the hostname or IP address does
-not match. `_VALIDITY_PERIOD_CODES` mean that the certificate is expired or not yet valid.
-"""
+"""OpenSSL's error codes for a certificate that names another host, and for one that is expired or not yet valid."""
 
 NO_FILTERS: Mapping[str, str | None] = MappingProxyType({})
 
@@ -58,7 +55,6 @@ class ApiError(CommandFailed):
         self.problem = problem
 
     def with_message(self, text: str) -> ApiError:
-        """Return a copy of this error with a different message."""
         return ApiError(text, self.status, self.problem)
 
 
@@ -183,7 +179,7 @@ def _certificate_error_message(server: str, error: ssl.SSLCertVerificationError)
 
 
 def _cause(error: httpx.HTTPError) -> str:
-    """Describe the root cause. The outer exceptions only repeat that the connection failed."""
+    """Return the message of the innermost exception, which says why the connection failed."""
     cause = _root_cause(error)
     message = (cause.strerror if isinstance(cause, OSError) else None) or str(cause) or type(cause).__name__
     return " ".join(message.split())
@@ -207,7 +203,6 @@ def _parse_json(response: httpx.Response) -> Any:  # noqa: ANN401 - the result i
 
 
 def _error_message(response: httpx.Response, problem: dict[str, Any] | None, server: str) -> str:
-    """Build a message from the response's problem document."""
     if problem is None:
         return (
             f"{server} returned {response.status_code} {response.reason_phrase}. Check that RELAY_URL points to Relay."
@@ -229,7 +224,6 @@ def _error_message(response: httpx.Response, problem: dict[str, Any] | None, ser
 
 
 def _format_field_error(error: Mapping[str, Any]) -> str:
-    """Format a validation error, prefixed with its field's JSON Pointer unless the error concerns the whole body."""
     pointer = error.get("pointer")
     return f"{pointer}: {error.get('detail')}" if pointer else str(error.get("detail"))
 

@@ -17,13 +17,13 @@ from relay.cli.api.client import is_loopback_url, tls_verification
 from relay.observability.metrics.parser import InvalidMetrics, MetricsSnapshot, parse_metrics
 
 STEP_TIMEOUT_SECONDS, TOTAL_TIMEOUT_SECONDS = 2.0, 5.0
-"""`STEP_TIMEOUT_SECONDS` limits each network operation. `TOTAL_TIMEOUT_SECONDS` limits a whole scrape."""
+"""The timeouts for one network operation and for a whole scrape."""
 
 MAX_BYTES = 32 * 1024 * 1024
 
 
 class ScrapeError(Exception):
-    """A scrape failed. The message is only the cause, for use inside a longer sentence."""
+    """A request for a process's metrics failed. The message is a clause such as "the request timed out"."""
 
 
 class Scraper:

@@ -11,9 +11,10 @@ from relay.cli.input.stdin import confirm, is_interactive
 
 
 def check_overlap(resource: Mapping[str, Any], verb: str) -> None:
-    """Raise `CommandFailed` if the previous secret is still valid and the user does not agree to expire it now.
+    """Ask for confirmation if a rotation would expire the previous secret early. Raise `CommandFailed` if not
+    confirmed.
 
-    `verb` completes the phrase "the previous secret ... until".
+    `verb` is inserted into the prompt, as in "the previous secret is valid until".
     """
     until = resource["previous_secret_expires_at"]
     if until is None or datetime.fromisoformat(until) <= datetime.now(UTC):

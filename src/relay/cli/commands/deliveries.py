@@ -6,7 +6,7 @@ An argument that is a UUID identifies a delivery. Anything else identifies an en
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 import click
@@ -56,7 +56,7 @@ def command(streams: Streams, of: str, wanted: str | None, limit: int | None) ->
         show(streams, _table(deliveries))
 
 
-def _table(deliveries: Any) -> RenderableType:  # noqa: ANN401 - the argument is arbitrary JSON
+def _table(deliveries: Sequence[Mapping[str, Any]]) -> RenderableType:
     columns = (
         "delivery",
         "receipt",

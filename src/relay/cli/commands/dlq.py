@@ -18,7 +18,7 @@ from relay.cli.errors import CommandFailed
 from relay.cli.input.listing import TIME_FORMATS, TIMESTAMP, fetch_list, limit_options
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
-from relay.cli.input.stdin import confirm, is_interactive
+from relay.cli.input.stdin import confirm, is_interactive, require_terminal_unless
 from relay.cli.output.progress import ProgressBar
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import show, table
@@ -30,15 +30,13 @@ PATH = "/v1/dead-letters"
 REASONS = ("exhausted", "permanent_failure", "refused", "no_route", "too_large", "endpoint_removed")
 
 BATCH_SIZE = 1_000
-"""Dead letters changed per API call, which is about one second of work."""
+"""The number of dead letters to re-drive or discard per API call. One call takes about a second."""
 
 MAX_IDLE_CALLS = 3
-"""Maximum number of consecutive API calls that may make no progress before the command stops. Calls make no progress
-while another client is changing the same dead letters.
-"""
+"""The limit on consecutive API calls that change nothing because another client is changing the same dead letters."""
 
 MAX_COUNTED = 10_000
-"""Counting stops at this many dead letters. A larger number is reported as "more than" this."""
+"""The maximum number of dead letters to count. A larger queue is reported as "more than 10000"."""
 
 _PAST_TENSE = {"redrive": "re-driven", "discard": "discarded"}
 _PROMPT_VERBS = {"redrive": "Re-drive", "discard": "Permanently discard"}
@@ -57,7 +55,6 @@ class CappedCount(NamedTuple):
 
 
 def filter_options(command: F) -> F:
-    """Add the options that filter dead letters."""
     for option in (
         click.option(
             "--since", type=TIMESTAMP, metavar="WHEN", help=f"Only dead letters from this time on: {TIME_FORMATS}."
@@ -71,7 +68,6 @@ def filter_options(command: F) -> F:
 
 
 def change_options(command: F) -> F:
-    """Add the options that control a bulk change."""
     for option in (
         click.option("--yes", is_flag=True, help="Skip the confirmation prompt."),
         click.option("--dry-run", is_flag=True, help="Count the matching dead letters without changing them."),
@@ -145,24 +141,16 @@ def _change(action: str, streams: Streams, filters: Filters, limit: int | None, 
     with connect(read_settings()) as relay:
         counted = _count(relay, action, body, limit)
         if dry_run:
-            _print_result(
-                streams,
-                {"dry_run": True, "count": counted.known, "more": counted.more},
-                f"{counted} would be {_PAST_TENSE[action]}",
-            )
+            document = {"dry_run": True, "count": counted.known, "more": counted.more}
+            streams.result(document, f"{counted} would be {_PAST_TENSE[action]}")
             return
         if counted.known > 1 and not yes:
             up_to = f" (at most {limit})" if counted.more and limit is not None else ""
-            _confirm(f"{_PROMPT_VERBS[action]} {counted} dead letters{up_to}?", _PAST_TENSE[action])
+            require_terminal_unless(yes)
+            if not confirm(f"{_PROMPT_VERBS[action]} {counted} dead letters{up_to}?"):
+                raise CommandFailed(f"Canceled. Nothing was {_PAST_TENSE[action]}.")
         changed = _change_in_batches(relay, action, body, counted, limit, streams)
-    _print_result(streams, {"dry_run": False, "count": changed}, f"{changed} {_PAST_TENSE[action]}")
-
-
-def _confirm(question: str, done: str) -> None:
-    if not is_interactive():
-        raise click.UsageError("Cannot ask for confirmation without a terminal. Add --yes.")
-    if not confirm(question):
-        raise CommandFailed(f"Canceled. Nothing was {done}.")
+    streams.result({"dry_run": False, "count": changed}, f"{changed} {_PAST_TENSE[action]}")
 
 
 def _count(relay: ApiClient, action: str, body: dict[str, str], limit: int | None = None) -> CappedCount:
@@ -222,8 +210,8 @@ def _rounds(
 ) -> Iterator[int]:
     """Yield the number of dead letters to re-drive or discard in each round.
 
-    Counts are capped, so a large queue takes several rounds. Each round takes the current count minus the dead letters
-    added since the command started. The oldest are processed first, so the added ones are left alone.
+    A queue with more than `MAX_COUNTED` dead letters takes several rounds. Dead letters added after the command started
+    are not counted. They stay in the queue, because the API processes the oldest first.
     """
     newest = next(relay.pages(PATH, body, size=1), None) if counted.more else None
     if newest is None:
@@ -244,10 +232,3 @@ def _rounds(
                 f"New dead letters during this run: {new}. Older dead letters may remain. Run the command "
                 "again to process them."
             )
-
-
-def _print_result(streams: Streams, response: dict[str, object], text: str) -> None:
-    if streams.json:
-        streams.document(response)
-    else:
-        streams.line(text)

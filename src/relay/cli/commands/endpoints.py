@@ -11,20 +11,21 @@ from typing import Any
 import click
 
 from relay.cli.api.client import connect
+from relay.cli.api.field_errors import errors_as_options
 from relay.cli.api.rotation import check_overlap
 from relay.cli.errors import CommandFailed
 from relay.cli.input.endpoint_options import (
+    FIELD_FLAGS,
     RESETTABLE,
     changed_headers,
     endpoint_options,
-    errors_by_flag,
     read_body,
     read_secret,
     secret_option,
 )
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
-from relay.cli.input.stdin import confirm, is_interactive
+from relay.cli.input.stdin import confirm, require_terminal_unless
 from relay.cli.output.blocked import best_effort, endpoint_note
 from relay.cli.output.endpoints import PATH, endpoint_path, show_endpoint, state_text
 from relay.cli.output.streams import Streams
@@ -52,17 +53,11 @@ def list_all(streams: Streams) -> None:
             "No endpoints yet. Add one with: relay endpoints add https://example.com/hooks --event-type 'invoice.*'"
         )
     else:
-        columns = ("id", "name", "url", "events", "state")
-        show(
-            streams,
-            table(
-                columns,
-                [
-                    (each["id"], each["name"], each["url"], ", ".join(each["event_types"]), state_text(each))
-                    for each in endpoints
-                ],
-            ),
-        )
+        rows = [
+            (each["id"], each["name"], each["url"], ", ".join(each["event_types"]), state_text(each))
+            for each in endpoints
+        ]
+        show(streams, table(("id", "name", "url", "events", "state"), rows))
 
 
 @command.command(
@@ -86,7 +81,7 @@ def add(streams: Streams, /, url: str, **given: Any) -> None:  # noqa: ANN401 - 
     URL starts with https://. For a chat, use telegram:// with a chat ID or @channel, or discord:// with a webhook ID.
     """
     body = read_body({**given, "url": url}, streams)
-    with connect(read_settings()) as relay, errors_by_flag():
+    with connect(read_settings()) as relay, errors_as_options(FIELD_FLAGS):
         created = relay.call("POST", PATH, body=body)
     streams.mark_done(
         f"endpoint {created['id']} was created (to get a new secret, run `relay endpoints rotate-secret`)"
@@ -134,7 +129,7 @@ def change(
             body[field] = None
     if not body and not removed:
         raise click.UsageError("Nothing to change. Pass at least one option, such as --rate 50.")
-    with connect(read_settings()) as relay, errors_by_flag():
+    with connect(read_settings()) as relay, errors_as_options(FIELD_FLAGS):
         path = endpoint_path(relay, endpoint)
         if removed or "headers" in body:
             body["headers"] = _merge_headers(relay.call("GET", path), body.get("headers", {}), removed)
@@ -234,7 +229,7 @@ def rotate_secret(streams: Streams, endpoint: str, force: bool, secret_file: str
     """
     token = read_secret(secret_file, streams) if secret_file else None
     body = None if token is None else {"secret": token}
-    with connect(read_settings()) as relay, errors_by_flag():
+    with connect(read_settings()) as relay, errors_as_options(FIELD_FLAGS):
         path = endpoint_path(relay, endpoint)
         if not force:
             check_overlap(relay.call("GET", path), "signs")
@@ -262,15 +257,11 @@ def rotate_secret(streams: Streams, endpoint: str, force: bool, secret_file: str
 @click.pass_obj
 def remove(streams: Streams, endpoint: str, yes: bool) -> None:
     """Remove an endpoint. Its pending deliveries go to the dead-letter queue."""
-    if not (yes or is_interactive()):
-        raise click.UsageError("Cannot ask for confirmation without a terminal. Add --yes.")
+    require_terminal_unless(yes)
     with connect(read_settings()) as relay:
         path = endpoint_path(relay, endpoint)
         if not (yes or confirm(f"Remove {endpoint}? Its pending deliveries will go to the dead-letter queue.")):
             raise CommandFailed("Nothing was removed.")
         relay.call("DELETE", path)
     streams.mark_done("the endpoint was removed")
-    if streams.json:
-        streams.document({"id": path.rsplit("/", 1)[-1], "removed": True})
-    else:
-        streams.line("removed")
+    streams.result({"id": path.rsplit("/", 1)[-1], "removed": True}, "removed")

@@ -15,15 +15,13 @@ from relay.cli.api.lookup import find_id
 from relay.cli.commands.admin.reencrypt import reencrypt_secrets
 from relay.cli.errors import WRONG_USAGE, CommandFailed
 from relay.cli.input.options import example, json_option
-from relay.cli.input.settings import read_settings
-from relay.cli.input.stdin import confirm, is_interactive
+from relay.cli.input.settings import read_settings, startup_errors
+from relay.cli.input.stdin import confirm, require_terminal_unless
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import key_values, show, table
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.source_names import InvalidName, check_name, check_tenant_id
-from relay.process.errors import CannotRun
-from relay.settings import SettingsError
 from relay.web import timestamps
 
 PATH = "/v1/keys"
@@ -118,12 +116,8 @@ def _create_locally(streams: Streams, name: str, scopes: list[Scope], tenant: st
     except InvalidName as error:
         raise CommandFailed(str(error), WRONG_USAGE) from error
     settings = read_settings()
-    try:
+    with startup_errors():
         key, secret = asyncio.run(create_local_key(settings, name=name, scopes=scopes, tenant=tenant, log=streams.note))
-    except SettingsError as error:
-        raise CommandFailed(str(error), WRONG_USAGE) from error
-    except CannotRun as error:
-        raise CommandFailed(str(error)) from error
     return {
         "id": ids.write(ids.KEY, key.id),
         "tenant": key.tenant,
@@ -142,18 +136,14 @@ def _create_locally(streams: Streams, name: str, scopes: list[Scope], tenant: st
 @click.pass_obj
 def revoke(streams: Streams, key: str, yes: bool) -> None:
     """Revoke an API key. Its next request is rejected."""
-    if not (yes or is_interactive()):
-        raise click.UsageError("Cannot ask for confirmation without a terminal. Add --yes.")
+    require_terminal_unless(yes)
     with connect(read_settings()) as relay:
         key_id = find_id(relay, PATH, "key", key)
         if not (yes or confirm(f"Revoke {key}? Its next request will be rejected.")):
             raise CommandFailed("Canceled. The key was not revoked.")
         relay.call("DELETE", f"{PATH}/{key_id}")
     streams.mark_done("the key was revoked")
-    if streams.json:
-        streams.document({"id": key_id, "revoked": True})
-    else:
-        streams.line("revoked")
+    streams.result({"id": key_id, "revoked": True}, "revoked")
 
 
 command.add_command(reencrypt_secrets)

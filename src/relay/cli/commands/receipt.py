@@ -30,9 +30,7 @@ from relay.web.story.stages import timeline_deliveries
 PATH = "/v1/receipts"
 
 FIRST_WAIT_SECONDS, MAX_WAIT_SECONDS = 0.25, 5.0
-"""The shortest and longest timeout of a long poll. The first polls are short, because new timeline entries are printed
-only after a poll returns.
-"""
+"""The shortest and longest timeout of a long poll. Short polls at the start let early progress appear quickly."""
 
 POLL_INTERVAL_SECONDS = 1.0
 """Delay between polls when the server has too many waiting clients to accept a long poll."""
@@ -112,13 +110,11 @@ def _show(relay: ApiClient, receipt: dict[str, Any], streams: Streams) -> None:
 
 
 def _load_story(relay: ApiClient, receipt: dict[str, Any]) -> ReceiptView:
-    """Build the view of a receipt. Fetch each displayed delivery's attempts, and its endpoint if that is paused or
-    disabled.
-    """
+    """Fetch the attempts and endpoints that are needed to display a receipt."""
     deliveries = timeline_deliveries(receipt)
     attempts = {each["id"]: _attempts(relay, each["id"]) for each in deliveries}
-    held = dict.fromkeys(each["endpoint_id"] for each in deliveries if each["waiting_for"] == PAUSED)
-    fetched = ((each, find_endpoint(relay, each)) for each in list(held)[:MAX_ENDPOINTS])
+    paused = dict.fromkeys(each["endpoint_id"] for each in deliveries if each["waiting_for"] == PAUSED)
+    fetched = ((each, find_endpoint(relay, each)) for each in list(paused)[:MAX_ENDPOINTS])
     endpoints = {name: endpoint for name, endpoint in fetched if endpoint is not None}
     return ReceiptView(receipt, datetime.now(UTC), attempts, endpoints)
 
@@ -135,9 +131,7 @@ def _attempts(relay: ApiClient, delivery_id: str) -> list[dict[str, Any]]:
 
 
 def _watch(relay: ApiClient, path: str, streams: Streams, timeout: float) -> None:
-    """Print progress until the receipt closes, needs an operator's action, or the timeout expires. Raise
-    `CommandFailed` if the receipt did not close.
-    """
+    """Print a receipt's progress until it closes. Raise `CommandFailed` on timeout, or if an operator must act."""
     deadline = time.monotonic() + timeout
     receipt = relay.call("GET", path)
     wait, printed = FIRST_WAIT_SECONDS, 0
@@ -157,12 +151,12 @@ def _watch(relay: ApiClient, path: str, streams: Streams, timeout: float) -> Non
         receipt = _wait_for_close(relay, path, min(wait, remaining))
     _show(relay, receipt, streams)
     if receipt["state"] != "closed":
-        held = [] if not is_settled(receipt) else list(blocked_notes(relay, receipt["deliveries"]))
-        raise CommandFailed("\n".join([*_why_open(receipt, timeout), *held]))
+        notes = [] if not is_settled(receipt) else list(blocked_notes(relay, receipt["deliveries"]))
+        raise CommandFailed("\n".join([*_why_open(receipt, timeout), *notes]))
 
 
 def _blockers(receipt: dict[str, Any]) -> set[tuple[str, int, str]]:
-    """Return the ID, attempt count and wait reason of each waiting delivery. The timeline does not record these."""
+    """Return the ID, attempt count and wait reason of each waiting delivery."""
     return {
         (each["id"], each["attempts"], each["waiting_for"]) for each in receipt["deliveries"] if each["waiting_for"]
     }

@@ -53,13 +53,8 @@ def _print_delivery(relay: ApiClient, delivery: dict[str, Any], streams: Streams
     with best_effort(streams):
         for note in blocked_notes(relay, [delivery]):
             streams.note(note)
-    if streams.json:
-        streams.document(delivery)
-    else:
-        streams.line(
-            f"Re-driven as generation {delivery['generation']}. Follow it with: relay receipt "
-            f"{delivery['receipt_id']} --watch"
-        )
+    watch_command = f"relay receipt {delivery['receipt_id']} --watch"
+    streams.result(delivery, f"Re-driven as generation {delivery['generation']}. Follow it with: {watch_command}")
 
 
 def _print_receipt(response: dict[str, Any], streams: Streams) -> None:
@@ -97,4 +92,3 @@ _SKIP_REASONS: Mapping[str, Callable[[Mapping[str, Any]], bool]] = {
     "already queued for its first attempt.": lambda each: each["status"] == "pending" and not each["attempts"],
     "the endpoint was removed. Discard the delivery with `relay dlq discard`.": (lambda each: each["status"] == "dead"),
 }
-"""Messages for skipped deliveries, each with the condition under which it applies."""

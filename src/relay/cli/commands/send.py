@@ -129,9 +129,7 @@ def _read_payload(file: str | None, streams: Streams) -> bytes:
 
 
 def _header_value(text: str, option: str) -> str:
-    """Return `text` if it is a valid HTTP header value, or raise `click.UsageError`. Further validation is left to the
-    gateway.
-    """
+    """Return `text`, or raise `click.UsageError` if it cannot be sent as an HTTP header value."""
     if not (text.isascii() and text.isprintable()):
         raise click.UsageError(f"{option} must contain only printable ASCII characters.")
     return text

@@ -11,7 +11,7 @@ from relay.cli.api.rotation import check_overlap
 from relay.cli.errors import CommandFailed
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
-from relay.cli.input.stdin import confirm, is_interactive
+from relay.cli.input.stdin import confirm, require_terminal_unless
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import key_values, show, table
 from relay.domain.auth.credentials import Proof
@@ -84,7 +84,6 @@ def create(streams: Streams, name: str, auth: tuple[str, ...], subject: str | No
 
 
 def _print_secret_usage(streams: Streams, auth: list[str]) -> None:
-    """Explain how to use the secret, if the source has one."""
     uses = [_SECRET_USAGE[Proof(each)] for each in auth if Proof(each) in _SECRET_USAGE]
     if uses:
         streams.line(f"\nThe secret is shown only once. To send events, {' and '.join(uses)}.")
@@ -165,15 +164,11 @@ def rotate(streams: Streams, source: str, force: bool) -> None:
 @click.pass_obj
 def remove(streams: Streams, source: str, yes: bool) -> None:
     """Remove a source and its API keys. Its next request is rejected."""
-    if not (yes or is_interactive()):
-        raise click.UsageError("Cannot ask for confirmation without a terminal. Add --yes.")
+    require_terminal_unless(yes)
     with connect(read_settings()) as relay:
         found = find_id(relay, PATH, "source", source)
         if not (yes or confirm(f"Remove {source}? Its next request will be rejected.")):
             raise CommandFailed("Canceled. The source was not removed.")
         relay.call("DELETE", f"{PATH}/{found}")
     streams.mark_done("the source was removed")
-    if streams.json:
-        streams.document({"id": found, "removed": True})
-    else:
-        streams.line("removed")
+    streams.result({"id": found, "removed": True}, "removed")

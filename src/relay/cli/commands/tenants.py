@@ -11,7 +11,7 @@ from relay.cli.api.field_errors import CREDENTIAL_FIELD_OPTIONS, errors_as_optio
 from relay.cli.errors import WRONG_USAGE, CommandFailed
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
-from relay.cli.input.stdin import confirm, is_interactive
+from relay.cli.input.stdin import confirm, require_terminal_unless
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import key_values, show, table
 from relay.domain.auth.source_names import InvalidName, check_tenant_id
@@ -104,18 +104,14 @@ def remove(streams: Streams, tenant: str, yes: bool) -> None:
 
     Its events are kept for the normal retention period.
     """
-    if not (yes or is_interactive()):
-        raise click.UsageError("Cannot ask for confirmation without a terminal. Add --yes.")
+    require_terminal_unless(yes)
     path = _path(tenant)
     if not (yes or confirm(f"Remove {tenant}? Its ID cannot be reused.")):
         raise CommandFailed("Canceled. The tenant was not removed.")
     with connect(read_settings()) as relay:
         relay.call("DELETE", path)
     streams.mark_done("the tenant was removed")
-    if streams.json:
-        streams.document({"id": tenant, "removed": True})
-    else:
-        streams.line("removed")
+    streams.result({"id": tenant, "removed": True}, "removed")
 
 
 def _path(tenant: str) -> str:
@@ -126,7 +122,7 @@ def _path(tenant: str) -> str:
 
 
 def _enable_strict_schemas(relay: ApiClient, tenant: str) -> dict[str, Any]:
-    """Enable strict schemas for a new tenant. On failure, raise `CommandFailed` saying that the tenant exists."""
+    """Enable strict schemas for a tenant that was just created."""
     try:
         changed: dict[str, Any] = relay.call("PATCH", f"{PATH}/{tenant}", body={"strict_schemas": True})
     except CommandFailed as error:

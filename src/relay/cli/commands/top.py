@@ -42,7 +42,6 @@ class _MetricsUrl(click.ParamType[str]):
     name = "url"
 
     def convert(self, value: str, param: click.Parameter | None, ctx: click.Context | None) -> str:
-        """Return the URL without /metrics."""
         try:
             return parsers.BASE_URL.parse(value).removesuffix("/metrics")
         except ValueError:
@@ -86,14 +85,14 @@ def command(streams: Streams, every: float, once: bool, urls: tuple[str, ...]) -
     if len(targets) > MAX_PROCESSES:
         raise click.UsageError(f"Cannot watch more than {MAX_PROCESSES} processes. Use Prometheus instead.")
     sources = [ProcessMetrics(url) for url in targets]
-    with open_scraper(targets) as relay, connect(settings, TOTAL_TIMEOUT_SECONDS) as api:
+    with open_scraper(targets) as scraper, connect(settings, TOTAL_TIMEOUT_SECONDS) as api:
         signals = follow_signals(api)
         if streams.is_live_terminal and not once and os.environ.get("TERM", "") not in DUMB_TERMINALS:
-            _watch(relay, signals, sources, every, streams)
+            _watch(scraper, signals, sources, every, streams)
             return DONE
-        _sample(relay, sources)
+        _sample(scraper, sources)
         time.sleep(every)
-        return _print(_sample(relay, sources), next(signals), streams)
+        return _print(_sample(scraper, sources), next(signals), streams)
 
 
 def _default_urls(settings: Settings) -> list[str]:
@@ -106,8 +105,8 @@ def _default_urls(settings: Settings) -> list[str]:
     return [settings.url, f"http://[{host}]:{bind.port}" if ":" in host else f"http://{host}:{bind.port}"]
 
 
-def _sample(relay: Scraper, sources: Sequence[ProcessMetrics]) -> Overview:
-    results = relay.scrape()
+def _sample(scraper: Scraper, sources: Sequence[ProcessMetrics]) -> Overview:
+    results = scraper.scrape()
     for source in sources:
         result = results[source.url]
         if isinstance(result, ScrapeError):
@@ -130,7 +129,7 @@ def _print(snapshot: Overview, signals: SignalsView, streams: Streams) -> int:
 
 
 def _watch(
-    relay: Scraper, signals: Iterator[SignalsView], sources: Sequence[ProcessMetrics], every: float, streams: Streams
+    scraper: Scraper, signals: Iterator[SignalsView], sources: Sequence[ProcessMetrics], every: float, streams: Streams
 ) -> None:
     """Refresh the screen until the user presses q or a signal arrives."""
     with (
@@ -141,7 +140,7 @@ def _watch(
         ) as live,
     ):
         while True:
-            current_signals, snapshot = next(signals), _sample(relay, sources)
+            current_signals, snapshot = next(signals), _sample(scraper, sources)
             header = escaped_text(
                 f"relay top  {datetime.now().astimezone():%H:%M:%S}  every {every:g} s, press q to quit", "bold"
             )

@@ -20,10 +20,9 @@ from relay.cli.output.streams import Streams
 PATH = "/v1/events/batch"
 
 MAX_EVENTS = 1_000
-"""Maximum events per request."""
 
 MAX_BYTES = 8 * 1024 * 1024
-"""Maximum bytes per request, unless a single event is larger. This is half of the gateway's default limit."""
+"""The maximum size of a request, unless a single event is larger. The gateway's default limit is twice this size."""
 
 _HEADERS = {"content-type": "application/json"}
 _MAX_ERRORS_SHOWN = 20
@@ -33,7 +32,7 @@ _array = msgspec.json.Decoder(list[msgspec.Raw])
 
 
 def send_batch(relay: ApiClient, text: bytes, streams: Streams) -> None:
-    """Send the events in order. Raise `UsageError` for invalid JSON, or `CommandFailed` if any is not accepted."""
+    """Send the events in order. Raise `UsageError` for invalid JSON, or `CommandFailed` if an event is not accepted."""
     requests = list(_requests(_split_events(text)))
     total = sum(len(events) for events in requests)
     results: list[dict[str, Any]] = []
@@ -45,7 +44,9 @@ def send_batch(relay: ApiClient, text: bytes, streams: Streams) -> None:
             except CommandFailed as error:
                 if not results:
                     raise
-                raise CommandFailed(_partial_failure_message(results, total, error)) from error
+                accepted = sum("error" not in result for result in results)
+                message = f"Stopped after {len(results)} of {total} events ({accepted} accepted): {error}"
+                raise CommandFailed(message) from error
             progress.update(len(results))
     _print_results(results, streams)
 
@@ -61,17 +62,12 @@ def _split_events(text: bytes) -> Sequence[bytes]:
     for number, line in enumerate(text.split(b"\n"), start=1):
         event = line.strip(_WHITESPACE)
         if event:
-            _check_json(event, number)
+            try:
+                json.loads(event)  # One invalid line would make the whole request invalid.
+            except (ValueError, RecursionError) as error:
+                raise click.UsageError(f"Line {number} is not valid JSON ({error}). Nothing was sent.") from error
             events.append(event)
     return events
-
-
-def _check_json(event: bytes, number: int) -> None:
-    """Raise `UsageError` if the line is not JSON, because it would invalidate the whole request."""
-    try:
-        json.loads(event)
-    except (ValueError, RecursionError) as error:
-        raise click.UsageError(f"Line {number} is not valid JSON ({error}). Nothing was sent.") from error
 
 
 def _requests(events: Sequence[bytes], *, max_bytes: int = MAX_BYTES) -> Iterator[list[bytes]]:
@@ -87,28 +83,17 @@ def _requests(events: Sequence[bytes], *, max_bytes: int = MAX_BYTES) -> Iterato
         yield request
 
 
-def _partial_failure_message(results: list[dict[str, Any]], total: int, error: CommandFailed) -> str:
-    accepted = sum("error" not in result for result in results)
-    return f"Stopped after {len(results)} of {total} events ({accepted} accepted): {error}"
-
-
 def _print_results(results: list[dict[str, Any]], streams: Streams) -> None:
     rejected = [(number, each["error"]) for number, each in enumerate(results, start=1) if "error" in each]
     accepted = len(results) - len(rejected)
     if not rejected:
         streams.mark_done(f"{accepted} events were accepted")
-    if streams.json:
-        streams.document({"data": results})
-    else:
-        streams.line(f"{accepted} accepted, {len(rejected)} rejected")
+    streams.result({"data": results}, f"{accepted} accepted, {len(rejected)} rejected")
     if rejected:
         messages = [f"event {number}: {_describe_error(error)}" for number, error in rejected[:_MAX_ERRORS_SHOWN]]
-        overflow = (
-            [f"and {len(rejected) - _MAX_ERRORS_SHOWN} more. Use --json to see all of them."]
-            if len(rejected) > _MAX_ERRORS_SHOWN
-            else []
-        )
-        raise CommandFailed("\n".join([*messages, *overflow]))
+        if len(rejected) > _MAX_ERRORS_SHOWN:
+            messages.append(f"and {len(rejected) - _MAX_ERRORS_SHOWN} more. Use --json to see all of them.")
+        raise CommandFailed("\n".join(messages))
 
 
 def _describe_error(error: dict[str, Any]) -> str:

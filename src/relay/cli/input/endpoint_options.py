@@ -6,15 +6,13 @@ credential can be read from a file instead of the command line.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Mapping
-from contextlib import contextmanager
+from collections.abc import Callable, Iterable, Mapping
 from enum import Enum
 from pathlib import Path
 from typing import Any, TypeVar
 
 import click
 
-from relay.cli.api.field_errors import errors_as_options
 from relay.cli.input.options import parse_pairs
 from relay.cli.input.stdin import read_stdin
 from relay.cli.output.streams import Streams
@@ -31,7 +29,7 @@ _RETRY_NUMBERS: Mapping[str, type[int | float]] = {
     "window_seconds": float,
 }
 
-_FLAGS = {
+FIELD_FLAGS = {
     "url": "--url",
     "name": "--name",
     "event_types": "--event-type",
@@ -109,7 +107,6 @@ def endpoint_options(*, defaults: bool) -> Callable[[F], F]:
 
 
 def secret_option(help_text: str) -> Callable[[F], F]:
-    """Add `--secret-file`."""
     return click.option("--secret-file", type=click.Path(allow_dash=True), metavar="FILE|-", help=help_text)
 
 
@@ -145,17 +142,10 @@ def changed_headers(current: Mapping[str, str], given: Mapping[str, str], remove
     return {**{name: value for name, value in current.items() if name.lower() not in dropped}, **given}
 
 
-@contextmanager
-def errors_by_flag() -> Iterator[None]:
-    """Replace field names with flag names in API errors that are raised inside the block."""
-    with errors_as_options(_FLAGS):
-        yield
-
-
 def _headers(given: Mapping[str, Any], streams: Streams) -> dict[str, str]:
     files = parse_pairs(given["header_files"], "=", "NAME=FILE")
     if [*files.values(), given.get("secret_file")].count("-") > 1:
-        raise click.UsageError("Only one value can be read from stdin. Put the others in files.")
+        raise click.UsageError("Only one value can be read from stdin. Pass the other values in files.")
     read = {name: read_secret(file, streams) for name, file in files.items()}
     return {**parse_pairs(given["headers"], ":", "NAME:VALUE"), **read}
 

@@ -1,4 +1,4 @@
-"""Options and pagination that list commands share. If a list is truncated, the user is always told."""
+"""Options and pagination that list commands share."""
 
 from __future__ import annotations
 
@@ -63,7 +63,6 @@ class TimestampType(click.ParamType[str]):
     name = "instant"
 
     def convert(self, value: str, param: click.Parameter | None, ctx: click.Context | None) -> str:
-        """Return the time in RFC 3339 format. Raise `click.BadParameter` if the value is invalid."""
         try:
             timestamp = _parse_time(value)
         except (ValueError, OverflowError):

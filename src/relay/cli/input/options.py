@@ -14,10 +14,9 @@ F = TypeVar("F", bound=Callable[..., Any])
 
 
 class FiniteFloat(click.FloatRange):
-    """A finite number in a range. Click's `FloatRange` accepts `nan` in any range and `inf` in an unbounded one."""
+    """A `FloatRange` that also rejects `nan` and `inf`."""
 
     def convert(self, value: float, param: click.Parameter | None, ctx: click.Context | None) -> float:
-        """Return the number. Raise `click.BadParameter` if it is out of range or not finite."""
         number: float = super().convert(value, param, ctx)
         if not isfinite(number):
             self.fail(f"{value} is not a finite number.", param, ctx)
@@ -76,9 +75,6 @@ def parse_pairs(texts: Iterable[str], separator: str, expected_form: str) -> dic
     return parsed
 
 
-def workers_option(command: F) -> F:
-    """Add `--workers`."""
-    option = click.option(
-        "--workers", type=click.IntRange(1, 64), metavar="N", help="Worker processes per service [RELAY_WORKERS]."
-    )
-    return option(command)
+workers_option = click.option(
+    "--workers", type=click.IntRange(1, 64), metavar="N", help="Worker processes per service [RELAY_WORKERS]."
+)

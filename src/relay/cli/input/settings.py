@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
 from types import MappingProxyType
 
 from relay.cli.errors import WRONG_USAGE, CommandFailed
+from relay.process.errors import CannotRun
 from relay.settings import Settings, SettingsError, read
 
 NO_OVERRIDES: Mapping[str, str] = MappingProxyType({})
@@ -16,7 +18,16 @@ def read_settings(
     *, command_line: Mapping[str, str] = NO_OVERRIDES, command_defaults: Mapping[str, str] = NO_OVERRIDES
 ) -> Settings:
     """Load this process's settings. Raise `CommandFailed` if any are invalid."""
-    try:
+    with startup_errors():
         return read(os.environ, command_line=command_line, command_defaults=command_defaults)
+
+
+@contextmanager
+def startup_errors() -> Iterator[None]:
+    """Convert `SettingsError` and `CannotRun` to `CommandFailed` with the matching exit code."""
+    try:
+        yield
     except SettingsError as error:
         raise CommandFailed(str(error), WRONG_USAGE) from error
+    except CannotRun as error:
+        raise CommandFailed(str(error)) from error

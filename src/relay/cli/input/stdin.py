@@ -14,11 +14,10 @@ from relay.cli.output.streams import Streams
 STDIN = 0
 
 HINT_DELAY_SECONDS = 1.0
-"""How long to wait for the first input before printing a hint."""
 
 
 def read_stdin(streams: Streams) -> bytes:
-    """Read all of stdin. Raise `OSError` on failure."""
+    """Read all of stdin, printing a hint if no input arrives for a while. May raise `OSError`."""
     with open(STDIN, "rb", closefd=False) as stdin:
         if not select.select([stdin], [], [], HINT_DELAY_SECONDS)[0]:
             streams.note("Waiting for input on stdin. Press Ctrl-D to finish, or redirect from a file or /dev/null.")
@@ -32,8 +31,13 @@ def is_redirected() -> bool:
 
 
 def is_interactive() -> bool:
-    """Return whether stdin is a terminal."""
     return sys.stdin is not None and sys.stdin.isatty()
+
+
+def require_terminal_unless(yes: bool) -> None:
+    """Raise `click.UsageError` if --yes was not given and there is no terminal on which to ask for confirmation."""
+    if not (yes or is_interactive()):
+        raise click.UsageError("Cannot ask for confirmation without a terminal. Add --yes.")
 
 
 def confirm(question: str) -> bool:

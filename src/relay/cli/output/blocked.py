@@ -17,19 +17,17 @@ from relay.cli.output.streams import Streams
 from relay.web.story.limits import blocked_note
 
 MAX_ENDPOINTS = 5
-"""Maximum number of blocked endpoints to fetch and explain. An endpoint is blocked while Relay is not sending to it."""
+"""The maximum number of endpoints to fetch when explaining why deliveries are waiting."""
 
 _UNBLOCKED_REASONS = (None, "retry", "ack")
 _NOT_FOUND = 404
 
 
 class CommandHints:
-    """Builds the CLI commands that are suggested when Relay explains why a receipt is still open."""
+    """The CLI commands to suggest when explaining why a receipt is still open."""
 
     def redrive(self, receipt: Mapping[str, Any], consumer: str | None) -> str:
-        """Return the command that re-drives an event to the endpoint named `consumer`. If `consumer` is None, the
-        command re-drives all unacknowledged deliveries.
-        """
+        """Return the command that re-drives an event, to only one endpoint if `consumer` gives an endpoint name."""
         option = "" if consumer is None else f" --consumer {shlex.quote(consumer)}"
         return f"`relay redrive {receipt['receipt_id']}{option}`"
 
@@ -38,24 +36,20 @@ class CommandHints:
         return f"`relay dlq discard --consumer {shlex.quote(delivery['consumer'])} --reason {delivery['reason']}`"
 
     def resume(self, delivery: Mapping[str, Any]) -> str:
-        """Return the command that resumes this delivery's endpoint."""
         return resume_command(delivery["consumer"])
 
 
 def resume_command(name: str) -> str:
-    """Return the command that resumes an endpoint."""
     return f"`relay endpoints resume {shlex.quote(name)}`"
 
 
 def endpoint_note(endpoint: Mapping[str, Any]) -> str | None:
-    """Explain why Relay is not sending to the endpoint and when sending resumes. Return None if nothing prevents
-    sending.
-    """
+    """Explain why Relay is not sending to the endpoint, or return None if nothing prevents sending."""
     return blocked_note(endpoint, resume_command(endpoint["name"]))
 
 
 def blocked_notes(relay: ApiClient, deliveries: Iterable[Mapping[str, Any]]) -> Iterator[str]:
-    """Yield an explanation for each endpoint that has one of these deliveries pending but cannot be sent to now."""
+    """Explain why the pending deliveries cannot be sent now. Yield one message per endpoint."""
     waiting = [each for each in deliveries if each["status"] == "pending"]
     endpoint_ids = dict.fromkeys(
         each["endpoint_id"] for each in waiting if each["waiting_for"] not in _UNBLOCKED_REASONS
@@ -69,9 +63,7 @@ def blocked_notes(relay: ApiClient, deliveries: Iterable[Mapping[str, Any]]) -> 
 
 @contextmanager
 def best_effort(streams: Streams) -> Iterator[None]:
-    """Report a failed API call in the block as a note instead of an error. Use this after the command's change has
-    succeeded.
-    """
+    """Print a note instead of failing if an optional API call in the block fails."""
     try:
         yield
     except CommandFailed as error:

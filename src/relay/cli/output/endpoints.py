@@ -31,7 +31,6 @@ def endpoint_path(relay: ApiClient, endpoint: str) -> str:
 
 
 def state_text(endpoint: Endpoint) -> Text:
-    """Return the endpoint's state in color."""
     return escaped_text(endpoint["state"], _STATES.get(endpoint["state"], ""))
 
 

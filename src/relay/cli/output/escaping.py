@@ -5,9 +5,7 @@ from __future__ import annotations
 import unicodedata
 
 _JOINERS = "\u200c\u200d"
-"""Zero-width joiners and non-joiners are needed in words and emoji. Other format characters, such as bidi overrides,
-are escaped.
-"""
+"""The zero-width non-joiner and joiner. They are not escaped, because some languages and emoji need them."""
 
 
 def printable(text: str) -> str:

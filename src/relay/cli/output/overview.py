@@ -21,10 +21,10 @@ from relay.observability.metrics.parser import MetricsSnapshot, Series, counter_
 from relay.web.story.durations import format_duration
 
 WINDOW_SECONDS = 20.0
-"""Rates and quantiles are computed over this many recent seconds, and always over at least two samples."""
+"""Rates and quantiles cover this many recent seconds, or the last two samples if those are further apart."""
 
 MAX_CONSUMERS = 10
-"""Maximum number of endpoints listed. Those with the most new dead letters come first."""
+"""The maximum number of endpoints that `relay top` lists."""
 
 
 class ProcessMetrics:
@@ -54,9 +54,7 @@ class ProcessMetrics:
             self._samples.popleft()
 
     def record_failure(self, error: str) -> None:
-        """Record a failed scrape and reset the rate calculation. Dead letters added before the next successful scrape
-        are still counted.
-        """
+        """Record a failed scrape, and discard the samples from which rates are calculated."""
         self.error = error
         self._samples.clear()
 
@@ -79,9 +77,7 @@ def _series(reading: MetricsSnapshot, metric: Metric, buckets: bool) -> Series:
 
 @dataclass(frozen=True)
 class DeadLetterCount:
-    """An endpoint's dead letters. `waiting` is the current total, and `came` is the number added since `relay top`
-    started.
-    """
+    """An endpoint's dead letters. `waiting` is the total, and `came` is the number added since `relay top` began."""
 
     consumer: str
     waiting: int
@@ -114,7 +110,6 @@ def _finite(value: object) -> object:
 
 
 def build_overview(sources: Sequence[ProcessMetrics]) -> Overview:
-    """Aggregate the metrics of all processes."""
     return Overview(
         accepted_per_second=_total_rate(sources, definitions.JOURNAL_COMMIT),
         delivered_per_second=_total_rate(sources, definitions.DELIVERY),
@@ -192,10 +187,10 @@ def _dead_letter_counts(sources: Sequence[ProcessMetrics]) -> list[DeadLetterCou
     waiting = _as_integers(_summed(sources, definitions.DLQ_DEPTH))
     if waiting is None:
         return None
-    came: Counter[str] = Counter()
+    added: Counter[str] = Counter()
     for each in sources:
-        came.update(each.new_dead_letters)
-    dead = [DeadLetterCount(name, waiting.get(name, 0), came[name]) for name in waiting.keys() | came.keys()]
+        added.update(each.new_dead_letters)
+    dead = [DeadLetterCount(name, waiting.get(name, 0), added[name]) for name in waiting.keys() | added.keys()]
     return sorted(
         (each for each in dead if each.waiting or each.came),
         key=lambda each: (-each.came, -each.waiting, each.consumer),
@@ -203,7 +198,6 @@ def _dead_letter_counts(sources: Sequence[ProcessMetrics]) -> list[DeadLetterCou
 
 
 def render_overview(snapshot: Overview) -> Iterator[RenderableType]:
-    """Render the overview for a terminal of any width."""
     for url, error in snapshot.away.items():
         yield escaped_text(f"! Cannot read metrics from {url}: {error}. Its values are shown as dashes.", "bold red")
     depth = None if snapshot.depth is None else ", ".join(f"{count:,} {name}" for name, count in snapshot.depth.items())

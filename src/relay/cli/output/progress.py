@@ -28,7 +28,6 @@ class ProgressBar:
             self._task = self._bar.add_task(label, total=steps)
 
     def __enter__(self) -> Self:
-        """Show the bar."""
         if self._bar is not None:
             with contextlib.suppress(OSError):
                 self._bar.start()
@@ -43,7 +42,6 @@ class ProgressBar:
     def __exit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
-        """Remove the bar."""
         if self._bar is not None:
             with contextlib.suppress(OSError):
                 self._bar.stop()
@@ -65,6 +63,5 @@ class LazyProgressBar:
         self._progress.update(done)
 
     def close(self) -> None:
-        """Remove the bar."""
         if self._progress is not None:
             self._progress.__exit__(None, None, None)

@@ -24,7 +24,6 @@ def status(delivery: Mapping[str, Any]) -> Text:
 
 
 def _state_text(receipt: Receipt) -> Text:
-    """Return the receipt's state with its outcome or reason."""
     detail = _outcome(receipt) or receipt.get("reason")
     return escaped_text(
         f"{receipt['state']}: {detail}" if detail else receipt["state"], _STYLES.get(receipt["state"], "")
@@ -37,7 +36,6 @@ def _outcome(receipt: Receipt) -> str:
 
 
 def receipts_table(receipts: Iterable[Receipt]) -> RenderableType:
-    """Render a table with one row per receipt."""
     columns = ("received", "receipt", "type", "deliveries", "state", "not delivered")
     rows = [
         (
@@ -92,12 +90,10 @@ def timeline_line(entry: Mapping[str, Any]) -> Text:
 
 
 def is_settled(receipt: Receipt) -> bool:
-    """Return whether the receipt is closed, or all of its remaining deliveries are dead-lettered or on hold."""
+    """Return whether the receipt is closed or cannot progress until an operator acts."""
     if receipt["state"] == "closed":
         return True
-    return all(delivery["status"] in ("delivered", "dead") or is_held(delivery) for delivery in receipt["deliveries"])
-
-
-def is_held(delivery: Mapping[str, Any]) -> bool:
-    """Return whether the delivery is on hold because its endpoint is paused or disabled."""
-    return bool(delivery["status"] == "pending" and delivery["waiting_for"] == PAUSED)
+    return all(
+        each["status"] in ("delivered", "dead") or (each["status"] == "pending" and each["waiting_for"] == PAUSED)
+        for each in receipt["deliveries"]
+    )

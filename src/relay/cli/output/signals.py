@@ -19,7 +19,7 @@ from relay.web.story import signals as story
 from relay.web.story.signals import Json
 
 MAX_CONSUMERS = 5
-"""Maximum number of endpoints listed, because the screen does not scroll. The most severe come first."""
+"""The maximum number of endpoints listed with their new dead letters. The screen does not scroll."""
 
 _SIGNAL_NAMES = ("commit_latency", "oldest_open_receipt", "dead_letter_inflow")
 _COLUMNS = ("signal", "status", "now", "normal", "warning", "critical")
@@ -35,11 +35,9 @@ class SignalsView:
     missing: str | None = None
 
     def document(self) -> dict[str, object]:
-        """Return the JSON form."""
         return {"signals": self.values, "signals_missing": self.missing}
 
     def render(self) -> Iterator[RenderableType]:
-        """Render the signals for a terminal."""
         if self.values is None:
             yield escaped_text(f"! Signals unavailable: {self.missing}", "yellow")
         else:
@@ -48,10 +46,9 @@ class SignalsView:
 
 
 def follow_signals(api: ApiClient) -> Iterator[SignalsView]:
-    """Yield the current signals indefinitely, fetching them again on each iteration.
+    """Fetch and yield the current health signals on each iteration.
 
-    After a 401 or 403 response, no more requests are made. They would fail with the same API key and inflate the
-    gateway's count of rejected requests.
+    After a 401 or 403 response, yield that error forever without sending more requests, because they would also fail.
     """
     while True:
         try:
@@ -94,10 +91,7 @@ def _row(name: str, value: float | None, signal: Json, unit: Callable[[float], s
 
 
 def _normal(signal: Json, unit: Callable[[float], str]) -> str | None:
-    """Format a signal's normal range, or return None if it has none.
-
-    New dead letters have a normal range for each endpoint, but not for the total.
-    """
+    """Format a health signal's normal range, or return None if the signal has no range."""
     if "normal" not in signal:
         return None
     return story.NOT_KNOWN_YET if signal["normal"] is None else story.normal_range(signal["normal"], unit)

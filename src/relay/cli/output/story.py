@@ -28,12 +28,11 @@ Json = Mapping[str, Any]
 
 MAX_STEPS = 24
 _FIRST_STEPS = 6
-"""`MAX_STEPS` is the maximum number of lines that describe one delivery. If lines must be omitted, the first
-`_FIRST_STEPS` lines and the latest lines are kept.
+"""A delivery is described in at most `MAX_STEPS` lines: its first `_FIRST_STEPS` steps, followed by its latest steps.
 """
 
 _MIN_DESCRIBED_WAIT_MS = 50.0
-"""A wait shorter than this appears on the timeline but gets no line of text."""
+"""The shortest wait that gets its own line of text. Shorter waits are only drawn on the timeline."""
 
 _INDENT = 2
 _MIN_WIDTH = 20
@@ -87,7 +86,6 @@ class ReceiptView:
 
 
 def render_receipt(story: ReceiptView, width: int) -> Iterator[Text]:
-    """Yield the receipt's lines for a terminal of the given width."""
     width = max(width, _MIN_WIDTH)
     yield from _wrap(headline(story.receipt).split("  "), width, gap="  ")
     yield from _wrap(
@@ -201,11 +199,7 @@ def _render_delivery(
 
 
 def _strip(timeline: Sequence[Step], scale: _Scale, story: ReceiptView) -> list[_Cell]:
-    """Return one cell per column of a delivery's timeline.
-
-    If several things fall in the same column, a milestone takes precedence over an interval, and the latest milestone
-    wins.
-    """
+    """Return the symbol for each column of a delivery's timeline. If steps overlap, the latest milestone is shown."""
     cells: list[_Cell] = [Interval.NOTHING] * scale.width
     for number, step in enumerate(timeline):
         if number:
@@ -226,7 +220,7 @@ def _fill(cells: list[_Cell], scale: _Scale, start: float, end: float, line: Int
 
 
 def _describe_steps(timeline: Sequence[Step], delivery: Json, width: int) -> Iterator[Text]:
-    """Describe each step and wait on its own line. If there are too many, omit the middle."""
+    """Describe each step and wait of a delivery on its own line. If there are too many lines, omit the middle ones."""
     lines: list[tuple[str, float, tuple[str, ...], str]] = []
     for step, gap, reason in waits(timeline):
         if reason and gap >= _MIN_DESCRIBED_WAIT_MS:

@@ -45,10 +45,19 @@ class Streams:
         return self._err if self._err.isatty() and not self.json_requested else None
 
     def mark_done(self, action: str) -> None:
-        """Record that the command's change succeeded. If stdout cannot be written, `finish` prints `action`, a clause
-        such as "the key was revoked", to stderr.
+        """Record that the command succeeded, with a clause such as "the key was revoked".
+
+        If stdout cannot be written, `finish` prints the clause to stderr.
         """
         self._completed_action = action
+
+    def result(self, value: object, text: str) -> None:
+        """Write a command's result: `value` in JSON mode, and otherwise `text` without escaping it."""
+        self.line(json.dumps(value, indent=2) if self.json else text)
+
+    def status(self, value: object, text: str) -> None:
+        """Write a running service's status on one line: `value` in JSON mode, and otherwise `text`."""
+        self.line(json.dumps(value) if self.json else text)
 
     def document(self, value: object) -> None:
         """Write indented JSON. The output is ASCII, so it is valid in any locale."""
@@ -85,14 +94,9 @@ class Streams:
             return code  # The reader closed the pipe, as `head` does.
         if code != DONE:
             return code
-        mark_done = f"{self._completed_action}, but " if self._completed_action else ""
-        self.note(f"{mark_done}the output could not be written: {self._write_error.strerror}")
+        prefix = f"{self._completed_action}, but " if self._completed_action else ""
+        self.note(f"{prefix}the output could not be written: {self._write_error.strerror}")
         return DONE if self._completed_action else FAILED
-
-    def handle_write_error(self, error: OSError) -> None:
-        """Record the first write error and discard all further output to stdout."""
-        self._write_error = self._write_error or error
-        _silence(self._out)
 
     @contextmanager
     def writing(self) -> Iterator[TextIO]:
@@ -100,7 +104,8 @@ class Streams:
         try:
             yield self._out
         except OSError as error:
-            self.handle_write_error(error)
+            self._write_error = self._write_error or error
+            _silence(self._out)
 
 
 @contextmanager
@@ -111,9 +116,7 @@ def open_streams() -> Iterator[Streams]:
 
 
 def _fill_descriptors() -> None:
-    """Open /dev/null on any closed standard descriptor, so that a socket or file cannot take its number and receive
-    output.
-    """
+    """Open /dev/null in place of a closed stdin, stdout or stderr, so that no socket or file reuses the descriptor."""
     for descriptor in range(3):
         try:
             os.fstat(descriptor)

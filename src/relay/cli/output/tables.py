@@ -35,7 +35,6 @@ def show(streams: Streams, *renderables: RenderableType) -> None:
 
 
 def escaped_text(text: object, style: str = "") -> Text:
-    """Return escaped, styled text."""
     return Text(printable(str(text)), style=style)
 
 
@@ -49,7 +48,6 @@ class ResponsiveTable:
     fallback: RenderableType | None
 
     def __rich_console__(self, _: Console, options: ConsoleOptions) -> RenderResult:
-        """Render the table if it fits, and the fallback otherwise."""
         if self._min_width() <= options.max_width:
             yield self._table()
         elif self.fallback is not None:
@@ -86,7 +84,6 @@ class KeyValueList:
     pairs: Sequence[tuple[str, Text]]
 
     def __rich_console__(self, _: Console, options: ConsoleOptions) -> RenderResult:
-        """Yield the lines without wrapping them."""
         width = max((Text(name).cell_len for name, _ in self.pairs), default=0)
         for name, value in self.pairs:
             label = escaped_text(name.ljust(width), "dim")
@@ -125,7 +122,6 @@ def table(
 
 
 def key_values(pairs: Iterable[tuple[str, object]]) -> KeyValueList:
-    """Build a list of names and values."""
     return KeyValueList([(printable(name), _cell(None if value == "" else value)) for name, value in pairs])
 
 

@@ -5,6 +5,8 @@ The suggested commands work as printed. They use the actual ports and, if a key 
 
 from __future__ import annotations
 
+import json
+
 from rich.text import Text
 
 from relay.app.up import LocalStack
@@ -14,50 +16,42 @@ from relay.cli.output.tables import key_values, show
 FIRST_EVENT = '{"type": "invoice.paid", "amount": 12}'
 
 
-def _first_event(site: LocalStack) -> str:
-    """Return a curl command that sends an event."""
-    return _post(site, "/v1/events", FIRST_EVENT)
+def _curl_command(stack: LocalStack, path: str, body: str) -> str:
+    key = ' -H "Authorization: Bearer $RELAY_API_KEY"' if stack.requires_auth else ""
+    return f"curl -sS {stack.gateway}{path}{key} -H 'Content-Type: application/json' -d '{body}'"
 
 
-def _first_endpoint(site: LocalStack) -> str:
-    """Return a curl command that subscribes the test receiver to all events."""
-    return _post(site, "/v1/endpoints", f'{{"url": "{site.receiver}/ok"}}')
-
-
-def _post(site: LocalStack, path: str, body: str) -> str:
-    key = ' -H "Authorization: Bearer $RELAY_API_KEY"' if site.requires_auth else ""
-    return f"curl -sS {site.gateway}{path}{key} -H 'Content-Type: application/json' -d '{body}'"
-
-
-def print_welcome(site: LocalStack, streams: Streams, *, with_demo: bool) -> None:
-    """Print the URLs and first steps. Unless the demo creates an endpoint, the first step is to create one."""
-    event = _first_event(site)
-    endpoint = None if with_demo or site.receiver is None else _first_endpoint(site)
+def print_welcome(stack: LocalStack, streams: Streams, *, with_demo: bool) -> None:
+    """Print Relay's URLs and the curl commands for sending a first event."""
+    event = _curl_command(stack, "/v1/events", FIRST_EVENT)
+    endpoint = None
+    if stack.receiver is not None and not with_demo:  # The demo creates its own endpoint.
+        endpoint = _curl_command(stack, "/v1/endpoints", json.dumps({"url": f"{stack.receiver}/ok"}))
     if streams.json:
         streams.record(
             {
                 "running": "relay",
-                "api": site.gateway,
-                "console": f"{site.gateway}/console/",
-                "docs": f"{site.gateway}/docs",
-                "metrics": [f"{site.gateway}/metrics", f"{site.dispatcher}/metrics"],
-                "receiver": site.receiver,
-                "data_dir": None if site.data_dir is None else str(site.data_dir),
+                "api": stack.gateway,
+                "console": f"{stack.gateway}/console/",
+                "docs": f"{stack.gateway}/docs",
+                "metrics": [f"{stack.gateway}/metrics", f"{stack.dispatcher}/metrics"],
+                "receiver": stack.receiver,
+                "data_dir": None if stack.data_dir is None else str(stack.data_dir),
                 "first_endpoint": endpoint,
                 "first_event": event,
             }
         )
         return
     locations = [
-        ("console", f"{site.gateway}/console/"),
-        ("API", site.gateway),
-        ("API docs", f"{site.gateway}/docs"),
-        ("metrics", f"{site.gateway}/metrics and {site.dispatcher}/metrics"),
+        ("console", f"{stack.gateway}/console/"),
+        ("API", stack.gateway),
+        ("API docs", f"{stack.gateway}/docs"),
+        ("metrics", f"{stack.gateway}/metrics and {stack.dispatcher}/metrics"),
     ]
-    if site.receiver is not None:
-        locations.append(("receiver", f"{site.receiver} (received requests: {site.receiver}/received)"))
-    if site.data_dir is not None:
-        locations.append(("data", str(site.data_dir)))
+    if stack.receiver is not None:
+        locations.append(("receiver", f"{stack.receiver} (received requests: {stack.receiver}/received)"))
+    if stack.data_dir is not None:
+        locations.append(("data", str(stack.data_dir)))
     show(streams, Text("\nRelay is running.\n", style="bold green"), key_values(locations))
     if endpoint is not None:
         show(streams, Text("\nSubscribe the receiver to every event:\n", style="bold"))

@@ -43,8 +43,7 @@ _ENCODER = msgspec.json.Encoder(enc_hook=str)
 _NEEDS_ESCAPE = re.compile(r"[^ -~\n]")
 
 _SILENCED_LOGGERS = ("urllib3", "opentelemetry")
-"""Libraries whose logs are suppressed. They log every failed trace export, which Relay already counts and logs itself.
-"""
+"""Libraries that log every failed trace export. They are silenced because Relay reports those failures itself."""
 
 
 class LogEntry(NamedTuple):
@@ -87,11 +86,9 @@ class LogHandler(logging.Handler):
         return 0 if self._writer is None else self._writer.dropped
 
     def handle(self, record: logging.LogRecord) -> bool:
-        """Filter and emit a record without taking the handler's lock.
-
-        The writer has its own lock. With two locks, a destructor that logs on the writer's thread could deadlock with a
-        thread that is waiting for the writer.
-        """
+        """Filter and emit a record without taking the handler's lock."""
+        # The writer has its own lock. With a second lock, a destructor that logs on the writer's thread could deadlock
+        # with a thread that is waiting for the writer.
         passed = bool(self.filter(record))
         if passed:
             self.emit(record)
@@ -260,9 +257,7 @@ def _is_ours(record: logging.LogRecord) -> bool:
 
 
 def _event_and_fields(record: logging.LogRecord) -> tuple[str, dict[str, object]]:
-    """Return a log record's event name and extra fields. A library's record has a `message` field, and Relay's own
-    records have none.
-    """
+    """Return a log record's event name and fields. For a third-party record, the only field is `message`."""
     if _is_ours(record):
         return record.getMessage(), {}
     return LIBRARY_MESSAGE, {"message": record.getMessage()}
@@ -282,7 +277,6 @@ def _traceback(formatter: logging.Formatter, record: logging.LogRecord) -> str:
 
 
 def _json(lines: Sequence[Mapping[str, object]]) -> str:
-    """Encode the entries as ASCII-only JSON Lines."""
     try:
         encoded = _ENCODER.encode_lines(lines)
     except (TypeError, ValueError, OverflowError):  # A value has no JSON form, or contains a lone surrogate.

@@ -35,9 +35,7 @@ from relay.observability.logs.formatting import LogEntry
 DEBUG, INFO, WARNING, ERROR = logging.DEBUG, logging.INFO, logging.WARNING, logging.ERROR
 
 REPEAT_LOG_SECONDS = 60.0
-"""Minimum interval between log lines about the same blocked background loop. Without it, the loop would log each retry,
-every few seconds.
-"""
+"""Minimum interval between repeated log lines about a blocked background loop or about dropped spans."""
 
 _LOGGED_WITH_ATTEMPT = frozenset({DeadReason.EXHAUSTED, DeadReason.PERMANENT_FAILURE, DeadReason.REFUSED})
 """Dead-letter reasons that already appear in the log line for the delivery attempt."""
@@ -122,7 +120,7 @@ LEVELS: dict[type[t.TelemetryEvent], int | Callable[[Any], int]] = {
 LOOP_RESUMED = ("loop_resumed", "A background loop resumed after being blocked by a lock or a database outage.")
 
 _TRACE_FIELD = "trace"
-"""The telemetry event field that is never logged."""
+"""The name of the field that holds a telemetry event's tracing data. The field is omitted from logs."""
 
 MAX_LIST_ITEMS = 20
 """Lists in a log line are truncated to this length. The `count` field has the full number."""
@@ -138,8 +136,8 @@ def log_listener(
 ) -> t.Listener:
     """Return a listener that logs telemetry events, by default to the `relay` logger.
 
-    If `write_entries` is given, it receives batches. Otherwise each entry becomes its own record. `clock` returns
-    seconds.
+    If `write_entries` is given, the entries for attempts and acknowledgments are passed to it in batches instead.
+    `clock` returns monotonic time in seconds.
     """
     return _LogListener(logging.getLogger("relay") if logger is None else logger, write_entries, clock)
 
@@ -238,7 +236,6 @@ class _LogListener:
 
 
 def _attempt_entry(attempt: AttemptTelemetry) -> LogEntry:
-    """Build an attempt's log entry from its IDs, outcome and timings."""
     values: dict[str, object] = {
         "delivery_id": attempt.delivery_id,
         "receipt_id": ids.write(ids.RECEIPT, attempt.receipt_id),

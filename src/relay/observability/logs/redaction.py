@@ -25,8 +25,8 @@ _PATTERNS: tuple[tuple[str, re.Pattern[str]], ...] = (
         ),
     ),
 )
-"""Pairs of a substring and a credential regex that can match only if the substring is present. Checking for the
-substring first lets most lines skip the regex.
+"""Pairs of a substring and a regex that matches a credential. To save time, the regex runs only on text that contains
+the substring.
 """
 
 

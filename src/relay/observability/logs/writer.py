@@ -17,7 +17,7 @@ MAX_BUFFER_BYTES = 4 * 1024 * 1024
 """The buffer size, which holds a few seconds of a busy process's logs."""
 
 RESERVED_BYTES = 1024 * 1024
-"""Extra space for warnings and errors, so that a flood of other lines cannot displace them."""
+"""Extra buffer space that only warnings and errors may use, so that they are logged even when the buffer is full."""
 
 ATOMIC_WRITE_BYTES = select.PIPE_BUF
 """The largest write to a pipe that is atomic."""
@@ -27,15 +27,16 @@ POLL_SECONDS = 1.0
 
 
 class LineWriter:
-    """Writes lines to a file descriptor, which it never closes. `dropped_notice` formats the line that reports how many
-    lines were dropped.
+    """A buffered background writer for a file descriptor. The caller must close the descriptor.
+
+    `dropped_notice` takes a number of dropped lines and returns the log line that reports them.
     """
 
     def __init__(self, descriptor: int, dropped_notice: Callable[[int], bytes]) -> None:
         self._descriptor = descriptor
         self._dropped_notice = dropped_notice
         self._changed = threading.Condition()
-        self._queue: deque[tuple[bytes, int]] = deque()
+        self._queue: deque[bytes] = deque()
         self._buffered_bytes = 0
         self._unreported_drops = 0
         self._thread: threading.Thread | None = None
@@ -50,10 +51,8 @@ class LineWriter:
             if self._closed or (self._buffered_bytes and self._buffered_bytes + len(lines) > limit):
                 self._record_drop(count)
                 return
-            if self._unreported_drops:
-                self._put(self._dropped_notice(self._unreported_drops), 1)
-                self._unreported_drops = 0
-            self._put(lines, count)
+            self._report_drops()
+            self._put(lines)
             if self._thread is None:
                 self._thread = threading.Thread(target=self._run, name="log lines", daemon=True)
                 self._thread.start()
@@ -73,8 +72,13 @@ class LineWriter:
         if thread is not None:
             thread.join(timeout)
 
-    def _put(self, lines: bytes, count: int) -> None:
-        self._queue.append((lines, count))
+    def _report_drops(self) -> None:
+        if self._unreported_drops:
+            self._put(self._dropped_notice(self._unreported_drops))
+            self._unreported_drops = 0
+
+    def _put(self, lines: bytes) -> None:
+        self._queue.append(lines)
         self._buffered_bytes += len(lines)
 
     def _record_drop(self, count: int) -> None:
@@ -89,16 +93,15 @@ class LineWriter:
                     return
                 batch = list(self._queue)
                 self._queue.clear()
-            succeeded = self._write_all(b"".join([lines for lines, _ in batch]))
+            succeeded = self._write_all(b"".join(batch))
             with self._changed:
-                if succeeded and self._unreported_drops and not self._queue:
+                if succeeded and not self._queue:
                     # Report the dropped lines now, because the next line may not come for a long time.
-                    self._put(self._dropped_notice(self._unreported_drops), 1)
-                    self._unreported_drops = 0
+                    self._report_drops()
                 self._changed.notify_all()
 
     def _write_all(self, lines: bytes) -> bool:
-        """Write the lines in chunks, dropping any chunk that fails. Return whether the last one succeeded."""
+        """Write the lines in chunks, dropping any chunk that fails. Return whether the last chunk was written."""
         succeeded = True
         for chunk in _chunks(lines):
             succeeded = self._write_chunk(chunk)

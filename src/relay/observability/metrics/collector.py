@@ -20,7 +20,8 @@ from relay.observability.metrics.consumer_labels import ConsumerLabels
 from relay.observability.metrics.definitions import Merge, Metric, MetricType
 from relay.observability.metrics.layout import CellLayout, Labels
 
-_Handler = Callable[[Any], None]
+_Handler = tuple[Callable[[Any], None], frozenset[Metric]]
+"""A function that handles a telemetry event, and the metrics that the function updates."""
 
 
 class MetricsListener:
@@ -57,48 +58,56 @@ class MetricsListener:
                 break
             self._consumer_labels.index(consumer)
 
-    def handler_table(self) -> dict[type[t.TelemetryEvent], tuple[_Handler, frozenset[Metric]]]:
-        """Return each event class's handler and the metrics that it updates."""
+    def handler_table(self) -> dict[type[t.TelemetryEvent], _Handler]:
         return {
-            t.RequestRefused: (self._on_request_rejected, frozenset({definitions.GATEWAY_REJECTS})),
-            t.RequestFailed: (self._on_request_failed, frozenset({definitions.GATEWAY_FAILURES})),
+            t.RequestRefused: self._count_by_reason(definitions.GATEWAY_REJECTS),
+            t.RequestFailed: self._count_by_reason(definitions.GATEWAY_FAILURES),
             t.RequestServed: (self._on_request_served, frozenset({definitions.GATEWAY_REQUEST})),
-            t.IdempotentReplay: (self._on_replay, frozenset({definitions.IDEMPOTENT_REPLAYS})),
+            t.IdempotentReplay: self._count_each(definitions.IDEMPOTENT_REPLAYS),
             t.AppendCommitted: (self._on_commit, frozenset({definitions.JOURNAL_COMMIT, definitions.JOURNAL_BATCH})),
-            t.QuorumFailed: (self._on_quorum_failure, frozenset({definitions.JOURNAL_QUORUM_FAILURES})),
-            t.JournalCouldNotWrite: (self._on_write_failure, frozenset({definitions.JOURNAL_CANNOT_WRITE})),
+            t.QuorumFailed: self._count_each(definitions.JOURNAL_QUORUM_FAILURES),
+            t.JournalCouldNotWrite: self._count_each(definitions.JOURNAL_CANNOT_WRITE),
             t.DurabilityKnown: (self._on_durability, frozenset({definitions.JOURNAL_DURABILITY})),
             t.AttemptsRecorded: (
                 self._on_attempts,
                 frozenset({definitions.ATTEMPTS, definitions.SEND, definitions.DELIVERY}),
             ),
-            t.RetriesScheduled: (self._on_retries, frozenset({definitions.RETRIES})),
+            t.RetriesScheduled: self._add_count(definitions.RETRIES),
             t.DeferralsRecorded: (self._on_deferrals, frozenset({definitions.ATTEMPTS})),
-            t.LaneFoundClosed: (self._on_endpoint_blocked, frozenset({definitions.DEFERRED})),
+            t.LaneFoundClosed: self._count_by_reason(definitions.DEFERRED),
             t.DeliveriesHandedBack: (self._on_hand_back, frozenset({definitions.HANDED_BACK})),
             t.PermitsAwaited: (self._on_slot_wait, frozenset({definitions.GLOBAL_WAIT})),
             t.InFlightChanged: (self._on_in_flight, frozenset({definitions.IN_FLIGHT})),
             t.ClockCompared: (self._on_clock_skew, frozenset({definitions.CLOCK_SKEW})),
-            t.LeasesLost: (self._on_leases_lost, frozenset({definitions.LEASES_LOST})),
-            t.LeasesReaped: (self._on_leases_reaped, frozenset({definitions.LEASES_REAPED})),
+            t.LeasesLost: self._add_count(definitions.LEASES_LOST),
+            t.LeasesReaped: self._add_count(definitions.LEASES_REAPED),
             t.DeadLettered: (self._on_dead_letter, frozenset({definitions.DLQ_INFLOW})),
             t.DeliveriesAcked: (self._on_acks, frozenset({definitions.DELIVERY})),
             t.ReceiptsClosed: (self._on_receipts_closed, frozenset({definitions.RECEIPTS_CLOSED})),
-            t.ReceiptsRedriven: (self._on_redrive, frozenset({definitions.RECEIPTS_REDRIVEN})),
+            t.ReceiptsRedriven: self._add_count(definitions.RECEIPTS_REDRIVEN),
             h.QueueMeasured: (self._on_queue_measured, _REPORTED),
             h.ReportingEnded: (self._on_reporting_ended, _REPORTED),
-            t.SpansDropped: (self._on_spans_dropped, frozenset({definitions.SPANS_DROPPED})),
-            t.LogLinesDropped: (self._on_logs_dropped, frozenset({definitions.LOG_LINES_DROPPED})),
+            t.SpansDropped: self._add_count(definitions.SPANS_DROPPED),
+            t.LogLinesDropped: self._add_count(definitions.LOG_LINES_DROPPED),
             t.BrokerModeChanged: (self._on_broker_mode, frozenset({definitions.BROKER_MODE})),
-            t.BrokerEmptied: (self._on_broker_emptied, frozenset({definitions.BROKER_EMPTIED})),
-            t.BrokerEntriesDropped: (self._on_entries_dropped, frozenset({definitions.BROKER_ENTRIES_DROPPED})),
-            h.BrokerStrangersFound: (self._on_unknown_deliveries, frozenset({definitions.BROKER_UNKNOWN_DELIVERIES})),
+            t.BrokerEmptied: self._count_each(definitions.BROKER_EMPTIED),
+            t.BrokerEntriesDropped: self._add_count(definitions.BROKER_ENTRIES_DROPPED),
+            h.BrokerStrangersFound: self._add_count(definitions.BROKER_UNKNOWN_DELIVERIES),
             h.DaysDropped: (self._on_partitions_dropped, frozenset({definitions.DAYS_DROPPED})),
-            h.EventsPruned: (self._on_events_pruned, frozenset({definitions.EVENTS_PRUNED})),
+            h.EventsPruned: self._add_count(definitions.EVENTS_PRUNED),
             t.LoopHeldUp: (self._on_loop_blocked, frozenset({definitions.LOOP_BLOCKED})),
             t.LoopStarted: (self._on_loop_started, frozenset({definitions.LOOP_SUCCESS})),
             t.LoopSucceeded: (self._on_loop_succeeded, frozenset({definitions.LOOP_SUCCESS})),
         }
+
+    def _count_each(self, metric: Metric) -> _Handler:
+        return lambda _: self._add(metric, 1), frozenset({metric})
+
+    def _count_by_reason(self, metric: Metric) -> _Handler:
+        return lambda event: self._add(metric, 1, (event.reason,)), frozenset({metric})
+
+    def _add_count(self, metric: Metric) -> _Handler:
+        return lambda event: self._add(metric, event.count), frozenset({metric})
 
     def _add(self, metric: Metric, count: float, labels: Labels = ()) -> None:
         self._values[self._layout.cell(metric, labels)] += count
@@ -125,27 +134,12 @@ class MetricsListener:
                 values[first] += 1
         values[first + len(bounds) + 1] += total
 
-    def _on_request_rejected(self, event: t.RequestRefused) -> None:
-        self._add(definitions.GATEWAY_REJECTS, 1, (event.reason,))
-
-    def _on_request_failed(self, event: t.RequestFailed) -> None:
-        self._add(definitions.GATEWAY_FAILURES, 1, (event.reason,))
-
     def _on_request_served(self, event: t.RequestServed) -> None:
         self._observe(definitions.GATEWAY_REQUEST, (event.seconds,))
-
-    def _on_replay(self, _: t.IdempotentReplay) -> None:
-        self._add(definitions.IDEMPOTENT_REPLAYS, 1)
 
     def _on_commit(self, event: t.AppendCommitted) -> None:
         self._observe(definitions.JOURNAL_COMMIT, event.seconds)
         self._set(definitions.JOURNAL_BATCH, event.events)
-
-    def _on_quorum_failure(self, _: t.QuorumFailed) -> None:
-        self._add(definitions.JOURNAL_QUORUM_FAILURES, 1)
-
-    def _on_write_failure(self, _: t.JournalCouldNotWrite) -> None:
-        self._add(definitions.JOURNAL_CANNOT_WRITE, 1)
 
     def _on_durability(self, event: t.DurabilityKnown) -> None:
         self._set(definitions.JOURNAL_DURABILITY, event.confirmed, ("confirmed",))
@@ -164,12 +158,6 @@ class MetricsListener:
                 {attempt.consumer for attempt in attempts}.difference(self._consumer_labels.indexes)
             )
 
-    def _on_retries(self, event: t.RetriesScheduled) -> None:
-        self._add(definitions.RETRIES, event.count)
-
-    def _on_endpoint_blocked(self, event: t.LaneFoundClosed) -> None:
-        self._add(definitions.DEFERRED, 1, (event.reason,))
-
     def _on_deferrals(self, event: t.DeferralsRecorded) -> None:
         self._add(definitions.ATTEMPTS, event.count, (OutcomeClass.DEFERRED,))
 
@@ -185,12 +173,6 @@ class MetricsListener:
     def _on_clock_skew(self, event: t.ClockCompared) -> None:
         self._set(definitions.CLOCK_SKEW, event.ahead_seconds)
 
-    def _on_leases_lost(self, event: t.LeasesLost) -> None:
-        self._add(definitions.LEASES_LOST, event.count)
-
-    def _on_leases_reaped(self, event: t.LeasesReaped) -> None:
-        self._add(definitions.LEASES_REAPED, event.count)
-
     def _on_dead_letter(self, event: t.DeadLettered) -> None:
         if event.reason is DeadReason.NO_ROUTE:
             self._add(definitions.DLQ_INFLOW, event.count, ("", event.reason))
@@ -204,9 +186,6 @@ class MetricsListener:
     def _on_receipts_closed(self, event: t.ReceiptsClosed) -> None:
         self._add(definitions.RECEIPTS_CLOSED, event.count, (event.outcome,))
 
-    def _on_redrive(self, event: t.ReceiptsRedriven) -> None:
-        self._add(definitions.RECEIPTS_REDRIVEN, event.count)
-
     def _on_queue_measured(self, event: h.QueueMeasured) -> None:
         self._set(definitions.QUEUE_DEPTH, event.pending, ("pending",))
         self._set(definitions.QUEUE_DEPTH, event.in_flight, ("in_flight",))
@@ -217,60 +196,37 @@ class MetricsListener:
         self._set(definitions.DEFAULT_PARTITION, event.default_partition_rows)
         self._set(definitions.JOURNAL_DEFAULT_PARTITION, event.journal_default_partition_rows)
         self._set(definitions.UNACCOUNTED, event.unaccounted or 0)
-        for handler_table, days in event.days_ahead:
-            self._set(definitions.PARTITIONS_AHEAD, days, (handler_table,))
+        for table, days in event.days_ahead:
+            self._set(definitions.PARTITIONS_AHEAD, days, (table,))
         self._set_per_consumer(definitions.DLQ_DEPTH, event.dead_by_consumer)
         self._set_per_consumer(definitions.BREAKER_OPEN, [(consumer, 1) for consumer in event.open_breakers])
         self._values[self._layout.reported_at] = self._clock()
 
     def _set_per_consumer(self, metric: Metric, counts: Iterable[tuple[str, int]]) -> None:
-        """Set a gauge for every endpoint, using 0 for those not in `counts`.
-
-        Each cell is written once, so a concurrent reader sees either the old value or the new one.
-        """
+        """Set a gauge for every endpoint, using 0 for endpoints that are not in `counts`."""
         totals: dict[int, int] = {}
         for consumer, count in counts:
             number = self._consumer_labels.index(consumer)
             totals[number] = totals.get(number, 0) + count
         offset = self._layout.row_offset(metric)
+        # Write each value only once, so that a concurrent scrape never sees a partial total.
         for number in (*self._consumer_labels.indexes.values(), self._layout.other):
             self._values[self._layout.row(number) + offset] = totals.get(number, 0)
 
     def _on_reporting_ended(self, _: h.ReportingEnded) -> None:
         self._values[self._layout.reported_at] = 0.0
 
-    def _on_spans_dropped(self, event: t.SpansDropped) -> None:
-        self._add(definitions.SPANS_DROPPED, event.count)
-
-    def _on_logs_dropped(self, event: t.LogLinesDropped) -> None:
-        self._add(definitions.LOG_LINES_DROPPED, event.count)
-
     def _on_broker_mode(self, event: t.BrokerModeChanged) -> None:
         self._set(definitions.BROKER_MODE, event.active)
 
-    def _on_broker_emptied(self, _event: t.BrokerEmptied) -> None:
-        self._add(definitions.BROKER_EMPTIED, 1)
-
-    def _on_entries_dropped(self, event: t.BrokerEntriesDropped) -> None:
-        self._add(definitions.BROKER_ENTRIES_DROPPED, event.count)
-
-    def _on_unknown_deliveries(self, event: h.BrokerStrangersFound) -> None:
-        self._add(definitions.BROKER_UNKNOWN_DELIVERIES, event.count)
-
     def _on_partitions_dropped(self, event: h.DaysDropped) -> None:
         self._add(definitions.DAYS_DROPPED, event.count, (event.table,))
-
-    def _on_events_pruned(self, event: h.EventsPruned) -> None:
-        self._add(definitions.EVENTS_PRUNED, event.count)
 
     def _on_loop_blocked(self, event: t.LoopHeldUp) -> None:
         self._add(definitions.LOOP_BLOCKED, 1, (event.loop,))
 
     def _on_loop_started(self, event: t.LoopStarted) -> None:
-        """Initialize a background loop's last-success timestamp to the current time if it is unset.
-
-        Otherwise the loop would appear to have been stalled since 1970.
-        """
+        """Count a loop's start as its first success, so that the loop does not appear to be stalled since 1970."""
         if not self._values[self._layout.cell(definitions.LOOP_SUCCESS, (event.loop,))]:
             self._set(definitions.LOOP_SUCCESS, self._clock(), (event.loop,))
 
@@ -279,9 +235,7 @@ class MetricsListener:
 
 
 def reset_live_gauges(layout: CellLayout, values: memoryview[float]) -> None:
-    """Reset the in-flight and queue gauges that an exited worker left in its metrics file. Counters and timestamps are
-    kept.
-    """
+    """Reset the gauges that describe a running worker, such as requests in flight. Keep counters and timestamps."""
     for metric in definitions.exported_by(layout.process):
         if metric.kind is MetricType.GAUGE and metric.merge is Merge.SUM:
             values[layout.cell(metric)] = 0.0

@@ -23,24 +23,17 @@ class ConsumerLabels:
         self._limit = limit
         self._path = None if directory is None else directory / FILE
         self._offset = 0
-        self._indexes: dict[str, int] = {}
+        self.indexes: dict[str, int] = {}
         self.refresh()
-
-    @property
-    def indexes(self) -> dict[str, int]:
-        """The known endpoint names and their indexes. Do not modify the result."""
-        return self._indexes
 
     @property
     def is_full(self) -> bool:
         """Whether the limit has been reached, so that new endpoints share the `other` label."""
-        return len(self._indexes) >= self._limit
+        return len(self.indexes) >= self._limit
 
     def index(self, consumer: str) -> int:
-        """Return the endpoint's index, assigning one if needed. If no index is free, return `limit`, which represents
-        the shared `other` label.
-        """
-        known = self._indexes.get(consumer)
+        """Return the endpoint's index, assigning one if needed. Endpoints beyond the limit share the index `limit`."""
+        known = self.indexes.get(consumer)
         if known is not None:
             return known
         if self.is_full or consumer == OTHER:
@@ -49,7 +42,7 @@ class ConsumerLabels:
             self._append(consumer)
         except OSError:  # A full disk must not stop deliveries. Use `other` until the next try.
             return self._limit
-        return self._indexes.get(consumer, self._limit)
+        return self.indexes.get(consumer, self._limit)
 
     def refresh(self) -> None:
         """Load the names that other workers have added, skipping an incomplete last line."""
@@ -63,10 +56,11 @@ class ConsumerLabels:
             self._load_line(line)
 
     def _append(self, consumer: str) -> None:
-        """Append a name. The leading newline ends any partial line that a killed worker left."""
+        """Add an endpoint name to the shared file, or to the in-memory mapping if there is no file."""
         if self._path is None:
-            self._indexes[consumer] = len(self._indexes)
+            self.indexes[consumer] = len(self.indexes)
             return
+        # The leading newline ends any partial line that a killed worker left.
         line = b"\n" + json.dumps(consumer).encode() + b"\n"
         descriptor = os.open(self._path, os.O_WRONLY | os.O_APPEND | os.O_CREAT | os.O_CLOEXEC, 0o600)
         try:
@@ -80,5 +74,5 @@ class ConsumerLabels:
             name = json.loads(line)
         except ValueError:
             return  # The line is blank, or its writer was killed before finishing it.
-        if isinstance(name, str) and name not in self._indexes and not self.is_full:
-            self._indexes[name] = len(self._indexes)
+        if isinstance(name, str) and name not in self.indexes and not self.is_full:
+            self.indexes[name] = len(self.indexes)

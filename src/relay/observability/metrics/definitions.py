@@ -38,9 +38,7 @@ class Merge(StrEnum):
     LATEST = "latest"
     """The most recently set value."""
     REPORT = "report"
-    """The value from the one dispatcher process that measures the queue for the whole installation. A database lock
-    (the reporting lock) selects that process.
-    """
+    """The value from the one dispatcher process that is currently elected to measure the delivery queue."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,18 +79,14 @@ _DISPATCHER = frozenset({Process.DISPATCHER})
 _BOTH = _GATEWAY | _DISPATCHER
 
 _COMMIT = (0.001, 0.002, 0.003, 0.005, 0.0075, 0.01, 0.015, 0.02, 0.03, 0.05, 0.075, 0.1, 0.175, 0.25, 0.5, 1.0)
-"""Histogram buckets for commit latency. They are dense around the alert thresholds (30 and 50 ms) and the default
-timeout (250 ms).
-"""
+"""Histogram buckets for commit latency, dense near the alert thresholds (30, 50 ms) and default timeout (250 ms)."""
 _REQUEST = (0.001, 0.0025, 0.005, 0.01, 0.015, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0)
 _SEND = (0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0, 30.0, 60.0)
 _DELIVERY = (
     *(0.005, 0.01, 0.015, 0.025, 0.05, 0.075, 0.1, 0.15, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0, 30.0),
     *(60.0, 300.0, 900.0, 1800.0, 3600.0, 86_400.0),
 )
-"""Histogram buckets for delivery latency. They range from milliseconds for a healthy endpoint to a day for a long retry
-policy.
-"""
+"""Histogram buckets for delivery latency. Retries can delay a delivery by a day or more."""
 _WAIT = (0.0005, 0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1.0, 5.0, 10.0)
 
 

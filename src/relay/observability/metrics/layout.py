@@ -51,9 +51,7 @@ class CellLayout:
     _row_offsets: dict[tuple[str, Labels], int] = field(repr=False)
 
     def cell(self, metric: Metric, labels: Labels = ()) -> int:
-        """Return the index of a series' first cell. The series must have no `consumer` label or be listed in
-        `metric.extra`.
-        """
+        """Return the array index at which a series starts. For a per-endpoint series, use `row` and `row_offset`."""
         return self._series[metric.name, labels]
 
     def row_offset(self, metric: Metric, labels: Labels = ()) -> int:

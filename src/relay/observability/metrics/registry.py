@@ -17,16 +17,15 @@ from relay.observability.metrics.consumer_labels import ConsumerLabels
 from relay.observability.metrics.definitions import WORKERS_LOST
 from relay.observability.metrics.exposition import InstanceCollector, render
 from relay.observability.metrics.layout import CellLayout, build_layout
-from relay.observability.metrics.slots import Cells, MetricsSlot, read_all, slot_exists
+from relay.observability.metrics.slots import Cells, MetricsSlot, matches_layout, read_all
 
 
 class Metrics:
-    """One worker's metrics. They are stored in the file that `slot` identifies, or in process memory if there is no
-    slot.
+    """One worker's metrics, stored in the file that `slot` identifies, or in memory if `slot` is None.
 
     `consumers` is the number of endpoints that get their own series, and `clock` returns Unix time. Use `listener` and
     `register_consumers` from a single thread. `exposition` is thread-safe and takes a few milliseconds per thousand
-    endpoints, so run it off the event loop. Raises `OSError` if the slot's directory is missing or the disk is full.
+    endpoints, so run it off the event loop. Raises `OSError` if the file cannot be created.
     """
 
     def __init__(
@@ -45,7 +44,6 @@ class Metrics:
 
     @property
     def listener(self) -> Listener:
-        """The listener that updates these metrics."""
         return self._listener
 
     def register_consumers(self, consumers: Iterable[str]) -> None:
@@ -63,21 +61,18 @@ class Metrics:
         return render(InstanceCollector(self._layout, workers, list(self._consumer_labels.indexes)), accept)
 
     def close(self) -> None:
-        """Stop recording and close the metrics file. The file keeps its values, so that other workers can read them and
-        a replacement worker can continue from them.
-        """
+        """Stop recording and close the metrics file. The values stay in the file for other workers to read."""
         self._listener.stop()
         self._cells.close()
 
 
 def record_worker_lost(process: Process, slot: MetricsSlot, *, consumers: int = 1000) -> None:
-    """Count a worker's unexpected exit in its metrics file, and reset the gauges that described the running worker.
-    Counters are kept.
+    """Record a worker's unexpected exit in its metrics file, and reset its gauges.
 
-    The parent calls this before it starts a replacement. May raise `OSError`.
+    The parent process calls this function before it starts a replacement worker. May raise `OSError`.
     """
     layout = build_layout(process, consumers)
-    if slot_exists(layout, slot):
+    if matches_layout(slot.path, layout):
         cells = Cells(layout, slot)
         reset_live_gauges(layout, cells.values)
         cells.values[layout.cell(WORKERS_LOST)] += 1
@@ -85,9 +80,8 @@ def record_worker_lost(process: Process, slot: MetricsSlot, *, consumers: int = 
 
 
 def expose_directory(layout: CellLayout, directory: Path, accept: str) -> tuple[str, bytes]:
-    """Render all workers' metrics. The endpoint names are read before the values, so that every listed endpoint has a
-    value, even if it is zero.
-    """
+    """Render the combined metrics from all worker files in `directory`, and return the content type and body."""
+    # Read the endpoint names before the values, so that every listed endpoint has a value.
     labels = ConsumerLabels(layout.consumers, directory)
     workers = list(read_all(directory, layout)) or [array("d", bytes(8 * layout.size))]
     return render(InstanceCollector(layout, workers, list(labels.indexes)), accept)

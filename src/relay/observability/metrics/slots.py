@@ -21,9 +21,7 @@ _PATTERN = "slot-*.cells"
 
 @dataclass(frozen=True, slots=True)
 class MetricsSlot:
-    """Identifies one worker's metrics file. All workers of a gateway or dispatcher share `directory`. `number` is
-    unique to the worker, and a replacement worker reuses it.
-    """
+    """The location of one worker's metrics file. A replacement worker reuses the `number` of the worker it replaces."""
 
     directory: Path
     number: int
@@ -41,9 +39,7 @@ def prepare_metrics_dir(directory: Path) -> None:
 
 
 class Cells:
-    """One worker's metric values, as an array of doubles. Without a `slot` (a metrics file), the values are kept in
-    process memory. This class is not thread-safe.
-    """
+    """One worker's metric values as an array of doubles, backed by a file if `slot` is given. Not thread-safe."""
 
     def __init__(self, layout: CellLayout, slot: MetricsSlot | None = None) -> None:
         self._map = None if slot is None else _map(layout, slot)
@@ -65,26 +61,21 @@ def _map(layout: CellLayout, slot: MetricsSlot) -> mmap.mmap:
     The file is written out in full, so that a full disk raises an error now instead of causing SIGBUS later.
     """
     size = HEADER_BYTES + layout.size * CELL_BYTES
-    if not _matches_layout(slot.path, layout):
+    if not matches_layout(slot.path, layout):
         slot.path.write_bytes(layout.fingerprint + bytes(size - HEADER_BYTES))
     with slot.path.open("r+b") as file:
         return mmap.mmap(file.fileno(), size)
 
 
-def _matches_layout(path: Path, layout: CellLayout) -> bool:
+def matches_layout(path: Path, layout: CellLayout) -> bool:
     if not path.exists() or path.stat().st_size != HEADER_BYTES + layout.size * CELL_BYTES:
         return False
     with path.open("rb") as file:
         return file.read(HEADER_BYTES) == layout.fingerprint
 
 
-def slot_exists(layout: CellLayout, slot: MetricsSlot) -> bool:
-    """Return whether the worker's metrics file exists and uses this layout."""
-    return _matches_layout(slot.path, layout)
-
-
 def read_all(directory: Path, layout: CellLayout) -> Iterator[array[float]]:
     """Yield the metric values in each worker's file, skipping stale files with a different layout."""
     for path in sorted(directory.glob(_PATTERN)):
-        if _matches_layout(path, layout):
+        if matches_layout(path, layout):
             yield array("d", path.read_bytes()[HEADER_BYTES:])

@@ -98,7 +98,6 @@ class OtlpExporter:
         return 0 if self._exporter.export(spans) is SpanExportResult.SUCCESS else len(spans)
 
     def stop(self) -> None:
-        """Abort any export in progress."""
         self._exporter.shutdown()  # type: ignore[no-untyped-call] # the SDK does not annotate this method
 
     def _build_span(self, spec: _SpanSpec) -> ReadableSpan:
@@ -251,9 +250,7 @@ def _event_attributes(event_type: str, event_id: str, forwarded: Sequence[tuple[
 
 
 def _error_type(attempt: AttemptTelemetry) -> str | None:
-    """Return the span's `error.type`: the HTTP status code if it is 400 or above, or the error class if there was no
-    response.
-    """
+    """Return the span's `error.type`: an HTTP error status, or the error class if there was no response."""
     if attempt.status_code is not None:
         return str(attempt.status_code) if attempt.status_code >= 400 else None
     return None if attempt.error_class is None else attempt.error_class.value

@@ -16,9 +16,7 @@ from typing import NamedTuple, Protocol
 from relay.domain.telemetry import events as t
 
 MAX_QUEUED = 8_192
-"""Maximum number of delivery attempts and ingest requests waiting to be exported as spans. A busy process produces this
-many in a second or two.
-"""
+"""The maximum number of attempts and requests waiting for export: a second or two of a busy process's traffic."""
 
 BATCH_SIZE = 512
 """Number of attempts and requests per export."""

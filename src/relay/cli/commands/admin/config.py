@@ -6,12 +6,11 @@ import click
 from rich.text import Text
 
 from relay.app.wiring.broker import broker_address
-from relay.cli.errors import WRONG_USAGE, CommandFailed
 from relay.cli.input.options import example, json_option
-from relay.cli.input.settings import read_settings
+from relay.cli.input.settings import read_settings, startup_errors
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import escaped_text, key_values, show, table
-from relay.settings import EffectiveSetting, Origin, SettingsError, effective_settings, security_warnings
+from relay.settings import EffectiveSetting, Origin, effective_settings, security_warnings
 
 
 @click.command("config", epilog=example("RELAY_WORKERS=2 relay config"))
@@ -23,10 +22,8 @@ def command(streams: Streams) -> None:
     Secrets are masked. If any settings are invalid, all of the errors are shown instead.
     """
     settings = read_settings()
-    try:
+    with startup_errors():
         broker_address(settings)  # Report the errors that a dispatcher would report at startup.
-    except SettingsError as error:
-        raise CommandFailed(str(error), WRONG_USAGE) from error
     for warning in security_warnings(settings):
         streams.note(warning)
     rows = effective_settings(settings)

@@ -8,12 +8,9 @@ import click
 
 from relay.app.installation import find_installation
 from relay.app.migration import migrate_database
-from relay.cli.errors import WRONG_USAGE, CommandFailed
 from relay.cli.input.options import example, json_option
-from relay.cli.input.settings import read_settings
+from relay.cli.input.settings import read_settings, startup_errors
 from relay.cli.output.streams import Streams
-from relay.process.errors import CannotRun
-from relay.settings import SettingsError
 
 
 @click.command(
@@ -34,14 +31,9 @@ def command(streams: Streams) -> None:
     cannot be decrypted without it.
     """
     settings = read_settings()
-    try:
+    with startup_errors():
         applied = asyncio.run(migrate_database(find_installation(settings), streams.note))
-    except SettingsError as error:
-        raise CommandFailed(str(error), WRONG_USAGE) from error
-    except CannotRun as error:
-        raise CommandFailed(str(error)) from error
     streams.mark_done("the database was migrated")
-    if streams.json:
-        streams.document({"applied": applied})
-    else:
-        streams.line(f"Applied {len(applied)} migration(s)." if applied else "The database is up to date.")
+    streams.result(
+        {"applied": applied}, f"Applied {len(applied)} migration(s)." if applied else "The database is up to date."
+    )

@@ -6,21 +6,20 @@ Without --give-up, the exit code is 0 only if every secret in use can be decrypt
 from __future__ import annotations
 
 import asyncio
+from contextlib import closing
 from typing import Any
 
 import click
 
 from relay.admin.reencryption import ReencryptionResult, reencrypt
 from relay.app.wiring.key_warnings import describe_key
-from relay.cli.errors import DONE, FAILED, WRONG_USAGE, CommandFailed
+from relay.cli.errors import DONE, FAILED
 from relay.cli.input.options import example, json_option
-from relay.cli.input.settings import read_settings
+from relay.cli.input.settings import read_settings, startup_errors
 from relay.cli.output.escaping import printable
 from relay.cli.output.progress import LazyProgressBar
 from relay.cli.output.streams import Streams
 from relay.domain import ids
-from relay.process.errors import CannotRun
-from relay.settings import SettingsError
 from relay.store.encryption.reencryption import SecretUser, StoredKey
 
 _PROGRESS_THRESHOLD = 2_000
@@ -50,14 +49,8 @@ def reencrypt_secrets(streams: Streams, give_up: bool) -> int:
     """
     settings = read_settings()
     bar = LazyProgressBar(streams, "re-encrypted", threshold=_PROGRESS_THRESHOLD)
-    try:
+    with closing(bar), startup_errors():
         result = asyncio.run(reencrypt(settings, give_up=give_up, on_progress=bar.update, log=streams.note))
-    except SettingsError as error:
-        raise CommandFailed(str(error), WRONG_USAGE) from error
-    except CannotRun as error:
-        raise CommandFailed(str(error)) from error
-    finally:
-        bar.close()
     streams.mark_done("the secrets were re-encrypted")
     if streams.json:
         streams.document(_document(result))
@@ -72,7 +65,6 @@ def reencrypt_secrets(streams: Streams, give_up: bool) -> int:
 
 
 def _summary_lines(result: ReencryptionResult) -> list[str]:
-    """Describe the result and list the keys that can be removed."""
     retired = [describe_key(key) for key in result.keys if key.is_retired]
     if len(result.keys) == 1 and not result.given_up:
         return ["Nothing to do: RELAY_SECRET_KEYS or the key file contains only one key."]
@@ -131,7 +123,6 @@ def _state(key: StoredKey) -> str:
 
 
 def _unreadable_message(result: ReencryptionResult) -> str:
-    """Return a one-line message that lists the secrets that cannot be decrypted and says how to fix them."""
     users = [printable(_describe_user(each)) for each in result.unreadable[:_MAX_LISTED]]
     more = ", …" if len(result.unreadable) > _MAX_LISTED else ""
     summary = f"No key can decrypt {_count_secrets(len(result.unreadable))} ({', '.join(users)}{more})"

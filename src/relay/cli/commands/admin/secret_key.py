@@ -8,11 +8,9 @@ from __future__ import annotations
 import click
 
 from relay.app.installation import KEY_FILE, add_key
-from relay.cli.errors import CommandFailed
 from relay.cli.input.options import example, json_option
-from relay.cli.input.settings import read_settings
+from relay.cli.input.settings import read_settings, startup_errors
 from relay.cli.output.streams import Streams
-from relay.process.errors import CannotRun
 from relay.store.encryption.vault import new_key
 
 
@@ -50,10 +48,8 @@ def _add(streams: Streams) -> None:
             "Cannot use --add when DATABASE_URL or RELAY_SECRET_KEYS is set. Add the key to RELAY_SECRET_KEYS instead."
         )
     directory = settings.data_dir.expanduser().absolute()
-    try:
+    with startup_errors():
         keys = add_key(directory)
-    except CannotRun as error:
-        raise CommandFailed(str(error)) from error
     streams.mark_done("the key was added")
     if streams.json_requested:
         streams.document({"file": str(directory / KEY_FILE), "keys": keys})

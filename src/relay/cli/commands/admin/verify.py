@@ -3,22 +3,21 @@
 from __future__ import annotations
 
 import asyncio
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 
 import click
 
 from relay.admin.verify import verify
-from relay.app.installation import Installation, find_installation
-from relay.cli.errors import DONE, FAILED, WRONG_USAGE, CommandFailed
+from relay.app.installation import find_installation
+from relay.cli.errors import DONE, FAILED
 from relay.cli.input.options import example, json_option
-from relay.cli.input.settings import read_settings
+from relay.cli.input.settings import read_settings, startup_errors
 from relay.cli.output.progress import LazyProgressBar
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import escaped_text, key_values, show, table
 from relay.domain.events.verification import VIOLATION_DESCRIPTIONS, VerificationReport, ViolationKind, ViolationSummary
-from relay.process.errors import CannotRun
-from relay.settings import SettingsError
 
 _MAX_EXAMPLES = 5
 """Maximum number of examples shown for each kind of integrity violation. The JSON output includes more."""
@@ -45,12 +44,9 @@ def command(streams: Streams, data: Path | None) -> int:
     Uses DATABASE_URL, or the embedded database running in RELAY_DATA_DIR. Exits with 1 if it finds a problem.
     """
     settings = read_settings(command_line={} if data is None else {"RELAY_DATA_DIR": str(data)})
-    try:
-        report = _run_verification(find_installation(settings), streams)
-    except SettingsError as error:
-        raise CommandFailed(str(error), WRONG_USAGE) from error
-    except CannotRun as error:
-        raise CommandFailed(str(error)) from error
+    bar = LazyProgressBar(streams, "verified", threshold=_PROGRESS_THRESHOLD)
+    with closing(bar), startup_errors():
+        report = asyncio.run(verify(find_installation(settings), bar.update, streams.note))
     if streams.json:
         streams.document(document(report))
     else:
@@ -61,16 +57,7 @@ def command(streams: Streams, data: Path | None) -> int:
     return DONE if report.ok else FAILED
 
 
-def _run_verification(installation: Installation, streams: Streams) -> VerificationReport:
-    bar = LazyProgressBar(streams, "verified", threshold=_PROGRESS_THRESHOLD)
-    try:
-        return asyncio.run(verify(installation, bar.update, streams.note))
-    finally:
-        bar.close()
-
-
 def document(report: VerificationReport) -> dict[str, Any]:
-    """Convert the report to its JSON form."""
     counts = report.tally
     return {
         "ok": report.ok,

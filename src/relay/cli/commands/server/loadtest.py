@@ -29,8 +29,6 @@ F = TypeVar("F", bound=Callable[..., Any])
 
 
 class _SteadyOptions(TypedDict):
-    """Options of `relay loadtest steady`."""
-
     rate: float
     seconds: float
     arrivals: str
@@ -48,8 +46,6 @@ class _SteadyOptions(TypedDict):
 
 
 class _SweepOptions(TypedDict):
-    """Options of `relay loadtest sweep`."""
-
     knobs: tuple[str, ...]
     values: tuple[int, ...]
     events: int
@@ -192,14 +188,14 @@ def bench_command(
 @output_option
 @json_option
 @click.pass_obj
-def steady_command(streams: Streams, /, output: Path | None, force: bool, **wanted: Unpack[_SteadyOptions]) -> None:
+def steady_command(streams: Streams, /, output: Path | None, force: bool, **options: Unpack[_SteadyOptions]) -> None:
     """Send events at a constant rate and measure ingest and delivery latency.
 
     The load is open-loop: requests follow a fixed schedule, so a stall shows up as latency instead of reducing the
     load. An event counts as delivered when its endpoint returns 200. Reports backlog and memory use over time, and
     fails if an accepted event is lost. Uses its own temporary database and receiver.
     """
-    load = _load(wanted)
+    load = _load(options)
     with measurement_errors():
         report, machine = steady.run(load, progress_printer(streams))
     if output is not None:
@@ -283,7 +279,7 @@ def _load(options: _SteadyOptions) -> steady.LoadSpec:
 @json_option
 @click.pass_obj
 def sweep_command(
-    streams: Streams, /, page: Path | None, output: Path | None, force: bool, **wanted: Unpack[_SweepOptions]
+    streams: Streams, /, page: Path | None, output: Path | None, force: bool, **options: Unpack[_SweepOptions]
 ) -> None:
     """Compare configurations and recommend which setting to tune first.
 
@@ -293,7 +289,7 @@ def sweep_command(
     Takes several minutes. If you interrupt it, the results so far are shown and saved. Fails if a configuration cannot
     be measured or loses events. Each configuration uses its own temporary database and receivers.
     """
-    plan = _plan(wanted)
+    plan = _plan(options)
     if page is not None:
         with _file_errors("Cannot write the page"):
             sweep_report.check_page(page)
@@ -332,7 +328,6 @@ def _plan(options: _SweepOptions) -> sweep.SweepPlan:
 
 @contextmanager
 def _file_errors(message: str) -> Iterator[None]:
-    """Convert file errors to `CommandFailed`."""
     try:
         yield
     except (OSError, LookupError) as error:
@@ -421,7 +416,6 @@ def progress_printer(streams: Streams) -> Callable[[str], None]:
 
 @contextmanager
 def measurement_errors() -> Iterator[None]:
-    """Convert measurement errors to `CommandFailed`."""
     try:
         yield
     except (RuntimeError, EmbeddedError) as error:

@@ -33,17 +33,14 @@ def command(streams: Streams) -> None:
     settings = read_settings()
     configure_logging(settings)
 
-    async def body(hurry: asyncio.Event) -> None:
+    async def body(force_stop: asyncio.Event) -> None:
         listener = bind_socket(Role.RECEIVER, settings)
         url = local_url(bound_address(listener))
         pool = worker_pool(
-            Role.RECEIVER, settings, worker_environment({}), listener=listener, warn=log_notice, force_stop=hurry
+            Role.RECEIVER, settings, worker_environment({}), listener=listener, warn=log_notice, force_stop=force_stop
         )
         async with pool as running:
-            if streams.json:
-                streams.record({"running": "testkit", "url": url})
-            else:
-                streams.line(f"Test receiver running at {url}. Press Ctrl-C to stop.")
+            streams.status({"running": "testkit", "url": url}, f"Test receiver running at {url}. Press Ctrl-C to stop.")
             await running.watch()
 
     run(body)

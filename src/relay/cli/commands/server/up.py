@@ -18,10 +18,9 @@ from relay.cli.output.welcome import print_welcome
 from relay.settings import Settings
 
 DEFAULTS = {"RELAY_METRICS_BIND": "127.0.0.1:9091"}
-"""On a development machine, metrics are served only on loopback."""
 
 QUORUM_OF_THREE = "2"
-"""A quorum of two tolerates the loss of any one of three servers."""
+"""The default quorum for three database servers. Relay keeps accepting events if any one server fails."""
 
 
 @click.command("up", epilog=example("relay up --dev --demo"))
@@ -65,23 +64,20 @@ def command(streams: Streams, dev: bool, demo: bool, workers: int | None, data: 
     command_line["RELAY_DATA_DIR"] = str(settings.data_dir.expanduser().absolute())
 
     def report(text: str) -> None:
-        if streams.json:
-            streams.record({"progress": text})
-        else:
-            streams.line(text)
+        streams.status({"progress": text}, text)
 
-    async def body(hurry: asyncio.Event) -> None:
-        site = run_local_stack(
+    async def body(force_stop: asyncio.Event) -> None:
+        stack = run_local_stack(
             settings,
             worker_environment(command_line),
             receiver=dev,
             replicas=int(replicas),
             log=report,
             warn=log_notice,
-            force_stop=hurry,
+            force_stop=force_stop,
         )
-        async with site as running:
-            await _greet(running, settings, streams, demo=demo)
+        async with stack as running:
+            await _welcome_and_demo(running, settings, streams, demo=demo)
             if not streams.json:
                 streams.line("\nPress Ctrl-C to stop.")
             await running.watch()
@@ -90,20 +86,20 @@ def command(streams: Streams, dev: bool, demo: bool, workers: int | None, data: 
     report("stopped")
 
 
-async def _greet(site: LocalStack, settings: Settings, streams: Streams, *, demo: bool) -> None:
+async def _welcome_and_demo(stack: LocalStack, settings: Settings, streams: Streams, *, demo: bool) -> None:
     """Print the welcome message, then run the demo if requested. Skip the demo if a required API key is missing."""
-    lacks_key = site.requires_auth and settings.api_key is None
-    print_welcome(site, streams, with_demo=demo and not lacks_key)
+    lacks_key = stack.requires_auth and settings.api_key is None
+    print_welcome(stack, streams, with_demo=demo and not lacks_key)
     if demo and lacks_key:
         report_missing_key(streams)
     elif demo:
-        await _run_demo(site, settings, streams)
+        await _run_demo(stack, settings, streams)
 
 
-async def _run_demo(site: LocalStack, settings: Settings, streams: Streams) -> None:
+async def _run_demo(stack: LocalStack, settings: Settings, streams: Streams) -> None:
     """Run the demo in a thread. If this coroutine is canceled, tell the thread to stop."""
     stopped = threading.Event()
     try:
-        await asyncio.to_thread(Demo(site, settings, streams, stopped).run)
+        await asyncio.to_thread(Demo(stack, settings, streams, stopped).run)
     finally:
         stopped.set()
