@@ -12,9 +12,9 @@ from relay.gateway.append.appender import DEFAULT_TUNING, MAX_WAITING, Appender,
 from relay.gateway.append.wakeups import DispatcherNotifier
 from relay.gateway.publisher import JournalPublisher
 from relay.gateway.route_cache import RouteCache
-from relay.gateway.routes import batch
-from relay.gateway.routes import single as ingest
+from relay.gateway.routes import batch, single
 from relay.gateway.routes.batch import BatchHandler
+from relay.gateway.routes.handler import IngestDeps
 from relay.gateway.routes.senders import IngestAuth
 from relay.gateway.routes.single import EventHandler
 from relay.gateway.validation import PayloadValidator
@@ -74,9 +74,9 @@ class Gateway:
         await self.credential_cache.cached()
 
     async def drain(self, timeout: float) -> int:
-        """Reject new events, and finish queued events and notifications within `timeout` seconds.
+        """Reject new events, store the queued ones, and stop all background tasks.
 
-        Return the number of abandoned events. No task of this gateway runs afterward.
+        Return the number of events that were still unfinished after `timeout` seconds.
         """
         deadline = self.runtime.monotonic() + timeout
         abandoned = await self.appender.drain(timeout)
@@ -97,9 +97,8 @@ def create_gateway(
 ) -> Gateway:
     """Create a gateway.
 
-    `wakeups` needs its own connection pool, or a pool that has a spare connection during an append. `barrier` is the
-    component that waits for the standbys to confirm writes. The caller must run `barrier` and the validator pool until
-    the gateway has drained.
+    `wakeups` needs a database connection that is free during an append. The caller must keep `barrier`, which waits for
+    the replicas, and the validator pool running until `Gateway.drain` returns.
     """
     route_cache = RouteCache(rules.endpoints, rules.catalog)
     validator = PayloadValidator(
@@ -117,32 +116,10 @@ def create_gateway(
         max_waiting=limits.max_waiting,
         tuning=limits.tuning,
     )
-    event_route = EventHandler(
-        appender=appender,
-        senders=senders,
-        validator=validator,
-        runtime=runtime,
-        emit=emit,
-        max_body_bytes=limits.payload_bytes,
-        traces=limits.traces,
-    )
-    batch_route = BatchHandler(
-        appender=appender,
-        senders=senders,
-        validator=validator,
-        runtime=runtime,
-        emit=emit,
-        max_body_bytes=limits.batch_bytes,
-        max_payload_bytes=limits.payload_bytes,
-        traces=limits.traces,
-    )
+    deps = IngestDeps(appender, senders, validator, runtime, emit, limits.payload_bytes, limits.traces)
+    routes: dict[str, ASGIApp] = {
+        single.PATH: EventHandler(deps, max_body_bytes=limits.payload_bytes),
+        batch.PATH: BatchHandler(deps, max_body_bytes=limits.batch_bytes),
+    }
     publisher = JournalPublisher(appender, senders, validator, runtime, emit, limits.payload_bytes)
-    return Gateway(
-        {ingest.PATH: event_route, batch.PATH: batch_route},
-        publisher,
-        route_cache,
-        senders.credential_cache,
-        appender,
-        notifier,
-        runtime,
-    )
+    return Gateway(routes, publisher, route_cache, senders.credential_cache, appender, notifier, runtime)

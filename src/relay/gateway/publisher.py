@@ -5,13 +5,14 @@ from __future__ import annotations
 from dataclasses import dataclass
 from uuid import UUID
 
+from relay.domain import ids
 from relay.domain.events.idempotency import InvalidIdempotencyKey, check_key
 from relay.domain.events.routing import InvalidEventType, check_event_type
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import IdempotentReplay, Listener
 from relay.gateway.append.appender import Appender
 from relay.gateway.append.submission import NOT_VALIDATED, Replayed, Validated
-from relay.gateway.parsing.envelope import EVENT_ENTROPY_BYTES, PostedEvent, RequestInfo, build_submission
+from relay.gateway.parsing.envelope import PostedEvent, RequestInfo, build_submission
 from relay.gateway.parsing.headers import CONTENT_TYPE, read_any_content_type
 from relay.gateway.routes.senders import IngestAuth
 from relay.gateway.validation import PayloadValidator, ValidationRequest
@@ -57,9 +58,7 @@ class JournalPublisher:
     ) -> Idempotent[EventAccepted]:
         arrived = self.runtime.monotonic()
         request = RequestInfo(caller, self.runtime.now(), arrived, arrived, 0)
-        submission = build_submission(
-            request, posted, validated, self.runtime.entropy(EVENT_ENTROPY_BYTES), self.runtime
-        )
+        submission = build_submission(request, posted, validated, self.runtime.entropy(ids.ENTROPY_BYTES), self.runtime)
         submission.target_endpoint = target_endpoint
         self.appender.submit(submission)
         outcome = await submission.outcome

@@ -12,24 +12,23 @@ from collections.abc import Callable, Sequence
 from itertools import groupby
 
 from relay.domain.runtime import Runtime
-from relay.gateway.append.submission import Submission, Validated
+from relay.gateway.append.submission import DRAINING, Submission, Validated, resolve_all
 from relay.gateway.validation import PayloadValidator, ValidationRequest
 from relay.web.middleware import INTERNAL_ERROR
 from relay.web.problems import ErrorCode, Problem
 
 RETRY_WINDOW_SECONDS = 5.0
-"""Maximum time to keep revalidating an event while the schema catalog keeps changing. After that, the request fails."""
+"""How long to keep revalidating an event while its schemas keep changing."""
 
 SCHEMAS_CHANGING = Problem(
     ErrorCode.DATABASE_UNAVAILABLE, "The schemas are changing too quickly to validate the event. Send it again."
 )
-STOPPING = Problem(ErrorCode.DRAINING, "This gateway is shutting down. Send the event again to reach another gateway.")
 
 logger = logging.getLogger(__name__)
 
 
 class Revalidator:
-    """One process's revalidation tasks. `requeue` receives the events that are still valid."""
+    """Validates queued events again in the background, and passes those that are still valid to `requeue`."""
 
     def __init__(
         self, *, validator: PayloadValidator, runtime: Runtime, requeue: Callable[[Sequence[Submission]], None]
@@ -45,7 +44,6 @@ class Revalidator:
 
     @property
     def waiting(self) -> int:
-        """The number of events being revalidated."""
         return sum(map(len, self._tasks.values()))
 
     def submit(self, outdated: Sequence[Submission]) -> None:
@@ -57,31 +55,31 @@ class Revalidator:
             task.add_done_callback(self._tasks.pop)
 
     async def drain(self, timeout: float) -> int:
-        """Wait up to `timeout` seconds, then cancel the remaining tasks. Return how many events were abandoned."""
+        """Wait up to `timeout` seconds, then cancel the remaining validations. Return how many events they had."""
         if not self._tasks:
             return 0
         _, unfinished = await asyncio.wait(list(self._tasks), timeout=timeout)
-        abandoned = [submission for task in unfinished for submission in self._tasks[task]]
+        abandoned = sum(len(self._tasks[task]) for task in unfinished)
         for task in unfinished:
             task.cancel()
         if unfinished:
             await asyncio.wait(unfinished)
-        return len(abandoned)
+        return abandoned
 
     async def _check(self, submissions: Sequence[Submission]) -> None:
         try:
             valid = [submission for submission in submissions if await self._revalidate(submission)]
         except asyncio.CancelledError:
-            _resolve_all(submissions, STOPPING)
+            resolve_all(submissions, DRAINING)
             raise
         except Exception:
             logger.exception("check_met_bug")
-            _resolve_all(submissions, INTERNAL_ERROR)
+            resolve_all(submissions, INTERNAL_ERROR)
         else:
             self._requeue(valid)
 
     async def _revalidate(self, submission: Submission) -> bool:
-        """Return whether the event is valid under the current schema catalog. If not, set the error as its outcome."""
+        """Return whether the event matches the current schema. If it does not, fail its request."""
         if submission.accepted_at <= self._runtime.monotonic() - RETRY_WINDOW_SECONDS:
             submission.resolve(SCHEMAS_CHANGING)
             return False
@@ -102,8 +100,3 @@ class Revalidator:
             case problem:
                 submission.resolve(problem)
                 return False
-
-
-def _resolve_all(submissions: Sequence[Submission], problem: Problem) -> None:
-    for submission in submissions:
-        submission.resolve(problem)

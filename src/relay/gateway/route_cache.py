@@ -22,7 +22,7 @@ _MAX_CACHED_ROUTES = 10_000
 
 @dataclass(frozen=True, slots=True)
 class EventRoute:
-    """The endpoints for one event type, and each one's prebuilt fragment of the response."""
+    """The endpoints that receive an event type. `targets` has each endpoint's JSON fragment for the 202 response."""
 
     endpoints: tuple[UUID, ...]
     targets: tuple[str, ...]
@@ -39,11 +39,9 @@ class RoutingTable:
         self._cache: dict[tuple[str, str], EventRoute] = {}
 
     def partition(self, tenant: str) -> int:
-        """Return the tenant's journal partition."""
         return self._partitions[tenant]
 
     def route(self, tenant: str, event_type: str) -> EventRoute:
-        """Return the route for an event type."""
         key = (tenant, event_type)
         cached = self._cache.get(key)
         if cached is None:
@@ -88,6 +86,6 @@ class RouteCache:
             return self._routes
 
     def invalidate(self, stale: RoutingTable) -> None:
-        """Discard the cached routing table if it is still `stale`, so that the next use reloads it."""
+        """Force a reload of the routing table, unless a newer table has already replaced `stale`."""
         if self._routes is stale:
             self._routes = None

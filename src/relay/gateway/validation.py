@@ -25,14 +25,10 @@ from relay.store.journal.schemas import SchemaCatalog, SchemaStore
 from relay.web.problems import MAX_FIELD_ERRORS, ErrorCode, FieldError, Problem, ProblemError
 
 MAX_INLINE_WORK = 1_000_000
-"""Maximum cost (schema weight times payload bytes) of a validation that runs on the event loop. Such a validation takes
-a few milliseconds at most.
-"""
+"""Validation runs on the event loop if schema complexity times payload bytes is at most this (a few milliseconds)."""
 
 MAX_INLINE_WEIGHT = 2_000
-"""Maximum weight (estimated complexity) of a schema that is compiled on the event loop. Compiling such a schema takes a
-few milliseconds at most.
-"""
+"""A schema is compiled on the event loop if its complexity score is at most this (a few milliseconds)."""
 
 MAX_INLINE_CONTAINERS = 1_000
 """Maximum number of objects and arrays in a payload parsed on the event loop. This bounds its depth."""
@@ -41,9 +37,7 @@ MAX_CACHE_BYTES = 32 * 1024 * 1024
 """The schema cache is cleared when the total size of the cached schemas exceeds this limit."""
 
 MAX_CATALOG_CHANGES = 10
-"""Maximum number of times that validation restarts because the schema catalog changed. After that, the last result is
-used.
-"""
+"""Maximum number of times to validate a payload again because the schemas changed during validation."""
 
 UNAVAILABLE = Problem(
     ErrorCode.DATABASE_UNAVAILABLE,
@@ -55,7 +49,7 @@ UNUSABLE = "the schema is unusable"
 
 
 class ValidationRequest(NamedTuple):
-    """A payload to validate. An invalid payload is not rejected if its idempotency `key` has already been accepted."""
+    """A payload to validate, with the event's type and its idempotency `key`."""
 
     tenant: str
     source: str
@@ -67,9 +61,7 @@ class ValidationRequest(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class _LoadedSchema:
-    """A cached schema. `compiled` and `weight` (estimated complexity) are set only if the schema is cheap enough to use
-    on the event loop.
-    """
+    """A cached schema. `weight` is its complexity score. `compiled` is None if the schema must run in the sandbox."""
 
     text: bytes
     weight: int
@@ -124,7 +116,11 @@ class PayloadValidator:
         requested_schema = request.requested_schema
         if requested_schema is None:
             if not versions:
-                return _no_schema(request) if request.tenant in catalog.strict else None
+                if request.tenant not in catalog.strict:
+                    return None
+                return violation(
+                    f"Event type {request.type} has no schema, and this tenant requires one for every type."
+                )
             requested_schema = SchemaName(request.type, versions[-1])
         elif requested_schema.type != request.type:
             return violation(f"Relay-Schema is {requested_schema}, but the event type is {request.type}.")
@@ -157,7 +153,7 @@ class PayloadValidator:
             return (BEYOND_BOUNDS,)
 
     async def _yield_periodically(self, work: int) -> None:
-        """Yield to the event loop after enough accumulated work, because a batch runs many validations in a row."""
+        """Let other tasks run once the validations since the last pause have cost more than `MAX_INLINE_WORK`."""
         self._work_since_yield += work
         if self._work_since_yield > MAX_INLINE_WORK:
             self._work_since_yield = 0
@@ -202,10 +198,6 @@ def violation(detail: str, field_errors: Sequence[FieldError] = ()) -> Problem:
     listed = field_errors or (FieldError("", detail),)
     errors = [{"pointer": error.pointer, "detail": error.detail} for error in listed]
     return Problem(ErrorCode.SCHEMA_VIOLATION, detail, {"errors": errors})
-
-
-def _no_schema(request: ValidationRequest) -> Problem:
-    return violation(f"Event type {request.type} has no schema, and this tenant requires one for every type.")
 
 
 def _summary(name: SchemaName, errors: Sequence[FieldError]) -> str:

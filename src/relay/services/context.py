@@ -135,17 +135,18 @@ class _Decorator:
 
 
 def query(scope: Scope = Scope.READ) -> _Decorator:
-    """Declare a read-only use case."""
     return _Decorator(scope, waits_for_quorum=False)
 
 
 def command(scope: Scope = Scope.ADMIN, *, confirms_itself: bool = False) -> _Decorator:
-    """Declare a use case that writes data. The use case returns only after the quorum has confirmed the write."""
+    """Declare a use case that writes data, and that returns only after the replicas have confirmed the write.
+
+    Set `confirms_itself` if the use case already waits for that confirmation.
+    """
     return _Decorator(scope, waits_for_quorum=not confirms_itself)
 
 
 def require_quorum(barrier: Barrier) -> None:
-    """Raise `ProblemError` if the journal is known to have no quorum."""
     if barrier.standbys_needed and barrier.missing is not None:
         raise ProblemError(_NO_QUORUM)
 

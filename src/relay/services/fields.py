@@ -19,6 +19,7 @@ from relay.domain import ids
 from relay.domain.events.routing import check_pattern
 from relay.web import paging
 
+T = TypeVar("T")
 M = TypeVar("M", bound=BaseModel)
 
 EXAMPLE_RECEIPT = "rcp_019ad4f17c2a7b3c9d1e2f3a4b5c6d7e"
@@ -60,6 +61,10 @@ def isoformat(time: datetime | None) -> str | None:
     return None if time is None else time.isoformat()
 
 
+def without_duplicates(values: list[T]) -> list[T]:
+    return list(dict.fromkeys(values))
+
+
 def _without_nul(text: str) -> str:
     if "\0" in text:
         raise ValueError("Input must not contain a NUL character")
@@ -71,6 +76,7 @@ def _check_receipt_id(text: str) -> str:
     return text
 
 
+Text = Annotated[str, Field(strict=True)]
 ReceiptText = Annotated[str, Field(json_schema_extra=id_schema(EXAMPLE_RECEIPT))]
 EndpointText = Annotated[str, Field(json_schema_extra=id_schema(EXAMPLE_ENDPOINT))]
 KeyText = Annotated[str, Field(json_schema_extra=id_schema(EXAMPLE_KEY))]

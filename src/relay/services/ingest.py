@@ -1,4 +1,4 @@
-"""Publish events. The ingest routes bypass this module for speed, but share its code for writing to the journal."""
+"""Publish events from Python code and send test events. The HTTP ingest routes are in `relay.gateway`."""
 
 from __future__ import annotations
 

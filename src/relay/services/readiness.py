@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping
+from functools import partial
 
 from pydantic import BaseModel, Field
 
@@ -18,19 +19,14 @@ from relay.store.queue.deliveries import FIRST_ENDPOINT
 from relay.store.replication.barrier import Barrier
 
 CHECK_SECONDS = 2.0
-"""A readiness check fails if it takes longer than this many seconds."""
 
 DISPATCHER_SECONDS = 30.0
-"""The maximum age of the latest dispatcher heartbeat."""
+"""The readiness check fails if no dispatcher has sent a heartbeat for this many seconds."""
 
 MIN_CACHE_SECONDS = 1.0
 MAX_CACHE_SECONDS = 5.0
 CACHE_FACTOR = 50
-"""A readiness result is cached for this multiple of the time that the checks took.
-
-The cache time stays between `MIN_CACHE_SECONDS` and `MAX_CACHE_SECONDS`. For example, the checks take 80 ms with 10,000
-busy endpoint queues, so their result is cached for 4 s.
-"""
+"""A readiness result is cached for this many times as long as the checks took, within the two limits above."""
 
 OK = "ok"
 
@@ -57,27 +53,23 @@ class Readiness:
         check_seconds: float = CHECK_SECONDS,
     ) -> None:
         self._health = health
-        self._intake = intake
         self._barrier = barrier
         self._late_seconds = late_seconds
         self._check_seconds = check_seconds
-        self._all = _CachedChecks(self._check, runtime, self._is_missing)
-        self._ingest_only = _CachedChecks(self._check_ingest, runtime, self._is_missing)
+        self._all = _CachedChecks(self._check, runtime, self._lacks_quorum)
+        self._ingest_only = _CachedChecks(partial(self._storage_checks, intake), runtime, self._lacks_quorum)
         self._scan_position = FIRST_ENDPOINT
         self._late_so_far = self._late_before = 0.0
 
     async def checks(self) -> Checks:
-        """Return `ok` or an error message for each check.
-
-        Results are cached briefly. The cache expires early if the quorum is lost or regained.
-        """
+        """Return `ok` or an error message for each readiness check. Results are cached for a few seconds."""
         return await self._all.result()
 
     async def ingest_checks(self) -> Checks:
-        """Return only the checks that determine whether an event can be accepted."""
+        """Return the results of the `database` and `journal` checks, which must pass for Relay to accept events."""
         return await self._ingest_only.result()
 
-    def _is_missing(self) -> bool:
+    def _lacks_quorum(self) -> bool:
         return self._barrier.missing is not None
 
     async def _check(self) -> Checks:
@@ -87,9 +79,6 @@ class Readiness:
             _checked(self._queue(), self._check_seconds),
         )
         return {**storage, "dispatcher": dispatcher, "queue": queue}
-
-    async def _check_ingest(self) -> Checks:
-        return await self._storage_checks(self._intake)
 
     async def _storage_checks(self, health: HealthStore) -> Checks:
         database, journal = await asyncio.gather(
@@ -141,27 +130,26 @@ class Readiness:
 
 
 class _CachedChecks:
-    """Cached readiness checks. The result expires early when the quorum is lost or regained (`is_missing`)."""
+    """Caches the result of `check`. The result expires early when the quorum is lost or regained."""
 
     def __init__(
-        self, check: Callable[[], Awaitable[Checks]], runtime: Runtime, is_missing: Callable[[], bool]
+        self, check: Callable[[], Awaitable[Checks]], runtime: Runtime, lacks_quorum: Callable[[], bool]
     ) -> None:
         self._check = check
         self._runtime = runtime
-        self._is_missing = is_missing
+        self._lacks_quorum = lacks_quorum
         self._task: asyncio.Task[Checks] | None = None
         self._expires_at = 0.0
-        self._was_missing = False
+        self._lacked_quorum = False
 
     async def result(self) -> Checks:
-        """Return the cached result if it is still fresh. Otherwise run the checks, or wait for the run in progress."""
         if self._task is None or (self._task.done() and not self._is_fresh()):
             self._task = asyncio.create_task(self._run(), name="readiness")
-        # A canceled caller must not cancel the round for the others.
+        # Shield the task, so that canceling one caller does not cancel the checks for other callers.
         return await asyncio.shield(self._task)
 
     def _is_fresh(self) -> bool:
-        return self._runtime.monotonic() < self._expires_at and self._was_missing == self._is_missing()
+        return self._runtime.monotonic() < self._expires_at and self._lacked_quorum == self._lacks_quorum()
 
     async def _run(self) -> Checks:
         began = self._runtime.monotonic()
@@ -169,7 +157,7 @@ class _CachedChecks:
             return await self._check()
         finally:
             ended = self._runtime.monotonic()
-            self._was_missing = self._is_missing()
+            self._lacked_quorum = self._lacks_quorum()
             self._expires_at = ended + min(max(MIN_CACHE_SECONDS, CACHE_FACTOR * (ended - began)), MAX_CACHE_SECONDS)
 
 

@@ -1,1 +1,1 @@
-"""Group commit: append events to the journal in batches and wait for the quorum."""
+"""Write events to the journal in batches (group commit), and wait for the replicas to confirm them."""

@@ -30,7 +30,7 @@ from relay.domain.telemetry.events import (
 )
 from relay.gateway.append.confirmation import QUORUM_UNAVAILABLE, VOID_SECONDS, QuorumConfirmer
 from relay.gateway.append.groups import NO_ENDPOINT, AppendGroup, GroupMember, outcomes, take_group
-from relay.gateway.append.submission import Submission, SubmissionOutcome, SubmissionQueue
+from relay.gateway.append.submission import DRAINING, Submission, SubmissionQueue, resolve_all
 from relay.gateway.append.wakeups import DispatcherNotifier
 from relay.gateway.revalidation import Revalidator
 from relay.gateway.route_cache import RoutingTable
@@ -44,34 +44,23 @@ from relay.web.problems import ErrorCode, Problem
 
 MAX_WAITING = 10_000
 MAX_WAITING_BYTES = 128 * 1024 * 1024
-"""Limits on the number and total payload size of events waiting to be appended. Beyond either limit, new events are
-rejected immediately.
-"""
+"""Limits on the queue of events waiting to be appended. New events are rejected when the queue is full."""
 
 RETRY_WINDOW_SECONDS = 5.0
-"""How long to keep retrying an event whose append failed because of a routing change, lock contention or a rejected
-write.
-"""
+"""How long to keep retrying an event after a failed append."""
 
 APPEND_SECONDS = 4.0
-"""Timeout for one append or one read of the routing rules. The connection pool for these queries must use this timeout.
-"""
+"""The query timeout for appending events and reading the routing rules."""
 
 RESPONSE_TIMEOUT_SECONDS = 5.0
-"""Maximum time that a client waits for a response while the database hangs.
-
-After a failed append, a queued request fails immediately if waiting for another append to time out would exceed this
-limit.
-"""
+"""Maximum time that a client waits for a response while the database hangs."""
 
 MIN_BACKOFF_SECONDS = 0.01
 MAX_BACKOFF_SECONDS = 0.5
-"""Bounds of the exponential backoff after lock contention. Jitter shortens each pause by up to half."""
+"""Minimum and maximum delay before retrying an append after a database lock conflict."""
 
 _MAX_SNAPSHOT_READS = 4
-"""Maximum number of tries to read routes and credentials at matching versions."""
 
-DRAINING = Problem(ErrorCode.DRAINING, "This gateway is shutting down. Send the event again to reach another gateway.")
 OVERLOADED = Problem(
     ErrorCode.OVERLOADED, "Too many events are waiting to be stored. Send the event again in a moment."
 )
@@ -96,17 +85,16 @@ UNSTORABLE = Problem(
 logger = logging.getLogger(__name__)
 
 BUSY_REQUESTS = 4
-"""The gateway is considered under load when one append serves at least this many requests."""
+"""The gateway is under load if one append writes the events of at least this many HTTP requests."""
 
 MAX_DELAY_SECONDS = 0.01
 
 
 class AppendPacer:
-    """Delays appends under load, so that each one writes more events. Times are monotonic seconds.
+    """Delays appends under load, so that each append writes more events.
 
-    Each append has a fixed cost for the round trip, commit and locks, about equal to the cost of fifteen events. Under
-    load, the next append waits as long as the last one took, up to `MAX_DELAY_SECONDS`, so a busier machine does fewer
-    appends. Under light load there is no delay.
+    An append has a fixed cost of about fifteen events, for the round trip, commit and locks. Under load, the delay
+    equals the duration of the previous append, up to `longest_seconds`. Times are monotonic seconds.
     """
 
     def __init__(self, longest_seconds: float = MAX_DELAY_SECONDS) -> None:
@@ -114,17 +102,15 @@ class AppendPacer:
         self._not_before = 0.0
 
     def record_append(self, started: float, now: float, requests: int) -> None:
-        """Record a finished append."""
         self._not_before = now + min(now - started, self._longest_seconds) if requests >= BUSY_REQUESTS else now
 
     def delay(self, now: float) -> float:
-        """Return the seconds to wait before the next append."""
         return max(0.0, self._not_before - now)
 
 
 @dataclass(frozen=True, slots=True)
 class AppendTuning:
-    """The appender's size and time limits. See the default constants for the meaning of each field."""
+    """The appender's size and time limits."""
 
     waiting_bytes: int = MAX_WAITING_BYTES
     retry_window_seconds: float = RETRY_WINDOW_SECONDS
@@ -168,7 +154,7 @@ class Appender:
         )
         self._revalidator = Revalidator(validator=validator, runtime=runtime, requeue=self._requeue)
         self._max_waiting = max_waiting
-        self._most_waiting_bytes = tuning.waiting_bytes
+        self._max_waiting_bytes = tuning.waiting_bytes
         self._retry_window_seconds = tuning.retry_window_seconds
         self._queue = SubmissionQueue()
         self._pacer = AppendPacer(tuning.pacing_seconds)
@@ -178,10 +164,7 @@ class Appender:
         self._lock_failures = 0
 
     def submit(self, submission: Submission) -> None:
-        """Queue an event, or reject it immediately. The result is set on `submission.outcome`.
-
-        The event is appended even if the caller stops waiting.
-        """
+        """Queue an event for the journal. The result, including any rejection, is set on `submission.outcome`."""
         rejection = self._rejection(1, len(submission.envelope.payload))
         if rejection is not None:
             submission.resolve(rejection)
@@ -190,10 +173,10 @@ class Appender:
         self._ensure_running()
 
     def submit_batch(self, submissions: Sequence[Submission]) -> None:
-        """Queue a batch's events consecutively, or reject all of them."""
+        """Queue all events of a batch request together, or reject all of them."""
         rejection = self._rejection(len(submissions), sum([len(each.envelope.payload) for each in submissions]))
         if rejection is not None:
-            _resolve_all(submissions, rejection)
+            resolve_all(submissions, rejection)
             return
         batch = object()
         for submission in submissions:
@@ -202,11 +185,11 @@ class Appender:
         self._ensure_running()
 
     async def drain(self, timeout: float) -> int:
-        """Stop accepting events and finish the queued ones within `timeout` seconds. Return how many were abandoned."""
+        """Reject new events and store the queued ones. Return how many were unfinished after `timeout` seconds."""
         self._draining = True
         deadline = self._runtime.monotonic() + timeout
         abandoned = 0
-        # Confirming an append can requeue a request that shares an idempotency key with one of its events.
+        # Loop, because confirming an event can requeue another request with the same idempotency key.
         while self._appending is not None or self._confirmer.is_busy or self._revalidator.is_busy:
             abandoned += await self._revalidator.drain(self._remaining(deadline))
             if self._appending is not None:
@@ -230,7 +213,7 @@ class Appender:
         # An empty queue accepts any request. The per-request limits have already been checked.
         waiting = len(self._queue) + self._confirmer.waiting + self._revalidator.waiting
         waiting_bytes = self._queue.payload_bytes + self._confirmer.payload_bytes
-        if waiting and (waiting + count > self._max_waiting or waiting_bytes + size > self._most_waiting_bytes):
+        if waiting and (waiting + count > self._max_waiting or waiting_bytes + size > self._max_waiting_bytes):
             return OVERLOADED
         return None
 
@@ -239,7 +222,6 @@ class Appender:
             self._appending = asyncio.create_task(self._append_all(), name="append")
 
     async def _append_all(self) -> None:
-        """Append the queued events, one group at a time, until the queue is empty."""
         try:
             while self._queue:
                 await self._append_next()
@@ -247,7 +229,6 @@ class Appender:
             self._appending = None
 
     async def _wait_for_more(self) -> None:
-        """Pause so that more events can join the next append, unless the process is draining."""
         delay = self._pacer.delay(self._runtime.monotonic())
         if delay and not self._draining:
             await self._runtime.sleep(delay)
@@ -259,6 +240,7 @@ class Appender:
             await self._wait_for_more()
             await self._back_off()
             if self._barrier.missing is not None:
+                # Events written without a quorum would only have to be canceled.
                 self._reject_waiting()
                 return
             routes, credentials = await self._consistent_snapshot()
@@ -280,17 +262,16 @@ class Appender:
             self._retry_or_fail(self._affected(group), BUSY)
         except StoreUnavailable as error:
             self._log_failure(error)
-            _resolve_all(self._affected(group), UNAVAILABLE)
-            _resolve_all(
-                self._queue.take_older(self._runtime.monotonic() - (RESPONSE_TIMEOUT_SECONDS - APPEND_SECONDS)),
-                UNAVAILABLE,
-            )
+            resolve_all(self._affected(group), UNAVAILABLE)
+            # Also fail the queued requests that cannot wait for another append to time out.
+            cutoff = self._runtime.monotonic() - (RESPONSE_TIMEOUT_SECONDS - APPEND_SECONDS)
+            resolve_all(self._queue.take_older(cutoff), UNAVAILABLE)
         except asyncio.CancelledError:
             self._abandon(group)
             raise
         except Exception:
             logger.exception("append_met_bug")
-            _resolve_all(self._affected(group), INTERNAL_ERROR)
+            resolve_all(self._affected(group), INTERNAL_ERROR)
 
     def _log_failure(self, error: StoreUnavailable) -> None:
         logger.warning("append_failed", extra={"fields": {"detail": str(error)}})
@@ -298,7 +279,7 @@ class Appender:
             self._emit(JournalCouldNotWrite())
 
     async def _consistent_snapshot(self) -> tuple[RoutingTable, CredentialSet]:
-        """Return routes and credentials at matching versions. Raises `StaleSnapshot` or `StoreUnavailable`."""
+        """Load the routing rules and the credentials, and retry until both have the same credentials version."""
         for _ in range(_MAX_SNAPSHOT_READS):
             routes, credentials = await self._route_cache.current(), await self._credential_cache.cached()
             if credentials.version == routes.versions.credentials:
@@ -317,21 +298,16 @@ class Appender:
             self._bisect(group, error)
         else:
             self._pacer.record_append(started, self._runtime.monotonic(), group.requests)
-            self._confirm(group, appended)
-
-    def _confirm(self, group: AppendGroup, appended: Sequence[Appended]) -> None:
-        """Respond to the requests for the appended events. If standbys are required, wait for the quorum first."""
-        if self._barrier.standbys_needed:
-            self._confirmer.submit(group, appended)
-        else:
-            self._finish(group, appended)
+            if self._barrier.standbys_needed:
+                self._confirmer.submit(group, appended)
+            else:
+                self._finish(group, appended)
 
     def _affected(self, group: AppendGroup | None) -> Sequence[Submission]:
-        """Return the submissions that an error affects: those in `group`, or the whole queue if `group` is None."""
-        return self._queue.take(len(self._queue)) if group is None else group.submissions
+        """Return the submissions of a failed append. If it failed before `group` was chosen, take the whole queue."""
+        return self._queue.take_all() if group is None else group.submissions
 
     async def _back_off(self) -> None:
-        """Back off if the last append failed because of lock contention."""
         if self._lock_failures:
             pause = exponential_delay(MIN_BACKOFF_SECONDS, self._lock_failures - 1, MAX_BACKOFF_SECONDS)
             await self._runtime.sleep(pause * (1 - self._runtime.draw() / 2))
@@ -342,42 +318,41 @@ class Appender:
         self._ensure_running()
 
     def _reject_waiting(self) -> None:
-        """Reject all queued events while there is no quorum. If written now, they would have to be canceled."""
-        waiting = self._queue.take(len(self._queue))
+        """Fail all queued events with a "no quorum" error."""
+        waiting = self._queue.take_all()
         self._emit(QuorumFailed(len(waiting)))
-        _resolve_all(waiting, QUORUM_UNAVAILABLE)
+        resolve_all(waiting, QUORUM_UNAVAILABLE)
 
     def _retry_or_fail(self, submissions: Sequence[Submission], problem: Problem) -> None:
-        """Requeue the unwritten submissions whose retry time limit has not passed, and fail the rest with `problem`."""
+        """Requeue the submissions for another attempt. Fail those past the retry time limit with `problem`."""
         accepted_after = self._runtime.monotonic() - self._retry_window_seconds
         self._queue.put_back([each for each in submissions if each.accepted_at > accepted_after])
-        _resolve_all([each for each in submissions if each.accepted_at <= accepted_after], problem)
+        resolve_all([each for each in submissions if each.accepted_at <= accepted_after], problem)
 
     def _bisect(self, group: AppendGroup, error: WriteRejected) -> None:
-        """Find the event that the database rejects by splitting the failed append in half and retrying each half.
+        """Retry a rejected append in two halves, to find the event that the database rejects.
 
-        Finding one bad event among n takes about 2 log n appends, and n bad events take 2n. Retries stop after
-        `RETRY_WINDOW_SECONDS`. An event fails once the database rejects it on its own. Other requests with the same
-        idempotency key are retried, because their content may differ.
+        An event fails when it is rejected alone. Finding one bad event among n takes about 2 log n appends.
         """
-        suspects = group.submissions
+        retries = group.submissions
         if len(group.members) == 1:
             leader = group.members[0].submission
-            suspects = [*group.members[0].followers, *group.missing_endpoint]
+            # Retry later requests with the same idempotency key, because their content may differ.
+            retries = [*group.members[0].followers, *group.missing_endpoint]
             fields = {"receipt_id": ids.write(ids.RECEIPT, leader.envelope.receipt_id), "detail": str(error)}
             logger.error("event_refused_by_database", extra={"fields": fields})
             leader.resolve(UNSTORABLE if isinstance(error, DataRejected) else INTERNAL_ERROR)
-        for suspect in suspects:
-            suspect.max_group_size = (len(group.members) + 1) // 2
-        self._retry_or_fail(suspects, OVERLOADED)
+        for submission in retries:
+            submission.max_group_size = (len(group.members) + 1) // 2
+        self._retry_or_fail(retries, OVERLOADED)
 
     def _abandon(self, group: AppendGroup | None) -> None:
-        """Fail all remaining events when the drain times out. Those being appended may or may not have been stored."""
+        """Fail all unfinished events at shutdown. The events in `group` may already have been stored."""
         in_progress = () if group is None else group.submissions
-        waiting = self._queue.take(len(self._queue))
+        waiting = self._queue.take_all()
         self._abandoned += len(in_progress) + len(waiting)
-        _resolve_all(in_progress, UNAVAILABLE)
-        _resolve_all(waiting, DRAINING)
+        resolve_all(in_progress, UNAVAILABLE)
+        resolve_all(waiting, DRAINING)
 
     def _finish(self, group: AppendGroup, appended: Sequence[Appended]) -> None:
         new: list[GroupMember] = []
@@ -394,12 +369,11 @@ class Appender:
         self._ensure_running()
         # Report an endpoint as removed only now, because only a successful append proves that the routing rules were
         # current.
-        _resolve_all(group.missing_endpoint, NO_ENDPOINT)
+        resolve_all(group.missing_endpoint, NO_ENDPOINT)
         if new:
             self._announce(new)
 
     def _announce(self, new: Sequence[GroupMember]) -> None:
-        """Wake the dispatchers if there are new deliveries, and emit telemetry."""
         fan_outs = [member.event.fan_out for member in new]
         deliveries = sum(map(len, fan_outs))
         if deliveries:
@@ -412,8 +386,3 @@ class Appender:
         self._emit(EventsAccepted(len(new), deliveries, unrouted))
         if unrouted:
             self._emit(DeadLettered("", DeadReason.NO_ROUTE, unrouted))
-
-
-def _resolve_all(submissions: Sequence[Submission], outcome: SubmissionOutcome) -> None:
-    for submission in submissions:
-        submission.resolve(outcome)

@@ -1,8 +1,7 @@
-"""Wait for a quorum of servers to confirm appended events, and void (cancel) events that are not confirmed in time.
+"""Wait for a quorum of database servers to confirm appended events, and cancel events that are not confirmed in time.
 
-Each event ends up confirmed, voided or in an unknown state. A confirmed event gets a 202. A voided event is never
-delivered unless the client sends it again with the same idempotency key. If the state is unknown, the response says
-that the event may be delivered.
+A confirmed event gets a 202. A canceled ("voided") event is not delivered unless the client sends it again with the
+same idempotency key. If neither outcome is certain, the response says that the event may be delivered.
 """
 
 from __future__ import annotations
@@ -18,6 +17,7 @@ from relay.domain import ids
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, QuorumFailed
 from relay.gateway.append.groups import AppendGroup, GroupMember
+from relay.gateway.append.submission import resolve_all
 from relay.store.db.errors import StoreUnavailable, WriteRejected
 from relay.store.journal.append import Appended, AppendResult, Journal, VoidResult
 from relay.store.replication.barrier import Barrier, cancel_and_wait
@@ -25,10 +25,7 @@ from relay.store.replication.quorum import VOID_AFTER_SECONDS
 from relay.web.problems import ErrorCode, Problem
 
 VOID_SECONDS = 0.5
-"""How long a request waits for its unconfirmed event to be voided (canceled) in the database.
-
-After this time, the client is told that the outcome is unknown, and the write continues in the background.
-"""
+"""How long to wait for the database to cancel an unconfirmed event before reporting its outcome as unknown."""
 
 QUORUM_TIMED_OUT = Problem(
     ErrorCode.JOURNAL_QUORUM,
@@ -64,11 +61,11 @@ logger = logging.getLogger(__name__)
 
 @dataclass(frozen=True, slots=True)
 class ConfirmationResult:
-    """The result of waiting for the quorum to confirm the events of one append.
+    """The result of waiting for the replicas to confirm one append.
 
-    If `confirmed` is false, `void_results` has the result of voiding (canceling) each event that the append wrote.
-    `not_voided` applies to idempotent replays. It has the ids of the original events that have not been voided, or is
-    None if they could not be checked.
+    If `confirmed` is false, Relay tried to cancel (void) the appended events, and `void_results` has the outcome for
+    each. A repeated request refers to an earlier event. `not_voided` has the ids of the earlier events that are still
+    valid, or is None if the lookup failed.
     """
 
     confirmed: bool
@@ -76,15 +73,15 @@ class ConfirmationResult:
     not_voided: set[UUID] | None
 
     def problem_for(self, receipt: UUID, result: AppendResult) -> Problem | None:
-        """Return the error to report for an event, or None if the append's result should be reported unchanged."""
+        """Return the error to send to the client if the event was not safely replicated, or None."""
         match result:
             case AppendResult.CONFLICT:
                 return None
             case AppendResult.REPLAYED:
-                if self.not_voided is not None and receipt not in self.not_voided:
-                    return QUORUM_TIMED_OUT
                 if self.not_voided is None:
                     return UNCONFIRMED
+                if receipt not in self.not_voided:
+                    return QUORUM_TIMED_OUT
                 return None if self.confirmed else QUORUM_UNCERTAIN
             case AppendResult.APPENDED | AppendResult.REVIVED:
                 void_result = self.void_results.get(receipt)
@@ -98,10 +95,7 @@ class ConfirmationResult:
 
 
 class QuorumConfirmer:
-    """Waits for the quorum to confirm this process's appends.
-
-    It then calls `finish` with the events that did not fail for lack of a quorum.
-    """
+    """Waits for the replicas to confirm appended events, and passes the confirmed events to `finish`."""
 
     def __init__(
         self,
@@ -121,13 +115,10 @@ class QuorumConfirmer:
         self._emit = emit
         self._tasks: dict[asyncio.Task[Any], int] = {}
         self.waiting = 0
-        """The number of waiting submissions."""
         self.payload_bytes = 0
-        """The total payload size of the submissions that are waiting for the quorum."""
 
     @property
     def is_busy(self) -> bool:
-        """Whether any appended events are still being confirmed or voided (canceled)."""
         return bool(self._tasks)
 
     def submit(self, group: AppendGroup, appended: Sequence[Appended]) -> None:
@@ -146,7 +137,7 @@ class QuorumConfirmer:
         task.add_done_callback(on_done)
 
     async def drain(self, timeout: float) -> int:
-        """Wait up to `timeout` seconds for all pending confirmations. Return how many submissions were abandoned."""
+        """Wait up to `timeout` seconds for the pending confirmations. Return how many events remained unconfirmed."""
         if not self._tasks:
             return 0
         _, unfinished = await asyncio.wait(set(self._tasks), timeout=timeout)
@@ -164,11 +155,11 @@ class QuorumConfirmer:
             confirmation = ConfirmationResult(confirmed, void_results, await self._not_voided(appended))
             self._respond(group, appended, confirmation)
         except asyncio.CancelledError:
-            _fail_unconfirmed(group)
+            resolve_all(group.submissions, UNCONFIRMED)
             raise
         except Exception:
             logger.exception("confirmation_met_bug")
-            _fail_unconfirmed(group)
+            resolve_all(group.submissions, UNCONFIRMED)
 
     def _respond(self, group: AppendGroup, appended: Sequence[Appended], confirmation: ConfirmationResult) -> None:
         accepted: list[tuple[GroupMember, Appended]] = []
@@ -177,17 +168,17 @@ class QuorumConfirmer:
             if problem is None:
                 accepted.append((member, result))
             else:
-                for submission in (member.submission, *member.followers):
-                    submission.resolve(problem)
+                resolve_all([member.submission, *member.followers], problem)
         self._finish(
             AppendGroup([member for member, _ in accepted], (), group.missing_endpoint),
             [result for _, result in accepted],
         )
 
     async def _not_voided(self, appended: Sequence[Appended]) -> set[UUID] | None:
-        """For idempotent replays, return the ids of the original events that have not been voided (canceled).
+        """Look up the earlier events that repeated requests refer to, and return the ids of those not canceled.
 
-        An original event can be voided while its replay waits for the quorum. Return None if the check fails.
+        An earlier event can be canceled while the repeated request waits for the quorum. Return None if the lookup
+        fails.
         """
         replayed = {each.earlier for each in appended if each.result is AppendResult.REPLAYED and each.earlier}
         if not replayed:
@@ -201,7 +192,7 @@ class QuorumConfirmer:
     async def _void_unconfirmed(
         self, group: AppendGroup, appended: Sequence[Appended], appended_at: float
     ) -> Mapping[UUID, VoidResult]:
-        """Void (cancel) the events that this unconfirmed append wrote. Return the results that are known in time."""
+        """Cancel the events of an unconfirmed append. Return the result for each, or no results after a timeout."""
         self._emit(QuorumFailed(len(group.submissions)))
         # Dispatchers rely on no event being voided sooner than `VOID_AFTER_SECONDS` after its append.
         await self._runtime.sleep(max(0.0, appended_at + VOID_AFTER_SECONDS - self._runtime.monotonic()))
@@ -230,12 +221,6 @@ class QuorumConfirmer:
             fields = {"count": len(written), "receipt_id": first, "detail": str(error)}
             logger.warning("void_failed", extra={"fields": fields})
             return {}
-
-
-def _fail_unconfirmed(group: AppendGroup) -> None:
-    """Report an unknown outcome for every unresolved submission."""
-    for submission in group.submissions:
-        submission.resolve(UNCONFIRMED)
 
 
 def _receipt(member: GroupMember, result: Appended) -> UUID:

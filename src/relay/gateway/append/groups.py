@@ -1,10 +1,7 @@
 """Choose the events to write together in one append, and derive each request's outcome. This module does no I/O.
 
 The idempotency keys in one append must be distinct. If several requests share a key, only the first is appended, and
-its result determines the outcome of the others.
-
-An event addressed to one specific endpoint is not appended if that endpoint has been removed. Otherwise it would become
-an unrouted dead letter, and a re-drive would send it to other endpoints.
+its result determines the outcome of the later requests.
 """
 
 from __future__ import annotations
@@ -26,14 +23,10 @@ MAX_ROWS = 2_000
 """Maximum deliveries per append. An unrouted event counts as one delivery. Larger appends would only add latency."""
 
 MAX_BYTES = 8 * 1024 * 1024
-"""Maximum payload bytes per append."""
 
 MAX_BATCH_ROWS = 20_000
 MAX_BATCH_BYTES = 32 * 1024 * 1024
-"""Limits on deliveries and payload bytes for an append that contains a batch request.
-
-These limits are higher than the normal ones. A batch request is split across appends only if it exceeds one of them.
-"""
+"""The higher limits that apply to keep the events of one batch request together in one append."""
 
 KEY_REUSED = Problem(
     ErrorCode.IDEMPOTENCY_KEY_REUSED,
@@ -42,12 +35,8 @@ KEY_REUSED = Problem(
 
 NO_ENDPOINT = Problem(ErrorCode.NOT_FOUND, "The endpoint no longer exists.")
 
-Entropy = Callable[[int], bytes]
-
 RecheckCaller = Callable[[Caller], Problem | None]
-"""A function that checks an authenticated caller against the current credentials. It returns the error, or None if the
-caller is still valid.
-"""
+"""A function that returns an error if a caller's credential is no longer valid, and None otherwise."""
 
 
 class GroupMember(NamedTuple):
@@ -66,10 +55,10 @@ class GroupMember(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class AppendGroup:
-    """The events of one append and the submissions waiting for it, in arrival order.
+    """The events that are written together in one append, and the requests waiting for them, in arrival order.
 
-    `missing_endpoint` has the submissions whose target endpoint was removed. `rejected` has those whose credential is
-    no longer valid, with their errors.
+    Submissions in `missing_endpoint` (the target endpoint was removed) and `rejected` (the credential is no longer
+    valid) are not written.
     """
 
     members: Sequence[GroupMember]
@@ -92,13 +81,12 @@ def take_group(
     queue: SubmissionQueue,
     routes: RoutingTable,
     durability: Durability,
-    entropy: Entropy,
+    entropy: Callable[[int], bytes],
     recheck_caller: RecheckCaller,
 ) -> AppendGroup:
-    """Take the next append's events from the front of the queue, at least one unless the queue is empty.
+    """Remove the events for the next append from the front of the queue.
 
-    A batch request stays in one append unless it is very large. After the database rejects an append, its events are
-    retried in halves to find the bad one. New events are kept out of those retries, so that they are not delayed.
+    The events of a batch request stay together, up to `MAX_BATCH_ROWS` and `MAX_BATCH_BYTES`.
     """
     members: list[GroupMember] = []
     missing_endpoint: list[Submission] = []
@@ -111,7 +99,7 @@ def take_group(
         if not members:
             max_group_size = submission.max_group_size
         elif submission.max_group_size != max_group_size:
-            break
+            break  # Keep new events out of the retries of a rejected append, which would delay them.
         if submission.caller.version != credentials and (problem := recheck_caller(submission.caller)) is not None:
             rejected.append((submission, problem))
             count += 1
@@ -125,6 +113,7 @@ def take_group(
         only = submission.target_endpoint
         route = routes.route(envelope.tenant, envelope.type) if only is None else routes.route_to(envelope.tenant, only)
         if only is not None and not route.endpoints:
+            # If stored, the event would become a dead letter, and a re-drive would send it to other endpoints.
             missing_endpoint.append(submission)
             count += 1
             continue
@@ -145,11 +134,9 @@ def take_group(
 
 
 def outcomes(member: GroupMember, appended: Appended) -> Iterator[tuple[Submission, SubmissionOutcome | None]]:
-    """Yield a (submission, outcome) pair for each request that is waiting for this event.
+    """Yield (submission, outcome) for the request that sent this event and for later requests with the same key.
 
-    An outcome of None means that the request must be appended separately. This happens when the first request conflicts
-    with a stored idempotency key and a later request with that key has different content. The later request may still
-    match the stored event.
+    An outcome of None means that the submission must be queued again.
     """
     leader = member.submission
     body: bytes | None
@@ -171,6 +158,7 @@ def outcomes(member: GroupMember, appended: Appended) -> Iterator[tuple[Submissi
     for follower in member.followers:
         same = follower.fingerprint == leader.fingerprint
         if body is None:
+            # The first request conflicts with the stored event, but a request with other content may match it.
             yield follower, KEY_REUSED if same else None
         else:
             yield follower, Replayed(body) if same else KEY_REUSED
@@ -184,17 +172,13 @@ def _without(taken: list[Submission], rejected: list[tuple[Submission, Problem]]
 
 
 def _can_split(last: Submission, following: Submission, rows: int, size: int) -> bool:
-    """Return whether a full append may end between `last` and `following`. `rows` and `size` include `following`."""
+    """Return whether the append may end between two consecutive events. `rows` and `size` include `following`."""
     is_within_a_batch = following.batch is not None and following.batch is last.batch
     return not is_within_a_batch or rows > MAX_BATCH_ROWS or size > MAX_BATCH_BYTES
 
 
-def _is_signed(submission: Submission) -> bool:
-    return submission.caller.presented.signed is not None
-
-
 def _build_member(
-    submission: Submission, route: EventRoute, partition: int, durability: Durability, entropy: Entropy
+    submission: Submission, route: EventRoute, partition: int, durability: Durability, entropy: Callable[[int], bytes]
 ) -> GroupMember:
     envelope = submission.envelope
     deliveries = ids.delivery_ids(envelope.receipt_id, len(route.endpoints), entropy)
@@ -202,6 +186,7 @@ def _build_member(
     tail = responses.tail(envelope.received_at, durability, zip(deliveries, route.targets, strict=True))
     key = None
     if submission.key is not None and submission.fingerprint is not None:
-        key = IdempotencyKey(submission.key, submission.fingerprint, head, tail, signed=_is_signed(submission))
+        signed = submission.caller.presented.signed is not None
+        key = IdempotencyKey(submission.key, submission.fingerprint, head, tail, signed=signed)
     fan_out = tuple(zip(deliveries, route.endpoints, strict=True))
     return GroupMember(submission, NewEvent(envelope, partition, key, fan_out), head, tail, [])

@@ -17,7 +17,9 @@ from uuid import UUID
 from relay.domain.events.envelope import Envelope
 from relay.domain.events.schema import SchemaName
 from relay.web.auth.caller import Caller
-from relay.web.problems import Problem
+from relay.web.problems import ErrorCode, Problem
+
+DRAINING = Problem(ErrorCode.DRAINING, "This gateway is shutting down. Send the event again to reach another gateway.")
 
 
 class Stored(NamedTuple):
@@ -47,7 +49,7 @@ class Validated(NamedTuple):
 
 
 NOT_VALIDATED = Validated(None, None)
-"""The validation result for events that Relay generates itself, which are not validated."""
+"""The validation result for events that Relay generates, which skip schema validation."""
 
 
 def _future() -> asyncio.Future[SubmissionOutcome]:
@@ -84,9 +86,13 @@ class Submission:
         return None if self.key is None else (self.envelope.tenant, self.envelope.source, self.key)
 
     def resolve(self, outcome: SubmissionOutcome) -> None:
-        """Set the outcome, unless it is already set or canceled."""
         if not self.outcome.done():
             self.outcome.set_result(outcome)
+
+
+def resolve_all(submissions: Sequence[Submission], outcome: SubmissionOutcome) -> None:
+    for submission in submissions:
+        submission.resolve(outcome)
 
 
 class SubmissionQueue:
@@ -107,22 +113,20 @@ class SubmissionQueue:
         self.payload_bytes += len(submission.envelope.payload)
 
     def take(self, count: int) -> list[Submission]:
-        """Remove and return the first `count` submissions."""
         taken = [self._submissions.popleft() for _ in range(count)]
         self.payload_bytes -= sum([len(submission.envelope.payload) for submission in taken])
         return taken
 
+    def take_all(self) -> list[Submission]:
+        return self.take(len(self))
+
     def take_older(self, cutoff: float) -> list[Submission]:
-        """Remove and return the leading submissions that were accepted before `cutoff`."""
+        """Remove and return submissions from the front of the queue that were accepted before the time `cutoff`."""
         return self.take(sum(1 for _ in takewhile(lambda each: each.accepted_at < cutoff, self._submissions)))
 
     def take_outdated(self, current_version: int) -> list[Submission]:
-        """Remove and return the submissions that were validated against a different version of the schema catalog."""
-        outdated = [
-            each
-            for each in self._submissions
-            if each.catalog_version != current_version and each.catalog_version is not None
-        ]
+        """Remove and return the submissions that were validated before the latest schema change."""
+        outdated = [each for each in self._submissions if each.catalog_version not in (current_version, None)]
         if outdated:
             self._submissions = deque(
                 each for each in self._submissions if each.catalog_version in (current_version, None)
@@ -131,6 +135,5 @@ class SubmissionQueue:
         return outdated
 
     def put_back(self, submissions: Sequence[Submission]) -> None:
-        """Return submissions to the front of the queue, keeping their order."""
         self._submissions.extendleft(reversed(submissions))
         self.payload_bytes += sum([len(submission.envelope.payload) for submission in submissions])

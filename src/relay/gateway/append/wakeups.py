@@ -15,8 +15,7 @@ from relay.store.db.errors import StoreUnavailable, WriteRejected
 from relay.store.queue.wakeups import WakeupSender
 
 MIN_INTERVAL_SECONDS = 0.01
-"""Minimum time between the starts of two notifications. It equals the minimum interval between a dispatcher's claims.
-"""
+"""Minimum time between two notifications. Dispatchers do not poll for deliveries more often than this."""
 
 logger = logging.getLogger(__name__)
 
@@ -32,7 +31,6 @@ class DispatcherNotifier:
         self._sending: asyncio.Task[None] | None = None
 
     def notify(self) -> None:
-        """Schedule a notification."""
         self._pending = True
         if self._sending is None:
             self._sending = asyncio.create_task(self._send(), name="wake-ups")

@@ -21,6 +21,7 @@ MAX_EVENTS = 1_000
 
 _ABSENT = msgspec.Raw(b"")
 
+# Separators are skipped with a regex for speed, because a body can contain millions of spaces.
 _BETWEEN_ELEMENTS = re.compile(rb"[ \t\n\r,]*")
 _BETWEEN_MEMBERS = re.compile(r"[ \t\n\r:,]*")
 
@@ -97,7 +98,7 @@ def parse_batch(body: bytes, max_payload_bytes: int) -> list[BatchEvent | Proble
 
 @allow_lone_surrogates
 def _split(text: bytes) -> tuple[bytes, list[msgspec.Raw]]:
-    """Return the text that was decoded and its first `MAX_EVENTS` + 1 elements."""
+    """Split a JSON array. Return `text` and the first `MAX_EVENTS` + 1 elements, without decoding them."""
     return text, [each for each in msgspec.structs.astuple(_array.decode(text)) if each is not _ABSENT]
 
 
@@ -130,7 +131,7 @@ def _parse_event(raw: msgspec.Raw, max_payload_bytes: int) -> BatchEvent | Probl
 
 
 def _parse_with_duplicates(raw: msgspec.Raw) -> _EventFields | Problem:
-    """Parse an element that failed typed decoding, in case a later duplicate key overrides the invalid value."""
+    """Parse an element that has a field of the wrong type. If that field appears twice, its last value is used."""
     try:
         members = _untyped.decode(raw)
     except msgspec.ValidationError as error:
@@ -144,7 +145,6 @@ def _parse_with_duplicates(raw: msgspec.Raw) -> _EventFields | Problem:
 
 
 def _decode_problem(error: str) -> Problem:
-    """Convert the decoder's error message to a problem."""
     if "unknown field" in error:
         name = error.partition("`")[2].rpartition("`")[0]
         return Problem(ErrorCode.MALFORMED, f"Unknown field {name[:64]!a}. {_FORMAT_HINT}")
@@ -152,9 +152,9 @@ def _decode_problem(error: str) -> Problem:
 
 
 def _restore_payloads(elements: list[BatchEvent | Problem], raw: Sequence[msgspec.Raw], body: bytes) -> None:
-    """Restore the original bytes of payloads in which lone surrogates were replaced.
+    """Replace each payload in `elements` with the original bytes from `body` if decoding changed it.
 
-    The substitute has the same length, so offsets are the same in both texts.
+    Decoding replaces lone Unicode surrogates with an escape of the same length, so byte offsets stay valid.
     """
     for index, (each, original) in enumerate(zip(raw, _slices(raw, body), strict=True)):
         element = elements[index]
@@ -181,11 +181,7 @@ def _slices(raw: Sequence[msgspec.Raw], body: bytes) -> Iterator[bytes]:
 
 
 def _payload_offset(payload: bytes, element: bytes) -> int:
-    """Return the offset of the last `payload` value in an element. Both arguments must be valid JSON.
-
-    The payload is found by prefix comparison, which is safe because it is never a number. Only the element's other
-    members are parsed. They are short unless the `payload` key is repeated.
-    """
+    """Return the byte offset of `payload` in the JSON object `element`. If the key is repeated, the last match wins."""
     # Latin-1 maps each byte to one character, so text offsets equal byte offsets.
     text = element.decode("latin-1")
     found = 0
@@ -193,6 +189,7 @@ def _payload_offset(payload: bytes, element: bytes) -> int:
     while text[offset] != "}":
         name, offset = _scanner.raw_decode(text, offset)
         offset = _skip_separators(text, offset)
+        # Comparing a prefix avoids parsing the payload. It is safe because the payload is never a number.
         if name == "payload" and element.startswith(payload, offset):
             found, end = offset, offset + len(payload)
         else:
@@ -202,13 +199,8 @@ def _payload_offset(payload: bytes, element: bytes) -> int:
 
 
 def _skip_separators(text: str, offset: int) -> int:
-    """Return the offset of the next key, value or closing brace."""
     return _match_end(_BETWEEN_MEMBERS.match(text, offset), offset)
 
 
 def _match_end(match: re.Match[Any] | None, offset: int) -> int:
-    """Return the end of the match, or `offset` if there is no match.
-
-    Callers skip whitespace with a regex for speed, because a body can contain millions of spaces.
-    """
     return offset if match is None else match.end()

@@ -20,6 +20,7 @@ from relay.gateway.parsing.headers import (
     CLOUDEVENT_PREFIX,
     CONTENT_TYPE,
     EVENT_TYPE,
+    Forwarded,
     Headers,
     read_any_content_type,
     read_json_content_type,
@@ -41,8 +42,6 @@ _UNSUPPORTED_FORMAT = (
 _NESTED = (b"{", b"[")
 _URIS = frozenset({"source", "dataschema"})
 _MIN_INTEGER, _MAX_INTEGER = -(2**31), 2**31 - 1
-
-Forwarded = tuple[tuple[str, str], ...]
 
 
 class ContentMode(Enum):
@@ -72,7 +71,6 @@ def read_mode(headers: Headers) -> ContentMode | None:
 
 
 def read_cloudevents_content_type(mode: ContentMode, headers: Headers) -> str:
-    """Return the payload's content type. Raises `ProblemError` (`content_type`)."""
     return read_any_content_type(headers) if mode is ContentMode.BINARY else read_json_content_type(headers)
 
 

@@ -12,12 +12,8 @@ from relay.domain.events.idempotency import fingerprint
 from relay.domain.events.schema import SchemaName
 from relay.domain.runtime import Runtime
 from relay.gateway.append.submission import Submission, Validated
+from relay.gateway.parsing.headers import Forwarded
 from relay.web.auth.caller import Caller
-
-EVENT_ENTROPY_BYTES = ids.ENTROPY_BYTES
-"""Random bytes needed per event."""
-
-Forwarded = tuple[tuple[str, str], ...]
 
 
 class RequestInfo(NamedTuple):
@@ -34,11 +30,7 @@ class RequestInfo(NamedTuple):
 
 
 class PostedEvent(NamedTuple):
-    """One event as the client sent it. `key` is its idempotency key.
-
-    If `event_id` is None, the event id is the receipt id with a different prefix. Lookups by that id then need no extra
-    index.
-    """
+    """One event as the client sent it. `key` is its idempotency key. If `event_id` is None, Relay generates the id."""
 
     type: str
     event_id: str | None
@@ -52,7 +44,7 @@ class PostedEvent(NamedTuple):
 def build_submission(
     request: RequestInfo, posted: PostedEvent, validated: Validated, entropy: bytes, runtime: Runtime
 ) -> Submission:
-    """Build the envelope and return it as a submission. `entropy` is `EVENT_ENTROPY_BYTES` random bytes."""
+    """Assign the event's ids and build its envelope. `entropy` is `ids.ENTROPY_BYTES` random bytes."""
     received_at = request.received_at
     received_ms = int(received_at.timestamp()) * 1000 + received_at.microsecond // 1000
     receipt_id = ids.uuid7(received_ms, entropy)
@@ -61,6 +53,7 @@ def build_submission(
     caller = request.caller
     envelope = Envelope(
         receipt_id=receipt_id,
+        # A generated event id is the receipt id with another prefix, so looking it up needs no extra index.
         event_id=posted.event_id or ids.write(ids.EVENT, receipt_id),
         type=posted.type,
         schema=validated.schema,

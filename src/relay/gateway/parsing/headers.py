@@ -30,8 +30,9 @@ TRACESTATE = b"tracestate"
 CLOUDEVENT_PREFIX = b"ce-"
 
 CLOUDEVENT = b"(cloudevent)"
-"""A synthetic header name that is present if the request has any `ce-` header. Its value is the name of a `ce-` header
-that was sent twice, or empty if none was.
+"""A marker that `read_headers` adds if the request has any `ce-` header.
+
+Its value is the name of a repeated `ce-` header, or empty if no header is repeated.
 """
 
 _INGEST_HEADERS = frozenset(
@@ -63,6 +64,7 @@ _LONG_STATE_MEMBER = 128
 _STATE_MEMBER = re.compile(r"[a-z0-9][a-z0-9_*/@-]{0,255}=[ -+\--<>-~]{0,255}[!-+\--<>-~]")
 
 Headers = Mapping[bytes, bytes]
+Forwarded = tuple[tuple[str, str], ...]
 
 
 def read_headers(raw: Iterable[tuple[bytes, bytes]]) -> Headers:
@@ -78,11 +80,7 @@ def read_headers(raw: Iterable[tuple[bytes, bytes]]) -> Headers:
 
 
 def read_content_type(headers: Headers) -> str:
-    """Return the payload's content type. Raises `ProblemError` (`content_type`).
-
-    Without `Relay-Event-Type`, the event type is read from the payload, so the payload must be UTF-8 JSON.
-    `Content-Encoding` is always rejected, because Relay would have to forward it and endpoints may not support it.
-    """
+    """Return the payload's content type, which must be JSON unless the request has a `Relay-Event-Type` header."""
     if EVENT_TYPE in headers:
         return read_any_content_type(headers)
     return read_json_content_type(headers, " To send any other content type, set the Relay-Event-Type header.")
@@ -99,12 +97,13 @@ def read_json_content_type(headers: Headers, hint: str = "") -> str:
 
 
 def read_any_content_type(headers: Headers) -> str:
-    """Return the content type of a payload that Relay does not need to parse."""
+    """Return the payload's content type, which need not be JSON."""
     _reject_content_encoding(headers)
     value = headers.get(CONTENT_TYPE, b"")
-    error = _opaque_type_error(value)
-    if error is not None:
-        raise reject(ErrorCode.CONTENT_TYPE, error)
+    if len(value) > MAX_CONTENT_TYPE_LENGTH:
+        raise reject(ErrorCode.CONTENT_TYPE, f"Content-Type can be at most {MAX_CONTENT_TYPE_LENGTH} characters long.")
+    if value and not _PRINTABLE.fullmatch(value.decode("latin-1")):
+        raise reject(ErrorCode.CONTENT_TYPE, "Content-Type must contain only printable ASCII characters.")
     return value.decode("ascii").strip() or DEFAULT_CONTENT_TYPE
 
 
@@ -125,7 +124,6 @@ def read_hops(headers: Headers) -> int:
 
 
 def read_idempotency_key(headers: Headers) -> str | None:
-    """Return the idempotency key, if any. Raises `ProblemError` (`malformed`)."""
     value = headers.get(IDEMPOTENCY_KEY)
     if value is None:
         return None
@@ -136,7 +134,6 @@ def read_idempotency_key(headers: Headers) -> str | None:
 
 
 def read_schema(headers: Headers) -> SchemaName | None:
-    """Return the schema that the client requested, if any. Raises `ProblemError` (`malformed`)."""
     value = headers.get(SCHEMA)
     if value is None:
         return None
@@ -146,7 +143,7 @@ def read_schema(headers: Headers) -> SchemaName | None:
         raise reject(ErrorCode.MALFORMED, f"Invalid Relay-Schema header: {error}.") from None
 
 
-def read_trace_context(headers: Headers) -> tuple[tuple[str, str], ...]:
+def read_trace_context(headers: Headers) -> Forwarded:
     """Return the trace headers to forward. Invalid ones are dropped, and `traceparent` is rewritten as version 00.
 
     See W3C Trace Context Level 2, sections 3.2.2.3 and 3.3.1.
@@ -161,18 +158,10 @@ def read_trace_context(headers: Headers) -> tuple[tuple[str, str], ...]:
 
 
 def _reject_content_encoding(headers: Headers) -> None:
+    # Relay would have to forward the encoding, and endpoints may not support it.
     coding = headers.get(CONTENT_ENCODING)
     if coding is not None and coding.strip().lower() != b"identity":
         raise reject(ErrorCode.CONTENT_TYPE, "Content-Encoding is not supported. Send the body uncompressed.")
-
-
-def _opaque_type_error(value: bytes) -> str | None:
-    """Return why a content type cannot be forwarded to endpoints, or None if it can."""
-    if len(value) > MAX_CONTENT_TYPE_LENGTH:
-        return f"Content-Type can be at most {MAX_CONTENT_TYPE_LENGTH} characters long."
-    if value and not _PRINTABLE.fullmatch(value.decode("latin-1")):
-        return "Content-Type must contain only printable ASCII characters."
-    return None
 
 
 def _read_tracestate(text: str) -> str:

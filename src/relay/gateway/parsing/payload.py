@@ -27,7 +27,7 @@ _decode_untyped = allow_lone_surrogates(msgspec.json.Decoder(_Untyped).decode)
 
 
 def read_event_type(headers: Headers, payload: bytes) -> str:
-    """Return the event type from the header, else the payload. Raises `ProblemError` (`malformed`, `type_missing`)."""
+    """Return the event type from the `Relay-Event-Type` header or, without it, from the payload's `type` field."""
     header = headers.get(EVENT_TYPE)
     text = _read_payload_type(payload) if header is None else header.decode("latin-1")
     if not text:

@@ -10,27 +10,27 @@ from typing import assert_never
 
 import msgspec
 
-from relay.domain.runtime import Runtime
-from relay.domain.telemetry.events import IdempotentReplay, Listener
-from relay.gateway.append.appender import Appender
+from relay.domain import ids
+from relay.domain.telemetry.events import IdempotentReplay
 from relay.gateway.append.submission import Replayed, Stored, Submission, SubmissionOutcome, Validated
 from relay.gateway.parsing.batch import BatchEvent, parse_batch
-from relay.gateway.parsing.envelope import EVENT_ENTROPY_BYTES, Forwarded, PostedEvent, RequestInfo, build_submission
+from relay.gateway.parsing.envelope import PostedEvent, RequestInfo, build_submission
 from relay.gateway.parsing.headers import (
     CLOUDEVENT,
     CONTENT_TYPE,
     EVENT_TYPE,
     IDEMPOTENCY_KEY,
     SCHEMA,
+    Forwarded,
     Headers,
     read_hops,
     read_json_content_type,
     read_trace_context,
 )
 from relay.gateway.routes.handler import IngestHandler
-from relay.gateway.routes.senders import IngestAuth, effective_key
+from relay.gateway.routes.senders import effective_key
 from relay.gateway.routes.tracing import RequestTracer
-from relay.gateway.validation import PayloadValidator, ValidationRequest
+from relay.gateway.validation import ValidationRequest
 from relay.sandbox.pool import OVERLOADED
 from relay.web.auth.authenticator import Authenticated
 from relay.web.auth.caller import Caller
@@ -40,8 +40,6 @@ from relay.web.problems import ErrorCode, Problem, ProblemError, reject
 from relay.web.responses import JSON, HttpResponse
 
 PATH = "/v1/events/batch"
-
-_PAYLOAD_TYPE = "application/json"
 
 VALIDATION_TIMEOUT_SECONDS = 10.0
 """Time limit for validating one batch. Events that are not validated in time fail with `overloaded`."""
@@ -56,29 +54,6 @@ _SINGLE_EVENT_HEADERS = {
 
 class BatchHandler(IngestHandler):
     """The ASGI app for `POST /v1/events/batch`."""
-
-    def __init__(
-        self,
-        *,
-        appender: Appender,
-        senders: IngestAuth,
-        validator: PayloadValidator,
-        runtime: Runtime,
-        emit: Listener,
-        max_body_bytes: int,
-        max_payload_bytes: int,
-        traces: bool,
-    ) -> None:
-        super().__init__(
-            appender=appender,
-            senders=senders,
-            validator=validator,
-            runtime=runtime,
-            emit=emit,
-            max_body_bytes=max_body_bytes,
-            traces=traces,
-        )
-        self._max_payload_bytes = max_payload_bytes
 
     async def _accept(
         self,
@@ -136,28 +111,25 @@ class BatchHandler(IngestHandler):
     def _build_submissions(
         self, request: RequestInfo, posted: Sequence[PostedEvent | Problem], validated: Sequence[Validated | Problem]
     ) -> list[Submission | Problem]:
-        entropy = self._runtime.entropy(EVENT_ENTROPY_BYTES * len(posted))
+        entropy = self._runtime.entropy(ids.ENTROPY_BYTES * len(posted))
         prepared: list[Submission | Problem] = []
         for index, (event, result) in enumerate(zip(posted, validated, strict=True)):
             if isinstance(result, Problem):
                 prepared.append(result)
                 continue
             assert isinstance(event, PostedEvent), "an event that failed parsing cannot pass validation"
-            event_entropy = entropy[index * EVENT_ENTROPY_BYTES : (index + 1) * EVENT_ENTROPY_BYTES]
+            event_entropy = entropy[index * ids.ENTROPY_BYTES : (index + 1) * ids.ENTROPY_BYTES]
             prepared.append(build_submission(request, event, result, event_entropy, self._runtime))
         return prepared
 
     def _response(self, outcomes: Sequence[SubmissionOutcome]) -> HttpResponse:
-        """Build the response, which normally has one result per event.
-
-        The whole request fails in two cases. If every event failed with the same server error, that error is returned,
-        so that clients that check only the status code will retry. If the credential has become invalid and no event
-        was accepted, the response is a 401.
-        """
+        """Return a 202 response with one result per event, or raise `ProblemError` if the whole request failed."""
+        # Return 401 if the credential was revoked before any event was accepted.
         if not any(isinstance(each, Stored | Replayed) for each in outcomes):
             for each in outcomes:
                 if isinstance(each, Problem) and each.kind.status == 401:
                     raise ProblemError(each)
+        # If every event failed with the same server error, return that status, so that clients retry.
         first = outcomes[0] if outcomes else None
         if isinstance(first, Problem) and first.kind.status >= 500 and all(each is first for each in outcomes):
             raise ProblemError(first)
@@ -187,7 +159,7 @@ def _posted_events(
             element.type,
             element.event_id,
             effective_key(authenticated, element.event_id, index),
-            _PAYLOAD_TYPE,
+            "application/json",
             element.payload,
             forwarded,
         )
@@ -196,7 +168,6 @@ def _posted_events(
 
 
 def _check_headers(headers: Headers) -> None:
-    """Raise `ProblemError` (`content_type`, `malformed`) if a header is not valid for a batch."""
     read_json_content_type(headers)
     if b"cloudevents" in headers[CONTENT_TYPE].lower():
         raise reject(ErrorCode.CONTENT_TYPE, "A batch must be application/json. Send each CloudEvent to /v1/events.")

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import logging
 from abc import ABC, abstractmethod
+from dataclasses import dataclass
 
 from starlette.types import Receive, Scope, Send
 
@@ -30,27 +31,31 @@ NOT_POST = Problem(
 logger = logging.getLogger(__name__)
 
 
+@dataclass(frozen=True, slots=True)
+class IngestDeps:
+    """The components and settings that both ingest routes use."""
+
+    appender: Appender
+    senders: IngestAuth
+    validator: PayloadValidator
+    runtime: Runtime
+    emit: Listener
+    max_payload_bytes: int
+    traces: bool
+
+
 class IngestHandler(ABC):
     """An ASGI app that accepts events, with bodies of up to `max_body_bytes`."""
 
-    def __init__(
-        self,
-        *,
-        appender: Appender,
-        senders: IngestAuth,
-        validator: PayloadValidator,
-        runtime: Runtime,
-        emit: Listener,
-        max_body_bytes: int,
-        traces: bool,
-    ) -> None:
-        self._appender = appender
-        self._senders = senders
-        self._validator = validator
-        self._runtime = runtime
-        self._emit = emit
+    def __init__(self, deps: IngestDeps, max_body_bytes: int) -> None:
+        self._appender = deps.appender
+        self._senders = deps.senders
+        self._validator = deps.validator
+        self._runtime = deps.runtime
+        self._emit = deps.emit
         self._body_reader = BodyReader(max_body_bytes)
-        self._traces = traces
+        self._max_payload_bytes = deps.max_payload_bytes
+        self._traces = deps.traces
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         arrived = self._runtime.monotonic()

@@ -17,23 +17,10 @@ from relay.domain.events.envelope import Envelope
 from relay.domain.events.routing import Rule
 from relay.store.replication.barrier import Durability
 from relay.web import timestamps
-from relay.web.responses import JSON, HttpResponse
-
-REPLAY_HEADER = (b"relay-idempotent-replay", b"true")
-
-
-def accepted(body: bytes) -> HttpResponse:
-    """Return the response to a new event."""
-    return HttpResponse(202, JSON, body)
-
-
-def replayed(body: bytes) -> HttpResponse:
-    """Return the response to a repeated request."""
-    return HttpResponse(202, JSON, body, (REPLAY_HEADER,))
 
 
 def head(envelope: Envelope) -> bytes:
-    """Return the body up to the journal position."""
+    """Return the part of the 202 response body that comes before the journal position."""
     return (
         f'{{"receipt_id":"{ids.write(ids.RECEIPT, envelope.receipt_id)}",'
         f'"event_id":{_json_string(envelope.event_id)},"journal_pos":"'
@@ -41,7 +28,7 @@ def head(envelope: Envelope) -> bytes:
 
 
 def tail(received_at: datetime, durability: Durability, deliveries: Iterable[tuple[UUID, str]]) -> bytes:
-    """Return the body after the journal position. `deliveries` pairs each id with its `target` fragment."""
+    """Return the rest of the 202 response body. `deliveries` has (delivery id, result of `target`) pairs."""
     items = ",".join([f'{{"id":"{delivery}",{fragment}' for delivery, fragment in deliveries])
     return (
         f'","received_at":"{timestamps.write(received_at)}",'
@@ -50,7 +37,7 @@ def tail(received_at: datetime, durability: Durability, deliveries: Iterable[tup
 
 
 def target(rule: Rule) -> str:
-    """Return the JSON fragment that describes the endpoint in a delivery object. It is the same for every event."""
+    """Return the `endpoint_id` and `consumer` fields that end a delivery object in the 202 response."""
     return f'"endpoint_id":"{ids.write(ids.ENDPOINT, rule.endpoint_id)}","consumer":{_json_string(rule.consumer)}}}'
 
 

@@ -39,10 +39,7 @@ class IngestAuth:
     async def authenticate(
         self, peer: Peer | None, headers: Headers, request_body: RequestBody, body_reader: BodyReader
     ) -> Authenticated:
-        """Authenticate a request.
-
-        Raises `ProblemError` if the credential is invalid or lacks the ingest scope, or if the body cannot be read.
-        """
+        """Identify the sender. Raise `ProblemError` unless it has a valid credential with the ingest scope."""
         try:
             authenticated = await self._authenticator.authenticate(
                 peer, headers, lambda: body_reader.read(request_body)

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from typing import assert_never
 
+from relay.domain import ids
 from relay.domain.telemetry.events import IdempotentReplay
 from relay.gateway.append.submission import Replayed, Stored, SubmissionOutcome, Validated
 from relay.gateway.parsing.cloudevents import read_cloudevent, read_cloudevents_content_type, read_mode
-from relay.gateway.parsing.envelope import EVENT_ENTROPY_BYTES, PostedEvent, RequestInfo, build_submission
+from relay.gateway.parsing.envelope import PostedEvent, RequestInfo, build_submission
 from relay.gateway.parsing.headers import (
     Headers,
     read_content_type,
@@ -17,7 +18,6 @@ from relay.gateway.parsing.headers import (
     read_trace_context,
 )
 from relay.gateway.parsing.payload import read_event_type
-from relay.gateway.routes import responses
 from relay.gateway.routes.handler import IngestHandler
 from relay.gateway.routes.senders import effective_key
 from relay.gateway.routes.tracing import RequestTracer
@@ -26,7 +26,7 @@ from relay.web.auth.caller import Caller
 from relay.web.auth.certificates import Peer
 from relay.web.bodies import RequestBody
 from relay.web.problems import Problem, ProblemError
-from relay.web.responses import HttpResponse
+from relay.web.responses import JSON, HttpResponse
 
 PATH = "/v1/events"
 
@@ -77,7 +77,7 @@ class EventHandler(IngestHandler):
         )
         request = RequestInfo(authenticated.caller, now, arrived, self._runtime.monotonic(), hops)
         submission = build_submission(
-            request, posted, validated, self._runtime.entropy(EVENT_ENTROPY_BYTES), self._runtime
+            request, posted, validated, self._runtime.entropy(ids.ENTROPY_BYTES), self._runtime
         )
         self._appender.submit(submission)
         outcome = await submission.outcome
@@ -90,7 +90,6 @@ class EventHandler(IngestHandler):
         return self._response(outcome)
 
     async def _validate(self, caller: Caller, posted: PostedEvent) -> Validated:
-        """Validate the payload against its schema. Raises `ProblemError`."""
         request = ValidationRequest(
             caller.tenant, caller.source, posted.key, posted.type, posted.requested_schema, posted.payload
         )
@@ -103,10 +102,10 @@ class EventHandler(IngestHandler):
     def _response(self, outcome: SubmissionOutcome) -> HttpResponse:
         match outcome:
             case Stored(body):
-                return responses.accepted(body)
+                return HttpResponse(202, JSON, body)
             case Replayed(body):
                 self._emit(IdempotentReplay())
-                return responses.replayed(body)
+                return HttpResponse(202, JSON, body, ((b"relay-idempotent-replay", b"true"),))
             case Problem():
                 raise ProblemError(outcome)
             case _:

@@ -16,14 +16,11 @@ from relay.domain.delivery.trace_context import (
     child_context,
     parse_traceparent,
 )
-from relay.gateway.parsing.headers import TRACEPARENT, Headers
+from relay.gateway.parsing.headers import TRACEPARENT, Forwarded, Headers
 from relay.web.auth.caller import Caller
 
 SPAN_BYTES = 8
 ENTROPY_BYTES = TRACE_ENTROPY_BYTES + SPAN_BYTES
-"""Random bytes needed per request."""
-
-Forwarded = tuple[tuple[str, str], ...]
 
 
 class RequestTracer:
@@ -44,7 +41,7 @@ class RequestTracer:
         return (("traceparent", str(self._producer)), *(each for each in context if each[0] != "traceparent"))
 
     def record_publish(self, after: float, until: float, caller: Caller, count: int) -> None:
-        """Record that `count` events were stored. Both times are seconds since the request arrived."""
+        """Record the span for storing `count` events. `after` and `until` are seconds since the request arrived."""
         self._published = PublishSpan(after, until, count, caller.tenant, caller.source)
 
     def record_event(self, event_type: str, event_id: str, receipt_id: UUID, forwarded: Forwarded) -> None:
@@ -55,5 +52,4 @@ class RequestTracer:
         )
 
     def finish(self, scheme: str, path: str, status: int) -> RequestTrace:
-        """Return the finished request's span data."""
         return RequestTrace(scheme, path, status, self._caller, self._server, self._producer, self._published)

@@ -1,4 +1,4 @@
-"""Apply a change to keys, sources or tenants, only if the caller's credential is still valid at that moment."""
+"""Change API keys, sources and tenants, and make sure that the caller's own credential is still valid."""
 
 from __future__ import annotations
 
@@ -29,9 +29,10 @@ _BUSY = Problem(ErrorCode.OVERLOADED, "Too many credential changes are in progre
 
 
 async def apply_change(ctx: Context, change: Callable[[int], Awaitable[T]]) -> T:
-    """Call `change` with the version of the credentials that the caller was authorized against.
+    """Run `change`, which modifies keys, sources or tenants, and convert its errors to `ProblemError`.
 
-    Changes in one process run one at a time. Raise `ProblemError` if the change is rejected.
+    `change` receives the expected version of the stored credentials. If that version is outdated, the caller's
+    credential is checked again and `change` is retried. Changes in one process run one at a time.
     """
     lock = ctx.deps.authenticator.credential_cache.change_lock
     try:

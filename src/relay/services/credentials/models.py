@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Annotated, Any, TypeVar
+from typing import Annotated, Any
 
 from pydantic import AfterValidator, BaseModel, Field, field_validator, model_validator
 
@@ -17,18 +17,10 @@ from relay.domain.auth.source_names import (
     check_source_name,
     check_tenant_id,
 )
-from relay.services.fields import KeyText, SourceText, Timestamp, reject_null, request_config
+from relay.services.fields import KeyText, SourceText, Text, Timestamp, reject_null, request_config, without_duplicates
 from relay.store.auth.credentials import KeyRow, SourceRow, TenantRow
 from relay.web import timestamps
 
-T = TypeVar("T")
-
-
-def _unique(values: list[T]) -> list[T]:
-    return list(dict.fromkeys(values))
-
-
-Text = Annotated[str, Field(strict=True)]
 Name = Annotated[Text, Field(min_length=1, max_length=MAX_NAME_LENGTH), AfterValidator(check_name)]
 SourceName = Annotated[
     Text,
@@ -42,8 +34,8 @@ TenantId = Annotated[
     Field(json_schema_extra={"pattern": f"^{TENANT_ID}$", "examples": ["acct_acme"]}),
 ]
 Subject = Annotated[Text, Field(min_length=1, max_length=MAX_SUBJECT_LENGTH), AfterValidator(normalize_subject)]
-Scopes = Annotated[list[Scope], Field(min_length=1, max_length=20), AfterValidator(_unique)]
-Auth = Annotated[list[Proof], Field(min_length=1, max_length=20), AfterValidator(_unique)]
+Scopes = Annotated[list[Scope], Field(min_length=1, max_length=20), AfterValidator(without_duplicates)]
+Auth = Annotated[list[Proof], Field(min_length=1, max_length=20), AfterValidator(without_duplicates)]
 
 _SUBJECT_HELP = (
     "For `mtls`: a name in the client certificate, or `sha256:` followed by the certificate's fingerprint. "
@@ -68,10 +60,7 @@ class KeyNew(BaseModel):
     )
     tenant: TenantId | None = Field(None, description=_TENANT_HELP)
 
-    @field_validator("source", "tenant", mode="before")
-    @classmethod
-    def _not_null(cls, value: object) -> object:
-        return reject_null(value)
+    _not_null = field_validator("source", "tenant", mode="before")(reject_null)
 
     @model_validator(mode="after")
     def _check_together(self) -> KeyNew:
@@ -120,10 +109,7 @@ class SourceNew(BaseModel):
     certificate_subject: Subject | None = Field(None, description=_SUBJECT_HELP)
     tenant: TenantId | None = Field(None, description=_TENANT_HELP)
 
-    @field_validator("certificate_subject", "tenant", mode="before")
-    @classmethod
-    def _not_null(cls, value: object) -> object:
-        return reject_null(value)
+    _not_null = field_validator("certificate_subject", "tenant", mode="before")(reject_null)
 
     @model_validator(mode="after")
     def _check_together(self) -> SourceNew:
@@ -149,10 +135,7 @@ class SourceChange(BaseModel):
         None, description=f"{_SUBJECT_HELP} Set it to null to remove it. `auth` must then not include `mtls`."
     )
 
-    @field_validator("auth", mode="before")
-    @classmethod
-    def _not_null(cls, value: object) -> object:
-        return reject_null(value)
+    _not_null = field_validator("auth", mode="before")(reject_null)
 
 
 class SourceShown(BaseModel):
@@ -206,10 +189,7 @@ class TenantNew(BaseModel):
     id: TenantId | None = Field(None, description="Generated if omitted. Ids cannot be reused.")
     name: Name
 
-    @field_validator("id", mode="before")
-    @classmethod
-    def _not_null(cls, value: object) -> object:
-        return reject_null(value)
+    _not_null = field_validator("id", mode="before")(reject_null)
 
 
 class TenantChange(BaseModel):
@@ -221,10 +201,7 @@ class TenantChange(BaseModel):
         None, description="Whether to reject an event if its event type has no schema."
     )
 
-    @field_validator("strict_schemas", mode="before")
-    @classmethod
-    def _not_null(cls, value: object) -> object:
-        return reject_null(value)
+    _not_null = field_validator("strict_schemas", mode="before")(reject_null)
 
 
 class TenantShown(BaseModel):

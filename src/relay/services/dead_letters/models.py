@@ -1,7 +1,4 @@
-"""Request and response models for dead letters.
-
-A bulk filter rejects unknown fields and nulls, so that a mistake does not select every dead letter.
-"""
+"""Request and response models for dead letters. Bulk filters reject unknown fields and nulls to catch mistakes."""
 
 from __future__ import annotations
 
@@ -13,6 +10,7 @@ from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.events.receipt import Boundary
 from relay.services.fields import (
     CONSUMER_HELP,
+    EXAMPLE_DELIVERY,
     EXAMPLE_ENDPOINT,
     TYPE_HELP,
     Consumer,
@@ -61,10 +59,9 @@ class DeadLettersWanted(BaseModel):
         None, description="The `next_cursor` of the previous call with the same filter."
     )
 
-    @field_validator("consumer", "reason", "type", "since", "until", "receipt_id", "cursor", mode="before")
-    @classmethod
-    def _not_null(cls, value: object) -> object:
-        return reject_null(value)
+    _not_null = field_validator("consumer", "reason", "type", "since", "until", "receipt_id", "cursor", mode="before")(
+        reject_null
+    )
 
 
 class DeadLettersCounted(BaseModel):
@@ -83,7 +80,7 @@ class DeadLetterShown(BaseModel):
     """An entry in the dead-letter queue. An event that matched no endpoint (`no_route`) has no delivery or consumer."""
 
     receipt_id: ReceiptText
-    delivery_id: DeliveryText | None = Field(examples=["019ad4f1-7c2a-7b3c-9d1e-2f3a8c9d0e1f"])
+    delivery_id: DeliveryText | None = Field(examples=[EXAMPLE_DELIVERY])
     endpoint_id: EndpointText | None = Field(examples=[EXAMPLE_ENDPOINT])
     consumer: str | None = Field(examples=["ledger"])
     type: str = Field(examples=["invoice.paid"])

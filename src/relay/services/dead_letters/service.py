@@ -68,7 +68,6 @@ def store_filter(params: DeadLetterQuery | DeadLettersWanted) -> DeadLetterFilte
 
 
 def listing_of(name: str, matching: DeadLetterFilter) -> paging.Paginator[DeadLetterCursor]:
-    """Return the paginator for a dead-letter list with this name and filter."""
     receipt = None if matching.receipt is None else str(matching.receipt)
     times = isoformat(matching.since), isoformat(matching.until)
     return paging.Paginator(
@@ -78,17 +77,17 @@ def listing_of(name: str, matching: DeadLetterFilter) -> paging.Paginator[DeadLe
     )
 
 
-def _write_place(place: GroupCursor) -> bytes:
-    return bytes([_REASONS.index(DeadReason(place.reason))]) + place.endpoint.bytes
+def _encode_position(position: GroupCursor) -> bytes:
+    return bytes([_REASONS.index(DeadReason(position.reason))]) + position.endpoint.bytes
 
 
-def _read_place(raw: bytes) -> GroupCursor:
+def _decode_position(raw: bytes) -> GroupCursor:
     if not raw or raw[0] >= len(_REASONS):
         raise ValueError("invalid position in the list of groups")
     return GroupCursor(UUID(bytes=raw[1:]), _REASONS[raw[0]])
 
 
-_GROUPS = paging.Paginator("groups of dead letters", paging.CursorCodec(_write_place, _read_place))
+_GROUPS = paging.Paginator("groups of dead letters", paging.CursorCodec(_encode_position, _decode_position))
 
 
 def _group(group: DeadLetterGroup) -> DeadGroupShown:

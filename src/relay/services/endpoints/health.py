@@ -23,6 +23,7 @@ from relay.domain.endpoints.health import (
 )
 from relay.domain.ids import ENDPOINT, write
 from relay.services.context import Context, query
+from relay.services.endpoints.models import CLOSED_BY_HELP, OPENS_AT_HELP
 from relay.services.endpoints.service import EndpointQuery, load_endpoint, load_endpoint_page
 from relay.services.fields import DeliveryText, EndpointText, ReceiptText, Timestamp
 from relay.services.parsing import not_found
@@ -151,15 +152,8 @@ class EndpointHealthShown(BaseModel):
     at: Timestamp
     state: EndpointState
     state_reason: str | None
-    closed_by: str | None = Field(
-        description=(
-            "The limit that currently blocks deliveries, such as `breaker` or `rate_limit`. It uses the same names as "
-            "a delivery's `waiting_for`."
-        )
-    )
-    opens_at: Timestamp | None = Field(
-        description="When the limit in `closed_by` stops blocking deliveries. Null if that time is unknown."
-    )
+    closed_by: str | None = Field(description=CLOSED_BY_HELP)
+    opens_at: Timestamp | None = Field(description=OPENS_AT_HELP)
     pending: int = Field(description=_COUNTED, examples=[2])
     in_flight: int = Field(description=_COUNTED, examples=[1])
     dead: int = Field(description=f"Dead letters that have not been discarded. {_COUNTED}")
@@ -222,7 +216,6 @@ def _detail(endpoint: Endpoint, health: EndpointHealth) -> EndpointHealthShown:
 
 
 def _breaker(queue: EndpointQueueHealth) -> BreakerShown:
-    """Return the circuit breaker's state. Timestamps that do not apply to the current state are None."""
     is_closed = queue.breaker is BreakerState.CLOSED
     is_open = queue.breaker is BreakerState.OPEN
     return BreakerShown(

@@ -27,13 +27,19 @@ from relay.domain.endpoints.config import OPTIONS, Endpoint, EndpointConfig, End
 from relay.domain.endpoints.options import Option
 from relay.domain.events.routing import check_pattern
 from relay.domain.ids import ENDPOINT, write
-from relay.services.fields import EndpointText, M, Timestamp, reject_null, request_config
+from relay.services.fields import EndpointText, M, Text, Timestamp, reject_null, request_config, without_duplicates
 from relay.web import timestamps
 
 MAX_NAME_LENGTH = 100
 MAX_PATTERNS = 100
 _DAY = 86_400.0
 _NULLABLE = ("retry", *(option.name for option in OPTIONS if option.nullable))
+
+CLOSED_BY_HELP = (
+    "The limit that currently blocks deliveries, such as `breaker` or `rate_limit`. It uses the same names as "
+    "a delivery's `waiting_for`."
+)
+OPENS_AT_HELP = "When the limit in `closed_by` stops blocking deliveries. Null if that time is unknown."
 
 if TYPE_CHECKING:
     # A type checker cannot see the fields that `_with_options` adds, so it takes their types from the declarations.
@@ -52,16 +58,11 @@ def _check_headers(headers: dict[str, str]) -> dict[str, str]:
     return dict(check_custom_headers(headers))
 
 
-def _unique(patterns: list[str]) -> list[str]:
-    return list(dict.fromkeys(patterns))
-
-
-Text = Annotated[str, Field(strict=True)]
 Name = Annotated[Text, Field(min_length=1, max_length=MAX_NAME_LENGTH), AfterValidator(_check_name)]
 Patterns = Annotated[
     list[Annotated[Text, AfterValidator(check_pattern)]],
     Field(min_length=1, max_length=MAX_PATTERNS),
-    AfterValidator(_unique),
+    AfterValidator(without_duplicates),
 ]
 CustomHeaders = Annotated[dict[Text, Text], AfterValidator(_check_headers)]
 
@@ -119,10 +120,7 @@ class RetryRule(BaseModel):
     max_seconds: Annotated[float, Field(strict=True, ge=0.001, le=7 * _DAY)] | None = None
     window_seconds: Annotated[float, Field(strict=True, ge=0.001, le=90 * _DAY)] | None = None
 
-    @field_validator("*", mode="before")
-    @classmethod
-    def _not_null(cls, value: object) -> object:
-        return reject_null(value)
+    _not_null = field_validator("*", mode="before")(reject_null)
 
     @model_validator(mode="after")
     def _preset_alone(self) -> RetryRule:
@@ -208,15 +206,8 @@ class EndpointShown(BaseModel, _OptionTypes):
     )
     state: EndpointState
     state_reason: str | None
-    closed_by: str | None = Field(
-        description=(
-            "The limit that currently blocks deliveries, such as `breaker` or `rate_limit`. It uses the same names as "
-            "a delivery's `waiting_for`."
-        )
-    )
-    opens_at: Timestamp | None = Field(
-        description="When the limit in `closed_by` stops blocking deliveries. Null if that time is unknown."
-    )
+    closed_by: str | None = Field(description=CLOSED_BY_HELP)
+    opens_at: Timestamp | None = Field(description=OPENS_AT_HELP)
     previous_secret_expires_at: Timestamp | None
     created_at: Timestamp
     updated_at: Timestamp
@@ -239,10 +230,7 @@ class SecretGiven(BaseModel):
 
     secret: SecretStr | None = Field(None, description="The new bot or webhook token.")
 
-    @field_validator("secret", mode="before")
-    @classmethod
-    def _not_null(cls, value: object) -> object:
-        return reject_null(value)
+    _not_null = field_validator("secret", mode="before")(reject_null)
 
 
 class SecretRotated(BaseModel):

@@ -59,10 +59,7 @@ _STALE = Problem(
 
 @dataclass(frozen=True, slots=True)
 class Versioned(Generic[T]):
-    """A result together with the endpoint's revision.
-
-    The revision changes whenever the endpoint's configuration, state or secret changes.
-    """
+    """A result and the endpoint's revision, which changes with its configuration, state or secret."""
 
     value: T
     revision: int
@@ -129,7 +126,7 @@ async def change_endpoint(
     update = validation.read_change(ctx.deps, endpoint.config.transport, change)
     signature = validation.given_fields(change).get("signature")
     if signature is not None and endpoint.config.transport is Transport.HTTP:
-        # This check cannot go stale: only rotation changes a secret, and rotated secrets suit every profile.
+        # The secret cannot become invalid after this check, because rotated secrets work with every profile.
         destination = (await ctx.deps.destinations.read([endpoint_id]))[endpoint_id]
         if not isinstance(destination, Destination):
             raise destination

@@ -27,8 +27,6 @@ from relay.transports.interface import ValidUrl
 from relay.transports.registry import CHAT_TRANSPORTS, DRIVERS, transport_for_url
 from relay.web.problems import ErrorCode, FieldError, invalid, pointer, reject
 
-_SUFFIX_BYTES = 3
-
 
 def read_new(deps: ServiceDeps, body: EndpointNew) -> EndpointConfig:
     """Return the configuration for a new endpoint, generating a name if it has none."""
@@ -38,7 +36,7 @@ def read_new(deps: ServiceDeps, body: EndpointNew) -> EndpointConfig:
     url, name_prefix = _validate_url(deps, transport, body.url)
     values: dict[str, Any] = {**DRIVERS[transport].defaults, **given}
     values |= {
-        "name": body.name or _name_for(name_prefix, deps.runtime.entropy(_SUFFIX_BYTES)),
+        "name": body.name or _generate_name(deps, name_prefix),
         "url": url,
         "transport": transport,
         "max_in_flight": values.get("max_in_flight") or deps.limits.in_flight,
@@ -73,7 +71,7 @@ def read_rotation(endpoint: Endpoint, given: SecretGiven) -> Secret | None:
 
 
 def check_change(deps: ServiceDeps, body: EndpointChange) -> None:
-    """Run the checks that do not depend on the existing endpoint."""
+    """Check the requested changes against the installation's concurrency, timeout and retry limits."""
     if errors := list(_limit_errors(deps, given_fields(body))):
         raise invalid(errors)
 
@@ -124,10 +122,7 @@ def _validate_secret(transport: Transport, secret: SecretStr | None, signature: 
 
 
 def check_profile(profile: SignatureProfile, secrets: Iterable[Secret]) -> None:
-    """Check that the secrets are valid for the signature profile.
-
-    For example, a secret that is valid for the `stripe` profile may be invalid for the `standard` profile.
-    """
+    """Raise `ProblemError` if any of the secrets has the wrong format for the signature profile."""
     for secret in secrets:
         try:
             check_secret(profile, secret.expose())
@@ -139,9 +134,9 @@ def check_profile(profile: SignatureProfile, secrets: Iterable[Secret]) -> None:
             raise invalid_field("signature", detail) from None
 
 
-def _name_for(base_name: str, entropy: bytes) -> str:
-    suffix = f"-{entropy.hex()}"
-    return base_name[: MAX_NAME_LENGTH - len(suffix)] + suffix
+def _generate_name(deps: ServiceDeps, prefix: str) -> str:
+    suffix = f"-{deps.runtime.entropy(3).hex()}"
+    return prefix[: MAX_NAME_LENGTH - len(suffix)] + suffix
 
 
 def _limit_errors(deps: ServiceDeps, given: Mapping[str, Any]) -> Iterator[FieldError]:

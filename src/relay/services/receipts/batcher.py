@@ -22,7 +22,6 @@ MAX_BATCH = 500
 
 _MAX_ATTEMPTS = 4
 _PAUSE_SECONDS = 0.02
-"""Minimum delay before retrying a batch after a lock conflict. A batch is tried at most `_MAX_ATTEMPTS` times."""
 
 _Call = tuple[AckRequest, "asyncio.Future[Ack | None]"]
 
@@ -46,11 +45,10 @@ class AckBatcher:
         future: asyncio.Future[Ack | None] = asyncio.get_running_loop().create_future()
         self._calls.append((requested, future))
         if self._writing is None:
-            self._writing = asyncio.create_task(self._write(), name="taking acks")
+            self._writing = asyncio.create_task(self._write(), name="write acks")
         return await future
 
     async def _write(self) -> None:
-        """Write batches until none are left, and pass any error to the affected callers."""
         try:
             while self._calls:
                 group = self._calls[: self._max_batch]
@@ -83,14 +81,14 @@ class AckBatcher:
             await self._runtime.sleep(_PAUSE_SECONDS * (1 + self._runtime.draw()))
 
     def _emit_events(self, acks: Sequence[Ack]) -> None:
-        if new := tuple([_fact(each) for each in acks if each.is_new]):
+        if new := tuple([_telemetry(each) for each in acks if each.is_new]):
             self._emit(DeliveriesAcked(new))
         for outcome, count in Counter(each.outcome for each in acks if each.closed).items():
             assert outcome is not None, "a closed receipt has an outcome"
             self._emit(ReceiptsClosed(outcome, count))
 
 
-def _fact(ack: Ack) -> AckTelemetry:
+def _telemetry(ack: Ack) -> AckTelemetry:
     seconds = ack.acked_at.timestamp() - ids.unix_ms(ack.receipt_id) / 1000
     return AckTelemetry(ack.delivery_id, ack.receipt_id, ack.tenant, ack.consumer, seconds)
 

@@ -24,7 +24,6 @@ from relay.services.fields import (
 Status = Literal["pending", "in_flight", "delivered", "dead"]
 
 EndpointNow = Literal["active", "paused", "disabled", "removed"]
-"""The current state of a delivery's endpoint, which determines the effect of a re-drive."""
 
 
 class DeliveryShown(BaseModel):
@@ -133,10 +132,7 @@ class ReceiptToRedrive(BaseModel):
 
     consumer: Consumer | None = Field(None, description=CONSUMER_HELP)
 
-    @field_validator("consumer", mode="before")
-    @classmethod
-    def _not_null(cls, value: object) -> object:
-        return reject_null(value)
+    _not_null = field_validator("consumer", mode="before")(reject_null)
 
 
 class RedrivenShown(BaseModel):
@@ -173,10 +169,7 @@ class AckGiven(BaseModel):
         None, description="The endpoint's name. The names of removed endpoints also work."
     )
 
-    @field_validator("delivery_id", "consumer", mode="before")
-    @classmethod
-    def _not_null(cls, value: object) -> object:
-        return reject_null(value)
+    _not_null = field_validator("delivery_id", "consumer", mode="before")(reject_null)
 
     @model_validator(mode="after")
     def _one_of_them(self) -> Self:

@@ -28,10 +28,10 @@ WAITS_FOR_ACK = "ack"
 
 
 def show_receipt(view: ReceiptView, *, confirmed_by_commit: bool) -> ReceiptShown:
-    """Return a receipt with its deliveries and timeline.
+    """Convert a stored receipt to its response model.
 
-    The timeline does not show when standbys confirmed the event. Recording that time would require a second write per
-    event.
+    `confirmed_by_commit` is true if no replica has to confirm events. Otherwise the timeline omits the confirmation,
+    because recording its time would take a second write per event.
     """
     return ReceiptShown(
         receipt_id=ids.write(ids.RECEIPT, view.id),
@@ -55,7 +55,9 @@ def show_receipt(view: ReceiptView, *, confirmed_by_commit: bool) -> ReceiptShow
         deliveries=[DeliveryShown(**_delivery_fields(each), attempts=each.attempts) for each in view.deliveries],
         timeline=[
             _timeline_entry(entry)
-            for entry in receipt.timeline(view.received_at, _moments(view, confirmed_by_commit=confirmed_by_commit))
+            for entry in receipt.timeline(
+                view.received_at, _timeline_events(view, confirmed_by_commit=confirmed_by_commit)
+            )
         ],
     )
 
@@ -90,10 +92,7 @@ def waiting_for(view: DeliveryView) -> str | None:
 
 
 def next_attempt_at(view: DeliveryView) -> datetime | None:
-    """Return the earliest time at which the delivery is both due and allowed by the endpoint's limits.
-
-    Return None if no attempt is scheduled or the time is unknown.
-    """
+    """Return when the delivery can next be sent, or None if no attempt is scheduled or the time is unknown."""
     if view.status is not DeliveryStatus.PENDING or view.endpoint_state is not EndpointState.ACTIVE:
         return None
     if view.held_reason == DeferralReason.ENDPOINT_CONCURRENCY and view.held_until is None:
@@ -135,7 +134,7 @@ def _timeline_entry(entry: receipt.TimelineEntry) -> Moment:
     )
 
 
-def _moments(view: ReceiptView, *, confirmed_by_commit: bool) -> Iterator[receipt.TimelineEvent]:
+def _timeline_events(view: ReceiptView, *, confirmed_by_commit: bool) -> Iterator[receipt.TimelineEvent]:
     yield receipt.TimelineEvent(TimelineWhat.CHECKED, receipt.after(view.received_at, view.checked_us))
     yield receipt.TimelineEvent(TimelineWhat.RECEIPT_ASSIGNED, receipt.after(view.received_at, view.assigned_us))
     yield receipt.TimelineEvent(TimelineWhat.COMMITTED, view.committed_at)
@@ -144,7 +143,7 @@ def _moments(view: ReceiptView, *, confirmed_by_commit: bool) -> Iterator[receip
         yield receipt.TimelineEvent(TimelineWhat.CONFIRMED, view.committed_at)
         yield receipt.TimelineEvent(TimelineWhat.ACCEPTED, view.committed_at)
     yield from _routing(view)
-    yield from _past(view)
+    yield from _past_redrives(view)
     reported = {ended.redriven_at for ended in view.past} | {view.routed_at}
     for delivery in view.deliveries:
         if view.routed_at is not None:
@@ -160,7 +159,7 @@ def _moments(view: ReceiptView, *, confirmed_by_commit: bool) -> Iterator[receip
         yield receipt.TimelineEvent(TimelineWhat.CLOSED, view.closed_at)
 
 
-def _past(view: ReceiptView) -> Iterator[receipt.TimelineEvent]:
+def _past_redrives(view: ReceiptView) -> Iterator[receipt.TimelineEvent]:
     """Yield each past re-drive of a delivery, and the dead letter or acknowledgment that preceded it."""
     consumers = {delivery.id: delivery.consumer for delivery in view.deliveries}
     for ended in view.past:
@@ -173,10 +172,7 @@ def _past(view: ReceiptView) -> Iterator[receipt.TimelineEvent]:
 
 
 def _routing(view: ReceiptView) -> Iterator[receipt.TimelineEvent]:
-    """Yield the timeline entry that shows whether the event matched an endpoint when it was committed.
-
-    An event that matched no endpoint appears as a dead letter, even if a later re-drive created deliveries for it.
-    """
+    """Yield a `routed` timeline entry if the event matched an endpoint on arrival, and `dead_lettered` if not."""
     if view.expected and view.routed_at is None:
         yield receipt.TimelineEvent(TimelineWhat.ROUTED, view.committed_at)
     elif view.routed_at is not None or view.reason is not None:

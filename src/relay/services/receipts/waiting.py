@@ -1,4 +1,4 @@
-"""Wait for receipts to close. A single polling query serves all waiting requests, and runs only while there are any."""
+"""Let HTTP requests wait until a receipt closes. One polling query serves all waiting requests."""
 
 from __future__ import annotations
 
@@ -68,7 +68,6 @@ class ReceiptWatcher:
             self._waiters.pop(receipt, None)
 
     async def _poll(self) -> None:
-        """Poll the database while any request is waiting. If polling fails, every waiting request gets the error."""
         try:
             while self._waiters:
                 if self._is_draining():

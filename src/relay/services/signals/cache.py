@@ -25,10 +25,7 @@ class SignalsCache:
         self._until: dict[str, float] = {}
 
     async def get(self, tenant: str) -> SignalsSnapshot:
-        """Return the tenant's signals, cached for one second or longer if the query is slow.
-
-        Raises `StoreUnavailable`.
-        """
+        """Return the tenant's health signals from the cache, or query them. Raises `StoreUnavailable`."""
         task = self._reads.get(tenant)
         if task is None or (task.done() and self._runtime.monotonic() >= self._until.get(tenant, 0.0)):
             self._evict()
@@ -44,7 +41,6 @@ class SignalsCache:
         return read
 
     def _evict(self) -> None:
-        """Remove cache entries that have expired or whose query failed."""
         now = self._runtime.monotonic()
         for tenant in [each for each, task in self._reads.items() if task.done() and self._until.get(each, 0.0) <= now]:
             del self._reads[tenant]

@@ -53,9 +53,7 @@ class CommitShown(BaseModel):
 
 
 class OldestOpenShown(BaseModel):
-    """The oldest open receipt. Only receipts with a delivery that is still within its retry time limit or
-    acknowledgment deadline are considered.
-    """
+    """The oldest open receipt that has a delivery still within its retry or acknowledgment deadline."""
 
     seconds: float = Field(description="The receipt's age, or 0 if none is open.", examples=[41.7])
     receipt_id: ReceiptText | None = Field(examples=[EXAMPLE_RECEIPT])
@@ -65,7 +63,7 @@ class OldestOpenShown(BaseModel):
 
 
 class InflowShown(BaseModel):
-    """One endpoint's new dead letters in the last 15 minutes, including those since re-driven or discarded."""
+    """The dead letters created for one endpoint in the last 15 minutes, even if later re-driven or discarded."""
 
     consumer: str | None = Field(description="Null for events that matched no endpoint.", examples=["ledger"])
     letters: int = Field(examples=[7])
@@ -91,9 +89,7 @@ class InflowShown(BaseModel):
 
 
 class DeadLetterInflowShown(BaseModel):
-    """New dead letters by endpoint. The list also includes some endpoints that have no new dead letters but had some
-    yesterday.
-    """
+    """New dead letters by endpoint. Some endpoints that had dead letters yesterday are listed with a count of 0."""
 
     data: list[InflowShown] = Field(
         description="Events that matched no endpoint come first, then endpoints by descending count."
@@ -208,7 +204,7 @@ class SignalsShown(BaseModel):
                 dead=read.depth.dead,
                 counted_up_to=MAX_COUNTED,
             ),
-            closed_lanes={gate: ClosedLanesShown.of(each) for gate, each in read.queues.gates.items()},
+            closed_lanes={cause: ClosedLanesShown.of(each) for cause, each in read.queues.gates.items()},
             open_breakers=[LaneShown.of(each) for each in read.queues.with_open_breaker],
             open_breaker_count=read.queues.open_breakers,
             processes=ProcessesShown(gateways=read.gateways, dispatchers=read.dispatchers),
