@@ -29,7 +29,7 @@ async def test_local_key_creation_is_audited(database_dsn: str) -> None:
     [
         ("admin", "first", Scope.INGEST, TENANT),
         ("admin", "first", Scope.READ, TENANT),
-        ("acct_nobody", "first", Scope.ADMIN, "acct_nobody"),
+        ("acct_missing", "first", Scope.ADMIN, "acct_missing"),
     ],
 )
 async def test_invalid_local_key_gives_one_line_error(

@@ -15,7 +15,7 @@ from relay.net import SendLimits
 from tests.support.dispatching import DEADLINE, LONG_TIMEOUTS, RETRY, TUNING, DispatchHarness
 from tests.support.forbidden import EMBEDDED, FORBIDDEN_IPV4, FORBIDDEN_IPV6, block_sockets, samples
 from tests.support.receiver import Receiver
-from tests.support.scripted_dns import Answer, NoResponse, Records, ScriptedDns
+from tests.support.scripted_dns import DnsResponse, NoResponse, Records, ScriptedDns
 from tests.support.scripted_server import ScriptedServer, responding
 
 STRICT = EgressPolicy(require_https=False, allowed_ports=None)
@@ -58,7 +58,7 @@ async def test_hostname_in_forbidden_range_is_never_dialed(
     alone = [ip for network in (*FORBIDDEN_IPV4, *FORBIDDEN_IPV6) for ip in samples(network)] + EMBEDDED
     responses = [[ip] for ip in alone] + [[PUBLIC, ip] for ip in EMBEDDED] + [["10.0.0.1", PUBLIC]]
 
-    def zone(name: str, _query_count: int) -> Answer:
+    def zone(name: str, _query_count: int) -> DnsResponse:
         return Records(responses[int(name.partition(".")[0].removeprefix("n"))], ttl=60)
 
     with ScriptedDns(zone) as dns:
@@ -78,7 +78,7 @@ async def test_hostname_in_forbidden_range_is_never_dialed(
 async def test_dns_rebinding_is_rejected_on_retry(harness: DispatchHarness) -> None:
     """The hostname resolves to an allowed address for the first attempt and a forbidden one for the retry."""
 
-    def zone(_name: str, query_count: int) -> Answer:
+    def zone(_name: str, query_count: int) -> DnsResponse:
         return Records(["127.0.0.2"] if query_count == 0 else ["127.0.0.1"], ttl=0)
 
     policy = replace(STRICT, allow_cidrs=(ip_network("127.0.0.2/32"),))
@@ -100,7 +100,7 @@ async def test_dns_rebinding_is_rejected_on_retry(harness: DispatchHarness) -> N
 async def test_unresolvable_hostnames_do_not_block_others(harness: DispatchHarness, receiver: Receiver) -> None:
     """All healthy deliveries arrive before any lookup of a dead hostname ends."""
 
-    def zone(name: str, _query_count: int) -> Answer:
+    def zone(name: str, _query_count: int) -> DnsResponse:
         return NoResponse() if name.startswith("dead") else Records(["127.0.0.1"], ttl=1)
 
     with ScriptedDns(zone) as dns:

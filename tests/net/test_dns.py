@@ -14,13 +14,13 @@ from relay.domain.egress.policy import EgressPolicy
 from relay.net import HttpSender, SendLimits, transfer
 from relay.net.resolver import Resolver
 from tests.net.conftest import LONG_TIMEOUTS, ONE_ADDRESS, request, sending
-from tests.support.scripted_dns import AAAA, A, Answer, NoResponse, NxDomain, Records, ScriptedDns, ServFail, Zone
+from tests.support.scripted_dns import AAAA, A, DnsResponse, NoResponse, NxDomain, Records, ScriptedDns, ServFail, Zone
 from tests.support.scripted_server import OK, Peer, ScriptedServer, responding
 from tests.support.variants import slow_after
 
 
-def always(answer: Answer) -> Zone:
-    return lambda _name, _query_count: answer
+def always(dns_response: DnsResponse) -> Zone:
+    return lambda _name, _query_count: dns_response
 
 
 def with_dns_timeout(seconds: float) -> SendLimits:
@@ -30,7 +30,7 @@ def with_dns_timeout(seconds: float) -> SendLimits:
 async def test_unresolvable_hostnames_do_not_block_others() -> None:
     """Forty hostnames never resolve and are each requested several times. One hostname resolves."""
 
-    def zone(name: str, _query_count: int) -> Answer:
+    def zone(name: str, _query_count: int) -> DnsResponse:
         return NoResponse() if name.startswith("dead") else Records(["127.0.0.1"], ttl=60)
 
     with ScriptedServer(responding(OK)) as server, ScriptedDns(zone) as dns:
@@ -86,9 +86,9 @@ async def test_concurrent_requests_share_one_lookup() -> None:
     assert dns.queries == {("one.test", A): 1, ("one.test", AAAA): 1}
 
 
-@pytest.mark.parametrize("answer", [NxDomain(), ServFail(), Records([])])
-async def test_failed_lookup_is_cached(answer: Answer) -> None:
-    with ScriptedDns(always(answer)) as dns:
+@pytest.mark.parametrize("dns_response", [NxDomain(), ServFail(), Records([])])
+async def test_failed_lookup_is_cached(dns_response: DnsResponse) -> None:
+    with ScriptedDns(always(dns_response)) as dns:
         async with sending(dns=dns.address) as harness:
             result = await harness.post("http://gone.test/")
             assert (result.status_code, result.error_class) == (None, ErrorClass.DNS_FAILED)
@@ -116,7 +116,7 @@ async def test_missing_ipv6_response_does_not_block_sending() -> None:
 
 
 async def test_changed_address_gets_new_connection() -> None:
-    def zone(_name: str, query_count: int) -> Answer:
+    def zone(_name: str, query_count: int) -> DnsResponse:
         return Records(["127.0.0.1"] if query_count == 0 else ["127.0.0.2"], ttl=0)
 
     resolver = replace(LONG_TIMEOUTS.resolver, min_ttl=0.0)
@@ -133,7 +133,7 @@ async def test_changed_address_gets_new_connection() -> None:
 
 
 async def test_rebinding_is_rejected_despite_open_connection() -> None:
-    def zone(_name: str, query_count: int) -> Answer:
+    def zone(_name: str, query_count: int) -> DnsResponse:
         return Records(["127.0.0.1"] if query_count == 0 else ["127.0.0.2"], ttl=0)
 
     resolver = replace(LONG_TIMEOUTS.resolver, min_ttl=0.0)
@@ -373,7 +373,7 @@ async def test_bug_in_one_waiter_spares_the_others(monkeypatch: pytest.MonkeyPat
 
 
 async def test_lookup_recovers_after_timeout() -> None:
-    def zone(_name: str, query_count: int) -> Answer:
+    def zone(_name: str, query_count: int) -> DnsResponse:
         return NoResponse() if query_count == 0 else Records(["127.0.0.1"], ttl=60)
 
     with ScriptedServer(responding(OK)) as server, ScriptedDns(zone) as dns:

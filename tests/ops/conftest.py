@@ -102,7 +102,7 @@ def _generate_traffic(gateway: Service, receiver: Receiver) -> None:
         assert post(gateway, json.dumps({"type": kind, "number": number}).encode()).status_code == 202
     keyed = {"idempotency_key": "twice"}
     assert [post(gateway, b'{"type": "day.good"}', **keyed).status_code for _ in range(2)] == [202, 202]
-    assert post(gateway, b'{"type": "nobody.listens"}').status_code == 202
+    assert post(gateway, b'{"type": "unmatched.event"}').status_code == 202
     assert post(gateway, b'{"type": ').status_code == 400
 
 

@@ -192,7 +192,7 @@ def test_any_password_is_masked(password: str) -> None:
 
 def test_unknown_home_directory_is_rejected() -> None:
     with pytest.raises(ValueError):  # noqa: PT011 - users never see this message
-        parsers.PATH.parse("~nobody-of-that-name/relay")
+        parsers.PATH.parse("~no-such-user/relay")
 
 
 @given(st.sampled_from(setting_definitions()), st.text())

@@ -39,8 +39,8 @@ class NoResponse:
     addresses: Sequence[str] = ()
 
 
-Answer = Records | NxDomain | ServFail | NoResponse
-Zone = Callable[[str, int], Answer]
+DnsResponse = Records | NxDomain | ServFail | NoResponse
+Zone = Callable[[str, int], DnsResponse]
 """Maps a hostname and the number of earlier queries for it (per family) to the response."""
 
 
@@ -81,9 +81,9 @@ class ScriptedDns:
         name, end = _read_name(query)
         kind = int.from_bytes(query[end : end + 2], "big")
         question = query[12 : end + 4]
-        answer = self._zone(name, self.queries[name, kind])
+        dns_response = self._zone(name, self.queries[name, kind])
         self.queries[name, kind] += 1
-        match answer:
+        match dns_response:
             case NoResponse(only_ipv6=False):
                 return None
             case NoResponse(addresses=addresses):

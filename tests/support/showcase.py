@@ -181,7 +181,7 @@ async def populate(showcase: Showcase, receiver: Receiver) -> None:
     receipts["paused"] = showcase.send("order.archived")
     receipts["unacked"] = showcase.send("payout.made")
     receipts["acked"] = showcase.send("payout.booked")
-    receipts["unwanted"] = showcase.send("nobody.wants.this")
+    receipts["unrouted"] = showcase.send("unmatched.event")
     receipts["redriven"] = showcase.send("order.paid")
     receipts["binary"] = showcase.send(
         "order.paid", bytes(range(256)), content_type="application/octet-stream", relay_event_type="order.paid"

@@ -95,7 +95,7 @@ async def _serve(dsn: str, target: Future[Target], stop: Future[None]) -> None:
 
 async def _seed(harness: Harness) -> dict[str, Sequence[str]]:
     """Create endpoints, credentials, tenants and an event in each state, and return their IDs by path."""
-    unrouted = await harness.post_event("nobody.wants")
+    unrouted = await harness.post_event("unmatched.event")
     endpoints = [await harness.create(name=f"consumer-{number}") for number in range(20)]
     for endpoint in endpoints[1:]:
         await harness.send("PATCH", f"{ENDPOINTS}/{endpoint['id']}", {"event_types": ["never.posted"]})
@@ -156,7 +156,7 @@ def _check(case: Case[Any], target: Target) -> None:
 def _credential(case: Case[Any], target: Target) -> dict[str, str]:
     """Return a valid credential for about nine requests in ten."""
     checksum = zlib.crc32(repr((case.query, case.body, case.path_parameters)).encode())
-    return target.headers if checksum % 10 else {"Authorization": "Bearer nobody's"}
+    return target.headers if checksum % 10 else {"Authorization": "Bearer unknown-token"}
 
 
 _TO_REMOVE = 5

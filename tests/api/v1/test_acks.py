@@ -102,7 +102,7 @@ async def test_concurrent_acks_share_transactions(harness: Harness) -> None:
         await harness.create(name=f"n-{number}", ack="explicit")
     accepted = await harness.post_event()
     calls = (ack(harness, accepted["receipt_id"], consumer=f"n-{number}") for number in range(20))
-    replies = await asyncio.gather(*calls, ack(harness, accepted["receipt_id"], consumer="nobody"))
+    replies = await asyncio.gather(*calls, ack(harness, accepted["receipt_id"], consumer="unknown"))
     assert [reply.status for reply in replies] == [200] * 20 + [404]
     assert {reply.json()["consumer"] for reply in replies[:20]} == {f"n-{number}" for number in range(20)}
     assert [each.count for each in harness.recorder.of_type(ReceiptsClosed)] == [1]
@@ -112,7 +112,7 @@ async def test_concurrent_acks_share_transactions(harness: Harness) -> None:
 async def test_unknown_consumer_and_unknown_delivery_have_different_errors(harness: Harness) -> None:
     accepted = await received_event(harness)
 
-    by_name = await ack(harness, accepted["receipt_id"], consumer="nobody")
+    by_name = await ack(harness, accepted["receipt_id"], consumer="unknown")
     by_id = await ack(harness, accepted["receipt_id"], delivery_id=str(new_id()))
 
     assert (by_name.code, by_id.code) == ("not_found", "not_found")
@@ -127,7 +127,7 @@ async def test_ack_without_matching_delivery_returns_404(harness: Harness) -> No
     delivery = accepted["deliveries"][0]["id"]
     for receipt, body in (
         (accepted["receipt_id"], {"consumer": "later"}),
-        (accepted["receipt_id"], {"consumer": "nobody"}),
+        (accepted["receipt_id"], {"consumer": "unknown"}),
         (accepted["receipt_id"], {"delivery_id": other["deliveries"][0]["id"]}),
         (accepted["receipt_id"], {"delivery_id": "no id at all"}),
         (other["receipt_id"], {"delivery_id": delivery}),

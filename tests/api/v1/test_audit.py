@@ -280,7 +280,7 @@ async def test_change_rolls_back_if_audit_write_fails(harness: Harness) -> None:
     assert [each["name"] for each in await harness.sql("select name from endpoints")] == ["first"]
 
 
-@pytest.mark.parametrize("statement", ["update audit set actor = 'nobody'", "delete from audit", "truncate audit"])
+@pytest.mark.parametrize("statement", ["update audit set actor = 'unknown'", "delete from audit", "truncate audit"])
 async def test_audit_entries_are_immutable(harness: Harness, statement: str) -> None:
     await harness.create()
     before = await entries(harness)

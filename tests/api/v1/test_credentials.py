@@ -249,7 +249,7 @@ async def test_only_empty_tenant_can_be_removed(harness: Harness) -> None:
     tenant_headers = [*harness.default_headers, ("Relay-Tenant", OTHER)]
     assert (await call(harness.app, "DELETE", f"{SOURCES}/{source['id']}", headers=tenant_headers)).status == 204
     assert (await harness.send("DELETE", path)).status == 204
-    for gone in (path, f"{TENANTS}/nobody", f"{TENANTS}/acct_nobody"):
+    for gone in (path, f"{TENANTS}/unknown", f"{TENANTS}/acct_missing"):
         assert status_and_code(await harness.send("DELETE", gone)) == (404, "not_found")
     again = await harness.send("POST", TENANTS, {"id": OTHER, "name": "Other"})
     assert again.json()["errors"][0]["pointer"] == "/id"
@@ -291,7 +291,7 @@ INVALID: list[tuple[str, str, dict[str, object]]] = [
     (KEYS, "/scopes", {"name": "a", "scopes": []}),
     (KEYS, "/scopes/0", {"name": "a", "scopes": ["root"]}),
     (KEYS, "/source", {"name": "a", "scopes": ["read"], "source": None}),
-    (KEYS, "/source", {"name": "a", "scopes": ["read"], "source": "nobody"}),
+    (KEYS, "/source", {"name": "a", "scopes": ["read"], "source": "unknown"}),
     (KEYS, "", {"name": "a", "scopes": ["admin"], "source": "billing"}),
     (KEYS, "/tenant", {"name": "a", "scopes": ["read"], "tenant": "acme"}),
     (KEYS, "/secret", {"name": "a", "scopes": ["read"], "secret": "mine"}),
@@ -352,7 +352,7 @@ async def test_signed_body_reaches_the_route(harness: Harness) -> None:
     await authenticate(harness, "admin")
     source = await create(harness, SOURCES, name="signer", auth=["hmac"])
     accepted = await harness.post_event()
-    body = b'{"consumer":"nobody"}'
+    body = b'{"consumer":"unknown"}'
     headers = [("Content-Type", "application/json"), *signature_headers("signer", source["secret"], body)]
     reply = await call(harness.app, "POST", f"/v1/receipts/{accepted['receipt_id']}/acks", headers=headers, body=body)
     assert status_and_code(reply) == (404, "not_found")
@@ -402,8 +402,8 @@ async def test_rejections_are_counted_by_reason(harness: Harness) -> None:
     reader = await create(harness, KEYS, name="r", scopes=["read"])
     harness.default_headers.clear()
     await harness.get(KEYS)
-    await harness.get(KEYS, bearer("nobody"))
-    await harness.get(KEYS, *signature_headers("nobody", "x" * 40, b""))
+    await harness.get(KEYS, bearer("unknown"))
+    await harness.get(KEYS, *signature_headers("unknown", "x" * 40, b""))
     await call(harness.app, "DELETE", f"{KEYS}/{reader['id']}", headers=[bearer(reader["secret"])])
     assert [each.reason for each in harness.recorder.events if isinstance(each, RequestRefused)] == [
         *(RejectReason.CREDENTIAL, RejectReason.CREDENTIAL),

@@ -139,7 +139,7 @@ async def test_receipt_filters_select_exact_matches(harness: Harness) -> None:
     await asyncio.sleep(0.002)  # IDs from the same millisecond sort randomly.
     sent = await harness.post_event("invoice.sent")
     await asyncio.sleep(0.002)
-    unrouted = await harness.post_event("nobody.wants")
+    unrouted = await harness.post_event("unmatched.event")
     cases = {
         "state=open": [unrouted, sent],
         "state=closed": [paid],
@@ -219,7 +219,7 @@ BAD_FILTERS = {
     f"{RECEIPTS}?type=order.*.paid": "type",
     f"{RECEIPTS}?type=order.%25": "type",
     f"{RECEIPTS}?type=": "type",
-    f"{RECEIPTS}?consumer=nobody": "consumer nobody ledger",
+    f"{RECEIPTS}?consumer=missing-name": "consumer missing-name ledger",
     f"{RECEIPTS}?consumer=": "consumer 1",
     f"{RECEIPTS}?consumer={'x' * 101}": "consumer 100",
     f"{RECEIPTS}?consumer=a%00b": "consumer NUL",

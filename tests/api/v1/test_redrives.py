@@ -203,7 +203,7 @@ async def test_removed_endpoints_delivery_cannot_be_redriven(harness: Harness) -
 async def test_dead_letter_list_fields(harness: Harness) -> None:
     endpoint = await harness.create(name="ledger", event_types=["invoice.*"])
     accepted = await dead_letter(harness)
-    unrouted = await harness.post_event("nobody.wants")
+    unrouted = await harness.post_event("unmatched.event")
     newer, older = await harness.pages(DEAD_LETTERS)
     assert (newer["receipt_id"], newer["reason"]) == (unrouted["receipt_id"], "no_route")
     assert (newer["delivery_id"], newer["endpoint_id"], newer["consumer"]) == (None, None, None)
@@ -226,7 +226,7 @@ async def test_dead_letter_list_fields(harness: Harness) -> None:
 async def test_paging_lists_tied_dead_letters_once_during_writes(harness: Harness) -> None:
     await harness.create(name="ledger", event_types=["invoice.*"])
     existing = {event["receipt_id"] for event in await harness.post_batch(120)}
-    existing |= {event["receipt_id"] for event in await harness.post_batch(30, "nobody.wants")}
+    existing |= {event["receipt_id"] for event in await harness.post_batch(30, "unmatched.event")}
     redriven = await harness.post_batch(100)
     await harness.sql("update deliveries set status = 'dead', dead_reason = 'exhausted', dead_at = '2026-11-30T09:00Z'")
     await harness.sql("update receipts set unrouted_at = '2026-11-30T09:00Z' where unrouted_at is not null")
@@ -234,7 +234,7 @@ async def test_paging_lists_tied_dead_letters_once_during_writes(harness: Harnes
     async def between_pages() -> None:
         for _ in range(5):
             await post(harness, f"/v1/receipts/{redriven.pop()['receipt_id']}/redrive")
-        await harness.post_batch(10, "nobody.wants")
+        await harness.post_batch(10, "unmatched.event")
         await harness.post_batch(10)
         await harness.sql(
             "update deliveries set status = 'dead', dead_reason = 'refused', dead_at = now()"
@@ -256,7 +256,7 @@ async def test_paging_lists_tied_dead_letters_once_during_writes(harness: Harnes
         ("reason=permanent_failure", ["permanent_failure"]),
         ("reason=refused", []),
         ("type=invoice.*", ["permanent_failure"]),
-        ("type=nobody.wants", ["no_route"]),
+        ("type=unmatched.event", ["no_route"]),
         ("since=2020-01-01T00:00:00Z&type=*", ["no_route", "permanent_failure"]),
         ("since=2999-01-01T00:00:00Z", []),
         ("consumer=ledger&reason=no_route", []),
@@ -267,7 +267,7 @@ async def test_filter_selects_same_for_list_dry_run_and_discard(
 ) -> None:
     await harness.create(name="ledger", event_types=["invoice.*"])
     await dead_letter(harness)
-    await harness.post_event("nobody.wants")
+    await harness.post_event("unmatched.event")
     assert [letter["reason"] for letter in await harness.pages(f"{DEAD_LETTERS}?{query}")] == reasons
     requested = dict(part.split("=") for part in query.split("&") if part)
     counted = await post(harness, f"{DEAD_LETTERS}/discard", {**requested, "dry_run": True})
@@ -337,7 +337,7 @@ async def test_receipt_and_consumer_select_one_dead_letter(harness: Harness, cal
 async def test_dead_letters_are_grouped_by_consumer_and_reason(harness: Harness) -> None:
     endpoint = await harness.create(name="ledger", event_types=["invoice.*"])
     await dead_letter(harness)
-    await harness.post_event("nobody.wants")
+    await harness.post_event("unmatched.event")
     page = (await harness.get(f"{DEAD_LETTERS}/groups")).json()
     assert [(each["consumer"], each["reason"], each["count"], each["more"]) for each in page["data"]] == [
         (None, "no_route", 1, False),
@@ -358,7 +358,7 @@ async def test_paging_lists_each_group_once(harness: Harness, limit: int) -> Non
         "update deliveries set dead_reason = 'refused'"
         " where receipt_id = (select id from receipts order by id desc limit 1)"
     )
-    await harness.post_event("nobody.wants")
+    await harness.post_event("unmatched.event")
     groups = await harness.pages(f"{DEAD_LETTERS}/groups", limit)
     assert groups.pop(0)["reason"] == "no_route"
     assert sorted((each["consumer"], each["reason"]) for each in groups) == [
@@ -496,9 +496,9 @@ async def test_duplicate_idempotency_header_is_rejected(harness: Harness) -> Non
 @pytest.mark.parametrize(
     "path",
     [
-        f"{DEAD_LETTERS}/discard?dry_run=true&consumer=nobody",
+        f"{DEAD_LETTERS}/discard?dry_run=true&consumer=unknown",
         f"{DEAD_LETTERS}/redrive?dry_run=true",
-        "/v1/receipts/rcp_00000000000070008000000000000000/redrive?consumer=nobody",
+        "/v1/receipts/rcp_00000000000070008000000000000000/redrive?consumer=unknown",
         "/v1/deliveries/00000000-0000-7000-8000-000000000000/redrive?dry_run=true",
     ],
 )
@@ -512,7 +512,7 @@ BAD_FILTERS: list[tuple[object, str | None]] = [
     ({"reason": "boredom"}, "reason"),
     ({"reason": None}, "reason"),
     ({"consumer": None}, "consumer"),
-    ({"consumer": "nobody"}, "consumer"),
+    ({"consumer": "unknown"}, "consumer"),
     ({"consumer": ["a", "b"]}, "consumer"),
     ({"consumer": "a\0b"}, "consumer"),
     ({"consumer": ""}, "consumer"),
@@ -538,7 +538,7 @@ BAD_FILTERS: list[tuple[object, str | None]] = [
 async def test_invalid_filter_is_rejected_without_effect(
     harness: Harness, requested: object, field: str | None, action: str
 ) -> None:
-    await harness.post_event("nobody.wants")
+    await harness.post_event("unmatched.event")
     before = len((await harness.get(f"{DEAD_LETTERS}?limit=100")).json()["data"])
     reply = await post(harness, f"{DEAD_LETTERS}/{action}", requested)
     assert (reply.status, reply.code) == (400, "bad_filter")
@@ -584,7 +584,7 @@ async def test_null_filter_is_rejected(harness: Harness) -> None:
     assert (reply.status, reply.code) == (400, "bad_filter")
 
 
-@pytest.mark.parametrize("query", ["reason=boredom", "reasn=exhausted", "limit=0", "consumer=nobody", "cursor=x"])
+@pytest.mark.parametrize("query", ["reason=boredom", "reasn=exhausted", "limit=0", "consumer=unknown", "cursor=x"])
 async def test_dead_letter_list_validates_filters(harness: Harness, query: str) -> None:
     reply = await harness.get(f"{DEAD_LETTERS}?{query}")
     assert (reply.status, reply.code) == (400, "bad_cursor" if query == "cursor=x" else "bad_filter")

@@ -213,5 +213,5 @@ async def test_strict_mode_can_be_toggled(harness: Harness) -> None:
 async def test_strict_mode_patch_validates_body_and_tenant(harness: Harness) -> None:
     for wrong in ({"strict_schemas": None}, {"strict_schemas": "yes"}, {"strict": True}):
         assert field_errors(await harness.send("PATCH", "/v1/tenants/acct_default", wrong))
-    reply = await harness.send("PATCH", "/v1/tenants/acct_nobody", {"strict_schemas": True})
+    reply = await harness.send("PATCH", "/v1/tenants/acct_missing", {"strict_schemas": True})
     assert (reply.status, reply.code) == (404, "not_found")

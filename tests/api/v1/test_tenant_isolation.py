@@ -230,12 +230,12 @@ async def test_idempotency_keys_are_per_tenant(harness: Harness) -> None:
 @pytest.mark.parametrize("name", sorted(OPERATOR_ONLY))
 async def test_tenant_management_requires_operator(harness: Harness, name: str) -> None:
     tenants = await create_tenants(harness)
-    for tenant in (THEIRS, "acct_default", "acct_nobody"):
+    for tenant in (THEIRS, "acct_default", "acct_missing"):
         reply = await tenants.call(name, OPERATOR_ONLY[name], tenant=tenants.ours, id=tenant)
         assert (reply.status, reply.code) == (403, "scope_missing")
 
 
-@pytest.mark.parametrize("tenant", ["acct_nobody", "nobody", "acct_%00", "%00"])
+@pytest.mark.parametrize("tenant", ["acct_missing", "unknown", "acct_%00", "%00"])
 async def test_unknown_tenant_returns_404(harness: Harness, tenant: str) -> None:
     harness.default_headers.append(bearer((await harness.credentials.key("operator")).secret))
     for method, body in (("DELETE", None), ("PATCH", {"strict_schemas": True})):

@@ -29,8 +29,8 @@ def test_terminal_shows_table(relay: Service, shell: Shell) -> None:
 
 
 def test_empty_list_prints_one_line(relay: Service, shell: Shell) -> None:
-    assert len(run_on_terminal(shell, "audit", "--actor", "key:nobody").splitlines()) == 1
-    assert shell.run_json("audit", "--actor", "key:nobody") == []
+    assert len(run_on_terminal(shell, "audit", "--actor", "key:unknown").splitlines()) == 1
+    assert shell.run_json("audit", "--actor", "key:unknown") == []
 
 
 def test_unknown_action_is_a_usage_error(shell: Shell) -> None:

@@ -80,8 +80,8 @@ def test_source_is_created_rotated_and_removed(admin: Shell) -> None:
 @pytest.mark.parametrize(
     ("arguments", "option"),
     [
-        (("keys", "create", "x", "--scope", "read", "--source", "nobody"), "--source: "),
-        (("keys", "create", "x", "--scope", "read", "--tenant", "acct_nobody"), "--tenant: "),
+        (("keys", "create", "x", "--scope", "read", "--source", "missing-name"), "--source: "),
+        (("keys", "create", "x", "--scope", "read", "--tenant", "acct_missing"), "--tenant: "),
         (("sources", "create", "key:a", "--auth", "hmac"), "NAME: "),
         (("tenants", "create", "x", "--id", "acct_default"), "--id: "),
     ],
@@ -159,8 +159,8 @@ def test_terminal_shows_tables(admin: Shell) -> None:
 
 
 def test_unknown_name_is_reported(admin: Shell) -> None:
-    done = admin.run("keys", "revoke", "nobody", "--yes")
-    assert (done.returncode, "nobody" in only_line(done.stderr)) == (1, True)
+    done = admin.run("keys", "revoke", "missing-name", "--yes")
+    assert (done.returncode, "missing-name" in only_line(done.stderr)) == (1, True)
 
 
 @pytest.mark.parametrize(
@@ -194,13 +194,13 @@ def test_local_key_works_immediately_on_running_relay(secured_relay: tuple[Servi
     assert made["scopes"] == ["admin"]
     again = shell.run("keys", "create", "rescue", "--local")
     assert (again.returncode, "rescue" in again.stderr.decode()) == (1, True)
-    unknown_tenant = shell.run("keys", "create", "--local", "--tenant", "acct_nobody")
-    assert (unknown_tenant.returncode, "acct_nobody" in unknown_tenant.stderr.decode()) == (1, True)
+    unknown_tenant = shell.run("keys", "create", "--local", "--tenant", "acct_missing")
+    assert (unknown_tenant.returncode, "acct_missing" in unknown_tenant.stderr.decode()) == (1, True)
     assert Shell(RELAY_URL=service.url, RELAY_API_KEY=made["secret"]).run("keys", "list").returncode == 0
 
 
 def test_local_key_requires_a_database() -> None:
-    shell = Shell(DATABASE_URL=f"postgresql://nobody@{LOOPBACK}:1/none", RELAY_SECRET_KEYS="A" * 43 + "=")
+    shell = Shell(DATABASE_URL=f"postgresql://unknown@{LOOPBACK}:1/none", RELAY_SECRET_KEYS="A" * 43 + "=")
     done = shell.run("keys", "create", "--local")
     assert done.returncode == 1
     assert "DATABASE_URL" in only_line(done.stderr)

@@ -116,7 +116,7 @@ def test_unknown_receipt_exits_1(shell: Shell) -> None:
 
 
 def test_watching_unrouted_event_suggests_adding_endpoint(shell: Shell) -> None:
-    accepted = shell.run_json("send", "nobody.cares")
+    accepted = shell.run_json("send", "unmatched.event")
     done = shell.run("receipt", accepted["receipt_id"], "--watch")
     assert done.returncode == 1
     assert "relay endpoints add" in only_line(done.stderr)
@@ -195,7 +195,7 @@ def test_empty_redrive_explains_why(relay: Service, shell: Shell) -> None:
     assert redrive_stderr(acked) == f"relay: taker: {skip_reason('delivered')}\n"
     shell.run_json("endpoints", "add", receiver_url(relay, "/ok"), "--name", "bystander", "--type", "why.other")
     assert "bystander" in redrive_stderr(acked, "--consumer", "bystander")
-    assert "why.nobody" in redrive_stderr(shell.run_json("send", "why.nobody")["receipt_id"])
+    assert "why.unmatched" in redrive_stderr(shell.run_json("send", "why.unmatched")["receipt_id"])
 
     shell.run_json("endpoints", "add", receiver_url(relay, "/status/400"), "--name", "left", "--type", "why.removed")
     dead = shell.run_json("send", "why.removed")["receipt_id"]

@@ -14,7 +14,7 @@ async def test_overview_updates_live_and_links_to_dead_letters(visitor: Visitor,
     await wait_until_live(page)
 
     for _ in range(3):
-        tenant.send("nobody.wants.this")
+        tenant.send("unmatched.event")
 
     row = page.locator("#now .inflow li")
     await expect(row.locator(".big")).to_have_text("3")

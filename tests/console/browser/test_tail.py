@@ -60,7 +60,7 @@ async def test_pausing_by_keyboard_holds_rows_until_resumed(visitor: Visitor) ->
 async def test_paused_count_includes_events_without_a_row(visitor: Visitor) -> None:
     page = await open_live(visitor)
     await page.locator("[data-pauses]").click()
-    visitor.relay.call("POST", "/v1/events/batch", [{"type": "nobody.wants", "payload": 1}] * 120)
+    visitor.relay.call("POST", "/v1/events/batch", [{"type": "unmatched.event", "payload": 1}] * 120)
     await expect(page.locator("[data-count]")).to_have_text(re.compile(r"\b120\b"))
 
 
@@ -71,9 +71,9 @@ async def test_a_page_keeps_two_hundred_rows(visitor: Visitor) -> None:
     last = ""
     for _ in range(5):
         visitor.relay.call(
-            "POST", "/v1/events/batch", [{"type": "nobody.wants", "payload": number} for number in range(60)]
+            "POST", "/v1/events/batch", [{"type": "unmatched.event", "payload": number} for number in range(60)]
         )
-        last = visitor.relay.send("nobody.wants.this")
+        last = visitor.relay.send("unmatched.event")
         await expect(page.locator(link("#arrived", last))).to_have_count(1)
     assert before <= 50
     assert await page.locator("#arrived tr").count() == 200

@@ -100,7 +100,7 @@ async def test_confirmation_flags_inactive_endpoints(harness: ConsoleHarness, br
         state,
     )
     page = await get_page(browser)
-    assert page.values("data-held") == [f"ledger:{state}"]
+    assert page.values("data-on-hold") == [f"ledger:{state}"]
 
 
 async def test_confirmation_flags_paused_endpoint_beyond_group_limit(harness: ConsoleHarness) -> None:
@@ -110,8 +110,8 @@ async def test_confirmation_flags_paused_endpoint_beyond_group_limit(harness: Co
         "update endpoints set name = 'mailer', status = 'paused'"
         " where id = (select id from endpoints order by id desc limit 1)"
     )
-    assert (await get_page(browser, consumer="mailer")).values("data-held") == ["mailer:paused"]
-    assert (await get_page(browser)).texts("data-also-held") == ["mailer"]
+    assert (await get_page(browser, consumer="mailer")).values("data-on-hold") == ["mailer:paused"]
+    assert (await get_page(browser)).texts("data-also-on-hold") == ["mailer"]
 
 
 async def test_confirmation_explains_what_cannot_be_redriven(harness: ConsoleHarness, browser: Browser) -> None:
@@ -136,7 +136,7 @@ async def test_remainder_for_type_filter_is_counted_only_below_limit(
 
 
 async def test_no_button_when_nothing_can_be_redriven(harness: ConsoleHarness, browser: Browser) -> None:
-    await harness.relay.post_event("nobody.wants")
+    await harness.relay.post_event("unmatched.event")
     page = await get_page(browser)
     assert page.values("data-counted") == ["0"]
     assert not can_continue(page)
@@ -297,7 +297,7 @@ async def test_redrive_does_not_affect_other_tenants(harness: ConsoleHarness, br
         {"as_of": ""},
         {"as_of": "soon"},
         {"cursor": "nonsense"},
-        {"consumer": "nobody"},
+        {"consumer": "unknown"},
         {"reason": HOSTILE},
     ],
 )

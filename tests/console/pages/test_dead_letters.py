@@ -42,7 +42,7 @@ def groups(page: Page) -> list[str]:
 async def test_dead_letters_are_grouped_by_consumer_and_reason_newest_first(
     harness: ConsoleHarness, browser: Browser
 ) -> None:
-    await harness.relay.post_event("nobody.wants")
+    await harness.relay.post_event("unmatched.event")
     for name in ("ledger", "mailer"):
         await harness.relay.create(name=name, event_types=["invoice.*"])
     await harness.relay.post_batch(3)
@@ -95,14 +95,14 @@ async def test_reused_endpoint_name_forms_one_group(harness: ConsoleHarness, bro
 
 
 async def test_each_filter_selects_matching_dead_letters(harness: ConsoleHarness, browser: Browser) -> None:
-    one = (await harness.relay.post_event("nobody.wants"))["receipt_id"]
+    one = (await harness.relay.post_event("unmatched.event"))["receipt_id"]
     await harness.relay.create(name="ledger", event_types=["invoice.*"])
     other = (await harness.relay.post_event("invoice.paid"))["receipt_id"]
     await dead_letter_pending(harness)
     assert listed(await browser.get(PATH)) == [other, one]
     assert listed(await get_page(browser, consumer="ledger")) == [other]
     assert listed(await get_page(browser, reason="no_route")) == [one]
-    assert listed(await get_page(browser, type="nobody.*")) == [one]
+    assert listed(await get_page(browser, type="unmatched.*")) == [one]
     assert listed(await get_page(browser, since="2020-01-01")) == [other, one]
     assert listed(await get_page(browser, until="2020-01-01 00:00")) == []
     assert listed(await get_page(browser, receipt_id=one)) == [one]
@@ -136,7 +136,7 @@ async def test_pagination_works_in_both_directions(harness: ConsoleHarness, brow
         ("since", "soon"),
         ("until", "99"),
         ("type", "a..b"),
-        ("consumer", "nobody"),
+        ("consumer", "unknown"),
         ("reason", "x"),
         ("receipt_id", "y"),
     ],

@@ -63,7 +63,7 @@ async def test_empty_list_shows_placeholder(browser: Browser) -> None:
 
 
 async def test_each_event_state_has_its_own_label(harness: ConsoleHarness, browser: Browser) -> None:
-    await harness.relay.post_event("nobody.wants")
+    await harness.relay.post_event("unmatched.event")
     await harness.relay.create(name="ledger", event_types=["invoice.*"])
     for move, outcome, reason in [
         (DeliveryTransition.ACK, OutcomeClass.SUCCESS, None),
@@ -119,7 +119,7 @@ async def test_pagination_is_stable_in_both_directions(harness: ConsoleHarness, 
         ("since", "yesterday", "2026-"),
         ("until", "0000-13-99", ""),
         ("type", "a..b", "*"),
-        ("consumer", "nobody", "nobody"),
+        ("consumer", "missing-name", "missing-name"),
         ("state", "ajar", "closed"),
         ("consumer", "a\0b", "NUL"),
     ],

@@ -142,7 +142,7 @@ async def test_blocked_delivery_names_the_limit(
     await harness.relay.sql(f"update endpoint_state set {blocking_sql}")  # noqa: S608 - the SQL is a test constant
     page = await browser.get(path(accepted))
     assert limit in why(page)
-    assert 'class="stretch gate"' in diagram(page)
+    assert 'class="stretch blocked"' in diagram(page)
 
 
 async def test_paused_delivery_links_to_endpoint(harness: ConsoleHarness, browser: Browser) -> None:
@@ -165,8 +165,8 @@ async def test_dead_letter_explanation_names_redrive_button(harness: ConsoleHarn
 
 
 async def test_unrouted_event_stops_at_b3(harness: ConsoleHarness, browser: Browser) -> None:
-    page = await browser.get(path(await harness.relay.post_event("nobody.wants")))
-    assert "nobody.wants" in why(page)
+    page = await browser.get(path(await harness.relay.post_event("unmatched.event")))
+    assert "unmatched.event" in why(page)
     assert 'class="station stopped"' in diagram(page)
     assert "no_route" in diagram(page)
 
@@ -259,7 +259,7 @@ async def test_discard_is_previewed_then_applied(harness: ConsoleHarness, browse
 
 
 async def test_discarding_unrouted_event_closes_receipt(harness: ConsoleHarness, browser: Browser) -> None:
-    accepted = await harness.relay.post_event("nobody.wants")
+    accepted = await harness.relay.post_event("unmatched.event")
     preview = await browser.get(f"{path(accepted)}/discard")
     assert "closed_incomplete" in why(preview)
     done = await browser.post(f"{path(accepted)}/discard", {"once": "a", "until": until(preview)})

@@ -130,7 +130,7 @@ async def test_first_key_ends_anonymous_access(browser: Browser) -> None:
         ({"scopes": "read"}, 'id="key-name-error"'),
         ({"name": "x"}, 'id="key-scopes-error"'),
         ({"name": "ada", "scopes": "read"}, 'id="key-name-error"'),
-        ({"name": "x", "scopes": "read", "source": "nobody"}, 'id="key-source-error"'),
+        ({"name": "x", "scopes": "read", "source": "unknown"}, 'id="key-source-error"'),
     ],
 )
 async def test_invalid_key_form_shows_field_error_and_keeps_input(
@@ -372,7 +372,7 @@ async def test_live_updates_end_after_tenant_switch(harness: ConsoleHarness, ope
     assert (page.status, page.location) == (303, "/console/tail?type=a.b")
 
 
-@pytest.mark.parametrize("tenant", ["acct_nobody", HOSTILE])
+@pytest.mark.parametrize("tenant", ["acct_missing", HOSTILE])
 async def test_cannot_switch_to_unknown_tenant(
     harness: ConsoleHarness, operator: IssuedCredential, tenant: str
 ) -> None:
@@ -435,7 +435,7 @@ async def test_audit_log_shows_actor_action_and_escaped_subject(
     ("fields", "count"),
     [
         ({"actor": "key:ada"}, 2),
-        ({"actor": "key:nobody"}, 0),
+        ({"actor": "key:unknown"}, 0),
         ({"action": "key.create"}, 1),
         ({"action": "schema.put"}, 1),
         ({"subject": "a.b/v1"}, 1),

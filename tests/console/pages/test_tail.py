@@ -220,9 +220,9 @@ async def test_filtered_stream_sends_only_matching_events(harness: ConsoleHarnes
 
 
 async def test_invalid_filter_shows_field_error(browser: Browser) -> None:
-    page = await browser.get(f"{PATH}?consumer=nobody")
+    page = await browser.get(f"{PATH}?consumer=missing-name")
     assert page.status == 400
-    assert "nobody" in page.texts('id="consumer-error"')[0]
+    assert "missing-name" in page.texts('id="consumer-error"')[0]
     assert _LIVE.search(page.markup) is None
 
 

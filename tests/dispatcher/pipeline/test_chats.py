@@ -354,7 +354,7 @@ async def test_token_is_never_stored_or_logged(
         configure_chat(receiver, f"{CONTROL[url]}?error={'unauthorized' if url == GROUP else 'invalid_token'}")
     token = secret.rpartition(":")[2]
     async with harness.dispatching(platforms=where, policy=policy):
-        await harness.event(endpoint, payload=b'{"says":"the services answer with what they took"}')
+        await harness.event(endpoint, payload=b'{"says":"the services echo the message"}')
         await harness.until(lambda: bool(closed(harness) or harness.emitted(DeadLettered)))
     stored_rows = [str(row) for table in await _tables(harness) for row in await _rows(harness, table)]
     assert len(stored_rows) > 10

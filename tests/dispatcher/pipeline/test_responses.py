@@ -27,7 +27,7 @@ from tests.net.certificate_authority import CertificateAuthority
 from tests.support.dispatching import DEADLINE, LONG_TIMEOUTS, DispatchHarness
 from tests.support.manual_receiver import ManualReceiver
 from tests.support.receiver import Receiver
-from tests.support.scripted_dns import Answer, NoResponse, NxDomain, Records, ScriptedDns, ServFail
+from tests.support.scripted_dns import DnsResponse, NoResponse, NxDomain, Records, ScriptedDns, ServFail
 from tests.support.scripted_server import OK, Peer, Script, ScriptedServer, responding
 from tests.support.variants import slow_after
 
@@ -186,7 +186,7 @@ async def test_repeated_negative_retry_after_uses_backoff(harness: DispatchHarne
     assert attempts[2].at - attempts[1].at >= timedelta(seconds=0.4)
 
 
-DNS_FAILURES: dict[str, Answer] = {
+DNS_FAILURES: dict[str, DnsResponse] = {
     "servfail.test": ServFail(),
     "nxdomain.test": NxDomain(),
     "empty.test": Records([]),
@@ -195,7 +195,7 @@ DNS_FAILURES: dict[str, Answer] = {
 LOOPBACK_RECORD = Records(["127.0.0.1"], ttl=60)
 
 
-def zone(name: str, _query_count: int) -> Answer:
+def zone(name: str, _query_count: int) -> DnsResponse:
     return DNS_FAILURES.get(name, LOOPBACK_RECORD)
 
 

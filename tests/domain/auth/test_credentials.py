@@ -99,10 +99,10 @@ MISSING = AuthFailure(AuthFailureReason.MISSING)
     ("presented", "expected"),
     [
         (NO_CREDENTIALS, MISSING),
-        (PresentedCredentials(subjects=("somebody",)), INVALID),
-        (with_bearer("nobody's"), INVALID),
+        (PresentedCredentials(subjects=("unknown",)), INVALID),
+        (with_bearer("unknown-token"), INVALID),
         (with_bearer("old"), INVALID),  # A signing secret is not a bearer token.
-        (PresentedCredentials(signed=("nobody", NEW)), UNSIGNED),
+        (PresentedCredentials(signed=("unknown", NEW)), UNSIGNED),
         (PresentedCredentials(signed=("billing", UUID(int=9))), UNSIGNED),
         (with_bearer("of_another", signed=SIGNED), INVALID),
         (with_bearer("of_none", signed=SIGNED), INVALID),
@@ -153,7 +153,7 @@ OTHER_SOURCE = Source(B, "theirs", frozenset({Proof.MTLS}), "theirs.example.com"
 
 
 @pytest.mark.parametrize("auth", [{Proof.MTLS}, {Proof.MTLS, Proof.HMAC}, {Proof.MTLS, Proof.BEARER}])
-@pytest.mark.parametrize("subjects", [("nobodys",), ("theirs.example.com",), ("nobodys", "theirs.example.com")])
+@pytest.mark.parametrize("subjects", [("unknown",), ("theirs.example.com",), ("unknown", "theirs.example.com")])
 def test_wrong_certificate_is_rejected_despite_other_credentials(auth: set[Proof], subjects: tuple[str, ...]) -> None:
     presented = PresentedCredentials(
         hash_secret("k") if Proof.BEARER in auth else None, SIGNED if Proof.HMAC in auth else None, subjects
@@ -208,7 +208,7 @@ def test_set_without_keys_or_sources_is_empty() -> None:
 def test_source_is_found_by_name() -> None:
     billing = source(Proof.HMAC)
     assert credential_set(billing).source("billing") is billing
-    assert credential_set(billing).source("nobody") is None
+    assert credential_set(billing).source("unknown") is None
 
 
 @given(st.binary(min_size=32, max_size=32), st.binary(min_size=32, max_size=32))
@@ -232,7 +232,7 @@ def test_different_secrets_have_different_hashes(one: str, other: str) -> None:
     st.builds(
         PresentedCredentials,
         st.none() | st.sampled_from([hash_secret(secret) for secret in ("k", "b", "new", "old", "wrong")]),
-        st.none() | st.tuples(st.sampled_from(["billing", "other", "nobody"]), st.sampled_from([NEW, OLD])),
+        st.none() | st.tuples(st.sampled_from(["billing", "other", "unknown"]), st.sampled_from([NEW, OLD])),
         st.lists(st.sampled_from([SUBJECT, "CN=other"]), max_size=2).map(tuple),
     ),
     st.sampled_from(AUTH_COMBINATIONS),

@@ -87,7 +87,7 @@ def forgeries(
         (body, signature_headers("signer", credentials["over"].secret, body)),
         (body, signature_headers("signer", credentials["theirs"].secret, body)),
         (body, signature_headers("theirs", credentials["hmac"].secret, body)),
-        (body, signature_headers("nobody", credentials["hmac"].secret, body)),
+        (body, signature_headers("unknown", credentials["hmac"].secret, body)),
         (body, signature_headers("signer", credentials["hmac"].secret, body, at=now - rng.randrange(310, 10**6))),
         (body, signature_headers("signer", credentials["hmac"].secret, body, at=now + rng.randrange(310, 10**6))),
         (body[: rng.randrange(len(body))], valid),

@@ -184,7 +184,7 @@ async def test_rejections_are_counted_by_reason(harness: Harness) -> None:
     await create_admin_key(harness)
     source, reader = await harness.credentials.source("hmac"), await harness.credentials.key("read")
     await harness.post()
-    await harness.post(event(), bearer("nobody's"))
+    await harness.post(event(), bearer("unknown-token"))
     await post_signed(harness, source, event(), secret="wrong" * 8)
     await harness.post(event(), bearer(reader.secret))
     assert [each.reason for each in harness.recorder.events if isinstance(each, RequestRefused)] == [
@@ -453,7 +453,7 @@ async def test_source_with_two_methods_requires_both(harness: Harness) -> None:
     for headers in ([bearer(key.secret)], signature, []):
         assert status_and_code(await harness.post(body, *headers)) == (401, "credential_missing")
     other = await harness.credentials.key("ingest")
-    for secret in (source.secret, other.secret, "nobody's"):
+    for secret in (source.secret, other.secret, "unknown-token"):
         assert status_and_code(await harness.post(body, bearer(secret), *signature)) == (401, "credential_invalid")
     assert await harness.stored_nothing()
     assert (await harness.post(body, bearer(key.secret), *signature)).status == 202
@@ -483,7 +483,7 @@ async def test_only_operator_can_send_for_another_tenant(harness: Harness) -> No
     assert (await harness.post(event(), bearer(operator.secret), for_b)).status == 202
     assert (await harness.post(event(), bearer(admin.secret), ("Relay-Tenant", A))).status == 202
     assert status_and_code(await harness.post(event(), bearer(admin.secret), for_b)) == (403, "scope_missing")
-    unknown_tenant = ("Relay-Tenant", "acct_nobody")
+    unknown_tenant = ("Relay-Tenant", "acct_missing")
     assert status_and_code(await harness.post(event(), bearer(operator.secret), unknown_tenant)) == (
         403,
         "scope_missing",
@@ -545,7 +545,7 @@ async def test_malformed_bearer_token_is_invalid(harness: Harness) -> None:
         "Bearer a, Bearer b",
         "bearer é",
         "Bearer " + "x" * 10_000,
-        "Bearer nobody's",
+        "Bearer unknown-token",
     ]
     for header in headers:
         reply = await harness.post(event(), ("Authorization", header))
@@ -566,7 +566,7 @@ async def test_unknown_source_and_bad_signature_get_same_error(harness: Harness)
     await create_admin_key(harness)
     source = await harness.credentials.source("hmac")
     by_bearer = await harness.credentials.source("bearer")
-    unknown = IssuedCredential(source.id, "nobody", "x" * 48)
+    unknown = IssuedCredential(source.id, "unknown", "x" * 48)
     replies = [await post_signed(harness, signer, event(), secret="y" * 48) for signer in (source, by_bearer, unknown)]
     assert len({reply.body for reply in replies}) == 1
     assert status_and_code(replies[0]) == (401, "signature_invalid")
@@ -576,7 +576,7 @@ async def test_database_outage_returns_503(harness: Harness) -> None:
     key = await create_admin_key(harness)
     assert (await harness.post(event(), bearer(key.secret))).status == 202
     await harness.database.close()
-    assert status_and_code(await harness.post(event(), bearer("nobody"))) == (503, "database_unavailable")
+    assert status_and_code(await harness.post(event(), bearer("unknown"))) == (503, "database_unavailable")
 
 
 async def test_flood_of_bad_keys_causes_few_queries(harness: Harness) -> None:

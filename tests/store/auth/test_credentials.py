@@ -126,7 +126,7 @@ async def test_rejected_change_keeps_credentials_version(admin: CredentialFactor
         (NoSuchTenant, admin.issuer.remove_tenant(OTHER, credentials_version=version)),
         (TenantInUse, admin.issuer.remove_tenant(TENANT, credentials_version=version)),
         (NameTaken, admin.key("admin", name=key.name)),
-        (NoSuchSource, admin.key("ingest", source="nobody")),
+        (NoSuchSource, admin.key("ingest", source="unknown")),
     ):
         with pytest.raises(kind):
             await change

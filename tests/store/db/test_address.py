@@ -88,7 +88,7 @@ async def test_canceled_connect_leaves_no_tasks(shared_dsn: str, silent_server: 
 async def test_login_error_takes_precedence_over_unreachable_host(shared_dsn: str, tmp_path: Path) -> None:
     address = with_hosts(shared_dsn, str(tmp_path), "-")
     parts = urlsplit(address)
-    wrong = urlunsplit(parts._replace(netloc=f"nobody:wrong@{parts.netloc.rpartition('@')[2]}"))
+    wrong = urlunsplit(parts._replace(netloc=f"unknown:wrong@{parts.netloc.rpartition('@')[2]}"))
     with pytest.raises(LoginRejected):
         await Database.connect(wrong, name="relay-tests", size=1)
     with pytest.raises(StoreUnavailable):

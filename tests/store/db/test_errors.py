@@ -41,7 +41,7 @@ LOOP_TURNS = 20
 """After this many event loop iterations, data written to a local socket has been read by its peer."""
 SHUTDOWN_FIELDS = b"SFATAL\0VFATAL\0C57P01\0Mterminating connection due to administrator command\0\0"
 SHUTDOWN_MESSAGE = b"E" + (len(SHUTDOWN_FIELDS) + 4).to_bytes(4, "big") + SHUTDOWN_FIELDS
-NO_SERVER = "postgresql://nobody@127.0.0.1:1/none"
+NO_SERVER = "postgresql://unknown@127.0.0.1:1/none"
 
 
 @pytest.fixture

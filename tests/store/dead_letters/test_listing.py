@@ -309,8 +309,8 @@ async def test_groups_exclude_discarded_and_redriven(harness: Harness, store: De
 
 
 async def test_unknown_endpoint_name_is_rejected(store: DeadLetters) -> None:
-    with pytest.raises(UnknownConsumer, match="nobody"):
-        await store.list(TENANT, DeadLetterFilter(consumer="nobody"), limit=5)
+    with pytest.raises(UnknownConsumer, match="missing-name"):
+        await store.list(TENANT, DeadLetterFilter(consumer="missing-name"), limit=5)
 
 
 async def test_cursor_before_oldest_returns_empty_page(harness: Harness, store: DeadLetters) -> None:

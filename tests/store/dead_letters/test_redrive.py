@@ -215,7 +215,7 @@ async def test_unknown_or_other_tenants_targets_are_not_found(harness: Harness, 
     for tenant, each in ((TENANT, new_id()), (OTHER, delivery)):
         assert await redrive_delivery(redrives, each, tenant=tenant) is None
     with pytest.raises(UnknownConsumer):
-        await redrive_receipt(redrives, receipt, consumer="nobody")
+        await redrive_receipt(redrives, receipt, consumer="unknown")
     assert await harness.statuses() == {"dead": 1}
 
 

@@ -46,7 +46,7 @@ async def test_only_effective_changes_make_snapshots_stale(harness: Harness, sch
     versions = [await harness.versions()]
     await schemas.put(TENANT, PAID, b"true")
     await schemas.set_strict(TENANT, strict=False)
-    await schemas.set_strict("acct_nobody", strict=True)
+    await schemas.set_strict("acct_missing", strict=True)
     versions.append(await harness.versions())
     await schemas.set_strict(TENANT, strict=True)
     versions.append(await harness.versions())

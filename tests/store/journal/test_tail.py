@@ -142,7 +142,7 @@ async def test_entry_has_type_source_and_size(harness: Harness, tail: JournalTai
 
 
 async def test_unknown_tenant_has_no_tail(tail: JournalTail) -> None:
-    assert await tail.follow("acct_nobody", 0, from_day=FROM_DAY) is None
+    assert await tail.follow("acct_missing", 0, from_day=FROM_DAY) is None
 
 
 async def test_entries_show_whether_they_match_endpoint(harness: Harness, tail: JournalTail) -> None:
@@ -173,7 +173,7 @@ async def test_following_journal_reads_no_deliveries(harness: Harness) -> None:
 async def test_status_of_closed_receipt_reads_no_deliveries(harness: Harness) -> None:
     closed = await harness.enqueue(3, *await harness.add_endpoints(5))
     await harness.record(*map(attempt, (await harness.claim()).deliveries))
-    assert await rows_read(harness, "deliveries", "sum_up_receipts", TENANT, closed) == 0
+    assert await rows_read(harness, "deliveries", "summarize_receipts", TENANT, closed) == 0
 
 
 @own_database
@@ -181,4 +181,4 @@ async def test_status_reads_only_one_failing_endpoint(harness: Harness) -> None:
     open_receipts = await harness.enqueue(1, *await harness.add_endpoints(5))
     claimed = (await harness.claim()).deliveries
     await harness.record(*(attempt(each, DeliveryTransition.RETRY, reason="http_5xx") for each in claimed))
-    assert await rows_read(harness, "endpoints", "sum_up_receipts", TENANT, open_receipts) == 1
+    assert await rows_read(harness, "endpoints", "summarize_receipts", TENANT, open_receipts) == 1

@@ -140,7 +140,7 @@ async def test_ack_of_unknown_delivery_returns_none(harness: Harness, acks: AckS
         AckRequest(TENANT, new_id(), claimed.id),
         AckRequest("acct_other", claimed.receipt_id, claimed.id),
         AckRequest("acct_other", claimed.receipt_id, consumer="consumer-0"),
-        AckRequest(TENANT, claimed.receipt_id, consumer="nobody"),
+        AckRequest(TENANT, claimed.receipt_id, consumer="unknown"),
     ]
     assert await acks.acknowledge(calls) == [None] * 5
     assert (await harness.delivery(claimed.id))["acked_at"] is None

@@ -38,7 +38,7 @@ class WakeupCounter:
 @asynccontextmanager
 async def listening(dsn: str, counter: WakeupCounter) -> AsyncIterator[asyncio.Task[None]]:
     """Start a listener and wait for the initial wakeup that shows it is listening."""
-    task = asyncio.create_task(WakeupListener(dsn, name="ear").listen(counter))
+    task = asyncio.create_task(WakeupListener(dsn, name="listener").listen(counter))
     await counter.wait_for(1)
     try:
         yield task
@@ -65,13 +65,15 @@ async def test_wakeup_reaches_every_listener(harness: Harness, database_dsn: str
 async def test_listener_detects_silently_dead_connection(database_dsn: str) -> None:
     async with FaultyProxy(database_dsn) as link, asyncio.timeout(TIMEOUT_SECONDS):
         with pytest.raises(StoreUnavailable):
-            await WakeupListener(link.dsn, name="ear", quiet_seconds=0.05, ping_timeout_seconds=0.3).listen(link.freeze)
+            await WakeupListener(link.dsn, name="listener", quiet_seconds=0.05, ping_timeout_seconds=0.3).listen(
+                link.freeze
+            )
 
 
 async def test_idle_connection_reports_keepalives(database_dsn: str) -> None:
     woken, keepalives = WakeupCounter(), WakeupCounter()
     task = asyncio.create_task(
-        WakeupListener(database_dsn, name="ear", quiet_seconds=0.05, ping_timeout_seconds=TIMEOUT_SECONDS).listen(
+        WakeupListener(database_dsn, name="listener", quiet_seconds=0.05, ping_timeout_seconds=TIMEOUT_SECONDS).listen(
             woken, keepalives
         )
     )
@@ -83,7 +85,7 @@ async def test_idle_connection_reports_keepalives(database_dsn: str) -> None:
 
 async def test_lost_connection_raises(harness: Harness, database_dsn: str) -> None:
     async with listening(database_dsn, WakeupCounter()) as task:
-        await harness.sql("select pg_terminate_backend(pid) from pg_stat_activity where application_name = 'ear'")
+        await harness.sql("select pg_terminate_backend(pid) from pg_stat_activity where application_name = 'listener'")
         with pytest.raises(StoreUnavailable):
             async with asyncio.timeout(TIMEOUT_SECONDS):
                 await task
@@ -91,13 +93,13 @@ async def test_lost_connection_raises(harness: Harness, database_dsn: str) -> No
 
 async def test_listener_raises_if_server_is_unreachable() -> None:
     with pytest.raises(StoreUnavailable):
-        await WakeupListener("postgresql://nobody@127.0.0.1:1/none", name="ear").listen(WakeupCounter())
+        await WakeupListener("postgresql://unknown@127.0.0.1:1/none", name="listener").listen(WakeupCounter())
 
 
 async def test_canceled_listener_closes_its_connection(harness: Harness, database_dsn: str) -> None:
     async with listening(database_dsn, WakeupCounter()):
         pass
-    count_sessions = "select count(*) from pg_stat_activity where application_name = 'ear'"
+    count_sessions = "select count(*) from pg_stat_activity where application_name = 'listener'"
     async with asyncio.timeout(TIMEOUT_SECONDS):
         while await harness.value(count_sessions):
             pass

@@ -15,7 +15,7 @@ const LIBRARIES = {
   },
   async stripe() {
     const { default: Stripe } = await import("stripe");
-    const { signature } = new Stripe("sk_test_of_nobody").webhooks;
+    const { signature } = new Stripe("sk_test_unused").webhooks;
     return (body, headers, secrets) =>
       anyOf(secrets, (secret) => signature.verifyHeader(body, headers["stripe-signature"], secret, FRESH_SECONDS));
   },

@@ -52,7 +52,7 @@ BATCH = Knob("claim_batch", "`RELAY_CLAIM_BATCH`", (50, 300, 600))
 POOL = Knob("pool", "`RELAY_DATABASE_POOL`", (9, 16))
 PLAN = SweepPlan(knobs=(BATCH, POOL), events=100, rates=(500.0,), loads=((1, 1),))
 QUIET = replace(this_machine("18.6"), cores=2, busy=0.5)
-PAGE = "# Page\n\n<!-- sweep: made by nobody -->\n\nold\n\n<!-- sweep: end -->\n\nmore\n"
+PAGE = "# Page\n\n<!-- sweep: made by a test -->\n\nold\n\n<!-- sweep: end -->\n\nmore\n"
 
 
 def drained(rate: float) -> DrainMeasurement:

@@ -200,7 +200,7 @@ async def test_client_without_certificate_is_served(site: TlsGateway) -> None:
     async with await site.connect(None) as wire:
         assert (await wire.exchange(request("GET", "/healthz"))).status == 200
         assert (await wire.exchange(request("GET", "/metrics"))).status == 200
-        wrong_source = await wire.exchange(event_request(*signature_headers("nobody", hmac.secret, BODY)))
+        wrong_source = await wire.exchange(event_request(*signature_headers("unknown", hmac.secret, BODY)))
         assert status_and_code(wrong_source) == (401, "signature_invalid")
 
 
