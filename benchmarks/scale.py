@@ -73,10 +73,10 @@ select gen_random_uuid(), m.id, 'own', '{admin}', sha256(convert_to(m.id, 'UTF8'
 _PERIODIC_QUERIES: tuple[tuple[str, str, tuple[object, ...]], ...] = (
     ("measure_queue", "queue gauges, every 5 s", (1800.0, 259_200.0, 300.0)),
     ("measure_lateness", "queue lag, every 5 s and per /readyz", (FIRST_ENDPOINT, LAG_SCAN_SIZE)),
-    ("bury_removed", "the reaper, every 5 s", (500,)),
+    ("dead_letter_removed", "the reaper, every 5 s", (500,)),
     ("next_due", "next due time", ([], [], [], 4, True, 256)),
     ("list_endpoints", "a page of 50 endpoints", ("acct_1", uuid.UUID(int=(1 << 128) - 1), 51, None)),
-    ("let_go_of_endpoint_secrets", "expired secrets, every hour", (200, 3600.0)),
+    ("detach_endpoint_secrets", "expired secrets, every hour", (200, 3600.0)),
 )
 
 

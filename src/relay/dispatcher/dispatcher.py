@@ -6,6 +6,7 @@ The dispatcher tries to release all its leases before `run` returns.
 from __future__ import annotations
 
 import asyncio
+import contextlib
 from collections.abc import Callable, Coroutine, Sequence
 from dataclasses import dataclass, field
 from typing import Any
@@ -191,8 +192,8 @@ class Dispatcher:
         An unexpected exception from closing the broker is also raised, after the drain.
         """
         await self._sender.start()
-        background = asyncio.create_task(self._supervise(self._background))
-        claiming = asyncio.create_task(self._supervise(self._claim_loops()))
+        background = asyncio.create_task(supervise(self._background, runtime=self._runtime, emit=self._emit))
+        claiming = asyncio.create_task(supervise(self._claim_loops(), runtime=self._runtime, emit=self._emit))
         stopping = asyncio.create_task(stop.wait())
         self._emit(ProcessStarted(Process.DISPATCHER, self._address))
         try:
@@ -245,7 +246,6 @@ class Dispatcher:
         await self._stores.wakeups.listen(self._on_wakeup, self._on_listener_alive)
 
     def _on_wakeup(self) -> None:
-        """Wake the claimer when a database notification arrives or the listener connects."""
         self._wakeup.notify()
         self._on_listener_alive()
 
@@ -253,7 +253,7 @@ class Dispatcher:
         self._emit(LoopSucceeded(Loop.WAKEUPS))
 
     def _claim_loops(self) -> dict[Loop, LoopBody]:
-        """Return the loops that stop first at shutdown."""
+        """Return the loops that acquire new deliveries. At shutdown, they stop before the other loops."""
         if self._broker_loops is None:
             return {Loop.CLAIMER: self._claimer.run, Loop.WAKEUPS: self._listen}
         return {
@@ -261,9 +261,6 @@ class Dispatcher:
             Loop.PUBLISHER: self._broker_loops.publisher.run,
             Loop.WAKEUPS: self._listen,
         }
-
-    async def _supervise(self, loops: dict[Loop, LoopBody]) -> None:
-        await supervise(loops, runtime=self._runtime, emit=self._emit)
 
     async def _close_broker(self) -> None:
         if self._broker_loops is not None:
@@ -345,7 +342,7 @@ class Dispatcher:
             emit=emit,
         )
         reaper = Reaper(queue=self._stores.queue, wakeup=self._wakeup, runtime=runtime, emit=emit)
-        condenser = StatsRollup(
+        rollup = StatsRollup(
             days=self._stores.signal_days, runtime=runtime, emit=emit, days_every_seconds=self._config.condense_seconds
         )
         return {
@@ -356,7 +353,7 @@ class Dispatcher:
             Loop.MAINTAINER: maintainer.run,
             Loop.PRUNER: pruner.run,
             Loop.REPORTER: reporter.run,
-            Loop.CONDENSER: condenser.run,
+            Loop.CONDENSER: rollup.run,
         }
 
 
@@ -366,8 +363,6 @@ async def _cancel_and_wait(task: asyncio.Task[Any]) -> None:
 
 
 async def _wait_up_to(seconds: float, coroutine: Coroutine[None, None, None]) -> None:
-    try:
+    with contextlib.suppress(TimeoutError):
         async with asyncio.timeout(seconds):
             await coroutine
-    except TimeoutError:
-        return

@@ -62,21 +62,17 @@ async def _run_with_restarts(loop: Loop, body: LoopBody, runtime: Runtime, emit:
             error = await _run_until_error(loop, body)
             if runtime.monotonic() - started >= STABLE_SECONDS:
                 delay = MIN_RESTART_SECONDS
-            emit(_failure_event(loop, error, delay))
+            if isinstance(error, StoreUnavailable):
+                emit(LoopHeldUp(loop, str(error), delay))
+            else:
+                emit(LoopCrashed(loop, error, delay))
             await runtime.sleep(delay)
             delay = min(delay * 2, MAX_RESTART_SECONDS)
     finally:
         emit(LoopStopped(loop))
 
 
-def _failure_event(loop: Loop, error: Exception, delay: float) -> LoopHeldUp | LoopCrashed:
-    return (
-        LoopHeldUp(loop, str(error), delay) if isinstance(error, StoreUnavailable) else LoopCrashed(loop, error, delay)
-    )
-
-
 async def _run_until_error(loop: Loop, body: LoopBody) -> Exception:
-    """Run the loop until it fails, and return the exception."""
     try:
         await body()
     except Exception as error:  # noqa: BLE001 - the supervisor restarts a loop after any exception

@@ -37,9 +37,10 @@ LARGE_TABLES = ("deliveries", "journal", "receipts", "delivery_attempts", "idemp
 DATABASE = "relay_plans"
 
 # Plans do not show the constraint that an insert relies on, or the statements inside a function.
-UNIQUE_ONLY = {"insert_endpoint", "insert_secret", "owe_anew", "claim_request_key", "keep_verification"} | {
+UNIQUE_ONLY = {"insert_endpoint", "insert_secret", "claim_request_key", "keep_verification"} | {
     "insert_key", "insert_source", "insert_tenant", "claim_signed_requests", "insert_audit_entry",
     "add_commits", "add_acks", "add_up_dead_letters", "keep_oldest_open", "keep_commit_day",
+    "insert_routed_deliveries",
 }  # fmt: skip
 CALLS = {"append_events", "record_outcomes", "void_events", "ack_deliveries", "ensure_partitions"} | {
     "expire_dead_letters", "prune_journal_day", "sweep_pruned_day", "group_dead_letters", "group_unrouted",
@@ -55,12 +56,12 @@ WHOLE_TABLES = {
     "count_present",
     "read_credentials",
     "bump_schemas",
-    "load_catalogue",
+    "load_catalog",
     "bump_credentials",
 }
 
 # These count all pending and in-flight rows by scanning the smallest index.
-COUNTS = {"count_owed", "measure_queue"}
+COUNTS = {"count_backlog", "measure_queue"}
 
 # These values make partition pruning keep one day. With null, it would keep none.
 SAMPLES = {

@@ -23,11 +23,11 @@ UNFENCED_WRITES = {
     "claim_due": "is the claim",
     "append_events": "creates the deliveries",
     "void_events": "cancels unsent deliveries and their leases",
-    "bury_removed": "changes only pending deliveries",
+    "dead_letter_removed": "changes only pending deliveries",
     "ack_deliveries": "applies regardless of the lease: it ends the lease and keeps the token",
     "reconcile": "changes only received deliveries, which have no lease",
     "redrive_deliveries": "skips leased deliveries",
-    "owe_anew": "creates deliveries for unrouted events",
+    "insert_routed_deliveries": "creates deliveries for unrouted events",
     "discard_deliveries": "changes only dead deliveries",
     "expire_dead_letters": "changes only dead deliveries",
     "sweep_pruned_day": "skips outstanding deliveries",
@@ -103,14 +103,14 @@ def test_user_facing_statements_filter_by_tenant() -> None:
         "is_open",
         "is_shared",
         "bump_schemas",
-        "moment_of_change",
+        "transaction_cutoff",
     }
     tenant_management = {"insert_tenant", "list_tenants", "remove_tenant", "has_tenant", "set_strict_schemas"}
     tenant_management |= {"lock_tenant", "hold_tenant"}
     tenant_passed_to_function = {"group_dead_letters", "group_unrouted"}
     follow_up_reads = {"delivery_attempts", "closed_receipts", "past_generations"}
     journal_wide = {"add_commits", "recent_commits", "normal_commits", "processes_now"}
-    rollups = {"try_signal_days", "days_to_condense", "commits_between", "keep_commit_day", "forget_signals"}
+    rollups = {"try_signal_days", "days_to_roll_up", "commits_between", "keep_commit_day", "forget_signals"}
     rollups |= {"lately_removed_tenants"}
     global_statements |= journal_wide | rollups
     user_facing_files = (

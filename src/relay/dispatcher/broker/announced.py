@@ -69,7 +69,7 @@ class AnnouncementTracker:
         kept = {
             row: announced[row]
             for row in queue.rows
-            if row in announced and not _is_stale(announced[row], stale_before)
+            if row in announced and (stale_before is None or announced[row] >= stale_before)
         }
         share = self._queue_limit(queue.is_suspect)
         if known is not None and queue.is_suspect in self._starved | self._starved_last_round:
@@ -93,7 +93,6 @@ class AnnouncementTracker:
         return min(free, 1 if is_suspect else max(1, (pool_size // 2 - size) // 2))
 
     def _pop(self, endpoint: UUID) -> _AnnouncedQueue | None:
-        """Remove and return an endpoint's announcements."""
         known = self._queues.pop(endpoint, None)
         if known is not None:
             self._sizes[known.is_suspect] -= len(known.rows)
@@ -104,10 +103,6 @@ class AnnouncementTracker:
         seen = {queue.endpoint_id for queue in scan.queues}
         for endpoint in [each for each in self._queues if each not in seen and _is_scanned(each, scan)]:
             self._pop(endpoint)
-
-
-def _is_stale(announced_at: float, stale_before: float | None) -> bool:
-    return stale_before is not None and announced_at < stale_before
 
 
 def _is_scanned(endpoint: UUID, scan: ReadyScan) -> bool:

@@ -24,6 +24,7 @@ import asyncio
 import contextlib
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
+from typing import Any
 from uuid import UUID
 
 from relay.broker import MAX_IDS_PER_MESSAGE, Broker, BrokerUnavailable, Message
@@ -41,20 +42,16 @@ WAIT_SECONDS = 2.0
 """Maximum time that one read blocks. It also bounds the time to detect that the broker is down."""
 
 RECLAIM_INTERVAL_SECONDS, RECLAIM_IDLE_SECONDS, RECLAIM_MESSAGES = 5.0, 10.0, 20
-"""Unacknowledged messages are reclaimed every `RECLAIM_INTERVAL_SECONDS`. A message must have been idle for
-`RECLAIM_IDLE_SECONDS`. One call reclaims at most `RECLAIM_MESSAGES`.
-"""
+"""How often to take over other consumers' unacknowledged messages, their minimum idle time, and the batch size."""
 
 RETRY_ALL_SECONDS = 0.25
-"""Interval between attempts to claim all deliveries that were read but not yet claimed. These attempts include
-endpoints that have no free slot.
-"""
+"""Interval between attempts to claim all deliveries read from the broker, even for endpoints with no free slot."""
 
 PROBE_SECONDS = 1.0
-"""Interval between probes of an unavailable broker. `BrokerMode` adds a cooldown for a flapping broker."""
+"""Interval between checks of whether an unavailable broker has recovered."""
 
 NEVER_SECONDS, NO_MESSAGE = 1e9, "0-1"
-"""An idle time and an id that match no message. The probe uses them to test commands without side effects."""
+"""An idle time and a message id that match no message, for testing broker commands without side effects."""
 
 RELEASE_TIMEOUT_SECONDS = 2.0
 """Time allowed at shutdown for returning unclaimed deliveries to the broker."""
@@ -69,7 +66,6 @@ MAX_HELD = 2_000
 """Maximum number of deliveries that one process keeps after reading them from the broker and before claiming them."""
 
 MAX_CLAIM_IDS = 500
-"""Maximum number of delivery ids in one claim."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -143,7 +139,6 @@ class HeldMessages:
             self._unclaimed = {delivery: endpoint for delivery, endpoint in self._unclaimed.items() if delivery in kept}
 
     def pop_all(self) -> tuple[list[str], list[UUID]]:
-        """Remove everything, and return the message ids and the delivery ids."""
         messages, deliveries = list(self._messages), list(self._unclaimed)
         self._messages.clear()
         self._unclaimed.clear()
@@ -198,7 +193,6 @@ class BrokerConsumer:
                 await self._poll()
 
     def set_dispatcher_count(self, dispatchers: int) -> None:
-        """Set the number of running dispatchers, including this one."""
         self._rebalancer.is_enabled = dispatchers > 1
 
     async def close(self) -> None:
@@ -317,11 +311,7 @@ class BrokerConsumer:
             await _cancel_and_wait(wakeup_task)
 
     def _retry_at(self) -> float:
-        """Return when to try again to claim previously read deliveries whose endpoint has a free slot.
-
-        The delay is minimal if a send has finished since the last claim. Otherwise the delay grows with each empty
-        claim.
-        """
+        """Return the time of the next attempt to claim leftover deliveries. The delay grows until a send finishes."""
         return self._requested_at + (
             self._pause if self._in_flight.finished_count == self._finished_count else PACE_SECONDS
         )
@@ -356,7 +346,7 @@ class BrokerConsumer:
         await self._claimer.pace(requested_at, claim)
 
     async def _check_unknown_ids(self, requested: Sequence[UUID], now: float) -> None:
-        """After an empty claim, check whether the ids belong to another installation."""
+        """Report announced delivery ids that are not in this database, which suggests that the broker is shared."""
         if now >= self._unknown_check_at:
             count = await self._claimer.count_unknown(requested)
             self._unknown_check_at = now + (UNKNOWN_REPORT_SECONDS if count else UNKNOWN_CHECK_SECONDS)
@@ -387,7 +377,7 @@ class BrokerConsumer:
         return self._receiving
 
 
-async def _cancel_and_wait(task: asyncio.Future[object] | asyncio.Task[Sequence[Message]] | asyncio.Task[None]) -> None:
+async def _cancel_and_wait(task: asyncio.Task[Any]) -> None:
     """Cancel the task, wait for it, and raise its exception, if any.
 
     `BrokerUnavailable` is suppressed, because the next broker call raises it again.

@@ -16,15 +16,11 @@ from relay.dispatcher.pipeline.wakeup import Wakeup
 from relay.domain.telemetry.events import BrokerModeChanged, Listener, Loop
 
 MIN_COOLDOWN_SECONDS, MAX_COOLDOWN_SECONDS, STABLE_SECONDS = 1.0, 60.0, 30.0
-"""Bounds of the cooldown after a broker failure. The cooldown returns to the minimum once the broker has worked for
-`STABLE_SECONDS`.
-"""
+"""Bounds of the cooldown after a broker failure, and how long the broker must work to reset the cooldown."""
 
 
 class BrokerMode:
-    """Tracks whether this process gets deliveries from the broker or by polling. The process polls until the broker
-    first responds.
-    """
+    """Tracks whether this process gets deliveries from the broker or by polling. It starts by polling."""
 
     def __init__(
         self, *, wakeup: Wakeup, clock: Callable[[], float], emit: Listener, shortest_rest: float = MIN_COOLDOWN_SECONDS
@@ -41,7 +37,6 @@ class BrokerMode:
 
     @property
     def is_active(self) -> bool:
-        """Whether deliveries arrive through the broker."""
         return self._active is True
 
     @property
@@ -51,11 +46,9 @@ class BrokerMode:
 
     @property
     def cooldown_seconds(self) -> float:
-        """The remaining time before the broker may be used again."""
         return 0.0 if self.is_active else max(0.0, self._changed_at + self._cooldown - self._clock())
 
     def mark_unavailable(self, loop: Loop, reason: str) -> None:
-        """Record that the broker failed for this loop."""
         self._errors[loop] = self._reason = reason
         if self._active is False:
             return

@@ -29,16 +29,13 @@ from relay.store.queue.announcements import PublisherElection, PublisherSession
 from relay.store.queue.deliveries import FIRST_ENDPOINT
 
 MAX_PER_ENDPOINT = 500
-"""Maximum number of deliveries that one scan returns for each endpoint, per running dispatcher. This is more than a
-dispatcher can claim between two scans.
-"""
+"""Maximum deliveries per endpoint and per dispatcher in one scan. This is more than can be claimed between scans."""
 
 MAX_PAUSE_SECONDS = 0.1
 """Maximum pause between scans while announcements are unclaimed. The pause doubles from `PACE_SECONDS`."""
 
 IDLE_TO_SCAN_RATIO = 4
-"""Length of the pause after a pass over all endpoints finds nothing to announce, as a multiple of the pass's query
-time.
+"""After a scan of all endpoints finds nothing new, the publisher pauses for this multiple of the scan's duration.
 
 The pause is capped at `KEEPALIVE_SECONDS`. It limits database load when thousands of endpoints hang.
 """
@@ -151,7 +148,6 @@ class BrokerPublisher:
                 await self._pace(scanned_at)
 
     async def _end_round(self, session: PublisherSession) -> None:
-        """Finish a pass over all endpoints."""
         if self._stale_before is not None:
             self._stale_before = None
             self._emit_success(Loop.SWEEP, self._announced_in_round)
@@ -204,9 +200,9 @@ class BrokerPublisher:
         await self._wakeup.wait(max_wait if seconds is None else min(max(seconds, PACE_SECONDS), max_wait))
 
     async def _schedule_sweep(self) -> None:
-        """Make the next pass over the endpoints repeat old announcements.
+        """Schedule old, unclaimed deliveries to be announced to the broker again during the next scan of all endpoints.
 
-        If the broker has no unread or unacknowledged messages, the pass repeats all announcements.
+        If the broker has no unread or unacknowledged messages, all unclaimed deliveries are announced again.
         """
         now = self._runtime.monotonic()
         if not self._announced.size or now < self._backlog_checked_at + self._config.backlog_check_seconds:

@@ -13,12 +13,10 @@ from uuid import UUID
 from relay.dispatcher.pipeline.endpoint_queues import EndpointQueues
 
 KEPT_WINDOWS = 2
-"""Deliveries to keep per endpoint, as a multiple of its concurrency limit. The publisher announces this many for each
-dispatcher.
-"""
+"""Deliveries to keep per endpoint, as a multiple of its concurrency limit. It matches the publisher's multiple."""
 
 MIN_PAUSE_SECONDS, MAX_PAUSE_SECONDS = 0.1, 2.0
-"""Bounds of the pause between handoffs for one endpoint. The pause doubles while a surplus remains."""
+"""Bounds of the pause between passing one endpoint's surplus deliveries to other dispatchers. The pause doubles."""
 
 
 class Rebalancer:

@@ -13,15 +13,12 @@ from relay.domain.telemetry.events import DeadLettered, Listener, Loop, LoopSucc
 from relay.store.queue.acks import AckStore
 
 MAX_INTERVAL_SECONDS, MIN_INTERVAL_SECONDS = 5.0, 0.25
-"""Bounds of the interval between checks for overdue acks. The interval is a quarter of the ack deadline, clamped to
-these bounds.
-"""
+"""Bounds of the interval between checks for overdue acks, which is otherwise a quarter of the ack deadline."""
 
 BATCH = 500
 
 MAX_GENERATIONS = 12
-"""How many times a delivery may miss its ack deadline before it is dead-lettered. A manual re-drive resets the count.
-"""
+"""Number of missed ack deadlines after which a delivery is dead-lettered. A manual re-drive resets the count."""
 
 
 class AckReconciler:
@@ -38,7 +35,6 @@ class AckReconciler:
         self._emit = emit
 
     async def run(self) -> None:
-        """Run until canceled. Raises `StoreUnavailable`."""
         while True:
             result = await self._acks.reconcile(
                 batch=BATCH, deadline_seconds=self._deadline_seconds, max_generations=MAX_GENERATIONS

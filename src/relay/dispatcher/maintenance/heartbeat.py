@@ -33,7 +33,6 @@ class Heartbeat:
         self._on_dispatcher_count = on_dispatcher_count
 
     async def run(self) -> None:
-        """Run until canceled. Raises `StoreUnavailable`."""
         while True:
             sent_at = self._runtime.now()
             database_time = await self._store.record_heartbeat(self._process, health.DISPATCHER)

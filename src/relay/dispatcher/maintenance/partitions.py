@@ -16,9 +16,7 @@ from relay.store.maintenance.health import HealthStore
 from relay.store.maintenance.retention import Retention
 
 INTERVAL_SECONDS = 60.0
-"""Interval between partition checks. The check is cheap, and a longer interval would make the loop look stalled to
-monitoring.
-"""
+"""Interval between partition checks. A longer interval would make the loop look stalled to monitoring."""
 DAYS_AHEAD = 14
 DROP_PAUSE_SECONDS = 0.2
 """Pause between partition drops. Each drop briefly blocks queries that read all partitions."""

@@ -22,9 +22,7 @@ SECRET_BATCH = 200
 SECRET_GRACE_SECONDS = 3600.0
 """How long an unused secret is kept, so that processes with cached configuration can finish using it."""
 IDLE_TO_WORK_RATIO = 2.0
-"""Length of the pause after deleting a batch of old receipts and deliveries, as a multiple of the time that the
-deletion took.
-"""
+"""After deleting a batch of old receipts and deliveries, the pruner pauses for this multiple of the time it took."""
 
 
 class Pruner:

@@ -17,9 +17,7 @@ from relay.store.history.signals import AGGREGATION_BATCH_SIZE, SignalStore
 from relay.store.maintenance.health import REPORTING_INTERVAL_SECONDS, DeliveryDeadlines, HealthStore, QueueReporter
 
 INTERVAL_SECONDS, MAX_INTERVAL_SECONDS = REPORTING_INTERVAL_SECONDS, 30.0
-"""Bounds of the interval between queue measurements. The maximum is shorter than the idle timeout of the database
-session that holds the reporting lock.
-"""
+"""Bounds of the interval between queue measurements. The maximum must be below the session's idle timeout."""
 
 SAMPLE_INTERVAL_SECONDS = 60.0
 """Interval between stored samples of the age of the oldest open receipts."""
@@ -65,15 +63,13 @@ class QueueMetricsReporter:
                     pass
                 self._emit(LoopSucceeded(Loop.REPORTER))
                 duration = self._runtime.monotonic() - started
-                delay, previous_duration = (
-                    poll_delay(
-                        duration,
-                        previous_duration=previous_duration,
-                        interval=INTERVAL_SECONDS,
-                        maximum=MAX_INTERVAL_SECONDS,
-                    ),
+                delay = poll_delay(
                     duration,
+                    previous_duration=previous_duration,
+                    interval=INTERVAL_SECONDS,
+                    maximum=MAX_INTERVAL_SECONDS,
                 )
+                previous_duration = duration
                 await self._wait(session, delay)
         finally:
             self._emit(ReportingEnded())

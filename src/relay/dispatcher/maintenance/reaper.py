@@ -29,7 +29,6 @@ class Reaper:
         self._emit = emit
 
     async def run(self) -> None:
-        """Run until canceled. Raises `StoreUnavailable`."""
         previous_duration = 0.0
         while True:
             started = self._runtime.monotonic()
@@ -44,19 +43,17 @@ class Reaper:
             self._emit(LoopSucceeded(Loop.REAPER, reaped + dead_lettered))
             if max(reaped, dead_lettered) < BATCH:
                 duration = self._runtime.monotonic() - started
-                delay, previous_duration = (
-                    poll_delay(
-                        duration,
-                        previous_duration=previous_duration,
-                        interval=INTERVAL_SECONDS,
-                        maximum=MAX_INTERVAL_SECONDS,
-                    ),
+                delay = poll_delay(
                     duration,
+                    previous_duration=previous_duration,
+                    interval=INTERVAL_SECONDS,
+                    maximum=MAX_INTERVAL_SECONDS,
                 )
+                previous_duration = duration
                 await self._runtime.sleep(delay)
 
     async def _reap(self) -> int:
-        """Reap a batch. If the database rejects one of its attempt records, reap the deliveries one at a time."""
+        """Requeue a batch of deliveries with expired leases. If the database rejects the batch, requeue them singly."""
         try:
             return await self._queue.reap(batch=BATCH)
         except WriteRejected as error:
@@ -67,11 +64,7 @@ class Reaper:
         return reaped
 
     async def _reap_one(self) -> int:
-        """Reap one delivery.
-
-        If the database rejects the attempt record, reap the delivery without it, so that other deliveries are not
-        blocked.
-        """
+        """Requeue one delivery with an expired lease. Omit its attempt record if the database rejects that record."""
         try:
             return await self._queue.reap(batch=1)
         except WriteRejected:

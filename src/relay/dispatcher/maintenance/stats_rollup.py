@@ -13,11 +13,8 @@ from relay.store.history.signal_rollup import SignalRollup
 INTERVAL_SECONDS = 60.0
 """Interval at which the loop reports success. A longer interval would make the loop look stalled to monitoring."""
 ROLLUP_INTERVAL_SECONDS = 3600.0
-"""Interval between rollups. Each rollup counts every tenant's per-minute rows, which is too expensive to do every
-minute.
-"""
+"""Interval between rollups. A rollup reads all per-minute rows, which is too expensive to do every minute."""
 BATCH = 1000
-"""Maximum number of per-minute rows, and of daily rows, to delete at once."""
 
 
 class StatsRollup:
@@ -37,7 +34,6 @@ class StatsRollup:
         self._emit = emit
 
     async def run(self) -> None:
-        """Run until canceled. Raises `StoreUnavailable`."""
         due = self._runtime.monotonic()
         while True:
             if self._runtime.monotonic() >= due:

@@ -19,10 +19,10 @@ from relay.domain.runtime import Runtime
 from relay.store.queue.deliveries import Claim
 
 UNCONFIRMED_DELAY_SECONDS = 0.5
-"""Delay for a delivery whose event has not reached the quorum yet."""
+"""Seconds before retrying a delivery whose event is not replicated to enough servers yet."""
 
 UNUSABLE_DELAY_SECONDS = 30.0
-"""Delay for a delivery whose endpoint is currently unusable."""
+"""Seconds before retrying a delivery whose endpoint cannot be loaded, such as after a decryption failure."""
 
 
 class Admission:
@@ -47,7 +47,7 @@ class Admission:
         self._timeline: int | None = None
 
     async def admit(self, claim: Claim, requested_at: float) -> None:
-        """Admit a claim's deliveries and start as many sends as possible. Raises `StoreUnavailable`.
+        """Queue the claimed deliveries that may be sent, release the rest, and start sending.
 
         `requested_at` is the monotonic time at which the claim was requested.
         """
@@ -88,7 +88,6 @@ class Admission:
         self._executor.send_ready()
 
     async def refresh_quorum(self) -> None:
-        """Update the known replication progress after an empty claim. Raises `StoreUnavailable`."""
         await self._quorum_check.refresh()
 
     def release_claim(self, claim: Claim) -> None:

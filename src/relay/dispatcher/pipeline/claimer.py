@@ -37,9 +37,7 @@ Under load, this pause lets one large claim serve many notifications. It does no
 
 
 CONTENDED_SECONDS = 0.003
-"""The pause used instead of `PACE_SECONDS` when a claim skipped an endpoint that another dispatcher had locked. Such a
-lock lasts only a few milliseconds.
-"""
+"""Pause before claiming again when another dispatcher had locked an endpoint. Such locks last milliseconds."""
 
 
 SLOW_SECONDS, SLOW_SECONDS_PER_ROW = 0.030, 0.000_150
@@ -48,16 +46,8 @@ SLOW_SECONDS, SLOW_SECONDS_PER_ROW = 0.030, 0.000_150
 Claims become slow when a long-running transaction prevents PostgreSQL from vacuuming dead rows. After a slow claim, the
 claimer temporarily switches to a "narrow" scan, which reads only the recent part of each endpoint's queue. A full
 ("wide") scan locks other processes out of its endpoints, so full scans may use only a fortieth of the time.
-
-The time until the next full scan is based on the faster of the last two. A single slow scan usually means that the
-process or the database stalled. Rows also arrive late after a stall, so the next full scan should not be postponed for
-long.
 """
 NARROW_SECONDS, NARROW_TO_WIDE_RATIO = 2.0, 40.0
-
-
-def _always() -> bool:
-    return True
 
 
 @dataclass(frozen=True, slots=True)
@@ -102,7 +92,7 @@ class Claimer:
         self._empty_rounds = 0
         self._narrow_until = self._last_wide_seconds = 0.0
 
-    async def run(self, should_continue: Callable[[], bool] = _always) -> None:
+    async def run(self, should_continue: Callable[[], bool] = lambda: True) -> None:
         """Claim due deliveries until canceled or `should_continue` returns false.
 
         Raises `StoreUnavailable`, which does not affect deliveries in flight.
@@ -118,7 +108,7 @@ class Claimer:
                 await self.pace(requested_at, claim)
 
     async def claim_batch(self, announced: Sequence[UUID] | None = None) -> Claim:
-        """Claim and admit one batch, from `announced` or else from the next endpoints. Raises `StoreUnavailable`."""
+        """Claim one batch of deliveries and start sending them. If `announced` is given, claim only those ids."""
         requested_at = self._runtime.monotonic()
         claim = await self._shielded_claim(announced)
         if announced is None:
@@ -130,14 +120,15 @@ class Claimer:
         self._emit_blocked(claim)
         if claim.deliveries:
             duration = self._runtime.monotonic() - requested_at
-            self._emit(DeliveriesClaimed(len(claim.deliveries), _count_endpoints(claim), duration))
+            endpoints = len({delivery.endpoint_id for delivery in claim.deliveries})
+            self._emit(DeliveriesClaimed(len(claim.deliveries), endpoints, duration))
             await self._admission.admit(claim, requested_at)
         else:
             await self._admission.refresh_quorum()
         return claim
 
     async def count_unknown(self, announced: Sequence[UUID]) -> int:
-        """Count the ids that are not deliveries of this installation. Raises `StoreUnavailable`."""
+        """Count the given delivery ids that do not exist in this database."""
         return len(await self._queue.unknown_ids(announced))
 
     async def mark_blocked(self, after: UUID) -> None:
@@ -156,10 +147,9 @@ class Claimer:
         )
 
     def _all_queues_empty(self, claim: Claim) -> bool:
-        """Return whether every endpoint's queue has been found empty since the claimer last claimed a delivery or
-        slept.
+        """Return whether the latest claims have visited every endpoint and found nothing to deliver.
 
-        A queue that another dispatcher had locked does not count as empty.
+        An endpoint that another dispatcher had locked does not count as visited.
         """
         if claim.deliveries or claim.contended:
             self._empty_rounds = 0
@@ -173,11 +163,7 @@ class Claimer:
         return True
 
     async def _shielded_claim(self, announced: Sequence[UUID] | None) -> Claim:
-        """Run a claim, shielded from cancellation.
-
-        If the caller is canceled, wait for the claim to finish and release its leases. No other code could release
-        them.
-        """
+        """Claim deliveries. If the caller is canceled, finish the claim and release its leases."""
         task = asyncio.ensure_future(self._claim(announced))
         try:
             return await asyncio.shield(task)
@@ -211,6 +197,8 @@ class Claimer:
         previous, duration = self._last_wide_seconds, now - requested_at
         self._last_wide_seconds = duration
         if duration > self._config.slow_seconds + SLOW_SECONDS_PER_ROW * len(claim.deliveries):
+            # Use the faster of the last two full scans. A single slow scan usually means a stall, after which rows
+            # arrive late and need another full scan soon.
             self._narrow_until = now + max(self._config.narrow_seconds, NARROW_TO_WIDE_RATIO * min(duration, previous))
 
     def _emit_blocked(self, claim: Claim) -> None:
@@ -220,17 +208,14 @@ class Claimer:
             self._emit(DeferralsRecorded(claim.deferrals))
 
     async def _wait_for_work(self) -> None:
-        """Sleep until a delivery may be due.
-
-        If a due delivery could not be claimed, for example because its row was locked, wake up after `PACE_SECONDS`.
-        While claims scan only the recent part of each queue, wait for the poll interval instead. Such a scan may keep
-        missing the delivery, so quick retries would be wasted.
-        """
+        """Sleep until a delivery may be due."""
         if self._use_narrow_scan:
+            # A narrow scan may keep missing a due delivery, so quick retries would be wasted.
             await self._wakeup.wait(self._config.poll_seconds)
             return
         seconds = await self._queue.seconds_to_next_due(self._in_flight.queues.allowance(self._runtime.monotonic()))
         poll = self._config.poll_seconds
+        # A due delivery may be unclaimable, for example because its row is locked, so always wait a little.
         await self._wakeup.wait(poll if seconds is None else min(max(seconds, PACE_SECONDS), poll))
 
     async def pace(self, requested_at: float, claim: Claim) -> None:
@@ -242,14 +227,11 @@ class Claimer:
 
     @property
     def capacity(self) -> int:
-        """How many more deliveries may be claimed. A delivery uses capacity until its outcome is written to the
-        database.
-        """
+        """How many more deliveries may be claimed. Each delivery counts until its outcome is stored."""
         return self._in_flight.capacity - self._recorder.unwritten
 
     @property
     def batch(self) -> int:
-        """The maximum size of the next claim."""
         return max(1, min(self._config.batch, self.capacity))
 
     async def wait_for_capacity(self) -> None:
@@ -262,7 +244,3 @@ class Claimer:
             self._wakeup.reset()
             await self._wakeup.wait(self._config.poll_seconds)
         self._emit(PermitsAwaited(self._runtime.monotonic() - started))
-
-
-def _count_endpoints(claim: Claim) -> int:
-    return len({delivery.endpoint_id for delivery in claim.deliveries})

@@ -54,9 +54,7 @@ class EndpointCache:
 
     async def get_many(self, claimed: Iterable[ClaimedDelivery]) -> Mapping[UUID, CachedEndpoint | UnusableEndpoint]:
         """Return each delivery's endpoint, at the claimed revision or newer. Raises `StoreUnavailable`."""
-        revisions: dict[UUID, int] = {}
-        for delivery in claimed:
-            revisions[delivery.endpoint_id] = delivery.endpoint_revision
+        revisions = {delivery.endpoint_id: delivery.endpoint_revision for delivery in claimed}
         if len(self._cache) + len(revisions) > MAX_CACHED_ENDPOINTS:
             self._cache.clear()
         stale = [endpoint for endpoint, revision in revisions.items() if not self._is_current(endpoint, revision)]
@@ -64,7 +62,6 @@ class EndpointCache:
         return {endpoint: unusable.get(endpoint) or self._cache[endpoint] for endpoint in revisions}
 
     def clear(self) -> None:
-        """Empty the cache. After a failover, a revision number may refer to different configuration."""
         self._cache.clear()
 
     def _is_current(self, endpoint: UUID, revision: int) -> bool:

@@ -23,17 +23,14 @@ SILENT_SECONDS = 1.0
 """An endpoint with deliveries in flight counts as unresponsive after this long without a result."""
 
 STUCK_SECONDS = 0.1
-"""After an endpoint has been at its concurrency limit for this long, a deferral is recorded for its waiting deliveries.
-"""
+"""Seconds that an endpoint must stay at its concurrency limit before its waiting deliveries count as deferred."""
 
 CLAIM_SECONDS = 60.0
 """Upper bound on the time from requesting a claim to sending or releasing its deliveries."""
 
 IDLE_SECONDS = 1.0
 MAX_IDLE_QUEUES = 512
-"""An idle endpoint's concurrency limit is remembered for `IDLE_SECONDS`. At most `MAX_IDLE_QUEUES` idle endpoints are
-remembered.
-"""
+"""How long an idle endpoint's concurrency limit is remembered, and for how many endpoints at most."""
 
 
 class EndpointQueue:
@@ -69,7 +66,7 @@ class EndpointQueues:
         self._blocked_at: dict[UUID, float] = {}
 
     def acquire(self, endpoint: UUID, now: float) -> EndpointQueue:
-        """Take one of the endpoint's slots."""
+        """Take one of the endpoint's concurrency slots."""
         queue = self._active.get(endpoint)
         if queue is None:
             queue = self._idle.pop(endpoint) if endpoint in self._idle else EndpointQueue(endpoint)
@@ -83,7 +80,6 @@ class EndpointQueues:
         return queue
 
     def release(self, queue: EndpointQueue) -> None:
-        """Free one of the endpoint's slots."""
         queue.in_flight -= 1
         queue.full_since = None
         if not queue.in_flight:
@@ -122,13 +118,12 @@ class EndpointQueues:
         queue.window = max(1, queue.window // 2)
 
     def pause(self, endpoint: UUID) -> None:
-        """Stop claiming for this endpoint until `resume` is called."""
         self._paused.add(endpoint)
 
     def resume(self, endpoint: UUID) -> None:
         """Resume claiming for a paused endpoint.
 
-        Call this once the database records the endpoint as blocked. The claim query enforces the block from then on.
+        Call this after the pause is stored in the database, because the claim query enforces the pause from then on.
         """
         self._paused.discard(endpoint)
 
@@ -139,11 +134,9 @@ class EndpointQueues:
             self._blocked_at = {**recent, **dict.fromkeys(endpoints, now)}
 
     def is_blocked_since(self, endpoint: UUID, requested_at: float) -> bool:
-        """Return whether the endpoint was blocked after a claim was requested."""
         return bool(self._blocked_at) and self._blocked_at.get(endpoint, -math.inf) >= requested_at
 
     def is_paused(self, endpoint: UUID) -> bool:
-        """Return whether claims for the endpoint are paused until the database records it as blocked."""
         return endpoint in self._paused
 
     def has_capacity(self, endpoint: UUID) -> bool:
@@ -156,7 +149,7 @@ class EndpointQueues:
         return INITIAL_WINDOW if queue is None else min(queue.window, queue.peak)
 
     def allowance(self, now: float) -> Allowance:
-        """Return the limits for the next claim."""
+        """Return how many more deliveries this process may claim for each endpoint."""
         self._forget_idle(now)
         queues = [each for each in (*self._active.values(), *self._idle.values()) if each.endpoint not in self._paused]
         suspect_in_flight = sum(each.in_flight for each in queues if each.suspect or _is_silent(each, now))
@@ -179,8 +172,8 @@ class EndpointQueues:
 def _window(queue: EndpointQueue, now: float, suspect_slots: int) -> int:
     """Return the endpoint's concurrency limit for the next claim.
 
-    The endpoint gets no more slots if it has had no result for `SILENT_SECONDS`. Neither does an unresponsive (suspect)
-    endpoint when `suspect_slots` is 0.
+    An endpoint gets no new slots if it has had no result for `SILENT_SECONDS`, or if its last attempt failed and the
+    slots shared by unresponsive endpoints (`suspect_slots`) are used up.
     """
     if _is_silent(queue, now) or (queue.suspect and not suspect_slots):
         return min(queue.window, queue.in_flight)

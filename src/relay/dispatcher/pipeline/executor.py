@@ -30,15 +30,13 @@ from relay.domain.telemetry.events import DeliveryMetBug, InFlightChanged, Liste
 from relay.net import HttpSender
 
 LOCAL_DELAY_SECONDS = 1.0
-"""Delay for a delivery that could not be sent because of a local error."""
+"""Seconds before retrying a delivery that could not be sent because of an error on this machine."""
 
 LOG_INTERVAL_SECONDS = 10.0
-"""Minimum interval between log lines about local send failures. Such a failure can recur every second for each
-delivery.
-"""
+"""Minimum interval between log lines about local send failures, which can recur every second for each delivery."""
 
 ABORTED_DELAY_SECONDS = 30.0
-"""Delay for a delivery whose request could not be built. It is long because a bug is likely to recur."""
+"""Seconds before retrying a delivery after an unexpected exception. It is long because a bug is likely to recur."""
 
 CompletedSend = tuple[InFlightDelivery, SendResult]
 
@@ -155,9 +153,7 @@ class Executor:
     def _update_limits(
         self, delivery: InFlightDelivery, feedback: EndpointFeedback | None, *, is_complete: bool
     ) -> None:
-        """Update the endpoint's concurrency limit in this process. The recorder updates the endpoint's state in the
-        database.
-        """
+        """Adjust this process's concurrency limit for the endpoint, based on the result of an attempt."""
         if feedback is None or delivery.queue is None:
             return
         queues, now = self.in_flight.queues, self._runtime.monotonic()
@@ -180,7 +176,7 @@ class Executor:
             self._local_failures = 0
 
     def _reject_unsendable(self, delivery: InFlightDelivery, now: float) -> bool:
-        """Release or dead-letter the delivery if it must not be sent. Return whether that happened."""
+        """Release or dead-letter the delivery if it must not be sent, and return True in that case."""
         claimed, endpoint = delivery.claimed, delivery.endpoint
         queues = self.in_flight.queues
         if queues.is_paused(claimed.endpoint_id) or queues.is_blocked_since(claimed.endpoint_id, delivery.requested_at):

@@ -59,7 +59,6 @@ class InFlightDelivery:
 
     @property
     def lease(self) -> tuple[UUID, UUID]:
-        """The delivery id and the lease token."""
         return self.claimed.id, self.claimed.lease_token
 
 
@@ -75,12 +74,10 @@ class InFlightDeliveries:
         self._waiting: deque[InFlightDelivery] = deque()
         self._sending: set[InFlightDelivery] = set()
         self.finished_count = 0
-        """The number of deliveries that have freed their slots so far."""
         self.queues = EndpointQueues(limit)
 
     @property
     def sending(self) -> int:
-        """The number of sends in progress."""
         return len(self._sending)
 
     @property
@@ -90,7 +87,6 @@ class InFlightDeliveries:
 
     @property
     def capacity(self) -> int:
-        """How many more deliveries may be claimed."""
         return self._limit + self._prefetch - self.held
 
     def admit(self, deliveries: Iterable[InFlightDelivery], now: float) -> None:
@@ -100,7 +96,7 @@ class InFlightDeliveries:
             self._waiting.append(delivery)
 
     def pop_ready(self) -> list[InFlightDelivery]:
-        """Remove and return the deliveries that can start now, oldest first. The caller must start or finish each."""
+        """Remove and return the deliveries that can be sent now, oldest first. Pass each to `start` or `finish`."""
         count = min(len(self._waiting), self._limit - len(self._sending))
         return [self._waiting.popleft() for _ in range(count)]
 
@@ -120,9 +116,7 @@ class InFlightDeliveries:
             self.queues.release(delivery.queue)
 
     def cancel_waiting(self, endpoints: Collection[UUID] | None = None) -> list[InFlightDelivery]:
-        """Cancel and return the deliveries that are waiting to be sent to `endpoints`, or to any endpoint if
-        `endpoints` is None.
-        """
+        """Cancel and return the deliveries that are waiting to be sent to `endpoints` (by default, all endpoints)."""
         canceled = [each for each in self._waiting if endpoints is None or each.claimed.endpoint_id in endpoints]
         self._waiting = deque(
             each for each in self._waiting if endpoints is not None and each.claimed.endpoint_id not in endpoints

@@ -1,8 +1,8 @@
-"""Prevent sending events that a failover could still lose.
+"""Prevent sending events that a database failover could still lose.
 
-A delivery is sent only after a replication check has shown that its event is on a quorum of servers. The check may run
-before or after the claim. The gateway cancels (voids) events that are not replicated in time, so after a late
-confirmation the dispatcher also verifies that it still holds the delivery's lease.
+A delivery is sent only after a check has shown that its event is replicated to a quorum of servers. The check may run
+before or after the claim. The gateway cancels events that are not replicated in time. After a late confirmation, the
+dispatcher therefore also verifies that it still holds the delivery's lease.
 
 Events older than the last confirmation need no new check. A backlog therefore adds no cost, and confirmed events are
 still delivered while the quorum is unavailable.
@@ -26,9 +26,7 @@ NOTHING_CONFIRMED = ReplicatedSnapshot(NO_XID_EPOCH, xid=0)
 
 
 class QuorumCheck:
-    """Checks that claimed events are replicated to `quorum` servers, including the primary. A batch of deliveries waits
-    up to `timeout` seconds for replication.
-    """
+    """Checks that events are replicated to `quorum` servers, including the primary, waiting up to `timeout` seconds."""
 
     def __init__(self, *, queue: Queue, quorum: int, timeout: float, runtime: Runtime, emit: Listener) -> None:
         self._queue = queue
@@ -62,7 +60,8 @@ class QuorumCheck:
             elapsed = self._runtime.monotonic() - requested_at
             # After a change of server, the event ages may come from another clock, so recheck every lease.
             withheld = {each for each, age in fresh.items() if is_first or age + elapsed >= VOID_AFTER_SECONDS}
-            withheld -= await self._still_leased([each for each in claim.deliveries if each.id in withheld])
+            if leases := [(each.id, each.lease_token) for each in claim.deliveries if each.id in withheld]:
+                withheld -= await self._queue.still_held(leases)
         return [each for each in claim.deliveries if each.id not in withheld]
 
     async def refresh(self) -> None:
@@ -75,12 +74,6 @@ class QuorumCheck:
             status = await self._queue.replication_status()
             if self._confirms(status, status):
                 self._mark_confirmed(status)
-
-    async def _still_leased(self, deliveries: Sequence[ClaimedDelivery]) -> set[object]:
-        """Return the ids of the deliveries whose lease was not revoked during the wait."""
-        if not deliveries:
-            return set()
-        return set(await self._queue.still_held([(each.id, each.lease_token) for each in deliveries]))
 
     async def _wait_for_quorum(self) -> bool:
         """Wait for everything committed so far to reach the quorum, and return whether it did so in time.
@@ -107,9 +100,7 @@ class QuorumCheck:
         return True
 
     def _confirms(self, status: ReplicationStatus, first: ReplicationStatus) -> bool:
-        """Return whether `status` comes from the same server as `first` and shows a quorum at the WAL position of
-        `first`.
-        """
+        """Return whether `status` shows a quorum and comes from the same server as `first`."""
         return status.confirms(self._quorum) and status.horizon.numbering == first.horizon.numbering
 
     def _mark_confirmed(self, confirmed: ReplicationStatus) -> None:

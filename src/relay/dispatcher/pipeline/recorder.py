@@ -53,7 +53,6 @@ from relay.store.db.errors import WriteRejected
 from relay.store.queue.deliveries import BreakerTransition, Queue, RecordResult
 
 BATCH = 500
-"""Maximum attempts per transaction."""
 
 QUIET_SECONDS = 30.0
 """When idle, the loop reports success at this interval to show that it is alive."""
@@ -65,11 +64,10 @@ SMALL_BATCH = 100
 """A batch with fewer outcomes than this is delayed by up to `PACE_SECONDS`."""
 
 MAX_DETAIL_LENGTH = 500
-"""Maximum number of characters stored from an error message."""
 
 
 class PendingOutcome(NamedTuple):
-    """A classified attempt that has not been written yet. A tuple is used because it is cheap to create.
+    """The outcome of an attempt that has not been written to the database yet.
 
     `accepted_at` and `finished_at` are monotonic times. `accepted_at` is derived from the event's age on the database's
     clock, so this machine's wall clock does not affect it.
@@ -90,20 +88,18 @@ class PendingOutcome(NamedTuple):
 
     @property
     def consumer(self) -> str:
-        """The endpoint's name."""
         return self.endpoint.consumer
 
 
 @dataclass(frozen=True, slots=True)
 class PendingRelease:
-    """Leases to release without an attempt."""
+    """The leases of unsent deliveries, waiting to be released in the database."""
 
     leases: tuple[tuple[UUID, UUID], ...]
     reason: HandBackReason
     delay_seconds: float
 
     def can_merge(self, other: PendingRelease) -> bool:
-        """Return whether this release and `other` can be written in one SQL statement."""
         return (self.reason, self.delay_seconds) == (other.reason, other.delay_seconds)
 
 
@@ -134,11 +130,10 @@ class Recorder:
 
     @property
     def unwritten(self) -> int:
-        """The number of buffered outcomes and releases."""
         return len(self._outcomes) + len(self._releases)
 
     def add(self, delivery: InFlightDelivery, result: SendResult, decision: Decision, *, wait_ms: float) -> None:
-        """Buffer a classified attempt for writing."""
+        """Add an attempt's outcome to the buffer that `run` writes to the database."""
         self._outcomes.append(_build_outcome(delivery, result, decision, wait_ms, self._runtime.monotonic()))
         self._signal_work()
 
@@ -243,7 +238,7 @@ class Recorder:
                 self._in_flight.queues.resume(outcome.record.endpoint_id)
 
     def _release_blocked(self, batch: list[PendingOutcome], recorded: RecordResult) -> None:
-        """Release the unsent deliveries of newly blocked endpoints, including those not yet admitted."""
+        """Release the leases of unsent deliveries to endpoints that these outcomes have just blocked."""
         blocked = recorded.blocked.union(each.record.endpoint_id for each in batch if _blocks_endpoint(each))
         self._in_flight.queues.mark_blocked(blocked, self._runtime.monotonic())
         if blocked and (canceled := self._in_flight.cancel_waiting(blocked)):
@@ -263,7 +258,8 @@ class Recorder:
             self._wakeup.notify_after(min(delays))
         for outcome, count in Counter(recorded.closed.values()).items():
             emit(ReceiptsClosed(outcome, count))
-        for (consumer, reason), count in _count_dead_letters(batch).items():
+        dead_letters = Counter((o.consumer, o.record.dead_reason) for o in batch if o.record.dead_reason is not None)
+        for (consumer, reason), count in dead_letters.items():
             emit(DeadLettered(consumer, reason, count))
         self._emit_endpoint_changes(batch, recorded.breakers)
 
@@ -316,10 +312,6 @@ def _as_retry(outcome: PendingOutcome) -> PendingOutcome:
 def _blocks_endpoint(outcome: PendingOutcome) -> bool:
     feedback = outcome.decision.endpoint_feedback
     return feedback is not None and (feedback.disable or feedback.hold_seconds > 0)
-
-
-def _count_dead_letters(batch: list[PendingOutcome]) -> Counter[tuple[str, DeadReason]]:
-    return Counter((o.consumer, o.record.dead_reason) for o in batch if o.record.dead_reason is not None)
 
 
 def _telemetry(outcome: PendingOutcome, now: float) -> AttemptTelemetry:

@@ -11,9 +11,9 @@ from collections.abc import Callable
 
 
 class Wakeup:
-    """A wakeup signal that coalesces notifications and keeps the earliest scheduled time.
+    """A signal that wakes a waiting loop, immediately or after a delay.
 
-    Notifications are also passed to `forward_to`, if given.
+    Repeated notifications cause a single wakeup. They are also passed to `forward_to`, if given.
     """
 
     def __init__(self, monotonic: Callable[[], float], *, forward_to: Wakeup | None = None) -> None:
@@ -55,6 +55,5 @@ class Wakeup:
             self._scheduled_at = None
 
     def _seconds_until(self, deadline: float) -> float:
-        """Return the time until the deadline or the scheduled wakeup, whichever is first."""
         first = deadline if self._scheduled_at is None else min(deadline, self._scheduled_at)
         return first - self._monotonic()

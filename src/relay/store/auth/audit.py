@@ -30,14 +30,11 @@ class AuditCursor(NamedTuple):
 
 
 AUDIT_NEWEST = AuditCursor(*DEAD_NEWEST)
-"""The cursor for the first page."""
 
 
 @dataclass(frozen=True, slots=True)
 class AuditFilter:
-    """Filters for audit entries. `subject` is the public id of the changed resource. `since` is inclusive and `until`
-    is exclusive.
-    """
+    """Filters for audit entries. `subject` is the changed resource's id. `since` is inclusive, `until` exclusive."""
 
     actor: str | None = None
     action: AuditAction | None = None

@@ -9,19 +9,19 @@ insert into audit (id, at, tenant, actor, actor_tenant, action, subject, name, c
 values ($1, clock_timestamp(), $2, $3, $4, $5, $6, $7, $8::text::jsonb, $9::text::jsonb);
 
 -- name: walk_audit
--- parameters: tenant, before at, before id, since, rows to look at, most, actor, action, subject
+-- parameters: tenant, before at, before id, since, rows to look at, max, actor, action, subject
 -- index: audit_page
 -- Scan one window of the log, newest first. Return the matching entries, or one row of nulls if none match. `floor_at`
 -- and `floor_id` give the end of the window and are null at the end of the log.
-with stretch as materialized (
+with scanned as materialized (
     select a.id, a.at, a.tenant, a.actor, a.actor_tenant, a.action, a.subject, a.name, a.changes, a.details
     from audit a
     where a.tenant = $1 and (a.at, a.id) < ($2, $3) and a.at >= $4
     order by a.at desc, a.id desc limit $5::bigint
 ), ended as (
-    select s.at, s.id from stretch s where (select count(*) from stretch) = $5::bigint order by s.at, s.id limit 1
+    select s.at, s.id from scanned s where (select count(*) from scanned) = $5::bigint order by s.at, s.id limit 1
 ), wanted as (
-    select s.* from stretch s
+    select s.* from scanned s
     where ($7::text is null or s.actor = $7) and ($8::text is null or s.action = $8)
       and ($9::text is null or s.subject = $9)
     order by s.at desc, s.id desc limit $6::bigint
@@ -31,18 +31,18 @@ from (values (1)) as one (row) left join ended e on true left join wanted w on t
 order by w.at desc, w.id desc;
 
 -- name: walk_audit_of_all
--- parameters: before at, before id, since, rows to look at, most, actor, action, subject
+-- parameters: before at, before id, since, rows to look at, max, actor, action, subject
 -- index: audit_of_all
 -- Like walk_audit, but across all tenants. Used for operators.
-with stretch as materialized (
+with scanned as materialized (
     select a.id, a.at, a.tenant, a.actor, a.actor_tenant, a.action, a.subject, a.name, a.changes, a.details
     from audit a
     where (a.at, a.id) < ($1, $2) and a.at >= $3
     order by a.at desc, a.id desc limit $4::bigint
 ), ended as (
-    select s.at, s.id from stretch s where (select count(*) from stretch) = $4::bigint order by s.at, s.id limit 1
+    select s.at, s.id from scanned s where (select count(*) from scanned) = $4::bigint order by s.at, s.id limit 1
 ), wanted as (
-    select s.* from stretch s
+    select s.* from scanned s
     where ($6::text is null or s.actor = $6) and ($7::text is null or s.action = $7)
       and ($8::text is null or s.subject = $8)
     order by s.at desc, s.id desc limit $5::bigint

@@ -101,12 +101,10 @@ class SourceRow:
 
     @property
     def has_secret(self) -> bool:
-        """Whether the source authenticates with its own secret."""
         return Proof.BEARER in self.auth or Proof.HMAC in self.auth
 
     @property
     def proof(self) -> SourceAuth:
-        """The source's authentication settings."""
         return SourceAuth(self.auth, self.certificate_subject)
 
 
@@ -334,13 +332,13 @@ class CredentialStore:
         async with self._change_transaction(None, credentials_version) as connection:
             row = await _write_unique(connection, "insert_tenant", tenant, name, tenant_partition(tenant))
             await self._audit(connection, tenant, AuditAction.TENANT_CREATE, tenant, name)
-        return _tenant(row)
+        return TenantRow(**row)
 
     async def tenants(self, only: str | None, *, after: str, limit: int) -> list[TenantRow]:
         """List tenants in id order, starting after `after`. `only` restricts the list to one tenant."""
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("list_tenants"), only, after, limit)
-        return [_tenant(row) for row in rows]
+        return [TenantRow(**row) for row in rows]
 
     async def remove_tenant(self, tenant: str, *, credentials_version: int) -> None:
         """Remove a tenant. Raise `TenantInUse` if it still has endpoints, sources or keys."""
@@ -388,8 +386,9 @@ class CredentialStore:
     async def _store_secret(
         self, connection: Connection, auth: Collection[Proof], secret: Secret | None, secret_id: UUID
     ) -> tuple[bytes | None, UUID | None]:
-        """Store a secret as a hash for bearer authentication and as ciphertext for HMAC. Return the hash and the id of
-        the encrypted secret.
+        """Prepare a source's secret for its authentication methods, and return (hash, encrypted secret's id).
+
+        Bearer authentication needs the hash. HMAC needs the secret itself, which is stored encrypted.
         """
         if secret is None:
             return None, None
@@ -435,16 +434,4 @@ def _key(row: asyncpg.Record, source: str | None) -> KeyRow:
 
 
 def _source(row: asyncpg.Record) -> SourceRow:
-    return SourceRow(
-        id=row["id"],
-        tenant=row["tenant"],
-        name=row["name"],
-        auth=tuple(Proof(proof) for proof in row["auth"]),
-        certificate_subject=row["certificate_subject"],
-        previous_secret_expires_at=row["previous_secret_expires_at"],
-        created_at=row["created_at"],
-    )
-
-
-def _tenant(row: asyncpg.Record) -> TenantRow:
-    return TenantRow(row["id"], row["name"], row["strict_schemas"], row["created_at"])
+    return SourceRow(**{**dict(row), "auth": tuple(Proof(proof) for proof in row["auth"])})

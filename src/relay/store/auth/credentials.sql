@@ -4,7 +4,7 @@
 -- parameters: known version
 -- index: versions_pkey
 -- Return the active credentials of all tenants, or null if they have not changed since the given version.
-select v.credentials, case when v.credentials is distinct from $1::bigint then credentials_in_force()::text end as in_force
+select v.credentials, case when v.credentials is distinct from $1::bigint then credentials_in_force()::text end as active
 from versions v;
 
 -- name: bump_credentials

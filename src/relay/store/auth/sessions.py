@@ -32,7 +32,6 @@ class Sessions:
         self._database = database
 
     async def open(self, token: str, secret_sha256: bytes, *, seconds: float) -> None:
-        """Create a session that expires after `seconds`."""
         async with self._database.connection() as connection:
             await connection.execute(statements.text("forget_sessions"), PRUNE_BATCH_SIZE)
             await connection.execute(statements.text("open_session"), hash_secret(token), secret_sha256, seconds)
@@ -44,11 +43,9 @@ class Sessions:
         return None if row is None else Session(*row)
 
     async def switch_tenant(self, token: str, tenant: str | None) -> None:
-        """Change the session's selected tenant."""
         async with self._database.connection() as connection:
             await connection.execute(statements.text("move_session"), hash_secret(token), tenant)
 
     async def close(self, token: str) -> None:
-        """Delete the session if it exists."""
         async with self._database.connection() as connection:
             await connection.execute(statements.text("close_session"), hash_secret(token))

@@ -58,9 +58,9 @@ class CredentialReader:
         async with self._database.connection() as connection:
             row = await connection.fetchrow(statements.text("read_credentials"), known_version)
         assert row is not None, "the first migration creates the versions row"
-        if row["in_force"] is None:
+        if row["active"] is None:
             return None
-        found = _decode(row["in_force"])
+        found = _decode(row["active"])
         self._ciphertexts = dict(_ciphertexts(found.sources))
         self._signers = {each: signer for each, signer in self._signers.items() if each in self._ciphertexts}
         return CredentialSet(

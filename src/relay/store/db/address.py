@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import socket
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Callable, Coroutine, Mapping
 from typing import Any
 from urllib.parse import parse_qs, urlencode, urlsplit, urlunsplit
 
@@ -21,9 +21,7 @@ NEXT_HOST_DELAY_SECONDS = 0.25
 """How long to wait for a host before also trying the next one, as in Happy Eyeballs (RFC 8305)."""
 
 _TCP_OPTIONS = (("TCP_KEEPIDLE", 10), ("TCP_KEEPINTVL", 5), ("TCP_KEEPCNT", 3), ("TCP_USER_TIMEOUT", 25_000))
-"""TCP keepalive options, set where the platform supports them. `TCP_USER_TIMEOUT` is in milliseconds, and the other
-times are in seconds. Each session requests the same values on the server side.
-"""
+"""TCP keepalive options, set where supported. `TCP_USER_TIMEOUT` is in milliseconds, and other times are in seconds."""
 
 BEGIN_READ_WRITE = "begin read write"
 """Starts a writable transaction. On a standby it raises one of `STANDBY_ERRORS`."""
@@ -33,8 +31,7 @@ STANDBY_ERRORS = (asyncpg.FeatureNotSupportedError,)
 _WRITABLE_TARGETS = frozenset({"read-write", "primary"})
 
 
-Dial = Callable[..., Awaitable[asyncpg.Connection]]
-"""A function that connects to one host, like `asyncpg.connect`."""
+Dial = Callable[..., Coroutine[Any, Any, asyncpg.Connection]]
 
 
 async def connect(dsn: str | None = None, **arguments: Any) -> asyncpg.Connection:  # noqa: ANN401 - passed through to asyncpg
@@ -53,11 +50,9 @@ async def connect_through_pooler(
     dsn: str | None = None,
     **arguments: Any,  # noqa: ANN401 - passed through to asyncpg
 ) -> asyncpg.Connection:
-    """Connect to a transaction pooler. If the DSN lists several poolers, use the first one whose PostgreSQL server is
-    writable.
+    """Connect to a transaction pooler. If the DSN lists several, use the first whose server is writable.
 
-    asyncpg's own check for a writable server is not used. It takes two steps, which a pooler may send to different
-    servers.
+    asyncpg's own check for a writable server is not used, because a pooler may send its two steps to different servers.
     """
     # Ignore the DSN's target, because each transaction checks for itself that it can write.
     arguments = {**arguments, "target_session_attrs": SessionAttribute.any}
@@ -83,7 +78,7 @@ async def _connect_first(hosts: list[str], dial: Dial, arguments: Mapping[str, A
     try:
         while hosts or attempts:
             if hosts:
-                attempts.add(asyncio.create_task(_attempt(dial, hosts.pop(0), arguments)))
+                attempts.add(asyncio.create_task(dial(hosts.pop(0), **arguments)))
             delay = NEXT_HOST_DELAY_SECONDS if hosts else None
             done, attempts = await asyncio.wait(attempts, timeout=delay, return_when=asyncio.FIRST_COMPLETED)
             connections = [each.result() for each in done if each.exception() is None]
@@ -95,10 +90,6 @@ async def _connect_first(hosts: list[str], dial: Dial, arguments: Mapping[str, A
     finally:
         await _cancel_attempts(attempts)
     raise min(errors, key=_rank)
-
-
-async def _attempt(dial: Dial, host: str, arguments: Mapping[str, Any]) -> asyncpg.Connection:
-    return await dial(host, **arguments)
 
 
 async def _dial(dsn: str | None, **arguments: Any) -> asyncpg.Connection:  # noqa: ANN401 - passed through to asyncpg
@@ -132,9 +123,7 @@ def split_hosts(dsn: str) -> list[str]:
 
 
 def _rank(error: Exception) -> int:
-    """Rank a connection error by how useful it is to report. A rejection by the server is the most useful, followed by
-    an unreachable host and then by a host that is a standby.
-    """
+    """Return a sort key that puts the most informative connection error first: rejected, unreachable, standby."""
     if isinstance(error, asyncpg.PostgresError):
         return 0
     return 2 if isinstance(error, asyncpg.TargetServerAttributeNotMatched) else 1

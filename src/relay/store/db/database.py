@@ -27,12 +27,9 @@ from relay.store.db.address import BEGIN_READ_WRITE, STANDBY_ERRORS, connect, co
 from relay.store.db.timelines import record_timeline
 
 DEFAULT_TIMEOUT_SECONDS = 30.0
-"""Time limit for an `async with` block that uses a connection, from requesting the connection to the end of its
-transaction.
-"""
+"""Time limit for one use of a connection, from requesting the connection to the end of its transaction."""
 
 CLOSE_SECONDS = 0.5
-"""Time limit for closing a pool gracefully."""
 
 CONNECT_TIMEOUT = 10.0
 """Seconds to wait for a new connection."""
@@ -65,8 +62,7 @@ _SESSION_SETTINGS = {
 
 
 async def _skip_reset(_: Connection) -> None:
-    """Do nothing. This replaces asyncpg's connection reset, which costs a round trip each time a connection is
-    released.
+    """Skip asyncpg's connection reset, which would cost a round trip each time a connection is released.
 
     No reset is needed: settings change only inside transactions, and code that takes a session lock releases it.
     """
@@ -83,9 +79,7 @@ class CommitMode(Enum):
     """
 
     LAZY = "off"
-    """Commit without waiting for the disk. This mode is used to claim deliveries and wake dispatchers. Losing such a
-    commit can cause a duplicate delivery, but cannot lose an event.
-    """
+    """Commit without waiting for the disk. Used for claims and wake-ups, where a lost commit only risks a duplicate."""
 
     LOCAL = "local"
     """Wait for the server's own disk."""
@@ -318,9 +312,7 @@ def _redact_dsn_errors() -> Iterator[None]:
 
 @contextmanager
 def _discard_if_interrupted(connection: Connection) -> Iterator[None]:
-    """Discard the connection if the block is interrupted. If asyncpg reports a usage error because the connection was
-    lost, raise a connection error instead.
-    """
+    """Close the connection if the block times out, is canceled, or finds that the server is now a standby."""
     try:
         yield
     except (asyncio.CancelledError, TimeoutError):
@@ -332,6 +324,7 @@ def _discard_if_interrupted(connection: Connection) -> Iterator[None]:
     except asyncpg.InterfaceError as error:
         if not _is_closed(connection):
             raise
+        # asyncpg reports a lost connection as a usage error.
         raise asyncpg.ConnectionDoesNotExistError("the connection was closed") from error
 
 

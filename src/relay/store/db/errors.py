@@ -13,7 +13,6 @@ from contextlib import contextmanager
 import asyncpg
 
 _ERRNO_PREFIX = re.compile(r"\[Errno -?[0-9]+\] ")
-"""The prefix that Python adds to operating system error messages."""
 
 
 class StoreUnavailable(Exception):
@@ -56,9 +55,7 @@ class StoreBusy(StoreUnavailable):
 
 
 class KeysRetired(StoreUnavailable):
-    """All of this process's encryption keys are retired. Other processes might be unable to decrypt a secret that it
-    stored.
-    """
+    """All of this process's encryption keys are retired, so it must not store new secrets."""
 
 
 class WriteRejected(Exception):

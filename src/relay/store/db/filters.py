@@ -15,9 +15,7 @@ from relay.store.db import statements
 from relay.store.db.database import Connection
 
 MAX_ENDPOINTS_PER_NAME = 100
-"""Maximum number of endpoints that a name filter matches. A name can refer to the current endpoint and to removed ones,
-of which the most recent are used. Each matching endpoint adds an index scan.
-"""
+"""Maximum number of endpoints, current or removed, that a name filter matches. Each match adds an index scan."""
 
 
 class UnknownConsumer(ValueError):

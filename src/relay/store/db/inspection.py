@@ -123,6 +123,5 @@ class DatabaseInspector:
 
 
 def tables() -> tuple[str, ...]:
-    """Return the names of Relay's tables."""
     schema = files("relay.store").joinpath("schema.sql").read_text(encoding="utf-8")
     return tuple(re.findall(r"^CREATE TABLE public\.(\w+)", schema, re.MULTILINE))

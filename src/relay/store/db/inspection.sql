@@ -30,7 +30,7 @@ where a.datname = current_database() and a.application_name like 'relay %'
 group by 1;
 
 -- name: who_holds_locks
--- parameters: waiting for so many seconds at least
+-- parameters: min wait seconds
 -- index:
 -- Return the sessions that block Relay's statements, with the number of waiters, the longest wait, and the table for
 -- table and row locks. Transaction start times are visible only for the same role or with pg_read_all_stats.
@@ -40,7 +40,7 @@ select blocker.pid, b.usename::text as role, b.application_name as name, waiting
        extract(epoch from clock_timestamp() - min(waiting.since))::double precision as waiting_for
 from pg_stat_activity w
 cross join lateral (
-    select min(coalesce(l.waitstart, clock_timestamp())) as since, -- it is null for a moment at first
+    select min(coalesce(l.waitstart, clock_timestamp())) as since, -- waitstart is briefly null.
            coalesce(min(l.relation),
                     (select min(t.relation) from pg_locks t where t.pid = w.pid and t.locktype = 'tuple')) as relation
     from pg_locks l where l.pid = w.pid and not l.granted
@@ -53,7 +53,7 @@ group by 1, 2, 3, 4
 order by waiting_for desc, 1;
 
 -- name: endpoints_to_reach
--- parameters: most
+-- parameters: max
 -- index: endpoints_page
 select e.name, e.url, e.transport::text as transport
 from endpoints e
@@ -70,7 +70,7 @@ where e.removed_at is null and (e.name = $1 or e.id = $2)
 order by e.tenant, e.id;
 
 -- name: disabled_endpoints
--- parameters: most
+-- parameters: max
 -- index: endpoints_page
 select e.name, e.status_reason as reason
 from endpoints e

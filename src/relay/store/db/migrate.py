@@ -14,9 +14,7 @@ from relay.store.db.database import Connection, Database, discard_connection, tr
 from relay.store.db.errors import NotMigrated
 
 MIGRATION_TIMEOUT_SECONDS = 86_400.0
-"""Timeout for the pool that runs migrations, including any wait for another process. It is long because rewriting a
-large table is slow, and a timeout would only force the work to start over.
-"""
+"""Timeout for migrations, including any wait for another process. Rewriting a large table can take hours."""
 
 _LOCK = 0x52454C41
 _TABLE = """
@@ -38,12 +36,10 @@ class Migration:
 
     @property
     def sha256(self) -> bytes:
-        """The hash used to detect changes to an applied migration."""
         return hashlib.sha256(self.sql.encode()).digest()
 
 
 def migrations() -> list[Migration]:
-    """Return this version's migrations in order."""
     entries = sorted(files("relay.store").joinpath("migrations").iterdir(), key=lambda entry: entry.name)
     return [
         Migration(int(entry.name[:4]), entry.name.removesuffix(".sql"), entry.read_text(encoding="utf-8"))
@@ -52,11 +48,7 @@ def migrations() -> list[Migration]:
     ]
 
 
-def _ignore_progress(_: str) -> None:
-    """Discard the progress message."""
-
-
-async def migrate(database: Database, report: Callable[[str], None] = _ignore_progress) -> list[str]:
+async def migrate(database: Database, report: Callable[[str], None] = lambda _: None) -> list[str]:
     """Apply each missing migration in its own transaction, and return the names applied.
 
     `report` receives a progress message before each step, or a single message for a new database. Raise `NotMigrated`

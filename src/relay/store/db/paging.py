@@ -28,8 +28,10 @@ class Page(Generic[T, P]):
 
 
 WindowScan = Callable[[P, int, int], Awaitable[tuple[P | None, Sequence[P]]]]
-"""A function that scans one batch of rows, given a cursor, a batch size and a maximum number of matches. The function
-returns the cursor at the end of the batch (None at the end of the list) and the cursors of the matching rows.
+"""A function that scans one batch of rows.
+
+It takes a cursor, a batch size and a maximum number of matches. It returns the cursor at the end of the batch (None at
+the end of the list) and the cursors of the matching rows.
 """
 
 

@@ -77,5 +77,4 @@ def load() -> Mapping[str, Statement]:
 
 
 def text(name: str) -> str:
-    """Return the SQL of the named statement."""
     return load()[name].text

@@ -18,9 +18,7 @@ from relay.store.db import statements
 
 @dataclass(slots=True)
 class TimelineTracker:
-    """The PostgreSQL timelines seen inside a `track_timelines` block. Tracking stops when the block ends, even for
-    tasks that outlive the block.
-    """
+    """The PostgreSQL timelines seen in a `track_timelines` block. `is_open` becomes false when the block ends."""
 
     timelines: set[int] = field(default_factory=set)
     is_open: bool = True
@@ -45,4 +43,4 @@ async def record_timeline(connection: asyncpg.pool.PoolConnectionProxy | asyncpg
     """Record the connection's timeline if tracking is active. The query fails on a standby, just as a write does."""
     tracker = _TRACKER.get()
     if tracker is not None and tracker.is_open:
-        tracker.timelines.add(await connection.fetchval(statements.text("tell_timeline")))
+        tracker.timelines.add(await connection.fetchval(statements.text("read_timeline")))

@@ -37,11 +37,10 @@ class RequestInProgress(StoreBusy):
 
 
 async def claim(connection: Connection, tenant: str, key: RequestKey, seconds: float) -> StoredResponse | None:
-    """Claim the key in the caller's transaction, or return the response of an earlier request.
+    """Reserve an idempotency key in the caller's transaction, or return the stored response if the key was used before.
 
     If this returns None, the caller must call `store_response`. Raise `RequestKeyReused` if the key belongs to a
-    different request. Raise `RequestInProgress` instead of waiting for a concurrent request, which would tie up a
-    connection.
+    different request, or `RequestInProgress` if a concurrent request has it. Waiting would tie up a connection.
     """
     if not await connection.fetchval(statements.text("try_request_key"), tenant, key.key):
         raise RequestInProgress("a request with this idempotency key is in progress")
@@ -55,5 +54,4 @@ async def claim(connection: Connection, tenant: str, key: RequestKey, seconds: f
 
 
 async def store_response(connection: Connection, tenant: str, key: RequestKey, response: StoredResponse) -> None:
-    """Store the response for a claimed key."""
     await connection.execute(statements.text("store_response"), tenant, key.key, response.status, response.body)

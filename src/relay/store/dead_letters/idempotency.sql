@@ -25,6 +25,6 @@ returning k.key;
 select k.fingerprint, k.status, k.answer from request_keys k where k.tenant = $1 and k.key = $2;
 
 -- name: store_response
--- parameters: tenant, key, status, answer
+-- parameters: tenant, key, status, response body
 -- index: request_keys_pkey
 update request_keys set status = $3, answer = $4 where tenant = $1 and key = $2;

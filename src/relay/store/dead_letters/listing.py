@@ -47,12 +47,11 @@ class DeadLetterCursor(NamedTuple):
 
 
 DEAD_NEWEST = DeadLetterCursor(datetime.max.replace(tzinfo=UTC), UUID(int=(1 << 128) - 1))
-"""The cursor for the first page."""
 
 
 @dataclass(frozen=True, slots=True)
 class DeadLetter:
-    """A dead delivery, or an event that matched no rule. The latter has no delivery, endpoint or consumer.
+    """A failed delivery, or an event that matched no routing rule and therefore has no delivery or endpoint.
 
     `display_url` is the URL of the last attempt, if there was one. `was_received` means that the endpoint received the
     event but never acknowledged it.
@@ -73,7 +72,6 @@ class DeadLetter:
 
     @property
     def cursor(self) -> DeadLetterCursor:
-        """This dead letter's position in the list."""
         return DeadLetterCursor(self.dead_at, self.delivery_id or self.receipt_id)
 
 
@@ -85,17 +83,14 @@ class GroupCursor(NamedTuple):
 
 
 FIRST_GROUP = GroupCursor(_FIRST, DeadReason.EXHAUSTED)
-"""The cursor for the first page of the dead-letter summary. Its endpoint id is the nil UUID, which represents unrouted
-events. They are listed first.
-"""
+"""The cursor for the first page of the dead-letter summary. Unrouted events have the nil endpoint id and come first."""
 
 
 @dataclass(frozen=True, slots=True)
 class DeadLetterGroup:
-    """A summary of the dead letters that share an endpoint and a reason. Unrouted events form one group without an
-    endpoint.
+    """The count of dead letters for one endpoint and reason. For unrouted events, the endpoint is None.
 
-    `more` means that the group has more than `count` dead letters, because counting stopped at a limit.
+    `more` means that counting stopped at a limit, so the real number is higher than `count`.
     """
 
     endpoint_id: UUID | None
@@ -109,7 +104,6 @@ class DeadLetterGroup:
 
     @property
     def cursor(self) -> GroupCursor:
-        """This group's position in the list."""
         return GroupCursor(self.endpoint_id or _FIRST, self.reason)
 
 
@@ -132,7 +126,6 @@ class BulkSelection:
 
     @property
     def count(self) -> int:
-        """The number of selected dead letters."""
         return len(self.deliveries) + len(self.unrouted)
 
 
@@ -192,9 +185,9 @@ async def pick(
 ) -> BulkSelection:
     """Select up to `limit` matching dead letters after the cursor, oldest first.
 
-    The scan is bounded, so it can return fewer when few rows match. Pass the current rules as `redrivable` to skip
-    deliveries to removed endpoints and events that still match no rule. Otherwise, those would fill every batch. Can
-    raise `UnknownConsumer`.
+    The scan is bounded, so it can return fewer when few rows match. If `redrivable` holds the routing rules, skip dead
+    letters that cannot be re-driven: deliveries to removed endpoints and events that still match no rule. Raise
+    `UnknownConsumer` if the filter names an unknown endpoint.
     """
     endpoints = await endpoints_named(connection, tenant, filters.consumer)
     unrouted: set[UUID] = set()
@@ -215,9 +208,7 @@ async def pick(
 
 
 def _routable(tenant: str, rules: RuleSet | None) -> tuple[bool, list[str], list[str]]:
-    """Return SQL arguments that select the event types that have a routing rule: a match-all flag, a list of exact
-    types and a list of prefixes.
-    """
+    """Return the event types that `rules` match, as (matches all types, exact types, type prefixes)."""
     if rules is None:
         return True, [], []
     patterns = [type_match(pattern) for pattern in rules.patterns(tenant)]
@@ -246,9 +237,7 @@ def _pick_scan(
     statement: tuple[str, tuple[object, ...]],
     unrouted: set[UUID],
 ) -> WindowScan[DeadLetterCursor]:
-    """Return a function that scans one batch of dead letters, oldest first. The function also adds the receipt ids of
-    unrouted events to `unrouted`.
-    """
+    """Return a function that scans one batch of dead letters, oldest first, and adds unrouted events to `unrouted`."""
     name, more = statement
     match = type_match(filters.type)
 
@@ -285,9 +274,7 @@ def _list_scan(
     endpoints: list[UUID] | None,
     unrouted: set[UUID],
 ) -> WindowScan[DeadLetterCursor]:
-    """Return a function that scans one batch of dead letters, newest first. The function also adds the receipt ids of
-    unrouted events to `unrouted`.
-    """
+    """Return a function that scans one batch of dead letters, newest first, and adds unrouted events to `unrouted`."""
     name, more = _list_statement(filters, endpoints)
     match = type_match(filters.type)
     since = filters.since or MIN_TIME
@@ -311,7 +298,7 @@ async def _find_for_receipt(
     unrouted: set[UUID],
     redrivable: RuleSet | None = None,
 ) -> list[DeadLetterCursor]:
-    """Return the cursors of a receipt's dead letters, oldest first. They are few enough to read at once."""
+    """Return the cursors of all of a receipt's matching dead letters, oldest first."""
     match = type_match(filters.type)
     rows = await connection.fetch(
         statements.text("find_dead_letters_of_receipt"),

@@ -136,8 +136,8 @@ cross join lateral (select * from receipts r0 where r0.id = w.id offset 0) r
 where r.tenant = $1;
 
 -- name: pick_dead_letters
--- parameters: tenant, after at, after id, window, wanted, exact type, type prefix, of living endpoints boolean,
---             of every type boolean, of types text[], of types that begin so text[]
+-- parameters: tenant, after at, after id, window, wanted, exact type, type prefix, skip removed endpoints boolean,
+--             all types boolean, exact types text[], type prefixes text[]
 -- index: deliveries_dead, receipts_unrouted or receipts_unrouted_page, receipts_pkey, endpoints_pkey
 -- The last three parameters apply to events that matched no rule.
 with dead as (
@@ -179,7 +179,7 @@ select (select s.at from seen s order by s.at, s.id offset $4::bigint - 1 limit 
        array(select f.delivery from found f order by f.at, f.id) as deliveries;
 
 -- name: pick_dead_letters_of_reason
--- parameters: tenant, after at, after id, window, wanted, exact type, type prefix, of living endpoints boolean, reason
+-- parameters: tenant, after at, after id, window, wanted, exact type, type prefix, skip removed endpoints boolean, reason
 -- index: deliveries_dead_reason or deliveries_dead, receipts_pkey, endpoints_pkey
 with seen as materialized (
     select d.dead_at as at, d.id, d.receipt_id, d.endpoint_id from deliveries d
@@ -205,7 +205,7 @@ select (select s.at from seen s order by s.at, s.id offset $4::bigint - 1 limit 
        array(select true from found f) as deliveries;
 
 -- name: pick_dead_letters_of_consumer
--- parameters: tenant, after at, after id, window, wanted, exact type, type prefix, of living endpoints boolean, endpoints uuid[],
+-- parameters: tenant, after at, after id, window, wanted, exact type, type prefix, skip removed endpoints boolean, endpoints uuid[],
 --             reason
 -- index: deliveries_dead_endpoint or deliveries_of_endpoint, receipts_pkey
 with seen as materialized (
@@ -234,8 +234,8 @@ select (select s.at from seen s order by s.at, s.id offset $4::bigint - 1 limit 
        array(select true from found f) as deliveries;
 
 -- name: pick_unrouted
--- parameters: tenant, after at, after id, window, wanted, exact type, type prefix, of every type boolean, of types text[],
---             of types that begin so text[]
+-- parameters: tenant, after at, after id, window, wanted, exact type, type prefix, all types boolean, exact types text[],
+--             type prefixes text[]
 -- index: receipts_unrouted or receipts_unrouted_page
 with seen as materialized (
     select r.unrouted_at as at, r.id, r.type from receipts r
@@ -257,7 +257,7 @@ select (select s.at from seen s order by s.at, s.id offset $4::bigint - 1 limit 
 
 -- name: find_dead_letters_of_receipt
 -- parameters: tenant, receipt, first delivery id, last delivery id, exact type, type prefix, endpoints uuid[], reason,
---             of living endpoints boolean, of every type boolean, of types text[], of types that begin so text[]
+--             skip removed endpoints boolean, all types boolean, exact types text[], type prefixes text[]
 -- index: receipts_pkey or receipts_page, deliveries_pkey
 -- Return all matches, oldest first. The last four parameters are the same as in pick_dead_letters.
 with of_receipt as materialized (
@@ -285,13 +285,13 @@ with of_receipt as materialized (
 select f.at, f.id, f.delivery from found f order by f.at, f.id;
 
 -- name: group_dead_letters
--- parameters: tenant, after endpoint, after reason, groups, counted in all, counted at most of each
+-- parameters: tenant, after endpoint, after reason, groups, max counted, max counted per group
 -- index: deliveries_dead_group, endpoints_pkey
 -- See functions/group_dead_letters.sql.
 select * from group_dead_letters($1, $2, $3::text::dead_reason, $4, $5, $6);
 
 -- name: group_unrouted
--- parameters: tenant, counted at most
+-- parameters: tenant, max counted
 -- index: receipts_unrouted
 -- See functions/group_unrouted.sql.
 select * from group_unrouted($1, $2);

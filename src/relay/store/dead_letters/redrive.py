@@ -31,9 +31,7 @@ from relay.store.dead_letters.listing import PICK_WINDOWS, BulkSelection, DeadLe
 from relay.store.history.receipts import DeliveryView, delivery_view
 
 MAX_FAN_OUT = 20_000
-"""Maximum number of deliveries that one bulk operation creates for unrouted events. The first event gets all its
-deliveries even if they exceed this limit.
-"""
+"""Maximum number of deliveries that one bulk re-drive creates for unrouted events. The first event is exempt."""
 
 _RULES = msgspec.json.Decoder(list[tuple[UUID, str, tuple[str, ...]]])
 
@@ -85,8 +83,6 @@ class RedriveResult:
 
 @dataclass(slots=True)
 class _Progress:
-    """The changes that a transaction has made so far."""
-
     has_new_deliveries: bool = False
     redriven: set[UUID] = field(default_factory=set)
     closed: int = 0
@@ -101,8 +97,6 @@ class _Progress:
 
 
 class _NewDelivery(NamedTuple):
-    """A delivery created for a previously unrouted event."""
-
     id: UUID
     receipt_id: UUID
     endpoint_id: UUID
@@ -141,7 +135,6 @@ class RedriveTransaction:
 
     @property
     def effect(self) -> RedriveEffect:
-        """The work to do once these changes are committed."""
         return self._progress.effect()
 
     async def receipt(self, receipt: UUID, *, consumer: str | None = None) -> tuple[RedrivenDelivery, ...] | None:
@@ -157,19 +150,16 @@ class RedriveTransaction:
         if found is None:
             return None
         if found["expected"] > 0:
-            redriven = await self._redrive_unacked(receipt, endpoints)
+            deliveries = await self._connection.fetch(
+                statements.text("deliveries_of_receipt"), self._tenant, receipt, *ids.delivery_range(receipt), endpoints
+            )
+            redriven = await self._redrive([row["id"] for row in deliveries], "unacked")
         else:
             redriven = await self._route(receipt, endpoints)
         if redriven:
             details = {"consumer": consumer, "count": len(redriven)}
             await self._audit(AuditAction.RECEIPT_REDRIVE, ids.write(ids.RECEIPT, receipt), details)
         return redriven
-
-    async def _redrive_unacked(self, receipt: UUID, endpoints: list[UUID] | None) -> tuple[RedrivenDelivery, ...]:
-        deliveries = await self._connection.fetch(
-            statements.text("deliveries_of_receipt"), self._tenant, receipt, *ids.delivery_range(receipt), endpoints
-        )
-        return await self._redrive([row["id"] for row in deliveries], "unacked")
 
     async def delivery(self, delivery: UUID) -> DeliveryView | None:
         """Re-drive a delivery, even a successful one. Return its new state, or None if it does not exist.
@@ -243,7 +233,7 @@ class RedriveTransaction:
         locked = await self._lock({*given_up, *picked.unrouted})
         given_up.update(row["id"] for row in locked if row["unrouted"])
         closed = await self._connection.fetch(
-            statements.text("give_up_receipts"), self._tenant, list(given_up), list(given_up.values())
+            statements.text("count_discards"), self._tenant, list(given_up), list(given_up.values())
         )
         self._progress.closed += sum(row["closed"] for row in closed)
         result = BulkResult(given_up.total(), picked.next is not None, picked.next)
@@ -252,7 +242,7 @@ class RedriveTransaction:
 
     async def as_of(self) -> datetime:
         """Return a database timestamp just after the transaction's start, for use as an exclusive `until`."""
-        timestamp: datetime = await self._connection.fetchval(statements.text("moment_of_change"))
+        timestamp: datetime = await self._connection.fetchval(statements.text("transaction_cutoff"))
         return timestamp
 
     async def _audit_bulk(self, action: AuditAction, filters: DeadLetterFilter, result: BulkResult) -> None:
@@ -291,9 +281,7 @@ class RedriveTransaction:
         )
 
     async def _reopen(self, rows: Sequence[asyncpg.Record]) -> None:
-        """Reopen the receipts of re-driven deliveries, and update each receipt's counts of acknowledged and discarded
-        deliveries.
-        """
+        """Reopen the receipts of re-driven deliveries, and correct their acknowledged and discarded counts."""
         acks: Counter[UUID] = Counter()
         discards: Counter[UUID] = Counter()
         for row in rows:
@@ -311,7 +299,10 @@ class RedriveTransaction:
         self._progress.has_new_deliveries |= bool(rows)
 
     async def _route(self, receipt: UUID, endpoints: Sequence[UUID] | None) -> tuple[RedrivenDelivery, ...]:
-        """Route an unrouted event again, even if it was discarded. `endpoints` restricts the targets."""
+        """Match an unrouted event against the current routing rules and create its deliveries.
+
+        This also works for a discarded event. If `endpoints` is given, only those endpoints get a delivery.
+        """
         rules = await self._rules()
         if endpoints is not None:
             rules = RuleSet(rules.version, tuple(rule for rule in rules.rules if rule.endpoint_id in endpoints))
@@ -326,9 +317,7 @@ class RedriveTransaction:
     async def _create_deliveries(
         self, locked: Sequence[asyncpg.Record], rules: RuleSet
     ) -> tuple[list[_NewDelivery], bool]:
-        """Create deliveries for unrouted events, up to the fan-out limit. Return the new deliveries and whether the
-        limit left any events unprocessed.
-        """
+        """Create deliveries for unrouted events. Return them, and whether the fan-out limit left any events out."""
         created: list[_NewDelivery] = []
         fan_outs: dict[UUID, int] = {}
         has_more = False
@@ -341,7 +330,7 @@ class RedriveTransaction:
             if matched:
                 fan_outs[row["id"]] = len(matched)
         await self._connection.execute(
-            statements.text("owe_anew"),
+            statements.text("insert_routed_deliveries"),
             self._tenant,
             [each.id for each in created],
             [each.receipt_id for each in created],
@@ -370,7 +359,6 @@ class RedriveTransaction:
         return rows
 
     async def _rules(self) -> RuleSet:
-        """Load the tenant's current routing rules."""
         row = await self._connection.fetchrow(statements.text("tenant_rules"), self._tenant)
         assert row is not None, "the first migration creates the versions row"
         return RuleSet(

@@ -90,7 +90,7 @@ where r.id = any ($2::uuid[]) and r.tenant is not distinct from $1
 order by r.id for no key update;
 
 -- name: reopen_receipts
--- parameters: tenant, receipts uuid[], acks taken back integer[], discards taken back integer[]
+-- parameters: tenant, receipts uuid[], undone acks integer[], undone discards integer[]
 -- index: receipts_pkey
 -- Requires lock_receipts.
 update receipts r
@@ -98,7 +98,7 @@ set acked = r.acked - b.acks, discarded = r.discarded - b.discards, redriven = t
 from unnest($2::uuid[], $3::integer[], $4::integer[]) as b (id, acks, discards)
 where r.id = b.id and r.tenant is not distinct from $1;
 
--- name: give_up_receipts
+-- name: count_discards
 -- parameters: tenant, receipts uuid[], discards integer[]
 -- index: receipts_pkey
 -- Requires lock_receipts. Return whether each receipt is now closed.
@@ -119,7 +119,7 @@ select v.rules,
         from endpoints e where e.tenant = $1 and e.removed_at is null)::text as rules_json
 from versions v;
 
--- name: owe_anew
+-- name: insert_routed_deliveries
 -- parameters: tenant, deliveries uuid[], receipts uuid[], endpoints uuid[], journal days date[]
 -- index: deliveries_pkey
 insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at, redriven_at, owed_by)
@@ -137,7 +137,7 @@ set expected = b.fan_out, rules_version = $4, reason = null, unrouted_at = null,
 from unnest($2::uuid[], $3::integer[]) as b (id, fan_out)
 where r.id = b.id and r.tenant is not distinct from $1;
 
--- name: moment_of_change
+-- name: transaction_cutoff
 -- parameters:
 -- index:
 -- Round the transaction's start up to the next millisecond, which is the precision of API timestamps. Everything

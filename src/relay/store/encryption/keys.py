@@ -48,29 +48,27 @@ class MissingKeys(Enum):
 async def register_keys(
     database: Database, vault: Vault, *, allow_missing: MissingKeys = MissingKeys.NONE
 ) -> list[KeyMarker]:
-    """Register the vault's newest key in the database if needed. Return the markers of active keys that the vault does
-    not have.
+    """Register the newest encryption key in the database, and return the active keys that the vault lacks.
 
-    Raise `EncryptionKeyMismatch` if more active keys are missing than `allow_missing` permits. Can raise
-    `StoreUnavailable`.
+    Raise `EncryptionKeyMismatch` if more keys are missing than `allow_missing` permits.
     """
     async with database.transaction() as connection:
         await connection.execute(statements.text("lock_key_marks"))
         rows = await connection.fetch(statements.text("list_key_marks"))
         known = {row["key_id"] for row in rows}
         missing = []
-        for marker in _active_markers(rows):
+        markers = _active_markers(rows)
+        for marker in markers:
             key_id = vault.key_of(marker.ciphertext)
             if key_id is None:
                 missing.append(marker)
             elif marker.key_id is None:
                 await connection.execute(statements.text("name_key_mark"), marker.ciphertext, key_id)
                 known.add(key_id)
-        markers = len(_active_markers(rows))
         if missing and (
-            allow_missing is MissingKeys.NONE or (allow_missing is MissingKeys.SOME and len(missing) == markers)
+            allow_missing is MissingKeys.NONE or (allow_missing is MissingKeys.SOME and len(missing) == len(markers))
         ):
-            raise _key_mismatch(len(missing), markers)
+            raise _key_mismatch(len(missing), len(markers))
         if vault.newest not in known:
             await connection.execute(statements.text("insert_key_mark"), vault.encrypt(_MARKER_PLAINTEXT), vault.newest)
     return missing
@@ -91,9 +89,7 @@ async def check_keys(database: Database, vault: Vault) -> bool:
 
 
 async def registered_keys(database: Database, vault: Vault) -> dict[bytes, bool]:
-    """Return the vault's keys that are registered in the database, as a mapping from fingerprint to whether the key is
-    retired. Can raise `StoreUnavailable`.
-    """
+    """Map the fingerprint of each vault key that is registered in the database to whether that key is retired."""
     async with database.connection() as connection:
         rows = await connection.fetch(statements.text("list_key_marks"))
     found = {row["key_id"] or vault.key_of(row["sealed"]): row["is_retired"] for row in rows}

@@ -22,18 +22,18 @@ select exists (select from key_marks);
 select exists (select from secrets);
 
 -- name: insert_key_mark
--- parameters: sealed, key id
+-- parameters: ciphertext, key id
 -- index:
 insert into key_marks (sealed, key_id) values ($1, $2);
 
 -- name: name_key_mark
--- parameters: sealed, key id
+-- parameters: ciphertext, key id
 -- index:
 -- Add the fingerprint to a marker that predates fingerprints.
 update key_marks set key_id = $2 where sealed = $1;
 
 -- name: retire_key_mark
--- parameters: sealed
+-- parameters: ciphertext
 -- index:
 update key_marks set retired_at = now() where sealed = $1;
 
@@ -56,7 +56,7 @@ select m.sealed, m.key_id from key_marks m where m.retired_at is null order by m
 select s.key_id, count(*) as secrets from secrets s group by s.key_id;
 
 -- name: count_secrets_under_other_keys
--- parameters: key id, but not these ids
+-- parameters: key id, excluded ids
 -- index:
 -- Count the secrets that are not encrypted with the given key.
 select count(*) from secrets s where s.key_id is distinct from $1::bytea and s.id <> all ($2::uuid[]);
@@ -74,7 +74,7 @@ where s.id > $2 and s.key_id is distinct from $1::bytea order by s.id limit $3;
 select s.id, s.ciphertext from secrets s where s.id > $1 and s.key_id is null order by s.id limit $2;
 
 -- name: replace_ciphertexts
--- parameters: key id, ids, ciphertexts of before, ciphertexts of now
+-- parameters: key id, ids, old ciphertexts, new ciphertexts
 -- index: secrets_pkey
 -- Replace only ciphertexts that are unchanged since they were read. A concurrent writer has re-encrypted the others.
 with given as materialized (

@@ -34,9 +34,7 @@ class ReencryptionBatch:
 
 @dataclass(frozen=True, slots=True)
 class SecretUser:
-    """An endpoint or source that signs with a secret. `is_previous` means that the secret was replaced but is still
-    valid.
-    """
+    """An endpoint or source that signs with a secret. `is_previous` marks a rotated secret that is still valid."""
 
     kind: str
     id: UUID
@@ -61,11 +59,9 @@ class SecretCounts:
 
 @dataclass(frozen=True, slots=True)
 class StoredKey:
-    """An encryption key from RELAY_SECRET_KEYS, with its position in that list (starting at 1) and its state in this
-    database.
+    """The state of one encryption key from RELAY_SECRET_KEYS. `position` is its place in that list, starting at 1.
 
-    `was_used` means that the key has been some process's newest key. `is_retired` means that the key is no longer
-    needed.
+    `was_used` means that some process has used the key for encryption. `is_retired` means that it is no longer needed.
     """
 
     position: int
@@ -99,7 +95,7 @@ class Reencryption:
         return SecretCounts(newest, older, counts.total(), unnamed)
 
     async def _identify_keys(self, window: int) -> list[bytes | None]:
-        """Return the key of each secret that has no stored fingerprint."""
+        """Identify the encryption key of each secret that was stored without a key fingerprint."""
         found: list[bytes | None] = []
         last = FIRST
         while True:
@@ -169,7 +165,6 @@ class Reencryption:
         return True
 
     async def keys(self) -> tuple[StoredKey, ...]:
-        """Return the vault's keys in order."""
         markers = await registered_keys(self._database, self._vault)
         return tuple(
             StoredKey(position, key_id.hex(), key_id in markers, markers.get(key_id, False))

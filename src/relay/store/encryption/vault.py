@@ -24,7 +24,6 @@ class InvalidKey(ValueError):
 
 
 def new_key() -> Secret:
-    """Generate a key for RELAY_SECRET_KEYS."""
     return Secret(Fernet.generate_key().decode())
 
 

@@ -40,10 +40,8 @@ from relay.store.journal.routing_rules import RoutingSnapshot
 from relay.transports.registry import DRIVERS
 
 ConfigChange = Callable[[EndpointConfig], EndpointConfig]
-"""A function that derives the new configuration from the current one."""
 
 NEWEST = UUID(int=(1 << 128) - 1)
-"""The cursor for the first page."""
 
 
 class EndpointStore:
@@ -74,7 +72,6 @@ class EndpointStore:
         return _endpoint(row)
 
     async def get(self, tenant: str, endpoint_id: UUID) -> Endpoint | None:
-        """Return the tenant's endpoint, or None if it does not exist."""
         async with self._database.connection() as connection:
             row = await connection.fetchrow(statements.text("get_endpoint"), tenant, endpoint_id)
         return _endpoint(row) if row else None
@@ -174,7 +171,7 @@ class EndpointStore:
         return _endpoint(row)
 
     async def snapshot(self, known: RoutingSnapshot | None = None) -> RoutingSnapshot:
-        """Return the current routing rules and their versions. See `routing_rules.snapshot`."""
+        """Return the current routing rules and their versions."""
         return await routing_rules.snapshot(self._database, known)
 
     async def _audit(
@@ -228,7 +225,7 @@ class Destinations:
             return error
 
     def _destination(self, row: asyncpg.Record) -> Destination:
-        retry = row["retry"]
+        retry, timeout = row["retry"], row["timeout_seconds"]
         return Destination(
             endpoint_id=row["id"],
             tenant=row["tenant"],
@@ -246,11 +243,11 @@ class Destinations:
             ),
             headers=tuple(_HEADERS.decode(row["headers"]).items()),
             retry=self._default_retry.with_overrides(_RETRY.decode(retry)) if retry else self._default_retry,
-            timeout_seconds=_at_most(self._max_timeout_seconds, row["timeout_seconds"]),
+            timeout_seconds=None if timeout is None else min(timeout, self._max_timeout_seconds),
         )
 
     def _decrypt_previous(self, secret_id: UUID, ciphertext: bytes) -> Secret | None:
-        """Decrypt a replaced signing secret. Return None if its encryption key is lost, so that it is not used."""
+        """Decrypt an endpoint's previous signing secret. Return None if its encryption key is missing."""
         try:
             return self._decrypt(secret_id, ciphertext)
         except DecryptionFailed:
@@ -284,16 +281,11 @@ def _require_revision(locked: asyncpg.Record, revisions: Collection[int] | None)
         raise EndpointChanged
 
 
-def _at_most(limit: float, seconds: float | None) -> float | None:
-    return None if seconds is None else min(seconds, limit)
-
-
 def _json(config: EndpointConfig) -> str:
     return msgspec.json.encode(config).decode()
 
 
 def _config(row: asyncpg.Record) -> EndpointConfig:
-    """Read each field of the configuration from the column with the same name."""
     values = {field.name: row[field.name] for field in fields(EndpointConfig)}
     values["retry"] = _RETRY.decode(row["retry"]) if row["retry"] else None
     values["headers"] = _HEADERS.decode(row["headers"])

@@ -73,8 +73,8 @@ for no key update;
 -- name: unblock_endpoint
 -- parameters: tenant, id
 -- index: endpoint_state_pkey
--- Unblock a resumed endpoint: end any hold and let an open circuit breaker probe immediately. Setting the times to now
--- also keeps the backlog from counting as late.
+-- Unblock a resumed endpoint: end any pause that it requested, and let an open circuit breaker probe immediately.
+-- Setting the times to now also keeps the backlog from counting as late.
 update endpoint_state s
 set held_until = now(), cooldown_until = case when s.breaker = 'open' then now() else s.cooldown_until end
 where s.endpoint_id = $2 and exists (select from endpoints e where e.id = $2 and e.tenant = $1);

@@ -23,15 +23,13 @@ MAX_COUNTED = 1_000
 """Backlog counts stop at this number."""
 
 LOOKBACK_SECONDS = 86_400.0
-"""How far back to search for attempts."""
 
 DETAIL_SAMPLE_SIZE = 250
 LIST_SAMPLE_SIZE = 20
-"""Number of deliveries sampled to find an endpoint's recent attempts. `DETAIL_SAMPLE_SIZE` applies when reading one
-endpoint, and `LIST_SAMPLE_SIZE` applies when listing endpoints.
+"""Number of deliveries sampled to find recent attempts, when reading one endpoint and when listing endpoints.
 
-This many deliveries are taken from each of three categories: delivered, in flight, and failed or re-driven. The sample
-therefore includes at least this many of the latest attempts.
+The size applies separately to delivered, in-flight, and failed or re-driven deliveries. The sample therefore includes
+at least this many of the latest attempts.
 """
 
 _MAX_ATTEMPTS = 1_000
@@ -76,12 +74,11 @@ class EndpointHealthReader:
         self._database = database
 
     async def get(self, tenant: str, endpoint: UUID) -> EndpointHealth | None:
-        """Return the detailed health of the tenant's endpoint, or None if it does not exist."""
         found = await self._read(tenant, [endpoint], DETAIL_SAMPLE_SIZE, _MAX_ATTEMPTS, with_deferrals=True)
         return found[0] if found else None
 
     async def get_many(self, tenant: str, endpoints: Sequence[UUID]) -> list[EndpointHealth]:
-        """Return the health of the tenant's endpoints in the given order, without deferrals."""
+        """Return the health of the tenant's endpoints in the given order. Recent attempts exclude deferrals."""
         return await self._read(tenant, endpoints, LIST_SAMPLE_SIZE, LIST_SAMPLE_SIZE, with_deferrals=False)
 
     async def _read(
@@ -101,29 +98,15 @@ class EndpointHealthReader:
         attempts: dict[UUID, list[RecentAttempt]] = defaultdict(list)
         for row in rows:
             attempts[row["endpoint_id"]].append(_attempt(row))
-        found = {row["id"]: EndpointHealth(_queue_health(row), tuple(attempts[row["id"]])) for row in queues}
+        found = {
+            each.endpoint_id: EndpointHealth(each, tuple(attempts[each.endpoint_id]))
+            for each in map(_queue_health, queues)
+        }
         return [found[endpoint] for endpoint in endpoints if endpoint in found]
 
 
 def _queue_health(row: asyncpg.Record) -> EndpointQueueHealth:
-    return EndpointQueueHealth(
-        endpoint_id=row["id"],
-        at=row["at"],
-        tokens=row["tokens"],
-        burst=row["burst"],
-        rate_per_second=row["rate_per_second"],
-        breaker=BreakerState(row["breaker"]),
-        failures=row["failures"],
-        trips=row["trips"],
-        opened_at=row["opened_at"],
-        cooldown_until=row["cooldown_until"],
-        probe_until=row["probe_until"],
-        held_until=row["held_until"],
-        held_reason=row["held_reason"],
-        pending=row["pending"],
-        in_flight=row["in_flight"],
-        dead=row["dead"],
-    )
+    return EndpointQueueHealth(**{**dict(row), "breaker": BreakerState(row["breaker"])})
 
 
 def _attempt(row: asyncpg.Record) -> RecentAttempt:

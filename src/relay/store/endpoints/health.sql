@@ -1,9 +1,9 @@
 -- Endpoint limits, backlogs and recent attempts. Counts and samples are capped, so the cost is bounded.
 
 -- name: endpoint_queues
--- parameters: tenant, endpoints uuid[], most counted
+-- parameters: tenant, endpoints uuid[], max counted
 -- index: endpoints_pkey or endpoints_page, endpoint_state_pkey, deliveries_of_endpoint, deliveries_dead_endpoint
-select e.id, now() as at, e.burst, e.rate_per_second, available_tokens(e, s, now()) as tokens,
+select e.id as endpoint_id, now() as at, e.burst, e.rate_per_second, available_tokens(e, s, now()) as tokens,
        s.breaker::text as breaker, s.failures, s.trips, s.opened_at, s.cooldown_until, s.probe_until,
        case when s.held_until > now() then s.held_until end as held_until,
        case when s.held_until > now() then s.held_reason end as held_reason,

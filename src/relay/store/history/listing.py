@@ -26,7 +26,6 @@ from relay.store.history.receipts import (
 )
 
 NEWEST = UUID(int=(1 << 128) - 1)
-"""The cursor for the first page."""
 
 OLDEST = UUID(int=0)
 
@@ -60,10 +59,9 @@ class History:
         limit: int,
         deliveries: int = MAX_DELIVERIES,
     ) -> Page[ReceiptView, UUID]:
-        """List the tenant's receipts older than `before`. `deliveries` is the maximum number of deliveries to include
-        with each receipt.
+        """List the tenant's receipts older than `before`, with up to `deliveries` deliveries each.
 
-        Can raise `UnknownConsumer`.
+        Raise `UnknownConsumer` if the filter names an unknown endpoint.
         """
         first = ids.first_at(filters.since) if filters.since else OLDEST
         before = min(before, ids.first_at(filters.until)) if filters.until else before
@@ -77,7 +75,6 @@ class History:
     async def deliveries(
         self, tenant: str, endpoint: UUID, *, status: DeliveryStatus | None = None, before: UUID = NEWEST, limit: int
     ) -> Page[DeliveryView, UUID]:
-        """List the deliveries of the tenant's endpoint, optionally filtered by status."""
         statuses = [status] if status else list(_VISIBLE_STATUSES)
         async with self._database.connection() as connection:
             rows = await connection.fetch(

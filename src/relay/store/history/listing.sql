@@ -153,7 +153,7 @@ where r.tenant = $1 and r.void_at is null
 order by r.id desc;
 
 -- name: show_deliveries_of_receipts
--- parameters: tenant, receipts uuid[], most of each
+-- parameters: tenant, receipts uuid[], max per receipt
 -- index: deliveries_pkey
 select d.* from unnest($2::uuid[]) as r (id)
 cross join lateral (
@@ -183,7 +183,7 @@ where d.tenant = $1 and d.id = any (array(select c.id from chosen c))
 order by d.id desc;
 
 -- name: endpoints_named
--- parameters: tenant, name, most
+-- parameters: tenant, name, max
 -- index: endpoints_every_name
 -- Return the current endpoint with that name, then the most recently removed ones.
 select e.id from endpoints e where e.tenant = $1 and e.name = $2

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
+from typing import Any
 from uuid import UUID
 
 import asyncpg
@@ -134,7 +135,6 @@ class ReceiptReader:
         self._database = database
 
     async def get(self, tenant: str, receipt: UUID) -> ReceiptView | None:
-        """Return the tenant's receipt with its deliveries, or None if it does not exist."""
         first, last = ids.delivery_range(receipt)
         async with self._database.snapshot() as connection:
             row = await connection.fetchrow(statements.text("get_receipt"), tenant, receipt, ids.day_of(receipt))
@@ -150,13 +150,11 @@ class ReceiptReader:
             return {row[0] for row in await connection.fetch(statements.text("closed_receipts"), list(receipts))}
 
     async def payload(self, tenant: str, receipt: UUID) -> Payload | None:
-        """Return the event's payload, or None if the receipt does not exist."""
         async with self._database.connection() as connection:
             row = await connection.fetchrow(statements.text("read_payload"), tenant, receipt, ids.day_of(receipt))
         return Payload(row["content_type"], row["payload"]) if row else None
 
     async def delivery(self, tenant: str, delivery: UUID) -> DeliveryView | None:
-        """Return the tenant's delivery, or None if it does not exist."""
         async with self._database.connection() as connection:
             row = await connection.fetchrow(statements.text("get_delivery"), tenant, delivery)
         return delivery_view(row) if row else None
@@ -172,7 +170,6 @@ class ReceiptReader:
 
 
 def delivery_view(row: asyncpg.Record) -> DeliveryView:
-    """Convert a row of the `shown_deliveries` view."""
     held = bool(row["lane_held"])
     return DeliveryView(
         id=row["id"],
@@ -209,32 +206,10 @@ async def past_generations(connection: Connection, receipts: Sequence[asyncpg.Re
 def receipt_view(
     row: asyncpg.Record, deliveries: tuple[DeliveryView, ...], past: tuple[PastGeneration, ...] = ()
 ) -> ReceiptView:
-    """Convert a row of `get_receipt` or `show_receipts`."""
-    return ReceiptView(
-        id=row["id"],
-        event_id=row["event_id"],
-        type=row["type"],
-        schema=row["schema"],
-        tenant=row["tenant"],
-        source=row["source"],
-        received_at=row["received_at"],
-        position=JournalPosition(row["partition"], row["number"]),
-        content_type=row["content_type"],
-        payload_sha256=row["payload_sha256"],
-        payload_bytes=row["payload_bytes"],
-        checked_us=row["checked_us"],
-        assigned_us=row["assigned_us"],
-        committed_at=row["committed_at"],
-        rules_version=row["rules_version"],
-        expected=row["expected"],
-        acked=row["acked"],
-        discarded=row["discarded"],
-        redriven=row["redriven"],
-        reason=DeadReason(row["reason"]) if row["reason"] else None,
-        outcome=ReceiptOutcome(row["outcome"]) if row["outcome"] else None,
-        closed_at=row["closed_at"],
-        unrouted_at=row["unrouted_at"],
-        routed_at=row["routed_at"],
-        deliveries=deliveries,
-        past=past,
-    )
+    values: dict[str, Any] = {
+        **dict(row),
+        "reason": DeadReason(row["reason"]) if row["reason"] else None,
+        "outcome": ReceiptOutcome(row["outcome"]) if row["outcome"] else None,
+    }
+    position = JournalPosition(values.pop("partition"), values.pop("number"))
+    return ReceiptView(**values, position=position, deliveries=deliveries, past=past)

@@ -28,9 +28,9 @@ class SignalRollup:
         """Compute daily totals for each past day that has per-minute data not yet included in its totals."""
         async with self._try_lock() as connection:
             if connection is not None:
-                await connection.execute(statements.text("condense_dead_letters"), *signals.DAILY_QUANTILES)
+                await connection.execute(statements.text("roll_up_dead_letters"), *signals.DAILY_QUANTILES)
         async with self._database.connection() as connection:
-            days = [row["day"] for row in await connection.fetch(statements.text("days_to_condense"))]
+            days = [row["day"] for row in await connection.fetch(statements.text("days_to_roll_up"))]
         for day in days:
             await self._roll_up_commits(day)
 
@@ -54,7 +54,7 @@ class SignalRollup:
             yield connection if await connection.fetchval(statements.text("try_signal_days")) else None
 
     async def _roll_up_commits(self, day: date) -> None:
-        """Roll up a day's commit latencies one hour at a time, to avoid blocking the event loop."""
+        """Compute a day's range of p99 commit latencies. Read one hour at a time to avoid blocking the event loop."""
         midnight = datetime.combine(day, time(), UTC)
         p99s, commits = list[float](), 0
         for hour in range(24):

@@ -29,18 +29,14 @@ COMMIT_MINUTES = 5
 
 MAX_CONSUMERS = 100
 MAX_CONSUMERS_FROM_YESTERDAY = 20
-"""`MAX_CONSUMERS` limits the endpoints in each list. `MAX_CONSUMERS_FROM_YESTERDAY` limits the extra endpoints that are
-listed because they had dead letters yesterday, although they have none now.
-"""
+"""Maximum number of endpoints in each list, and of extra endpoints listed only for yesterday's dead letters."""
 
 MAX_COUNTED = 10_000
 """Delivery counts stop at this number to bound the cost of a read."""
 
 ACCEPTED_SECONDS = 60.0
 MAX_ACCEPTED = 2_000
-"""The ingest rate is measured over the last `ACCEPTED_SECONDS`. If more than `MAX_ACCEPTED` events arrived in that
-time, only the latest `MAX_ACCEPTED` are used.
-"""
+"""The ingest rate is measured over the last `ACCEPTED_SECONDS`, using at most the latest `MAX_ACCEPTED` events."""
 
 ACKED_SECONDS = 60.0
 
@@ -78,9 +74,7 @@ class EndpointRef:
 
 @dataclass(frozen=True, slots=True)
 class BlockedEndpoints:
-    """The endpoints whose due deliveries are blocked by the same limit. `total` counts the endpoints, and `first` lists
-    the first few.
-    """
+    """The endpoints that are blocked for the same reason. `total` counts them, and `first` lists the first few."""
 
     total: int
     first: Sequence[EndpointRef]
@@ -88,9 +82,7 @@ class BlockedEndpoints:
 
 @dataclass(frozen=True, slots=True)
 class EndpointQueueSummary:
-    """A summary of a tenant's endpoint queues: the worst delivery lag, the endpoints that each limit blocks, and the
-    open circuit breakers.
-    """
+    """A tenant's worst delivery lag, its blocked endpoints by reason (`gates`), and its open circuit breakers."""
 
     late_seconds: float
     gates: Mapping[str, BlockedEndpoints]
@@ -137,7 +129,6 @@ class SignalStore:
         self._deadlines = deadlines
 
     async def read(self, tenant: str) -> SignalsSnapshot:
-        """Return the tenant's current signals."""
         async with self._database.connection() as connection:
             processes = await connection.fetchrow(statements.text("processes_now"), GATEWAY_SESSION, PRESENT_SECONDS)
             assert processes is not None, "an aggregate returns one row"
@@ -166,7 +157,6 @@ class SignalStore:
             await connection.execute(statements.text("add_commits"), sum(counts), counts)
 
     async def add_acks(self, acks: Mapping[str, int]) -> None:
-        """Add per-tenant ack counts to the current interval."""
         async with self._database.connection() as connection:
             await connection.execute(statements.text("add_acks"), list(acks), list(acks.values()))
 
@@ -195,7 +185,6 @@ class SignalStore:
 
 
 async def delete_tenant_signals(connection: Connection, tenant: str) -> None:
-    """Delete a tenant's signal data."""
     await connection.execute(statements.text("forget_signals_of_tenant"), tenant)
 
 
@@ -239,7 +228,7 @@ async def _queue_summary(connection: Connection, tenant: str) -> EndpointQueueSu
     assert row is not None, "an aggregate returns one row"
     gates = {
         limit: BlockedEndpoints(total, _endpoint_refs(first))
-        for limit, (total, first) in json.loads(row["gates"] or "{}").items()
+        for limit, (total, first) in json.loads(row["blocked"] or "{}").items()
     }
     return EndpointQueueSummary(
         row["late"] or 0.0, gates, row["open_breakers"], _endpoint_refs(json.loads(row["breakers"] or "[]"))
@@ -253,9 +242,7 @@ def _endpoint_refs(pairs: Sequence[tuple[str, str]]) -> list[EndpointRef]:
 def _consumer_inflow(
     consumer: str, reasons: Mapping[DeadReason, int], past: Sequence[tuple[float, float]], days: int
 ) -> DeadLetterInflow:
-    """Summarize an endpoint's new dead letters and their normal range. Days missing from `past` count as days with no
-    dead letters.
-    """
+    """Summarize an endpoint's new dead letters and their normal range. Days missing from `past` count as zero."""
     letters = sum(reasons.values())
     normal = signals.normal_range([*past, *([(0.0, 0.0)] * (days - len(past)))])
     return DeadLetterInflow(consumer, letters, reasons, normal, signals.dead_letter_verdict(letters, reasons))

@@ -8,7 +8,7 @@ insert into commit_minutes as m (minute, commits, counts) values (date_trunc('mi
 on conflict (minute) do update
 set commits = m.commits + excluded.commits,
     counts = array(select a.before + a.new
-                   from unnest(m.counts, excluded.counts) with ordinality as a (before, new, place) order by a.place);
+                   from unnest(m.counts, excluded.counts) with ordinality as a (before, new, ordinal) order by a.ordinal);
 
 -- name: add_acks
 -- parameters: tenants text[], acks bigint[]
@@ -45,16 +45,16 @@ select count(*) from taken;
 -- were sampled.
 insert into open_receipt_days as o (tenant, day, oldest)
 select n.tenant, (now() at time zone 'UTC')::date,
-       array_fill(null::real, array[s.place]) || n.age::real || array_fill(null::real, array[287 - s.place])
+       array_fill(null::real, array[s.ordinal]) || n.age::real || array_fill(null::real, array[287 - s.ordinal])
 from (select '' as tenant, 0 as age
       union all
       select t.id, a.age from unnest($1::text[], $2::double precision[]) as a (tenant, age)
       join tenants t on t.id = a.tenant and t.removed_at is null) n
-cross join (select (floor(extract(epoch from now()))::bigint % 86400 / 300)::integer as place) s
+cross join (select (floor(extract(epoch from now()))::bigint % 86400 / 300)::integer as ordinal) s
 order by n.tenant
 on conflict (tenant, day) do update
 set oldest = array(select greatest(a.before, a.new)
-                   from unnest(o.oldest, excluded.oldest) with ordinality as a (before, new, place) order by a.place)
+                   from unnest(o.oldest, excluded.oldest) with ordinality as a (before, new, ordinal) order by a.ordinal)
 where exists (select from unnest(o.oldest, excluded.oldest) as a (before, new)
               where a.new is not null and a.new > coalesce(a.before, '-infinity'));
 
@@ -64,7 +64,7 @@ where exists (select from unnest(o.oldest, excluded.oldest) as a (before, new)
 -- Try to take the rollup lock until the transaction ends, without waiting.
 select pg_try_advisory_xact_lock(hashtext('signal_days'));
 
--- name: days_to_condense
+-- name: days_to_roll_up
 -- parameters:
 -- index: commit_minutes_pkey, commit_days_pkey
 -- Return completed days whose minutes are all still stored but are not all included in the daily row.
@@ -89,7 +89,7 @@ insert into commit_days (day, commits, low, high) values ($1, $2, $3, $4)
 on conflict (day) do update
 set commits = excluded.commits, low = excluded.low, high = excluded.high;
 
--- name: condense_dead_letters
+-- name: roll_up_dead_letters
 -- parameters: low share double precision, high share double precision
 -- index: dead_letter_minutes_minute
 -- Roll up completed days whose minutes are still stored. A day has 96 quarter-hours, and those without dead letters
@@ -213,15 +213,15 @@ order by j.committed_at limit 1;
 -- index: open_receipt_days_pkey, tenants_pkey
 -- Return the low and high percentiles of the sampled ages for each completed day since the tenant was created.
 select (r.ages)[1] as low, (r.ages)[2] as high
-from open_receipt_days looked
-left join open_receipt_days found on found.tenant = $1 and found.day = looked.day
+from open_receipt_days sampled
+left join open_receipt_days found on found.tenant = $1 and found.day = sampled.day
 cross join lateral (
     select percentile_disc(array[$3::float8, $4::float8]) within group (order by coalesce(a.oldest, 0)) as ages
-    from unnest(looked.oldest, found.oldest) as a (is_known, oldest) where a.is_known is not null
+    from unnest(sampled.oldest, found.oldest) as a (is_known, oldest) where a.is_known is not null
 ) r
-where looked.tenant = '' and looked.day >= (now() at time zone 'UTC')::date - $2::integer
-  and looked.day < (now() at time zone 'UTC')::date
-  and looked.day >= (select (t.created_at at time zone 'UTC')::date from tenants t where t.id = $1);
+where sampled.tenant = '' and sampled.day >= (now() at time zone 'UTC')::date - $2::integer
+  and sampled.day < (now() at time zone 'UTC')::date
+  and sampled.day >= (select (t.created_at at time zone 'UTC')::date from tenants t where t.id = $1);
 
 -- name: recent_dead_letters
 -- parameters: tenant
@@ -241,7 +241,7 @@ having sum(l.letters) > 0
 order by l.consumer, l.reason;
 
 -- name: consumers_of_yesterday
--- parameters: tenant, most integer
+-- parameters: tenant, max integer
 -- index: dead_letter_days_pkey
 -- Return the endpoints with the most dead letters yesterday.
 select d.consumer from dead_letter_days d
@@ -278,7 +278,7 @@ cross join lateral (
 ) e;
 
 -- name: accepted_lately
--- parameters: tenant, first id, most integer
+-- parameters: tenant, first id, max integer
 -- index: receipts_page
 -- Count the most recent events and return the id of the oldest among them.
 select count(*) as events, (array_agg(r.id order by r.id))[1] as first
@@ -293,7 +293,7 @@ where a.tenant = $1 and a.at >= date_bin('10 seconds', now(), 'epoch') - interva
   and a.at < date_bin('10 seconds', now(), 'epoch') - interval '20 seconds';
 
 -- name: endpoint_queue_summary
--- parameters: tenant, most names integer
+-- parameters: tenant, max names integer
 -- index: endpoints_page or endpoints_name or endpoints_every_name, endpoint_state_pkey, deliveries_pending
 -- Return the tenant's worst delivery lag, the endpoints with due deliveries that each limit blocks, and the endpoints
 -- whose circuit breaker is not closed. As in measure_lateness, a blocked delivery counts as due once the block ends.
@@ -303,7 +303,7 @@ with endpoint_queue as materialized (
            case when f.due_at <= now() then
                case when e.status = 'disabled' then 'disabled' else
                    coalesce(closed_by(e, s, true, now()), case when is_full(s) then 'endpoint_concurrency' end) end
-           end as gate,
+           end as blocked_by,
            case when e.status = 'active' and f.due_at <= now() and not is_full(s)
                 then extract(epoch from now() - greatest(f.due_at, opens_at(e, s, true), s.full_at))::double precision
            end as late
@@ -315,12 +315,12 @@ with endpoint_queue as materialized (
     where e.tenant = $1 and e.removed_at is null
 )
 select greatest(max(l.late), 0) as late,
-       (select jsonb_object_agg(g.gate, jsonb_build_array(g.lanes, g.first))::text
-        from (select c.gate, count(*) as lanes,
-                     jsonb_agg(jsonb_build_array(c.name, c.id) order by c.name) filter (where c.place <= $2) as first
-              from (select l0.*, row_number() over (partition by l0.gate order by l0.name) as place
-                    from endpoint_queue l0 where l0.gate is not null) c
-              group by c.gate) g) as gates,
+       (select jsonb_object_agg(g.blocked_by, jsonb_build_array(g.total, g.first))::text
+        from (select c.blocked_by, count(*) as total,
+                     jsonb_agg(jsonb_build_array(c.name, c.id) order by c.name) filter (where c.ordinal <= $2) as first
+              from (select l0.*, row_number() over (partition by l0.blocked_by order by l0.name) as ordinal
+                    from endpoint_queue l0 where l0.blocked_by is not null) c
+              group by c.blocked_by) g) as blocked,
        (select jsonb_agg(jsonb_build_array(b.name, b.id) order by b.name)::text
         from (select b0.name, b0.id from endpoint_queue b0
               where b0.has_open_breaker order by b0.name limit $2) b) as breakers,
@@ -328,7 +328,7 @@ select greatest(max(l.late), 0) as late,
 from endpoint_queue l;
 
 -- name: depth_of_tenant
--- parameters: tenant, most integer
+-- parameters: tenant, max integer
 -- index: endpoints_page, deliveries_of_endpoint, deliveries_dead, receipts_unrouted
 -- Count pending deliveries, in-flight deliveries and dead letters (including unrouted events), each up to the limit.
 select (select count(*) from (

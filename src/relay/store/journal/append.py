@@ -38,9 +38,7 @@ class IdempotencyKey:
 
 @dataclass(frozen=True, slots=True)
 class NewEvent:
-    """An event to append. `partition` is its tenant's journal partition, and `fan_out` holds (delivery id, endpoint id)
-    pairs.
-    """
+    """An event to append to the journal. `fan_out` holds its deliveries as (delivery id, endpoint id) pairs."""
 
     envelope: Envelope
     partition: int
@@ -62,9 +60,7 @@ class AppendResult(StrEnum):
 
     APPENDED = "appended"
     REVIVED = "revived"
-    """An earlier request stored this event, but it was canceled because the quorum did not confirm it. This request
-    restored the event.
-    """
+    """The event had been canceled because it was not replicated in time, and this retry of the request restored it."""
     REPLAYED = "replayed"
     CONFLICT = "conflict"
 
@@ -98,9 +94,7 @@ class VoidResult(StrEnum):
 
 
 class StaleSnapshot(Exception):
-    """The routing rules, credentials or schemas changed after the caller loaded them. Nothing was written. Reload them
-    and try again.
-    """
+    """The cached routing rules, credentials or schemas are outdated, so nothing was written. Reload them and retry."""
 
 
 class Journal:
@@ -130,10 +124,14 @@ class Journal:
         if rows and rows[0]["ordinal"] == 0:
             raise StaleSnapshot
         assert len(rows) == len(group), "an existing idempotency key stays locked until its row is read"
-        results: list[Appended] = [_UNSET] * len(group)
+        results = [_CONFLICT] * len(group)
         for ordinal, result, number, head, tail, earlier, lsn_before, timeline in rows:
-            position = None if number is None else JournalPosition(group[ordinal - 1].partition, number)
-            results[ordinal - 1] = _appended(result, position, head, tail, earlier, lsn_before, timeline)
+            if result == AppendResult.CONFLICT:
+                continue
+            assert number is not None, "a journal partition is not dropped while an idempotency key refers to it"
+            position = JournalPosition(group[ordinal - 1].partition, number)
+            response = None if head is None or tail is None else head + str(position).encode() + tail
+            results[ordinal - 1] = Appended(AppendResult(result), position, response, earlier, lsn_before, timeline)
         return results
 
     async def void(
@@ -166,30 +164,12 @@ class Journal:
         return {receipt: VoidResult(result) for receipt, result in rows}
 
     async def not_voided(self, receipts: Sequence[UUID]) -> set[UUID]:
-        """Return the receipts whose events have not been voided (canceled). Wait for any concurrent cancellation to
-        finish first.
-        """
+        """Return the receipts whose events have not been canceled, after waiting for concurrent cancellations."""
         async with self._database.transaction() as connection:
-            return {row[0] for row in await connection.fetch(statements.text("lock_standing"), list(receipts))}
+            return {row[0] for row in await connection.fetch(statements.text("lock_not_voided"), list(receipts))}
 
 
-_UNSET = Appended(AppendResult.CONFLICT, None, None)
-
-
-def _appended(
-    result: str,
-    position: JournalPosition | None,
-    head: bytes | None,
-    tail: bytes | None,
-    earlier: UUID | None,
-    lsn_before: int,
-    timeline: int,
-) -> Appended:
-    if result == AppendResult.CONFLICT:
-        return _UNSET
-    assert position is not None, "a journal partition is not dropped while an unexpired idempotency key refers to it"
-    response = None if head is None or tail is None else head + str(position).encode() + tail
-    return Appended(AppendResult(result), position, response, earlier, lsn_before, timeline)
+_CONFLICT = Appended(AppendResult.CONFLICT, None, None)
 
 
 def _arguments(versions: Versions, key_seconds: float, group: Sequence[NewEvent]) -> tuple[object, ...]:

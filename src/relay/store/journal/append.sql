@@ -3,7 +3,7 @@
 -- name: append_events
 -- parameters: rules, credentials, schemas, key seconds, receipt[], day[], partition[], tenant[], source[], event_id[],
 --             type[], schema[], received_at[], content_type[], payload[], payload_sha256[], forwarded[], hops[],
---             checked_us[], assigned_us[], fan_out[], key[], fingerprint[], answer_head[], answer_tail[],
+--             checked_us[], assigned_us[], fan_out[], key[], fingerprint[], response_head[], response_tail[],
 --             delivery's event[], delivery[], delivery's receipt[], delivery's endpoint[]
 -- index: versions_pkey, idempotency_keys_pkey, deliveries_pkey, receipts_pkey, journal_heads_pkey, journal_pkey
 -- See functions/append_events.sql. A quorum confirmation covers this append only if it has the same `timeline`.

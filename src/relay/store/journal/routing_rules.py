@@ -40,10 +40,7 @@ class RoutingSnapshot:
 async def snapshot(
     database: Database, known: RoutingSnapshot | None = None, *, page_size: int = PAGE_SIZE
 ) -> RoutingSnapshot:
-    """Return the current rules, updating `known` incrementally if the change log allows it.
-
-    Can raise `StoreUnavailable`.
-    """
+    """Return the current routing rules. If `known` is given, try to load only the changes since that snapshot."""
     found = None if known is None else await _apply_changes(database, known)
     while found is None:
         # Applying the changes since the first page makes the paged read consistent.

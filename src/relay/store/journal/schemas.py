@@ -22,9 +22,7 @@ from relay.store.db.database import Database
 from relay.store.db.errors import SchemaLimitReached
 
 MAX_SCHEMAS = 10_000
-"""Maximum number of schemas per tenant, across all event types and versions. Every gateway keeps the list of schemas in
-memory.
-"""
+"""Maximum number of schemas per tenant, counting each version. Every gateway keeps the list of schemas in memory."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -108,7 +106,6 @@ class SchemaStore:
         return PutResult(StoredSchema(row["schema"], row["created_at"]), is_new=False)
 
     async def read(self, tenant: str, name: SchemaName) -> StoredSchema | None:
-        """Return a schema, or None if it does not exist."""
         async with self._database.connection() as connection:
             row = await connection.fetchrow(statements.text("read_schema"), tenant, name.type, name.number)
         return StoredSchema(row["schema"], row["created_at"]) if row else None
@@ -144,9 +141,8 @@ class SchemaStore:
                 )
 
     async def catalog(self) -> SchemaCatalog:
-        """Load the current catalog."""
         async with self._database.connection() as connection:
-            row = await connection.fetchrow(statements.text("load_catalogue"))
+            row = await connection.fetchrow(statements.text("load_catalog"))
         assert row is not None, "the first migration creates the versions row"
         types = _TYPES.decode(row["types"] or "[]")
         return SchemaCatalog(
@@ -158,7 +154,7 @@ class SchemaStore:
     async def check_before_rejecting(self, tenant: str, source: str, key: str | None) -> tuple[int, bool]:
         """Return the current catalog version and whether the source has already used this idempotency key."""
         async with self._database.connection() as connection:
-            row = await connection.fetchrow(statements.text("look_before_refusing"), tenant, source, key)
+            row = await connection.fetchrow(statements.text("check_before_rejecting"), tenant, source, key)
         assert row is not None, "the first migration creates the versions row"
         return row["schemas"], row["taken"]
 

@@ -1,7 +1,7 @@
 -- Event types and their schemas.
 
 -- name: insert_schema
--- parameters: tenant, type, version, schema, most
+-- parameters: tenant, type, version, schema, max
 -- index: schemas_pkey
 -- Return no row if the version exists or the tenant has reached the limit.
 insert into schemas (tenant, type, version, schema)
@@ -41,7 +41,7 @@ group by s.type order by s.type limit $3;
 update tenants t set strict_schemas = $2 where t.id = $1 and t.removed_at is null and t.strict_schemas <> $2
 returning t.name;
 
--- name: load_catalogue
+-- name: load_catalog
 -- parameters:
 -- index: versions_pkey
 -- Use one statement so that all parts come from the same snapshot.
@@ -52,7 +52,7 @@ select v.schemas,
               from schemas c group by c.tenant, c.type) s)::text as types
 from versions v;
 
--- name: look_before_refusing
+-- name: check_before_rejecting
 -- parameters: tenant, source, key (null: none)
 -- index: idempotency_keys_pkey
 -- Return the catalog version and whether the idempotency key is in use. A key that is about to expire counts as unused,

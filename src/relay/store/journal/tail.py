@@ -79,9 +79,7 @@ class JournalTail:
     async def follow(
         self, tenant: str, after: int, *, from_day: date, limit: int = MAX_EVENTS, consumer: str | None = None
     ) -> TailPage | None:
-        """Return the events after position `after`, searching `from_day` and later days. Return None if the quorum has
-        not confirmed them.
-        """
+        """Return the events after position `after`, from `from_day` on. Return None if they are not replicated yet."""
         timeline = self._barrier.timeline
         async with self._database.connection() as connection:
             rows = await connection.fetch(
@@ -92,26 +90,24 @@ class JournalTail:
         return await self._confirmed(_tail_page(rows), after, timeline)
 
     async def at(self, tenant: str, numbers: Collection[int], *, from_day: date) -> list[JournalEntry]:
-        """Return the tenant's events at the given journal positions, searching `from_day` and later days. The positions
-        must come from an earlier call to `follow`.
-        """
+        """Return the tenant's events at journal positions that `follow` returned, searching from `from_day` on."""
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("events_at"), tenant, list(numbers), from_day)
         return [_entry(row) for row in rows]
 
     async def statuses(self, tenant: str, receipts: Collection[UUID]) -> dict[UUID, EventStatus]:
         """Return each event's status. Omit events that were canceled, were pruned or belong to another tenant."""
-        return {
-            row["id"]: _event_status(row) for row in await self._fetch_for_receipts("sum_up_receipts", tenant, receipts)
-        }
+        rows = await self._fetch_for_receipts("summarize_receipts", tenant, receipts)
+        return {row["id"]: EventStatus(**{name: row[name] for name in EventStatus.__slots__}) for row in rows}
 
     async def blocking_limits(self, tenant: str, receipts: Collection[UUID]) -> dict[UUID, set[str]]:
-        """Return the reasons why each event's pending deliveries are blocked, such as a rate limit or a paused
-        endpoint. Only the first 100 pending deliveries of each event are checked.
+        """Return why each event's pending deliveries are blocked, such as a rate limit or a paused endpoint.
+
+        Only the first 100 pending deliveries of each event are checked.
         """
         found: dict[UUID, set[str]] = {each: set() for each in receipts}
-        for row in await self._fetch_for_receipts("gates_of_receipts", tenant, receipts):
-            found[row["receipt_id"]].add(row["gate"])
+        for row in await self._fetch_for_receipts("blocking_limits", tenant, receipts):
+            found[row["receipt_id"]].add(row["blocked_by"])
         return found
 
     async def _fetch_for_receipts(
@@ -141,7 +137,7 @@ def _tail_page(rows: list[asyncpg.Record]) -> TailPage:
     void = sum(row["is_void"] for row in new)
     return TailPage(
         position=JournalPosition(first["partition"], first["head"]),
-        total=(new[0]["came"] if new else 0) - void,
+        total=(new[0]["total"] if new else 0) - void,
         arrivals=tuple(_entry(row) for row in new if not row["is_void"]),
     )
 
@@ -155,19 +151,4 @@ def _entry(row: asyncpg.Record) -> JournalEntry:
         received_at=row["received_at"],
         payload_bytes=row["bytes"],
         is_for_consumer=row["is_for_consumer"],
-    )
-
-
-def _event_status(row: asyncpg.Record) -> EventStatus:
-    return EventStatus(
-        expected=row["expected"],
-        acked=row["acked"],
-        discarded=row["discarded"],
-        dead=row["dead"],
-        retrying=row["retrying"],
-        received=row["received"],
-        next_at=row["next_at"],
-        trouble=row["trouble"],
-        reason=row["reason"],
-        outcome=row["outcome"],
     )

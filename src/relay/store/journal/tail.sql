@@ -1,21 +1,21 @@
 -- Follow one tenant's events by journal position.
 
 -- name: follow_journal
--- parameters: tenant, after number, from day, so many positions back at most, so many events at most, consumer or null
+-- parameters: tenant, after number, from day, max lookback, max events, consumer or null
 -- index: tenants_pkey, journal_partition_number_day_key, journal_pkey, receipts_pkey or receipts_page, endpoints_every_name, deliveries_of_endpoint or deliveries_pkey
--- Return the tenant's newest events after a position, with their total in `came`, or one row with only the head if
+-- Return the tenant's newest events after a position, with their count in `total`, or one row with only the head if
 -- there are none. Void events are flagged so that the caller can skip them. Deliveries are read only for an endpoint
 -- filter.
 --
 -- An append locks the partition's head until it commits, so a reader that sees a head also sees every position below
 -- it.
-with place as materialized (
+with journal_end as materialized (
     select t.partition, h.next_number - 1 as head
     from tenants t join journal_heads h on h.partition = t.partition where t.id = $1
-), came as materialized (
+), recent as materialized (
     -- The row comparison starts the scan but cannot end it. The limit does, because positions are gapless.
-    select j.day, j.receipt_id, count(*) over () as came
-    from place p cross join lateral (
+    select j.day, j.receipt_id, count(*) over () as total
+    from journal_end p cross join lateral (
         select j0.day, j0.receipt_id, j0.tenant, j0.number from journal j0
         where (j0.partition, j0.number) <= (p.partition, p.head) and j0.day between $3::date and $3::date + 2
         order by j0.partition desc, j0.number desc limit least(greatest(p.head - $2::bigint, 0), $4::bigint)
@@ -26,7 +26,7 @@ with place as materialized (
     select e.id from endpoints e where e.tenant = $1 and e.name = $6::text
     order by e.removed_at desc nulls first, e.id desc limit 100
 ), shown as (
-    select c.receipt_id as id, j.number, c.came, j.type, j.source, j.received_at, octet_length(j.payload) as bytes,
+    select c.receipt_id as id, j.number, c.total, j.type, j.source, j.received_at, octet_length(j.payload) as bytes,
            r.void_at is not null as is_void,
            $6::text is null or exists (
                select from named e
@@ -38,11 +38,11 @@ with place as materialized (
                                   and overlay(c.receipt_id::text placing 'ffffffff' from 29)::uuid offset 0
                ) d
            ) as is_for_consumer
-    from came c
+    from recent c
     cross join lateral (select * from journal j0 where j0.day = c.day and j0.receipt_id = c.receipt_id offset 0) j
     cross join lateral (select * from receipts r0 where r0.id = c.receipt_id and r0.tenant = $1 offset 0) r
 )
-select p.partition, p.head, s.* from place p left join shown s on true
+select p.partition, p.head, s.* from journal_end p left join shown s on true
 order by s.number;
 
 -- name: events_at
@@ -59,7 +59,7 @@ cross join lateral (
 ) j
 where t.id = $1 and j.tenant = $1 and j.number = w.number;
 
--- name: sum_up_receipts
+-- name: summarize_receipts
 -- parameters: tenant, receipts uuid[]
 -- index: receipts_pkey or receipts_page, deliveries_owed or deliveries_pkey, endpoints_pkey
 -- Summarize each receipt's progress. Read deliveries only for open receipts, and only one endpoint name for each.
@@ -87,7 +87,7 @@ cross join lateral (
     ) o
 ) d;
 
--- name: gates_of_receipts
+-- name: blocking_limits
 -- parameters: tenant, receipts uuid[]
 -- index: deliveries_pkey
 -- Return the limits that block each receipt, as in a delivery's `waiting_for`. Sample up to 100 pending deliveries per
@@ -99,21 +99,21 @@ with endpoint_queue as materialized (
         select * from deliveries d0
         where d0.id between overlay(w.id::text placing '00000000' from 29)::uuid
                         and overlay(w.id::text placing 'ffffffff' from 29)::uuid and d0.receipt_id = w.id
-          and d0.status::text = 'pending'  -- as text, so that no index of all that is pending is chosen
+          and d0.status::text = 'pending'  -- The cast rules out the index of all pending deliveries.
         order by d0.id limit 100
     ) d
     where d.tenant = $1
     group by d.endpoint_id
 )
-select distinct w.receipt_id, g.gate
+select distinct w.receipt_id, g.blocked_by
 from endpoint_queue l
 cross join lateral (
-    select case when s.endpoint_status = 'active' then s.held_reason else 'paused' end as gate,
+    select case when s.endpoint_status = 'active' then s.held_reason else 'paused' end as blocked_by,
            case when s.endpoint_status = 'active' then s.held_until end as until
     from shown_deliveries s where s.id = l.delivery offset 0
 ) g
 cross join lateral unnest(l.receipts, l.dues) as w (receipt_id, due_at)
-where g.gate is not null and (g.until is null or g.until > w.due_at);
+where g.blocked_by is not null and (g.until is null or g.until > w.due_at);
 
 -- name: void_among
 -- parameters: receipts uuid[]

@@ -25,7 +25,7 @@ from relay.store.db import statements
 from relay.store.db.database import Database
 
 MAX_STRAYS = 1_000
-"""Maximum number of out-of-range rows reported per partition or day."""
+"""Maximum number of misplaced journal rows to report per partition or day."""
 
 _DELIVERY_FAULTS = {
     ViolationKind.DELIVERY_WITHOUT_RECEIPT,
@@ -72,7 +72,7 @@ class StrayScan:
 
 @dataclass(frozen=True, slots=True)
 class RecordScan:
-    """The totals and inconsistencies in a range of ids."""
+    """The counts and violations found by cross-checking events, receipts and deliveries in a range of ids."""
 
     tally: VerificationCounts
     faults: tuple[Violation, ...]
@@ -121,8 +121,8 @@ class JournalVerifier:
         """Check the next `window` positions of a partition, from `start` up to `below` (exclusive)."""
         row = await self._row("walk_positions", partition, start, below, window)
         missing = list(zip(row["missing_firsts"], row["missing_lasts"], strict=True))
-        pruned_but_present = list(zip(row["risen_firsts"], row["risen_lasts"], strict=True))
-        duplicates = [(number, number) for number in row["twins"]]
+        pruned_but_present = list(zip(row["unexpected_firsts"], row["unexpected_lasts"], strict=True))
+        duplicates = [(number, number) for number in row["duplicates"]]
         faults = [
             Violation(kind, format_position_range(partition, first, last), last - first + 1)
             for kind, ranges in (

@@ -13,7 +13,7 @@ select array(select h.partition::integer from journal_heads h order by h.partiti
        (select coalesce(sum(p.last - p.first + 1), 0)::bigint from pruned_ranges p) as pruned;
 
 -- name: stray_positions
--- parameters: most of each partition
+-- parameters: max per partition
 -- index: journal_partition_number_day_key
 -- Find positions that were never assigned: at or above the head, below 1, or in an invalid partition. Heads and rows
 -- come from one snapshot, so an append in progress cannot cause a false report.
@@ -41,7 +41,7 @@ with seen as materialized (
     select j.number from journal j
     where j.partition = $1::smallint and j.number >= $2::bigint and j.number < $3::bigint
     order by j.number fetch first ($4::bigint) rows with ties
-), stretch as (
+), scanned as (
     select case when count(*) < $4 then $3 else max(s.number) + 1 end as below, count(*) as rows,
            min(s.number) as first, max(s.number) as last
     from seen s
@@ -54,14 +54,14 @@ with seen as materialized (
            coalesce((select range_agg(int8range(p.first, p.last, '[]')) from pruned_ranges p
                      where p.partition = $1 and p.last >= $2 and p.first < s.below), '{}'::int8multirange) as pruned,
            int8multirange(int8range($2, s.below)) as whole
-    from stretch s
+    from scanned s
 ), missing as (
     select lower(m.span) as first, upper(m.span) - 1 as last
     from known k cross join lateral unnest(k.whole - k.present - k.pruned) as m (span)
-), risen as (
+), unexpected as (
     select lower(m.span) as first, upper(m.span) - 1 as last
     from known k cross join lateral unnest(k.present * k.pruned) as m (span)
-), twin as (
+), duplicate as (
     select s.number from seen s group by s.number having count(*) > 1
 )
 select s.below, s.rows, s.first, s.last,
@@ -69,10 +69,10 @@ select s.below, s.rows, s.first, s.last,
         from known k cross join lateral unnest(k.whole * k.pruned) as m (span)) as pruned,
        array(select m.first from missing m order by 1) as missing_firsts,
        array(select m.last from missing m order by 1) as missing_lasts,
-       array(select r.first from risen r order by 1) as risen_firsts,
-       array(select r.last from risen r order by 1) as risen_lasts,
-       array(select t.number from twin t order by 1) as twins
-from stretch s;
+       array(select r.first from unexpected r order by 1) as unexpected_firsts,
+       array(select r.last from unexpected r order by 1) as unexpected_lasts,
+       array(select t.number from duplicate t order by 1) as duplicates
+from scanned s;
 
 -- name: next_records
 -- parameters: from id, from day
@@ -83,7 +83,7 @@ select (select r.id from receipts r where r.id >= $1 order by r.id limit 1) as r
        (select j.day from journal j where j.day >= $2 order by j.day, j.receipt_id limit 1) as day;
 
 -- name: events_of_other_days
--- parameters: journal day, first id, last id, most
+-- parameters: journal day, first id, last id, max
 -- index: journal_pkey
 -- Find events stored under the day whose ids belong to another day.
 (select j.receipt_id from journal j where j.day = $1 and j.receipt_id < $2 order by j.receipt_id limit $4)
@@ -114,7 +114,7 @@ with event as materialized (
     select r.id, r.tenant, r.journal_day, r.event_id, r.type, r.expected, r.acked, r.discarded, r.redriven, r.outcome,
            r.unrouted_at is not null as unrouted, r.void_at is not null as void
     from receipts r where r.id between $1 and $2
-), story as materialized (
+), event_receipt as materialized (
     select coalesce(e.id, r.id) as id, e.id is not null as has_event, r.id is not null as has_receipt,
            coalesce(e.tenant, r.tenant) as tenant, case when e.id is null then r.journal_day else $3 end as day,
            e.intact, r.expected, r.acked, r.discarded, r.redriven, r.outcome, r.outcome is not null as closed,
@@ -141,7 +141,7 @@ with event as materialized (
                 when d.impossible then 'impossible_state'
                 when (d.status = 'void') <> s.void then 'void_mismatch' end as fault
     from (select * from delivery d0 where not d0.misplaced) d
-    full join story s on s.id = d.receipt_id
+    full join event_receipt s on s.id = d.receipt_id
     full join endpoint n on n.id = d.endpoint_id
 ), stored_delivery as materialized (
     select * from paired p where p.id is not null
@@ -157,7 +157,7 @@ with event as materialized (
            greatest(s.expected, 1) as wanted,
            -- Count finished deliveries. An unrouted event counts its single dead letter instead.
            coalesce(f.delivered, 0) + case when s.expected = 0 then s.discarded else coalesce(f.discarded, 0) end as settled
-    from story s full join fan_out f on f.receipt_id = s.id
+    from event_receipt s full join fan_out f on f.receipt_id = s.id
 ), pruned as (
     select coalesce(max(p.pruned_at) > now() - interval '1 day', false) as lately, count(*) > 0 as ever
     from pruned_ranges p where p.day = $3
@@ -220,22 +220,22 @@ cross join (
 -- Scan the next window of idempotency keys. Return the unexpired ones whose event is missing or has a different tenant
 -- or source. `last_*` is the next cursor, or null at the end.
 with seen as materialized (
-    select k.tenant, k.source, k.key, k.receipt_id, k.journal_day, k.expires_at > now() as living
+    select k.tenant, k.source, k.key, k.receipt_id, k.journal_day, k.expires_at > now() as unexpired
     from idempotency_keys k
     where (k.tenant, k.source, k.key) > ($1, $2, $3)
     order by k.tenant, k.source, k.key limit $4
 ), last as (
     select s.tenant, s.source, s.key from seen s order by s.tenant, s.source, s.key offset $4::bigint - 1 limit 1
-), vain as (
+), orphaned as (
     select s.tenant, s.source, s.key from seen s
     left join lateral (
         select j0.tenant, j0.source from journal j0 where j0.day = s.journal_day and j0.receipt_id = s.receipt_id offset 0
     ) j on true
-    where s.living and (j.tenant, j.source) is distinct from (s.tenant, s.source)
+    where s.unexpired and (j.tenant, j.source) is distinct from (s.tenant, s.source)
 )
 select (select l.tenant from last l) as last_tenant, (select l.source from last l) as last_source,
-       (select l.key from last l) as last_key, array(select v.tenant from vain v) as tenants,
-       array(select v.source from vain v) as sources, array(select v.key from vain v) as keys;
+       (select l.key from last l) as last_key, array(select v.tenant from orphaned v) as tenants,
+       array(select v.source from orphaned v) as sources, array(select v.key from orphaned v) as keys;
 
 -- name: keep_verification
 -- parameters: ok, events, unaccounted, faults

@@ -30,29 +30,23 @@ GATEWAY = "gateway"
 _REPORTING_LOCK = 0x52454C42
 
 REPORTING_INTERVAL_SECONDS = 5.0
-"""Interval between queue measurements."""
 
 MEASUREMENT_TIMEOUT_SECONDS = 30.0
-"""Timeout for each query that measures the queue. It overrides the pool's timeout because counting takes longer as the
-queue grows.
-"""
+"""Timeout for each query that measures the queue. It overrides the pool's timeout because large queues count slowly."""
 
 REPORTER_IDLE_TIMEOUT_SECONDS = REPORTING_INTERVAL_SECONDS + MEASUREMENT_TIMEOUT_SECONDS + 5.0
-"""Idle session timeout for the process that holds the reporting lock. Ending the session frees the lock.
+"""Idle timeout of the database session that holds the lock for reporting queue metrics.
 
-The timeout is long enough that two processes never report queue metrics at once. When it expires, a disconnected
-process has already timed out, and a stalled process is not serving metrics anyway.
+The timeout is long enough that two processes never report at once. By the time it expires, a disconnected process has
+given up, and a stalled process is not serving metrics.
 """
 
 PRESENT_SECONDS = 30.0
-"""A process counts as running if its last heartbeat is this recent. The value is twice the longest heartbeat interval.
-"""
+"""A process counts as running if its last heartbeat is this recent. This is twice the longest heartbeat interval."""
 
 HEARTBEAT_RETENTION_SECONDS = 3600.0
-"""Heartbeats older than this are deleted."""
 
 MAX_HEARTBEATS = 100
-"""Maximum number of processes listed."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,9 +79,7 @@ class DeliveryDeadlines:
 DEFAULT_DEADLINES = DeliveryDeadlines()
 
 _PROBE_KILOBYTES = 1000
-"""Amount of data written to check for free disk space. It is more than PostgreSQL allocates when it extends a table,
-and takes a few milliseconds to write.
-"""
+"""Amount of data written to check for free disk space. It is more than PostgreSQL allocates to extend a table."""
 
 
 LAG_SCAN_SIZE = 20_000
@@ -123,7 +115,7 @@ class QueueReporter:
         connection.add_termination_listener(lambda _: self._lost.set())
 
     async def lost(self) -> None:
-        """Wait until the session ends and the lock is lost."""
+        """Wait until the database session ends, which releases the lock for reporting queue metrics."""
         await self._lost.wait()
 
     async def measure(self, deadlines: DeliveryDeadlines = DEFAULT_DEADLINES) -> QueueMeasured:
@@ -140,7 +132,7 @@ class QueueReporter:
         dead = await connection.fetch(statements.text("dead_by_consumer"), timeout=timeout)
         breakers = await connection.fetch(statements.text("open_breakers"), timeout=timeout)
         assert row is not None, "an aggregate returns one row"
-        ages = json.loads(row["oldest_owed_ages"] or "{}")
+        ages = json.loads(row["oldest_open_ages"] or "{}")
         self._oldest_open = {tenant: max(age, 0.0) for tenant, age in ages.items()}
         return QueueMeasured(
             pending=row["pending"],
@@ -179,7 +171,6 @@ class Heartbeat:
 
     @property
     def is_present(self) -> bool:
-        """Whether the heartbeat is recent enough for the process to count as running."""
         return self.seconds < PRESENT_SECONDS
 
 
@@ -231,14 +222,13 @@ class HealthStore:
     async def identity(self) -> tuple[int, int]:
         """Return the cluster's system identifier, which its standbys share, and the database's OID."""
         async with self._database.connection() as connection:
-            row = await connection.fetchrow(statements.text("tell_identity"))
+            row = await connection.fetchrow(statements.text("read_identity"))
         assert row is not None, "a session has a database"
         return row["cluster"], row["database"]
 
     async def wal_stats(self) -> WalStats:
-        """Return the server's WAL totals. Can raise `StoreUnavailable`."""
         async with self._database.connection() as connection:
-            row = await connection.fetchrow(statements.text("tell_log"))
+            row = await connection.fetchrow(statements.text("read_wal_stats"))
             assert row is not None, "the query always returns one row"
             return WalStats(row["bytes"], row["transactions"])
 
@@ -262,9 +252,8 @@ class HealthStore:
         return tuple(Heartbeat(*row) for row in rows)
 
     async def current_time(self) -> datetime:
-        """Return the database's current time."""
         async with self._database.connection() as connection:
-            current_time: datetime = await connection.fetchval(statements.text("tell_instant"))
+            current_time: datetime = await connection.fetchval(statements.text("read_clock"))
         return current_time
 
     async def seconds_since(self, kind: str) -> float | None:
@@ -281,7 +270,7 @@ class HealthStore:
     async def backlog(self) -> int:
         """Count the pending and in-flight deliveries."""
         async with self._database.connection() as connection:
-            backlog: int = await connection.fetchval(statements.text("count_owed"))
+            backlog: int = await connection.fetchval(statements.text("count_backlog"))
         return backlog
 
     @asynccontextmanager
@@ -295,7 +284,7 @@ class HealthStore:
             try:
                 if held:
                     await connection.execute(
-                        statements.text("bound_reporter"),
+                        statements.text("set_reporter_timeouts"),
                         f"{self._silent_seconds:.0f}s",
                         f"{self._measuring_seconds:.0f}s",
                     )
@@ -305,7 +294,7 @@ class HealthStore:
                 discard_connection(connection)
                 raise
             if held:
-                await connection.execute(statements.text("unbind_reporter"))
+                await connection.execute(statements.text("reset_reporter_timeouts"))
                 await connection.fetchval(statements.text("release_session_lock"))
 
     async def ensure_partitions(self, days_ahead: int) -> int:

@@ -7,13 +7,13 @@ insert into heartbeats (process, kind, reported_at) values ($1, $2, now())
 on conflict (process) do update set reported_at = now()
 returning clock_timestamp();
 
--- name: tell_instant
+-- name: read_clock
 -- parameters:
 -- index:
 -- Used to measure clock skew.
 select clock_timestamp();
 
--- name: tell_log
+-- name: read_wal_stats
 -- parameters:
 -- index:
 -- Return total WAL bytes and write transactions. Unlike the statistics views, these values do not lag.
@@ -43,7 +43,7 @@ from heartbeats h order by h.kind, h.reported_at desc, h.process limit $1;
 select extract(epoch from now() - max(reported_at))::double precision from heartbeats where kind = $1;
 
 -- name: probe_writes
--- parameters: so many thousand bytes
+-- parameters: kilobytes
 -- index:
 -- Return whether the session is read-only, and test the disk with a sort that spills to a temporary file. The caller
 -- must set `work_mem` to its minimum. The file is deleted when the statement ends.
@@ -62,7 +62,7 @@ select current_setting('max_connections')::integer - current_setting('superuser_
 from pg_roles r cross join pg_database d
 where r.rolname = session_user and d.datname = current_database();
 
--- name: tell_identity
+-- name: read_identity
 -- parameters:
 -- index:
 select c.system_identifier as cluster, d.oid::bigint as database
@@ -75,13 +75,13 @@ where d.datname = current_database();
 -- One dispatcher holds this session lock and reports the queue metrics.
 select pg_try_advisory_lock($1);
 
--- name: bound_reporter
--- parameters: longest silence with its unit, longest statement with its unit
+-- name: set_reporter_timeouts
+-- parameters: idle timeout text, statement timeout text
 -- index:
 -- Make the server end this session, and release its locks, if it stays idle too long.
 select set_config('idle_session_timeout', $1, false), set_config('statement_timeout', $2, false);
 
--- name: unbind_reporter
+-- name: reset_reporter_timeouts
 -- parameters:
 -- index:
 select set_config(name, reset_val, false) from pg_settings where name in ('idle_session_timeout', 'statement_timeout');
@@ -92,7 +92,7 @@ select set_config(name, reset_val, false) from pg_settings where name in ('idle_
 -- A session holds at most one advisory lock.
 select pg_advisory_unlock_all();
 
--- name: count_owed
+-- name: count_backlog
 -- parameters:
 -- index: deliveries_pending, deliveries_leased
 -- Count a column that only the intended index has. Another index also covers the status, but includes all delivered
@@ -165,14 +165,14 @@ select (select count(d.due_at) from deliveries d where d.status = 'pending') as 
             select j0.committed_at from journal j0
             where j0.day = first.journal_day and j0.receipt_id = first.receipt_id offset 0
         ) j
-        group by e.tenant) o) as oldest_owed_ages,
+        group by e.tenant) o) as oldest_open_ages,
        (select count(*) from delivery_attempts_default) as default_partition_rows,
        (select count(*) from journal_default) as journal_default_partition_rows,
        days_ahead('journal') as journal_days_ahead, days_ahead('delivery_attempts') as attempt_days_ahead,
        (select v.unaccounted from last_verification v) as unaccounted;
 
 -- name: measure_lateness
--- parameters: after endpoint uuid, most lanes integer
+-- parameters: after endpoint uuid, max endpoints integer
 -- index: deliveries_pending, endpoints_pkey, endpoint_state_pkey
 -- Return the lag in seconds of the most overdue delivery among the next endpoints after the given one. It is negative
 -- if nothing is due yet, and null if no eligible endpoint has a backlog. `last` is the next cursor, or null at the end.

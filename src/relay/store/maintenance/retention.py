@@ -90,9 +90,7 @@ class UnsweptDay:
 
 @dataclass(frozen=True, slots=True)
 class SweepResult:
-    """The result of deleting one batch of receipts and deliveries that belonged to pruned events. `reached` is the next
-    cursor, or None at the end.
-    """
+    """The numbers of old receipts and deliveries deleted in one batch. `reached` is the next cursor, or None."""
 
     receipts: int
     deliveries: int
@@ -100,9 +98,7 @@ class SweepResult:
 
 
 class Retention:
-    """Operations that delete expired data. All methods can raise `StoreUnavailable`, including `StoreBusy` for lock
-    conflicts.
-    """
+    """Operations that delete expired data. All methods can raise `StoreUnavailable` or its subclass `StoreBusy`."""
 
     def __init__(self, database: Database, *, step_seconds: float = STEP_TIMEOUT_SECONDS) -> None:
         self._database = database
@@ -121,9 +117,7 @@ class Retention:
         return await self._remove("prune_signed_requests", batch)
 
     async def expire_dead_letters(self, days: float, *, batch: int) -> ExpiredDeadLetters:
-        """Discard about `batch` dead letters older than `days`. Close receipts that have no outstanding deliveries left
-        as `expired`.
-        """
+        """Discard about `batch` dead letters older than `days`, and close the finished receipts as `expired`."""
         async with self._database.transaction(self._step_seconds) as connection:
             await set_lock_timeout(connection)
             row = await connection.fetchrow(statements.text("expire_dead_letters"), days, batch)
@@ -143,14 +137,11 @@ class Retention:
         return day
 
     async def prune_secrets(self, *, grace_seconds: float, batch: int) -> int:
-        """Delete about `batch` secrets that have been unused for `grace_seconds`.
-
-        Return the number of rows changed or deleted.
-        """
+        """Delete about `batch` secrets that have been unused for `grace_seconds`. Return the number of rows changed."""
         changed = 0
         async with self._database.transaction(self._step_seconds) as connection:
             await set_lock_timeout(connection)
-            for statement in ("let_go_of_endpoint_secrets", "let_go_of_source_secrets", "forget_secrets"):
+            for statement in ("detach_endpoint_secrets", "detach_source_secrets", "forget_secrets"):
                 changed += len(await connection.fetch(statements.text(statement), batch, grace_seconds))
         return changed
 
@@ -162,7 +153,7 @@ class Retention:
     async def prune_day(self, day: date, days: float) -> PrunedDay:
         """Delete a day's events whose receipts closed at least `days` ago.
 
-        Keep events that have pending or dead deliveries, were voided recently, or are referenced by an idempotency key.
+        Keep events that have pending or dead deliveries, were canceled recently, or still have an idempotency key.
         """
         async with self._database.transaction() as connection:
             await set_lock_timeout(connection)

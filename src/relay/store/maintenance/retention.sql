@@ -97,7 +97,7 @@ select (select count(*) from partitions_of('delivery_attempts') p
           and (o.day is null or o.look_again_at < now() - interval '1 day')) as events,
        (select count(*) from old_days o where o.swept_at is null and o.pruned_at < now() - interval '1 day') as unswept;
 
--- name: let_go_of_endpoint_secrets
+-- name: detach_endpoint_secrets
 -- parameters: batch integer, grace seconds
 -- index: deliveries_of_endpoint
 -- Detach expired previous secrets, and both secrets of a removed endpoint with no backlog. If a revived event later
@@ -121,7 +121,7 @@ set previous_secret_id = null, previous_secret_expires_at = null,
 from over o where e.id = o.id
 returning e.id;
 
--- name: let_go_of_source_secrets
+-- name: detach_source_secrets
 -- parameters: batch integer, grace seconds
 -- index:
 -- Detach expired previous secrets, and both secrets of a removed source, which can no longer authenticate.

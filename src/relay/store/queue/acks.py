@@ -47,7 +47,7 @@ class Ack:
 
 @dataclass(frozen=True, slots=True)
 class ReconcileResult:
-    """The numbers of receipts and deliveries that were re-driven, and the new dead letters by endpoint name."""
+    """The result of handling overdue acks: how many were re-driven, and the new dead letters by endpoint name."""
 
     receipts: int
     redriven: int

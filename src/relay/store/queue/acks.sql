@@ -7,11 +7,11 @@
 select * from ack_deliveries($1, $2, $3, $4);
 
 -- name: reconcile
--- parameters: batch integer, deadline seconds, most generations, last_error text
+-- parameters: batch integer, deadline seconds, max generations, last_error text
 -- index: deliveries_received, deliveries_pkey, past_generations_pkey, endpoints_pkey, receipts_pkey
--- Handle received deliveries whose ack deadline has passed, most overdue first. Each starts a new generation, or is
--- dead-lettered once it reaches the maximum since the last manual re-drive. Locked rows are left for the next round.
--- Their receipts are still open, so no counters need adjusting.
+-- Requeue deliveries that got a 2xx response but no ack before the deadline, most overdue first. A requeue starts a new
+-- generation (a fresh series of attempts). A delivery that reaches the maximum since its last manual re-drive is
+-- dead-lettered instead. Locked rows are skipped. The receipts are still open, so their counters do not change.
 with late as materialized (
     select d.id, d.generation from deliveries d
     where d.status = 'in_flight' and d.received_at is not null

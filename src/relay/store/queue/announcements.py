@@ -15,29 +15,23 @@ from uuid import UUID
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database, discard_connection
 from relay.store.maintenance.health import DISPATCHER, PRESENT_SECONDS
-from relay.store.queue.deliveries import DEFAULT_LIMITS, FIRST_ENDPOINT, FULL_ALLOWANCE, QueueLimits
+from relay.store.queue.deliveries import DEFAULT_LIMITS, FIRST_ENDPOINT, FULL_ALLOWANCE, QueueLimits, read_next_due
 
 PUBLISHING_LOCK = 0x52454C50
-"""The advisory lock held by the publishing dispatcher."""
 
 LEADER_IDLE_TIMEOUT_SECONDS = 5.0
-"""Idle time after which PostgreSQL ends the session that holds the publishing lock. The publishing dispatcher must send
-queries more often than this.
-"""
+"""PostgreSQL ends the session that holds the publishing lock after it has been idle for this long."""
 
 MAX_ENDPOINTS, MAX_OPEN_ENDPOINTS = 512, 64
-"""Limits on one scan for ready deliveries. The scan stops after `MAX_ENDPOINTS` endpoints, or after
-`MAX_OPEN_ENDPOINTS` responsive endpoints that can accept deliveries now. Both values must match the `find_ready`
-statement.
+"""A scan for ready deliveries stops after `MAX_ENDPOINTS` endpoints, or after `MAX_OPEN_ENDPOINTS` that are responsive
+and not blocked. Both values must match the `find_ready` statement.
 """
 
 MAX_PER_ENDPOINT = 2_000
 """Maximum number of deliveries per endpoint in one scan, regardless of the number of dispatchers."""
 
 ReadyDelivery = tuple[UUID, datetime | None]
-"""A delivery id and the time of its last claim. If that time changes, the publisher treats the delivery as not yet
-published.
-"""
+"""A delivery id and the time of its last claim. The time lets the publisher notice that a delivery is due again."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,7 +54,7 @@ class ReadyScan:
     """The result of one scan for ready deliveries, which started at the cursor `after`.
 
     `resume_after` is the next cursor, or `FIRST_ENDPOINT` if the scan reached the end. `is_unmarked` means that the
-    scan found a blocked endpoint that no claim has marked as blocked yet.
+    scan found a blocked endpoint whose block is not recorded in the database yet.
     """
 
     after: UUID
@@ -79,8 +73,7 @@ class PublisherSession:
     async def scan(self, *, after: UUID, max_per_endpoint: int) -> ReadyScan:
         """Return the claimable deliveries of the endpoints that follow the cursor `after`.
 
-        Each endpoint is limited to `max_per_endpoint` deliveries times the number of running dispatchers. The enclosing
-        `PublisherElection.leading` block translates driver errors.
+        Each endpoint returns at most `max_per_endpoint` deliveries per running dispatcher.
         """
         rows = await self._connection.fetch(
             statements.text("find_ready"),
@@ -91,16 +84,16 @@ class PublisherSession:
             DISPATCHER,
             PRESENT_SECONDS,
         )
-        open_count = sum(row["room"] > 0 and not row["doubtful"] for row in rows)
+        open_count = sum(row["capacity"] > 0 and not row["suspect"] for row in rows)
         is_truncated = len(rows) >= MAX_ENDPOINTS or open_count >= MAX_OPEN_ENDPOINTS
         return ReadyScan(
             after=after,
             queues=tuple(
                 ReadyQueue(
                     row["endpoint_id"],
-                    row["closings"],
+                    row["block_marker"],
                     tuple(zip(row["deliveries"] or (), row["claims"] or (), strict=True)),
-                    row["doubtful"],
+                    row["suspect"],
                 )
                 for row in rows
             ),
@@ -109,20 +102,8 @@ class PublisherSession:
         )
 
     async def seconds_to_next_due(self) -> float | None:
-        """Return the seconds until a delivery can be claimed, ignoring concurrency limits. See
-        `Queue.seconds_to_next_due`.
-        """
-        everything = FULL_ALLOWANCE
-        seconds: float | None = await self._connection.fetchval(
-            statements.text("next_due"),
-            everything.endpoints,
-            everything.busy,
-            everything.windows,
-            everything.others,
-            self._limits.breaker is not None,
-            everything.suspect,
-        )
-        return seconds
+        """Return the seconds until a delivery can be claimed, ignoring concurrency limits."""
+        return await read_next_due(self._connection, self._limits, FULL_ALLOWANCE)
 
 
 class PublisherElection:

@@ -23,28 +23,25 @@ from relay.domain.delivery.request import ErrorClass, SendResult
 from relay.domain.events.envelope import JournalPosition
 from relay.domain.events.receipt import ReceiptOutcome
 from relay.store.db import statements
-from relay.store.db.database import Database
+from relay.store.db.database import Connection, Database
 from relay.store.replication.quorum import ReplicationStatus, XidEpoch, read_replication_status
 
 NO_XID_EPOCH = XidEpoch(timeline=-1, session=-1)
-"""The `XidEpoch` of a claim that returned no deliveries. It matches no real database session."""
+"""A placeholder for claims that returned no deliveries. It matches no real database session."""
 
 _WRITTEN_BY, _EVENT_AGE = 22, 23  # Column indexes, which are faster than names.
 
 FIRST_ENDPOINT = UUID(int=0)
-"""The cursor before the first endpoint."""
 
 _LEASE_EXPIRED = (
     f"{ErrorClass.LEASE_EXPIRED}: no response was recorded before the lease expired; the dispatcher may have "
     "crashed or stalled, and the endpoint may have received the request"
 )
-"""The reason shown for an attempt whose lease expired."""
 
 UNBOUNDED = 1_000_000
-"""A concurrency limit so high that it never restricts a claim."""
 
 PROBE_GRACE_SECONDS = 5.0
-"""How long to wait after a circuit breaker's probe request should have timed out before allowing another probe."""
+"""Extra time after a circuit breaker's trial request times out, before another trial request is allowed."""
 
 _PAIRS = msgspec.json.Decoder(tuple[tuple[str, str], ...])
 
@@ -101,13 +98,13 @@ class Allowance:
 
 
 FULL_ALLOWANCE = Allowance()
-"""An allowance that does not restrict claims."""
 
 
 @dataclass(frozen=True, slots=True)
 class QueueLimits:
-    """The queue's circuit breaker settings. A `breaker` of None disables circuit breaking. `timeout_seconds` is the
-    timeout of a probe request to an endpoint that has no timeout of its own.
+    """The queue's circuit breaker settings. A `breaker` of None disables circuit breaking.
+
+    `timeout_seconds` is the request timeout for endpoints that do not set their own.
     """
 
     breaker: BreakerPolicy | None = field(default_factory=BreakerPolicy)
@@ -230,7 +227,6 @@ class Queue:
         return BreakerTransition(row["lane"], state, row["trips"], seconds)
 
     async def changed_since(self, revisions: Mapping[UUID, int]) -> set[UUID]:
-        """Return the endpoints that have changed since the given revisions."""
         async with self._records.connection() as connection:
             rows = await connection.fetch(statements.text("changed_since"), list(revisions), list(revisions.values()))
         return {row[0] for row in rows}
@@ -242,7 +238,7 @@ class Queue:
         """
         async with self._records.connection() as connection:
             rows = await connection.fetch(
-                statements.text("hand_back"),
+                statements.text("release_leases"),
                 [delivery for delivery, _ in leases],
                 [token for _, token in leases],
                 delay_seconds,
@@ -250,9 +246,7 @@ class Queue:
         return len(rows)
 
     async def still_held(self, leases: Sequence[tuple[UUID, UUID]]) -> set[UUID]:
-        """Return the ids of the deliveries whose leases are still valid. Wait for concurrent changes to those
-        deliveries first.
-        """
+        """Return the ids of the deliveries whose leases are still valid, after waiting for concurrent updates."""
         async with self._claims.transaction() as connection:
             rows = await connection.fetch(
                 statements.text("lock_held"), [delivery for delivery, _ in leases], [token for _, token in leases]
@@ -292,12 +286,11 @@ class Queue:
     async def dead_letter_removed(self, *, batch: int) -> Mapping[str, int]:
         """Dead-letter a batch of deliveries to removed endpoints. Return the counts by endpoint name."""
         async with self._records.connection() as connection:
-            return Counter(row[0] for row in await connection.fetch(statements.text("bury_removed"), batch))
+            return Counter(row[0] for row in await connection.fetch(statements.text("dead_letter_removed"), batch))
 
     async def unknown_ids(self, deliveries: Sequence[UUID]) -> list[UUID]:
-        """Return the given delivery ids that do not exist in this database."""
         async with self._claims.connection() as connection:
-            return [row[0] for row in await connection.fetch(statements.text("strangers"), deliveries)]
+            return [row[0] for row in await connection.fetch(statements.text("unknown_deliveries"), deliveries)]
 
     async def seconds_to_next_due(self, allowance: Allowance = FULL_ALLOWANCE) -> float | None:
         """Return the seconds until a delivery can be claimed: negative if one is due, and None if none is scheduled.
@@ -313,16 +306,20 @@ class Queue:
         1.4 s.
         """
         async with self._claims.connection() as connection:
-            seconds: float | None = await connection.fetchval(
-                statements.text("next_due"),
-                allowance.endpoints,
-                allowance.busy,
-                allowance.windows,
-                allowance.others,
-                self._limits.breaker is not None,
-                allowance.suspect,
-            )
-        return seconds
+            return await read_next_due(connection, self._limits, allowance)
+
+
+async def read_next_due(connection: Connection, limits: QueueLimits, allowance: Allowance) -> float | None:
+    seconds: float | None = await connection.fetchval(
+        statements.text("next_due"),
+        allowance.endpoints,
+        allowance.busy,
+        allowance.windows,
+        allowance.others,
+        limits.breaker is not None,
+        allowance.suspect,
+    )
+    return seconds
 
 
 def _claim(rows: Sequence[asyncpg.Record], token: UUID, session: int) -> Claim:
@@ -330,14 +327,14 @@ def _claim(rows: Sequence[asyncpg.Record], token: UUID, session: int) -> Claim:
     claim = Claim(
         deliveries=(),
         resume_after=first["last_endpoint"] or FIRST_ENDPOINT,
-        wrapped_around=first["came_around"],
+        wrapped_around=first["wrapped_around"],
         contended=first["contended"],
         newly_blocked=tuple(
-            zip(first["closed_lanes"] or (), map(DeferralReason, first["closed_gates"] or ()), strict=True)
+            zip(first["blocked_names"] or (), map(DeferralReason, first["blocked_reasons"] or ()), strict=True)
         ),
-        suspect=frozenset(first["doubtful_lanes"] or ()),
+        suspect=frozenset(first["suspect_endpoints"] or ()),
         deferrals=first["deferrals"],
-        left_over=dict(zip(first["left_over"] or (), first["left_lanes"] or (), strict=True)),
+        left_over=dict(zip(first["left_over"] or (), first["left_over_endpoints"] or (), strict=True)),
     )
     if first["id"] is None:
         return claim
@@ -432,9 +429,7 @@ def _columns(attempts: Sequence[AttemptRecord]) -> tuple[list[object], ...]:
 
 
 def _hold(attempt: AttemptRecord) -> float | None:
-    """Return how many seconds to pause the endpoint after this attempt, or None for no pause. Infinity means that the
-    endpoint is disabled until someone resumes it.
-    """
+    """Return the seconds to pause the endpoint after this attempt: None for no pause, or infinity to disable it."""
     notice = attempt.endpoint_feedback
     if notice is None or not (notice.disable or notice.hold_seconds):
         return None

@@ -1,10 +1,9 @@
--- The delivery queue: claims, leases and outcomes. In these statements, a `lane` is one endpoint's queue, and a `gate`
--- is the limit that blocks it.
+-- The delivery queue: claims, leases and outcomes.
 
 -- name: claim_due
--- parameters: after_endpoint uuid, batch integer, token uuid, lease_seconds double precision, lanes uuid[],
---             busy integer[], windows integer[], window of the other lanes integer, doubtful integer,
---             stuck lanes uuid[], breaker boolean, timeout_seconds double precision,
+-- parameters: after_endpoint uuid, batch integer, token uuid, lease_seconds double precision, endpoints uuid[],
+--             busy integer[], windows integer[], default window integer, suspect_limit integer,
+--             stuck endpoints uuid[], breaker boolean, timeout_seconds double precision,
 --             probe_grace_seconds double precision, narrow boolean, announced uuid[]
 -- index: deliveries_pending, deliveries_pkey
 -- Lease due deliveries under the given token, visiting endpoints round-robin from the given one. At most 512 endpoints
@@ -12,16 +11,16 @@
 -- endpoints are skipped.
 --
 -- The result always has at least one row, with null delivery columns if nothing was due. `last_endpoint` is the next
--- cursor, or null if every endpoint was visited. `came_around` says whether the scan wrapped around. If the batch fills
--- early, the cursor resumes at the first endpoint that missed its share, so that no endpoint starves.
+-- cursor, or null if every endpoint was visited. If the batch fills early, the cursor resumes at the first endpoint
+-- that missed its share, so that no endpoint starves.
 --
 -- An unblocked endpoint is locked and spends one rate limit token per delivery. A claim never waits: it skips endpoints
 -- that another claim has locked and sets `contended`. An endpoint whose circuit breaker has cooled down, or whose probe
--- is overdue, yields one delivery as a probe. An endpoint is suspect (`doubtful_lanes`) if it failed to respond last
+-- is overdue, yields one delivery as a probe. An endpoint is suspect (`suspect_endpoints`) if it failed to respond last
 -- time, has not responded recently, or has a breaker that is not closed. Each suspect endpoint yields one delivery, up
--- to `doubtful` in total.
+-- to `suspect_limit` in total.
 --
--- A blocked endpoint with due deliveries is marked once with the limit that blocks it (`closed_lanes`, `closed_gates`).
+-- A blocked endpoint with due deliveries is marked once with the limit that blocks it, and listed in `blocked_names`.
 -- When it is unblocked, or another limit takes over, its first waiting delivery gets a `deferred` attempt. The
 -- concurrency limit applies per process, so it is marked only for endpoints listed as stuck.
 --
@@ -48,12 +47,13 @@ with recursive announced as materialized (
         offset 0
     ) d
 ), endpoint_queue as (
-    select $1::uuid as endpoint_id, false as around, false as open, false as marked, null::text as gate, 0 as room,
-           false as doubtful, 0::bigint as claimed_second, 0 as visits, 0 as opens, 0 as doubts
+    select $1::uuid as endpoint_id, false as around, false as open, false as marked, null::text as blocked_by,
+           0 as capacity, false as suspect, 0::bigint as claimed_second, 0 as visits, 0 as opens, 0 as suspects
     union all
-    select n.endpoint_id, n.around, coalesce(g.open, false), coalesce(g.marked, false), g.gate, coalesce(g.room, 0),
-           coalesce(g.doubtful, false), g.claimed_second, l.visits + 1, l.opens + case when g.open then 1 else 0 end,
-           l.doubts + case when g.open and g.doubtful then g.room else 0 end
+    select n.endpoint_id, n.around, coalesce(g.open, false), coalesce(g.marked, false), g.blocked_by,
+           coalesce(g.capacity, 0), coalesce(g.suspect, false), g.claimed_second, l.visits + 1,
+           l.opens + case when g.open then 1 else 0 end,
+           l.suspects + case when g.open and g.suspect then g.capacity else 0 end
     from endpoint_queue l
     cross join lateral (
         (select d.endpoint_id, d.due_at, l.around from deliveries d
@@ -85,22 +85,24 @@ with recursive announced as materialized (
         limit 1
     ) n
     left join lateral (
-        select f.room, f.doubtful, f.gate, s.claimed_second, f.gate is null as open,
-               f.gate is not null and f.gate is distinct from s.found_closed_reason
-                   and (f.gate <> 'endpoint_concurrency' or e.id = any ($10::uuid[])) as marked
+        select f.capacity, f.suspect, f.blocked_by, s.claimed_second, f.blocked_by is null as open,
+               f.blocked_by is not null and f.blocked_by is distinct from s.found_closed_reason
+                   and (f.blocked_by <> 'endpoint_concurrency' or e.id = any ($10::uuid[])) as marked
         from endpoints e
         cross join lateral state_of(e.id) s
-        cross join lateral (select array_position($5::uuid[], e.id) as place offset 0) p
+        cross join lateral (select array_position($5::uuid[], e.id) as ordinal offset 0) p
         cross join lateral (
-            select d.doubtful,
-                   case when d.doubtful then least(r.room, $9::integer - l.doubts, 1) else r.room end as room
-            from (select least(e.max_in_flight, coalesce(($7::integer[])[p.place], $8::integer))
-                             - coalesce(($6::integer[])[p.place], 0) as room) r
-            cross join (select is_doubtful(s, $11, now()) as doubtful) d
+            select d.suspect,
+                   case when d.suspect then least(r.capacity, $9::integer - l.suspects, 1)
+                        else r.capacity end as capacity
+            from (select least(e.max_in_flight, coalesce(($7::integer[])[p.ordinal], $8::integer))
+                             - coalesce(($6::integer[])[p.ordinal], 0) as capacity) r
+            cross join (select is_doubtful(s, $11, now()) as suspect) d
         ) r
         cross join lateral (
-            select r.room, r.doubtful,
-                   coalesce(closed_by(e, s, $11, now()), case when r.room <= 0 then 'endpoint_concurrency' end) as gate
+            select r.capacity, r.suspect,
+                   coalesce(closed_by(e, s, $11, now()),
+                        case when r.capacity <= 0 then 'endpoint_concurrency' end) as blocked_by
         ) f
         where e.id = n.endpoint_id and n.due_at <= now() and e.removed_at is null
           and (not $14 or first_due(e.id, s.looked_from) <= now())
@@ -117,17 +119,17 @@ with recursive announced as materialized (
     from endpoint_queue l
 ), locked as materialized (
     -- Read the endpoint's state again under the lock.
-    select l.endpoint_id, l.claimed_second, l.visits, l.open, l.doubtful, l.room as slots, s.found_closed_at, s.found_closed_reason,
-           s.available, s.probing, s.probe_seconds, s.opens_at, s.looked_from, l.gate,
-           l.marked and l.gate is distinct from s.found_closed_reason as marked,
-           case when not l.open or s.gate is not null then 0
+    select l.endpoint_id, l.claimed_second, l.visits, l.open, l.suspect, l.capacity as slots, l.blocked_by,
+           s.found_closed_at, s.found_closed_reason, s.available, s.probing, s.probe_seconds, s.opens_at, s.looked_from,
+           l.marked and l.blocked_by is distinct from s.found_closed_reason as marked,
+           case when not l.open or s.blocked_by is not null then 0
                 when s.probing then 1
-                else least(l.room, floor(s.available + 1e-9)) end::integer as room
+                else least(l.capacity, floor(s.available + 1e-9)) end::integer as capacity
     from endpoint_queue l
     cross join lateral (
         select s0.found_closed_at, s0.found_closed_reason, available_tokens(e, s0, now()) as available,
                case when $14 and s0.looked_from is not null then s0.looked_from else '-infinity' end as looked_from,
-               closed_by(e, s0, $11, now()) as gate, $11 and s0.breaker <> 'closed' as probing,
+               closed_by(e, s0, $11, now()) as blocked_by, $11 and s0.breaker <> 'closed' as probing,
                opens_at(e, s0, $11) as opens_at, coalesce(e.timeout_seconds, $12) + $13 as probe_seconds
         from endpoint_state s0
         join endpoints e on e.id = s0.endpoint_id
@@ -144,7 +146,7 @@ with recursive announced as materialized (
             select p.id, p.due_at from deliveries p
             where p.status = 'pending' and p.endpoint_id = g.endpoint_id and p.due_at <= now()
               and p.due_at >= g.looked_from
-            order by p.due_at limit least(g.room, s.share)
+            order by p.due_at limit least(g.capacity, s.share)
             for no key update skip locked
         ) q
         where $15::uuid[] is null
@@ -152,11 +154,11 @@ with recursive announced as materialized (
         select q.id, q.due_at from (
             select p.id, p.due_at from announced a join deliveries p on p.id = a.id
             where a.endpoint_id = g.endpoint_id and p.status = 'pending' and p.due_at <= now()
-            order by a.due_at limit least(g.room, s.share)
+            order by a.due_at limit least(g.capacity, s.share)
             for no key update of p skip locked
         ) q
     ) d
-    where g.room > 0
+    where g.capacity > 0
     limit $2
 ), taken as (
     -- A new delivery is due from the start of its transaction, so it can become visible after later ones.
@@ -178,7 +180,7 @@ with recursive announced as materialized (
     returning d.id, d.receipt_id, d.endpoint_id, d.journal_day, d.attempts, d.generation, d.generation_attempts,
               extract(epoch from now() - d.generation_started_at)::double precision as generation_age, d.claimed_at,
               d.owed_by, d.due_at
-), paid as (
+), updated_state as (
     update endpoint_state s
     set tokens = case when t.rows > 0 then g.available - t.rows else s.tokens end,
         tokens_at = case when t.rows > 0 then looked_at(s.tokens_at, now()) else s.tokens_at end,
@@ -191,19 +193,19 @@ with recursive announced as materialized (
                            else s.looked_from end,
         claimed_second = claimed_second(s.claimed_second, now()),
         found_closed_at = case when g.marked then now() end,
-        found_closed_reason = case when g.marked then g.gate end
+        found_closed_reason = case when g.marked then g.blocked_by end
     from locked g left join taken t on t.endpoint_id = g.endpoint_id
     where s.endpoint_id = g.endpoint_id and s.claimed_second >= g.claimed_second and (t.rows > 0 or g.marked)
     returning s.endpoint_id, s.found_closed_reason
 ), deferred as (
     insert into delivery_attempts
         (delivery_id, at, lease_token, attempt, generation, outcome_class, reason, deferred_for_ms)
-    select w.id, now(), '00000000-0000-0000-0000-000000000000', w.attempts, w.generation, 'deferred', w.gate,
+    select w.id, now(), '00000000-0000-0000-0000-000000000000', w.attempts, w.generation, 'deferred', w.blocked_by,
            least(extract(epoch from now() - w.since) * 1000, 2147483647)::integer
     from (
         (select distinct on (c.endpoint_id) c.id, case when g.found_closed_reason = 'rate_limit' then c.due_at
                                                     else greatest(g.found_closed_at, c.due_at) end as since,
-                c.attempts - 1 as attempts, c.generation, g.found_closed_reason as gate,
+                c.attempts - 1 as attempts, c.generation, g.found_closed_reason as blocked_by,
                 -- A delivery that became due after the block ended was not deferred.
                 case when g.found_closed_reason = 'endpoint_concurrency' then now() else g.opens_at end as until
          from locked g join claimed c on c.endpoint_id = g.endpoint_id
@@ -223,18 +225,18 @@ with recursive announced as materialized (
     on conflict do nothing
     returning delivery_id
 ), newly_blocked as (
-    select array_agg(e.name) as lanes, array_agg(p.found_closed_reason) as gates
-    from paid p join endpoints e on e.id = p.endpoint_id
+    select array_agg(e.name) as names, array_agg(p.found_closed_reason) as reasons
+    from updated_state p join endpoints e on e.id = p.endpoint_id
     where p.found_closed_reason is not null
 ), left_over as (
     select a.id, a.endpoint_id from announced a
     left join endpoint_queue l on l.endpoint_id = a.endpoint_id and l.visits > 0
-    where (l.endpoint_id is null or l.open or l.gate in ('endpoint_concurrency', 'rate_limit'))
+    where (l.endpoint_id is null or l.open or l.blocked_by in ('endpoint_concurrency', 'rate_limit'))
       and a.id not in (select c.id from claimed c)
     order by a.due_at
 )
 select coalesce((select f.endpoint_id from filled f), case when not s.ended then s.last_visited end) as last_endpoint,
-       s.ended or s.around as came_around,
+       s.ended or s.around as wrapped_around,
        c.id, c.receipt_id, c.endpoint_id, e.revision,
        coalesce(e.previous_secret_expires_at > now(), false) as sign_with_previous,
        c.attempts, c.generation, c.generation_attempts, c.generation_age, c.claimed_at,
@@ -242,11 +244,12 @@ select coalesce((select f.endpoint_id from filled f), case when not s.ended then
        j.forwarded, j.hops, coalesce(c.owed_by::xid, j.written_by) as written_by,
        extract(epoch from now() - j.committed_at)::double precision as event_age, s.timeline, s.before_xid,
        s.opens > (select count(*) from locked g where g.open) as contended,
-       (select t.lanes from newly_blocked t) as closed_lanes, (select t.gates from newly_blocked t) as closed_gates,
-       (select array_agg(g.endpoint_id) from locked g where g.doubtful and g.room > 0) as doubtful_lanes,
+       (select t.names from newly_blocked t) as blocked_names,
+       (select t.reasons from newly_blocked t) as blocked_reasons,
+       (select array_agg(g.endpoint_id) from locked g where g.suspect and g.capacity > 0) as suspect_endpoints,
        (select count(*) from deferred) as deferrals,
        (select array_agg(o.id) from left_over o) as left_over,
-       (select array_agg(o.endpoint_id) from left_over o) as left_lanes
+       (select array_agg(o.endpoint_id) from left_over o) as left_over_endpoints
 from scan s
 left join lateral (
     select * from claimed c0 offset 0
@@ -262,7 +265,7 @@ left join lateral (
 -- name: record_outcomes
 -- parameters: delivery[], token[], receipt[], claimed_at[], attempt[], generation[], class[], move[], delay[],
 --             dead_reason[], reason[], status_code[], error_class[], snippet[], wait_ms[], connect_ms[], send_ms[],
---             first_byte_ms[], total_ms[], display_url[], endpoint[], answered[], hold[], hold_reason[], threshold,
+--             first_byte_ms[], total_ms[], display_url[], endpoint[], responded[], hold[], hold_reason[], threshold,
 --             cooldown, max_cooldown
 -- index: deliveries_pkey, receipts_pkey, delivery_attempts_pkey, endpoint_state_pkey
 -- fenced: lease_token is compared in record_outcomes
@@ -277,7 +280,7 @@ select * from record_outcomes($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12,
 select e.id from unnest($1::uuid[], $2::bigint[]) as k (id, revision)
 join endpoints e on e.id = k.id and e.revision > k.revision and e.status <> 'disabled';
 
--- name: hand_back
+-- name: release_leases
 -- parameters: deliveries uuid[], tokens uuid[], delay_seconds double precision
 -- index: deliveries_pkey, endpoint_state_pkey
 -- fenced
@@ -303,7 +306,7 @@ with held as materialized (
     join endpoint_state s on s.endpoint_id = u.endpoint_id
     join endpoints e on e.id = u.endpoint_id
     order by s.endpoint_id for no key update of s
-), given_back as (
+), refunded as (
     update endpoint_state s
     set tokens = l.available, tokens_at = looked_at(s.tokens_at, now()),
         looked_from = least(s.looked_from, l.earliest),
@@ -326,12 +329,12 @@ returning d.id;
 -- name: lock_held
 -- parameters: deliveries uuid[], tokens uuid[]
 -- index: deliveries_pkey
--- Wait for any transaction that is voiding these deliveries, then return those that are still leased.
+-- Wait for any transaction that is canceling these deliveries, then return those that are still leased.
 select d.id from unnest($1::uuid[], $2::uuid[]) as o (delivery, token)
 join deliveries d on d.id = o.delivery and d.lease_token = o.token
 order by d.id for no key update of d;
 
--- name: strangers
+-- name: unknown_deliveries
 -- parameters: deliveries uuid[]
 -- index: deliveries_pkey
 -- Return the ids that are not in the deliveries table.
@@ -343,12 +346,12 @@ where not exists (select from deliveries d where d.id = a.id offset 0);
 -- index: endpoint_state_breaker
 -- Used when circuit breaking is disabled, so that breakers opened earlier are not reported forever. Skipping locked
 -- rows is safe because claims then ignore breakers.
-with left_closed as materialized (
+with tripped as materialized (
     select s.endpoint_id from endpoint_state s where s.breaker <> 'closed' for no key update skip locked
 )
 update endpoint_state s
 set breaker = 'closed', failures = 0, trips = 0, probe_token = null, probe_until = null, cooldown_until = now()
-from left_closed l where s.endpoint_id = l.endpoint_id;
+from tripped l where s.endpoint_id = l.endpoint_id;
 
 -- name: reap_expired
 -- parameters: batch integer, outcome_class text, error_class text, reason text, on_record boolean
@@ -376,7 +379,7 @@ with expired as materialized (
 )
 select r.id, r.endpoint_id from reaped r;
 
--- name: bury_removed
+-- name: dead_letter_removed
 -- parameters: batch integer
 -- index: endpoints_removed, deliveries_pending, deliveries_of_endpoint or deliveries_received
 -- Dead-letter the deliveries to removed endpoints that are pending or waiting for an ack. The next call handles any
@@ -407,8 +410,8 @@ where d.id = any (array(select o.id from backlog o union all select a.id from aw
 returning e.name;
 
 -- name: next_due
--- parameters: lanes uuid[], busy integer[], windows integer[], window of the other lanes integer, breaker boolean,
---             doubtful integer
+-- parameters: endpoints uuid[], busy integer[], windows integer[], default window integer, breaker boolean,
+--             suspect_limit integer
 -- index: deliveries_pending, endpoints_pkey, endpoint_state_pkey
 -- Return the seconds until one of the first 512 endpoints has a claimable delivery, or null if none will. Endpoints at
 -- their concurrency limit, and suspect endpoints with no allowance left, are ignored because only a finished send
@@ -428,11 +431,11 @@ with recursive endpoint_queue as (
 )
 select extract(epoch from min(greatest(l.due_at, g.opens_at)) - now())::double precision as seconds
 from endpoint_queue l
-cross join lateral (select array_position($1::uuid[], l.endpoint_id) as place offset 0) p
+cross join lateral (select array_position($1::uuid[], l.endpoint_id) as ordinal offset 0) p
 cross join lateral (
     -- Force lookups by key, even in a plan made while there were no endpoints.
     select e.status = 'active' and e.removed_at is null as open, e.max_in_flight,
-           is_doubtful(s, $5, now()) as doubtful,
+           is_doubtful(s, $5, now()) as suspect,
            least(opens_at(e, s, $5),
                  case when $5 and s.breaker = 'half_open' then
                      greatest(s.held_until, now() + (0.2 + 0.2 * random()) * interval '1 second') end) as opens_at
@@ -440,5 +443,6 @@ cross join lateral (
     where e.id = l.endpoint_id
     offset 0
 ) g
-where g.open and (not g.doubtful or $6::integer > 0)
-  and least(g.max_in_flight, coalesce(($3::integer[])[p.place], $4::integer)) > coalesce(($2::integer[])[p.place], 0);
+where g.open and (not g.suspect or $6::integer > 0)
+  and least(g.max_in_flight, coalesce(($3::integer[])[p.ordinal], $4::integer))
+      > coalesce(($2::integer[])[p.ordinal], 0);

@@ -19,7 +19,6 @@ PING_INTERVAL_SECONDS = 30.0
 """Interval between the listener's pings, which detect a silently dropped connection."""
 
 PING_TIMEOUT_SECONDS = 5.0
-"""Timeout for a ping."""
 
 
 class WakeupSender:
@@ -29,13 +28,8 @@ class WakeupSender:
         self._database = database
 
     async def send(self) -> None:
-        """Wake all dispatchers. Can raise `StoreUnavailable`."""
         async with self._database.connection() as connection:
             await connection.execute("select pg_notify($1, '')", CHANNEL)
-
-
-def _noop() -> None:
-    """Do nothing."""
 
 
 class WakeupListener:
@@ -56,7 +50,7 @@ class WakeupListener:
         self._ping_timeout_seconds = ping_timeout_seconds
         self._connect_seconds = connect_seconds
 
-    async def listen(self, on_wakeup: Callable[[], None], on_ping: Callable[[], None] = _noop) -> None:
+    async def listen(self, on_wakeup: Callable[[], None], on_ping: Callable[[], None] = lambda: None) -> None:
         """Call `on_wakeup` for each wake-up and `on_ping` after each successful ping, until canceled.
 
         Raise `StoreUnavailable` if the connection is lost.

@@ -30,23 +30,18 @@ from relay.store.replication.quorum import Lsn, ReplicationStatus, check_quorum_
 logger = logging.getLogger(__name__)
 
 APPLICATION_NAME = "relay gateway barrier"
-"""The `application_name` of the connection that waits for standbys to confirm commits."""
 
 BARRIER_TIMEOUT_SECONDS = 5.0
 """Time limit for one barrier, which is an empty synchronous commit that waits for the standbys."""
 
 FORGOTTEN_FACTOR = 2
-"""A synchronous commit that has waited this multiple of its timeout is assumed to have been abandoned by a killed
-process.
-"""
+"""A synchronous commit that has waited this many times its timeout is assumed to belong to a killed process."""
 
 POLL_SECONDS = 0.1
 """How long to poll the standbys' progress before making a synchronous commit to wait for them."""
 
 MIN_POLL_INTERVAL_SECONDS = 0.001
-"""The first interval between polls of the standbys. The interval then grows to a quarter of the elapsed time, which
-keeps the added latency small.
-"""
+"""The first interval between polls of the standbys. Later intervals are a quarter of the elapsed time."""
 
 CANCEL_AGAIN_SECONDS = 1.0
 
@@ -76,7 +71,7 @@ class Durability(NamedTuple):
 
 
 class _Waiter(NamedTuple):
-    """A caller waiting for confirmation. See `Barrier.confirmed` for `timeline` and `now`."""
+    """A caller that is waiting for its commits to be replicated. The fields match the arguments of `confirmed`."""
 
     result: asyncio.Future[bool]
     timeline: int | None
@@ -120,7 +115,6 @@ class Barrier:
 
     @property
     def standbys_needed(self) -> int:
-        """The number of standbys that must confirm a commit."""
         return self._quorum - 1
 
     async def confirmed(self, timeline: int | None = None, *, now: bool = False) -> bool:
@@ -188,9 +182,7 @@ class Barrier:
                 self._settle(waiters, confirmed=False)
 
     async def _wait_for_work(self) -> None:
-        """Wait until a caller needs a confirmation. While the quorum is unavailable, wait only briefly so that the
-        standbys keep being checked.
-        """
+        """Wait until a caller needs a replication check. While the quorum is unavailable, pause only briefly."""
         if self.missing is None:
             await self._wakeup.wait()
         elif not self._waiting:
@@ -270,9 +262,7 @@ class Barrier:
         self._missing_since = self.missing = None
 
     async def _cancel_barriers(self) -> None:
-        """Cancel the synchronous commit that this process stopped waiting for, and any such commits left by killed
-        processes.
-        """
+        """Cancel this process's abandoned wait for the standbys, and any such waits left by killed processes."""
         pid, self._barrier_pid = self._barrier_pid, None
         if pid is None:
             return
@@ -292,9 +282,7 @@ class Barrier:
 
 
 async def cancel_and_wait(task: asyncio.Task[Any]) -> None:
-    """Cancel a task and wait for it to end. The cancellation is repeated because it can be lost if it coincides with a
-    timeout in the task.
-    """
+    """Cancel a task repeatedly until it ends. A single cancellation can be lost if it coincides with a timeout."""
     while not task.done():
         task.cancel()
         await asyncio.wait([task], timeout=CANCEL_AGAIN_SECONDS)

@@ -20,9 +20,7 @@ Lsn = int
 """A WAL position in bytes."""
 
 VOID_AFTER_SECONDS = 0.05
-"""Minimum time between an event's commit and its cancellation for lack of a quorum. If the quorum confirms an event
-within this time, the event cannot have been canceled.
-"""
+"""Minimum time after an event's commit before the gateway may cancel the event for not being replicated."""
 
 _XID_MODULUS = 1 << 32
 
@@ -90,11 +88,10 @@ class ReplicationStatus:
         return self.standbys >= quorum - 1 and self.configuration_problem(quorum) is None
 
     def replaces_barrier(self, quorum: int) -> bool:
-        """Return whether the quorum has confirmed `lsn` and a synchronous commit at that position would complete
-        immediately.
+        """Return whether enough standbys have flushed `lsn` to satisfy both Relay's quorum and PostgreSQL's setting.
 
-        The second condition matters when PostgreSQL is configured to wait for more standbys than the quorum requires.
-        Failover relies on that setting, so Relay waits for those standbys too.
+        PostgreSQL may be configured to wait for more standbys than the quorum requires. Failover relies on that
+        setting, so Relay waits for those standbys too.
         """
         return self.confirms(quorum) and self.releasing >= self.listed.awaited
 
@@ -114,7 +111,7 @@ async def read_replication_status(
     Set `check_session` if this session's commits must wait for standbys, so that its `synchronous_commit` is checked
     too. Raise `CannotWrite` on a standby.
     """
-    row = await connection.fetchrow(statements.text("prove_quorum"), lsn, check_session)
+    row = await connection.fetchrow(statements.text("read_replication_status"), lsn, check_session)
     assert row is not None, "the query always returns one row"
     if row["log_to"] is None:
         raise CannotWrite("the database cannot write: it is a standby")

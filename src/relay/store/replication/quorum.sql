@@ -7,13 +7,13 @@
 -- ones. Return a WAL position after them, or null on a standby.
 select case when not pg_is_in_recovery() then pg_logical_emit_message(true, 'relay', '') end;
 
--- name: tell_timeline
+-- name: read_timeline
 -- parameters:
 -- index:
 -- Return the server's timeline id, which changes when a standby is promoted.
 select ('x' || left(pg_walfile_name(pg_current_wal_insert_lsn()), 8))::bit(32)::bigint;
 
--- name: prove_quorum
+-- name: read_replication_status
 -- parameters: log_to pg_lsn or null, whether this session's own commits wait boolean
 -- index:
 -- Return the replication settings and the listed standbys that have flushed up to `log_to`. A null argument means the
@@ -57,12 +57,12 @@ where a.application_name = $1 and a.usename = current_user and a.datname = curre
   and (a.pid = $2::integer or a.query_start < now() - $3::double precision * interval '1 second');
 
 -- name: void_events
--- parameters: receipts uuid[], log_from pg_lsn, timeline bigint, standbys needed, names text[], promise text
+-- parameters: receipts uuid[], log_from pg_lsn, timeline bigint, standbys needed, names text[], standby setting text
 -- index: deliveries_pkey, receipts_pkey
 -- See functions/void_events.sql. A dispatcher whose lease is revoked here finds out when it next compares its token.
 select * from void_events($1, $2, $3, $4, $5, $6);
 
--- name: lock_standing
+-- name: lock_not_voided
 -- parameters: receipts uuid[]
 -- index: receipts_pkey
 -- Wait for any transaction that is voiding these receipts, then return those that are not void.
