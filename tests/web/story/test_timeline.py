@@ -76,3 +76,20 @@ def test_gap_is_backoff_between_attempts_and_empty_after_ack() -> None:
     result = steps(pending, pending["deliveries"][0], [attempt(1, 0.01), attempt(2, 2.0)], RECEIVED)
     assert [why for _, gap, why in waits(result) if why] == ["backoff"]
     assert marked_steps(delivered(30.0), attempt(1, 0.01, "success"))[-1].then is Interval.NOTHING
+
+
+def test_simultaneous_steps_follow_the_order_of_redrives() -> None:
+    history = ("dead_lettered", "redriven", "dead_lettered", "redriven", "acked")
+    again = receipt(
+        delivery(status="delivered", attempts=3, generation=2),
+        entries=tuple(timeline_entry("B4", what, 500.0, "ledger") for what in history),
+    )
+    instant = {"wait_ms": 0.0, "total_ms": 0.0}
+    result = marked_steps(
+        again,
+        attempt(1, 0.5, **instant),
+        attempt(2, 0.5, generation=1, **instant),
+        attempt(3, 0.5, "success", generation=2, **instant),
+    )
+    failed_then_redriven = [Milestone.FAILED, Milestone.DEAD, Milestone.REDRIVEN]
+    assert [each.mark for each in result] == [*failed_then_redriven * 2, Milestone.RECEIVED, Milestone.ACKED]

@@ -39,7 +39,7 @@ class Milestone(StrEnum):
     NOW = "now"
 
 
-_WAITS = {Interval.BACKOFF: "backoff", Interval.BLOCKED: "gate", Interval.AWAITING_ACK: "waiting for ack"}
+_WAITS = (Interval.BACKOFF, Interval.BLOCKED, Interval.AWAITING_ACK)
 _MARKS = {"acked": Milestone.ACKED, "dead_lettered": Milestone.DEAD, "redriven": Milestone.REDRIVEN}
 _AFTER = {
     Milestone.ACKED: Interval.NOTHING,
@@ -75,11 +75,11 @@ def steps(receipt: Json, delivery: Json, attempts: Iterable[Json], now: datetime
     """Return a delivery's history and its current wait, oldest first. The gaps between steps are omitted."""
     received_at = parse_timestamp(receipt["received_at"])
     milestones = list(_milestones(receipt, delivery))
-    attempted = (_clip_attempt(step, milestones) for step in _attempts(attempts, received_at))
-    ordered = sorted((*(milestone for _, milestone in milestones), *attempted), key=_order)
+    attempted = ((redrives, _clip_attempt(step, milestones)) for redrives, step in _attempts(attempts, received_at))
+    ordered = sorted((*milestones, *attempted), key=lambda each: _order(*each))
     begun = max(_start_ms(receipt), 0.0)
     result = [Step(begun, begun, Interval.IN_PROGRESS, None, Interval.IN_PROGRESS)]
-    for step in ordered:
+    for _, step in ordered:
         if _caused_dead_letter(result[-1], step, delivery):
             # The gap is the time taken to record the dead letter, not a backoff.
             result[-1] = replace(result[-1], then=Interval.IN_PROGRESS)
@@ -99,17 +99,18 @@ def waits(ordered: Iterable[Step]) -> Iterator[tuple[Step, float, str]]:
     before: Step | None = None
     for step in ordered:
         gap = step.start - before.end if before else 0.0
-        why = _WAITS.get(before.then, "") if before and gap > 0 else ""
+        why = before.then.value if before and gap > 0 and before.then in _WAITS else ""
         yield step, gap, why
         before = step
 
 
-def _order(step: Step) -> tuple[float, bool, bool]:
-    """Return a sort key that orders steps by end time.
+def _order(redrives: int, step: Step) -> tuple[float, int, bool, bool]:
+    """Return a sort key that orders steps by end time. `redrives` is the number of re-drives up to the step.
 
-    On a tie, attempts come first, then re-drives, then acknowledgments and dead letters.
+    Steps that end at the same time follow the order of events: a re-drive, its attempts, their outcome, and then the
+    next re-drive.
     """
-    return step.end, step.mark in (Milestone.ACKED, Milestone.DEAD), step.mark is Milestone.REDRIVEN
+    return step.end, redrives, step.mark is not Milestone.REDRIVEN, step.mark in (Milestone.ACKED, Milestone.DEAD)
 
 
 def _start_ms(receipt: Json) -> float:
@@ -128,9 +129,8 @@ def _not_before(step: Step, limit: float) -> Step:
 def _clip_attempt(step: Step, milestones: Iterable[tuple[int, Step]]) -> Step:
     """Shorten an attempt that appears to end after its outcome was recorded.
 
-    This can happen because the dispatcher measures the duration, while PostgreSQL timestamps the outcome. The attempt
-    is left unchanged if an acknowledgment precedes its end by more than the maximum clock skew, because that
-    acknowledgment really arrived during the attempt.
+    The dispatcher times the attempt but PostgreSQL timestamps the outcome, so the two can disagree. An acknowledgment
+    that is at least `MAX_CLOCK_SKEW_MS` early really arrived during the attempt, and does not shorten it.
     """
     if step.attempt is None or step.mark is None:
         return step
@@ -165,25 +165,25 @@ def _milestones(receipt: Json, delivery: Json) -> Iterator[tuple[int, Step]]:
             continue
         if mark is Milestone.REDRIVEN:
             generation += 1
-        text = {
-            Milestone.ACKED: "acked",
-            Milestone.DEAD: "dead letter",
-            Milestone.REDRIVEN: f"re-driven: generation {generation}",
-        }[mark]
+        text = f"re-drive #{generation}" if mark is Milestone.REDRIVEN else mark.value
         yield generation, Step(entry["at_ms"], entry["at_ms"], Interval.NOTHING, mark, _AFTER[mark], (text,))
 
 
-def _attempts(attempts: Iterable[Json], received_at: datetime) -> Iterator[Step]:
+def _attempts(attempts: Iterable[Json], received_at: datetime) -> Iterator[tuple[int, Step]]:
+    """Yield a step for each attempt or deferral, with the number of re-drives before it."""
     for each in attempts:
         at = milliseconds_between(received_at, parse_timestamp(each["at"]))
         if each["outcome_class"] == "deferred":
             waited = float(each["deferred_for_ms"] or 0)
             text = (f"waited {format_duration(waited)}: {each['reason']}",)
-            yield Step(at - waited, at, Interval.BLOCKED, None, Interval.IN_PROGRESS, text, each)
+            yield each["generation"], Step(at - waited, at, Interval.BLOCKED, None, Interval.IN_PROGRESS, text, each)
         else:
             mark = Milestone.RECEIVED if each["outcome_class"] == "success" else Milestone.FAILED
             claimed, ended = at - (each["wait_ms"] or 0.0), at + (each["total_ms"] or 0.0)
-            yield Step(claimed, ended, Interval.IN_PROGRESS, mark, _AFTER[mark], tuple(_facts(each)), each)
+            yield (
+                each["generation"],
+                Step(claimed, ended, Interval.IN_PROGRESS, mark, _AFTER[mark], tuple(_facts(each)), each),
+            )
 
 
 def attempt_result(attempt: Json) -> str:
@@ -194,7 +194,6 @@ def attempt_result(attempt: Json) -> str:
 
 
 def _facts(attempt: Json) -> Iterator[str]:
-    """Yield an attempt's number, result and timings."""
     yield f"attempt {attempt['attempt']}"
     yield attempt_result(attempt)
     yield str(attempt["outcome_class"])
@@ -212,14 +211,8 @@ def _current_wait(delivery: Json, last: Step, received_at: datetime, now: dateti
     if delivery["status"] == "in_flight":
         awaits = delivery["waiting_for"] == "ack"
         text = "waiting for ack" if awaits else "attempt in progress"
-        yield Step(
-            last.end,
-            here,
-            Interval.AWAITING_ACK if awaits else Interval.IN_PROGRESS,
-            Milestone.NOW,
-            Interval.NOTHING,
-            (text,),
-        )
+        line = Interval.AWAITING_ACK if awaits else Interval.IN_PROGRESS
+        yield Step(last.end, here, line, Milestone.NOW, Interval.NOTHING, (text,))
     elif delivery["status"] == "pending":
         line = {"retry": Interval.BACKOFF, None: Interval.IN_PROGRESS}.get(delivery["waiting_for"], Interval.BLOCKED)
         why = delivery["waiting_for"] or "due"
