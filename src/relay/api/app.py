@@ -1,4 +1,4 @@
-"""Assemble the API application. Every error becomes a problem document, and FastAPI's redirects are disabled."""
+"""Assemble the API application, which returns every error as a problem document (RFC 9457)."""
 
 from __future__ import annotations
 

@@ -43,17 +43,14 @@ def required_scope(method: str, path: str) -> Scope | None:
     is_read = method in READ_METHODS
     declared = (
         scope
-        for pattern, its_method, scope in _SCOPES
-        if (its_method in READ_METHODS) == is_read and pattern.fullmatch(path)
+        for pattern, route_method, scope in _SCOPES
+        if (route_method in READ_METHODS) == is_read and pattern.fullmatch(path)
     )
     return next(declared, Scope.READ if is_read else Scope.ADMIN)
 
 
 class AuthMiddleware:
-    """Middleware that authenticates a request and stores the caller in the ASGI scope.
-
-    It raises `ProblemError` if the request is rejected.
-    """
+    """Middleware that stores the authenticated caller in the ASGI scope, or raises `ProblemError`."""
 
     def __init__(self, app: ASGIApp, *, deps: ServiceDeps, replay_guard: ReplayGuard, bodies: BodyReader) -> None:
         self._app = app
@@ -83,7 +80,9 @@ class AuthMiddleware:
 
     async def _authorize(self, scope: AsgiScope, required: Scope) -> Authenticated:
         try:
-            authenticated = await self._authenticate(scope)
+            authenticated = await self._deps.authenticator.authenticate_fresh(
+                get_peer(scope), _headers(scope), lambda: self._bodies.read(scope[ErrorMiddleware.REQUEST_BODY])
+            )
             require_scope(authenticated.caller, required)
             if scope["method"] not in READ_METHODS:
                 await self._replay_guard.check(authenticated, fingerprint(scope["path"], None, None))
@@ -91,15 +90,9 @@ class AuthMiddleware:
         except StoreUnavailable:
             raise ProblemError(UNAVAILABLE) from None
 
-    async def _authenticate(self, scope: AsgiScope) -> Authenticated:
-        intake: RequestBody = scope[ErrorMiddleware.REQUEST_BODY]
-        return await self._deps.authenticator.authenticate_fresh(
-            get_peer(scope), _headers(scope), lambda: self._bodies.read(intake)
-        )
-
 
 def _headers(scope: AsgiScope) -> dict[bytes, bytes]:
-    """Return the credential headers. Repeated headers are joined, which makes them invalid."""
+    """Return the authentication headers. A repeated header is joined into one invalid value, so it is rejected."""
     found: dict[bytes, bytes] = {}
     for name, value in scope["headers"]:
         if name in HEADERS:

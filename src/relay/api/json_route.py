@@ -1,6 +1,7 @@
-"""Route classes that read a JSON body with a size limit. They check the body in the same order as the ingest routes.
+"""Route classes that read a JSON body with a size limit.
 
-They replace FastAPI's body reader, which has no size limit, accepts NaN and returns 500 for an unknown charset.
+They replace FastAPI's body reader, which has no size limit, accepts NaN and returns 500 for an unknown charset. Their
+checks run in the same order as those of the ingest routes.
 """
 
 from __future__ import annotations
@@ -45,8 +46,8 @@ class JsonRoute(APIRoute):
         return read_and_handle
 
     async def _read(self, request: Request, *, is_required: bool) -> None:
-        intake: RequestBody = request.scope[ErrorMiddleware.REQUEST_BODY]
-        if intake.ended:
+        request_body: RequestBody = request.scope[ErrorMiddleware.REQUEST_BODY]
+        if request_body.ended:
             if is_required:
                 raise reject(ErrorCode.MALFORMED, self.NO_BODY)
             request._body = b""
@@ -57,13 +58,14 @@ class JsonRoute(APIRoute):
         if request.headers.get("content-encoding", "identity").strip().lower() != "identity":
             raise reject(ErrorCode.CONTENT_TYPE, "Content-Encoding is not supported. Send the body uncompressed.")
         bodies: BodyReader = request.app.state.bodies
-        body = await bodies.read(intake)
+        body = await bodies.read(request_body)
         if not body and is_required:
             raise reject(ErrorCode.MALFORMED, self.NO_BODY)
         try:
             value = decode_json(msgspec.json.decode, body)
         except msgspec.ValidationError:
-            raise reject(ErrorCode.MALFORMED, _TOO_LARGE) from None
+            detail = "A number in the body is too large. The limit is 1.8e308, or 4,300 digits for an integer."
+            raise reject(ErrorCode.MALFORMED, detail) from None
         if value is None and (not is_required or self.NO_OBJECT is ErrorCode.BAD_FILTER):
             # FastAPI would treat null as a missing body and apply the defaults.
             raise reject(self.NO_OBJECT, "The body must be a JSON object.")
@@ -93,6 +95,3 @@ class FilterRoute(JsonRoute):
 def relative(errors: Sequence[ErrorDetails]) -> list[ErrorDetails]:
     """Remove FastAPI's leading `body` or `query` from each error's location."""
     return [{**error, "loc": error["loc"][1:]} for error in errors]
-
-
-_TOO_LARGE = "A number in the body is too large. The limit is 1.8e308, or 4,300 digits for an integer."

@@ -27,7 +27,7 @@ from relay.console.pages.receipts import routes as receipts
 from relay.console.pages.settings import audit, credentials, durability, schemas, tenants
 from relay.console.pages.sign_in import routes as signing_in
 from relay.console.pages.tail import routes as tail
-from relay.console.requests import ERROR_HANDLERS, FORM_BYTES, PageVisit, page_endpoint, problem_page
+from relay.console.requests import ERROR_HANDLERS, FORM_BYTES, PageVisit, error_page, page_endpoint
 from relay.console.security_headers import SecurityHeadersMiddleware
 from relay.web.bodies import BodyReader
 from relay.web.middleware import ErrorMiddleware
@@ -84,14 +84,13 @@ async def _not_found(_: PageVisit) -> Response:
 
 
 async def _show_framework_error(request: Request, error: Exception) -> Response:
-    """Render a routing error as a page."""
     assert isinstance(error, HTTPException), error
     title, detail = "Not found", "This page does not exist."
     headers = {}
     if error.status_code == 405:
         title, detail = "Method not allowed", "This page does not support that HTTP method."
         headers["allow"] = ", ".join(_allowed_methods(request))
-    response = problem_page(request, request.app.state.deps, None, error.status_code, title, detail)
+    response = error_page(request, None, error.status_code, title, detail)
     response.headers.update(headers)
     return response
 

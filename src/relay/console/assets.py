@@ -32,7 +32,6 @@ class Asset:
 
 @cache
 def assets() -> dict[str, Asset]:
-    """Return all static files by name."""
     found = {}
     for each in files("relay.console").joinpath("static").iterdir():
         body = each.read_bytes()

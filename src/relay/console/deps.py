@@ -18,21 +18,19 @@ class BulkLimits:
     """Size limits for a bulk re-drive or discard."""
 
     step: int = 500
-    """Dead letters re-driven or discarded per batch. A batch takes well under a second, so the page shows steady
-    progress.
-    """
+    """Dead letters per batch. A batch of this size takes well under a second, so the page shows steady progress."""
     max_counted: int = 2_500
-    """Maximum number of dead letters counted at a time. Above this limit, the page reports only that there are more."""
+    """Maximum number of dead letters to count. If more match, the page shows this number with a plus sign."""
     max_groups: int = 50
     """Maximum number of rows in the confirmation page's summary of dead letters by endpoint and reason."""
 
 
 @dataclass(frozen=True, slots=True)
 class ConsoleDeps:
-    """Everything that the pages depend on.
+    """The services and settings that the console's pages use.
 
-    Streams end once `is_draining` returns true. `sight` reads the primary's replication status and raises
-    `StoreUnavailable`. `quorum` is the required number of journal copies.
+    Event streams end once `is_draining` returns true. `sight` returns the primary database's replication status or
+    raises `StoreUnavailable`. `quorum` is the number of servers that must store each event.
     """
 
     services: ServiceDeps

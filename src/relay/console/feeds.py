@@ -25,34 +25,23 @@ logger = logging.getLogger(__name__)
 
 MEDIA_TYPE = "text/event-stream"
 
-MAX_STREAMS = 256
-"""Maximum number of open streams per process."""
-
-MAX_STREAMS_PER_TENANT = 64
-"""Maximum number of open streams per tenant, so that one tenant cannot use all of a process's streams."""
-
-PAUSE_SECONDS = 1.0
-"""Maximum interval between a stream's checks of whether it should close."""
-
-SESSION_CHECK_SECONDS = 15.0
-"""Interval between a stream's checks that its session is still valid. Each check also sends a keepalive for proxies."""
 
 RETRY_MS = 2000
 """Delay before a browser reconnects."""
 
-_MAX_BACKLOG = 64
-"""Maximum number of snapshots queued for one listener."""
-
 
 @dataclass(frozen=True, slots=True)
 class FeedLimits:
-    """The limits and intervals of one process's streams. The constants above describe the defaults."""
+    """Limits and intervals for one process's event streams."""
 
-    max_streams: int = MAX_STREAMS
-    max_streams_per_tenant: int = MAX_STREAMS_PER_TENANT
-    max_backlog: int = _MAX_BACKLOG
-    pause_seconds: float = PAUSE_SECONDS
-    session_check_seconds: float = SESSION_CHECK_SECONDS
+    max_streams: int = 256
+    max_streams_per_tenant: int = 64
+    max_backlog: int = 64
+    """Maximum number of snapshots queued for one listener."""
+    pause_seconds: float = 1.0
+    """Maximum time before a stream notices that it should close."""
+    session_check_seconds: float = 15.0
+    """How often a stream checks that its session is still valid, and sends a keepalive for proxies."""
 
 
 class ServerSentEvent(NamedTuple):
@@ -68,13 +57,11 @@ class ServerSentEvent(NamedTuple):
 
 
 END = ServerSentEvent("over", "")
-"""The last event of a stream. The browser then reloads the page, which redirects to sign-in if the session has expired.
-"""
+"""The last event of a stream. It makes the browser reload the page, or go to sign-in if the session has expired."""
 
 DATABASE_DOWN = ServerSentEvent("state", "database unavailable: this data may be out of date")
 DATABASE_UP = ServerSentEvent("state", "live")
 
-_UNAVAILABLE = 503
 
 _KEEPALIVE = ServerSentEvent("", "")
 """A placeholder event that is sent as a comment line to keep the connection open."""
@@ -134,7 +121,7 @@ class _Feed:
         except (StoreUnavailable, ProblemError) as error:
             if isinstance(error, ProblemError) and error.problem.code is ErrorCode.NOT_FOUND:
                 return END
-            if isinstance(error, ProblemError) and error.problem.kind.status != _UNAVAILABLE:
+            if isinstance(error, ProblemError) and error.problem.kind.status != 503:
                 raise
             if not self._is_database_down:
                 self._is_database_down = True
@@ -154,7 +141,7 @@ class _Feed:
 
 
 class Feeds:
-    """The polling tasks behind one process's live pages, indexed by tenant and feed key."""
+    """The polling tasks that supply one process's live pages. Pages that show the same data share a task."""
 
     def __init__(self, runtime: Runtime, is_draining: Callable[[], bool], limits: FeedLimits | None = None) -> None:
         self._limits = limits or FeedLimits()
@@ -173,10 +160,11 @@ class Feeds:
         write: Callable[[Any], Iterable[ServerSentEvent]],
         is_session_valid: Callable[[], Awaitable[bool]],
     ) -> StreamingResponse:
-        """Return a response that streams the latest snapshot and then every change.
+        """Return a response that streams the latest snapshot of the watched data and then every change.
 
-        If the feed is already running, `poll` and `interval` are ignored. `write` converts a snapshot into events for
-        this listener. Raise `ProblemError` (`overloaded`) if too many streams are open.
+        Streams with the same `tenant` and `key` share a polling task, which uses the first stream's `poll` and
+        `interval`. `write` converts a snapshot into events. Raise `ProblemError` (`overloaded`) if too many streams are
+        open.
         """
         limits = self._limits
         if self._streams.total() >= limits.max_streams or self._streams[tenant] >= limits.max_streams_per_tenant:
@@ -236,7 +224,6 @@ class Feeds:
 
 
 def ended_stream() -> StreamingResponse:
-    """Return a stream that ends immediately."""
 
     async def lines() -> AsyncIterator[str]:
         yield END.encode()

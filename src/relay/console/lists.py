@@ -25,7 +25,7 @@ MAX_CURSORS = 20
 
 _MAX_CHARACTERS = 300
 FROM = "from"
-"""The query parameter for cursors. It is the only one that may repeat."""
+"""The name of the query parameter that holds a page cursor. No other parameter may be repeated."""
 
 
 _TIME = re.compile(r"(\d{4}-\d\d-\d\d)(?:[Tt ](\d\d:\d\d)(?::(\d\d(?:\.\d+)?))?)?", re.ASCII)
@@ -45,9 +45,9 @@ def to_rfc3339(text: str) -> str:
 
 @dataclass(frozen=True, slots=True)
 class ListRequest:
-    """A list's filter fields, as typed, and the cursors of the pages visited so far.
+    """The state of a list page: the filter that the user entered, and the cursors of the pages visited so far.
 
-    The last cursor selects the current page. Without one, the newest page is shown.
+    The last cursor selects the current page. If there are no cursors, the newest page is shown.
     """
 
     path: str
@@ -102,8 +102,9 @@ class PageLinks:
 
 
 def filter_errors(rejection: ProblemError, names: Iterable[str]) -> dict[str, str]:
-    """Return filter errors by field name, with general errors under the key "". Re-raise `rejection` if it is not about
-    the filter or cursor.
+    """Return the error message for each invalid filter field. General errors are under the key "".
+
+    Re-raise `rejection` if it is not about the filter or cursor.
     """
     if rejection.problem.code is ErrorCode.BAD_CURSOR:
         return {"": "This page link does not match the list or its filter. Start from the first page."}

@@ -42,7 +42,7 @@ def notice(code: str | None) -> str | None:
 
 
 def with_notice(path: str, code: str) -> str:
-    """Return `path` with the parameter that displays the notice."""
+    """Add a query parameter to `path` that makes the page show the message `NOTICES[code]`."""
     assert code in NOTICES, code
     separator = "&" if "?" in path else "?"
     return f"{path}{separator}{urlencode({NOTICE_PARAMETER: code})}"

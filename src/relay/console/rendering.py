@@ -59,5 +59,5 @@ def instant(text: str | None) -> str:
 
 
 def as_json(model: BaseModel) -> dict[str, Any]:
-    """Return a service result as the API would send it, for code that is shared with the CLI."""
+    """Convert a model to the JSON object that the API would return."""
     return model.model_dump(mode="json", by_alias=True)

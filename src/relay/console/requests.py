@@ -39,7 +39,7 @@ from relay.store.db.errors import StoreUnavailable
 from relay.web.auth.caller import Caller, require_scope
 from relay.web.bodies import BodyReader, Disconnected, RequestBody
 from relay.web.middleware import INTERNAL_ERROR, ErrorMiddleware
-from relay.web.problems import ErrorCode, ProblemError, reject
+from relay.web.problems import ErrorCode, Problem, ProblemError, reject
 from relay.web.queries import check_query_names
 
 T = TypeVar("T")
@@ -54,13 +54,12 @@ FORM_BYTES = 256 * 1024
 _MAX_FIELDS = 200
 _CLAIM_BYTES = 32
 _FORM_SOURCE = "console"
-"""The source name under which one-time form tokens are recorded in the table of signed requests.
-
-A real source with this name cannot collide with the tokens, because its requests have different digests.
+"""The source name under which one-time form tokens are stored in the table of signed requests. A real source can have
+the same name, because its requests have different digests.
 """
 
 TENANT_PARAMETER = "tenant"
-"""The query parameter that names the tenant for which a live-updating part of a page was rendered."""
+"""The query parameter in which a live page sends the tenant that it was rendered for."""
 
 _CSRF_FAILED = (
     "This form did not come from a Relay page in this browser, or you switched tenants after opening it. "
@@ -94,7 +93,7 @@ class Form:
         return list(self._fields.get(name, []))
 
     def filled(self, *names: str) -> dict[str, str]:
-        """Return those of the named fields that are not empty."""
+        """Return the values of the named fields, omitting empty values."""
         return {name: self.text(name) for name in names if self.text(name)}
 
     def has(self, name: str) -> bool:
@@ -119,7 +118,7 @@ class PageVisit:
 
     @property
     def may_change(self) -> bool:
-        """Return whether to offer actions that change data. The services check the scope again."""
+        """Return whether to show the user buttons that change data."""
         return Scope.ADMIN in self.caller.scopes
 
     def query(self, name: str) -> str | None:
@@ -132,7 +131,7 @@ class PageVisit:
 
     def page(self, template: str, *, status: int = 200, **view: object) -> Response:
         """Render a full page. `view` must include `title`."""
-        response = HTMLResponse(render(template, {**layout_context(self.request, self.deps, self), **view}), status)
+        response = HTMLResponse(render(template, {**layout_context(self.request, self), **view}), status)
         return self.with_cookie(response)
 
     def redirect_with_notice(self, path: str, code: str) -> Response:
@@ -141,7 +140,7 @@ class PageVisit:
     def stream(
         self, key: Hashable, poll: Poll, *, interval: float, write: Callable[[Any], Iterable[ServerSentEvent]]
     ) -> Response:
-        """Stream events while the session is valid. `key` is scoped to the tenant. See `Feeds.stream`."""
+        """Return a response that streams updates until the session ends. See `Feeds.stream` for the arguments."""
         if self.request.method == "HEAD":
             return ended_stream()  # A HEAD response has no body, and a stream would keep the connection open.
         feeds: Feeds = self.request.app.state.feeds
@@ -191,12 +190,14 @@ async def if_found(call: Awaitable[T]) -> T | None:
         return None
 
 
-def layout_context(request: Request, deps: ConsoleDeps, visit: PageVisit | None) -> dict[str, Any]:
+def layout_context(request: Request, visit: PageVisit | None) -> dict[str, Any]:
     """Return the values that the page layout needs. `visit` is None if the user is not signed in."""
+    deps: ConsoleDeps = request.app.state.deps
     caller = None if visit is None else visit.caller
     return {
         "path": request.url.path,
         "version": deps.version,
+        "rendered_at": deps.runtime.now().isoformat(),
         "notice": notice(request.query_params.get(NOTICE_PARAMETER)),
         "once": new_token(deps),
         "csrf": "" if visit is None else visit.visitor.form_token,
@@ -218,8 +219,7 @@ def catch_bugs(endpoint: Endpoint) -> Endpoint:
             raise
         except Exception:
             logger.exception("request_met_bug")
-            title, detail = INTERNAL_ERROR.kind.title, INTERNAL_ERROR.detail
-            return problem_page(request, request.app.state.deps, None, INTERNAL_ERROR.kind.status, title, detail)
+            return _problem_page(request, None, INTERNAL_ERROR)
 
     return safe
 
@@ -245,6 +245,7 @@ def page_endpoint(
         request, page_tenant = _without_tenant(request)
         if visitor.caller is None:
             return redirect_to_sign_in(request)
+        # After a tenant switch, reload the page so that it never mixes the data of two tenants.
         if page_tenant not in {None, visitor.caller.tenant}:
             return _redirect(request, _relative_url(request))
         visit = PageVisit(request, deps, visitor, visitor.caller, Client(deps.services, visitor.caller), Form({}))
@@ -262,34 +263,24 @@ def page_endpoint(
                 _require_form_scope(visit, form_scope)
             return await handler(visit)
         except ProblemError as rejection:
-            return _rejection_page(request, deps, visit, rejection)
+            return _problem_page(request, visit, rejection.problem)
         except (*ERROR_HANDLERS, Disconnected):
             raise
         except Exception:
             logger.exception("request_met_bug")
-            return problem_page(
-                request, deps, visit, INTERNAL_ERROR.kind.status, INTERNAL_ERROR.kind.title, INTERNAL_ERROR.detail
-            )
+            return _problem_page(request, visit, INTERNAL_ERROR)
 
     return catch_bugs(endpoint)
 
 
 def _without_tenant(request: Request) -> tuple[Request, str | None]:
-    """Remove the tenant query parameter, and return the request and the parameter's value.
-
-    The caller compares the value with the session's tenant, so that a live page never shows another tenant's data after
-    a tenant switch.
-    """
+    """Return a copy of the request without its `tenant` query parameter, and that parameter's value."""
     params = parse_qsl(request.scope["query_string"].decode("latin-1"), keep_blank_values=True)
     tenant = next((value for name, value in params if name == TENANT_PARAMETER), None)
     if tenant is None:
         return request, None
     rest = urlencode([(name, value) for name, value in params if name != TENANT_PARAMETER]).encode()
     return Request({**request.scope, "query_string": rest}, request.receive), tenant
-
-
-def _is_stream(request: Request) -> bool:
-    return MEDIA_TYPE in request.headers.get("accept", "")
 
 
 def _relative_url(request: Request) -> str:
@@ -311,10 +302,8 @@ def redirect_to_sign_in(request: Request) -> Response:
 
 
 def _redirect(request: Request, url: str) -> Response:
-    """Redirect the whole page, even for an htmx request. For an event stream, end the stream instead, which makes the
-    browser reload the page.
-    """
-    if _is_stream(request):
+    """Redirect the whole page, even for an htmx request. An event stream is ended, which reloads the page."""
+    if MEDIA_TYPE in request.headers.get("accept", ""):
         return ended_stream()
     if request.headers.get("hx-request"):
         # Browsers would log a 401 as an error.
@@ -326,9 +315,9 @@ async def read_form(request: Request) -> Form:
     """Parse the body as a form. Raise `ProblemError` if it is invalid."""
     if request.headers.get("content-type", "").partition(";")[0] != "application/x-www-form-urlencoded":
         raise reject(ErrorCode.CONTENT_TYPE, "Send the form as application/x-www-form-urlencoded.")
-    intake: RequestBody = request.scope[ErrorMiddleware.REQUEST_BODY]
+    request_body: RequestBody = request.scope[ErrorMiddleware.REQUEST_BODY]
     bodies: BodyReader = request.app.state.bodies
-    body = await bodies.read(intake)
+    body = await bodies.read(request_body)
     try:
         fields = parse_qs(body.decode(), keep_blank_values=True, max_num_fields=_MAX_FIELDS, errors="strict")
     except ValueError:
@@ -336,15 +325,13 @@ async def read_form(request: Request) -> Form:
     return Form(fields)
 
 
-def problem_page(
-    request: Request, deps: ConsoleDeps, visit: PageVisit | None, status: int, title: str, detail: str
-) -> Response:
-    view = {**layout_context(request, deps, visit), "title": title, "status": status, "detail": detail}
+def error_page(request: Request, visit: PageVisit | None, status: int, title: str, detail: str) -> Response:
+    view = {**layout_context(request, visit), "title": title, "status": status, "detail": detail}
     return HTMLResponse(render("error.html", view), status)
 
 
 def _require_form_scope(visit: PageVisit, scope: Scope) -> None:
-    """Raise `ProblemError` if the visitor lacks the scope, and record the rejection in the same metric as the API."""
+    """Raise `ProblemError` if the user lacks the scope, and count the rejection in the metrics."""
     try:
         require_scope(visit.caller, scope)
     except ProblemError:
@@ -352,28 +339,27 @@ def _require_form_scope(visit: PageVisit, scope: Scope) -> None:
         raise
 
 
-def _rejection_page(request: Request, deps: ConsoleDeps, visit: PageVisit | None, rejection: ProblemError) -> Response:
-    kind = rejection.problem.kind
-    return problem_page(request, deps, visit, kind.status, kind.title, rejection.problem.detail)
+def _problem_page(request: Request, visit: PageVisit | None, problem: Problem) -> Response:
+    return error_page(request, visit, problem.kind.status, problem.kind.title, problem.detail)
 
 
 async def show_rejection(request: Request, error: Exception) -> Response:
     """Render a rejection that occurred before the user was identified."""
     assert isinstance(error, ProblemError), error
-    return _rejection_page(request, request.app.state.deps, None, error)
+    return _problem_page(request, None, error.problem)
 
 
 async def show_database_unavailable(request: Request, error: Exception) -> Response:
     logger.warning("call_failed", extra={"fields": {"detail": str(error)}})
-    return problem_page(request, request.app.state.deps, None, 503, "Database unavailable", _DATABASE_UNAVAILABLE)
+    return error_page(request, None, 503, "Database unavailable", _DATABASE_UNAVAILABLE)
 
 
 async def show_csrf_failure(request: Request, _: Exception) -> Response:
-    return problem_page(request, request.app.state.deps, None, 403, "Form rejected", _CSRF_FAILED)
+    return error_page(request, None, 403, "Form rejected", _CSRF_FAILED)
 
 
 async def show_duplicate_submission(request: Request, _: Exception) -> Response:
-    return problem_page(request, request.app.state.deps, None, 409, "Already submitted", _ALREADY_SUBMITTED)
+    return error_page(request, None, 409, "Already submitted", _ALREADY_SUBMITTED)
 
 
 ERROR_HANDLERS: Mapping[Any, Callable[[Request, Exception], Awaitable[Response]]] = {

@@ -25,7 +25,7 @@ _NO_STORE = (b"cache-control", b"no-store")
 
 
 class SecurityHeadersMiddleware:
-    """ASGI middleware that adds the security headers."""
+    """ASGI middleware that adds `Content-Security-Policy` and related headers to every response."""
 
     def __init__(self, app: ASGIApp) -> None:
         self._app = app

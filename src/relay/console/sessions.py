@@ -29,9 +29,7 @@ SESSION_SECONDS = 12 * 3600.0
 _ENTROPY_BYTES = 32
 _FORM = "relay console form"
 _TOKEN_PART_LENGTH = 32
-"""The length of each of a CSRF token's two parts. The first part is bound to the browser, and the second to the browser
-and the tenant.
-"""
+"""Length of each half of a CSRF token. The first half depends on the cookie, and the second also on the tenant."""
 
 INVALID_KEY = "This is not a valid API key. Keys start with rlk_ and are shown once, when they are created."
 
@@ -50,14 +48,11 @@ class Visitor:
 
     @property
     def is_anonymous(self) -> bool:
-        """Return whether access is anonymous because no keys exist."""
         return self.caller is not None and self.caller.actor == ANONYMOUS.actor
 
     @property
     def form_token(self) -> str:
-        """Return the CSRF token. It is bound to the current tenant, so a form rendered before a tenant switch is
-        rejected.
-        """
+        """Return the CSRF token for forms. It changes when the user switches tenants, which invalidates open forms."""
         tenant = "" if self.caller is None else self.caller.tenant
         return self._token_part(_FORM) + self._token_part(f"{_FORM}:{tenant}")
 

@@ -19,15 +19,10 @@ READ_SECONDS = 30.0
 
 DISCARD_SECONDS = 2.0
 DISCARD_BYTES = 32 * 1024 * 1024
-"""Limits on discarding an unread request body after the response is sent. The connection closes when either the time or
-the byte limit is reached.
-"""
+"""Limits on reading and dropping the rest of a request body after the response has been sent."""
 
 MAX_BUFFERED_BYTES = 128 * 1024 * 1024
 """Maximum total size of the partially read request bodies in one process."""
-
-_SWEEP_SECONDS = 1.0
-_CLOSE = (b"connection", b"close")
 
 
 class Disconnected(Exception):
@@ -35,20 +30,15 @@ class Disconnected(Exception):
 
 
 class BodyBudget:
-    """The memory budget for request bodies that are still being read. A body may exceed the budget if no other body is
-    being read.
-    """
+    """Limits the total memory of partly read request bodies. A single body may exceed the limit on its own."""
 
     def __init__(self, limit: int = MAX_BUFFERED_BYTES) -> None:
         self.bytes = 0
         self._limit = limit
 
-    def reserve(self, held: int, size: int) -> None:
-        """Reserve `size` more bytes for a body that has already reserved `held` bytes.
-
-        Raises `ProblemError` (`overloaded`) if that would exceed the budget.
-        """
-        if self.bytes + size > self._limit and self.bytes > held:
+    def reserve(self, reserved: int, size: int) -> None:
+        """Reserve `size` bytes for a body that already has `reserved` bytes. Raises `ProblemError` (`overloaded`)."""
+        if self.bytes + size > self._limit and self.bytes > reserved:
             raise reject(ErrorCode.OVERLOADED, "Too many large requests are in progress. Try again in a moment.")
         self.bytes += size
 
@@ -73,7 +63,6 @@ class RequestBody:
         return cls(receive, content_length=headers.get(b"content-length"), chunked=b"transfer-encoding" in headers)
 
     async def receive(self) -> Message:
-        """Return the next ASGI message."""
         message = await self._receive()
         if not message.get("more_body", False):
             self.ended = True
@@ -134,7 +123,7 @@ class BodyReader:
         limit: int,
         *,
         timeout: float = READ_SECONDS,
-        sweep_seconds: float = _SWEEP_SECONDS,
+        sweep_seconds: float = 1.0,
         budget: BodyBudget = _BUDGET,
     ) -> None:
         self.limit = limit
@@ -146,10 +135,7 @@ class BodyReader:
         self._sweeping = False
 
     async def read(self, request_body: RequestBody) -> bytes:
-        """Read the body.
-
-        Raises `ProblemError` (`payload_too_large`, `body_timeout`, `overloaded`) or `Disconnected`.
-        """
+        """Read the body. Raises `Disconnected`, or `ProblemError` if a size, time or memory limit is exceeded."""
         task = asyncio.current_task()
         if task is None:
             raise RuntimeError("a body must be read inside a task")
@@ -201,7 +187,7 @@ async def send_response(
         await send({"type": "http.response.start", "status": response.status, "headers": headers})
         await send({"type": "http.response.body", "body": response.body})
         return
-    headers.append(_CLOSE)
+    headers.append((b"connection", b"close"))
     await send({"type": "http.response.start", "status": response.status, "headers": headers})
     await send({"type": "http.response.body", "body": response.body, "more_body": True})
     await request_body.discard(discard_seconds)

@@ -37,10 +37,7 @@ _LONE_SURROGATE = re.compile(
 
 @lru_cache(maxsize=256)
 def json_content_type_error(value: bytes) -> str | None:
-    """Return an error message unless the content type is JSON in UTF-8.
-
-    `application/json` and any `+json` type are accepted.
-    """
+    """Return an error message unless the content type is `application/json` or a `+json` type, in UTF-8."""
     if len(value) > MAX_CONTENT_TYPE_LENGTH:
         return f"Content-Type can be at most {MAX_CONTENT_TYPE_LENGTH} characters long."
     media = _MEDIA_TYPE.fullmatch(value.decode("latin-1"))
@@ -57,7 +54,7 @@ def json_content_type_error(value: bytes) -> str | None:
 
 def decode_json(decode: Callable[[bytes], T], body: bytes) -> T:
     """Decode the body with a msgspec decoder. Raises `ProblemError` (`malformed`) or `msgspec.ValidationError`."""
-    check_utf8(body)
+    check_utf8(body)  # The decoder does not check the strings that it skips.
     try:
         return decode(body)
     except msgspec.ValidationError:
@@ -70,7 +67,7 @@ def decode_json(decode: Callable[[bytes], T], body: bytes) -> T:
 
 
 def check_utf8(body: bytes) -> None:
-    """Raise `ProblemError` (`malformed`) unless the body is UTF-8. Decoders do not check the strings that they skip."""
+    """Raise `ProblemError` (`malformed`) unless the whole body is UTF-8 without a byte order mark."""
     if body.isascii():
         return
     if body.startswith(_BYTE_ORDER_MARK):

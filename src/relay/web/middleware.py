@@ -51,10 +51,9 @@ def _is_browser_at_root(scope: Scope) -> bool:
 
 
 class ErrorMiddleware:
-    """Middleware that converts a framework app's exceptions to problem documents.
+    """Middleware that turns exceptions into problem documents, and closes connections with an unread body.
 
-    It also closes connections whose body was not read. The app finds the request's `RequestBody` in its scope under
-    `REQUEST_BODY`.
+    It stores the request's `RequestBody` in the ASGI scope under the key `REQUEST_BODY`.
     """
 
     REQUEST_BODY = "relay.intake"

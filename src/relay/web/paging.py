@@ -40,7 +40,6 @@ class CursorCodec(Generic[P]):
 
 
 BY_ID: CursorCodec[UUID] = CursorCodec(lambda position: position.bytes, lambda raw: UUID(bytes=raw))
-"""The codec for lists ordered by id."""
 
 M = TypeVar("M", bound=tuple[datetime, UUID])
 
@@ -67,7 +66,7 @@ def by_timestamp(make: Callable[[datetime, UUID], M]) -> CursorCodec[M]:
 
 @dataclass(frozen=True, slots=True)
 class Paginator(Generic[P]):
-    """Pagination for one named list with specific filter values."""
+    """Creates and parses the page cursors of one list. A cursor is valid only for the same `name` and `filter`."""
 
     name: str
     codec: CursorCodec[P]
@@ -92,7 +91,7 @@ class Paginator(Generic[P]):
         )
 
     def page(self, rows: Sequence[T], limit: int, position_of: Callable[[T], P]) -> tuple[Sequence[T], str | None]:
-        """Return the page and the next cursor. Pass up to `limit` + 1 rows: the extra row shows that more exist."""
+        """Return the first `limit` rows and the next page's cursor. Pass one extra row if another page exists."""
         items = rows[:limit]
         return items, self.write_cursor(position_of(items[-1])) if len(rows) > limit else None
 

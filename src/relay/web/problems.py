@@ -22,9 +22,6 @@ MEDIA_TYPE = b"application/problem+json"
 MAX_FIELD_ERRORS = 50
 """Maximum field errors in one response, so that a client cannot make it arbitrarily large."""
 
-RETRY_AFTER_SECONDS = 1
-"""The `Retry-After` value of every 503 response."""
-
 
 class ErrorCode(StrEnum):
     """A stable, machine-readable error code."""
@@ -63,9 +60,9 @@ class ErrorCode(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class ErrorKind:
-    """An error code's status, title and documentation.
+    """The HTTP status, title and documentation of an error code.
 
-    `counted_as` is the metric label for an event that is rejected or fails with this code, if any.
+    `counted_as` is the `reason` under which the metrics count this error, or None if it is not counted.
     """
 
     status: int
@@ -97,7 +94,7 @@ ERRORS: Mapping[ErrorCode, ErrorKind] = {
     ErrorCode.RELAY_LOOP: ErrorKind(
         400,
         "Relay loop",
-        ("The event passed through more than eight Relay instances. An endpoint's URL probably points back to Relay."),
+        "The event passed through more than eight Relay instances. An endpoint's URL probably points back to Relay.",
         _R.LOOP,
     ),
     ErrorCode.CREDENTIAL_MISSING: ErrorKind(
@@ -135,13 +132,13 @@ ERRORS: Mapping[ErrorCode, ErrorKind] = {
         "Cannot re-drive",
         (
             "The delivery is in flight, its endpoint was removed, or the endpoint does not subscribe to the "
-            "unrouted event. See `detail` for the reason."
+            "event's type. See `detail` for the reason."
         ),
     ),
     ErrorCode.SCHEMA_EXISTS: ErrorKind(
         409,
         "Schema exists",
-        ("This schema version already exists with different content. Versions are immutable, so create a new one."),
+        "This schema version already exists with different content. Versions are immutable, so create a new one.",
     ),
     ErrorCode.FIRST_KEY: ErrorKind(
         409,
@@ -157,7 +154,7 @@ ERRORS: Mapping[ErrorCode, ErrorKind] = {
     ErrorCode.PRECONDITION_FAILED: ErrorKind(
         412,
         "Precondition failed",
-        ("`If-Match` does not match the endpoint's current `ETag`. Nothing was changed. Fetch the endpoint again."),
+        "`If-Match` does not match the endpoint's current `ETag`. Nothing was changed. Fetch the endpoint again.",
     ),
     ErrorCode.PAYLOAD_TOO_LARGE: ErrorKind(
         413,
@@ -235,7 +232,6 @@ class Problem:
         return ERRORS[self.code]
 
     def document(self) -> dict[str, object]:
-        """Return the problem document's fields."""
         kind = self.kind
         return {
             "type": f"/docs#{self.code}",
@@ -251,7 +247,7 @@ class Problem:
         if self.code in _CHALLENGES:
             headers = (*headers, (b"www-authenticate", self._challenge()))
         if self.kind.status == 503:
-            headers = (*headers, (b"retry-after", b"%d" % RETRY_AFTER_SECONDS))
+            headers = (*headers, (b"retry-after", b"1"))
         return HttpResponse(self.kind.status, MEDIA_TYPE, msgspec.json.encode(self.document()), headers)
 
     def _challenge(self) -> bytes:
@@ -278,7 +274,6 @@ class ProblemError(Exception):
 
 
 def reject(code: ErrorCode, detail: str, **extra: object) -> ProblemError:
-    """Return a `ProblemError` with this code, detail and extra fields."""
     return ProblemError(Problem(code, detail, extra))
 
 

@@ -10,9 +10,9 @@ JSON = b"application/json"
 
 
 class HttpResponse(NamedTuple):
-    """A complete response. `headers` are sent in addition to `Content-Type` and `Content-Length`.
+    """A complete HTTP response. `headers` are sent in addition to `Content-Type` and `Content-Length`.
 
-    This class is a tuple because a response is created for every event, and tuples are cheap to create.
+    Every ingested event needs a response, so this class is a tuple, which is cheap to create.
     """
 
     status: int

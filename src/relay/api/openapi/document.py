@@ -91,7 +91,6 @@ def describe(app: FastAPI) -> dict[str, Any]:
 
 
 def _add_tenant_header(operation: dict[str, Any]) -> None:
-    """Document `Relay-Tenant`, which the authenticator reads on every authenticated request."""
     header = {
         "name": "Relay-Tenant",
         "in": "header",
@@ -160,9 +159,7 @@ def _add_examples(operation: dict[str, Any], schemas: dict[str, Any]) -> None:
 
 
 def _example(schema: dict[str, Any], schemas: dict[str, Any]) -> object:
-    """Build an example value from the examples on a model and its fields. A field without an example is null, zero,
-    false or empty.
-    """
+    """Build an example value for a schema. A field that declares no example is null, zero, false or empty."""
     if "examples" in schema:
         return schema["examples"][0]
     if "$ref" in schema:

@@ -124,7 +124,7 @@ _PER_EVENT_ERRORS = (
     ErrorCode.SCHEMA_VIOLATION,
     ErrorCode.UNSTORABLE,
 )
-"""Errors that appear in one event's result instead of failing the whole batch."""
+"""Errors that reject a single event instead of the whole batch."""
 
 
 def paths() -> dict[str, Any]:
@@ -220,12 +220,7 @@ def _ingest_batch() -> dict[str, Any]:
             "data": {
                 "type": "array",
                 "description": "One result for each event, in the order of the request.",
-                "items": {
-                    "oneOf": [
-                        ACCEPTED,
-                        {"$ref": "#/components/schemas/EventRefused"},
-                    ]
-                },
+                "items": {"oneOf": [ACCEPTED, {"$ref": "#/components/schemas/EventRefused"}]},
             }
         },
     }
@@ -235,8 +230,8 @@ def _ingest_batch() -> dict[str, Any]:
         "summary": "Post up to 1,000 events",
         "operationId": "post_batch",
         "description": (
-            "Stores up to 1,000 events in one write and returns a receipt or an error for each. An invalid event "
-            "does not affect the others."
+            "Stores up to 1,000 events in one write and returns a receipt or an error for each. An invalid "
+            "event does not affect the rest of the batch."
         ),
         "parameters": _header_parameters(_HEADERS),
         "requestBody": {

@@ -40,7 +40,6 @@ _POLICY = (
 )
 
 _CODE = re.compile(r"`([^`]+)`")
-_SCHEMA_PREFIX = "#/components/schemas/"
 _BOUNDS = {
     "minimum": "at least {}",
     "maximum": "at most {}",
@@ -136,9 +135,8 @@ def _schema(schema: Schema) -> Iterator[str]:
 
 
 def _describe_type(schema: Schema) -> str:
-    """Describe a schema's type and limits as HTML."""
     if "$ref" in schema:
-        name = escape(schema["$ref"].removeprefix(_SCHEMA_PREFIX))
+        name = escape(schema["$ref"].removeprefix("#/components/schemas/"))
         return f'<a href="#shape-{name}">{name}</a>'
     for choice in ("anyOf", "oneOf"):
         if choice in schema:

@@ -99,10 +99,8 @@ def problems(*codes: ErrorCode) -> Responses:
 def problems_at_root(*codes: ErrorCode) -> Responses:
     """Return the OpenAPI responses for these error codes only, without the common `/v1` errors."""
     by_status: dict[int, list[ErrorCode]] = {}
-    for code in codes:
-        same = by_status.setdefault(ERRORS[code].status, [])
-        if code not in same:
-            same.append(code)
+    for code in dict.fromkeys(codes):
+        by_status.setdefault(ERRORS[code].status, []).append(code)
     return {
         status: {
             "description": "; ".join(f"`{code}`: {ERRORS[code].title}" for code in same),

@@ -173,8 +173,8 @@ async def resume_endpoint(client: ApiClient, endpoint_id: EndpointId, response: 
     },
 )
 async def send_test_event(client: ApiClient, endpoint_id: EndpointId) -> Response:
-    """Send a test event to an endpoint. The `relay.test` event goes only to this endpoint, regardless of its
-    subscriptions.
+    """Send a test event to an endpoint. The event has the type `relay.test`, and no other endpoint receives it. The
+    endpoint does not need to subscribe to that type.
     """
     return Response((await ingest.send_test_event(client, endpoint_id)).body, 202, media_type="application/json")
 

@@ -148,7 +148,7 @@ async def list_dead_letters(client: ApiClient, params: Annotated[DeadLetterQuery
 
 @router.operation("group_dead_letters", "GET /dead-letters/groups", dead_letters.group_dead_letters.scope, *LIST_ERRORS)
 async def group_dead_letters(client: ApiClient, params: PageParams) -> DeadGroupPage:
-    """Count dead letters by endpoint and reason. Each page counts at most 10,000 dead letters in total."""
+    """Count dead letters by endpoint and reason. The counts on one page add up to at most 10,000."""
     return await dead_letters.group_dead_letters(client, params)
 
 

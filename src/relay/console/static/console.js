@@ -164,11 +164,11 @@ const pause = document.querySelector("button[data-pauses]");
 if (shown && arriving && pause) {
   const announcement = document.querySelector("[data-announcement]"), count = document.querySelector("[data-count]");
   const maxRows = Number(shown.dataset.maxRows);
-  let paused = false, held = 0, since = 0, next = 0, timer = 0;
+  let paused = false, buffered = 0, since = 0, next = 0, timer = 0;
   const trim = (part) => { while (part.rows.length > maxRows) part.lastElementChild.remove(); };
-  // Count events, not rows: one row can summarize many events, and held rows are trimmed too.
+  // Count events, not rows: one row can summarize many events, and buffered rows are trimmed too.
   const counted = new WeakSet();
-  const statusText = () => paused ? `paused, ${held} new` : since ? `${since} new` : "";
+  const statusText = () => paused ? `paused, ${buffered} new` : since ? `${since} new` : "";
   // Announce new events to screen readers at most every ten seconds.
   const announce = () => {
     timer = 0;
@@ -180,13 +180,13 @@ if (shown && arriving && pause) {
     // A stream that restarts from the page's cursor repeats rows that are already shown.
     for (const row of [...arriving.rows]) {
       if ([...shown.rows].some((each) => each.id === row.id)) row.remove();
-      else if (!counted.has(row)) held += Number(row.dataset.events ?? 1);
+      else if (!counted.has(row)) buffered += Number(row.dataset.events ?? 1);
       counted.add(row);
     }
     trim(arriving);
     if (!paused && arriving.rows.length) {
-      since += held;
-      held = 0;
+      since += buffered;
+      buffered = 0;
       shown.prepend(...arriving.rows);
       trim(shown);
       document.getElementById("none-yet").hidden = true;

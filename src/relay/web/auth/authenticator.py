@@ -37,7 +37,7 @@ Signers = Callable[[UUID], Signer | None]
 ReadBody = Callable[[], Awaitable[bytes]]
 
 _DUMMY_SIGNER = create_signer(SignatureProfile.RELAY, (Secret("whsec_" + "A" * 43 + "="),))
-"""Used in place of a missing secret, so that verification takes the same time."""
+"""A signer that stands in for a missing secret, so that timing does not reveal whether the secret exists."""
 
 _DUMMY_SECRET_ID = UUID(int=0)
 
@@ -71,8 +71,8 @@ class Authenticator:
     ) -> Authenticated:
         """Authenticate a request against cached credentials, which may be slightly out of date.
 
-        Before writing anything, the caller must check that the credentials' version is current. The body is read only
-        to verify a signature. Raises `ProblemError` if the latest credentials reject the request or the body cannot be
+        Before writing anything, check that the returned `Caller.version` is still current. The body is read only to
+        verify a signature. Raises `ProblemError` if the latest credentials reject the request or the body cannot be
         read.
         """
         bearer = read_bearer(headers.get(AUTHORIZATION))
@@ -139,7 +139,9 @@ class Authenticator:
         return Authenticated(result, body, digest)
 
     def _read_signature(self, headers: Mapping[bytes, bytes], *, has_certificate: bool) -> RequestSignature:
-        source, timestamp, signature = (headers.get(each, b"").decode("latin-1") for each in _SIGNATURE_HEADERS)
+        source, timestamp, signature = (
+            headers.get(each, b"").decode("latin-1") for each in (SOURCE, TIMESTAMP, SIGNATURE)
+        )
         try:
             return parse_signature(source, timestamp, signature, self._runtime.now().timestamp())
         except InvalidSignature as error:
@@ -177,6 +179,3 @@ class Authenticator:
             if signed.is_valid(signer or _DUMMY_SIGNER, body) and signer is not None:
                 return secret_id
         return None
-
-
-_SIGNATURE_HEADERS = (SOURCE, TIMESTAMP, SIGNATURE)

@@ -90,10 +90,10 @@ class CredentialCache:
         return self._cached or await self.latest()
 
     async def latest(self) -> CredentialSet:
-        """Return the current credentials from the database. Raises `StoreUnavailable`.
+        """Load the current credentials from the database. Raises `StoreUnavailable`.
 
-        One query runs at a time. Callers that arrive during a query share the next one, because the running query could
-        miss a recent change.
+        Calls made while a query is running wait and share the next query, because the running query could miss a recent
+        change.
         """
         self._requested += 1
         ticket = self._requested
@@ -212,7 +212,7 @@ def read_bearer(authorization: bytes | None) -> bytes | None:
 
 
 def in_tenant(caller: Caller, credentials: CredentialSet, tenant: str | None) -> Caller | Problem:
-    """Return the caller switched to `tenant`, or an error if access is denied. None selects the caller's own tenant."""
+    """Return `caller` acting on `tenant`, or an error if access is denied. If `tenant` is None, nothing changes."""
     if tenant is None or tenant == caller.tenant:
         return caller
     if Scope.OPERATOR not in caller.scopes or tenant not in credentials.tenants:

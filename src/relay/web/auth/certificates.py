@@ -14,7 +14,6 @@ import warnings
 from base64 import b64decode
 from collections.abc import Mapping
 from dataclasses import dataclass
-from datetime import datetime
 from functools import lru_cache
 from typing import Any
 from urllib.parse import unquote_to_bytes
@@ -35,7 +34,7 @@ PEER = "relay.peer"
 """The key of the `Peer` in an ASGI scope's `state`. It is absent for a direct client without a certificate."""
 
 _BYTE_SEQUENCE = re.compile(rb":([A-Za-z0-9+/]*={0,2}):")
-"""A byte sequence (RFC 8941, section 3.3.5)."""
+"""Matches a byte sequence in a structured HTTP header: Base64 between colons (RFC 8941, section 3.3.5)."""
 
 _BEGIN, _END = b"-----BEGIN CERTIFICATE-----", b"-----END CERTIFICATE-----"
 """PEM boundaries (RFC 7468)."""
@@ -47,12 +46,8 @@ _PARSE_ERRORS = (
     x509.InvalidVersion,
     x509.UnsupportedGeneralNameType,
 )
-"""The exceptions that parsing a certificate can raise."""
 
 _CLIENT_USAGES = {ExtendedKeyUsageOID.CLIENT_AUTH, ExtendedKeyUsageOID.ANY_EXTENDED_KEY_USAGE}
-
-_CACHE_SIZE = 256
-"""Number of parsed `Client-Cert` headers to cache."""
 
 
 class InvalidCertificate(ValueError):
@@ -73,9 +68,7 @@ class ClientCertificate:
 
 
 UNREADABLE = ClientCertificate((), math.inf, -math.inf)
-"""A placeholder for a certificate that passed the handshake but cannot be parsed. Its validity period is empty, so
-requests with it are always rejected.
-"""
+"""Stands in for a client certificate that cannot be parsed. It is never valid, so its requests are rejected."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -117,8 +110,8 @@ def parse_certificate(der: bytes) -> ClientCertificate:
             names = certificate_subjects(_alt_names(parsed), _common_names(parsed))
             return ClientCertificate(
                 (*names, fingerprint_subject(hashlib.sha256(der).digest())),
-                _seconds(parsed.not_valid_before_utc),
-                _seconds(parsed.not_valid_after_utc),
+                parsed.not_valid_before_utc.timestamp(),
+                parsed.not_valid_after_utc.timestamp(),
                 _is_for_clients(parsed),
             )
     except _PARSE_ERRORS as error:
@@ -137,7 +130,7 @@ def _forwarded_certificate(value: bytes | None) -> ClientCertificate | None:
         ) from None
 
 
-@lru_cache(_CACHE_SIZE)
+@lru_cache(maxsize=256)
 def _parse_header(value: bytes) -> ClientCertificate:
     """Parse a DER byte sequence or percent-encoded PEM. Raises `InvalidCertificate`."""
     if len(value) > MAX_HEADER_BYTES:
@@ -151,10 +144,7 @@ def _parse_header(value: bytes) -> ClientCertificate:
 
 
 def _pem_body(pem: bytes) -> bytes:
-    """Return the Base64 text between the PEM boundaries.
-
-    If `pem` contains several certificates, the result is not valid Base64.
-    """
+    """Return the Base64 text between the PEM boundaries. Several certificates produce invalid Base64."""
     pem = pem.strip()
     if not (pem.startswith(_BEGIN) and pem.endswith(_END)):
         raise InvalidCertificate("the header is neither a byte sequence nor PEM")
@@ -184,7 +174,3 @@ def _is_for_clients(certificate: x509.Certificate) -> bool:
     except x509.ExtensionNotFound:
         return True
     return not _CLIENT_USAGES.isdisjoint(usages)
-
-
-def _seconds(time: datetime) -> float:
-    return time.timestamp()

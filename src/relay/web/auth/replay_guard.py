@@ -41,8 +41,9 @@ class ReplayGuard:
     async def check(self, authenticated: Authenticated, fingerprint: bytes, keys: Sequence[str] = ()) -> None:
         """Reject the request if its signature was already used with a different `fingerprint`.
 
-        Unsigned requests always pass. `keys` are the request's idempotency keys. Those that are already stored are kept
-        until the signature's record expires. Raises `ProblemError` (`signature_invalid`) or `StoreUnavailable`.
+        Unsigned requests always pass. `keys` are the request's idempotency keys. If Relay has already stored them, it
+        keeps them for as long as it remembers the signature. Raises `ProblemError` (`signature_invalid`) or
+        `StoreUnavailable`.
         """
         if authenticated.digest is None:
             return

@@ -21,7 +21,7 @@ logger = logging.getLogger(__name__)
 
 
 class Acceptor:
-    """One worker's accept loop. The caller keeps ownership of `listener`.
+    """Accepts connections from `listener` for one worker process. It never closes `listener`.
 
     With `tls`, a client has `handshake_seconds` to complete the handshake.
     """

@@ -31,34 +31,15 @@ if TYPE_CHECKING:
     from uvicorn._types import ASGI3Application
     from uvicorn.server import ServerState
 
-KEEP_ALIVE_SECONDS = 75
-"""Idle timeout between requests. It exceeds the 60 seconds that most load balancers use."""
-
-HEAD_SECONDS = 20.0
-"""Time limit for the request line and headers, for a new connection's first byte, and for the TLS handshake."""
 
 HEAD_BYTES = 64 * 1024
 """Size limit for the request line and headers together. It also applies to trailers and chunk extensions."""
 
 _FRAMING = (b"content-length", b"transfer-encoding")
 
-HALF_CLOSED_SECONDS = 10.0
-"""Time allowed for a response after the client half-closes the connection.
-
-Most clients that half-close have in fact disconnected.
-"""
-
-GRACE_SECONDS = 0.5
-"""How long a keep-alive connection can still send a request after shutdown begins.
-
-An active client then learns from `Connection: close` that it must reconnect.
-"""
 
 LINGER_SECONDS = 0.4
-"""How long to keep reading and discarding input while closing a keep-alive connection.
-
-Closing a socket with unread data would send a TCP reset.
-"""
+"""How long to discard input before closing a connection. Closing with unread data would send a TCP reset."""
 
 TICK_SECONDS = 1.0
 """Interval between updates of the `Date` header."""
@@ -70,12 +51,16 @@ NO_PROXIES = PeerIdentifier()
 
 @dataclass(frozen=True, slots=True)
 class ConnectionTimeouts:
-    """How long the server waits for a client, in seconds. The constants above describe each value."""
+    """How long the server waits for a client, in seconds."""
 
-    keep_alive: int = KEEP_ALIVE_SECONDS
-    head: float = HEAD_SECONDS
-    half_closed: float = HALF_CLOSED_SECONDS
-    grace: float = GRACE_SECONDS
+    keep_alive: int = 75
+    """Idle time between requests. It exceeds the 60 seconds that most load balancers use."""
+    head: float = 20.0
+    """Time for the request line and headers, for a new connection's first byte, and for the TLS handshake."""
+    half_closed: float = 10.0
+    """Time to respond after a client half-closes the connection. Most such clients have in fact disconnected."""
+    grace: float = 0.5
+    """Time for one more request after shutdown begins. Its response tells the client to reconnect."""
 
 
 DEFAULT_TIMEOUTS = ConnectionTimeouts()
@@ -273,7 +258,6 @@ class BoundedHttpProtocol(HttpToolsProtocol):
         self.headers.append((name, value))
 
     def on_headers_complete(self) -> None:
-        """Pass the request to the app, which limits the body."""
         if not self._resuming:
             self._in_head = False
             super().on_headers_complete()
@@ -297,7 +281,6 @@ class BoundedHttpProtocol(HttpToolsProtocol):
     # Reading from the socket.
 
     def data_received(self, data: bytes) -> None:
-        """Feed the parser, and enforce the limits on non-body data."""
         if self._half_closed:
             return
         self._unset_keepalive_if_required()
@@ -356,7 +339,6 @@ class BoundedHttpProtocol(HttpToolsProtocol):
             self._head_timer = None
 
     def _on_head_timeout(self) -> None:
-        """Close a connection that has not sent complete headers in time."""
         self._head_timer = None
         self.transport.close()
 

@@ -60,7 +60,6 @@ _REASONS = {
 
 
 def _describe_error(error: OSError) -> str:
-    """Return a readable message in place of OpenSSL's."""
     if isinstance(error, ssl.SSLError):
         return _REASONS.get(error.reason or _UNREADABLE, str(error))
     return error.strerror or str(error)

@@ -55,7 +55,6 @@ def explain(receipt: Json, endpoints: Mapping[str, Json], now: datetime, advice:
 
 
 def no_route_reason(receipt: Json) -> str:
-    """Explain why an event has no deliveries. The text describes the subscriptions at the time the event arrived."""
     return f"no endpoint was subscribed to {receipt['type']} when the event arrived"
 
 
@@ -114,8 +113,8 @@ def _cause(receipt: Json, delivery: Json, endpoints: Mapping[str, Json], now: da
             )
         case "pending", "paused":
             endpoint = endpoints.get(delivery["endpoint_id"], {})
-            held = f"disabled ({endpoint['state_reason']})" if endpoint.get("state") == "disabled" else "paused"
-            return f"the endpoint is {held}. To continue, use {advice.resume(delivery)}"
+            state = f"disabled ({endpoint['state_reason']})" if endpoint.get("state") == "disabled" else "paused"
+            return f"the endpoint is {state}. To continue, use {advice.resume(delivery)}"
         case "pending", "retry":
             return f"{failed or 'its last attempt failed'}; {next_attempt(delivery, now)}"
         case "pending", None:
@@ -154,10 +153,7 @@ def due_time(timestamp: str, now: datetime) -> tuple[str, str]:
 
 
 def _earliest_other_attempt(missing: Sequence[Json], explained: Json, now: datetime) -> str:
-    """Describe the earliest upcoming attempt among the `missing` deliveries.
-
-    Return "" if no attempt is scheduled, or if the earliest belongs to the delivery that was already `explained`.
-    """
+    """Describe the earliest scheduled attempt, or return "" if there is none or it belongs to `explained`."""
     waiting = [each for each in missing if each["next_attempt_at"] and each["status"] == "pending"]
     if not waiting:
         return ""

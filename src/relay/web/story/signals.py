@@ -45,9 +45,10 @@ def normal_range(normal: Json, formatter: Callable[[float], str]) -> str:
 
 
 def inflow_thresholds(row: Json, marks: Json) -> Json:
-    """Return the warning and critical thresholds for one row of new dead letters.
+    """Return the warning and critical thresholds for an endpoint's count of new dead letters.
 
-    A single unrouted event is critical. A single delivery that the egress policy blocked is a warning.
+    One event that matched no endpoint is already critical. One delivery that the egress policy blocked is already a
+    warning.
     """
     if row["consumer"] is None:
         return {"warn": None, "page": 1.0}

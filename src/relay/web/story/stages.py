@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from enum import Enum, auto
 from typing import Any
@@ -13,7 +13,7 @@ from relay.web.story.durations import format_duration
 Json = Mapping[str, Any]
 
 MAX_TIMELINES = 12
-"""Maximum number of deliveries whose timeline is shown. For the rest, only their number is shown."""
+"""Maximum number of deliveries for which a timeline is drawn."""
 
 _RANK = {"dead": 0, "pending": 1, "in_flight": 2}
 
@@ -41,24 +41,25 @@ class Stage:
 
 
 def stages(receipt: Json) -> tuple[Stage, ...]:
-    """Return all four stages in order."""
     at = {entry["what"]: float(entry["at_ms"]) for entry in reversed(receipt["timeline"])}
-    return tuple(_stages(receipt, at))
-
-
-def _stages(receipt: Json, at: Mapping[str, float]) -> Iterator[Stage]:
-    yield _ingest_stage("B1", "Accept", at, ("receipt_assigned", "checked"))
-    yield _ingest_stage("B2", "Durable", at, ("confirmed", "committed"))
     dead = Counter(each["boundary"] for each in receipt["deliveries"] if is_dead(each))
+    return (
+        _ingest_stage("B1", "Accept", at, ("receipt_assigned", "checked")),
+        _ingest_stage("B2", "Durable", at, ("confirmed", "committed")),
+        _route_stage(receipt, at, dead["B3"]),
+        _final_stage(receipt, at.get("closed"), dead["B4"]),
+    )
+
+
+def _route_stage(receipt: Json, at: Mapping[str, float], dead: int) -> Stage:
     routed = at.get("routed")
     if not receipt["deliveries"]:
-        yield Stage("B3", "Route", StageStatus.STOPPED, str(receipt["reason"] or "no route"), at.get("dead_lettered"))
-    elif dead["B3"]:
-        yield Stage("B3", "Route", StageStatus.STOPPED, f"{dead['B3']} dead", routed)
-    else:
-        summary = "re-driven" if routed is None else format_duration(routed)
-        yield Stage("B3", "Route", StageStatus.PASSED, summary, at.get("redriven") if routed is None else routed)
-    yield _final_stage(receipt, at.get("closed"), dead["B4"])
+        return Stage("B3", "Route", StageStatus.STOPPED, str(receipt["reason"] or "no route"), at.get("dead_lettered"))
+    if dead:
+        return Stage("B3", "Route", StageStatus.STOPPED, f"{dead} dead", routed)
+    if routed is None:
+        return Stage("B3", "Route", StageStatus.PASSED, "re-driven", at.get("redriven"))
+    return Stage("B3", "Route", StageStatus.PASSED, format_duration(routed), routed)
 
 
 def _ingest_stage(code: str, name: str, at: Mapping[str, float], entry_types: tuple[str, ...]) -> Stage:
@@ -87,7 +88,6 @@ def is_dead(delivery: Json) -> bool:
 
 
 def has_no_endpoint(delivery: Json) -> bool:
-    """Return whether the delivery's endpoint was removed, which rules out a re-drive."""
     return bool(delivery["endpoint_state"] == "removed")
 
 
@@ -97,7 +97,7 @@ def is_outstanding(delivery: Json) -> bool:
 
 
 def timeline_deliveries(receipt: Json) -> list[Json]:
-    """Return the deliveries that get a timeline."""
+    """Return up to `MAX_TIMELINES` deliveries to draw, unacknowledged deliveries first."""
     return outstanding_first(receipt["deliveries"])[:MAX_TIMELINES]
 
 

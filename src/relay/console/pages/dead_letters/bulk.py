@@ -17,7 +17,7 @@ from starlette.datastructures import QueryParams
 from starlette.responses import Response
 from starlette.routing import Route
 
-from relay.console.lists import ListRequest, filter_errors, to_rfc3339
+from relay.console.lists import ListRequest, filter_errors
 from relay.console.pages.dead_letters.routes import (
     DISCARD,
     FIELDS,
@@ -44,11 +44,11 @@ from relay.web.auth.caller import require_scope
 from relay.web.problems import ErrorCode, ProblemError, reject
 
 PREVIEW_SIZE = 10
-MAX_HELD_ENDPOINTS = 100
+MAX_INACTIVE_ENDPOINTS = 100
 
 _RUN = re.compile(r"[0-9a-f]{32}")
 _RUN_BYTES = 16
-_MAX_NUMBER = 10**12
+_MAX_DIGITS = 13
 _JOB_PARAMETERS = ("as_of", "run", "total", "more", "step", "done", "cursor", "clock", "base")
 
 
@@ -63,10 +63,8 @@ class BulkAction:
     past: str
 
 
-ACTIONS = (
-    BulkAction(REDRIVE, redrive_dead_letters, "Re-drive", "Re-driving", "re-driven"),
-    BulkAction(DISCARD, discard_dead_letters, "Discard", "Discarding", "discarded"),
-)
+_REDRIVE = BulkAction(REDRIVE, redrive_dead_letters, "Re-drive", "Re-driving", "re-driven")
+_DISCARD = BulkAction(DISCARD, discard_dead_letters, "Discard", "Discarding", "discarded")
 
 
 @dataclass(frozen=True, slots=True)
@@ -112,8 +110,12 @@ class BulkJob:
         )
 
     @property
+    def listing(self) -> ListRequest:
+        return ListRequest(PATH, self.fields, time_fields=frozenset(TIME_FIELDS))
+
+    @property
     def values(self) -> dict[str, str]:
-        """Return the form fields needed to continue the job."""
+        """Return the hidden form fields that carry this job to its next request."""
         state = {
             "as_of": self.until,
             "run": self.run,
@@ -131,7 +133,7 @@ class BulkJob:
     def body(self) -> dict[str, str]:
         """Return the request body that selects the remaining dead letters."""
         position = {"cursor": self.cursor} if self.cursor else {}
-        return {**filter_of(self.fields), "until": self.until, **position}
+        return {**self.listing.filter, "until": self.until, **position}
 
     @property
     def key(self) -> str:
@@ -139,7 +141,6 @@ class BulkJob:
         return f"console-{self.run}-{self.step}"
 
     def after(self, result: DeadLettersCounted) -> BulkJob:
-        """Return the job's state after a batch."""
         done = self.done + result.count
         cursor = result.next_cursor or ""
         return replace(self, step=self.step + 1, done=done, total=max(self.total, done), cursor=cursor)
@@ -154,7 +155,7 @@ class Throughput:
 
 
 def throughput(job: BulkJob, now: datetime) -> Throughput:
-    """Measure the throughput since the job last started or resumed, so that pauses do not distort it."""
+    """Return the job's rate and remaining time, measured since it last started or resumed."""
     try:
         elapsed = (now - datetime.fromisoformat(job.clock)).total_seconds()
     except (ValueError, TypeError):
@@ -166,13 +167,8 @@ def throughput(job: BulkJob, now: datetime) -> Throughput:
     return Throughput(moved / elapsed, left)
 
 
-def filter_of(fields: Mapping[str, str]) -> dict[str, str]:
-    """Return the non-empty fields, with partial timestamps expanded to RFC 3339."""
-    return {name: to_rfc3339(text) if name in TIME_FIELDS else text for name, text in fields.items() if text}
-
-
 def _number(text: str) -> int:
-    return int(text) if text.isascii() and text.isdigit() and len(text) <= len(str(_MAX_NUMBER)) else 0
+    return int(text) if text.isascii() and text.isdigit() and len(text) <= _MAX_DIGITS else 0
 
 
 async def _count(visit: PageVisit, kind: BulkAction, selection: Mapping[str, str]) -> DeadLettersCounted:
@@ -181,9 +177,7 @@ async def _count(visit: PageVisit, kind: BulkAction, selection: Mapping[str, str
 
 
 async def _matching_groups(visit: PageVisit, fields: Mapping[str, str]) -> tuple[list[DeadLetterGroup], bool]:
-    """Return the dead-letter groups (by endpoint and reason) that the filter may match, and whether the list was
-    truncated.
-    """
+    """Return dead-letter counts by endpoint and reason for this filter, and whether the list was truncated."""
     page = await group_dead_letters(visit.client, PageQuery(limit=visit.deps.bulk.max_groups))
     found = [
         group
@@ -193,15 +187,15 @@ async def _matching_groups(visit: PageVisit, fields: Mapping[str, str]) -> tuple
     return found, page.next_cursor is not None
 
 
-async def _held_endpoints(visit: PageVisit) -> tuple[dict[str, str], bool]:
+async def _inactive_endpoints(visit: PageVisit) -> tuple[dict[str, str], bool]:
     """Return the state of each paused or disabled endpoint, and whether the list was truncated."""
-    held: dict[str, str] = {}
-    has_more_groups = False
+    inactive: dict[str, str] = {}
+    has_more = False
     for state in (EndpointState.PAUSED, EndpointState.DISABLED):
-        page = await list_endpoints(visit.client, EndpointQuery(state=state, limit=MAX_HELD_ENDPOINTS))
-        held |= {each.name: state for each in page.data}
-        has_more_groups = has_more_groups or page.next_cursor is not None
-    return held, has_more_groups
+        page = await list_endpoints(visit.client, EndpointQuery(state=state, limit=MAX_INACTIVE_ENDPOINTS))
+        inactive |= {each.name: state for each in page.data}
+        has_more = has_more or page.next_cursor is not None
+    return inactive, has_more
 
 
 async def _preview(visit: PageVisit, selection: Mapping[str, str]) -> list[DeadLetterRow]:
@@ -210,41 +204,38 @@ async def _preview(visit: PageVisit, selection: Mapping[str, str]) -> list[DeadL
 
 
 async def _confirmation_context(visit: PageVisit, kind: BulkAction, listing: ListRequest) -> dict[str, Any]:
-    selection = filter_of(listing.fields)
+    selection = listing.filter
     counted = await _count(visit, kind, selection)
     groups, has_more_groups = await _matching_groups(visit, listing.fields)
     # A second count is needed to find how many dead letters a re-drive skips.
     is_expensive = _is_count_expensive(selection, groups, visit.deps.bulk.max_counted, has_more_groups=has_more_groups)
-    can_count_skipped = kind is ACTIONS[0] and not counted.more and not is_expensive
-    all_matching = await _count(visit, ACTIONS[1], selection) if can_count_skipped else counted
-    held, has_more_held = await _held_endpoints(visit) if kind is ACTIONS[0] else ({}, False)
+    can_count_skipped = kind is _REDRIVE and not counted.more and not is_expensive
+    all_matching = await _count(visit, _DISCARD, selection) if can_count_skipped else counted
+    inactive, has_more_inactive = await _inactive_endpoints(visit) if kind is _REDRIVE else ({}, False)
     run = visit.deps.runtime.entropy(_RUN_BYTES).hex()
     return {
-        "held": held,
-        "has_more_held": has_more_held,
+        "inactive": inactive,
+        "has_more_inactive": has_more_inactive,
         "counted": counted,
         "job": BulkJob(listing.fields, _cutoff(selection, counted), run, counted.count, more=counted.more),
         "skipped_count": all_matching.count - counted.count,
         "is_exact": can_count_skipped and not all_matching.more,
         "groups": groups,
         "has_more_groups": has_more_groups,
-        "letters": await _preview(visit, selection) if kind is ACTIONS[1] and counted.count else [],
+        "letters": await _preview(visit, selection) if kind is _DISCARD and counted.count else [],
     }
 
 
 def _is_count_expensive(
     selection: Mapping[str, str], groups: Sequence[DeadLetterGroup], max_counted: int, *, has_more_groups: bool
 ) -> bool:
-    """Return whether counting the selected dead letters may be slow.
-
-    Filtering by event type requires reading the receipt of every dead letter.
-    """
+    """Return whether counting may be slow. A filter on event type has to read the receipt of every dead letter."""
     is_large = has_more_groups or any(each.more for each in groups) or sum(each.count for each in groups) > max_counted
     return "type" in selection and "receipt_id" not in selection and is_large
 
 
 def _cutoff(selection: Mapping[str, str], counted: DeadLettersCounted) -> str:
-    """Return the job's cutoff time: when the dead letters were counted, or the filter's `until` if that is earlier."""
+    """Return the time after which the job ignores new dead letters: the earlier of `counted.as_of` and `until`."""
     now = counted.as_of
     until = selection.get("until")
     try:
@@ -261,16 +252,15 @@ async def _confirm(visit: PageVisit, kind: BulkAction, listing: ListRequest, err
         found = await _confirmation_context(visit, kind, listing)
     except ProblemError as rejection:
         all_errors |= filter_errors(rejection, FIELDS)
-    chosen_by = {name for name, text in listing.fields.items() if text}
     return visit.page(
         "dead_letters/confirm.html",
         status=400 if all_errors else 200,
         title=f"{kind.verb} dead letters",
         kind=kind,
-        is_redrive=kind is ACTIONS[0],
+        is_redrive=kind is _REDRIVE,
         listing=listing,
         errors=all_errors,
-        is_by_group=chosen_by <= {"consumer", "reason"},
+        is_by_group=listing.given.keys() <= {"consumer", "reason"},
         step=visit.deps.bulk.step,
         back=listing.url(),
         **found,
@@ -278,11 +268,10 @@ async def _confirm(visit: PageVisit, kind: BulkAction, listing: ListRequest, err
 
 
 async def _take_step(visit: PageVisit, kind: BulkAction) -> Response:
-    """Run one batch. A repeated request returns the original result."""
+    """Re-drive or discard the next batch of dead letters. A repeated request returns the original result."""
     job = BulkJob.read(visit.form)
-    if kind is ACTIONS[1] and not visit.form.has("sure"):
-        listing = ListRequest(PATH, job.fields, time_fields=frozenset(TIME_FIELDS))
-        return await _confirm(visit, kind, listing, {"sure": "Select this checkbox to confirm."})
+    if kind is _DISCARD and not visit.form.has("sure"):
+        return await _confirm(visit, kind, job.listing, {"sure": "Select this checkbox to confirm."})
     if not job.clock:
         job = replace(job, clock=visit.deps.runtime.now().isoformat(), base=job.done)
     try:
@@ -291,7 +280,7 @@ async def _take_step(visit: PageVisit, kind: BulkAction) -> Response:
         result = (await kind.call(visit.client, selection, key)).result
         next_job = job.after(result)
         is_done = not result.more
-        # Without this check, the page would repeat forever a batch that makes no progress.
+        # The page stops submitting batches when they make no progress. Otherwise it would repeat them forever.
         is_stuck = not is_done and not result.count and next_job.cursor == job.cursor
         if not is_done and next_job.done >= next_job.total:
             next_job = await _count_remaining(visit, kind, next_job)
@@ -331,13 +320,12 @@ def _progress_page(
 ) -> Response:
     """Render the job's progress. Requests from htmx always get 200, because htmx ignores error responses."""
     is_running = not (is_done or is_stuck or is_stopped or error)
-    listing = ListRequest(PATH, job.fields)
     return visit.page(
         "dead_letters/progress.html",
         status=200 if visit.request.headers.get("hx-request") else status,
         title=f"{kind.progressive} dead letters" if is_running else f"{kind.verb} dead letters",
         kind=kind,
-        is_redrive=kind is ACTIONS[0],
+        is_redrive=kind is _REDRIVE,
         job=job,
         pace=throughput(job, visit.deps.runtime.now()),
         is_running=is_running,
@@ -346,9 +334,9 @@ def _progress_page(
         is_stopped=is_stopped,
         error=error,
         missing=max(job.total - job.done, 0),
-        listing=listing,
+        listing=job.listing,
         stop=ListRequest(f"{kind.path}/stopped", job.values).url(),
-        back=listing.url(),
+        back=job.listing.url(),
     )
 
 
@@ -371,4 +359,4 @@ def _routes_for(kind: BulkAction) -> list[Route]:
     ]
 
 
-routes = [route for kind in ACTIONS for route in _routes_for(kind)]
+routes = [route for kind in (_REDRIVE, _DISCARD) for route in _routes_for(kind)]

@@ -40,7 +40,7 @@ _MAX_CURSOR_CHARACTERS = 300
 
 @dataclass(frozen=True, slots=True)
 class DeadLetterGroup:
-    """The dead letters of one endpoint and reason. `more` means that `count` was capped."""
+    """A summary of the dead letters with the same endpoint and reason. `more` is true if `count` was capped."""
 
     consumer: str | None
     reason: str
@@ -57,21 +57,14 @@ class DeadLetterGroup:
 class DeadLetterRow:
     """A row in the list of dead letters."""
 
-    dead_at: str
-    type: str
-    consumer: str | None
-    reason: str
+    letter: DeadLetterShown
     meaning: str
-    boundary: str
-    last_error: str | None
-    attempts: int
-    receipt_id: str
     can_be_redriven: bool
     listing: ListRequest
 
 
 def merge_groups(listed: Iterable[DeadGroupShown]) -> list[DeadLetterGroup]:
-    """Merge the groups that share an endpoint name and reason, and sort them newest first."""
+    """Combine dead-letter counts that have the same endpoint name and reason, and sort them newest first."""
     found: dict[tuple[str | None, str], DeadLetterGroup] = {}
     for each in listed:
         key = (each.consumer, each.reason)
@@ -91,18 +84,10 @@ def merge_groups(listed: Iterable[DeadGroupShown]) -> list[DeadLetterGroup]:
 
 
 def dead_letter_row(letter: DeadLetterShown) -> DeadLetterRow:
-    """Build a row whose action links select only this dead letter."""
     receipt_filter = {"receipt_id": letter.receipt_id, "consumer": letter.consumer or ""}
     return DeadLetterRow(
-        dead_at=letter.dead_at,
-        type=letter.type,
-        consumer=letter.consumer,
-        reason=letter.reason,
+        letter=letter,
         meaning=REASONS[letter.reason],
-        boundary=letter.boundary,
-        last_error=letter.last_error,
-        attempts=letter.attempts,
-        receipt_id=letter.receipt_id,
         can_be_redriven=letter.reason != DeadReason.ENDPOINT_REMOVED,
         listing=ListRequest(PATH, {**receipt_filter, "reason": letter.reason}),
     )
@@ -138,7 +123,6 @@ async def show_dead_letters(visit: PageVisit) -> Response:
         reasons=[("", "any"), *((reason.value, reason.value) for reason in DeadReason)],
         redrive=REDRIVE,
         discard=DISCARD,
-        rendered_at=visit.deps.runtime.now().isoformat(),
     )
 
 

@@ -6,6 +6,7 @@ form twice rotates the secret only once. A second rotation would invalidate the 
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import dataclass
 from urllib.parse import urlencode
 
@@ -55,7 +56,7 @@ def current_endpoint_url(visit: PageVisit, action: str = "") -> str:
 
 
 async def current_endpoint(visit: PageVisit) -> Versioned[EndpointShown]:
-    """Load the endpoint named in the path. Only administrators may open the pages that change it."""
+    """Load the endpoint whose id is in the URL. Raise `ProblemError` unless the user has the `admin` scope."""
     require_scope(visit.caller, Scope.ADMIN)
     return await get_endpoint(visit.client, visit.path_id(ids.ENDPOINT))
 
@@ -75,17 +76,10 @@ async def show_pause(visit: PageVisit) -> Response:
         effect = "This endpoint is disabled, so its deliveries are already on hold. It will remain disabled."
     else:
         effect = "Attempts in progress will finish. All other deliveries wait until you resume the endpoint."
-    confirmation = Confirmation(
-        "Pause",
-        (
-            effect,
-            (
-                "New events are still queued for this endpoint. Waiting deliveries do not use up attempts and are not "
-                "lost."
-            ),
-        ),
+    queueing = (
+        "New events are still queued for this endpoint. Waiting deliveries do not use up attempts and are not lost."
     )
-    return _confirm(visit, endpoint, "pause", confirmation)
+    return _confirm(visit, endpoint, "pause", Confirmation("Pause", (effect, queueing)))
 
 
 async def pause(visit: PageVisit) -> Response:
@@ -115,39 +109,30 @@ async def resume(visit: PageVisit) -> Response:
     return visit.redirect_with_notice(current_endpoint_url(visit), "endpoint_resumed")
 
 
-async def show_rotate(visit: PageVisit) -> Response:
-    return await _rotation_page(visit, {})
-
-
-async def _rotation_page(visit: PageVisit, errors: dict[str, str]) -> Response:
+async def show_rotate(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
     current = await current_endpoint(visit)
     endpoint = current.value
+    confirmation = Confirmation("Rotate secret for", tuple(_rotation_effects(endpoint)))
+    return _confirm(visit, endpoint, "rotate", confirmation, errors, seen=etag(current))
+
+
+def _rotation_effects(endpoint: EndpointShown) -> Iterator[str]:
     if is_chat(endpoint):
-        paragraphs: tuple[str, ...] = ("The new token replaces the old one, starting with the next message.",)
+        yield "The new token replaces the old one, starting with the next message."
+        return
+    yield "Relay generates a new secret and shows it once, on the next page."
+    if endpoint.signature == "github":
+        yield "The old secret stops working immediately, because the github profile allows only one signature."
     else:
-        paragraphs = ("Relay generates a new secret and shows it once, on the next page.",)
-        if endpoint.signature == "github":
-            paragraphs += (
-                "The old secret stops working immediately, because the github profile allows only one signature.",
-            )
-        else:
-            paragraphs += (
-                (
-                    "Until the old secret expires, requests are signed with both secrets, so the receiver can "
-                    "switch at any time."
-                ),
-            )
-        if endpoint.previous_secret_expires_at:
-            paragraphs += ("The secret from before the last rotation is still valid. Rotating again invalidates it.",)
-    return _confirm(
-        visit, endpoint, "rotate", Confirmation("Rotate secret for", paragraphs), errors, seen=etag(current)
-    )
+        yield "Until the old secret expires, requests are signed with both secrets, so you can switch at any time."
+    if endpoint.previous_secret_expires_at:
+        yield "The secret from before the last rotation is still valid. Rotating again invalidates it."
 
 
 async def rotate(visit: PageVisit) -> Response:
     current = await current_endpoint(visit)
     if visit.form.text("seen") != etag(current):
-        return await _rotation_page(visit, {"": _STALE_FORM})
+        return await show_rotate(visit, {"": _STALE_FORM})
     await visit.reject_duplicate()
     try:
         given = parse_body(SecretGiven, visit.form.filled("secret"))
@@ -156,8 +141,8 @@ async def rotate(visit: PageVisit) -> Response:
         ).value
     except ProblemError as rejection:
         if rejection.problem.code is ErrorCode.PRECONDITION_FAILED:
-            return await _rotation_page(visit, {"": _STALE_FORM})
-        return await _rotation_page(visit, form_errors(rejection, ("secret",)))
+            return await show_rotate(visit, {"": _STALE_FORM})
+        return await show_rotate(visit, form_errors(rejection, ("secret",)))
     endpoint = current.value
     if is_chat(endpoint):
         return visit.redirect_with_notice(current_endpoint_url(visit), "endpoint_token_changed")
@@ -168,7 +153,7 @@ async def rotate(visit: PageVisit) -> Response:
 def show_secret(
     visit: PageVisit, endpoint: EndpointShown, title: str, secret: str, *, until: str | None = None
 ) -> Response:
-    """Show a new secret. A chat token came from the user, so it is not shown."""
+    """Render the page that shows a new signing secret. A chat endpoint's token is never shown."""
     return visit.page(
         "endpoints/secret.html",
         title=title,
@@ -181,7 +166,6 @@ def show_secret(
 
 
 async def show_test(visit: PageVisit) -> Response:
-    """Show the confirmation page, with the result of the last test if there is one."""
     endpoint = (await current_endpoint(visit)).value
     receipt_id = visit.query("receipt")
     confirmation = Confirmation(
@@ -233,7 +217,7 @@ async def show_remove(visit: PageVisit) -> Response:
             backlog_warning(health.pending + health.in_flight),
             "The delivery history is kept. You cannot restore a removed endpoint.",
         ),
-        True,
+        danger=True,
     )
     return _confirm(visit, endpoint, "remove", confirmation)
 

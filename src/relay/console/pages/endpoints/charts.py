@@ -9,7 +9,7 @@ from relay.services.endpoints.health import BucketShown, SlotShown
 
 WIDTH, HEIGHT = 600.0, 96.0
 OUTCOME_CLASSES = ("success", "deferred", "retryable", "permanent")
-"""The stacking order, from bottom to top."""
+"""The order of the segments in each stacked bar, from bottom to top."""
 
 _GAP, _MIN_HEIGHT = 3.0, 2.0
 _BUCKET_WIDTH = 200.0
@@ -36,7 +36,6 @@ class Chart:
 
 
 def attempts_chart(slots: Sequence[SlotShown]) -> Chart:
-    """Draw one stacked bar per time slot."""
     counts = [{kind: getattr(slot, kind) for kind in OUTCOME_CLASSES} for slot in slots]
     peak = max((sum(each.values()) for each in counts), default=0)
     totals = ", ".join(f"{sum(each[kind] for each in counts)} {kind}" for kind in OUTCOME_CLASSES)

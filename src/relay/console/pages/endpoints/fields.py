@@ -11,6 +11,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from relay.console.requests import Form
+from relay.domain.delivery.backoff import PRESETS
 from relay.domain.delivery.headers import MASK, mask_headers
 from relay.domain.endpoints.config import OPTIONS
 from relay.domain.endpoints.options import Option, format_value
@@ -22,11 +23,11 @@ _OPTION_NAMES = tuple(option.name for option in OPTIONS)
 FIELDS = ("name", "url", "transport", *_OPTION_NAMES, "event_types", "retry", *RETRY_NUMBERS, "headers", "secret")
 
 DEFAULT, CUSTOM = "", "own"
-"""The retry choices other than the presets: the installation's policy, or custom values."""
+"""Values of the form's retry menu: `DEFAULT` selects the installation's policy, and `CUSTOM` the user's numbers."""
 
 REENTER = f"{MASK}type-again{MASK}"
-"""The placeholder for credentials in a submitted URL when the form is shown again. It differs from `MASK` so that the
-result cannot be mistaken for the masked form of the stored URL.
+"""Replaces credentials in a submitted URL when the form is shown again. Unlike a plain `MASK`, it cannot be mistaken
+for part of the stored URL.
 """
 
 _AFTER_CHAT_SCHEME = "|".join(f"(?<=^{name}://)" for name in CHAT_TRANSPORTS)
@@ -44,20 +45,24 @@ def _select_choices(option: Option, is_new: bool) -> list[tuple[str, str]]:
     return default + [(value, value) for value in option.choices]
 
 
-FORM_CONTEXT: Mapping[str, object] = {
+FORM_CONTEXT: Mapping[str, Any] = {
     "options": OPTIONS,
     "describe_default": describe_default,
     "select_choices": _select_choices,
+    "retries": [
+        (DEFAULT, "default policy"),
+        *((name, f"preset: {name}") for name in PRESETS),
+        (CUSTOM, "custom: use the values below"),
+    ],
     "transports": [
         ("", "Detect from the URL"),
         *((name, f"{name}: {each.description}") for name, each in DRIVERS.items()),
     ],
 }
-"""The template variables that the endpoint form needs to render its options and transports."""
+"""The template variables that the endpoint form needs to render its options and menus."""
 
 
 def form_values(endpoint: Mapping[str, Any]) -> dict[str, str]:
-    """Return the form values for an existing endpoint."""
     retry = endpoint["retry"] or {}
     rule = DEFAULT if not retry else str(retry["preset"]) if "preset" in retry else CUSTOM
     return {
@@ -143,19 +148,18 @@ def change_body(form: Form, endpoint: Mapping[str, Any]) -> tuple[dict[str, Any]
 
 
 def _url_error(form: Form) -> dict[str, str]:
-    """Reject a URL that still contains the asterisks that replaced a hidden part."""
+    """Return a form error if the URL still contains `MASK`, the placeholder for a hidden credential."""
     url = form.text("url")
     return {"url": f"Enter the full URL. {MASK} marks a hidden part."} if MASK in url else {}
 
 
 def _retry(form: Form, before: Mapping[str, str]) -> tuple[dict[str, Any] | None, dict[str, str]]:
-    """Return the selected retry policy and any errors. Entering custom values without selecting the custom policy is an
-    error.
-    """
+    """Return the retry policy selected in the form, and any errors by field."""
     choice = form.text("retry")
     numbers = {name: form.text(name) for name in RETRY_NUMBERS if form.text(name)}
     if choice == CUSTOM:
         return {name: _number(text) for name, text in numbers.items()}, {}
+    # Reject custom values that would be ignored because another policy is selected.
     ignored = any(before.get(name, "") != text for name, text in numbers.items())
     errors = {"retry": "Select the custom policy, or clear the values below."} if ignored else {}
     return None if choice == DEFAULT else {"preset": choice}, errors
@@ -198,5 +202,4 @@ def _parse_option(option: Option, text: str) -> object:
 
 
 def with_summary(errors: Mapping[str, str]) -> dict[str, str]:
-    """Return the field errors together with a general error message to show above the form."""
     return {"": "Nothing was changed. Correct the errors below.", **errors}

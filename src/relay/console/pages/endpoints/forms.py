@@ -6,16 +6,12 @@ rejected if the endpoint changed after the form was opened.
 
 from __future__ import annotations
 
-from typing import Any
-
 from starlette.responses import Response
 from starlette.routing import Route
 
 from relay.console.lists import form_errors
 from relay.console.pages.endpoints.actions import current_endpoint, current_endpoint_url, etag, show_secret
 from relay.console.pages.endpoints.fields import (
-    CUSTOM,
-    DEFAULT,
     FIELDS,
     FORM_CONTEXT,
     change_body,
@@ -29,7 +25,6 @@ from relay.console.rendering import as_json
 from relay.console.requests import Form, PageVisit, page_endpoint
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
-from relay.domain.delivery.backoff import PRESETS
 from relay.services.endpoints.models import EndpointChange, EndpointNew, EndpointShown
 from relay.services.endpoints.service import change_endpoint, create_endpoint
 from relay.services.parsing import parse_body
@@ -38,11 +33,6 @@ from relay.web.problems import ErrorCode, ProblemError
 
 NEW = f"{PATH}/new"
 
-_RETRIES = (
-    (DEFAULT, "default policy"),
-    *((name, f"preset: {name}") for name in PRESETS),
-    (CUSTOM, "custom: use the values below"),
-)
 _STALE_FORM = "Nothing was saved because the endpoint changed while you were editing. These are its current values."
 
 
@@ -63,20 +53,16 @@ async def create(visit: PageVisit) -> Response:
     return _form(visit, submitted_values(visit.form), with_summary(errors))
 
 
-async def show_edit(visit: PageVisit) -> Response:
-    return await _edit_form(visit, {})
-
-
-async def _edit_form(visit: PageVisit, errors: dict[str, str]) -> Response:
+async def show_edit(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
     current = await current_endpoint(visit)
-    return _form(visit, form_values(as_json(current.value)), errors, current.value, etag(current))
+    return _form(visit, form_values(as_json(current.value)), errors or {}, current.value, etag(current))
 
 
 async def change(visit: PageVisit) -> Response:
     current = await current_endpoint(visit)
     # The changed fields are found by comparison, so the form must have been filled from this revision.
     if visit.form.text("seen") != etag(current):
-        return await _edit_form(visit, {"": _STALE_FORM})
+        return await show_edit(visit, {"": _STALE_FORM})
     body, errors = change_body(visit.form, as_json(current.value))
     if not errors:
         try:
@@ -84,7 +70,7 @@ async def change(visit: PageVisit) -> Response:
             await change_endpoint(visit.client, visit.path_id(ids.ENDPOINT), changes, frozenset({current.revision}))
         except ProblemError as rejection:
             if rejection.problem.code is ErrorCode.PRECONDITION_FAILED:
-                return await _edit_form(visit, {"": _STALE_FORM})
+                return await show_edit(visit, {"": _STALE_FORM})
             errors = _errors_by_field(rejection)
         else:
             return visit.redirect_with_notice(current_endpoint_url(visit), "endpoint_changed")
@@ -92,9 +78,8 @@ async def change(visit: PageVisit) -> Response:
 
 
 def _errors_by_field(rejection: ProblemError) -> dict[str, str]:
-    """Return the errors by field. An error for a rejected URL has no JSON Pointer, so it is assigned to `url` here."""
     if rejection.problem.code is ErrorCode.URL_REFUSED:
-        return {"url": rejection.problem.detail}
+        return {"url": rejection.problem.detail}  # This error has no JSON Pointer to name its field.
     return form_errors(rejection, FIELDS, nested="/retry/")
 
 
@@ -105,7 +90,6 @@ def _form(
     endpoint: EndpointShown | None = None,
     seen: str = "",
 ) -> Response:
-    choices: dict[str, Any] = {**FORM_CONTEXT, "retries": _RETRIES}
     return visit.page(
         "endpoints/form.html",
         status=422 if errors else 200,
@@ -116,7 +100,7 @@ def _form(
         seen=seen,
         fields=fields,
         errors=errors,
-        **choices,
+        **FORM_CONTEXT,
     )
 
 

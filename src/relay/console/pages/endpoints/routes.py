@@ -32,8 +32,6 @@ from relay.web.problems import ProblemError
 STATES = ("active", "paused", "disabled")
 PAGE_SIZE = 25
 
-_DELIVERIES_PAGE_SIZE = 25
-
 
 async def show_endpoints(visit: PageVisit) -> Response:
     listing = ListRequest.read(PATH, visit.request.query_params, ("state",))
@@ -57,7 +55,6 @@ async def show_endpoints(visit: PageVisit) -> Response:
         errors=errors,
         rows=rows,
         links=links,
-        rendered_at=visit.deps.runtime.now().isoformat(),
     )
 
 
@@ -69,9 +66,7 @@ async def show_endpoint(visit: PageVisit) -> Response:
     errors: dict[str, str] = {}
     deliveries, links = [], PageLinks()
     try:
-        result = await list_deliveries(
-            visit.client, endpoint_id, listing.params(DeliveryQuery, limit=_DELIVERIES_PAGE_SIZE)
-        )
+        result = await list_deliveries(visit.client, endpoint_id, listing.params(DeliveryQuery, limit=PAGE_SIZE))
     except ProblemError as rejection:
         errors = filter_errors(rejection, ("status",))
     else:

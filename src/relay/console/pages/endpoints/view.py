@@ -26,7 +26,7 @@ NO_VALUE = "\N{EN DASH}"
 
 _BLOCKED_STATES: Mapping[str, StatusBadge] = {
     "breaker": StatusBadge("✗ active, circuit breaker open", "bad"),
-    "retry_after": StatusBadge("… active, held by Retry-After", "warn"),
+    "retry_after": StatusBadge("… active, delayed by Retry-After", "warn"),
     "rate_limit": StatusBadge("… active, rate limited", "wait"),
     "endpoint_concurrency": StatusBadge("… active, at concurrency limit", "wait"),
 }
@@ -43,7 +43,6 @@ _HEALTHY_RATE, _DEGRADED_RATE = 1.0, 0.5
 class EndpointRow:
     """A row in the list of endpoints."""
 
-    id: str
     name: str
     href: str
     url: str
@@ -60,7 +59,7 @@ class EndpointRow:
 
 @dataclass(frozen=True, slots=True)
 class FailureRow:
-    """The failed attempts that share a cause."""
+    """A table row that counts an endpoint's failed attempts with the same cause."""
 
     cause: str
     outcome: StatusBadge
@@ -87,7 +86,6 @@ def endpoint_url(endpoint_id: str, action: str = "") -> str:
 
 
 def dead_letters_url(consumer: str) -> str:
-    """Return the URL of an endpoint's dead letters."""
     return f"/console/dead-letters?{urlencode({'consumer': consumer})}"
 
 
@@ -102,12 +100,9 @@ def endpoint_status(endpoint: EndpointShown) -> StatusBadge:
         return StatusBadge("✗ disabled", "bad")
     if endpoint.state == "paused":
         return StatusBadge("‖ paused", "warn")
-    limit = endpoint.closed_by
-    return (
-        StatusBadge("✓ active", "good")
-        if limit is None
-        else _BLOCKED_STATES.get(limit, StatusBadge("… active, blocked", "wait"))
-    )
+    if endpoint.closed_by is None:
+        return StatusBadge("✓ active", "good")
+    return _BLOCKED_STATES.get(endpoint.closed_by, StatusBadge("… active, blocked", "wait"))
 
 
 def blocked_reason(endpoint: EndpointShown) -> str:
@@ -151,9 +146,8 @@ def format_rate(share: float | None) -> str:
 
 
 def endpoint_row(endpoint: EndpointShown, health: EndpointHealthListed | None) -> EndpointRow:
-    """Build a row. `health` is None if the endpoint was created or removed between the two queries."""
+    """Build a row for the endpoint list. `health` is None if the endpoint was just created or removed."""
     return EndpointRow(
-        id=endpoint.id,
         name=endpoint.name,
         href=endpoint_url(endpoint.id),
         url=redacted_url(endpoint),
@@ -181,9 +175,9 @@ def failure_row(group: FailuresShown) -> FailureRow:
 
 
 def delivery_row(delivery: DeliveryListed) -> DeliveryRow:
-    at, means = delivery.acked_at, "acked"
+    at, time_label = delivery.acked_at, "acked"
     if at is None and delivery.status in {"pending", "in_flight"}:
-        at, means = delivery.next_attempt_at, "due"
+        at, time_label = delivery.next_attempt_at, "due"
     waiting_for = delivery.waiting_for
     summary = delivery.last_error or delivery.reason or ""
     return DeliveryRow(
@@ -193,7 +187,7 @@ def delivery_row(delivery: DeliveryListed) -> DeliveryRow:
         attempts=delivery.attempts,
         summary=f"waiting for {waiting_for}{f'; {summary}' if summary else ''}" if waiting_for else summary,
         at=at,
-        time_label=means if at else "",
+        time_label=time_label if at else "",
     )
 
 

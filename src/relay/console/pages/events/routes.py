@@ -42,11 +42,7 @@ class StatusBadge:
 class EventRow:
     """A row in the list of events."""
 
-    received_at: str
-    type: str
-    receipt_id: str
-    event_id: str
-    source: str
+    receipt: ReceiptShown
     state: StatusBadge
     acked: str
 
@@ -57,7 +53,7 @@ OUTCOMES: Mapping[str, StatusBadge] = {
     "closed_incomplete": StatusBadge("✗ closed incomplete", "bad"),
     "expired": StatusBadge("✗ expired", "bad"),
 }
-"""The statuses of closed receipts."""
+"""The status badge for each outcome of a closed receipt."""
 
 
 _IN_PROGRESS = StatusBadge("… open: in progress", "wait")
@@ -68,9 +64,7 @@ _WAITING_STATES: Mapping[str, StatusBadge] = {
     "retry": StatusBadge("… open: waiting for retry", "warn"),
     "ack": StatusBadge("… open: waiting for ack", "wait"),
 }
-"""The status badges of open receipts, in priority order. A receipt shows the first badge that applies to any of its
-deliveries.
-"""
+"""The status badge for each reason why a delivery can wait. An open receipt shows the first badge that applies."""
 
 
 def receipt_status(receipt: ReceiptShown) -> StatusBadge:
@@ -90,11 +84,9 @@ def _status(outcome: str | None, reason: str | None, dead: int, waiting_for: Col
 
 
 async def _rows(visit: PageVisit, receipts: Sequence[ReceiptShown]) -> list[EventRow]:
-    """Build the rows of the event list. Delivery statuses are aggregated in the database, because a page's events can
-    have thousands of deliveries.
-    """
     tail, tenant = visit.deps.tail, visit.caller.tenant
     listed = {ids.parse(ids.RECEIPT, each.receipt_id): each for each in receipts}
+    # The database aggregates the statuses, because the events on a page can have thousands of deliveries.
     statuses = await tail.statuses(tenant, listed)
     limits = await tail.blocking_limits(
         tenant, [key for key, each in statuses.items() if each.outcome is None and not each.dead]
@@ -109,11 +101,7 @@ def _row(receipt: ReceiptShown, statuses: EventStatus, limits: Collection[str]) 
     if statuses.received:
         waiting_for.add("ack")
     return EventRow(
-        received_at=receipt.received_at,
-        type=receipt.type,
-        receipt_id=receipt.receipt_id,
-        event_id=receipt.event_id,
-        source=receipt.source,
+        receipt=receipt,
         state=_status(statuses.outcome, statuses.reason, statuses.dead, waiting_for),
         acked=f"{statuses.acked} of {statuses.expected}",
     )
@@ -149,15 +137,13 @@ async def _show(visit: PageVisit, listing: ListRequest, search_text: str = "", u
         errors=errors,
         rows=rows,
         links=links,
-        rendered_at=visit.deps.runtime.now().isoformat(),
     )
 
 
 async def find(client: Client, search_text: str) -> str | None:
     """Return the URL of the matching receipt or of the list of matches, or None if nothing matches."""
-    found = await if_found(_find_by_id(client, search_text))
     return (
-        found
+        await if_found(_find_by_id(client, search_text))
         or await _find_in_list(client, {"event_id": search_text})
         or await _find_in_list(client, {"type": search_text})
     )
@@ -170,7 +156,6 @@ async def _find_by_id(client: Client, text: str) -> str:
 
 
 async def _find_in_list(client: Client, fields: dict[str, str]) -> str | None:
-    """Search by event id or event type, and return the URL of the result, or None if nothing matches."""
     listing = ListRequest(PATH, fields)
     try:
         found = await list_receipts(client, listing.params(ReceiptQuery, limit=2, deliveries=0))

@@ -11,7 +11,6 @@ from relay.console.feeds import ServerSentEvent
 from relay.console.pages.overview.view import Overview, overview
 from relay.console.rendering import render
 from relay.console.requests import PageVisit, page_endpoint
-from relay.services.context import Client
 from relay.services.signals.service import read_signals
 
 PATH = "/console/"
@@ -19,19 +18,18 @@ PATH = "/console/"
 POLL_SECONDS = 2.0
 
 
-async def load_overview(client: Client) -> Overview:
-    return overview(await read_signals(client))
-
-
 async def show_overview(visit: PageVisit) -> Response:
-    return visit.page("overview/page.html", title="Overview", now=await load_overview(visit.client))
+    return visit.page("overview/page.html", title="Overview", now=overview(await read_signals(visit.client)))
 
 
 async def watch_overview(visit: PageVisit) -> Response:
+    async def poll() -> Overview:
+        return overview(await read_signals(visit.client))
+
     def write(snapshot: Overview) -> Iterator[ServerSentEvent]:
         yield ServerSentEvent("now", render("overview/signals.html", {"now": snapshot}))
 
-    return visit.stream("overview", lambda: load_overview(visit.client), interval=POLL_SECONDS, write=write)
+    return visit.stream("overview", poll, interval=POLL_SECONDS, write=write)
 
 
 routes = [

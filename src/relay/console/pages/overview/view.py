@@ -1,4 +1,4 @@
-"""Build the overview page's view model from the signals.
+"""Build the overview page's view model from the health signals.
 
 Every gauge has a text alternative and a fixed scale. Values are rounded to their displayed precision, so two snapshots
 that look the same compare equal.
@@ -46,7 +46,7 @@ _MIN_RANGE_WIDTH = 0.01
 """Minimum width of the normal range, as a fraction of the gauge."""
 
 _EDGE_MARGIN = 0.1
-"""Width of the zone at a gauge's left edge where a centered label would be clipped, as a fraction of the gauge."""
+"""A label this close to a gauge's left edge is left-aligned to avoid clipping. The unit is the gauge's width."""
 
 MAX_ENDPOINTS, MIN_ENDPOINTS = 12, 4
 """The maximum and minimum number of endpoints listed in the section on new dead letters."""
@@ -55,7 +55,6 @@ MAX_NAMES = 12
 """Maximum number of endpoint names in one list."""
 
 MAX_ALERTS = 5
-"""Maximum number of alerts listed. For the rest, only their number is shown."""
 
 DISABLED = "disabled"
 
@@ -84,7 +83,7 @@ class Threshold:
 
 @dataclass(frozen=True, slots=True)
 class Gauge:
-    """A signal on its scale. Positions are percentages of the width, and `summary` is the text alternative."""
+    """The layout of a bar that shows a health signal's value. Positions are percentages of the bar's width."""
 
     value_at: str | None
     is_beyond: bool
@@ -98,7 +97,7 @@ class Gauge:
 
 @dataclass(frozen=True, slots=True)
 class SignalCard:
-    """A signal's value, normal range, status and gauge."""
+    """The card that shows one health signal on the overview page."""
 
     value: str
     normal: str
@@ -135,7 +134,7 @@ class EndpointLink:
 
 @dataclass(frozen=True, slots=True)
 class BlockedGroup:
-    """Endpoints that Relay cannot send to for the same reason. `first` lists some, and `more` counts the rest."""
+    """The endpoints that are blocked for one reason. `first` links to the first few, and `more` counts the rest."""
 
     name: str
     label: str
@@ -191,10 +190,7 @@ def overview(signals: SignalsShown) -> Overview:
 
 
 def _dispatcher_alerts(signals: SignalsShown) -> list[Alert]:
-    """Return an alert if deliveries are pending but no dispatcher is running.
-
-    The health signals would not reveal this until the deliveries were already late.
-    """
+    """Return an alert if deliveries are pending but no dispatcher is running."""
     depth = signals.depth
     if signals.processes.dispatchers or not depth.pending + depth.in_flight:
         return []
@@ -216,22 +212,16 @@ def _alerts(
         *((each, _describe_inflow(each), _dead_letters_url(each)) for each in inflow),
     ]
     disabled = blocked[DISABLED].first if DISABLED in blocked else []
-    return [
-        *(
-            Alert(_state(verdict), label, url)
-            for verdict in ("page", "warn")
-            for each, label, url in candidates
-            if each.verdict == verdict
-        ),
-        *(
-            Alert(
-                _state("warn"),
-                (f"{each.name} was disabled after it returned an error response. Its deliveries are on hold."),
-                each.url,
-            )
-            for each in _endpoint_links(disabled)
-        ),
+    alerts = [
+        Alert(_state(verdict), label, url)
+        for verdict in ("page", "warn")
+        for each, label, url in candidates
+        if each.verdict == verdict
     ]
+    for endpoint in _endpoint_links(disabled):
+        label = f"{endpoint.name} was disabled after it returned an error response. Its deliveries are on hold."
+        alerts.append(Alert(_state("warn"), label, endpoint.url))
+    return alerts
 
 
 def _events(number: int) -> str:
@@ -347,10 +337,8 @@ def _facts(signals: SignalsShown) -> list[Statistic]:
 
 def _blocked_group(limit: str, blocked: ClosedLanesShown) -> BlockedGroup:
     first = _endpoint_links(blocked.first)
-    label = {PAUSED: "paused by an operator", DISABLED: "disabled after it returned an error response"}.get(
-        limit
-    ) or describe_limit(limit)
-    return BlockedGroup(limit, label, first, blocked.lanes - len(first))
+    labels = {PAUSED: "paused by an operator", DISABLED: "disabled after it returned an error response"}
+    return BlockedGroup(limit, labels.get(limit) or describe_limit(limit), first, blocked.lanes - len(first))
 
 
 def _endpoint_links(endpoints: Sequence[LaneShown]) -> list[EndpointLink]:

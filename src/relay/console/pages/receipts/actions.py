@@ -6,7 +6,7 @@ page was rendered. Submitting a form twice has no further effect.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass
 from urllib.parse import quote
 
@@ -34,16 +34,15 @@ from relay.web.story.limits import describe_limit
 from relay.web.story.stages import has_no_endpoint, is_dead
 
 MAX_LISTED = 50
-"""Maximum number of deliveries listed on a confirmation page. For the rest, only their number is shown."""
 
 
 _LONG_LIMITS = ("breaker", "retry_after")
-"""Limits that can delay an endpoint's deliveries long enough to be mentioned in the re-drive preview."""
+"""The reasons for a delay that can last long enough to mention on the re-drive confirmation page."""
 
 
 @dataclass(frozen=True, slots=True)
 class DeliveryEffect:
-    """A delivery and the action's effect on it."""
+    """A line on a confirmation page that says what the action will do to one delivery."""
 
     consumer: str
     delivery_id: str
@@ -52,9 +51,7 @@ class DeliveryEffect:
 
 @dataclass(frozen=True, slots=True)
 class ActionPreview:
-    """A preview of an action: the deliveries that it affects, those that it skips, and the number omitted from each
-    list.
-    """
+    """The deliveries that an action would and would not affect. The `more_` fields count deliveries not listed."""
 
     affected: tuple[DeliveryEffect, ...]
     unaffected: tuple[DeliveryEffect, ...]
@@ -63,17 +60,12 @@ class ActionPreview:
 
 
 def redrive_plan(receipt: ReceiptShown, consumer: str | None, limits: Mapping[str, str | None]) -> ActionPreview:
-    """Preview a re-drive. `limits` maps each endpoint id to the limit that delays its deliveries, such as an open
-    circuit breaker.
-    """
+    """Preview a re-drive. `limits` maps endpoint ids to the reason for a delay, such as an open circuit breaker."""
     affected, unaffected = [], []
     for each in receipt.deliveries:
         if consumer in (None, each.consumer) and can_redrive(each):
-            affected.append(
-                DeliveryEffect(
-                    each.consumer, each.id, _redrive_effect(each, limits.get(each.endpoint_id, each.waiting_for))
-                )
-            )
+            effect = _redrive_effect(each, limits.get(each.endpoint_id, each.waiting_for))
+            affected.append(DeliveryEffect(each.consumer, each.id, effect))
         else:
             unaffected.append(DeliveryEffect(each.consumer, each.id, _redrive_skip_reason(each, consumer)))
     return _plan(affected, unaffected)
@@ -89,7 +81,7 @@ def _plan(affected: list[DeliveryEffect], unaffected: list[DeliveryEffect]) -> A
 
 
 def _send_time(delivery: DeliveryShown, limit: str | None) -> str:
-    """Describe when a re-driven delivery will be sent. A re-drive does not bypass a paused endpoint or its limits."""
+    """Describe when a re-driven delivery will be sent, given its endpoint's state and limits."""
     state = delivery.endpoint_state
     if state != "active":
         return f"on hold until you resume the endpoint, which is {state}"
@@ -99,7 +91,7 @@ def _send_time(delivery: DeliveryShown, limit: str | None) -> str:
 
 
 def _redrive_effect(delivery: DeliveryShown, limit: str | None) -> str:
-    now = f"generation {delivery.generation + 1}, {_send_time(delivery, limit)}"
+    now = f"re-drive #{delivery.generation + 1}, {_send_time(delivery, limit)}"
     if delivery.status == "dead":
         before = "previously discarded" if delivery.discarded_at else f"dead letter: {delivery.reason}"
         return f"{before}; {now}"
@@ -133,11 +125,9 @@ async def confirm_redrive(visit: PageVisit) -> Response:
 
 
 async def _blocking_limits(visit: PageVisit, receipt: ReceiptShown, consumer: str | None) -> dict[str, str | None]:
-    """Return the limit, such as an open circuit breaker, that delays each dead letter's endpoint, by endpoint id.
-
-    The endpoints must be loaded because only pending deliveries report this limit.
-    """
+    """Map the id of each dead letter's endpoint to the reason it is blocked, such as an open circuit breaker."""
     selected = [each for each in receipt.deliveries if consumer in (None, each.consumer)]
+    # Only pending deliveries report why they are blocked, so the endpoints of dead letters must be loaded.
     dead = [each.endpoint_id for each in selected if each.status == "dead" and can_redrive(each)]
     return {name: each.closed_by for name, each in (await load_endpoints(visit.client, dead)).items()}
 
@@ -268,17 +258,11 @@ def _idempotency_key(visit: PageVisit, body: BaseModel) -> RequestKey:
     return request_key(token, visit.request.url.path.encode(), body.model_dump_json().encode())
 
 
-_ACTIONS = (
-    ("redrive", confirm_redrive, redrive, Scope.ADMIN),
-    ("discard", confirm_discard, discard, Scope.ADMIN),
-    ("ack", confirm_ack, ack, Scope.INGEST),
-)
-
-
-def _routes() -> Iterator[Route]:
-    for name, confirm, perform, scope in _ACTIONS:
-        yield Route(f"{PATH}/{name}", page_endpoint(confirm, "consumer"), methods=["GET"])
-        yield Route(f"{PATH}/{name}", page_endpoint(perform, form_scope=scope), methods=["POST"])
-
-
-routes = list(_routes())
+routes = [
+    Route(f"{PATH}/redrive", page_endpoint(confirm_redrive, "consumer"), methods=["GET"]),
+    Route(f"{PATH}/redrive", page_endpoint(redrive), methods=["POST"]),
+    Route(f"{PATH}/discard", page_endpoint(confirm_discard, "consumer"), methods=["GET"]),
+    Route(f"{PATH}/discard", page_endpoint(discard), methods=["POST"]),
+    Route(f"{PATH}/ack", page_endpoint(confirm_ack, "consumer"), methods=["GET"]),
+    Route(f"{PATH}/ack", page_endpoint(ack, form_scope=Scope.INGEST), methods=["POST"]),
+]

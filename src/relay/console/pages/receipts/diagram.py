@@ -28,16 +28,10 @@ BELOW = 44.0
 _CHAR_WIDTH = 7.8
 """Width of one character of small text."""
 
-_MERGE_DISTANCE, _ATTEMPT_WIDTH = 9.0, 3.0
-"""Markers of the same kind that are closer than `_MERGE_DISTANCE` are merged. `_ATTEMPT_WIDTH` is the minimum width of
-an attempt.
-"""
-
+_MARKER_MERGE_DISTANCE, _MIN_ATTEMPT_WIDTH = 9.0, 3.0
 _MARKER_WIDTH, _MAX_MARKER_SHIFT = 15.0, 30.0
-"""`_MARKER_WIDTH` is the width of a marker. `_MAX_MARKER_SHIFT` is how far a marker may move to avoid an overlap."""
 
-_NAME_CHAR_WIDTH, _MIN_NAME_CHARS, _GAP = 8.8, 12, 9.0
-"""Character width, minimum length and left margin of an endpoint's name."""
+_NAME_CHAR_WIDTH, _MIN_NAME_CHARS, _NAME_MARGIN = 8.8, 12, 9.0
 
 PHASES = (
     ("wait", "claimed for", "wait_ms", 4.0),
@@ -45,12 +39,12 @@ PHASES = (
     ("send", "send", "send_ms", 14.0),
     ("first-byte", "first byte", "first_byte_ms", 20.0),
 )
-"""The CSS class, label, field and bar height of each phase of an attempt."""
+"""The CSS class, label, API field and bar height for each phase of an HTTP attempt."""
 
 _LINES = {
     Interval.IN_PROGRESS: "went",
     Interval.BACKOFF: "backoff",
-    Interval.BLOCKED: "gate",
+    Interval.BLOCKED: "blocked",
     Interval.AWAITING_ACK: "awaited",
 }
 _MARKER_KINDS = {
@@ -64,9 +58,8 @@ _MARKER_KINDS = {
 _COVERED = {("received", "acked"), ("failed", "dead")}
 """Pairs of marker kinds. If both occur at the same position, only the second is drawn."""
 
-_PASSAGES = {StageStatus.PASSED: "passed", StageStatus.STOPPED: "stopped", StageStatus.AHEAD: "ahead"}
 _STAGE_ROLES = {
-    "B1": "Gateway authenticates the sender",
+    "B1": "Gateway checks the sender",
     "B2": "Journal stores the event",
     "B3": "Dispatcher sends it",
     "B4": "Receipt collects the acks",
@@ -93,7 +86,7 @@ class Station:
 
 @dataclass(frozen=True, slots=True)
 class Segment:
-    """A line (`height` 0) or a phase of an attempt. `label` is empty if it would not fit."""
+    """A horizontal piece of a delivery's timeline: a line if `height` is 0, and otherwise a bar for an attempt."""
 
     x: float
     width: float
@@ -118,7 +111,7 @@ class Marker:
 
 @dataclass(frozen=True, slots=True)
 class Swimlane:
-    """One delivery's row. `top` is its upper edge and `y` is the position of its line."""
+    """One delivery's row in the diagram. `top` is the row's upper edge, and `y` is the position of its timeline."""
 
     top: float
     y: float
@@ -129,11 +122,6 @@ class Swimlane:
     is_stopped: bool
     segments: tuple[Segment, ...]
     markers: tuple[Marker, ...]
-
-    def kinds(self) -> Iterator[str]:
-        """Yield the kind of every segment and marker."""
-        yield from (each.kind for each in self.segments)
-        yield from (each.kind for each in self.markers)
 
 
 @dataclass(frozen=True, slots=True)
@@ -147,9 +135,7 @@ class DeliveryTimeline:
 
 @dataclass(frozen=True, slots=True)
 class Diagram:
-    """The complete layout of the diagram. The event's line splits into one row per delivery at `trunk_x`, and the rows
-    rejoin at `closed_x`.
-    """
+    """The layout of the diagram. The event's line splits into one row per delivery at `trunk_x`, until `closed_x`."""
 
     height: float
     scale: TimeScale
@@ -167,7 +153,6 @@ class Diagram:
 
     @property
     def shows_phases(self) -> bool:
-        """Return whether any attempt is wide enough to show its phases."""
         return any(kind in self.kinds for kind, *_ in PHASES)
 
 
@@ -183,6 +168,8 @@ def draw(receipt: Json, timelines: Sequence[DeliveryTimeline], now_ms: float) ->
     scale = fit_scale(begin, max(times_ms, default=0.0))
     closed_x = scale.x(at["closed"]) if "closed" in at else None
     swimlanes = tuple(_swimlane(each, number, scale, closed_x) for number, each in enumerate(timelines))
+    kinds = {each.kind for row in swimlanes for each in row.segments}
+    kinds |= {each.kind for row in swimlanes for each in row.markers}
     swimlanes_end = SWIMLANES_Y + SWIMLANE_HEIGHT * len(swimlanes)
     return Diagram(
         height=swimlanes_end + BELOW,
@@ -197,7 +184,7 @@ def draw(receipt: Json, timelines: Sequence[DeliveryTimeline], now_ms: float) ->
         is_whole=str(receipt["outcome"]).startswith("delivered"),
         now_x=scale.x(now_ms) if is_in_progress else None,
         redriven=len({entry["at_ms"] for entry in receipt["timeline"] if entry["what"] == "redriven"}),
-        kinds=frozenset(kind for swimlane in swimlanes for kind in swimlane.kinds()),
+        kinds=frozenset(kinds),
     )
 
 
@@ -217,23 +204,23 @@ def _stations(receipt: Json, scale: TimeScale) -> Iterator[Station]:
         "B3": f"rules v{receipt['rules_version']}, {count} endpoint{'' if count == 1 else 's'}",
         "B4": str(receipt["outcome"] or (f"closes at {count}/{count} acks" if count else "open")),
     }
-    for x, boundary in zip(STATIONS, stages(receipt), strict=True):
+    for x, stage in zip(STATIONS, stages(receipt), strict=True):
         # A dead letter stops at B3 (Route), but any event that has deliveries has reached that stage.
-        was_reached = boundary.code == "B3" and count > 0
-        yield _station(x, boundary, details[boundary.code], scale, was_reached=was_reached)
+        was_reached = stage.code == "B3" and count > 0
+        yield _station(x, stage, details[stage.code], scale, was_reached=was_reached)
 
 
-def _station(x: float, boundary: Stage, detail: str, scale: TimeScale, *, was_reached: bool) -> Station:
-    is_time = boundary.passage is StageStatus.PASSED and boundary.at_ms is not None
+def _station(x: float, stage: Stage, detail: str, scale: TimeScale, *, was_reached: bool) -> Station:
+    is_time = stage.passage is StageStatus.PASSED and stage.at_ms is not None
     return Station(
         x=x,
-        name=f"{boundary.code} {boundary.name}",
-        role=_STAGE_ROLES[boundary.code],
-        passage=_PASSAGES[boundary.passage],
-        reached="passed" if was_reached else _PASSAGES[boundary.passage],
-        summary=f"+{boundary.summary}" if is_time else boundary.summary,
+        name=f"{stage.code} {stage.name}",
+        role=_STAGE_ROLES[stage.code],
+        passage=stage.passage.name.lower(),
+        reached="passed" if was_reached else stage.passage.name.lower(),
+        summary=f"+{stage.summary}" if is_time else stage.summary,
         detail=_truncate(detail, 28),
-        at_x=None if boundary.at_ms is None else scale.x(boundary.at_ms),
+        at_x=None if stage.at_ms is None else scale.x(stage.at_ms),
     )
 
 
@@ -247,7 +234,7 @@ def _swimlane(timeline: DeliveryTimeline, number: int, scale: TimeScale, closed_
     segments = list(_merged(_segments(timeline.steps, scale)))
     last = timeline.steps[-1]
     trunk_x = scale.x(timeline.steps[0].end)
-    name_x = trunk_x + _GAP if trunk_x < WIDTH / 2 else LEFT + _GAP
+    name_x = trunk_x + _NAME_MARGIN if trunk_x < WIDTH / 2 else LEFT + _NAME_MARGIN
     available_width = (
         RIGHT - _CHAR_WIDTH * (len(timeline.status_text) + 3) if trunk_x < WIDTH / 2 else trunk_x
     ) - name_x
@@ -283,7 +270,7 @@ def _segments(steps: Sequence[Step], scale: TimeScale) -> Iterator[Segment]:
 
 
 def _wait_reason(step: Step) -> str:
-    """Return why the delivery is waiting during this step, or "" if no limit is delaying it."""
+    """Return the name of the limit that blocks the delivery during this step, or "" if there is none."""
     return step.facts[0].removeprefix("waiting: ") if step.line is Interval.BLOCKED and step.facts else ""
 
 
@@ -301,9 +288,9 @@ def _phases(step: Step, attempt: Json, scale: TimeScale) -> Iterator[Segment]:
     """Yield a segment for each phase of an attempt, or a single segment if the phases are too short to see."""
     title = ", ".join(fact for fact in step.facts if fact)
     start, end = scale.x(step.start), scale.x(step.end)
-    if end - start < _ATTEMPT_WIDTH:
-        begin = min(start, RIGHT - _ATTEMPT_WIDTH)
-        yield Segment(begin, _ATTEMPT_WIDTH, PHASES[-1][3], "attempt", title)
+    if end - start < _MIN_ATTEMPT_WIDTH:
+        begin = min(start, RIGHT - _MIN_ATTEMPT_WIDTH)
+        yield Segment(begin, _MIN_ATTEMPT_WIDTH, PHASES[-1][3], "attempt", title)
         return
     at = step.start
     for kind, name, field, height in PHASES:
@@ -322,10 +309,10 @@ def _merged(segments: Iterable[Segment]) -> Iterator[Segment]:
     """Merge overlapping segments to limit the number of shapes in the diagram."""
     kept: Segment | None = None
     for piece in segments:
-        if kept is not None and piece.end - kept.x < _ATTEMPT_WIDTH + 1:
+        if kept is not None and piece.end - kept.x < _MIN_ATTEMPT_WIDTH + 1:
             end = max(kept.end, piece.end)
             stronger = piece if piece.height > kept.height else kept
-            kept = Segment(kept.x, end - kept.x, stronger.height, stronger.kind, stronger.title, stronger.label)
+            kept = replace(stronger, x=kept.x, width=end - kept.x)
             continue
         if kept is not None:
             yield kept
@@ -343,27 +330,27 @@ def _markers(steps: Sequence[Step], scale: TimeScale) -> Iterator[Marker]:
 
 
 def _deduplicate(markers: Iterable[Marker]) -> list[Marker]:
-    """Keep the first marker of each kind at each position, and drop superseded markers."""
+    """Drop markers that repeat a nearby marker, or that a later marker at the same position replaces."""
     kept: list[Marker] = []
-    for sign in markers:
-        near = [each for each in kept[-len(_MARKER_KINDS) :] if sign.x - each.x < _MERGE_DISTANCE]
-        if any(each.kind == sign.kind for each in near):
+    for marker in markers:
+        near = [each for each in kept[-len(_MARKER_KINDS) :] if marker.x - each.x < _MARKER_MERGE_DISTANCE]
+        if any(each.kind == marker.kind for each in near):
             continue
-        if near and (near[-1].kind, sign.kind) in _COVERED:
+        if near and (near[-1].kind, marker.kind) in _COVERED:
             kept.pop()
-        kept.append(sign)
+        kept.append(marker)
     return _spread_out(kept)
 
 
 def _spread_out(markers: list[Marker]) -> list[Marker]:
     """Shift the earlier of two overlapping markers to the left."""
     moved = markers[-1:]
-    for sign in reversed(markers[:-1]):
+    for marker in reversed(markers[:-1]):
         follower = moved[0]
-        is_covered = follower.x - sign.x < _MARKER_WIDTH and follower.kind != sign.kind
-        x = max(follower.x - _MARKER_WIDTH, LEFT) if is_covered else min(sign.x, follower.x)
-        if sign.x - x > _MAX_MARKER_SHIFT:
-            x = sign.x
+        is_covered = follower.x - marker.x < _MARKER_WIDTH and follower.kind != marker.kind
+        x = max(follower.x - _MARKER_WIDTH, LEFT) if is_covered else min(marker.x, follower.x)
+        if marker.x - x > _MAX_MARKER_SHIFT:
+            x = marker.x
         x = min(x, follower.x)
-        moved.insert(0, Marker(x, sign.kind, sign.title))
+        moved.insert(0, Marker(x, marker.kind, marker.title))
     return moved

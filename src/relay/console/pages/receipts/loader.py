@@ -27,7 +27,6 @@ MAX_ENDPOINTS = 5
 """Maximum number of endpoints to load when explaining why deliveries are waiting."""
 
 FIELDS = ("consumer", "show", "start")
-"""The page's query parameters."""
 
 ROWS = 50
 """Deliveries per page."""
@@ -37,7 +36,7 @@ DELIVERY_FILTERS: Mapping[str, Callable[[DeliveryShown], bool]] = {
     "missing": lambda each: is_outstanding(as_json(each)),
     "acked": lambda each: each.status == "delivered",
 }
-"""The values of the `show` parameter."""
+"""The test that selects deliveries for each value of the `show` query parameter."""
 
 _MAX_START_DIGITS = 6
 _MAX_SUGGESTIONS = 5
@@ -70,7 +69,6 @@ class Selection:
         return matching if self.show is None else list(filter(DELIVERY_FILTERS[self.show], matching))
 
     def page(self, receipt: ReceiptShown) -> list[DeliveryShown]:
-        """Return the selected deliveries on the current page."""
         return self.matching(receipt)[self.start : self.start + ROWS]
 
 
@@ -88,17 +86,14 @@ class ReceiptSnapshot:
 
 
 class TimedSnapshot(NamedTuple):
-    """A snapshot and a monotonic timestamp taken after its receipt was read."""
+    """A receipt page's data. `read_by` is a monotonic time just after the receipt was read."""
 
     snapshot: ReceiptSnapshot
     read_by: float
 
 
 def require_consumer(receipt: ReceiptShown, consumer: str | None) -> None:
-    """Raise `ProblemError` if the event has no delivery to the endpoint named `consumer`.
-
-    Otherwise, a mistyped name would silently produce an empty list.
-    """
+    """Raise `ProblemError` if the event has no delivery to the endpoint named `consumer`."""
     names = [each.consumer for each in receipt.deliveries]
     if consumer is None or consumer in names:
         return
@@ -110,7 +105,7 @@ def require_consumer(receipt: ReceiptShown, consumer: str | None) -> None:
 
 
 async def load_snapshot(client: Client, receipt_id: UUID, selection: Selection) -> ReceiptSnapshot:
-    """Load a snapshot. Raise `ProblemError` if the receipt or the selected endpoint is unknown."""
+    """Load the data for a receipt's page. Raise `ProblemError` if the receipt or selected endpoint is unknown."""
     receipt = await get_receipt(client, receipt_id)
     require_consumer(receipt, selection.consumer)
     return await _load_details(client, receipt, selection)
@@ -118,11 +113,11 @@ async def load_snapshot(client: Client, receipt_id: UUID, selection: Selection) 
 
 async def _load_details(client: Client, receipt: ReceiptShown, selection: Selection) -> ReceiptSnapshot:
     drawn = selection.page(receipt)[:MAX_TIMELINES]
-    held = [each.endpoint_id for each in selection.matching(receipt) if each.waiting_for == PAUSED]
+    paused = [each.endpoint_id for each in selection.matching(receipt) if each.waiting_for == PAUSED]
     # A delivery may have been pruned since the receipt was read.
     details = await asyncio.gather(*(if_found(get_delivery(client, UUID(each.id))) for each in drawn))
     attempts = {each.id: each.attempts for each in details if each is not None}
-    return ReceiptSnapshot(receipt, attempts, await load_endpoints(client, held))
+    return ReceiptSnapshot(receipt, attempts, await load_endpoints(client, paused))
 
 
 async def load_endpoints(client: Client, endpoint_ids: Iterable[str]) -> dict[str, EndpointShown]:
@@ -144,7 +139,7 @@ class ReceiptPoller:
         self._unchanged_polls = 0
 
     async def __call__(self) -> TimedSnapshot | None:
-        """Return a snapshot, or None if nothing changed. Most polls of an idle receipt are skipped."""
+        """Return the page's new data, or None if nothing changed. An idle receipt is read less often."""
         self._unchanged_polls += 1
         if self._unchanged_polls > _IDLE_POLLS and self._unchanged_polls % _IDLE_SLOWDOWN:
             return None

@@ -97,10 +97,10 @@ def _reject_constant(name: str) -> str:
     raise ValueError(name)
 
 
-def _indent(label: list[str]) -> Iterator[str]:
-    """Yield the tokens unchanged, with new whitespace between them."""
+def _indent(tokens: list[str]) -> Iterator[str]:
+    """Yield JSON tokens with line breaks and indentation between them."""
     depth, previous = 0, ","
-    for token in label:
+    for token in tokens:
         if token in ("]", "}"):
             depth -= 1
             if previous not in ("[", "{"):

@@ -77,7 +77,7 @@ async def watch_receipt(visit: PageVisit) -> Response:
         snapshot = watched.snapshot
         if watched.read_by < joined_at and snapshot.receipt != current:
             return  # The shared snapshot is stale. The next poll sends a new one.
-        view = {**layout_context(visit.request, visit.deps, visit), **_story_context(visit, snapshot, selection)}
+        view = {**layout_context(visit.request, visit), **_story_context(visit, snapshot, selection)}
         yield ServerSentEvent("story", render("receipts/story.html", view))
         if snapshot.receipt.state == "closed":
             yield END

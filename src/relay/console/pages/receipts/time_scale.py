@@ -9,12 +9,10 @@ from math import floor, log1p, log10
 from relay.web.story.durations import TICKS
 
 LEFT, RIGHT = 26.0, 974.0
-"""The ends of the axis."""
+"""The x coordinates of the two ends of the time axis."""
 
 MAX_LINEAR_RATIO = 50.0
-"""The largest ratio of total time to routing time for which the axis is linear. Above this ratio, it is logarithmic.
-Routing time is the time from the request until the event was routed.
-"""
+"""The axis becomes logarithmic when it spans more than this multiple of the time taken to route the event."""
 
 _LOG_UNIT_MS = 1.0
 _MIN_SPAN_MS = 1.0

@@ -32,14 +32,11 @@ MAX_TIMELINE_ROWS = 200
 
 FIRST_ATTEMPTS, LAST_ATTEMPTS = 4, 12
 FIRST_ATTEMPTS_SINGLE, LAST_ATTEMPTS_SINGLE = 20, 80
-"""How many of a delivery's earliest and latest attempts are listed. The `_SINGLE` values apply if one endpoint is
-selected.
-"""
+"""How many of a delivery's first and last attempts are listed. `_SINGLE` applies when one endpoint is selected."""
 
 PHASE_BAR_WIDTH = 120.0
-"""Width of the phase bar of the longest attempt."""
+"""Width of the timing bar for the longest attempt, in SVG units."""
 
-_ROUTINE_WAITS = {"retry", "ack"}
 _FILTER_LABELS = {"missing": "not acked", "dead": "dead letters", "acked": "acked"}
 
 
@@ -59,10 +56,9 @@ class ConsumerRow:
     consumer: str
     url: str
     endpoint_url: str
-    delivery_id: str
     state: StatusBadge
     attempts: int
-    generation: int
+    redrives: int
     acked: str
     acked_at: str | None
     next_attempt_at: str | None
@@ -86,12 +82,10 @@ class Phase:
 
 @dataclass(frozen=True, slots=True)
 class AttemptRow:
-    """A row for one attempt. If `is_wait` is true, the row is a deferral: a period in which a limit blocked the
-    delivery.
-    """
+    """A table row for one delivery attempt, or for a period in which a limit delayed the delivery."""
 
     number: int
-    generation: int
+    redrives: int
     at: str
     after: str
     state: StatusBadge
@@ -104,9 +98,7 @@ class AttemptRow:
 
 @dataclass(frozen=True, slots=True)
 class AttemptList:
-    """A delivery's earliest and latest attempts. `left_out` is the number omitted in between, and `before` is the
-    number of rows above that gap.
-    """
+    """The table of a delivery's attempts. `left_out` attempts are omitted after the first `before` rows."""
 
     consumer: str
     delivery_id: str
@@ -129,7 +121,7 @@ class TimelineRow:
 
 @dataclass(frozen=True, slots=True)
 class EnvelopeField:
-    """An envelope field, with its origin and purpose."""
+    """A row in the table of an event's metadata: a field's name, its value, what set it and its purpose."""
 
     name: str
     value: str
@@ -139,7 +131,7 @@ class EnvelopeField:
 
 @dataclass(frozen=True, slots=True)
 class StoryView:
-    """The part of the page that changes while the receipt is open."""
+    """The part of the receipt page that updates live while the receipt is open."""
 
     url: str
     state: StatusBadge
@@ -163,7 +155,7 @@ class StoryView:
 
 
 class Buttons:
-    """Supplies the names of the console's buttons for the text that explains why an event was not delivered."""
+    """Provides the console's button labels to `explain`, which tells the user how to fix a failed delivery."""
 
     def redrive(self, _: Json, consumer: str | None) -> str:
         return f"\N{LEFT DOUBLE QUOTATION MARK}{redrive_button(consumer)}\N{RIGHT DOUBLE QUOTATION MARK}"
@@ -237,7 +229,6 @@ def _with_countdowns(explanation: str, receipt: ReceiptShown, now: datetime) -> 
 
 
 def _has_dead_letters(receipt: ReceiptShown) -> bool:
-    """Return whether the event or any of its deliveries is in the dead-letter queue."""
     is_unrouted = not receipt.deliveries and receipt.state == "open"
     return is_unrouted or any(is_dead(as_json(each)) for each in receipt.deliveries)
 
@@ -261,7 +252,7 @@ def status_text(delivery: DeliveryShown, acked: str | None) -> str:
         case "delivered", _:
             return "acked" if acked is None else f"acked {acked}"
         case "dead", _:
-            return f"{'given up' if delivery.discarded_at else 'dead letter'}: {delivery.reason}"
+            return f"{'discarded' if delivery.discarded_at else 'dead letter'}: {delivery.reason}"
         case "in_flight", "ack":
             return "waiting for ack"
         case "in_flight", _:
@@ -279,7 +270,7 @@ def _state(delivery: DeliveryShown) -> StatusBadge:
     if delivery.status == "dead":
         return StatusBadge("✗ discarded" if delivery.discarded_at else "✗ dead letter", "bad")
     if delivery.waiting_for == PAUSED:
-        return StatusBadge("‖ held", "warn")
+        return StatusBadge("‖ on hold", "warn")
     waits = delivery.waiting_for
     return StatusBadge(f"… waiting: {waits}", "warn") if waits else StatusBadge("… in progress", "wait")
 
@@ -287,8 +278,8 @@ def _state(delivery: DeliveryShown) -> StatusBadge:
 def _is_stopped(receipt: ReceiptShown) -> bool:
     if receipt.state == "closed":
         return not str(receipt.outcome).startswith("delivered")
-    held = (is_dead(as_json(each)) or each.waiting_for == PAUSED for each in receipt.deliveries)
-    return not receipt.deliveries or any(held)
+    stopped = (is_dead(as_json(each)) or each.waiting_for == PAUSED for each in receipt.deliveries)
+    return not receipt.deliveries or any(stopped)
 
 
 def _consumer(delivery: DeliveryShown, acked: str | None, url: str) -> ConsumerRow:
@@ -299,15 +290,13 @@ def _consumer(delivery: DeliveryShown, acked: str | None, url: str) -> ConsumerR
         consumer=delivery.consumer,
         url=f"{url}?{urlencode({'consumer': delivery.consumer})}",
         endpoint_url=f"/console/endpoints/{quote(delivery.endpoint_id, safe='')}",
-        delivery_id=delivery.id,
         state=_state(delivery),
         attempts=delivery.attempts,
-        generation=delivery.generation,
+        redrives=delivery.generation,
         acked=acked if is_done and acked is not None else "",
         acked_at=delivery.acked_at,
         next_attempt_at=delivery.next_attempt_at,
-        waits=dead
-        or str(waits or "") + ("" if waits is None or waits in _ROUTINE_WAITS else f": {_describe_limit(waits)}"),
+        waits=dead or _describe_wait(waits),
         error="" if is_done else escape_controls(delivery.last_error or ""),
         can_redrive=can_redrive(delivery),
         can_discard=is_dead(as_json(delivery)),
@@ -315,8 +304,10 @@ def _consumer(delivery: DeliveryShown, acked: str | None, url: str) -> ConsumerR
     )
 
 
-def _describe_limit(limit: str) -> str:
-    return "the endpoint is paused or disabled" if limit == PAUSED else describe_limit(limit)
+def _describe_wait(reason: str | None) -> str:
+    if reason is None or reason in ("retry", "ack"):
+        return str(reason or "")
+    return f"{reason}: {'the endpoint is paused or disabled' if reason == PAUSED else describe_limit(reason)}"
 
 
 def _filter_links(receipt: ReceiptShown, selection: Selection, url: str) -> Iterator[FilterLink]:
@@ -389,7 +380,7 @@ def _attempt(attempt: AttemptShown, received_at: datetime, longest: float) -> At
         summary = f"{attempt.reason} for {format_duration(float(attempt.deferred_for_ms or 0))}"
     return AttemptRow(
         number=attempt.attempt,
-        generation=attempt.generation,
+        redrives=attempt.generation,
         at=attempt.at,
         after=f"+{format_duration(max(milliseconds_between(received_at, parse_timestamp(attempt.at)), 0.0))}",
         state=_OUTCOMES.get(attempt.outcome_class, StatusBadge(str(attempt.outcome_class), "wait")),
@@ -402,7 +393,7 @@ def _attempt(attempt: AttemptShown, received_at: datetime, longest: float) -> At
 
 
 def _phases(attempt: AttemptShown, longest: float) -> Iterator[Phase]:
-    """Yield the attempt's phases, scaled to the longest attempt."""
+    """Yield a bar for each phase of an attempt, such as connecting. `longest` milliseconds fill the full width."""
     x = 0.0
     for kind, name, field, height in PHASES:
         duration = getattr(attempt, field)

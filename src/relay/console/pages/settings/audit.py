@@ -29,9 +29,7 @@ _ACTIONS = [("", "any action"), *((each.value, each.value) for each in AuditActi
 
 @dataclass(frozen=True, slots=True)
 class AuditRow:
-    """A formatted audit entry. `actor` includes the actor's tenant if the actor belongs to another tenant. `facts`
-    lists the changes and details.
-    """
+    """A row in the audit log table. `facts` has one line for each changed field or other detail."""
 
     at: str
     actor: str

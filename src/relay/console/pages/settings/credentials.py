@@ -36,11 +36,7 @@ _AUTH_METHODS = (
 )
 
 
-async def show_keys(visit: PageVisit) -> Response:
-    return await _keys_page(visit)
-
-
-async def _keys_page(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
+async def show_keys(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
     listing = ListRequest.read(KEYS, visit.request.query_params, ())
     result = await keys.list_keys(visit.client, listing.params(PageQuery, limit=PAGE_SIZE))
     own = visit.caller.actor.removeprefix(KEY_ACTOR_PREFIX) if visit.caller.home is None else None
@@ -64,7 +60,7 @@ async def create_key(visit: PageVisit) -> Response:
     try:
         created = await keys.create_key(visit.client, parse_body(KeyNew, body))
     except ProblemError as rejection:
-        return await _keys_page(visit, form_errors(rejection, ("name", "scopes", "source")))
+        return await show_keys(visit, form_errors(rejection, ("name", "scopes", "source")))
     return _secret_page(
         visit, f"Key {created.name} created", KEYS, created.secret, ends_anonymity=visit.visitor.is_anonymous
     )
@@ -75,14 +71,8 @@ async def revoke_key(visit: PageVisit) -> Response:
     return visit.redirect_with_notice(KEYS, "key_revoked")
 
 
-async def show_sources(visit: PageVisit) -> Response:
-    return await _sources_page(visit)
-
-
-async def _sources_page(visit: PageVisit, errors: dict[str, str] | None = None, editing_id: str = "") -> Response:
-    """Render the sources page. `errors` are shown on the form of the source with id `editing_id`, or on the creation
-    form if `editing_id` is empty.
-    """
+async def show_sources(visit: PageVisit, errors: dict[str, str] | None = None, editing_id: str = "") -> Response:
+    """Render the sources page, with `errors` on the form for source `editing_id` or else on the creation form."""
     listing = ListRequest.read(SOURCES, visit.request.query_params, ())
     result = await sources.list_sources(visit.client, listing.params(PageQuery, limit=PAGE_SIZE))
     return visit.page(
@@ -104,7 +94,7 @@ async def create_source(visit: PageVisit) -> Response:
     try:
         created = await sources.create_source(visit.client, parse_body(SourceNew, body))
     except ProblemError as rejection:
-        return await _sources_page(visit, form_errors(rejection, ("name", "auth", "certificate_subject")))
+        return await show_sources(visit, form_errors(rejection, ("name", "auth", "certificate_subject")))
     if created.secret is None:
         return visit.redirect_with_notice(SOURCES, "source_made")
     return _secret_page(visit, f"Source {created.name} created", SOURCES, created.secret)
@@ -120,7 +110,7 @@ async def change_source(visit: PageVisit) -> Response:
     try:
         changed = await sources.change_source(visit.client, source_id, parse_body(SourceChange, body))
     except ProblemError as rejection:
-        return await _sources_page(
+        return await show_sources(
             visit, form_errors(rejection, ("auth", "certificate_subject")), visit.request.path_params["id"]
         )
     if changed.secret is None:

@@ -75,7 +75,6 @@ async def show_durability(visit: PageVisit) -> Response:
         of=health.durability.of,
         durability=durability,
         heartbeats=heartbeats,
-        rendered_at=visit.deps.runtime.now().isoformat(),
     )
 
 

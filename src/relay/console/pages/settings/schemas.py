@@ -19,11 +19,7 @@ SCHEMAS = f"{PATH}/schemas"
 PAGE_SIZE = 50
 
 
-async def show_schemas(visit: PageVisit) -> Response:
-    return await _schemas_page(visit)
-
-
-async def _schemas_page(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
+async def show_schemas(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
     listing = ListRequest.read(SCHEMAS, visit.request.query_params, ())
     result = await list_event_types(visit.client, listing.params(PageQuery, limit=PAGE_SIZE))
     return visit.page(
@@ -48,13 +44,13 @@ async def show_schema(visit: PageVisit) -> Response:
 async def add_schema(visit: PageVisit) -> Response:
     event_type, version = visit.form.text("type"), visit.form.text("version")
     if not (event_type and version):
-        return await _schemas_page(visit, {"type": "Enter an event type and a version, such as invoice.paid and v1."})
+        return await show_schemas(visit, {"type": "Enter an event type and a version, such as invoice.paid and v1."})
     text = visit.form.raw("schema").encode()
     try:
         _require_json(text)
         await put_schema(visit.client, event_type, version, text)
     except ProblemError as rejection:
-        return await _schemas_page(visit, form_errors(rejection, ()))
+        return await show_schemas(visit, form_errors(rejection, ()))
     return visit.redirect_with_notice(SCHEMAS, "schema_put")
 
 

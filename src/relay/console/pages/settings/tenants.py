@@ -23,11 +23,7 @@ TENANTS = f"{PATH}/tenants"
 PAGE_SIZE = 50
 
 
-async def show_tenants(visit: PageVisit) -> Response:
-    return await _tenants_page(visit)
-
-
-async def _tenants_page(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
+async def show_tenants(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
     listing = ListRequest.read(TENANTS, visit.request.query_params, ())
     result = await tenants.list_tenants(visit.client, listing.params(PageQuery, limit=PAGE_SIZE))
     return visit.page(
@@ -47,7 +43,7 @@ async def create_tenant(visit: PageVisit) -> Response:
     try:
         await tenants.create_tenant(visit.client, parse_body(TenantNew, visit.form.filled("id", "name")))
     except ProblemError as rejection:
-        return await _tenants_page(visit, form_errors(rejection, ("id", "name")))
+        return await show_tenants(visit, form_errors(rejection, ("id", "name")))
     return visit.redirect_with_notice(TENANTS, "tenant_made")
 
 
@@ -61,7 +57,7 @@ async def remove_tenant(visit: PageVisit) -> Response:
     try:
         await tenants.remove_tenant(visit.client, parse_tenant_id(visit.request.path_params["id"]))
     except ProblemError as rejection:
-        return await _tenants_page(visit, form_errors(rejection, ()))
+        return await show_tenants(visit, form_errors(rejection, ()))
     if visit.request.path_params["id"] == visit.caller.tenant:
         # A session becomes invalid if its selected tenant does not exist.
         await visit.deps.sessions.switch_tenant(visit.visitor.token, None)

@@ -15,7 +15,7 @@ MAX_ROWS = 200
 """The number of rows that a page keeps. It must match the table's `data-max-rows` attribute."""
 
 NO_EVENT = 0
-"""The sequence number that represents an "and N more" summary row. Such a row also counts toward `MAX_ROWS`."""
+"""The sequence number used for an "and N more" row, which summarizes events that are not shown."""
 
 _OFFSET = re.compile("[0-9]{0,18}")
 

@@ -13,7 +13,7 @@ from functools import cached_property
 
 from relay.console.feeds import ServerSentEvent
 from relay.console.pages.tail.cursor import MAX_ROWS, NO_EVENT, TailCursor
-from relay.console.pages.tail.rows import TailRow, tail_row
+from relay.console.pages.tail.rows import TailRow
 from relay.console.rendering import render_macro
 from relay.domain.events.envelope import JournalPosition
 from relay.domain.events.routing import matching_patterns
@@ -24,7 +24,7 @@ from relay.store.journal.tail import MAX_EVENTS, EventStatus, JournalEntry, Jour
 _ROWS = "tail/rows.html"
 
 MAX_ROWS_PER_POLL = 50
-"""Maximum number of new rows that one poll sends to a page. For the rest, only their number is shown."""
+"""Maximum number of new rows that one poll sends to a page. Further events are only counted."""
 
 WATCHED_FOR = timedelta(minutes=10)
 """How long an event's status is kept up to date after it arrives."""
@@ -36,19 +36,18 @@ MAX_REST_SECONDS = 10.0
 class TailEntry:
     """An event in the live tail. Its HTML is rendered once and shared by all listeners.
 
-    `read_at` is the monotonic time when the event's status was read. If an event has two entries, the entry read later
-    is the current one.
+    `read_at` is the monotonic time when the event's status was read.
     """
 
-    def __init__(self, arrival: JournalEntry, became: EventStatus, limits: frozenset[str], read_at: float) -> None:
+    def __init__(self, arrival: JournalEntry, status: EventStatus, limits: frozenset[str], read_at: float) -> None:
         self.arrival = arrival
-        self.became = became
+        self.status = status
         self.limits = limits
         self.read_at = read_at
 
     @cached_property
     def row(self) -> TailRow:
-        return tail_row(self.arrival, self.became, self.limits)
+        return TailRow(self.arrival, self.status, self.limits)
 
     @cached_property
     def markup(self) -> str:
@@ -60,21 +59,18 @@ class TailEntry:
         return render_macro(_ROWS, "event_status", self.row)
 
     def is_watched(self, now: datetime) -> bool:
-        """Return whether the event's status still needs to be polled."""
-        return self.became.outcome is None and now - self.arrival.received_at < WATCHED_FOR
+        return self.status.outcome is None and now - self.arrival.received_at < WATCHED_FOR
 
 
 @dataclass(frozen=True, slots=True)
 class TailFilter:
-    """The filter of a tail page."""
+    """The event type pattern and endpoint name that a live tail is limited to."""
 
     type: str | None = None
     consumer: str | None = None
 
     def matching(self, found: TailPage) -> list[JournalEntry]:
-        """Return the events in `found` that match this filter. The query that produced `found` must have filtered by
-        the same endpoint.
-        """
+        """Return the events that match this filter. `found` must have been queried for the same endpoint."""
         return [
             each
             for each in found.arrivals
@@ -148,14 +144,14 @@ class TailPoller:
     async def lines(self, arrivals: Collection[JournalEntry]) -> dict[int, TailEntry]:
         """Look up each event's current status, and return the resulting entries keyed by sequence number."""
         at = self._runtime.monotonic()
-        became = await self._tail.statuses(self._tenant, [each.receipt_id for each in arrivals])
+        statuses = await self._tail.statuses(self._tenant, [each.receipt_id for each in arrivals])
         limits = await self._tail.blocking_limits(
-            self._tenant, [key for key, each in became.items() if each.outcome is None]
+            self._tenant, [key for key, each in statuses.items() if each.outcome is None]
         )
         return {
-            each.number: TailEntry(each, became[each.receipt_id], frozenset(limits.get(each.receipt_id, ())), at)
+            each.number: TailEntry(each, statuses[each.receipt_id], frozenset(limits.get(each.receipt_id, ())), at)
             for each in arrivals
-            if each.receipt_id in became
+            if each.receipt_id in statuses
         }
 
     async def _apply(self, found: TailPage) -> TailSnapshot | None:
@@ -172,9 +168,7 @@ class TailPoller:
 
 
 class Listener:
-    """Tracks one client's position in the live tail. `missed` holds the events that arrived between the client's cursor
-    and the start of this stream.
-    """
+    """One browser's position in the live tail. `missed` has the events that arrived before this stream began."""
 
     def __init__(
         self, tail_filter: TailFilter, at: TailCursor | None = None, missed: TailSnapshot | None = None
@@ -184,9 +178,7 @@ class Listener:
         self._missed = missed
 
     def write(self, snapshot: TailSnapshot) -> Iterator[ServerSentEvent]:
-        """Yield the server-sent events for a snapshot. Status changes are sent only for rows that the client is
-        showing.
-        """
+        """Yield server-sent events for new rows, and for status changes in the rows that the browser shows."""
         at, snapshots = self._at or TailCursor(snapshot.place), [snapshot]
         lines, changed = snapshot.lines, snapshot.changed
         if self._missed is not None:
@@ -199,7 +191,9 @@ class Listener:
                 at = at.advance(each_snapshot.place, rows)
                 yield ServerSentEvent("rows" if rows else "passed", "".join(reversed(rows.values())), str(at))
         self._at = at
-        yield from _changes(lines[number] for number in at.rows if number in changed and number in lines)
+        changes = [lines[number].change for number in at.rows if number in changed and number in lines]
+        if changes:
+            yield ServerSentEvent("became", "".join(changes))
 
     def _rows(self, snapshot: TailSnapshot, lines: Mapping[int, TailEntry], after: int) -> dict[int, str]:
         """Render the new rows by sequence number, oldest first. The summary of skipped events precedes them."""
@@ -219,14 +213,6 @@ def _latest(snapshots: Iterable[TailSnapshot]) -> dict[int, TailEntry]:
     return {line.arrival.number: line for line in lines}
 
 
-def _changes(lines: Iterator[TailEntry]) -> Iterator[ServerSentEvent]:
-    changes = [line.change for line in lines]
-    if changes:
-        yield ServerSentEvent("became", "".join(changes))
-
-
 def first_day(now: datetime) -> date:
-    """Return yesterday's date, the oldest journal day to read. Just after midnight, recent events may still be stored
-    under that date.
-    """
+    """Return the oldest date to read from the journal. Just after midnight, recent events have yesterday's date."""
     return now.date() - timedelta(days=1)

@@ -41,29 +41,24 @@ async def show_tail(visit: PageVisit) -> Response:
         errors=errors,
         rows=rows,
         live_url=live,
-        rendered_at=visit.deps.runtime.now().isoformat(),
     )
 
 
 async def _rows(visit: PageVisit, listing: ListRequest) -> tuple[list[TailRow], TailCursor | None]:
-    """Return rows for the latest events, and the cursor at which the stream starts. The cursor is None if the journal
-    has no quorum.
-
-    Older events come from `list_receipts`, which also validates the filter. Events after the cursor are omitted because
-    the stream sends them.
-    """
+    """Return the page's initial rows and the cursor at which its stream starts (None if the journal has no quorum)."""
     tail_filter = parse_tail_filter(listing.fields)
     poller = TailPoller(visit.deps.tail, visit.caller.tenant, tail_filter, visit.deps.runtime)
     now = await poller.read_after(0, INITIAL_ROWS)
+    # `list_receipts` supplies older events and also validates the filter.
     result = await list_receipts(visit.client, listing.params(ReceiptQuery, limit=INITIAL_ROWS, deliveries=0))
     found = {each.number: each for each in map(to_arrival, result.data)}
     if now is not None:
+        # Leave out events after the cursor, because the stream sends them.
         found = {number: each for number, each in found.items() if number <= now.position.number}
         found |= {each.number: each for each in tail_filter.matching(now)}
     lines = await poller.lines([found[number] for number in sorted(found)[-INITIAL_ROWS:]])
-    return [line.row for line in reversed(lines.values())], None if now is None else TailCursor(
-        now.position, tuple(lines)
-    )
+    cursor = None if now is None else TailCursor(now.position, tuple(lines))
+    return [line.row for line in reversed(lines.values())], cursor
 
 
 async def stream_tail(visit: PageVisit) -> Response:

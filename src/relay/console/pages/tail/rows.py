@@ -17,51 +17,35 @@ _MAX_ERROR_CHARACTERS = 160
 
 @dataclass(frozen=True, slots=True)
 class TailRow:
-    """A row in the live tail. `key` is the event's sequence number in the journal."""
+    """A row in the live tail."""
 
-    key: int
-    received_at: str
-    type: str
-    receipt_id: str
-    source: str
-    payload_bytes: int
-    became: EventStatus
+    event: JournalEntry
+    status: EventStatus
     limits: frozenset[str]
 
     @property
+    def receipt_id(self) -> str:
+        return ids.write(ids.RECEIPT, self.event.receipt_id)
+
+    @property
     def state(self) -> StatusBadge:
-        return event_status(self.became, self.limits)
+        return event_status(self.status, self.limits)
 
     @property
     def acked(self) -> str:
-        return f"{self.became.acked} of {self.became.expected}"
+        return f"{self.status.acked} of {self.status.expected}"
 
     @property
     def why(self) -> str | None:
         """Return the last error if the receipt is still open."""
-        error = self.became.trouble
-        return error[:_MAX_ERROR_CHARACTERS] if error and self.became.outcome is None else None
+        error = self.status.trouble
+        return error[:_MAX_ERROR_CHARACTERS] if error and self.status.outcome is None else None
 
     @property
     def next_at(self) -> str | None:
-        """Return the time of the next attempt, if any. Return None while a limit delays the endpoint, because the
-        attempt may not happen on time.
-        """
-        at = self.became.next_at
-        return at.isoformat() if at and self.became.outcome is None and not self.limits else None
-
-
-def tail_row(arrival: JournalEntry, became: EventStatus, limits: frozenset[str]) -> TailRow:
-    return TailRow(
-        arrival.number,
-        arrival.received_at.isoformat(),
-        arrival.type,
-        ids.write(ids.RECEIPT, arrival.receipt_id),
-        arrival.source,
-        arrival.payload_bytes,
-        became,
-        limits,
-    )
+        """Return the time of the next attempt, or None if none is scheduled or the endpoint is blocked."""
+        at = self.status.next_at
+        return at.isoformat() if at and self.status.outcome is None and not self.limits else None
 
 
 def to_arrival(receipt: ReceiptShown) -> JournalEntry:
@@ -77,15 +61,15 @@ def to_arrival(receipt: ReceiptShown) -> JournalEntry:
     )
 
 
-def event_status(became: EventStatus, limits: frozenset[str]) -> StatusBadge:
-    if became.outcome is not None:
-        return OUTCOMES[became.outcome]
-    if became.reason is not None:
+def event_status(status: EventStatus, limits: frozenset[str]) -> StatusBadge:
+    if status.outcome is not None:
+        return OUTCOMES[status.outcome]
+    if status.reason is not None:
         return StatusBadge("✗ no matching endpoint", "bad")
-    if became.dead:
-        return StatusBadge(f"✗ {became.dead} dead letter{'s' if became.dead > 1 else ''}", "bad")
+    if status.dead:
+        return StatusBadge(f"✗ {status.dead} dead letter{'s' if status.dead > 1 else ''}", "bad")
     if limits:
         return StatusBadge("‖ paused" if PAUSED in limits else f"… waiting for {min(limits)}", "warn")
-    if became.retrying:
+    if status.retrying:
         return StatusBadge("… retrying", "warn")
-    return StatusBadge("… received, waiting for ack" if became.received else "… pending", "wait")
+    return StatusBadge("… received, waiting for ack" if status.received else "… pending", "wait")
