@@ -49,7 +49,7 @@ sys.exit(main(Role.DISPATCHER, body, sys.argv[1:]))
     parent_end, worker_end = socket.socketpair()
     with parent_end, worker_end, socket.create_server(("127.0.0.1", 0)) as listener:
         descriptors = (listener.fileno(), worker_end.fileno())
-        args = ["--slot=0", f"--listen={descriptors[0]}", f"--tether={descriptors[1]}"]
+        args = ["--slot=0", f"--listen={descriptors[0]}", f"--control={descriptors[1]}"]
         done = subprocess.run(
             [sys.executable, "-c", program, *args], pass_fds=descriptors, env={}, capture_output=True, check=False
         )

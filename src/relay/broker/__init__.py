@@ -3,7 +3,7 @@
 The broker carries only the IDs of rows committed in PostgreSQL, so its data can be lost at any time. The dispatcher
 decides what to announce and falls back to polling.
 
-Classes that need redis-py are imported lazily, which saves about 10 MB in a process without a broker.
+`RedisStreams` is imported lazily, because redis-py would add about 10 MB to a process without a broker.
 """
 
 from importlib import import_module
@@ -26,10 +26,8 @@ __all__ = [
     "parse_broker_url",
 ]
 
-_LAZY_IMPORTS = {"RedisStreams": "relay.broker.redis_streams"}
-
 
 def __getattr__(name: str) -> object:
-    if name not in _LAZY_IMPORTS:
+    if name != "RedisStreams":
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-    return getattr(import_module(_LAZY_IMPORTS[name]), name)
+    return import_module("relay.broker.redis_streams").RedisStreams

@@ -62,14 +62,17 @@ class BrokerAddress:
 
 
 def parse_broker_url(url: str) -> BrokerAddress:
-    """Parse a broker URL, or raise `InvalidBrokerUrl`."""
     authority = parse_authority(url)
     scheme = "" if authority is None else authority.scheme.lower()
     if authority is None or scheme not in _SCHEMES:
         raise InvalidBrokerUrl(f"the broker URL must start with one of {', '.join(f'{each}://' for each in _SCHEMES)}")
     uses_tls, uses_sentinel = _SCHEMES[scheme]
     if "@" in authority.remainder:
-        raise InvalidBrokerUrl(_UNENCODED_CREDENTIAL)
+        # Do not quote the URL, because it may contain part of a password.
+        raise InvalidBrokerUrl(
+            "the broker URL has an @ after the host: percent-encode special characters in the username and password "
+            "(/ as %2F, ? as %3F, # as %23), and encode any @ in a query option as %40"
+        )
     parts = urlsplit(f"{scheme}://host{authority.remainder}")
     username, colon, password = (authority.credential or "").partition(":")
     hosts = _hosts(authority.host_list, SENTINEL_PORT if uses_sentinel else SERVER_PORT)
@@ -95,13 +98,6 @@ def parse_broker_url(url: str) -> BrokerAddress:
     )
 
 
-_UNENCODED_CREDENTIAL = (
-    "the broker URL has an @ after the host: percent-encode special characters in the username and password "
-    "(/ as %2F, ? as %3F, # as %23), and encode any @ in a query option as %40"
-)
-"""The error for an unencoded user or password. It does not quote the URL, which may contain part of a password."""
-
-
 def _hosts(entries: Sequence[str], port: int) -> tuple[tuple[str, int], ...]:
     hosts = []
     for entry in entries:
@@ -112,7 +108,7 @@ def _hosts(entries: Sequence[str], port: int) -> tuple[tuple[str, int], ...]:
         if not host:
             raise InvalidBrokerUrl("the broker URL has no host")
         if explicit_port == 0:
-            raise InvalidBrokerUrl(f"{entry!r} in the broker URL has the invalid port 0")
+            raise InvalidBrokerUrl(f"{entry!r} in the broker URL has port 0: use a port from 1 to 65535")
         hosts.append((unquote(host), port if explicit_port is None else explicit_port))
     return tuple(hosts)
 
@@ -127,7 +123,7 @@ def _path(path: str, *, uses_sentinel: bool) -> tuple[str | None, int]:
             )
         service = names.pop(0)
     if len(names) > 1 or not all(name.isascii() and name.isdecimal() for name in names):
-        raise InvalidBrokerUrl(f"{path!r} in the broker URL is not a database number")
+        raise InvalidBrokerUrl(f"{path!r} in the broker URL is not a database number: use a path such as /0")
     return service, int(names[0]) if names else 0
 
 
@@ -138,9 +134,7 @@ def _file(text: str) -> str:
 
 
 def _check_tls_files(tls: Mapping[str, str | bool]) -> None:
-    """Validate the TLS files by loading them. Otherwise, a bad file would only fail on connect and look like a server
-    error.
-    """
+    """Load the TLS files now, so that a bad file is reported as such instead of as a connection failure."""
     context = ssl.create_default_context()
     ca_file, certificate, key = (tls.get(name) for name in ("ssl_ca_certs", "ssl_certfile", "ssl_keyfile"))
     try:
@@ -204,8 +198,7 @@ _OPTIONS: dict[str, Callable[[str], str | bool | float]] = {
 
 
 _NAME = re.compile("[a-z_]{1,30}")
-"""An unknown option is quoted in an error only if its name matches this pattern. Other text may be part of a password.
-"""
+"""Pattern of the option names that are safe to quote in an error. Other text may be part of a password."""
 
 
 def _options(query: str) -> dict[str, Any]:

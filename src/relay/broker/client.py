@@ -26,10 +26,10 @@ RESPONSE_SECONDS = 3.0
 
 CONNECT_SECONDS = 2.0
 SENTINEL_SECONDS = 1.0
-"""Timeout for connecting to one Sentinel. The same timeout applies separately to that Sentinel's response."""
+"""Timeout for connecting to one Sentinel, and again for reading its response."""
 
 SOCKET_SECONDS = MAX_WAIT_SECONDS + 2 * RESPONSE_SECONDS
-"""The socket timeout. It is a fallback for operations that have no timeout of their own."""
+"""Timeout for socket operations that have no timeout of their own."""
 
 MAX_CONNECTIONS = 32
 
@@ -53,7 +53,6 @@ class RedisClient:
     """A redis-py client and its Sentinel connections."""
 
     def __init__(self, address: BrokerAddress) -> None:
-        """Configure the client without connecting."""
         self._sentinel: Sentinel | None = None
         settings = {
             **_connection_options(address.socket_timeout or SOCKET_SECONDS, CONNECT_SECONDS),
@@ -79,7 +78,7 @@ class RedisClient:
             sentinel_class: Any = Sentinel  # redis-py does not annotate these arguments.
             self._sentinel = sentinel_class(list(address.hosts), sentinel_kwargs={**sentinel_settings, **tls})
             self._redis = self._sentinel.master_for(address.service, **settings, **tls)
-        # Keep responses raw, because redis-py's parsing varies by version and protocol. `entries` parses them.
+        # Turn off redis-py's response parsing, which varies by version and protocol.
         self._redis.response_callbacks.clear()
 
     async def execute(self, *command: bytes | int | str) -> Any:  # noqa: ANN401 - the type depends on the command
@@ -88,13 +87,11 @@ class RedisClient:
         return await execute(*command)
 
     async def execute_all(self, commands: Iterable[Sequence[bytes | int | str]]) -> list[Any]:
-        """Run several commands in one round trip and return their responses.
-
-        The first error is raised here, because redis-py would add the command's arguments to its message.
-        """
+        """Run several commands in one round trip and return their responses, or raise the first error."""
         pipeline: Any = self._redis.pipeline(transaction=False)
         for command in commands:
             pipeline.execute_command(*command)
+        # redis-py would add the command's arguments to the message of an error that it raises itself.
         responses: list[Any] = await pipeline.execute(raise_on_error=False)
         for response in responses:
             if isinstance(response, Exception):
@@ -111,7 +108,7 @@ class RedisClient:
         )
 
     async def close_idle(self) -> None:
-        """Close idle connections. If one connection has failed, the others probably have too."""
+        """Close the Redis connections that are not in use."""
         await self._redis.connection_pool.disconnect(inuse_connections=False)
 
     async def close(self) -> None:
@@ -145,7 +142,7 @@ async def _handshake(connection: Connection) -> None:
     except (ValueError, InvalidResponse) as error:  # redis-py failed to parse a number.
         raise UnsupportedServer(_NOT_REDIS) from error
     except ConnectionLost as error:
-        if _CLOSED_BY_SERVER not in str(error):
+        if "closed by server" not in str(error):
             raise
         raise UnsupportedServer(_NOT_REDIS) from error
     info = _parse_info(raw) if isinstance(raw, bytes) else {}
@@ -159,10 +156,8 @@ async def _handshake(connection: Connection) -> None:
         )
 
 
-_CLOSED_BY_SERVER = "closed by server"
 _NOT_REDIS = "does not respond like Redis or Valkey: check the address, or use rediss:// if it requires TLS"
 
 
 def _parse_info(raw: bytes | str) -> dict[str, str]:
-    """Parse the `name:value` lines of an INFO response."""
     return dict(line.partition(":")[::2] for line in str_if_bytes(raw).splitlines())

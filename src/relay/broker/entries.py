@@ -16,8 +16,8 @@ FIELD = b"ids"
 _ID_BYTES = 16
 
 Entry = tuple[bytes, Sequence[bytes] | None] | None
-"""A RESP2 stream entry: its ID and a flat list of fields and values. For a pending entry that was deleted, the list is
-nil. Before Redis 7.0, the whole entry is nil.
+"""A stream entry as Redis returns it: an ID and a flat list of fields and values. If the entry was deleted, the list is
+None (before Redis 7.0, the whole entry is).
 """
 
 
@@ -30,7 +30,7 @@ class Entries:
 
 
 def encode_ids(deliveries: Sequence[UUID]) -> bytes:
-    """Encode a message's field value. Raises `ValueError` for zero or too many IDs."""
+    """Concatenate delivery IDs into the bytes of one message. Raise `ValueError` for zero or too many IDs."""
     if not 0 < len(deliveries) <= MAX_IDS_PER_MESSAGE:
         raise ValueError(f"a message must have 1 to {MAX_IDS_PER_MESSAGE} IDs, not {len(deliveries)}")
     return b"".join(delivery.bytes for delivery in deliveries)
@@ -38,11 +38,7 @@ def encode_ids(deliveries: Sequence[UUID]) -> bytes:
 
 def parse_xreadgroup(reply: Sequence[tuple[bytes, Sequence[Entry]]] | None) -> Entries:
     """Parse an XREADGROUP reply for one stream. The reply is nil after a timeout."""
-    return _partition(reply[0][1]) if reply else Entries()
-
-
-def parse_xrange(reply: Sequence[Entry]) -> Entries:
-    return _partition(reply)
+    return parse_entries(reply[0][1]) if reply else Entries()
 
 
 def parse_xautoclaim(
@@ -52,10 +48,10 @@ def parse_xautoclaim(
 
     Since Redis 7.0, a third element lists deleted entries. It is ignored because the server has already released them.
     """
-    return reply[0], _partition(reply[1])
+    return reply[0], parse_entries(reply[1])
 
 
-def _partition(entries: Sequence[Entry]) -> Entries:
+def parse_entries(entries: Sequence[Entry]) -> Entries:
     messages, invalid = [], []
     for entry in entries:
         if entry is None:
@@ -70,7 +66,6 @@ def _partition(entries: Sequence[Entry]) -> Entries:
 
 
 def _deliveries(fields: Sequence[bytes] | None) -> tuple[UUID, ...]:
-    """Return an entry's delivery IDs, or an empty tuple if it is invalid."""
     if fields is None or len(fields) != 2 or fields[0] != FIELD:
         return ()
     value = fields[1]

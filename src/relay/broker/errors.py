@@ -17,7 +17,7 @@ _MAX_MESSAGE_LENGTH = 200
 
 _MESSAGES: dict[str, str] = {
     "LOADING": "is still loading its data from disk; wait for it to finish",
-    "READONLY": ("is a read-only replica: point RELAY_BROKER_URL at the primary or at its Sentinels"),
+    "READONLY": "is a read-only replica: point RELAY_BROKER_URL at the primary or at its Sentinels",
     "MISCONF": (
         "rejects writes because it cannot save snapshots: check its disk and log (stop-writes-on-bgsave-error)"
     ),
@@ -38,10 +38,9 @@ _MESSAGES: dict[str, str] = {
     ),
     **dict.fromkeys(
         ("NOGROUP", "UNBLOCKED"),
-        ("keeps losing its stream: set maxmemory-policy to noeviction, and check that nothing flushes it repeatedly"),
+        "keeps losing its stream: set maxmemory-policy to noeviction, and check that nothing flushes it repeatedly",
     ),
 }
-"""Messages by Redis error code."""
 
 
 _TLS_HINT = "; RELAY_BROKER_URL uses TLS (rediss), so check that the server does too"
@@ -80,7 +79,6 @@ def is_group_missing(error: BaseException) -> bool:
 
 
 def translate_error(error: Exception, *, display_url: str, stream: str, timeout: float) -> BrokerUnavailable:
-    """Translate a redis-py or network error."""
     code = error_code(error)
     if isinstance(error, UnsupportedServer):
         reason, message = "unusable", str(error)

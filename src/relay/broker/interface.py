@@ -25,12 +25,12 @@ from uuid import UUID
 MAX_IDS_PER_MESSAGE = 50
 
 MAX_WAIT_SECONDS = 5.0
-"""Maximum time that `receive` blocks, which also limits how long a dead connection goes unnoticed."""
+"""Maximum time that `receive` blocks. A dead connection can go unnoticed for about this long."""
 
 
 @dataclass(frozen=True, slots=True)
 class Message:
-    """A broker message: its ID, for `acknowledge`, and its delivery IDs in the order in which they were announced."""
+    """A broker message. `deliveries` holds delivery IDs in the order in which they were published."""
 
     id: str
     deliveries: tuple[UUID, ...]
@@ -70,14 +70,12 @@ class Broker(Protocol):
 
         An empty list makes no request. If this raises, some of the batches may have been published.
         """
-        ...
 
     async def receive(self, *, count: int, wait_seconds: float) -> Sequence[Message]:
         """Return up to `count` unread messages, oldest first, as soon as any is available.
 
         Returns nothing after `wait_seconds`, which is capped at `MAX_WAIT_SECONDS`. A value of 0 does not block.
         """
-        ...
 
     async def reclaim(self, *, idle_seconds: float, count: int) -> Sequence[Message]:
         """Take over up to `count` messages that have been pending for `idle_seconds`, from any consumer.
@@ -85,19 +83,15 @@ class Broker(Protocol):
         Each call scans part of the pending list and the next call continues from there, so an empty result does not
         mean that nothing is idle. This also removes inactive consumers that have no pending messages.
         """
-        ...
 
     async def acknowledge(self, messages: Sequence[str]) -> None:
         """Atomically acknowledge and delete messages by ID. Unknown IDs are ignored."""
-        ...
 
     async def backlog(self) -> BrokerBacklog:
-        """Return a consistent snapshot of the unread and pending counts."""
-        ...
+        """Count the unread and the unacknowledged messages, both at the same instant."""
 
     async def close(self) -> None:
         """Leave the consumer group. Pending messages remain for another consumer to reclaim.
 
         This never raises, returns within a few seconds and can be repeated. No other method may be called afterward.
         """
-        ...

@@ -18,7 +18,7 @@ from redis.exceptions import RedisError, ResponseError
 
 from relay.broker.address import BrokerAddress
 from relay.broker.client import MAX_CONNECTIONS, RedisClient, ServerFacts, response_timeout
-from relay.broker.entries import FIELD, Entries, encode_ids, parse_xautoclaim, parse_xrange, parse_xreadgroup
+from relay.broker.entries import FIELD, Entries, encode_ids, parse_entries, parse_xautoclaim, parse_xreadgroup
 from relay.broker.errors import error_code, is_group_missing, translate_error
 from relay.broker.interface import MAX_WAIT_SECONDS, BrokerBacklog, BrokerUnavailable, Message
 from relay.broker.scripts import ACK_AND_DELETE, BACKLOG, REMOVE_CONSUMERS, REPAIR_GROUP
@@ -26,14 +26,13 @@ from relay.domain.telemetry.events import BrokerEmptied, BrokerEntriesDropped, L
 
 GROUP = "dispatchers"
 MAX_UNREAD_COUNT = 1_000
-"""Maximum number of unread messages to count. Callers mainly need to know whether there are any."""
 
 CONSUMER_IDLE_SECONDS = 3_600.0
-"""Idle time after which a consumer without pending messages is removed. Its next read recreates it."""
+"""Idle time after which a member of the Redis consumer group is removed, if it has no pending messages."""
 
 MAX_RECREATIONS, RECREATION_WINDOW_SECONDS = 5, 10.0
-"""Recreating the consumer group more than `MAX_RECREATIONS` times in `RECREATION_WINDOW_SECONDS` is an error. Without
-this limit, a server that keeps evicting the stream would put readers in a busy loop.
+"""Limit on how often the consumer group is recreated. Without the limit, readers would spin in a busy loop if the
+server kept evicting the stream.
 """
 
 CLOSE_SECONDS = 1.0
@@ -57,10 +56,8 @@ class RedisStreams:
         self._client = RedisClient(address)
         self._response_timeout = response_timeout(address)
         self._claim_cursor = _START
-        self._group_generation = 0
-        """The number of times that this process has set up the consumer group. Finding an existing group counts as the
-        first time.
-        """
+        self._group_creations = 0
+        """How many times this process has created the consumer group. Joining an existing group counts as 1."""
         self._group_lock = asyncio.Lock()
         self._connection_slots = asyncio.Semaphore(MAX_CONNECTIONS)
         """Makes callers wait for a free connection, because redis-py raises an error when its pool is exhausted."""
@@ -69,7 +66,7 @@ class RedisStreams:
     async def announce(self, batches: Sequence[Sequence[UUID]]) -> None:
         values = list(map(encode_ids, batches))
         if values:
-            await self._with_timeout(self._response_timeout, lambda: self._add(values))
+            await self._with_timeout(lambda: self._add(values))
 
     async def receive(self, *, count: int, wait_seconds: float) -> Sequence[Message]:
         if count < 1:
@@ -77,47 +74,37 @@ class RedisStreams:
         wait = max(0.0, min(wait_seconds, MAX_WAIT_SECONDS))
         timeout = wait + self._response_timeout
         entries = await self._with_timeout(
-            timeout, lambda: self._with_group(lambda again: self._read(count, 0 if again else wait))
+            lambda: self._with_group(lambda again: self._read(count, 0 if again else wait)), timeout
         )
         return await self._drop_invalid(entries)
 
     async def reclaim(self, *, idle_seconds: float, count: int) -> Sequence[Message]:
         if count < 1:
             return ()
-        entries = await self._with_timeout(
-            self._response_timeout, lambda: self._with_group(lambda _again: self._claim(idle_seconds, count))
-        )
+        entries = await self._with_timeout(lambda: self._with_group(lambda _again: self._claim(idle_seconds, count)))
         return await self._drop_invalid(entries)
 
     async def acknowledge(self, messages: Sequence[str]) -> None:
-        """Acknowledge and delete messages. A missing consumer group is not an error, because it has no pending
-        messages.
-        """
         if messages:
-            await self._with_timeout(self._response_timeout, lambda: self._run(ACK_AND_DELETE, *messages))
+            await self._with_timeout(lambda: self._run(ACK_AND_DELETE, *messages))
 
     async def backlog(self) -> BrokerBacklog:
-        """Return the unread and pending counts without creating the group."""
-        unread, pending, age = await self._with_timeout(
-            self._response_timeout, lambda: self._run(BACKLOG, MAX_UNREAD_COUNT)
-        )
+        unread, pending, age = await self._with_timeout(lambda: self._run(BACKLOG, MAX_UNREAD_COUNT))
         return BrokerBacklog(unread, pending, age / 1000)
 
     async def server_info(self) -> ServerFacts:
-        """Return information about the server without creating a consumer."""
-        return await self._with_timeout(self._response_timeout, self._client.server_info)
+        return await self._with_timeout(self._client.server_info)
 
     async def peek(self, count: int) -> Sequence[Message]:
         """Return the oldest messages, whether read or not, without consuming them."""
         command = ("XRANGE", self._address.stream, "-", "+", "COUNT", count)
-        return parse_xrange(
-            await self._with_timeout(self._response_timeout, lambda: self._client.execute(*command))
-        ).messages
+        reply = await self._with_timeout(lambda: self._client.execute(*command))
+        return parse_entries(reply).messages
 
     async def close(self) -> None:
-        if self._group_generation:  # A count of 0 means that this consumer was never created.
+        if self._group_creations:  # A count of 0 means that this consumer was never created.
             with suppress(BrokerUnavailable):  # Another consumer will remove this one later.
-                await self._with_timeout(CLOSE_SECONDS, lambda: self._run(REMOVE_CONSUMERS, 0, self._consumer))
+                await self._with_timeout(lambda: self._run(REMOVE_CONSUMERS, 0, self._consumer), CLOSE_SECONDS)
         with suppress(RedisError, OSError):  # A connection that fails to close cleanly is still closed.
             async with asyncio.timeout(CLOSE_SECONDS):
                 await self._client.close()
@@ -136,8 +123,9 @@ class RedisStreams:
     async def _claim(self, idle_seconds: float, count: int) -> Entries:
         stream, idle, gone = self._address.stream, round(idle_seconds * 1000), round(self._gone_seconds * 1000)
         claim = ("XAUTOCLAIM", stream, GROUP, self._consumer, idle, self._claim_cursor, "COUNT", count)
-        amend, forget = ("EVAL", REPAIR_GROUP, 1, stream, GROUP), ("EVAL", REMOVE_CONSUMERS, 1, stream, GROUP, gone, "")
-        _amended, claimed, _forgotten = await self._client.execute_all((amend, claim, forget))
+        repair = ("EVAL", REPAIR_GROUP, 1, stream, GROUP)
+        remove_idle = ("EVAL", REMOVE_CONSUMERS, 1, stream, GROUP, gone, "")
+        _, claimed, _ = await self._client.execute_all((repair, claim, remove_idle))
         self._claim_cursor, entries = parse_xautoclaim(claimed)
         return entries
 
@@ -147,31 +135,29 @@ class RedisStreams:
     # Error handling that all calls share.
 
     async def _drop_invalid(self, entries: Entries) -> Sequence[Message]:
-        """Delete and report invalid entries, and return the valid messages."""
+        """Delete invalid stream entries, log how many there were, and return the valid messages."""
         if entries.invalid:
             await self.acknowledge(entries.invalid)
             self._emit(BrokerEntriesDropped(len(entries.invalid)))
         return entries.messages
 
     async def _with_group(self, call: Callable[[bool], Awaitable[Result]]) -> Result:
-        """Run `call`. If the consumer group is missing, create it and retry once."""
-        generation = self._group_generation
+        """Run `call(False)`. If the consumer group is missing, create the group and run `call(True)`."""
+        creations = self._group_creations
         try:
             result = await call(False)
         except ResponseError as error:
             if not is_group_missing(error):
                 raise
             async with self._group_lock:
-                if self._group_generation == generation:  # If the count changed, another task created the group.
+                if self._group_creations == creations:  # If the count changed, another task created the group.
                     await self._create_group(error)
             return await call(True)
-        self._group_generation = self._group_generation or 1
+        self._group_creations = self._group_creations or 1
         return result
 
     async def _create_group(self, cause: ResponseError) -> None:
-        """Create the consumer group, reading from the stream's first entry. Raise `cause` if the group has been
-        recreated too often.
-        """
+        """Create the consumer group. Raise `cause` instead if the group has been recreated too often."""
         now = asyncio.get_running_loop().time()
         if len(self._recreated_at) == MAX_RECREATIONS and now - self._recreated_at[0] < RECREATION_WINDOW_SECONDS:
             raise cause
@@ -182,12 +168,13 @@ class RedisStreams:
                 raise
         self._recreated_at.append(now)
         self._claim_cursor = _START
-        self._group_generation += 1
-        if self._group_generation > 1:
+        self._group_creations += 1
+        if self._group_creations > 1:
             self._emit(BrokerEmptied())
 
-    async def _with_timeout(self, seconds: float, call: Callable[[], Awaitable[Result]]) -> Result:
+    async def _with_timeout(self, call: Callable[[], Awaitable[Result]], seconds: float | None = None) -> Result:
         """Run `call` with a timeout, and translate any failure into `BrokerUnavailable`."""
+        seconds = seconds or self._response_timeout
         try:
             async with asyncio.timeout(seconds), self._connection_slots:
                 return await call()

@@ -48,17 +48,17 @@ until their time-based IDs caught up. The next read recreates the group.
 """
 
 REMOVE_CONSUMERS = """
-local forgotten = 0
+local removed = 0
 for _, consumer in ipairs(redis.call('XINFO', 'CONSUMERS', KEYS[1], ARGV[1])) do
   local of = {}
   for at = 1, #consumer, 2 do of[consumer[at]] = consumer[at + 1] end
   local named = ARGV[3] == '' or ARGV[3] == of['name']
   if named and of['pending'] == 0 and of['idle'] >= tonumber(ARGV[2]) then
     redis.call('XGROUP', 'DELCONSUMER', KEYS[1], ARGV[1], of['name'])
-    forgotten = forgotten + 1
+    removed = removed + 1
   end
 end
-return forgotten
+return removed
 """
 """Remove consumers that have no pending messages and have been idle for `ARGV[2]` ms. If `ARGV[3]` is not empty, only
 the consumer with that name can be removed.
@@ -75,6 +75,4 @@ for at = 2, #ARGV, 1000 do
 end
 return known
 """
-"""Acknowledge and delete the entries whose IDs are in `ARGV[2]` and later arguments. Acknowledging an entry does not by
-itself remove it from the stream.
-"""
+"""Acknowledge and delete the stream entries whose IDs are in `ARGV[2]` and later arguments."""

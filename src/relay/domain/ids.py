@@ -22,7 +22,7 @@ ENTROPY_BYTES = 10
 """Number of random bytes that `uuid7` requires. Only 74 of the 80 bits are used."""
 
 SIBLING_BYTES = 4
-"""Number of random bytes that distinguish the delivery IDs of one receipt."""
+"""Number of random bytes in a delivery ID. The rest of the ID is copied from the receipt ID."""
 
 EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 
@@ -56,7 +56,7 @@ def delivery_id(receipt: UUID, entropy: bytes) -> UUID:
 
 
 def delivery_ids(receipt: UUID, count: int, entropy: Callable[[int], bytes]) -> Sequence[UUID]:
-    """Return `count` distinct delivery IDs for a receipt. An ID that collides with another is regenerated."""
+    """Return `count` distinct delivery IDs for a receipt."""
     if count == 1:
         return (delivery_id(receipt, entropy(SIBLING_BYTES)),)
     unique: dict[UUID, None] = {}
@@ -83,7 +83,6 @@ def first_at(timestamp: datetime) -> UUID:
 
 
 def unix_ms(uuid: UUID) -> int:
-    """Return the Unix time in milliseconds at which a version 7 UUID was generated."""
     return uuid.int >> 80
 
 
@@ -108,12 +107,11 @@ def last_of(day: date) -> UUID:
 
 
 def write(prefix: str, uuid: UUID) -> str:
-    """Format an ID as its prefix followed by 32 lowercase hexadecimal digits."""
     return prefix + uuid.hex
 
 
 def parse(prefix: str, text: str) -> UUID:
-    """Parse an ID formatted by `write`, or raise `InvalidId`."""
+    """Parse `prefix` followed by 32 hexadecimal digits into a UUID, or raise `InvalidId`."""
     digits = text.removeprefix(prefix)
     if len(digits) == len(text) or not _HEX.fullmatch(digits):
         raise InvalidId(f"expected an ID of the form {prefix}<32 hexadecimal digits>")

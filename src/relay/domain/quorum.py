@@ -43,7 +43,7 @@ def parse_standby_names(setting: str) -> SynchronousStandbys:
         return NO_STANDBYS
     parts = _SYNTAX.fullmatch(setting)
     assert parts is not None, "_SYNTAX must match any text, because its last alternative accepts everything"
-    # A bare list means FIRST 1.
+    # PostgreSQL treats a list without a count as FIRST 1.
     count, listed = (int(parts["count"]), parts["listed"]) if parts["count"] else (1, parts["bare"])
     return SynchronousStandbys(count, tuple(dict.fromkeys(_names(listed))))
 
@@ -92,7 +92,7 @@ def quorum_problem(settings: ReplicationSettings, quorum: int) -> str | None:
     if ANY_CLIENT in standbys.names:
         return (
             "synchronous_standby_names contains *, which matches any replication client: list the standbys by "
-            "name; if Patroni set * because no standby was available, restore a standby"
+            "name, or, if Patroni set * because no standby was available, restore a standby"
         )
     if standbys.awaited < needed:
         return (
@@ -103,7 +103,7 @@ def quorum_problem(settings: ReplicationSettings, quorum: int) -> str | None:
     if standbys.awaited > len(standbys.names):
         return (
             f"synchronous_standby_names requires {standbys.awaited} standbys but lists only "
-            f"{len(standbys.names)}, so no commit can be confirmed"
+            f"{len(standbys.names)}, so no commit can be confirmed: list more standbys"
         )
     if weak:
         return (

@@ -32,7 +32,6 @@ class UrlAuthority:
         return self.hosts.split(",")
 
     def with_hosts(self, hosts: str) -> str:
-        """Return the URL with its hosts replaced."""
         credential = "" if self.credential is None else f"{self.credential}@"
         return f"{self.scheme}://{credential}{hosts}{self.remainder}"
 

@@ -17,7 +17,6 @@ SYSTEM_BUNDLES = (
     Path("/etc/ssl/ca-bundle.pem"),
     Path("/etc/ssl/cert.pem"),
 )
-"""Locations of the CA bundle in common Linux distributions."""
 
 
 class CaBundleNotFound(Exception):

@@ -30,12 +30,11 @@ class Origin(Generic[Item]):
 
     @property
     def is_idle(self) -> bool:
-        """Whether the origin has no active or waiting requests."""
         return not self.active and not self.waiting
 
 
 class ConnectionLimiter(Generic[Item]):
-    """One sender's connection slots: `total` overall, and at most `per_origin` for one host and port."""
+    """A limit on concurrent requests: `total` overall, and `per_origin` for each host and port."""
 
     def __init__(self, *, total: int, per_origin: int) -> None:
         self._total = total
@@ -46,7 +45,6 @@ class ConnectionLimiter(Generic[Item]):
         self.active = 0
 
     def has_capacity(self, origin: Origin[Item]) -> bool:
-        """Return whether a request to the origin can start now."""
         return self.active < self._total and origin.active < self._per_origin
 
     def acquire(self, origin: Origin[Item]) -> None:
@@ -54,14 +52,13 @@ class ConnectionLimiter(Generic[Item]):
         origin.active += 1
 
     def release(self, origin: Origin[Item]) -> None:
-        """Free a slot. Call `next` to find the request that gets it."""
+        """Free a connection slot. Call `next` afterward to get the request that should use the slot."""
         self.active -= 1
         origin.active -= 1
         if origin.waiting:
             self._offer(origin)
 
     def enqueue(self, origin: Origin[Item], item: Item) -> None:
-        """Queue a request until a slot is free."""
         self._last_ticket += 1
         origin.waiting.append((self._last_ticket, item))
         self._with_waiters[origin] = None
@@ -76,7 +73,7 @@ class ConnectionLimiter(Generic[Item]):
         while self._offers and self.active < self._total:
             ticket, origin = heappop(self._offers)
             if ticket != origin.offered_ticket:
-                continue  # That ticket's request has left the queue.
+                continue  # This heap entry is stale, because its request has left the queue.
             origin.offered_ticket = 0
             if origin.waiting and origin.active < self._per_origin:
                 _, item = origin.waiting.popleft()
@@ -85,7 +82,6 @@ class ConnectionLimiter(Generic[Item]):
         return None
 
     def remove_expired(self, is_expired: Callable[[Item], bool]) -> list[Item]:
-        """Dequeue and return every expired request."""
         expired: list[Item] = []
         for origin in list(self._with_waiters):
             remaining: deque[tuple[int, Item]] = deque()

@@ -23,7 +23,7 @@ E_HTTP3 = 95
 E_RECURSIVE_API_CALL = 93
 E_HTTP2_STREAM = 92
 E_UNRECOVERABLE_POLL = 99
-"""Codes that pycurl has no constant for."""
+"""The libcurl error codes for which pycurl has no constant."""
 
 CLASSES: dict[int, ErrorClass] = {
     # The peer refused or closed the connection.
@@ -97,7 +97,6 @@ CONNECT_CLASSES: dict[int, ErrorClass] = {
     errno.EACCES: ErrorClass.LOCAL,
     errno.EPERM: ErrorClass.LOCAL,
 }
-"""Error classes for a failed connection, by errno."""
 
 STALE_CONNECTION_CODES = frozenset(
     {pycurl.E_SEND_ERROR, pycurl.E_RECV_ERROR, pycurl.E_GOT_NOTHING, pycurl.E_FTP_WEIRD_SERVER_REPLY}
@@ -118,7 +117,6 @@ URL_REASONS = frozenset(
 )
 """Egress rejection reasons that concern the URL itself. All other reasons concern the address that it resolves to."""
 
-_TLS_LIBRARY = "SSL"
 _PINNED_HOSTNAME = re.compile(r" via \S+")
 
 
@@ -126,20 +124,16 @@ def error_class(code: int, system_error: int, text: str) -> ErrorClass:
     """Classify a nonzero libcurl code, given the transfer's errno (0 for none) and libcurl's message."""
     if code == pycurl.E_COULDNT_CONNECT:
         return CONNECT_CLASSES.get(system_error, ErrorClass.CONNECT_FAILED)
-    if code == pycurl.E_RECV_ERROR and not system_error and _TLS_LIBRARY not in text:
+    if code == pycurl.E_RECV_ERROR and not system_error and "SSL" not in text:
         # Neither TCP nor TLS failed. libcurl also uses this code for malformed chunks and oversized headers.
         return ErrorClass.PROTOCOL
     return CLASSES.get(code, ErrorClass.PROTOCOL)
 
 
 def rejection_class(reason: EgressRejectionReason) -> ErrorClass:
-    """Return the error class for an egress rejection."""
     return ErrorClass.REFUSED_URL if reason in URL_REASONS else ErrorClass.REFUSED_ADDRESS
 
 
 def clean_message(text: str) -> str:
-    """Remove the `via HOST` part from a libcurl error message, and truncate the message.
-
-    The message never contains the URL.
-    """
+    """Remove the `via HOST` part from a libcurl error message, and truncate the message."""
     return _PINNED_HOSTNAME.sub("", text)[:MAX_DETAIL_LENGTH]

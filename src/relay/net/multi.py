@@ -22,9 +22,7 @@ from relay.net.progress import prevent_reuse
 MAX_EVENTS_PER_WAKEUP = 512
 
 FLOOD_CHECK_INTERVAL = 8
-"""Number of epoll events on a request's socket between checks for an oversized response. Few normal requests have this
-many events.
-"""
+"""Check for an oversized response after this many epoll events on one request's socket. Most requests have fewer."""
 
 _READ, _WRITE, _BROKEN = select.EPOLLIN, select.EPOLLOUT, select.EPOLLERR | select.EPOLLHUP
 _INTERESTS = {
@@ -42,20 +40,17 @@ ACTIONS = tuple(
 """libcurl's action flags, indexed by the five low bits of the epoll event: in, pri, out, err, hup."""
 
 FinishedTransfer = tuple[pycurl.Curl, int, str]
-"""A finished transfer's handle, libcurl's error code (0 for none) and the error message. The receiver must remove the
-handle from the multi handle.
-"""
+"""A finished transfer: its libcurl handle, error code (0 for none) and error message."""
 
 OnError = Callable[[str, BaseException], None]
-"""A callback for unexpected errors. It receives a message and the exception."""
 
 
 class MultiHandle:
-    """A running multi handle. Call its methods only from the thread of `loop`.
+    """A libcurl multi handle that runs on the event loop. Call its methods only from the thread of `loop`.
 
-    `on_finished` receives finished transfers. It may be called from the event loop or from inside any method that runs
-    transfers. `on_busy` is called only from the event loop, with the sockets that had unusually many epoll events for
-    one request.
+    `on_finished` receives finished transfers and must `remove` their handles. It may be called from the event loop or
+    from inside any method that runs transfers. `on_busy` is called only from the event loop, with the sockets that had
+    unusually many epoll events for one request.
     """
 
     def __init__(
@@ -121,7 +116,7 @@ class MultiHandle:
             self._multiplexed.discard(fd)
 
     def reregister(self, fd: int) -> None:
-        """Register a socket again with the events that libcurl requested, in case its registration was lost."""
+        """Add a socket to the epoll set again, in case its registration was lost."""
         interest = self._watched.get(fd)
         if interest is not None:
             self._register(fd, interest)
@@ -132,11 +127,8 @@ class MultiHandle:
         Idle sockets stay registered to save two system calls per request. However, libcurl can close one without
         notice, and a new socket can then reuse its descriptor.
         """
-        for fd in self._idle:
-            del self._watched[fd]
-            with suppress(OSError):  # Closing a socket already removes it from the set.
-                self._epoll.unregister(fd)
-        self._idle.clear()
+        for fd in list(self._idle):
+            self._forget(fd)
 
     def close(self) -> None:
         """Close every transfer and connection without reporting them."""
@@ -173,10 +165,7 @@ class MultiHandle:
         self._arm()
 
     def _fair_order(self, ready: list[tuple[int, int]]) -> list[tuple[int, int]]:
-        """Sort the ready sockets so that busy ones come last.
-
-        Among the busy sockets, those that the previous wakeup skipped come first.
-        """
+        """Sort the ready sockets: first the quiet ones, then busy ones that the last wakeup skipped, then the rest."""
         positions = {fd: index for index, fd in enumerate(self._unserved)}
         self._unserved = []
         event_counts = self._event_counts
@@ -272,10 +261,7 @@ class MultiHandle:
     # libcurl's timer, implemented with one event loop timer.
 
     def _arm(self) -> None:
-        """Schedule a wakeup for libcurl's next timeout.
-
-        If an earlier wakeup is already scheduled, keep it. It schedules the next one when it fires.
-        """
+        """Schedule a wakeup for libcurl's next timeout, unless an earlier wakeup is already scheduled."""
         due_at = self._due_at
         if due_at is None or (self._timer is not None and self._timer_at <= due_at):
             return

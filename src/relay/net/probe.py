@@ -24,11 +24,10 @@ from relay.net.multi import OnError
 from relay.net.resolver import Resolution, Resolver
 
 CLOSE_TIMEOUT_SECONDS = 0.5
-"""Time allowed for closing the probe's connection gracefully. A slow close does not affect the probe's result."""
 
 
 class ConnectivityProbe:
-    """A connectivity checker bound to the running loop. Call `close` when done.
+    """A checker that tests whether a URL accepts connections. Create it in the event loop, and call `close` when done.
 
     The constructor raises `CaBundleNotFound` if there is no CA bundle.
     """
@@ -66,7 +65,6 @@ class ConnectivityProbe:
             return f"connection timed out after {self._limits.connect_seconds:g} s"
 
     def close(self) -> None:
-        """Close the resolver."""
         self._resolver.close()
 
     async def _resolve(self, hostname: str) -> Resolution:
@@ -83,7 +81,7 @@ class ConnectivityProbe:
         return await future
 
     async def _connect(self, target: ParsedUrl, *addresses: str) -> str | None:
-        """Try each address in turn. Return None if one connects, or else the last error message."""
+        """Try each address in turn. Return None after the first connection, or the last error message if all fail."""
         problem = "no address to connect to"
         for address in addresses:
             rejection = check_address(self._policy, address, target.port)

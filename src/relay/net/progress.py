@@ -14,8 +14,7 @@ from contextlib import contextmanager, suppress
 import pycurl
 
 MAX_READS, READ_BYTES = 16, 65536
-"""Limits on the number and size of reads that discard unexpected data. A peer that sends more gets a connection reset.
-"""
+"""Limits on reading and discarding unexpected data. A peer that sends more gets a connection reset."""
 
 _HTTP1_VERSIONS = frozenset({pycurl.CURL_HTTP_VERSION_1_0, pycurl.CURL_HTTP_VERSION_1_1})
 
@@ -42,7 +41,7 @@ def borrow_socket(fd: int) -> Iterator[socket.socket]:
 
 
 def prevent_reuse(fd: int) -> None:
-    """Shut down a connection whose stray data could be mistaken for the next response.
+    """Shut down a connection, so that unexpected data on it cannot be mistaken for the next response.
 
     libcurl has no API for discarding a connection. It detects the shutdown on its next write and uses another
     connection.
@@ -65,9 +64,10 @@ def shared_descriptors(fds: Iterable[int]) -> set[int]:
 
 
 def bytes_transferred(curl: pycurl.Curl, fd: int, *, exclusive: bool) -> int:
-    """Return a counter that changes whenever the transfer sends or receives data.
+    """Return a byte count that changes whenever the transfer sends or receives data.
 
-    It counts the connection's bytes if `exclusive` is set, and otherwise the stream's bytes as libcurl reports them.
+    If the transfer has the connection to itself (`exclusive`), the count comes from the kernel. Otherwise it comes from
+    libcurl.
     """
     if exclusive and fd >= 0:
         counters = _tcp_counters(fd)

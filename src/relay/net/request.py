@@ -19,9 +19,7 @@ MAX_CACHED_NAME_SETS = 4_096
 _TOKEN = re.compile(r"[A-Za-z0-9!#$%&'*+.^_`|~-]+")
 
 _additions: dict[tuple[str, ...], tuple[str, ...]] = {}
-"""A cache that maps each validated set of header names to the extra lines that suppress libcurl's default headers. It
-has about one entry per endpoint.
-"""
+"""A cache from validated header names to the extra lines that turn off libcurl's default headers."""
 
 
 class UnsendableRequest(ValueError):

@@ -28,9 +28,8 @@ FIRST_TRY_SECONDS = 1.0
 TRIES = 4
 """The timeout of the first DNS query, and the number of tries.
 
-On the first try, c-ares waits one second for a DNS server that it has not used yet, or a quarter second for one that is
-known to be fast. The wait doubles with each try. Four tries leave enough time for a hostname that takes a second to
-resolve.
+c-ares lowers the first timeout to 0.25 s for a DNS server that has been fast, and doubles the timeout with each try.
+Four tries therefore leave enough time for a lookup that takes one second.
 """
 
 ADDRESSES_PER_FAMILY = 8
@@ -59,7 +58,7 @@ _FAMILIES = (socket.AF_INET6, socket.AF_INET)
 _LOCAL_ERRORS = frozenset(
     {ares.ARES_ECONNREFUSED, ares.ARES_ENOMEM, ares.ARES_EFILE, ares.ARES_ECANCELLED, ares.ARES_EDESTRUCTION}
 )
-"""Errors that mean no DNS server could be queried. They say nothing about the hostname."""
+"""The c-ares errors that mean no DNS server could be queried, so the hostname may still be valid."""
 
 _MESSAGES = {
     ares.ARES_ENOTFOUND: "the hostname does not exist",
@@ -110,7 +109,6 @@ class Resolver:
         )
 
     def cached(self, name: str) -> Resolution | None:
-        """Return the cached result, unless it has expired."""
         resolution = self._cache.get(name)
         return resolution if resolution is not None and resolution.fresh_until > self._clock() else None
 
@@ -210,7 +208,6 @@ class Resolver:
         self._complete(lookup, self._failure(ErrorClass.LOCAL, "the DNS response could not be processed"))
 
     def _complete(self, lookup: _Lookup, resolution: Resolution) -> None:
-        """Cache the result and call the waiting callbacks."""
         self._remove(lookup)
         self._store(lookup.name, resolution)
         for callback, _ in lookup.waiting:
@@ -231,7 +228,7 @@ class Resolver:
         return Resolution(fresh_until, addresses=tuple(dict.fromkeys(lookup.addresses)))
 
     def _time_out(self, lookup: _Lookup, callback: OnResolved) -> None:
-        """Time out one caller. The lookup continues, so that a late result can serve the next attempt."""
+        """Report a timeout to one caller. The DNS lookup continues, and its result is still cached."""
         lookup.waiting = [each for each in lookup.waiting if each[0] is not callback]
         callback(self._failure(ErrorClass.DNS_TIMEOUT, _MESSAGES[ares.ARES_ETIMEOUT]))
 

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 
 MAX_HEADERS = 64
 MAX_HEADER_BYTES = 8 * 1024
-"""Limits on the headers that are kept. libcurl itself rejects more than 300 KiB of headers."""
+"""Limits on the response headers that Relay keeps."""
 
 _STATUS_LINE = re.compile(rb"HTTP/(?:1\.[01]|2) ([1-9])\d\d[ \r\n]")
 """The start of a status line (RFC 9112, section 4). libcurl synthesizes one for HTTP/2."""
@@ -40,7 +40,7 @@ def parse_headers(lines: Sequence[bytes]) -> tuple[tuple[str, str], ...]:
 
 
 def has_status_line(lines: Sequence[bytes]) -> bool:
-    """Return whether the status line is valid up to the end of the status code.
+    """Return whether the response has a valid HTTP version and a three-digit status code.
 
     libcurl reads only three digits, so it would accept 2000 as 200.
     """
@@ -61,12 +61,11 @@ def is_complete(lines: Sequence[bytes]) -> bool:
 
 def has_conflicting_framing(lines: Sequence[bytes]) -> bool:
     """Return whether both Content-Length and Transfer-Encoding are present (RFC 9112, section 6.3)."""
-    head = b"".join(lines).lower()
-    return b"\ntransfer-encoding:" in head and b"\ncontent-length:" in head
+    headers = b"".join(lines).lower()
+    return b"\ntransfer-encoding:" in headers and b"\ncontent-length:" in headers
 
 
 def _last_status_line(lines: Sequence[bytes]) -> int:
-    """Return the index of the last status line, or -1."""
     for index in range(len(lines) - 1, -1, -1):
         if lines[index].startswith(b"HTTP/"):
             return index

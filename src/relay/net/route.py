@@ -8,7 +8,7 @@ connection to an outdated address is not reused.
 from __future__ import annotations
 
 from collections import OrderedDict
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from math import inf
 from typing import Any
@@ -18,7 +18,6 @@ from relay.net.connection_limiter import Origin
 from relay.net.resolver import Resolution
 
 MAX_CACHED_ROUTES = 16_384
-"""Maximum number of cached URLs. The oldest is evicted first."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,30 +67,25 @@ class UrlRoute:
             self.fresh_until = inf
 
     def update(self, resolution: Resolution) -> None:
-        """Apply a new DNS result. The existing `pin` is kept if the addresses have not changed."""
         if self.pin is None or self.pin.addresses != frozenset(resolution.addresses):
             self.pin = pin(self.target, resolution.addresses)
         self.fresh_until = resolution.fresh_until
 
 
 class UrlRouteCache:
-    """One sender's cache of checked URLs."""
+    """A cache of the results of checking URLs against the egress policy."""
 
-    def __init__(
-        self, policy: EgressPolicy, check: Callable[[EgressPolicy, str], ParsedUrl | EgressRejection] = check_url
-    ) -> None:
+    def __init__(self, policy: EgressPolicy) -> None:
         self._policy = policy
-        self._check = check
         self._cache: OrderedDict[str, UrlRoute | EgressRejection] = OrderedDict()
         self._origins: dict[tuple[str, int], Origin[Any]] = {}
 
     def find(self, url: str) -> UrlRoute | EgressRejection:
-        """Return the URL's route, or the reason that it is not allowed."""
         cached = self._cache.get(url)
         return self._check_and_cache(url) if cached is None else cached
 
     def _check_and_cache(self, url: str) -> UrlRoute | EgressRejection:
-        target = self._check(self._policy, url)
+        target = check_url(self._policy, url)
         route = target if isinstance(target, EgressRejection) else UrlRoute(target, self._origin(target))
         if len(self._cache) >= MAX_CACHED_ROUTES:
             self._cache.popitem(last=False)

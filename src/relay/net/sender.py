@@ -39,7 +39,7 @@ READ_TIMEOUT_MESSAGE = (
 )
 
 WALL_CLOCK_TIMEOUTS = frozenset({ErrorClass.DNS_TIMEOUT, ErrorClass.CONNECT_TIMEOUT, ErrorClass.TOTAL_TIMEOUT})
-"""Timeouts that a stall of this process can trigger, because they measure elapsed time."""
+"""The timeouts that can expire because this process stalled, even if the endpoint is fast."""
 
 OnResults = Callable[[list[tuple[Token, SendResult]]], None]
 
@@ -157,7 +157,7 @@ class HttpSender(Generic[Token]):
             self._start_request(token, request, now)
         try:
             self._multi.run()
-        except Exception as exception:  # noqa: BLE001 - the requests were accepted, and the sweep will finish them
+        except Exception as exception:  # noqa: BLE001 - the periodic timeout check will finish these requests
             self._on_error("failed to start the submitted requests", exception)
 
     # The lifecycle of one request.
@@ -185,7 +185,7 @@ class HttpSender(Generic[Token]):
         return transfer
 
     def _guarded(self, transfer: Transfer[Token], step: Callable[[Transfer[Token], float], object], now: float) -> None:
-        """Run one step of a transfer. An unexpected exception fails only that transfer."""
+        """Call `step(transfer, now)`. If it raises, fail this transfer's request without affecting other requests."""
         generation = transfer.generation
         try:
             step(transfer, now)
@@ -234,12 +234,9 @@ class HttpSender(Generic[Token]):
     def _resolved(self, transfer: Transfer[Token], resolution: Resolution) -> None:
         now = self._clock()
         if resolution.rejection is not None:
-            rejection = resolution.rejection
-            self._end(
-                transfer, transfer.aborted_result(errors.rejection_class(rejection.reason), rejection.detail, now)
-            )
+            self._abort(transfer, errors.rejection_class(resolution.rejection.reason), resolution.rejection.detail, now)
         elif resolution.error is not None:
-            self._end(transfer, transfer.aborted_result(resolution.error, resolution.detail, now))
+            self._abort(transfer, resolution.error, resolution.detail, now)
         else:
             transfer.route.update(resolution)
             self._launch(transfer, now)
@@ -253,10 +250,7 @@ class HttpSender(Generic[Token]):
         try:
             transfer.prepare(now)
         except UnsendableRequest as exception:
-            self._end(
-                transfer,
-                transfer.aborted_result(ErrorClass.REFUSED_URL, f"the request cannot be sent: {exception}", now),
-            )
+            self._abort(transfer, ErrorClass.REFUSED_URL, f"the request cannot be sent: {exception}", now)
             return
         transfer.last_progress_at = now
         self._activate(transfer, now)
@@ -267,7 +261,6 @@ class HttpSender(Generic[Token]):
         self._limiter.acquire(transfer.route.origin)
 
     def _deactivate(self, transfer: Transfer[Token]) -> None:
-        """Free the transfer's connection slot, if it has one."""
         if transfer.active_since is None:
             return
         transfer.active_since = None
@@ -292,12 +285,12 @@ class HttpSender(Generic[Token]):
         if code and transfer.failed_on_stale_connection(code):
             self._retry_on_new_connection(transfer, now)
             return
-        if transfer.is_new_connection:
+        if transfer.opened_connection:
             self._multi.note_connection(progress.socket_of(transfer.curl), multiplexed=transfer.is_multiplexed)
         self._end(transfer, transfer.result(code, text, now))
 
     def _retry_on_new_connection(self, transfer: Transfer[Token], now: float) -> None:
-        """Retry once, immediately, after a reused connection turned out to be dead. The request keeps its slot."""
+        """Send the request again on a new connection, because the reused connection was dead."""
         since = transfer.active_since
         assert since is not None, "cannot retry a transfer that is not active"
         transfer.may_have_sent = True
@@ -311,7 +304,7 @@ class HttpSender(Generic[Token]):
             self._multi.run()
 
     def _launch_waiting(self, now: float) -> None:
-        """Give free slots to the longest-waiting requests."""
+        """Start the longest-waiting requests for which a connection slot is free."""
         if not self._limiter.has_waiters:
             return
         while (transfer := self._limiter.next()) is not None:
@@ -320,7 +313,6 @@ class HttpSender(Generic[Token]):
         self._loop.call_soon(self._run)
 
     def _expire_waiting(self, transfer: Transfer[Token], now: float) -> None:
-        """Fail a request that timed out waiting for a slot. This is a local error."""
         self._abort(transfer, ErrorClass.LOCAL, "timed out waiting for a free connection", now)
 
     def _end(self, transfer: Transfer[Token], result: SendResult) -> None:
@@ -337,14 +329,12 @@ class HttpSender(Generic[Token]):
             self._free.append(transfer)
 
     def _discount_stall(self, transfer: Transfer[Token], result: SendResult) -> SendResult:
-        """Reclassify a timeout so that it does not count against the endpoint, if this process stalled during the
-        request.
-        """
+        """Turn a timeout into a local error if this process stalled during the request."""
         if result.error_class not in WALL_CLOCK_TIMEOUTS or result.status_code is not None:
             return result
         if not (transfer.was_stalled or self._is_stalled(self._clock())):
             return result
-        detail = "Relay was stalled, so the timeout is not attributed to the endpoint"
+        detail = "the request timed out while Relay was stalled, so the endpoint is not at fault"
         return result._replace(error_class=transfer.adjust_local_error(ErrorClass.LOCAL), detail=detail)
 
     def _is_stalled(self, now: float) -> bool:
@@ -373,13 +363,10 @@ class HttpSender(Generic[Token]):
         if not self.in_flight:
             self._empty.set()
 
-    # The periodic sweep.
+    # The periodic timeout check.
 
     def _sweep(self) -> None:
-        """Abort transfers that have made no progress or been queued for too long, or have received too much data.
-
-        This check runs twice a second while any request is in flight.
-        """
+        """Abort requests that are silent or queued for too long, or whose response is too large."""
         self._sweep_timer = None
         try:
             now = self._clock()
@@ -400,10 +387,7 @@ class HttpSender(Generic[Token]):
         self._sweep_timer = self._loop.call_later(self._limits.sweep_seconds, self._sweep)
 
     def _mark_stalled(self, now: float) -> None:
-        """Restart every read timeout after this process stalls.
-
-        Also mark each transfer, so that its other timeouts do not count against the endpoint.
-        """
+        """After this process stalls, restart every read timeout and mark each request as affected by the stall."""
         for transfer in self._live.values():
             transfer.was_stalled = True
             transfer.last_progress_at = now
@@ -430,7 +414,7 @@ class HttpSender(Generic[Token]):
             self._abort(transfer, ErrorClass.SILENCE_TIMEOUT, READ_TIMEOUT_MESSAGE.format(allowed), now)
 
     def _check_busy_sockets(self, fds: set[int]) -> None:
-        """Check busy sockets for oversized responses now. Waiting for the periodic check could waste CPU time."""
+        """Abort the requests on these sockets whose responses are too large."""
         now = self._clock()
         for transfer in list(self._live.values()):
             if transfer.active_since is not None and (fd := progress.socket_of(transfer.curl)) in fds:

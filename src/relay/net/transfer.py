@@ -60,11 +60,10 @@ class Transfer(Generic[Token]):
         "_body_seen",
         "_connect_ms",
         "_context",
-        "_head",
+        "_header_lines",
         "_is_retry",
         "_local_error",
         "_lost_pin",
-        "_opened_connection",
         "_pin",
         "_rejection",
         "_snippet",
@@ -76,6 +75,7 @@ class Transfer(Generic[Token]):
         "had_to_wait",
         "last_progress_at",
         "may_have_sent",
+        "opened_connection",
         "received_before",
         "request",
         "route",
@@ -92,12 +92,12 @@ class Transfer(Generic[Token]):
     def __init__(self, context: TransferContext) -> None:
         self._context = context
         self.curl = pycurl.Curl()
-        self._head: list[bytes] = []
+        self._header_lines: list[bytes] = []
         self._snippet = b""
         self._body_seen = 0
         self._pin: AddressPin | None = None
         self._connect_ms = self._total_ms = -1
-        self._opened_connection = self._is_retry = self._lost_pin = False
+        self.opened_connection = self._is_retry = self._lost_pin = False
         self._rejection: EgressRejection | None = None
         self._local_error = ""
         self.submitted_at = self.connecting_since = self.last_progress_at = 0.0
@@ -108,20 +108,17 @@ class Transfer(Generic[Token]):
         self._set_options()
 
     def begin(self, token: Token, request: OutboundRequest, route: UrlRoute, now: float) -> None:
-        """Assign a request and start its timeout. The connect timeout restarts if the request waits for a slot."""
+        """Assign a request to this transfer and start the request's timeout."""
         self.token, self.request, self.route = token, request, route
         self.submitted_at = self.connecting_since = now
         self.had_to_wait = self.may_have_sent = self.was_stalled = False
 
     @property
     def deadline(self) -> float:
-        """The time at which the request's total timeout expires."""
         return self.submitted_at + self.request.timeout_seconds
 
     def prepare(self, now: float) -> None:
-        """Set the request's libcurl options. The route's resolved addresses must not have expired. Raises
-        `UnsendableRequest`.
-        """
+        """Set the request's libcurl options, or raise `UnsendableRequest`. The route must be resolved and unexpired."""
         curl, request, pin = self.curl, self.request, self.route.pin
         assert pin is not None, "the route must be resolved before a transfer uses it"
         curl.setopt(pycurl.HTTPHEADER, header_lines(request.headers))
@@ -139,7 +136,7 @@ class Transfer(Generic[Token]):
         libcurl's own retries are not enough. It gives up after five idle connections, all of which may be dead. If it
         does open a new connection, the addresses that Relay gave it may have expired by then.
         """
-        if self._opened_connection or self._head or self._is_retry:
+        if self.opened_connection or self._header_lines or self._is_retry:
             return False
         if self._lost_pin:
             return bool(self.curl.getinfo(pycurl.REQUEST_SIZE))
@@ -154,15 +151,10 @@ class Transfer(Generic[Token]):
         self._set_times(now - self.submitted_at, 0.0)
 
     def _set_addresses(self) -> None:
-        """Give libcurl the pinned addresses. It reads them once, at the start of a transfer."""
+        """Give libcurl the IP addresses that it may connect to."""
         assert self._pin is not None, "the transfer must be prepared before it is retried"
         if self._pin.resolve:
             self.curl.setopt(pycurl.RESOLVE, self._pin.resolve)
-
-    @property
-    def is_new_connection(self) -> bool:
-        """Whether the transfer opened a new connection."""
-        return self._opened_connection
 
     @property
     def is_connected(self) -> bool:
@@ -171,14 +163,13 @@ class Transfer(Generic[Token]):
 
     @property
     def is_multiplexed(self) -> bool:
-        """Whether the finished transfer used HTTP/2."""
         version: int = self.curl.getinfo(pycurl.INFO_HTTP_VERSION)
         return version == pycurl.CURL_HTTP_VERSION_2_0
 
     def result(self, code: int, text: str, now: float) -> SendResult:
         """Build the result from libcurl's error code (0 for none) and message."""
         if not code:
-            if response.has_conflicting_framing(self._head):
+            if response.has_conflicting_framing(self._header_lines):
                 self._prevent_reuse()
             return self._build_result(None, "", now)
         if code == pycurl.E_WRITE_ERROR and self._body_seen > self._context.limits.response_cap_bytes:
@@ -196,7 +187,7 @@ class Transfer(Generic[Token]):
         if received is None:
             return False
         if self.received_before < 0:
-            self.received_before = 0 if self._opened_connection else received
+            self.received_before = 0 if self.opened_connection else received
         limits = self._context.limits
         return received - self.received_before > limits.response_cap_bytes + limits.framing_bytes
 
@@ -206,7 +197,6 @@ class Transfer(Generic[Token]):
             progress.prevent_reuse(fd)
 
     def aborted_result(self, error: ErrorClass, detail: str, now: float) -> SendResult:
-        """Build the result of a transfer that Relay aborted."""
         if self.active_since is None:
             phases = PhaseTimings(total_ms=(now - self.submitted_at) * 1000)
             return SendResult(error_class=self.adjust_local_error(error), detail=detail, phases=phases)
@@ -225,10 +215,10 @@ class Transfer(Generic[Token]):
         self.active_since = None
 
     def _reset(self) -> None:
-        self._head.clear()
+        self._header_lines.clear()
         self._snippet = b""
         self._body_seen = 0
-        self._opened_connection = self._lost_pin = False
+        self.opened_connection = self._lost_pin = False
         self._rejection = None
         self._local_error = ""
         self.transferred = self.received_before = -1
@@ -270,14 +260,14 @@ class Transfer(Generic[Token]):
             curl.setopt(option, value)
         curl.unsetopt(pycurl.CAPATH)
         curl.setopt(pycurl.USERAGENT, "")  # Suppress pycurl's default.
-        # A built-in callback runs no Python code per header line. libcurl limits the size of the headers.
-        curl.setopt(pycurl.HEADERFUNCTION, self._head.append)
+        # `list.append` runs no Python code per header line. libcurl limits the size of the headers.
+        curl.setopt(pycurl.HEADERFUNCTION, self._header_lines.append)
         curl.setopt(pycurl.WRITEFUNCTION, self._on_body)
         curl.setopt(pycurl.OPENSOCKETFUNCTION, self._open_socket)
         curl.setopt(pycurl.RESOLVER_START_FUNCTION, self._on_resolve)
 
     def _set_times(self, spent: float, spent_connecting: float) -> None:
-        """Set the remaining timeouts, skipping the calls if the values have not changed."""
+        """Set libcurl's total and connect timeouts to the time that remains."""
         total = max(1, int((self.request.timeout_seconds - spent) * 1000))
         connect = max(1, int((self._context.limits.connect_seconds - spent_connecting) * 1000))
         if total != self._total_ms:
@@ -298,14 +288,14 @@ class Transfer(Generic[Token]):
         return None if self._body_seen <= limits.response_cap_bytes else 0
 
     def _on_resolve(self) -> int:
-        """Allow libcurl to parse a literal address, but never to look up a hostname."""
+        """Tell libcurl whether to go on: return 0 for an IP address, or 1 to abort the DNS lookup of a hostname."""
         self._lost_pin = self._pin is None or bool(self._pin.resolve)
         return int(self._lost_pin)
 
     def _open_socket(self, _purpose: int, address: pycurl.CurlSockAddr) -> socket.socket | int:
         """Create the socket for an address that libcurl is about to connect to, if the address is allowed."""
         try:
-            self._opened_connection = True
+            self.opened_connection = True
             rejection = self._check_address(str(address.addr[0]), address.addr[1])
             if rejection is not None:
                 self._rejection = rejection
@@ -329,25 +319,25 @@ class Transfer(Generic[Token]):
     # Building the result.
 
     def _build_result(self, error: ErrorClass | None, detail: str, now: float) -> SendResult:
-        """Build the result of a started transfer. The status counts only if the headers are complete."""
+        """Build the result of a started transfer. The status code is omitted if the response headers are incomplete."""
         getinfo = self.curl.getinfo
         status: int | None = getinfo(pycurl.RESPONSE_CODE)
         if status == SWITCHING_PROTOCOLS:
             error, detail = ErrorClass.PROTOCOL, "the server switched protocols unexpectedly"
-        if not status or status < 200 or not response.is_complete(self._head):
+        if not status or status < 200 or not response.is_complete(self._header_lines):
             status = None
             if error is None:
                 error, detail = ErrorClass.RESET, "the connection closed before the response headers were complete"
             error = self.adjust_local_error(error)
-        elif not response.has_status_line(self._head):
+        elif not response.has_status_line(self._header_lines):
             status, error, detail = None, ErrorClass.PROTOCOL, "the response status line is malformed"
             self._prevent_reuse()
         # Headers of successful responses are never used, and parsing them would add a tenth to the cost of a send.
-        headers = () if status is None or status < 300 else response.parse_headers(self._head)
+        headers = () if status is None or status < 300 else response.parse_headers(self._header_lines)
         return SendResult(status, error, headers, self._snippet, detail, self._phases(now))
 
     def adjust_local_error(self, error: ErrorClass) -> ErrorClass:
-        """Change LOCAL to CUT_SHORT if any part of the request may have been sent."""
+        """Return `error`, but replace LOCAL with CUT_SHORT if part of the request may have been sent."""
         return ErrorClass.CUT_SHORT if error is ErrorClass.LOCAL and self._may_have_sent_bytes() else error
 
     def _may_have_sent_bytes(self) -> bool:
@@ -370,13 +360,13 @@ class Transfer(Generic[Token]):
         if ready is None:
             return PhaseTimings(total_ms=total_ms)
         connect_ms = (self.active_since - self.submitted_at) * 1000
-        if self._opened_connection:
+        if self.opened_connection:
             connect_ms += ready / 1000
-        if not self._head and getinfo(pycurl.SIZE_UPLOAD_T) < len(self.request.body):
+        if not self._header_lines and getinfo(pycurl.SIZE_UPLOAD_T) < len(self.request.body):
             return PhaseTimings(0.0, connect_ms, None, None, total_ms)
         # The response can start before the request is fully written.
         sent = max(ready, getinfo(pycurl.POSTTRANSFER_TIME_T))
-        if not self._head:
+        if not self._header_lines:
             return PhaseTimings(0.0, connect_ms, (sent - ready) / 1000, None, total_ms)
         first_byte = max(sent, getinfo(pycurl.STARTTRANSFER_TIME_T))
         return PhaseTimings(0.0, connect_ms, (sent - ready) / 1000, (first_byte - sent) / 1000, total_ms)
@@ -389,7 +379,7 @@ class Transfer(Generic[Token]):
         getinfo = self.curl.getinfo
         if self._lost_pin:
             return None
-        if not self._opened_connection:
+        if not self.opened_connection:
             pretransfer: int = getinfo(pycurl.PRETRANSFER_TIME_T)
             return pretransfer
         over_tls = self.route.target.scheme == "https"
@@ -416,7 +406,10 @@ class Transfer(Generic[Token]):
             return ErrorClass.CONNECT_TIMEOUT, errors.clean_message(text)
         error = errors.error_class(code, system_error, text)
         if error is ErrorClass.TOTAL_TIMEOUT and self.had_to_wait:
-            return ErrorClass.LOCAL, "timed out after waiting for a free connection"
+            return (
+                ErrorClass.LOCAL,
+                "the request timed out after spending part of its time limit waiting for a free connection",
+            )
         return error, errors.clean_message(text)
 
     def _is_connect_timeout(self, now: float) -> bool:

@@ -12,7 +12,6 @@ import socket
 import threading
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import assert_never
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,14 +30,7 @@ StartupReport = Ready | StartupFailure
 
 
 def encode(report: StartupReport) -> bytes:
-    """Encode a report as one line of JSON."""
-    match report:
-        case Ready():
-            fields: dict[str, object] = {"ready": True}
-        case StartupFailure(reason):
-            fields = {"ready": False, "reason": reason}
-        case _:
-            assert_never(report)
+    fields = {"ready": True} if isinstance(report, Ready) else {"ready": False, "reason": report.reason}
     return json.dumps(fields).encode() + b"\n"
 
 
@@ -65,7 +57,6 @@ class ControlSocket:
             self._socket.sendall(encode(report))
 
     def close(self) -> None:
-        """Close the socket, which the parent treats as the worker's exit."""
         self._socket.close()
 
     def watch(self, on_parent_exit: Callable[[], None]) -> None:

@@ -10,6 +10,6 @@ class CannotRun(Exception):
 
 
 def import_error_message(error: ImportError) -> str:
-    """Return the message for a failed import, which means that the environment does not match the lock file."""
+    """Return a message that names the failed import and says how to install Relay's dependencies."""
     detail = " ".join(str(error).split())
     return f"Cannot import a library ({detail}). Install requirements.lock into the environment of {sys.executable}"

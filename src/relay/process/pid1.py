@@ -12,15 +12,13 @@ from types import FrameType
 
 from relay.process.signals import STOP_SIGNALS
 
-INIT_PID = 1
-
 
 def fork_if_pid1() -> None:
     """If this is PID 1, fork and return in the child. The parent exits with the child's status.
 
     Call this before starting any thread or event loop.
     """
-    if os.getpid() != INIT_PID:
+    if os.getpid() != 1:
         return
     signal.pthread_sigmask(signal.SIG_BLOCK, STOP_SIGNALS)  # Hold signals until they can be forwarded.
     child = os.fork()

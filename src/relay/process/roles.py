@@ -23,16 +23,14 @@ GATEWAY_DRAIN_SECONDS = 10.0
 """How long a stopping gateway waits for requests in progress."""
 
 LAST_APPENDS_SECONDS = 5.0
-"""How long a stopping gateway, after its requests have drained, waits for accepted events to be written to the journal.
-This exceeds the timeout of one append.
-"""
+"""How long a stopping gateway waits for its last journal writes. This must exceed the timeout of one write."""
 
 STOP_MARGIN_SECONDS = 13.0
-"""Time allowed for cleanup after the drain.
+"""Time allowed for cleanup after a stopping worker has finished its requests.
 
 A gateway needs `LAST_APPENDS_SECONDS`. A dispatcher needs one second for its sender, `RECORD_GRACE_SECONDS`, and one
 second for metrics scrapes. Both need `CLOSE_SECONDS` per pool, `FLUSH_SECONDS` for spans and one second for logs.
-Closing the broker runs concurrently with the drain and adds no time.
+Closing the broker connection adds no time, because it runs concurrently.
 """
 
 

@@ -69,11 +69,5 @@ def bound_address(listener: socket.socket) -> BindAddress:
 
 def local_url(address: BindAddress, scheme: str = "http") -> str:
     """Return the URL that local programs use to reach the address. A wildcard address becomes loopback."""
-    match address.host:
-        case "0.0.0.0":  # noqa: S104 - The address is compared, not bound.
-            target = BindAddress("127.0.0.1", address.port)
-        case "::":
-            target = BindAddress("::1", address.port)
-        case _:
-            target = address
-    return f"{scheme}://{target}"
+    loopback = {"0.0.0.0": "127.0.0.1", "::": "::1"}  # noqa: S104 - The address is compared, not bound.
+    return f"{scheme}://{BindAddress(loopback.get(address.host, address.host), address.port)}"

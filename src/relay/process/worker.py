@@ -44,9 +44,8 @@ every few dozen requests, frees little, and costs the gateway a tenth of its CPU
 
 
 def main(role: Role, body: WorkerMain, arguments: Sequence[str] | None = None) -> int:
-    """Run a worker and return its exit status."""
     options = _parse_options(role, arguments)
-    control_socket = ControlSocket(options.tether)
+    control_socket = ControlSocket(options.control)
     # The parent handles Ctrl-C, even if the signal is sent to the whole process group.
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     _raise_file_limit()
@@ -54,8 +53,8 @@ def main(role: Role, body: WorkerMain, arguments: Sequence[str] | None = None) -
         settings = read(os.environ)
         log_writer = configure(settings.log_format, settings.log_level, process=role.value)
         install_exception_hooks()
-        if options.numbers is not None:
-            lock_directory(options.numbers)  # The lock is held until the process exits.
+        if options.metrics_dir is not None:
+            lock_directory(options.metrics_dir)  # The lock is held until the process exits.
         # asyncpg's pool warns when the database is unavailable. Relay already logs that outage, once and without a
         # traceback.
         logging.getLogger("asyncpg.pool").setLevel(logging.ERROR)
@@ -90,8 +89,8 @@ def _parse_options(role: Role, arguments: Sequence[str] | None) -> argparse.Name
     )
     parser.add_argument("--slot", type=int, required=True)
     parser.add_argument("--listen", type=int, required=True)
-    parser.add_argument("--tether", type=int, required=True)
-    parser.add_argument("--numbers", type=Path)
+    parser.add_argument("--control", type=int, required=True)
+    parser.add_argument("--metrics-dir", type=Path)
     return parser.parse_args(arguments)
 
 
@@ -111,7 +110,7 @@ async def _run_worker(
         WorkerContext(
             settings=settings,
             listener=socket.socket(fileno=options.listen),
-            slot=None if options.numbers is None else MetricsSlot(options.numbers, options.slot),
+            slot=None if options.metrics_dir is None else MetricsSlot(options.metrics_dir, options.slot),
             drain_seconds=limits.drain,
             leaving=shutdown.leaving,
             stop=shutdown.stop,
@@ -122,9 +121,7 @@ async def _run_worker(
 
 
 class Shutdown:
-    """A worker's shutdown state. The `leaving` event is set first and makes readiness checks fail. The `stop` event is
-    set `delay_seconds` later and tells the worker to finish.
-    """
+    """A worker's shutdown events: `leaving` fails readiness checks, and `stop` follows `delay_seconds` later."""
 
     def __init__(self, delay_seconds: float) -> None:
         self._delay_seconds = delay_seconds
@@ -145,12 +142,9 @@ class Shutdown:
 
 
 def ready(control_socket: ControlSocket) -> None:
-    """Report to the parent that the worker is ready.
-
-    Also call `gc.freeze` to exclude long-lived startup objects from garbage collection. Scanning them would block the
-    event loop for 50 to 100 ms in each full collection.
-    """
+    """Tune garbage collection, and tell the parent process that this worker is ready."""
     gc.collect()
+    # Scanning the long-lived startup objects would block the event loop for 50 to 100 ms in each full collection.
     gc.freeze()
     gc.set_threshold(GC_THRESHOLD)
     control_socket.report(Ready())
@@ -159,7 +153,7 @@ def ready(control_socket: ControlSocket) -> None:
 def _on_parent_exit(
     loop: asyncio.AbstractEventLoop, shutdown: Shutdown, limits: ShutdownTimeouts, log_writer: LogHandler
 ) -> None:
-    """Stop the worker and enforce the stop timeout, because the parent is no longer there to kill it."""
+    """Stop the worker after its parent process has exited, and force an exit if the stop timeout passes."""
     with contextlib.suppress(RuntimeError):  # The loop is already closed.
         loop.call_soon_threadsafe(shutdown.stop_now)
     time.sleep(limits.stop)

@@ -32,20 +32,14 @@ STABLE_SECONDS = 30.0
 STDERR = 2
 
 FAILED_START_DELAY_SECONDS = 1.0
-"""How long workers keep accepting requests when a pool stops after a failed start. The delay is short because no
-traffic was routed to the pool.
-"""
+"""Shutdown delay for a pool that failed to start. No traffic was routed to the pool, so the delay is short."""
 
 KILL_TIMEOUT_SECONDS = 10.0
-"""How long to wait for a worker to exit after SIGKILL."""
 
 OnWarning = Callable[[str], None]
-"""Receives a one-line warning for the operator."""
 
 OnWorkerExit = Callable[[int], None]
-"""Called with a worker's slot number after it exits unexpectedly and before its replacement starts. The callback must
-not block or raise.
-"""
+"""A callback that gets the slot number of a worker that exited unexpectedly. It must not block or raise."""
 
 
 def _no_cleanup(_: int) -> None:
@@ -71,8 +65,8 @@ class WorkerSpec:
     def command(self, slot: int, control_fd: int) -> list[str]:
         """Return a worker's command line. `-P` keeps the working directory off the module search path."""
         args = [sys.executable, "-P", "-m", f"relay.app.{self.role}"]
-        args += [f"--slot={slot}", f"--listen={self.listener.fileno()}", f"--tether={control_fd}"]
-        return args if self.metrics_dir is None else [*args, f"--numbers={self.metrics_dir}"]
+        args += [f"--slot={slot}", f"--listen={self.listener.fileno()}", f"--control={control_fd}"]
+        return args if self.metrics_dir is None else [*args, f"--metrics-dir={self.metrics_dir}"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -120,13 +114,8 @@ class WorkerPool:
     ) -> None:
         await self.stop()
 
-    @property
-    def pids(self) -> Mapping[int, int]:
-        """The process id of each live worker, by slot."""
-        return {slot: process.pid for slot, process in self._alive.items()}
-
     async def watch(self) -> None:
-        """Wait until the pool has stopped, and re-raise any exception from a slot's supervisor.
+        """Wait until the pool has stopped, and re-raise any exception from the tasks that supervise the workers.
 
         Canceling this call does not affect the pool.
         """
@@ -135,7 +124,7 @@ class WorkerPool:
             supervisor.result()
 
     async def stop(self) -> None:
-        """Let the workers finish within the timeouts, then kill any that remain. This is idempotent."""
+        """Stop the workers gracefully, and kill any that exceed the timeouts. Calling this again is safe."""
         timeouts = self._spec.timeouts
         self._stopping.set()
         # Close the parent's copy of the listening socket, so that new connections are refused once the workers have
@@ -203,9 +192,7 @@ class WorkerPool:
             )
 
     async def _supervise(self, slot: int, ready: asyncio.Future[None]) -> None:
-        """Supervise one worker, and pass any exception to the `ready` future. Otherwise startup would keep waiting
-        after this task has crashed.
-        """
+        """Keep a worker running in this slot. If supervision itself fails, also fail the `ready` future."""
         try:
             await self._run_with_restarts(slot, ready)
         except BaseException as error:
@@ -214,7 +201,7 @@ class WorkerPool:
             raise
 
     async def _run_with_restarts(self, slot: int, ready: asyncio.Future[None]) -> None:
-        """Keep a worker running in this slot until the pool stops. `ready` receives the result of the first start."""
+        """Start a worker and restart it after each exit, until the pool stops. `ready` reports the first start."""
         delay = MIN_RESTART_SECONDS
         while not self._stopping.is_set():
             started = time.monotonic()
@@ -230,18 +217,12 @@ class WorkerPool:
             if time.monotonic() - started >= STABLE_SECONDS:
                 delay = MIN_RESTART_SECONDS
             self._warn(f"The {self._name(slot)} {worker_exit}. Restarting in {delay:g} s.")
-            await self._sleep_unless_stopping(delay)
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(delay):
+                    await self._stopping.wait()
             delay = min(2 * delay, MAX_RESTART_SECONDS)
 
-    async def _sleep_unless_stopping(self, seconds: float) -> None:
-        try:
-            async with asyncio.timeout(seconds):
-                await self._stopping.wait()
-        except TimeoutError:
-            return
-
     async def _run_worker(self, slot: int, ready: asyncio.Future[None]) -> _WorkerExit:
-        """Start one worker and wait for it to exit."""
         parent_end, worker_end = socket.socketpair()
         try:
             with worker_end:

@@ -21,7 +21,6 @@ class FairLock:
 
     @asynccontextmanager
     async def hold(self, tenant: str) -> AsyncIterator[None]:
-        """Hold the lock for the duration of the block."""
         await self.acquire(tenant)
         try:
             yield
@@ -46,7 +45,6 @@ class FairLock:
             raise
 
     def release(self) -> None:
-        """Pass the lock to the next waiter, if any."""
         while self._waiting:
             tenant = next(iter(self._waiting))
             queue = self._waiting.pop(tenant)

@@ -20,15 +20,14 @@ from relay.web.json_bodies import allow_lone_surrogates, check_utf8, replace_lon
 from relay.web.problems import MAX_FIELD_ERRORS, FieldError, ProblemError, pointer
 
 MAX_PATTERN_BYTES = 1024 * 1024
-"""Maximum size of one compiled regular expression."""
 
 _MAX_DETAIL_LENGTH = 300
 
 _HUGE = Decimal("1E+999999999999999999")
-"""A substitute for numbers too large for `Decimal`. No schema can distinguish such a number from this substitute."""
+"""The value used for numbers that are too large for `Decimal`. Validation gives the same result for either."""
 
 _MAX_INTEGER_DIGITS = 1_000
-"""Maximum digits in an integer parsed as `int`, which takes quadratic time. Longer integers become `Decimal`."""
+"""Integers with more digits are parsed as `Decimal`, because parsing an `int` takes quadratic time."""
 
 _UNSUPPORTED_PATTERN = "must be a regular expression that runs in linear time, without lookarounds or backreferences"
 
@@ -75,7 +74,7 @@ def compile_schema(schema: object) -> CompiledSchema:
     except ValidationError:
         pass
     try:
-        # Compile again without masking. Errors may quote a schema, but never a payload.
+        # Compile again with values shown in the error message. Quoting a schema is safe, unlike quoting a payload.
         return _validator(schema, mask=None)
     except ValidationError as error:
         location = pointer(*error.instance_path)

@@ -36,27 +36,8 @@ from relay.sandbox.worker import (
 )
 from relay.web.problems import ErrorCode, FieldError, Problem, ProblemError
 
-MAX_WAITING = 200
-"""Maximum number of waiting requests per tenant and worker."""
-
-SLOW_SECONDS = 0.05
-"""A validation request counts as slow if it uses more than this many seconds of CPU time."""
-
-PROBATION_REQUESTS = 100
-"""Number of consecutive fast requests after which a tenant moves from the slow worker back to the main worker."""
-
 SLOW_WORKER_NICENESS = 10
 """The niceness of the worker for slow tenants. Its low priority keeps it from taking CPU time from the gateway."""
-
-QUEUE_TIMEOUT_SECONDS = 5.0
-"""Maximum time that a request waits for a worker."""
-
-RESPONSE_TIMEOUT_SECONDS = 5.0
-"""Maximum time to wait for a worker's response, including the worker's startup.
-
-Time spent in the queue does not count. If it did, requests at the end of a long queue would time out just after
-starting, and each timeout would kill a worker.
-"""
 
 OVERLOADED = Problem(ErrorCode.OVERLOADED, "Too many payloads are waiting for schema validation. Try again later.")
 
@@ -88,13 +69,22 @@ class AcceptedSchema:
 
 @dataclass(frozen=True, slots=True)
 class ValidatorLimits:
-    """The queue and time limits for schema validation. See the default constants for the meaning of each field."""
+    """The queue and time limits for schema validation."""
 
-    max_waiting: int = MAX_WAITING
-    long_seconds: float = SLOW_SECONDS
-    probation_requests: int = PROBATION_REQUESTS
-    waiting_seconds: float = QUEUE_TIMEOUT_SECONDS
-    answering_seconds: float = RESPONSE_TIMEOUT_SECONDS
+    max_waiting: int = 200
+    """Maximum number of waiting requests per tenant and worker."""
+    long_seconds: float = 0.05
+    """A tenant moves to the slow worker after a request that uses more CPU time than this."""
+    probation_requests: int = 100
+    """Number of consecutive fast requests after which a tenant moves back to the main worker."""
+    waiting_seconds: float = 5.0
+    """Maximum time that a request waits for a worker."""
+    answering_seconds: float = 5.0
+    """Maximum time to wait for a worker's response, including the worker's startup.
+
+    Time spent in the queue does not count. If it did, requests at the end of a long queue would time out just after
+    starting, and each timeout would kill a worker.
+    """
 
 
 DEFAULT_LIMITS = ValidatorLimits()
@@ -169,7 +159,6 @@ class _ValidatorProcess:
         self._spare: Process | None = None
 
     async def close(self) -> None:
-        """Stop the worker and its spare."""
         async with self._lock.hold(""):
             await self._stop_process()
             self._process, self._spare = self._spare, None
@@ -208,7 +197,7 @@ class _ValidatorProcess:
             await self._ensure_spare()
 
     async def _ensure_spare(self) -> None:
-        """Start a spare worker in advance, so that no request waits for a replacement to start."""
+        """Start a spare process, if needed, so that a killed worker can be replaced immediately."""
         if self._has_spare and self._spare is None:
             with suppress(OSError):  # The request that needs the worker tries again and reports the error.
                 self._spare = await _start(self._niceness)
@@ -254,7 +243,6 @@ class _ValidatorProcess:
             raise
 
     async def _stop_process(self) -> int | None:
-        """Stop the worker and return its exit code."""
         process, self._process = self._process, None
         if process is None:
             return None
@@ -268,7 +256,6 @@ class _ValidatorProcess:
 
 @asynccontextmanager
 async def validator_pool(limits: ValidatorLimits = DEFAULT_LIMITS) -> AsyncIterator[ValidatorPool]:
-    """Yield a pool and close it afterward."""
     pool = ValidatorPool(limits)
     try:
         yield pool

@@ -27,7 +27,7 @@ from relay.sandbox.json_schema import (
 from relay.web.problems import FieldError
 
 COMPILE_CPU_SECONDS = 1.0
-"""CPU time limit for checking and compiling a schema. Each gateway does this once per schema."""
+"""CPU time limit for checking and compiling a schema."""
 
 VALIDATE_CPU_SECONDS = 0.25
 """CPU time limit for one payload, including compiling its schema if that is not cached."""
@@ -42,32 +42,32 @@ LENGTH_BYTES = 4
 _MAX_CACHED_SCHEMAS = 200
 
 
-class CheckSchema(msgspec.Struct, tag="admitting", array_like=True):
+class CheckSchema(msgspec.Struct, tag=True, array_like=True):
     """A request to check a schema and estimate its cost."""
 
     schema: bytes
 
 
-class ValidatePayload(msgspec.Struct, tag="looking", array_like=True):
+class ValidatePayload(msgspec.Struct, tag=True, array_like=True):
     """A request to validate a payload."""
 
     schema: bytes
     payload: bytes
 
 
-class SchemaAccepted(msgspec.Struct, tag="admitted", array_like=True):
-    """The schema is valid. `weight` is its validation cost per payload byte, or None if that cost has no bound."""
+class SchemaAccepted(msgspec.Struct, tag=True, array_like=True):
+    """The result for a valid schema. `weight` is its validation cost per payload byte, or None if unbounded."""
 
     weight: int | None
 
 
-class ErrorsFound(msgspec.Struct, tag="found", array_like=True):
+class ErrorsFound(msgspec.Struct, tag=True, array_like=True):
     """The errors in a schema or payload, as (JSON pointer, detail) pairs."""
 
     errors: list[tuple[str, str]]
 
 
-class WorkerError(msgspec.Struct, tag="broken", array_like=True):
+class WorkerError(msgspec.Struct, tag=True, array_like=True):
     """The worker raised an unexpected exception."""
 
     traceback: str
@@ -93,7 +93,6 @@ _compiled: dict[bytes, CompiledSchema] = {}
 
 
 def handle_request(request: WorkerRequest) -> WorkerResult:
-    """Handle one request. The caller applies the time limit."""
     try:
         if isinstance(request, CheckSchema):
             return _check_schema(request.schema)
@@ -106,7 +105,6 @@ def handle_request(request: WorkerRequest) -> WorkerResult:
 
 
 def serve(requests: BinaryIO, responses: BinaryIO) -> None:
-    """Handle requests until the input ends."""
     while len(length := requests.read(LENGTH_BYTES)) == LENGTH_BYTES:
         request = _request_decoder.decode(requests.read(int.from_bytes(length, "big")))
         seconds = COMPILE_CPU_SECONDS if isinstance(request, CheckSchema) else VALIDATE_CPU_SECONDS

@@ -39,7 +39,7 @@ class Origin(StrEnum):
     COMMAND_LINE = "command line"
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, slots=True, kw_only=True)
 class SettingDefinition:
     """The definition of one setting.
 
@@ -50,32 +50,20 @@ class SettingDefinition:
     field: str
     name: str
     kind: SettingType[Any]
-    default: str | None
-    private_default: str | None
-    unset: str
+    default: str | None = None
+    private_default: str | None = None
+    unset: str = ""
     about: str
 
 
-def _field(kind: SettingType[Any], default: str | None, private_default: str | None, unset: str, about: str) -> object:
-    return field(
-        metadata={
-            "kind": kind,
-            "default": default,
-            "private_default": private_default,
-            "unset": unset,
-            "about": about,
-        }
-    )
-
-
 def setting(kind: SettingType[T], default: str, about: str, *, when_private: str | None = None) -> T:
-    """Declare a setting that always has a value."""
-    return cast("T", _field(kind, default, when_private, "", about))
+    metadata = {"kind": kind, "default": default, "private_default": when_private, "about": about}
+    return cast("T", field(metadata=metadata))
 
 
 def optional(kind: SettingType[T], unset: str, about: str) -> T | None:
     """Declare an optional setting. `unset` describes the behavior without it."""
-    return cast("T | None", _field(kind, None, None, unset, about))
+    return cast("T | None", field(metadata={"kind": kind, "unset": unset, "about": about}))
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -101,7 +89,7 @@ class Settings:
     api_pooler_url: Secret | None = optional(
         parsers.DATABASE_URL,
         "uses DATABASE_URL",
-        ("URL of a transaction-mode pooler (PgBouncer) for the same database. Only the gateway's API calls use it."),
+        "URL of a transaction-mode pooler (PgBouncer) for the same database. Only the gateway's API calls use it.",
     )
     data_dir: Path = setting(
         parsers.PATH, ".relay", "Directory for the embedded server and its key. Created if missing."
@@ -207,7 +195,7 @@ class Settings:
     read_timeout_secs: float = setting(
         parsers.decimal(0.05, 600),
         "5",
-        ("Maximum time without data from an endpoint. An endpoint's own `timeout_seconds` applies if it is longer."),
+        "Maximum time without data from an endpoint. An endpoint's own `timeout_seconds` applies if it is longer.",
     )
     total_timeout_secs: float = setting(
         parsers.decimal(0.05, 600), "10", "Timeout for a whole attempt, unless the endpoint sets its own."
@@ -312,8 +300,8 @@ class Settings:
         parsers.decimal(1, 3600),
         "15",
         (
-            "Time after which a delivery that is still due is published to the broker again. A dispatcher "
-            "also polls the database after this long without a broker message."
+            "Time after which an unclaimed due delivery is published to the broker again. A dispatcher also "
+            "polls the database after this long without a broker message."
         ),
     )
     telegram_url: str = setting(
@@ -363,12 +351,11 @@ class Settings:
     origins: Mapping[str, Origin] = field(repr=False, compare=False)
 
     def origin(self, name: str) -> Origin:
-        """Return the source of a variable's value. Raises `KeyError` if it is not a setting."""
+        """Return where the environment variable `name` got its value. Raise `KeyError` if it is not a setting."""
         return self.origins[name]
 
     @property
     def retry(self) -> RetryPolicy:
-        """The default retry policy for endpoints."""
         return RetryPolicy(
             max_attempts=self.retry_max_attempts,
             base_seconds=self.retry_base_secs,

@@ -34,16 +34,12 @@ _WIDEST_PREFIX = {4: 8, 6: 7}
 _PREFIX = "RELAY_"
 _BY_NAME = {row.name: row for row in setting_definitions()}
 _BY_FILE = {f"{row.name}_FILE": row for row in setting_definitions() if row.kind.secret}
-"""The secret settings, keyed by their `*_FILE` variables."""
 
 _ALLOW_PRIVATE = "RELAY_ALLOW_PRIVATE_ENDPOINTS"
 _BOOLEAN_SUFFIX = re.compile(r"_(?:ENABLED?|DISABLED?|ON|OFF|ACTIVE)$")
 _MAX_SUGGESTIONS = 4
-_LIST_HINT = "unset it, or run `relay config` to list the settings"
 _INJECTED = ("RELAY_SERVICE_", "RELAY_PORT")
-"""Prefixes of variables that are not Relay settings. Kubernetes sets them in every pod if the namespace has a service
-named `relay`.
-"""
+"""Prefixes of variables to ignore. Kubernetes sets them in every pod if the namespace has a service named `relay`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,9 +63,7 @@ class SettingsError(ValueError):
 
 @dataclass(frozen=True, slots=True)
 class _Check:
-    """A rule that involves several settings. `message` returns the error text that is printed after the name of the
-    first setting in `fields`.
-    """
+    """A rule that involves several settings. Its `message` is printed after the name of the first of `fields`."""
 
     fields: tuple[str, ...]
     is_satisfied: Callable[[Settings], bool]
@@ -81,7 +75,6 @@ def _describe(settings: Settings, field: str) -> str:
 
 
 def _at_most(lesser: str, greater: str) -> _Check:
-    """Return a check that one setting does not exceed another with the same unit."""
     return _Check(
         (lesser, greater),
         lambda s: bool(getattr(s, lesser) <= getattr(s, greater)),
@@ -177,7 +170,6 @@ class _Layers:
     command_defaults: Mapping[str, str]
 
     def find(self, row: SettingDefinition) -> tuple[str | None, Origin]:
-        """Return a setting's raw value (None if unset) and its source."""
         for layer, origin in (
             (self.command_line, Origin.COMMAND_LINE),
             (self.environ, Origin.ENVIRONMENT),
@@ -191,7 +183,7 @@ class _Layers:
         return (row.private_default if self._private() else row.default), Origin.FOLLOWS
 
     def _private(self) -> bool:
-        """Return whether private endpoints are allowed. An invalid value is reported separately."""
+        """Return whether private endpoints are allowed, treating an invalid value as false."""
         text, _ = self.find(_BY_NAME[_ALLOW_PRIVATE])
         try:
             return parsers.BOOLEAN.parse(text or "false")
@@ -243,13 +235,8 @@ def check_database(settings: Settings) -> None:
     Each machine would otherwise generate its own key and be unable to read the others' secrets.
     """
     if settings.database_url is not None and settings.secret_keys is None:
-        raise SettingsError(
-            (
-                SettingProblem(
-                    "RELAY_SECRET_KEYS", "is required with DATABASE_URL: generate a key with `relay secret-key`"
-                ),
-            )
-        )
+        detail = "is required with DATABASE_URL: generate a key with `relay secret-key`"
+        raise SettingsError((SettingProblem("RELAY_SECRET_KEYS", detail),))
 
 
 def security_warnings(settings: Settings) -> tuple[str, ...]:
@@ -312,15 +299,14 @@ def _is_unknown(name: str) -> bool:
 
 
 def _unknown(name: str) -> SettingProblem:
-    """Report an unknown variable and suggest similar settings. The comparison ignores the `RELAY_` prefix, which would
-    make all names look alike.
-    """
+    """Return the error for an unknown variable, with suggestions of similar settings."""
+    # Compare names without the shared prefix, which would make them all look alike.
     known = {known.removeprefix(_PREFIX): known for known in _BY_NAME}
     nearest = _nearest(name.removeprefix(_PREFIX), known)
+    if not nearest:
+        return SettingProblem(name, "is not a setting: unset it, or run `relay config` to list the settings")
     suggestions = " or ".join(filter(None, (", ".join(nearest[:-1]), *nearest[-1:])))
-    return SettingProblem(
-        name, f"is not a setting: did you mean {suggestions}?" if nearest else f"is not a setting: {_LIST_HINT}"
-    )
+    return SettingProblem(name, f"is not a setting: did you mean {suggestions}?")
 
 
 def _nearest(text: str, known: Mapping[str, str]) -> list[str]:

@@ -50,7 +50,7 @@ class SettingType(Generic[T]):
 
 
 class InvalidItem(ValueError):
-    """One item in a list is invalid."""
+    """An invalid item in a comma-separated setting."""
 
     def __init__(self, item: str) -> None:
         super().__init__(item)
@@ -85,9 +85,7 @@ class BindAddress:
 
     @property
     def is_loopback(self) -> bool:
-        """Whether only this machine can connect. Any hostname other than `localhost` is assumed to be reachable from
-        other machines.
-        """
+        """Whether the host is a loopback address or `localhost`."""
         try:
             return ip_address(self.host).is_loopback
         except ValueError:
@@ -101,12 +99,10 @@ def _bounded(text: str, pattern: re.Pattern[str], low: float, high: float) -> fl
 
 
 def integer(low: int, high: int) -> SettingType[int]:
-    """Return a setting type that accepts integers from `low` to `high`, inclusive."""
     return SettingType(f"an integer from {low} to {high}", lambda text: int(_bounded(text, _INTEGER, low, high)))
 
 
 def decimal(low: float, high: float) -> SettingType[float]:
-    """Return a setting type that accepts decimal numbers from `low` to `high`, inclusive."""
     return SettingType(
         f"a number from {format_number(low)} to {format_number(high)}",
         lambda text: _bounded(text, _DECIMAL, low, high),
@@ -144,7 +140,7 @@ def choice(members: type[E]) -> SettingType[E]:
 
 
 def _host(text: str) -> str:
-    """Validate a hostname or IPv4 address. Short and octal forms such as `127.1` are ambiguous, so they fail."""
+    """Return a valid hostname or IPv4 address, or raise `ValueError`. Ambiguous forms such as `127.1` are invalid."""
     if len(text) > 253 or not _HOST.fullmatch(text):
         raise ValueError
     if text.rsplit(".", 1)[-1].isdigit():
@@ -216,7 +212,7 @@ _URL_REQUIREMENTS = (
 
 
 def _split_url(text: str, schemes: tuple[str, ...]) -> SplitResult:
-    """Split a URL. A stray `@` is rejected, because it means that a password was not percent-encoded."""
+    """Split a URL, or raise `ValueError` if its scheme is not in `schemes` or it has an unencoded `@`."""
     if re.search(r"[\s\x00-\x1f\x7f\\]", text):
         raise ValueError
     parts = urlsplit(text)

@@ -23,7 +23,7 @@ class Platforms:
 
 
 class ValidUrl(NamedTuple):
-    """A normalized endpoint URL, and the prefix for a generated endpoint name."""
+    """A normalized endpoint URL. `name_prefix` starts the name that Relay generates for an unnamed endpoint."""
 
     url: str
     name_prefix: str
@@ -41,18 +41,14 @@ class PreparedDestination(Protocol):
         """The timeout for each attempt."""
 
     def request(self, claimed: ClaimedDelivery, *, timestamp: int, entropy: bytes) -> OutboundRequest:
-        """Build the request for one attempt. `timestamp` is in Unix seconds, and `entropy` provides random bytes for
-        trace and span IDs.
-        """
+        """Build the request for one attempt. `timestamp` is Unix seconds; `entropy` is random bytes for trace IDs."""
 
     def read(self, result: SendResult) -> SendResult:
         """Interpret an attempt's result and redact credentials from it."""
 
 
 class TransportDriver(Protocol):
-    """The interface for validating and preparing a transport's endpoints. `defaults` overrides the defaults of
-    `EndpointConfig`.
-    """
+    """A transport's validation and request building. `defaults` overrides the defaults of `EndpointConfig`."""
 
     description: str
     defaults: Mapping[str, object]
@@ -78,6 +74,4 @@ class TransportDriver(Protocol):
     def prepare(
         self, destination: Destination, *, user_agent: str, timeout_seconds: float, platforms: Platforms, traces: bool
     ) -> PreparedDestination:
-        """Precompute the parts of a destination's requests that are the same for every delivery. See
-        `registry.prepare`.
-        """
+        """Precompute the parts of a destination's requests that are the same for every delivery."""

@@ -16,8 +16,8 @@ from relay.domain.delivery.request import SendResult
 STARS = "***"
 
 MIN_PREFIX_LENGTH = 6
-"""A secret that is cut off at the end of a response is redacted if at least this many of its characters appear. A
-shorter prefix reveals nothing and often matches by accident. Secrets of this length or shorter are never redacted.
+"""The shortest prefix of a secret that is redacted when a truncated response ends in the middle of the secret. Secrets
+of this length or shorter are never redacted, because they often match by accident.
 """
 
 

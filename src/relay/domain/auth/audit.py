@@ -5,7 +5,7 @@ If a field may contain a secret, the audit log records its name but never its va
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, fields
 from enum import StrEnum
 from uuid import UUID
@@ -14,7 +14,7 @@ from relay.domain.auth.credentials import SourceAuth
 from relay.domain.endpoints.config import EndpointConfig
 
 LOCAL_ACTOR = "local"
-"""The actor recorded when a key is created directly in the database."""
+"""The caller's name in the audit log when an API key is created directly in the database."""
 
 
 class AuditAction(StrEnum):
@@ -44,9 +44,7 @@ class AuditAction(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class AuditActor:
-    """The caller who requested a change. `actor` is the name of the caller's credential, and `entry_id` is the ID of
-    the audit log entry for the change.
-    """
+    """The caller who requested a change. `actor` names the caller's credential; `entry_id` is the audit entry's ID."""
 
     actor: str
     tenant: str
@@ -55,7 +53,7 @@ class AuditActor:
 
 @dataclass(frozen=True, slots=True)
 class FieldChange:
-    """A changed field. `old` and `new` are None if the field is `hidden`."""
+    """A changed field in an audit entry. If its values may be secret, `hidden` is true and the values are None."""
 
     field: str
     hidden: bool
@@ -68,24 +66,19 @@ _SENSITIVE_FIELDS = frozenset({"url", "headers"})
 
 
 def config_changes(old: EndpointConfig, new: EndpointConfig) -> tuple[FieldChange, ...]:
-    """Return the endpoint fields that differ, in declaration order."""
-    changes = []
-    for each in fields(EndpointConfig):
-        before, after = getattr(old, each.name), getattr(new, each.name)
-        if before != after:
-            hidden = each.name in _SENSITIVE_FIELDS
-            changes.append(FieldChange(each.name, hidden) if hidden else FieldChange(each.name, hidden, before, after))
-    return tuple(changes)
+    return tuple(_changes(old, new))
 
 
 def source_auth_changes(old: SourceAuth, new: SourceAuth) -> tuple[FieldChange, ...]:
-    """Return the source's authentication fields that differ. Their values are included, because none is secret."""
-    changes = []
-    for each in fields(SourceAuth):
+    return tuple(_changes(old, new))
+
+
+def _changes(old: EndpointConfig | SourceAuth, new: EndpointConfig | SourceAuth) -> Iterator[FieldChange]:
+    for each in fields(old):
         before, after = getattr(old, each.name), getattr(new, each.name)
         if before != after:
-            changes.append(FieldChange(each.name, hidden=False, old=before, new=after))
-    return tuple(changes)
+            hidden = each.name in _SENSITIVE_FIELDS
+            yield FieldChange(each.name, hidden) if hidden else FieldChange(each.name, hidden, before, after)
 
 
 def config_details(config: EndpointConfig) -> Mapping[str, object]:

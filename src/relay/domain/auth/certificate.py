@@ -12,7 +12,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
 FINGERPRINT_PREFIX = "sha256:"
-"""Prefix of a subject that identifies a certificate by the SHA-256 of its DER encoding."""
+"""Prefix of a `certificate_subject` that is a fingerprint (the SHA-256 of the certificate's DER encoding)."""
 
 MAX_SUBJECT_LENGTH = 1000
 
@@ -52,7 +52,6 @@ def normalize_subject(text: str) -> str:
 
 
 def fingerprint_subject(sha256: bytes) -> str:
-    """Return the subject that identifies a certificate by the SHA-256 of its DER encoding."""
     return FINGERPRINT_PREFIX + sha256.hex()
 
 
@@ -64,9 +63,9 @@ def certificate_subjects(alt_names: SubjectAltNames | None, common_names: Sequen
     not printable (one containing NUL, for example) suggests spoofing, so no names are returned at all.
     """
     if alt_names is None:
-        return tuple(_valid_subjects(common_names)) if len(common_names) == 1 and _are_printable(common_names) else ()
+        return tuple(_valid_subjects(common_names)) if len(common_names) == 1 else ()
     all_names = (*alt_names.host_names, *alt_names.uris, *alt_names.emails)
-    if not _are_printable(all_names):
+    if not all(map(_is_printable, all_names)):
         return ()
     hosts = filter(_is_host_name, alt_names.host_names)
     return tuple(dict.fromkeys(_valid_subjects([*hosts, *alt_names.uris, *alt_names.emails])))
@@ -83,16 +82,12 @@ def _valid_subjects(names: Iterable[str]) -> Iterable[str]:
 
 
 def _fold_case(name: str) -> str:
-    """Lowercase a hostname (RFC 4343). All other names are case-sensitive."""
+    """Lowercase `name` if it is a hostname (RFC 4343). Other names are case-sensitive."""
     return name.lower() if _is_host_name(name) else name
 
 
 def _is_host_name(name: str) -> bool:
     return len(name) <= _MAX_HOSTNAME_LENGTH and _HOST_NAME.fullmatch(name) is not None
-
-
-def _are_printable(names: Iterable[str]) -> bool:
-    return all(map(_is_printable, names))
 
 
 def _is_printable(name: str) -> bool:

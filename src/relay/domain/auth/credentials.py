@@ -21,15 +21,12 @@ from uuid import UUID
 from relay.domain.auth.secret import Secret
 
 SECRET_ENTROPY_BYTES = 32
-"""Number of random bytes in a bearer secret. The secret is too long to guess, so storing its unsalted SHA-256 is safe.
-"""
+"""Random bytes in a bearer secret. This many cannot be guessed, so an unsalted SHA-256 is safe to store."""
 
 KEY_PREFIX = "rlk_"
 
 KEY_ACTOR_PREFIX = "key:"
-"""Prefix of an API key's name when the key is recorded as an actor or sender. No source name can start with this
-prefix.
-"""
+"""Prefix that distinguishes an API key's name from a source's name in events and the audit log."""
 
 OPERATOR_SOURCE_PREFIX = "operator:"
 """Prefix of the source name when an operator key sends events to another tenant. The prefix distinguishes the operator
@@ -38,7 +35,7 @@ key from that tenant's own key of the same name.
 
 
 class Scope(StrEnum):
-    """A permission. `operator` applies across tenants, and the others within the credential's own tenant."""
+    """A permission of a credential. `operator` applies to all tenants; every other scope applies to one tenant."""
 
     INGEST = "ingest"
     READ = "read"
@@ -59,7 +56,6 @@ _IMPLIED_SCOPES = {
 
 
 def effective_scopes(scopes: Iterable[Scope]) -> frozenset[Scope]:
-    """Return the given scopes and every scope that they imply."""
     return frozenset().union(*(_IMPLIED_SCOPES[scope] for scope in scopes))
 
 
@@ -72,7 +68,6 @@ class Proof(StrEnum):
 
 
 def new_key_secret(entropy: bytes) -> Secret:
-    """Build an API key secret from `SECRET_ENTROPY_BYTES` random bytes."""
     if len(entropy) != SECRET_ENTROPY_BYTES:
         raise ValueError(f"a key secret requires {SECRET_ENTROPY_BYTES} random bytes")
     return Secret(KEY_PREFIX + urlsafe_b64encode(entropy).rstrip(b"=").decode())
@@ -85,9 +80,7 @@ def hash_secret(secret: str | bytes) -> bytes:
 
 @dataclass(frozen=True, slots=True)
 class SourceAuth:
-    """A source's authentication requirements. `auth` lists the required methods in the order that `Proof` declares
-    them.
-    """
+    """A source's authentication requirements. `auth` lists the required methods, in the order of the `Proof` enum."""
 
     auth: tuple[Proof, ...]
     certificate_subject: str | None
@@ -141,9 +134,7 @@ class Source:
 
 @dataclass(frozen=True, slots=True)
 class Key:
-    """An API key. `source` names the source that owns it. If `source` is None, the key itself is recorded as the
-    sender.
-    """
+    """An API key. Its events are recorded as sent by `source`, or by the key itself if `source` is None."""
 
     tenant: str
     name: str
@@ -152,7 +143,6 @@ class Key:
 
     @property
     def actor(self) -> str:
-        """The name under which this key is recorded as an actor or sender: `key:<name>`."""
         return f"{KEY_ACTOR_PREFIX}{self.name}"
 
 
@@ -193,9 +183,7 @@ class AuthFailureReason(Enum):
 
 @dataclass(frozen=True, slots=True)
 class AuthFailure:
-    """A failed authentication. If the source is known, `missing` holds the required methods that the request did not
-    use.
-    """
+    """A failed authentication. `missing` lists the methods that the source requires but the request did not use."""
 
     reason: AuthFailureReason
     missing: frozenset[Proof] = frozenset()
@@ -256,7 +244,7 @@ class CredentialSet:
                 return _INVALID
             return self._authenticate_source(source, None, presented, now, bearer=True)
         if key.source is None:
-            # A request cannot be signed as one sender and carry the key of another.
+            # Reject a request that is signed by a source but carries an API key that belongs to no source.
             return (
                 _INVALID
                 if presented.signed
@@ -278,7 +266,8 @@ class CredentialSet:
                 return _UNSIGNED
             satisfied.add(Proof.HMAC)
         if Proof.MTLS in source.auth and presented.subjects:
-            # Ignore other matching sources, so that one tenant cannot lock out another by registering its subject.
+            # Compare only with this source's subject. Otherwise, a tenant could lock this source out by registering
+            # another name from its certificate.
             if source.certificate_subject not in presented.subjects:
                 return _INVALID
             satisfied.add(Proof.MTLS)

@@ -51,9 +51,7 @@ class RequestSignature:
         return sum(hmac.compare_digest(expected, code) for code in self.macs) > 0
 
     def digest(self, body: bytes) -> bytes:
-        """Return a hash of the timestamp and body, for detecting replays. The hash does not depend on the signing
-        secret.
-        """
+        """Hash the timestamp and body, to recognize a replayed request whichever secret signed it."""
         return hashlib.sha256(f"{self.timestamp}.".encode() + hashlib.sha256(body).digest()).digest()
 
 
@@ -73,7 +71,7 @@ def parse_signature(source: str, timestamp: str, signature: str, now: float) -> 
 
 
 def _parse_macs(signature: str) -> tuple[bytes, ...]:
-    """Return the v1 MACs and ignore other versions."""
+    """Return the `v1` signatures in a `Relay-Signature` header, ignoring other versions."""
     parts: Iterable[str] = signature.split(",", _MAX_SIGNATURES)[:_MAX_SIGNATURES]
     matches = [_V1.fullmatch(part.strip(" \t")) for part in parts]
     return tuple(bytes.fromhex(each[1]) for each in matches if each)
@@ -89,7 +87,7 @@ def fingerprint(path: str, idempotency_key: str | None, event_type: str | None) 
 
 
 def derived_idempotency_key(digest: bytes, index: int | None = None) -> str:
-    """Return the idempotency key for a signed request that has none, or for one event of a batch.
+    """Return an idempotency key for a signed request that has none. `index` is the event's position in a batch.
 
     The key contains a space, so it cannot collide with a key that a sender chose.
     """

@@ -15,15 +15,14 @@ from relay.domain.delivery.outcome import EndpointFeedback, OutcomeClass, Verdic
 from relay.domain.delivery.request import ErrorClass, PhaseTimings
 
 MAX_SUMMARY_LENGTH = 200
-"""Maximum number of characters of an error response to show beside its status."""
 
 
 class AttemptRecord(NamedTuple):
-    """A finished attempt. This is a named tuple for speed, because one is created for every attempt.
+    """The stored record of a finished delivery attempt.
 
     `move` is the delivery's status transition: ACK, RECEIVE, RETRY (with `delay_seconds`) or DEAD_LETTER (with
-    `dead_reason`). `reason` briefly explains a failure to the user. `snippet` is the start of the response body, as
-    returned by `snippet_text`. `endpoint_feedback` is None if the attempt revealed nothing about the endpoint's health.
+    `dead_reason`). `reason` briefly explains a failure to the user. `snippet` is the start of the response body.
+    `endpoint_feedback` is None if the attempt revealed nothing about the endpoint's health.
     """
 
     delivery_id: UUID
@@ -105,7 +104,7 @@ def snippet_text(body: bytes) -> str:
 
 
 def response_summary(body: bytes) -> str:
-    """Return an error response as one truncated line, or an empty string if it is HTML or binary."""
+    """Return a response body as one line of at most `MAX_SUMMARY_LENGTH` characters, or "" if it is HTML or binary."""
     text = " ".join(snippet_text(body).split())
     if text.startswith("<") or not text.isprintable():
         return ""

@@ -75,18 +75,15 @@ min, which is still within `window_seconds`.
 
 
 CHAT_RETRY_OVERRIDES: Mapping[str, object] = {"max_attempts": 75, "max_seconds": 1800.0, "window_seconds": _DAY}
-"""Retry overrides for chat endpoints, whose platforms may throttle a backlog for hours. Applied to `DEFAULT`, they
-allow 57 attempts within the one-day time limit, or up to 70 if jitter shortens the delays.
+"""The retry settings of chat endpoints, which a platform may throttle for hours. These settings allow 57 attempts in
+one day, or up to 70 if jitter shortens the delays.
 """
 
 PRESETS = {"patient": PATIENT}
-"""The policies that an endpoint can select by name."""
 
 
 def delay(policy: RetryPolicy, failed_attempt: int, draw: float) -> float:
-    """Return the seconds to wait after a failed attempt (numbered from 1). `draw` is a random number in [0, 1) for
-    jitter.
-    """
+    """Return the seconds to wait after attempt `failed_attempt` (from 1). `draw` is a random number in [0, 1)."""
     return _base_delay(policy, failed_attempt) * (1 + policy.jitter * (2 * draw - 1))
 
 

@@ -17,9 +17,7 @@ from relay.domain.delivery.backoff import exponential_delay
 
 
 class BreakerState(StrEnum):
-    """A circuit breaker's state. `closed` allows all requests, `open` allows none, and `half_open` allows one trial
-    request.
-    """
+    """A circuit breaker's state. `closed` allows all requests, `open` none, and `half_open` one trial request."""
 
     CLOSED = "closed"
     OPEN = "open"

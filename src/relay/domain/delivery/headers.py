@@ -23,15 +23,11 @@ RESERVED = frozenset({
     # Set by signature profiles.
     "stripe-signature", "x-hub-signature", "x-hub-signature-256",
 })  # fmt: skip
-"""Lowercase header names that users cannot set."""
 
 RESERVED_PREFIXES = ("ce-", "content-", "proxy-", "relay-", "webhook-", "x-github-")
-"""Lowercase header name prefixes that users cannot set."""
 
 MASK = "***"
-"""The text shown in place of a header value that may be a credential. An update that sends this text back keeps the
-stored value.
-"""
+"""Placeholder for a header value that may be a credential. Sending it back in an update keeps the stored value."""
 
 _CREDENTIAL = re.compile("auth|cookie|credential|key|pass|secret|session|sign|token", re.IGNORECASE)
 _TOKEN = re.compile(r"[A-Za-z0-9!#$%&'*+.^_`|~-]{1,256}")
@@ -81,15 +77,13 @@ def unmask_headers(requested: Mapping[str, str], current: Mapping[str, str]) -> 
     """
     values = {name.lower(): value for name, value in current.items()}
     masked = {name for name in requested if requested[name] == MASK and _CREDENTIAL.search(name)}
-    unknown = tuple(name for name in requested if name in masked and name.lower() not in values)
-    if unknown:
-        raise InvalidHeaders(
-            tuple(
-                f"{name} is set to the placeholder {MASK} but has no stored value, so send the real value"
-                for name in unknown
-            ),
-            (),
-        )
+    errors = tuple(
+        f"{name} is set to the placeholder {MASK}, but Relay has no stored value for it; send the real value"
+        for name in requested
+        if name in masked and name.lower() not in values
+    )
+    if errors:
+        raise InvalidHeaders(errors, ())
     return {name: values[name.lower()] if name in masked else value for name, value in requested.items()}
 
 
@@ -101,9 +95,9 @@ def encode_header_value(text: str) -> str:
 
 
 def encode_header_id(text: str) -> str:
-    """Encode an ID like `encode_header_value`, but also encode spaces and tabs so that they are not trimmed.
+    """Percent-encode every character of an ID except visible ASCII, so that spaces survive in a header.
 
-    Percent signs are left alone, so an ID that already contained `%XY` looks like an encoded one. The receipt has the
+    Percent signs are not encoded, so an ID that already contained `%XY` looks like an encoded ID. The receipt has the
     exact text.
     """
     if text.isascii() and text.isprintable() and " " not in text:

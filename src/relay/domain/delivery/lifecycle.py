@@ -15,8 +15,9 @@ from relay.domain.events.envelope import JournalPosition
 
 
 class DeliveryStatus(StrEnum):
-    """A delivery's status. `void` means that the quorum did not confirm the event, so the delivery is never shown or
-    sent.
+    """A delivery's status.
+
+    A delivery is `void` if too few database servers confirmed its event. A void delivery is never shown or sent.
     """
 
     PENDING = "pending"
@@ -33,7 +34,7 @@ class DeliveryTransition(StrEnum):
     HAND_BACK = "hand_back"
     REAP = "reap"
     RECEIVE = "receive"
-    """The endpoint returned 2xx, and its explicit acknowledgment is outstanding."""
+    """The endpoint returned 2xx but has not yet called the API to acknowledge the event."""
     ACK = "ack"
     RETRY = "retry"
     DEAD_LETTER = "bury"

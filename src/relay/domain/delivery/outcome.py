@@ -42,7 +42,6 @@ from relay.domain.delivery.request import ErrorClass, PlatformStatus, SendResult
 from relay.domain.endpoints.config import AckMode
 
 RETRY_AFTER_CAP_SECONDS = 3600.0
-"""Maximum `Retry-After`. Longer values are reduced to this."""
 
 HOLD_CAP_SECONDS = 60.0
 """Maximum time to pause sending to an endpoint after a 429 that has no valid `Retry-After`."""
@@ -58,7 +57,7 @@ class OutcomeClass(StrEnum):
 
 
 class OutcomeReason(StrEnum):
-    """The reason for an outcome: more specific than its class, less specific than a status code."""
+    """The reason why a delivery attempt succeeded or failed. Each reason covers several status codes or errors."""
 
     ACCEPTED = "accepted"
     NOT_READY = "not_ready"
@@ -104,9 +103,7 @@ class HandBackReason(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Classification:
-    """The category of an attempt's result, as listed in the module docstring. `responded` tells the circuit breaker
-    whether the endpoint responded, and is None if unknown.
-    """
+    """The category of an attempt's result. `responded` is whether the endpoint responded, or None if unknown."""
 
     outcome_class: OutcomeClass
     reason: OutcomeReason
@@ -125,7 +122,7 @@ class Received:
 
 @dataclass(frozen=True, slots=True)
 class Retry:
-    """Retry after `delay_seconds`, which may be 0."""
+    """A decision to retry the delivery after `delay_seconds`, which may be 0."""
 
     delay_seconds: float
     reason: OutcomeReason
@@ -133,7 +130,7 @@ class Retry:
 
 @dataclass(frozen=True, slots=True)
 class MoveToDeadLetters:
-    """Move the delivery to the dead-letter queue. `reason` comes from the last attempt."""
+    """A decision to move the delivery to the dead-letter queue. `reason` is why the last attempt failed."""
 
     dead_reason: DeadReason
     reason: OutcomeReason
@@ -141,7 +138,7 @@ class MoveToDeadLetters:
 
 @dataclass(frozen=True, slots=True)
 class HandBack:
-    """Return the delivery to its queue without using an attempt."""
+    """A decision to return the delivery to its queue without counting an attempt."""
 
     reason: HandBackReason
 
@@ -164,9 +161,7 @@ class EndpointFeedback:
 
 @dataclass(frozen=True, slots=True)
 class Decision:
-    """The effect of an attempt on its delivery and endpoint. `endpoint_feedback` is None if the attempt revealed
-    nothing about the endpoint's health.
-    """
+    """The effect of an attempt on its delivery (`verdict`) and, if there is any, on its endpoint."""
 
     outcome_class: OutcomeClass
     reason: OutcomeReason
@@ -229,7 +224,7 @@ _RECEIVED = Decision(OutcomeClass.SUCCESS, OutcomeReason.ACCEPTED, Received(), _
 
 
 def classify_result(result: SendResult) -> Classification:
-    """Classify a send result by the first of these that is set: chat platform status, HTTP status, error class."""
+    """Classify a send result by its chat platform status, or else its HTTP status, or else its error class."""
     if result.platform_status is not None:
         return _BY_PLATFORM_STATUS[result.platform_status]
     if result.status_code is not None:
@@ -248,9 +243,7 @@ def retry_after_config_change(decision: Decision) -> Decision:
 
     The response applies to the old secret or URL, so it must not dead-letter the delivery or disable the endpoint.
     """
-    return Decision(
-        OutcomeClass.RETRYABLE, decision.reason, Retry(0.0, decision.reason), EndpointFeedback(responded=True)
-    )
+    return Decision(OutcomeClass.RETRYABLE, decision.reason, Retry(0.0, decision.reason), _RESPONDED)
 
 
 def decide(
@@ -290,9 +283,8 @@ def decide(
         if wait is None
         else Retry(wait, classification.reason)
     )
-    endpoint_feedback = _feedback(
-        classification, hold_seconds=_hold_seconds(requested_delay, retry) if classification is _THROTTLED else 0.0
-    )
+    hold_seconds = _hold_seconds(requested_delay, retry) if classification is _THROTTLED else 0.0
+    endpoint_feedback = _feedback(classification, hold_seconds=hold_seconds)
     return Decision(classification.outcome_class, classification.reason, verdict, endpoint_feedback)
 
 
@@ -316,11 +308,7 @@ def _feedback(
 
 
 def _hold_seconds(requested_delay: float, retry: RetryPolicy) -> float:
-    """Return how many seconds to pause sending after a 429.
-
-    This is the delay that the endpoint requested, if any. Otherwise it is the retry policy's base delay, up to
-    `HOLD_CAP_SECONDS`.
-    """
+    """Return the seconds to pause an endpoint after a 429: its `Retry-After`, or else the capped base retry delay."""
     return requested_delay or min(retry.base_seconds, HOLD_CAP_SECONDS)
 
 

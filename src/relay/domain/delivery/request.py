@@ -29,9 +29,7 @@ class ErrorClass(StrEnum):
     CUT_SHORT = "cut_short"
     """Relay aborted the request. The endpoint may have received it."""
     LEASE_EXPIRED = "lease_expired"
-    """The dispatcher died or stalled, and its lease expired before an outcome was recorded. The endpoint may have
-    received the request and even responded.
-    """
+    """The dispatcher died or stalled before recording an outcome. The endpoint may have received the request."""
     LOCAL = "local"
     """A local error, such as running out of file descriptors or memory, occurred before any byte was sent."""
 

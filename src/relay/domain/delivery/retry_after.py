@@ -43,7 +43,6 @@ def parse(value: str, now: datetime) -> float | None:
 
 
 def _to_datetime(match: re.Match[str], now: datetime) -> datetime | None:
-    """Return the matched date, or None if it does not exist."""
     month = match["month"].lower()
     if month not in _MONTHS:
         return None
@@ -52,7 +51,7 @@ def _to_datetime(match: re.Match[str], now: datetime) -> datetime | None:
         int(match["day"]),
         int(match["hour"]),
         int(match["minute"]),
-        min(int(match["second"]), 59) if match["second"] == "60" else int(match["second"]),
+        59 if match["second"] == "60" else int(match["second"]),  # `datetime` rejects leap seconds.
     )
     year = int(match["year"])
     if len(match["year"]) == 2:

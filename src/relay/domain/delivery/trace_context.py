@@ -12,7 +12,7 @@ from typing import NamedTuple
 from uuid import UUID
 
 TRACE_ENTROPY_BYTES = 24
-"""Random bytes needed per span: 16 for a new trace ID and 8 for the parent ID."""
+"""Random bytes needed per span: 16 for a new trace ID and 8 for the span's own ID."""
 
 _FIELD = re.compile(r"([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})(-.*)?", re.DOTALL)
 _SAMPLED = 0b01
@@ -62,7 +62,6 @@ def child_context(parent: TraceParent | None, entropy: bytes, *, roots_sampled: 
 
 
 def next_traceparent(parent: TraceParent | None, entropy: bytes, *, roots_sampled: bool = False) -> str:
-    """Return the `traceparent` header for one attempt."""
     return str(child_context(parent, entropy, roots_sampled=roots_sampled))
 
 

@@ -39,7 +39,7 @@ SPECIAL_IPV4 = _table(
     ("169.254.170.23/32", EgressRejectionReason.METADATA, "container credentials"),
     ("100.100.100.200/32", EgressRejectionReason.METADATA, "cloud metadata"),
     ("192.0.0.192/32", EgressRejectionReason.METADATA, "cloud metadata"),
-    ("168.63.129.16/32", EgressRejectionReason.METADATA, "cloud host agent"),  # This one is in a public range.
+    ("168.63.129.16/32", EgressRejectionReason.METADATA, "cloud host agent"),  # Azure uses a public address.
     ("0.0.0.0/8", EgressRejectionReason.UNSPECIFIED, "this network"),
     ("127.0.0.0/8", EgressRejectionReason.LOOPBACK, "loopback"),
     ("10.0.0.0/8", EgressRejectionReason.PRIVATE, "private use"),

@@ -41,14 +41,12 @@ ALLOWED_IN_DEVELOPMENT = frozenset(
         EgressRejectionReason.LINK_LOCAL,
     }
 )
-"""The ranges that `allow_private` allows. Cloud metadata services are excluded because they expose secrets."""
+"""The address ranges that `allow_private` permits. Cloud metadata services stay blocked because they expose secrets."""
 
 NEVER_ALLOWED = frozenset(
     {EgressRejectionReason.UNSPECIFIED, EgressRejectionReason.MULTICAST, EgressRejectionReason.BROADCAST}
 )
-"""The ranges that even `allow_cidrs` cannot allow, because they do not identify a single receiver."""
-
-_LOCALHOST = "127.0.0.1"
+"""The address ranges that no setting can allow, because they do not identify a single receiver."""
 
 _OWN_ADDRESS = EgressRejection(
     EgressRejectionReason.OWN_ADDRESS, "the address belongs to Relay itself; use the address of another server"
@@ -135,7 +133,7 @@ def _check_host(policy: EgressPolicy, target: ParsedUrl) -> EgressRejection | No
     if target.address is not None:
         return _check_parsed_address(policy, target.address, target.port)
     if target.host == "localhost" or target.host.endswith(".localhost"):
-        return check_address(policy, _LOCALHOST, target.port)
+        return check_address(policy, "127.0.0.1", target.port)
     return None
 
 

@@ -53,7 +53,7 @@ class ParsedUrl:
 
 
 class _Rejected(Exception):
-    """Carries a rejection up to `parse_url`. It never leaves this module."""
+    """An invalid URL. `parse_url` catches this exception and returns its `rejection`."""
 
     def __init__(self, reason: EgressRejectionReason, detail: str) -> None:
         super().__init__(detail)
@@ -157,7 +157,7 @@ def _parse_ipv4(text: str) -> Address:
 
 
 def _to_ascii(name: str) -> str:
-    """Lowercase a hostname, and convert an international one to A-labels (non-transitional UTS 46, as browsers do)."""
+    """Return a hostname in lowercase ASCII, encoding an international name as browsers do (non-transitional UTS 46)."""
     if name.isascii():
         return name.lower()
     try:
@@ -172,10 +172,8 @@ def _check_hostname(name: str) -> str:
     if not _NAME.fullmatch(name):
         raise _Rejected(
             EgressRejectionReason.HOST,
-            (
-                "the hostname must consist of letters, digits and inner hyphens separated by single dots, without "
-                "a trailing dot"
-            ),
+            "the hostname must consist of letters, digits and inner hyphens separated by single dots, without "
+            "a trailing dot",
         )
     return name
 

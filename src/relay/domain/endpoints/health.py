@@ -16,7 +16,6 @@ from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.telemetry.signals import quantile
 
 TIME_BUCKETS = 30
-"""Number of equal intervals that a time window is divided into."""
 
 
 class RecentAttempt(NamedTuple):
@@ -43,7 +42,7 @@ class FailureCause(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class FailureGroup:
-    """The failures that share a cause. The receipt and delivery IDs belong to the most recent one."""
+    """Failed attempts with the same cause. `receipt_id` and `delivery_id` identify the most recent failure."""
 
     cause: FailureCause
     count: int
@@ -73,14 +72,13 @@ class AttemptStats:
 
     @property
     def success_rate(self) -> float | None:
-        """The fraction of attempts that succeeded, or None if there were none."""
         return self.succeeded / self.attempts if self.attempts else None
 
 
 def window_start(attempts: Sequence[RecentAttempt], *, now: datetime, window_seconds: float, limit: int) -> datetime:
-    """Return the start of the period for which `attempts` (newest first) includes every attempt.
+    """Return the start of the period that `attempts` (newest first) covers completely.
 
-    This is `window_seconds` before `now`, or later if the list was truncated at `limit`.
+    The period starts `window_seconds` before `now`, or later if the list was truncated at `limit`.
     """
     bound = now - timedelta(seconds=window_seconds)
     return max(bound, attempts[limit - 1].at) if len(attempts) >= limit else bound
@@ -101,7 +99,6 @@ def rates(attempts: Iterable[RecentAttempt], *, since: datetime, until: datetime
 
 
 def time_buckets(attempts: Iterable[RecentAttempt], *, since: datetime, until: datetime) -> list[TimeBucket]:
-    """Count the attempts in each of `TIME_BUCKETS` equal intervals."""
     length = (until - since) / TIME_BUCKETS
     counts: list[Counter[OutcomeClass]] = [Counter() for _ in range(TIME_BUCKETS)]
     for each in attempts:

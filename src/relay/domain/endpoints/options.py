@@ -25,17 +25,15 @@ class Option:
     minimum: float | None = None
     maximum: float | None = None
     default_setting: str = ""
-    """Help text that names the setting which supplies the option's default. If this text is present, creating an
-    endpoint with null for the option selects that default.
+    """The name of the setting that supplies the option's default, for help text. If this is not empty, an endpoint that
+    is created with null for the option gets that default.
     """
     section: Literal["limits", "retries", "requests"] = "requests"
     """The part of the console's form that contains the field."""
     api_note: str = ""
     """A sentence that follows the description in the API reference."""
     api_before: str = "state"
-    """The name of the field that follows this option in API models. If a model has no such field, the option comes
-    last.
-    """
+    """The API model field before which this option is listed. If there is no such field, the option comes last."""
 
     # `declared_options` copies these from the annotated field.
     name: str = ""

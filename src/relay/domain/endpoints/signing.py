@@ -32,16 +32,6 @@ from uuid import UUID
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import SignatureProfile
 
-RELAY_TIMESTAMP = "Relay-Timestamp"
-RELAY_SIGNATURE = "Relay-Signature"
-WEBHOOK_ID = "webhook-id"
-WEBHOOK_TIMESTAMP = "webhook-timestamp"
-WEBHOOK_SIGNATURE = "webhook-signature"
-STRIPE_SIGNATURE = "Stripe-Signature"
-GITHUB_SIGNATURE = "X-Hub-Signature-256"
-GITHUB_EVENT = "X-GitHub-Event"
-GITHUB_DELIVERY = "X-GitHub-Delivery"
-
 SECRET_PREFIX = "whsec_"  # noqa: S105 - a prefix, not a secret
 SECRET_ENTROPY_BYTES = 32
 
@@ -55,9 +45,7 @@ Headers = tuple[tuple[str, str], ...]
 
 
 class InvalidSecret(ValueError):
-    """The secret is invalid for the signature profile. The message says how to fix the secret and never includes its
-    value.
-    """
+    """The secret is invalid for the signature profile. The message says how to fix it, without quoting it."""
 
 
 class _HmacKey:
@@ -77,7 +65,6 @@ class _HmacKey:
         self._outer = hashlib.sha256(block.translate(_OUTER_PAD))
 
     def mac(self, prefix: bytes, body: bytes) -> bytes:
-        """Return the HMAC of `prefix` followed by `body`."""
         inner = self._inner.copy()
         inner.update(prefix)
         inner.update(body)
@@ -170,23 +157,23 @@ def _relay(keys: tuple[_HmacKey, ...], timestamp: int, body: bytes) -> Headers:
     seconds = str(timestamp)
     prefix = f"{seconds}.".encode()
     signature = ",".join(["v1=" + key.mac(prefix, body).hex() for key in keys])
-    return (RELAY_TIMESTAMP, seconds), (RELAY_SIGNATURE, signature)
+    return ("Relay-Timestamp", seconds), ("Relay-Signature", signature)
 
 
 def _standard(keys: tuple[_HmacKey, ...], timestamp: int, message_id: str, body: bytes) -> Headers:
     seconds = str(timestamp)
     prefix = f"{message_id}.{seconds}.".encode()
-    # Use exactly one space as the separator. The Python receiver library fails on more.
+    # Separate signatures with exactly one space. The Python Standard Webhooks library fails on more than one.
     signature = " ".join(["v1," + b64encode(key.mac(prefix, body)).decode() for key in keys])
-    return (WEBHOOK_ID, message_id), (WEBHOOK_TIMESTAMP, seconds), (WEBHOOK_SIGNATURE, signature)
+    return ("webhook-id", message_id), ("webhook-timestamp", seconds), ("webhook-signature", signature)
 
 
 def _stripe(keys: tuple[_HmacKey, ...], timestamp: int, body: bytes) -> Headers:
     prefix = f"{timestamp}.".encode()
     signature = "".join([",v1=" + key.mac(prefix, body).hex() for key in keys])
-    return ((STRIPE_SIGNATURE, f"t={timestamp}{signature}"),)
+    return (("Stripe-Signature", f"t={timestamp}{signature}"),)
 
 
 def _github(key: _HmacKey, delivery_id: str, event_type: str, body: bytes) -> Headers:
     signature = "sha256=" + key.mac(b"", body).hex()
-    return (GITHUB_SIGNATURE, signature), (GITHUB_EVENT, event_type), (GITHUB_DELIVERY, delivery_id)
+    return ("X-Hub-Signature-256", signature), ("X-GitHub-Event", event_type), ("X-GitHub-Delivery", delivery_id)

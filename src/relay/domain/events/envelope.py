@@ -12,7 +12,7 @@ from typing import NamedTuple
 from uuid import UUID
 
 PARTITIONS = 16
-"""Number of journal partitions. Each tenant uses exactly one."""
+"""Number of journal partitions. All of a tenant's events go to the same partition."""
 
 MAX_SEQUENCE_NUMBER = (1 << 63) - 1
 

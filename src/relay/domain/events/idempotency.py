@@ -46,12 +46,12 @@ def check_key(text: str) -> str:
 
 
 def fingerprint(event_type: str, payload_sha256: bytes) -> bytes:
-    """Return a 32-byte hash of a request's event type and body.
+    """Return a 32-byte hash of a request's event type and body, given the body's SHA-256.
 
-    The same JSON with different whitespace or key order is a different request. The function takes the body's SHA-256,
-    which the envelope already has, to avoid hashing the body twice. It raises `ValueError` unless that digest is 32
-    bytes long. The fixed length keeps the boundary between the digest and the event type unambiguous.
+    The same JSON with different whitespace or key order has a different hash. Raise `ValueError` unless
+    `payload_sha256` is 32 bytes long.
     """
+    # The fixed length keeps the boundary between the digest and the event type unambiguous.
     if len(payload_sha256) != hashlib.sha256().digest_size:
         raise ValueError("expected the payload's SHA-256, not the payload")
     return hashlib.sha256(payload_sha256 + event_type.encode()).digest()

@@ -72,9 +72,7 @@ _RANK = {what: rank for rank, what in enumerate(_INGEST_STEPS)}
 
 @dataclass(frozen=True, slots=True)
 class TimelineEvent:
-    """A timestamped step in a receipt's history. `consumer` names the endpoint, or is None if the step applies to the
-    whole event.
-    """
+    """A timestamped step in a receipt's history. `consumer` names the endpoint, if the step concerns one."""
 
     what: TimelineWhat
     at: datetime
@@ -94,7 +92,6 @@ class TimelineEntry:
 
 
 def after(received_at: datetime, microseconds: int) -> datetime:
-    """Return the time that is `microseconds` after the request's arrival, by the gateway's clock."""
     return received_at + timedelta(microseconds=microseconds)
 
 

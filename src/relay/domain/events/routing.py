@@ -49,7 +49,7 @@ def check_pattern(text: str) -> str:
 
 @dataclass(frozen=True, slots=True)
 class Rule:
-    """A routing rule. It subscribes an endpoint to the tenant's events whose event type matches any of `patterns`."""
+    """A routing rule, which subscribes an endpoint to its tenant's events whose type matches any of `patterns`."""
 
     endpoint_id: UUID
     consumer: str
@@ -75,7 +75,6 @@ class RuleSet:
 
     @property
     def rules(self) -> tuple[Rule, ...]:
-        """All rules, grouped by tenant."""
         return tuple(chain.from_iterable(tenant_rules.rules for tenant_rules in self._tenants.values()))
 
     def for_tenant(self, tenant: str) -> tuple[Rule, ...]:
@@ -91,7 +90,6 @@ class RuleSet:
         return tuple([tenant_rules.rules[position] for position in positions])
 
     def patterns(self, tenant: str) -> Iterable[str]:
-        """Return the distinct patterns in the tenant's rules."""
         return self._tenants.get(tenant, _NO_RULES).positions.keys()
 
     def with_changes(self, version: int, rules: Iterable[Rule], removed: Iterable[tuple[str, UUID]] = ()) -> RuleSet:
@@ -123,17 +121,17 @@ class _TenantRules:
     of its first rule.
     """
 
-    __slots__ = ("_places", "rules")
+    __slots__ = ("_positions", "rules")
 
     def __init__(self, rules: tuple[Rule, ...]) -> None:
         self.rules = rules
-        self._places: dict[str, tuple[int, ...]] | None = None
+        self._positions: dict[str, tuple[int, ...]] | None = None
 
     @property
     def positions(self) -> dict[str, tuple[int, ...]]:
-        if self._places is None:
-            self._places = _index(self.rules)
-        return self._places
+        if self._positions is None:
+            self._positions = _index(self.rules)
+        return self._positions
 
 
 def matching_patterns(event_type: str) -> Iterator[str]:

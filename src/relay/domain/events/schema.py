@@ -28,7 +28,6 @@ class SchemaName:
 
 
 def format_version(number: int) -> str:
-    """Format a version number, as in `v3`."""
     return f"v{number}"
 
 

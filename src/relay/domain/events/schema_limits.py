@@ -19,7 +19,6 @@ from urllib.parse import unquote
 DIALECT = "https://json-schema.org/draft/2020-12/schema"
 
 MAX_JSON_DEPTH = 64
-"""Maximum nesting depth of the schema's JSON."""
 
 MAX_SCHEMA_DEPTH = 128
 """Maximum nesting depth of subschemas after references are expanded."""
@@ -39,10 +38,10 @@ class InvalidSchema(ValueError):
 
 @dataclass(frozen=True, slots=True)
 class SchemaCost:
-    """A schema's validation cost. If `is_bounded`, each part of the data is visited at most `weight` times.
+    """The cost of validating data against a schema.
 
-    The cost is unbounded if the schema is recursive, because it then depends on the depth of the data. It is also
-    unbounded with `unevaluated*` keywords, which are recomputed for each member.
+    If `is_bounded` is true, each part of the data is visited at most `weight` times. The cost has no bound if the
+    schema is recursive or uses `unevaluatedItems` or `unevaluatedProperties`.
     """
 
     weight: int
@@ -61,7 +60,7 @@ class _Child(NamedTuple):
 
 class _Cost(NamedTuple):
     weight: int
-    steps: int
+    depth: int
     is_bounded: bool
 
 
@@ -114,7 +113,7 @@ class _Analysis:
 
     def __init__(self, root: dict[str, object]) -> None:
         self._root = root
-        self._base = _read_base(root)
+        self._base = str(root.get("$id", "")).removesuffix("#")
         self._pointers: dict[int, str] = {}
         self._anchors: dict[str, object] = {}
         self._costs: dict[int, _Cost] = {}
@@ -123,13 +122,13 @@ class _Analysis:
     def run(self) -> SchemaCost:
         self._index_subschemas()
         self._reject_cycles()
-        for pointer, schema in self._subschemas():
+        for pointer, schema in _walk("", self._root):
             self._weigh(pointer, schema, 0)
         cost = self._costs[id(self._root)]
         return SchemaCost(cost.weight, cost.is_bounded)
 
     def _index_subschemas(self) -> None:
-        """Record the pointer of every subschema and anchor."""
+        """Record the JSON Pointer of every subschema, and the subschema that each anchor names."""
         stack: list[tuple[str, object]] = [("", self._root)]
         while stack:
             pointer, schema = stack.pop()
@@ -144,21 +143,10 @@ class _Analysis:
                     self._anchors[name] = schema
             stack += [(child.pointer, child.schema) for child in _children(pointer, schema)]
 
-    def _subschemas(self) -> Iterator[tuple[str, dict[str, object]]]:
-        """Yield the root schema and then every subschema."""
-        yield "", self._root
-        yield from self._descendants("", self._root)
-
-    def _descendants(self, pointer: str, schema: dict[str, object]) -> Iterator[tuple[str, dict[str, object]]]:
-        for child in _children(pointer, schema):
-            if isinstance(child.schema, dict):
-                yield child.pointer, child.schema
-                yield from self._descendants(child.pointer, child.schema)
-
     def _reject_cycles(self) -> None:
         """Raise `InvalidSchema` if a cycle of references would validate the same value forever."""
         done: set[int] = set()
-        for start, schema in self._subschemas():
+        for start, schema in _walk("", self._root):
             if id(schema) in done:
                 continue
             visiting = {id(schema)}
@@ -171,7 +159,10 @@ class _Analysis:
                     visiting.discard(id(current))
                     done.add(id(current))
                 elif id(following.schema) in visiting:
-                    raise InvalidSchema(following.pointer, "refers to itself in an infinite loop")
+                    raise InvalidSchema(
+                        following.pointer,
+                        "the schema refers to itself in an infinite loop; remove the circular reference",
+                    )
                 elif isinstance(following.schema, dict) and id(following.schema) not in done:
                     visiting.add(id(following.schema))
                     location = self._pointers[id(following.schema)]
@@ -181,9 +172,7 @@ class _Analysis:
         return (each for each in self._applied(pointer, schema) if each.in_place)
 
     def _applied(self, pointer: str, schema: dict[str, object]) -> Iterator[_Child]:
-        """Yield the direct subschemas and reference targets that take part in validation. This excludes `$defs`
-        entries.
-        """
+        """Yield the direct subschemas and `$ref` targets that validation uses. Entries of `$defs` are skipped."""
         yield from (child for child in _children(pointer, schema) if child.in_place is not None)
         for keyword in _REFERENCES:
             if keyword in schema:
@@ -217,7 +206,7 @@ class _Analysis:
         known = self._costs.get(id(schema))
         if known is None and id(schema) in self._open:
             return _RECURSIVE
-        if depth + (known.steps if known else 0) > MAX_SCHEMA_DEPTH:
+        if depth + (known.depth if known else 0) > MAX_SCHEMA_DEPTH:
             raise InvalidSchema(
                 pointer, f"schemas are nested more than {MAX_SCHEMA_DEPTH} levels deep after references are expanded"
             )
@@ -225,18 +214,18 @@ class _Analysis:
             return known
         self._open.add(id(schema))
         pointer = self._pointers[id(schema)]
-        weight, steps, is_bounded = _own_weight(schema), 0, _UNEVALUATED.isdisjoint(schema)
+        weight, own_depth, is_bounded = _own_weight(schema), 0, _UNEVALUATED.isdisjoint(schema)
         for child in self._applied(pointer, schema):
             cost = self._weigh(child.pointer, child.schema, depth + 1)
             weight += cost.weight
-            steps = max(steps, cost.steps + 1)
+            own_depth = max(own_depth, cost.depth + 1)
             is_bounded = is_bounded and cost.is_bounded
         self._open.discard(id(schema))
         if weight > MAX_WEIGHT:
             raise InvalidSchema(
                 pointer, f"the schema has more than {MAX_WEIGHT:,} keywords after references are expanded"
             )
-        result = self._costs[id(schema)] = _Cost(weight, steps, is_bounded)
+        result = self._costs[id(schema)] = _Cost(weight, own_depth, is_bounded)
         return result
 
 
@@ -253,10 +242,6 @@ def _check_dialect(pointer: str, schema: dict[str, object]) -> None:
     named = schema.get("$schema", DIALECT)
     if named not in (DIALECT, DIALECT + "#"):
         raise InvalidSchema(f"{pointer}/$schema", f"only {DIALECT} is supported; use it or omit $schema")
-
-
-def _read_base(schema: dict[str, object]) -> str:
-    return str(schema.get("$id", "")).removesuffix("#")
 
 
 def _json_children(value: object) -> Iterator[object]:
@@ -282,6 +267,14 @@ def _children(pointer: str, schema: dict[str, object]) -> Iterator[_Child]:
                 )
 
 
+def _walk(pointer: str, schema: dict[str, object]) -> Iterator[tuple[str, dict[str, object]]]:
+    """Yield a schema and then all of its subschemas, each with its JSON Pointer."""
+    yield pointer, schema
+    for child in _children(pointer, schema):
+        if isinstance(child.schema, dict):
+            yield from _walk(child.pointer, child.schema)
+
+
 def _step(value: object, part: str) -> object:
     if isinstance(value, dict):
         return value.get(part)
@@ -299,7 +292,7 @@ def _own_weight(schema: dict[str, object]) -> int:
         elif keyword == "pattern" and isinstance(value, str):
             weight += _pattern_weight(value)
         elif keyword not in _SUBSCHEMA_KEYWORDS:
-            weight += _count(value)
+            weight += _count_values(value)
     return weight
 
 
@@ -311,8 +304,7 @@ def _pattern_weight(pattern: str) -> int:
     return weight
 
 
-def _count(value: object) -> int:
-    """Count the values in a JSON document, including nested ones."""
+def _count_values(value: object) -> int:
     count, stack = 0, [value]
     while stack:
         count += 1

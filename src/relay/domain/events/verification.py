@@ -13,7 +13,6 @@ from enum import StrEnum
 from relay.domain.events.envelope import JournalPosition
 
 MAX_EXAMPLES = 20
-"""Maximum number of examples reported for each kind of violation."""
 
 
 class ViolationKind(StrEnum):
@@ -53,7 +52,7 @@ VIOLATION_DESCRIPTIONS: Mapping[ViolationKind, str] = {
     ViolationKind.PRUNED_POSITION: "an event that still exists although its position is recorded as pruned",
     ViolationKind.HASH_MISMATCH: "an event whose payload does not match the hash recorded at ingest",
     ViolationKind.WRONG_DAY: (
-        "an event stored under a day that does not match the date in its receipt ID, so lookups miss it"
+        "an event that lookups cannot find, because it is stored under a different day than its receipt ID encodes"
     ),
     ViolationKind.EVENT_WITHOUT_RECEIPT: "an event without a receipt, so its expected number of deliveries is unknown",
     ViolationKind.RECEIPT_WITHOUT_EVENT: "a receipt whose event is not in the journal although its day was not pruned",
@@ -66,14 +65,14 @@ VIOLATION_DESCRIPTIONS: Mapping[ViolationKind, str] = {
     ViolationKind.WRONG_OUTCOME: "a closed receipt whose outcome does not match its deliveries",
     ViolationKind.UNEXPLAINED_NO_ROUTE: "an unrouted event without a no_route dead letter, or a routed event with one",
     ViolationKind.DELIVERY_WITHOUT_RECEIPT: "a delivery that has no receipt and no event",
-    ViolationKind.MISPLACED_DELIVERY: "a delivery whose ID is outside its receipt's ID range, so lookups miss it",
+    ViolationKind.MISPLACED_DELIVERY: "a delivery that lookups miss because its ID is not derived from its receipt ID",
     ViolationKind.DELIVERY_DIFFERS: "a delivery whose tenant or day differs from its event's",
     ViolationKind.DELIVERY_WITHOUT_ENDPOINT: (
         "a delivery to an endpoint that never existed or belongs to another tenant"
     ),
     ViolationKind.IMPOSSIBLE_STATE: "a delivery in an invalid state, where it may be stuck",
     ViolationKind.VOID_MISMATCH: (
-        "a delivery that is marked void (not confirmed by the quorum) while its event is not, or the reverse"
+        "a delivery and its event that disagree on whether the event is void (not confirmed by the quorum)"
     ),
     ViolationKind.LEFTOVER_RECEIPT: (
         "a receipt whose day was pruned, but which is still pending or was not deleted within a day"
@@ -83,7 +82,6 @@ VIOLATION_DESCRIPTIONS: Mapping[ViolationKind, str] = {
     ),
     ViolationKind.KEY_WITHOUT_EVENT: "an unexpired idempotency key whose event is missing or belongs to another source",
 }
-"""A description of each kind of violation, for the documentation and the CLI."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -177,11 +175,10 @@ class VerificationReport:
 
     @property
     def gapless(self) -> bool:
-        """Whether every missing position is explained by pruning."""
+        """Whether the journal has no gaps other than events that were deleted after their retention period."""
         return not self.count(ViolationKind.MISSING_POSITION)
 
     def count(self, kind: ViolationKind) -> int:
-        """Return the number of violations of one kind."""
         return sum(found.count for found in self.faults if found.kind is kind)
 
 

@@ -14,7 +14,6 @@ import re
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
-from operator import attrgetter
 from typing import get_args
 from uuid import UUID
 
@@ -123,9 +122,7 @@ class AppendCommitted:
 
 @dataclass(frozen=True, slots=True)
 class QuorumFailed:
-    """The quorum did not confirm a journal write in time, or the write was rejected because an earlier one is still
-    unconfirmed.
-    """
+    """A journal write failed because too few database servers confirmed it, or an earlier write, in time."""
 
     events: int
 
@@ -151,7 +148,7 @@ class QuorumRegained:
 
 @dataclass(frozen=True, slots=True)
 class DurabilityKnown:
-    """The number of database servers that must store an event before Relay returns 202 was determined or changed.
+    """Relay determined how many database servers must store an event before it returns 202, or that number changed.
 
     `confirmed` is the required number, and `of` is the total number of servers.
     """
@@ -204,7 +201,7 @@ class LaneFoundClosed:
 
 @dataclass(frozen=True, slots=True)
 class DeferralsRecorded:
-    """Deferrals that have ended were added to the attempt history with the outcome class `deferred`."""
+    """Periods during which deliveries were postponed were added to the attempt history as `deferred`."""
 
     count: int
 
@@ -220,7 +217,7 @@ class DeliveriesHandedBack:
 
 @dataclass(frozen=True, slots=True)
 class SendsFailedHere:
-    """Local errors prevented `count` sends since the last report. `consumer` and `detail` describe the latest one."""
+    """Local errors prevented `count` sends since the last report. `consumer` and `detail` describe the last error."""
 
     count: int
     consumer: str
@@ -400,7 +397,7 @@ class LoopHeldUp:
 
 @dataclass(frozen=True, slots=True)
 class LoopCrashed:
-    """A loop crashed with an unexpected exception and restarts in `restart_seconds`."""
+    """A background loop crashed with an unexpected exception and restarts in `restart_seconds`."""
 
     loop: Loop
     error: BaseException
@@ -409,7 +406,7 @@ class LoopCrashed:
 
 @dataclass(frozen=True, slots=True)
 class LoopStopped:
-    """A loop stopped because its process is shutting down."""
+    """A background loop stopped because its process is shutting down."""
 
     loop: Loop
 
@@ -504,21 +501,14 @@ TelemetryEvent = (
 )
 
 EVENT_TYPES: tuple[type[TelemetryEvent], ...] = get_args(TelemetryEvent)
-"""Every event class, so that tests can check that each listener handles them all."""
 
 Listener = Callable[[TelemetryEvent], None]
-"""A callback that receives telemetry events synchronously and in order. It runs in the task that emits the event, so it
-must not block or raise.
-"""
-
-
-_OUTCOME_CLASS = attrgetter("outcome_class")
+"""A callback that receives telemetry events in order. The emitting task calls it, so it must not block or raise."""
 
 
 def attempts_recorded(attempts: Iterable[AttemptTelemetry], seconds: float) -> AttemptsRecorded:
-    """Build the event for a batch of attempts, with counts by outcome class."""
     recorded = tuple(attempts)
-    classes = list(map(_OUTCOME_CLASS, recorded))
+    classes = [attempt.outcome_class for attempt in recorded]
     return AttemptsRecorded(recorded, {each: classes.count(each) for each in OutcomeClass}, seconds)
 
 

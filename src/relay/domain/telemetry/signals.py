@@ -21,12 +21,12 @@ from statistics import median
 from relay.domain.delivery.lifecycle import DeadReason
 
 BASELINE_DAYS = 30
-"""Number of days before today from which the normal range is computed."""
+"""Number of past days from which a health signal's normal range is computed."""
 
 MIN_BASELINE_DAYS = 3
 
 DAILY_QUANTILES = (0.05, 0.95)
-"""The quantiles that give a day's low and high."""
+"""The quantiles of one day's measurements that are used as that day's low and high values."""
 
 MIN_SECONDS, MAX_SECONDS = 1e-4, 10.0
 _BUCKETS_PER_DECADE = 24
@@ -42,7 +42,7 @@ BUCKETS = len(BOUNDS) + 1
 
 
 class SignalVerdict(StrEnum):
-    """The current severity of a signal."""
+    """The current severity of a health signal. `page` means critical."""
 
     NORMAL = "normal"
     WARN = "warn"
@@ -56,13 +56,12 @@ _SEVERITY = (SignalVerdict.UNKNOWN, SignalVerdict.NORMAL, SignalVerdict.WARN, Si
 
 @dataclass(frozen=True, slots=True)
 class Thresholds:
-    """The values at which a signal becomes a warning and at which it becomes critical."""
+    """The values at which a health signal becomes a warning (`warn`) and critical (`page`)."""
 
     warn: float
     page: float
 
     def verdict(self, value: float | None) -> SignalVerdict:
-        """Return the severity of a value."""
         if value is None:
             return SignalVerdict.UNKNOWN
         if value >= self.page:

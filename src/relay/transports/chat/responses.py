@@ -10,7 +10,6 @@ import msgspec
 from relay.domain.delivery.request import PlatformStatus, SendResult
 
 _MAX_DETAIL_LENGTH = 300
-"""Maximum number of characters kept from a platform's error message."""
 
 _MAX_RETRY_AFTER_SECONDS = 1e9
 """Maximum retry delay accepted from a platform's response body. A lower cap is applied when the retry is scheduled."""
@@ -27,10 +26,7 @@ def json_body(result: SendResult) -> Mapping[str, object]:
 
 
 def with_retry_after(result: SendResult, requested: object) -> SendResult:
-    """Prepend a `Retry-After` header to the result's headers. Its value is `requested` seconds, rounded up.
-
-    Return the result unchanged if an existing header already asks for at least that long.
-    """
+    """Add a `Retry-After` header of `requested` seconds (rounded up), unless the result already asks for as long."""
     if isinstance(requested, bool) or not isinstance(requested, int | float) or not requested > 0:
         return result
     seconds = math.ceil(min(requested, _MAX_RETRY_AFTER_SECONDS))

@@ -20,7 +20,6 @@ _MAX_PAYLOAD_BYTES = 64 * 1024
 """Maximum number of payload bytes to render. This is far more than fits in any message."""
 
 _MAX_INDENT = 8
-"""Maximum indentation level for JSON. Deeper values are not indented further."""
 
 _MAX_CLUSTER_LENGTH = 64
 """Maximum number of code points dropped to avoid splitting a grapheme cluster."""
@@ -44,7 +43,7 @@ def text_length(text: str, unit: LengthUnit) -> int:
 
 
 def truncate(text: str, limit: int, unit: LengthUnit, *, is_whole: bool = True) -> str:
-    """Truncate text to `limit`. An ellipsis is added if the text is too long or `is_whole` is false."""
+    """Shorten text to `limit`, ending with an ellipsis. `is_whole=False` adds the ellipsis even if the text fits."""
     if is_whole and text_length(text, unit) <= limit:
         return text
     end = _fitting_length(text, limit - text_length(ELLIPSIS, unit), unit)
@@ -77,7 +76,7 @@ def render_payload(payload: bytes, content_type: str) -> PayloadText:
         text = head[: error.start].decode("utf-8-sig")
     is_whole = len(head) == len(payload)
     if media_type.endswith(("/json", "+json")) and _is_json(payload):
-        return PayloadText(_indent_json(text), is_whole, is_json=True)
+        return PayloadText("".join(_indented_tokens(text)), is_whole, is_json=True)
     return PayloadText(_show_controls(text), is_whole)
 
 
@@ -93,15 +92,11 @@ def _is_json(payload: bytes) -> bool:
     return True
 
 
-def _indent_json(text: str) -> str:
-    """Indent JSON without changing its tokens. The text may be truncated anywhere."""
-    return "".join(_indented_tokens(_JSON_TOKEN.findall(text)))
-
-
-def _indented_tokens(parts: list[str]) -> Iterator[str]:
+def _indented_tokens(text: str) -> Iterator[str]:
+    """Yield the tokens of JSON text unchanged, with indentation between them. The text may be truncated."""
     depth = 0
     before = ""
-    for part in parts:
+    for part in _JSON_TOKEN.findall(text):
         if part in "}]":
             depth -= 1
             if before not in "{[":

@@ -24,7 +24,7 @@ _FENCES = re.compile("`{3,}")
 
 _BLOCKED_CODE = 40333
 _BLOCKED_SECONDS = 600
-"""How long to wait after Discord's CDN blocks this machine. Discord counts invalid requests over this period."""
+"""How long to wait after Discord blocks this server. Discord counts invalid requests over a period of this length."""
 
 _GONE = {
     401: "the webhook token was rejected: set a valid one with rotate-secret, then resume the endpoint",
@@ -33,7 +33,7 @@ _GONE = {
 }
 
 _FORUM_CODES = frozenset({220001, 220003})
-"""Error codes of a 400 from a channel that accepts only threads."""
+"""Discord's error codes for a channel that accepts only threads, not plain messages."""
 _FORUM = "the webhook's channel does not accept plain messages: use a text channel's webhook, then resume the endpoint"
 
 

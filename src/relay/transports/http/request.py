@@ -16,12 +16,9 @@ from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.request import OutboundRequest, SendResult
 from relay.domain.delivery.trace_context import next_traceparent, parse_traceparent
 from relay.domain.endpoints.config import Destination
-from relay.domain.endpoints.signing import Signer
-from relay.domain.endpoints.signing import create_signer as prepare_signer
+from relay.domain.endpoints.signing import Headers, Signer, create_signer
 from relay.transports.http.redaction import SIGNATURE, build_redactor, display_url
 from relay.transports.redaction import Redactor
-
-Headers = tuple[tuple[str, str], ...]
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,10 +61,10 @@ def prepare(
     Raises `ValueError` if a secret is invalid for the signature profile.
     """
     secrets = (destination.secret,)
-    signer = prepare_signer(destination.signature, secrets)
+    signer = create_signer(destination.signature, secrets)
     overlap_signer = signer
     if destination.previous_secret is not None:
-        overlap_signer = prepare_signer(destination.signature, (*secrets, destination.previous_secret))
+        overlap_signer = create_signer(destination.signature, (*secrets, destination.previous_secret))
     return HttpDestination(
         revision=destination.revision,
         url=destination.url,
@@ -83,8 +80,7 @@ def prepare(
 
 
 def build(claimed: ClaimedDelivery, prepared: HttpDestination, *, timestamp: int, entropy: bytes) -> OutboundRequest:
-    # A delivery claimed before the secret was replaced does not have `sign_with_previous` set, so compare revisions
-    # too.
+    # Also sign with the previous secret if the endpoint changed after the claim, as it does in a rotation.
     rotating = claimed.sign_with_previous or claimed.endpoint_revision < prepared.revision
     signer = prepared.overlap_signer if rotating else prepared.signer
     return OutboundRequest(
@@ -117,7 +113,7 @@ def _rfc3339(time: datetime) -> str:
 
 
 def _forwarded_headers(forwarded: Headers, entropy: bytes, traces: bool) -> Headers:
-    """Return the event's CloudEvents headers, and its trace context with this attempt as the parent."""
+    """Return the event's CloudEvents and trace headers, with a new span ID for this attempt in `traceparent`."""
     if not forwarded:
         return (("traceparent", next_traceparent(None, entropy, roots_sampled=traces)),)
     by_name = dict(forwarded)

@@ -14,9 +14,7 @@ from relay.transports.chat.responses import json_body, with_detail, with_retry_a
 from relay.transports.chat.text import LengthUnit, render_payload, truncate
 
 _MAX_TEXT_LENGTH = 4096
-"""Maximum message length. Telegram's servers count code points, but its documentation counts UTF-16 units. Relay counts
-UTF-16 units, which satisfies both.
-"""
+"""Maximum message length in UTF-16 units. Telegram documents this unit, although its servers count code points."""
 
 _NUMBER = re.compile(r"-?[1-9][0-9]{0,19}")
 _CHANNEL = re.compile(r"@[A-Za-z][A-Za-z0-9_]{3,31}")
@@ -58,7 +56,7 @@ def _interpret(result: SendResult) -> SendResult:
             return with_detail(
                 result, "", status=PlatformStatus.UNPROVEN, advice='expected a 200 response with "ok": true'
             )
-        # The Bot API uses its error code as the status, so a proxy must have changed it.
+        # The Bot API uses its error code as the HTTP status. The two differ here, so a proxy changed the status.
         result, status = result._replace(status_code=code), code
     parameters = body.get("parameters")
     parameters = parameters if isinstance(parameters, dict) else {}
