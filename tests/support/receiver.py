@@ -19,7 +19,7 @@ from typing import Self
 import uvloop
 
 from relay.domain.auth.secret import Secret
-from relay.tools.testkit.app import ReceiverApp, create_app
+from relay.tools.testkit.app import ReceiverApp
 from relay.tools.testkit.arrivals import Arrival
 from relay.tools.testkit.keyring import Keyring
 from relay.tools.testkit.server import BACKLOG, Tls, serve
@@ -176,7 +176,7 @@ class Receiver:
 
     async def _serve(self) -> None:
         self._loop, self._stop = asyncio.get_running_loop(), asyncio.Event()
-        self._app = create_app(
+        self._app = ReceiverApp(
             clock=self._clock,
             keyring=Keyring(*(() if self._secret is None else (self._secret,))),
             relay_url=self._relay_url,

@@ -15,7 +15,7 @@ from relay.process.context import WorkerContext
 from relay.process.roles import Role
 from relay.process.worker import main
 from relay.settings import Settings
-from relay.tools.testkit.app import create_app
+from relay.tools.testkit.app import ReceiverApp
 from relay.tools.testkit.keyring import Keyring
 from relay.tools.testkit.server import serve
 
@@ -23,7 +23,7 @@ from relay.tools.testkit.server import serve
 async def run_receiver(context: WorkerContext) -> None:
     """Serve until asked to stop, then close any connections that a simulated slow or hanging endpoint keeps open."""
     settings = context.settings
-    app = create_app(clock=time.time, keyring=_keyring(settings), relay_url=settings.url, api_key=settings.api_key)
+    app = ReceiverApp(clock=time.time, keyring=_keyring(settings), relay_url=settings.url, api_key=settings.api_key)
     await serve(app, context.listener, stop=context.stop, ready=lambda _: context.ready())
 
 

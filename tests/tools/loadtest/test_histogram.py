@@ -59,14 +59,6 @@ def test_percentile_is_at_most_a_thousandth_too_high(seconds: list[float], share
     assert exact <= round(Histogram.from_seconds(seconds).seconds_at(share) * 1e6) <= exact * 1.001
 
 
-@given(TIMES, TIMES)
-def test_adding_histograms_merges_samples(one: list[float], other: list[float]) -> None:
-    both = Histogram.from_seconds(one)
-    both.add(Histogram.from_seconds(other))
-    assert list(both.nonzero_counts()) == list(Histogram.from_seconds(one + other).nonzero_counts())
-    assert both.total == len(one) + len(other)
-
-
 def test_percentiles_are_milliseconds() -> None:
     assert percentiles(each / 1000 for each in range(1, 1001)) == {
         "p50": 500.223,

@@ -23,14 +23,11 @@ from relay.tools.embedded.errors import NoUsableAccount, StartFailed
 from relay.tools.embedded.programs import PostgresPrograms, program_environment
 
 SERVICE_ACCOUNTS = ("relay", "postgres", "nobody")
-"""The accounts that can run a new server when Relay runs as root, in order of preference. Relay never creates an
-account.
-"""
+"""The accounts that may run a new server when Relay runs as root, in order of preference. Relay never creates them."""
 
 _PROBE_TIMEOUT_SECONDS = 30.0
 _MAX_OUTPUT_LENGTH = 1500
-_POLL_SECONDS = 0.1
-"""How often to check for cancellation while a program runs."""
+_CANCEL_POLL_SECONDS = 0.1
 
 OnOutput = Callable[[bytes], None]
 """A callback that receives all the output that a program has written so far."""
@@ -55,7 +52,6 @@ class Account:
 
     @property
     def is_current(self) -> bool:
-        """Whether this process runs as this account."""
         return self.uid == os.geteuid()
 
     @property
@@ -84,10 +80,10 @@ def service_account() -> Account:
 
 
 def account_for(cluster: Path) -> Account:
-    """Return the account that should run PostgreSQL: the owner of the data directory. If the directory does not exist,
-    return the current user, or a service account if the current user is root.
+    """Return the account that should run PostgreSQL, which is the owner of the data directory.
 
-    Raise `NoUsableAccount` if this process cannot run PostgreSQL as that account.
+    For a new directory, return the current user, or a service account instead of root. Raise `NoUsableAccount` if this
+    process cannot run PostgreSQL as that account.
     """
     current = current_account()
     try:
@@ -203,7 +199,7 @@ class ProgramRunner:
         pending_input: bytes | None = text.encode()
         while True:
             try:
-                return process.communicate(pending_input, timeout=min(_POLL_SECONDS, timeout))[0]
+                return process.communicate(pending_input, timeout=min(_CANCEL_POLL_SECONDS, timeout))[0]
             except subprocess.TimeoutExpired as error:
                 pending_input = None  # `communicate` keeps the input from the first call.
                 if on_output is not None:
@@ -215,17 +211,14 @@ class ProgramRunner:
 
 
 def _with_capability(account: Account, capability: str) -> list[str]:
-    """Return a command prefix that runs a program as `account` with one Linux capability.
-
-    The prefix also sets the `no_setuid_fixup` secure bit. PostgreSQL locates its executables with access(2), which
-    ignores a non-root user's capabilities unless that bit is set.
-    """
+    """Return a command prefix that runs a program as `account` with one Linux capability."""
     return [
         shutil.which("setpriv") or "setpriv",
         f"--reuid={account.uid}",
         f"--regid={account.gid}",
         "--clear-groups",
         "--no-new-privs",
+        # PostgreSQL finds its executables with access(2), which otherwise ignores a non-root user's capabilities.
         "--securebits=+no_setuid_fixup",
         f"--inh-caps=+{capability}",
         f"--ambient-caps=+{capability}",
@@ -273,11 +266,7 @@ def blocking_directory(path: Path, account: Account) -> Path | None:
 
 
 def can_traverse(directory: os.stat_result, account: Account) -> bool:
-    """Return whether the directory's permission bits let the account enter it.
-
-    The owner bits apply if the account owns the directory, the group bits if its group does, and the "other" bits
-    otherwise.
-    """
+    """Return whether the directory's permission bits let the account enter it."""
     if directory.st_uid == account.uid:
         bit = 0o100
     elif directory.st_gid == account.gid:

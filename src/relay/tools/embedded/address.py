@@ -25,27 +25,26 @@ def running_dsn(data_dir: Path) -> str | None:
     layout = ServerPaths(data_dir)
     with translate_os_errors(layout):
         existing = existing_replicas(data_dir)
-        if not any(_is_listening(ServerPaths(data_dir, name)) for name in existing):
+        if not any(is_listening(_active_socket_dir(ServerPaths(data_dir, name))) for name in existing):
             return None
         credentials = read_credentials(layout.credentials)
         if credentials is None:
             raise UnusableDataDirectory(f"{layout.credentials} is missing. Restart Relay to set new passwords.")
-        # Include replicas that are still being built, because one may become the primary.
+        # Include replicas that are still being built, because any of them may become the primary.
         names = REPLICAS if existing != REPLICAS[:1] else existing
         return credentials.url(*(_socket_dir(ServerPaths(data_dir, name), existing) for name in names))
 
 
-def _is_listening(layout: ServerPaths) -> bool:
+def _active_socket_dir(layout: ServerPaths) -> str:
+    """Return the socket directory that a running server reports, or an empty string."""
     running = Postmaster.running(layout.cluster)
     pid_file = running.read_status() if running is not None else None
-    return pid_file is not None and is_listening(pid_file.sockets)
+    return "" if pid_file is None else pid_file.sockets
 
 
 def _socket_dir(layout: ServerPaths, existing: tuple[str, ...]) -> Path:
     """Return the server's socket directory. If the server is not running, return the directory that it will use."""
-    running = Postmaster.running(layout.cluster)
-    pid_file = running.read_status() if running is not None else None
-    if pid_file is not None and pid_file.sockets:
-        return Path(pid_file.sockets)
+    if active := _active_socket_dir(layout):
+        return Path(active)
     owner = layout.replica if layout.replica in existing else existing[0]
     return choose_socket_dir(layout, account_for(ServerPaths(layout.data_dir, owner).cluster))

@@ -58,7 +58,6 @@ class ServerPaths:
 
     @property
     def log(self) -> Path:
-        """The server's log file."""
         return self.home / f"{self.replica}.log"
 
     @property

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from relay.domain.auth.secret import Secret
-from relay.tools.embedded.credentials import OWNER, PORT, SUPERUSER, DatabasePasswords
+from relay.tools.embedded.credentials import OWNER, PORT, SUPERUSER
 from relay.tools.embedded.errors import EmbeddedError
 from relay.tools.embedded.programs import PostgresPrograms, program_environment
 
@@ -35,17 +35,14 @@ class PsqlClient:
     role: str = SUPERUSER
 
     def query(self, statement: str, *, timeout: float = QUERY_TIMEOUT_SECONDS) -> list[list[str]]:
-        """Run one statement and return its rows as text. May raise `QueryFailed`.
-
-        The connection requires SCRAM authentication. SCRAM also proves that the server knows the password, so another
-        process cannot impersonate the server.
-        """
+        """Run one statement and return its rows as text. May raise `QueryFailed`."""
         login = program_environment(
             PGHOST=str(self.sockets),
             PGPORT=str(PORT),
             PGUSER=self.role,
             PGDATABASE=OWNER,
             PGPASSWORD=self.password.expose(),
+            # SCRAM proves that the server knows the password, so another process cannot impersonate the server.
             PGREQUIREAUTH="scram-sha-256",
             PGCONNECT_TIMEOUT=f"{timeout:.0f}",
             PGOPTIONS=_SESSION,
@@ -58,11 +55,3 @@ class PsqlClient:
         except (OSError, subprocess.TimeoutExpired) as error:
             raise QueryFailed(f"No response: {error}") from error
         return [line.split("\t") for line in result.stdout.splitlines()]
-
-
-def owner_client(programs: PostgresPrograms, sockets: Path, credentials: DatabasePasswords) -> PsqlClient:
-    return PsqlClient(programs, sockets, credentials.owner, OWNER)
-
-
-def superuser_client(programs: PostgresPrograms, sockets: Path, credentials: DatabasePasswords) -> PsqlClient:
-    return PsqlClient(programs, sockets, credentials.superuser)

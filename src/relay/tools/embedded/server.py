@@ -66,28 +66,22 @@ class EmbeddedServer:
         return self._require().client()
 
     def start(
-        self,
-        on_progress: Callable[[str], None] = ignore_progress,
-        *,
-        cancel: threading.Event | None = None,
-        source: EmbeddedServer | None = None,
-        rebuild: bool = False,
+        self, on_progress: Callable[[str], None] = ignore_progress, *, cancel: threading.Event | None = None
     ) -> None:
         """Start the server, if it is not started yet, and return when it accepts queries. May raise `EmbeddedError`.
 
-        If the data directory is missing, it is initialized or, if `source` is given, copied from that running server to
-        create a standby. With `rebuild`, an existing directory is replaced. After a crash, the server runs recovery
-        first. If an earlier Relay process left the server running, this process takes it over. Set `cancel` from
-        another thread to abort.
+        A missing data directory is initialized. If an earlier Relay process left the server running, this process takes
+        it over. Set `cancel` from another thread to abort.
         """
-        self.start_with(
-            StartupProgress(on_progress, cancel.is_set if cancel is not None else bool), source=source, rebuild=rebuild
-        )
+        self.start_with(StartupProgress(on_progress, cancel.is_set if cancel is not None else bool))
 
     def start_with(
         self, progress: StartupProgress, *, source: EmbeddedServer | None = None, rebuild: bool = False
     ) -> None:
-        """Start the server like `start`, using an existing `StartupProgress` for messages and cancellation."""
+        """Start the server like `start`, but copy a missing data directory from `source` to create a standby.
+
+        With `rebuild`, an existing data directory is replaced.
+        """
         if self._running is None:
             copy_source = None if source is None else CopySource(source._layout.cluster, source._require())
             with translate_os_errors(self._layout), contextlib.ExitStack() as undo:

@@ -50,19 +50,8 @@ def choose_socket_dir(layout: ServerPaths, account: Account) -> Path:
 
 
 def prepare_socket_dir(layout: ServerPaths, account: Account) -> Path:
-    """Create the socket directory if needed and return it. May raise `OSError` or `UnusableDataDirectory`."""
+    """Create the socket directory, or verify its owner, and return it. May raise `OSError` or `EmbeddedError`."""
     directory = choose_socket_dir(layout, account)
-    _create_private(directory, account)
-    return directory
-
-
-def _temporary(layout: ServerPaths, account: Account) -> Path:
-    identity = f"{account.uid}\0{layout.cluster.resolve()}".encode(errors="surrogateescape")
-    return Path(tempfile.gettempdir()) / f"relay-{hashlib.sha256(identity).hexdigest()[:16]}"
-
-
-def _create_private(directory: Path, account: Account) -> None:
-    """Create the directory, or verify the owner of an existing one."""
     with contextlib.suppress(FileExistsError):
         directory.mkdir(mode=0o700)
     # Use a descriptor, because a path in a shared temporary directory could be replaced by a symlink.
@@ -76,6 +65,12 @@ def _create_private(directory: Path, account: Account) -> None:
         os.fchmod(descriptor, 0o700 if account.is_current else 0o710)
     finally:
         os.close(descriptor)
+    return directory
+
+
+def _temporary(layout: ServerPaths, account: Account) -> Path:
+    identity = f"{account.uid}\0{layout.cluster.resolve()}".encode(errors="surrogateescape")
+    return Path(tempfile.gettempdir()) / f"relay-{hashlib.sha256(identity).hexdigest()[:16]}"
 
 
 def _open_directory(directory: Path) -> int:

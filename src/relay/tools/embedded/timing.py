@@ -10,21 +10,16 @@ class Timing:
     """Timeouts and intervals, in seconds."""
 
     initdb: float = 600.0
-    """Timeout for creating a data directory. This usually takes about a second, but can take much longer on a slow
-    disk.
-    """
+    """Timeout for creating a data directory, which takes about a second, or much longer on a slow disk."""
 
     recovery: float = 6 * 3600.0
     """Timeout for a server's start, including crash recovery, which usually takes minutes at most."""
 
     silence: float = 15 * 60.0
-    """How long a starting server may go without logging before startup fails. A recovering server logs every two
-    seconds.
-    """
+    """Startup fails if the server logs nothing for this long. A recovering server logs every two seconds."""
 
     fast_stop: float = 60.0
-    """Timeout for a fast shutdown. When it expires, Relay tries an immediate shutdown, which loses no committed data.
-    """
+    """Timeout for a fast shutdown. Relay then tries an immediate shutdown, which loses no committed data."""
 
     hard_stop: float = 15.0
     """Timeout for an immediate shutdown. When it expires, Relay sends SIGKILL."""
@@ -33,9 +28,7 @@ class Timing:
     """How long to wait for a server to exit after SIGKILL."""
 
     orphans: float = 5.0
-    """How long to wait for a killed server's child processes to exit. Relay waits this long before signaling them, and
-    again after each signal.
-    """
+    """How long to wait for a killed server's child processes to exit, before and after each signal."""
 
     watch: float = 5.0
     """Interval between queries to the primary about its standbys."""

@@ -21,9 +21,7 @@ from relay.tools.loadtest import backlog
 
 SOURCE = "bench"
 SECRET_VARIABLE = "RELAY_LOADTEST_SECRET"  # noqa: S105 - the name of a variable, not a secret
-"""The environment variable that passes the source's secret to the load generator. A command-line argument would be
-visible to other users.
-"""
+"""Passes the source's secret to the load generator. Other users could read a command-line argument."""
 
 _TIMEOUT_SECONDS = 10.0
 
@@ -60,11 +58,11 @@ class RequestAuthenticator:
 
     @property
     def is_reusable(self) -> bool:
-        """Return whether requests with the same body are identical, so that they can be built in advance."""
+        """Whether the same request can be sent repeatedly. A signed request cannot."""
         return self.signer is None
 
     def authenticate(self, body: bytes, index: int) -> tuple[Headers, bytes]:
-        """Return the headers and body of the request at this index."""
+        """Return the authentication headers and the body to send. `index` makes a signed body unique."""
         if self.secret is None:
             return (), body
         if self.signer is None:

@@ -38,31 +38,27 @@ class BacklogShape:
 
     @property
     def deliveries(self) -> int:
-        """Return the total number of deliveries."""
         return self.events * self.fan_out
 
 
 def event_type(index: int) -> str:
-    """Return the event type with this index. Each set of load test endpoints subscribes to one such type."""
+    """Return a numbered event type, such as `bench.event.3`."""
     return f"{EVENT_TYPE}.{index}"
 
 
 def payload(size: int, event_type: str = EVENT_TYPE) -> bytes:
     """Return a JSON event of exactly `size` bytes, which must be at least 40."""
-    head = b'{"type":"' + event_type.encode() + b'","data":"'
-    return head + b"x" * (size - len(head) - 2) + b'"}'
+    prefix = b'{"type":"' + event_type.encode() + b'","data":"'
+    return prefix + b"x" * (size - len(prefix) - 2) + b'"}'
 
 
 def numbered(body: bytes, number: int) -> bytes:
-    """Return `body` with its last characters replaced by `number`, so that bodies differ but keep their length.
-    `number` must be below 10⁸.
-    """
+    """Make a payload unique without changing its length, by writing `number` (below 10⁸) over its last characters."""
     end = b'%08d"}' % number
     return body[: -len(end)] + end
 
 
 def new_id() -> UUID:
-    """Return a new UUIDv7."""
     return ids.uuid7(time.time_ns() // 1_000_000, os.urandom(ids.ENTROPY_BYTES))
 
 
@@ -116,10 +112,10 @@ async def fill(database: Database, vault: Vault, endpoints: Sequence[UUID], shap
     batch_size = max(1, APPEND_BATCH_SIZE // shape.fan_out)
     for start in range(0, shape.events, batch_size):
         numbers = range(start, min(start + batch_size, shape.events))
-        group = [
-            _addition(_recipients(endpoints, n, shape), body, digest, snapshot.partitions[TENANT]) for n in numbers
+        events = [
+            _new_event(_recipients(endpoints, n, shape), body, digest, snapshot.partitions[TENANT]) for n in numbers
         ]
-        await journal.append(snapshot.versions, group)
+        await journal.append(snapshot.versions, events)
 
 
 def _recipients(endpoints: Sequence[UUID], number: int, shape: BacklogShape) -> list[UUID]:
@@ -127,7 +123,7 @@ def _recipients(endpoints: Sequence[UUID], number: int, shape: BacklogShape) -> 
     return [endpoints[index % len(endpoints)] for index in range(first, first + shape.fan_out)]
 
 
-def _addition(endpoints: Sequence[UUID], body: bytes, digest: bytes, partition: int) -> NewEvent:
+def _new_event(endpoints: Sequence[UUID], body: bytes, digest: bytes, partition: int) -> NewEvent:
     receipt = new_id()
     envelope = Envelope(
         receipt_id=receipt,

@@ -10,8 +10,9 @@ import contextlib
 import signal
 import tempfile
 import time
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Callable, Iterator, Mapping, Sequence
 from pathlib import Path
+from uuid import UUID
 
 from relay.store.db.database import Database
 from relay.store.db.inspection import DatabaseInspector
@@ -64,25 +65,24 @@ class BenchEnvironment:
 
     async def usage(self, **components: ChildProcess) -> ResourceUsage:
         """Sample the resource usage of these process trees, the database and the whole machine."""
-        database = await self.connect()
-        try:
-            return await self.usage_with(
-                {name: tree_seconds(process.pid) for name, process in components.items()}, HealthStore(database)
-            )
-        finally:
-            await database.close()
+        async with self.database() as database:
+            cpu = {name: tree_seconds(process.pid) for name, process in components.items()}
+            return await self.usage_with(cpu, HealthStore(database))
 
     async def usage_with(self, cpu: Mapping[str, float], health: HealthStore) -> ResourceUsage:
-        """Sample the resource usage of the database and the whole machine, and include the per-component CPU times in
-        `cpu`.
-        """
+        """Sample the resource usage of the database and the whole machine. `cpu` adds other components' CPU times."""
         wal = await health.wal_stats()
         servers = {POSTGRES: self.postgres_seconds(), MACHINE: machine_seconds()}
         return ResourceUsage(time.monotonic(), {**cpu, **servers}, wal)
 
-    async def connect(self) -> Database:
-        """Open a single connection, which the caller must close."""
-        return await Database.connect(self.dsn, name="relay-bench", size=1)
+    @contextlib.asynccontextmanager
+    async def database(self, size: int = 1) -> AsyncIterator[Database]:
+        """Open a pool of `size` connections for the duration of the block."""
+        database = await Database.connect(self.dsn, name="relay-bench", size=size)
+        try:
+            yield database
+        finally:
+            await database.close()
 
     @contextlib.contextmanager
     def dispatcher(self, workers: int, *, quorum: int = 1) -> Iterator[ChildProcess]:
@@ -100,62 +100,15 @@ class BenchEnvironment:
         with child_process("relay", "gateway", "--workers", str(workers), environ=environ, log=log_path) as running:
             yield running
 
-    async def subscribe(self, urls: Sequence[str], *, endpoints_per_type: int | None = None) -> None:
-        """Replace all endpoints with one endpoint per URL. With `endpoints_per_type`, each set of that many endpoints
-        subscribes to its own event type.
+    async def subscribe(self, urls: Sequence[str], *, endpoints_per_type: int | None = None) -> list[UUID]:
+        """Replace all endpoints with one endpoint per URL, and return their IDs.
+
+        With `endpoints_per_type`, each set of that many endpoints subscribes to its own event type.
         """
-        await self._prepare(urls, None, endpoints_per_type=endpoints_per_type)
-
-    async def add_backlog(self, urls: Sequence[str], events: int, payload_bytes: int) -> None:
-        """Add one endpoint per URL, each with `events` pending deliveries. These endpoints do not receive events from
-        the load generator.
-        """
-        database = await Database.connect(self.dsn, name="relay-bench", size=2)
-        try:
-            added = await backlog.add_endpoints(
-                database, self._vault, urls, name="owed", max_in_flight=DEFAULT_IN_FLIGHT
-            )
-            shape = BacklogShape(events * len(urls), len(urls), payload_bytes)
-            await backlog.fill(database, self._vault, added, shape)
-        finally:
-            await database.close()
-
-    async def fill(self, url: str, shape: BacklogShape) -> None:
-        """Replace all endpoints with new ones that point to `url`, and create a backlog for them."""
-        await self._prepare([url] * shape.endpoints, shape)
-
-    async def count_pending(self) -> int:
-        """Return the number of deliveries that are pending or in flight."""
-        database = await self.connect()
-        try:
-            return await HealthStore(database).backlog()
-        finally:
-            await database.close()
-
-    async def version(self) -> str:
-        """Return the PostgreSQL version."""
-        database = await Database.connect(self.dsn, name="relay-bench", size=1)
-        try:
-            return (await DatabaseInspector(database).server()).version
-        finally:
-            await database.close()
-
-    async def migrate(self) -> None:
-        """Run database migrations."""
-        database = await self.connect()
-        try:
-            await migrate(database)
-        finally:
-            await database.close()
-
-    async def _prepare(
-        self, urls: Sequence[str], shape: BacklogShape | None, *, endpoints_per_type: int | None = None
-    ) -> None:
         await self.migrate()
-        database = await Database.connect(self.dsn, name="relay-bench", size=2)
-        try:
+        async with self.database(size=2) as database:
             await backlog.remove_endpoints(database, self._vault)
-            endpoints = await backlog.add_endpoints(
+            return await backlog.add_endpoints(
                 database,
                 self._vault,
                 urls,
@@ -163,11 +116,36 @@ class BenchEnvironment:
                 max_in_flight=self.in_flight,
                 endpoints_per_type=endpoints_per_type,
             )
-            if shape is not None:
-                self.report(f"creating a backlog of {shape.events:,} events")
-                await backlog.fill(database, self._vault, endpoints, shape)
-        finally:
-            await database.close()
+
+    async def add_backlog(self, urls: Sequence[str], events: int, payload_bytes: int) -> None:
+        """Add one endpoint per URL, each with `events` pending deliveries. Existing endpoints are kept."""
+        async with self.database(size=2) as database:
+            added = await backlog.add_endpoints(
+                database, self._vault, urls, name="backlog", max_in_flight=DEFAULT_IN_FLIGHT
+            )
+            shape = BacklogShape(events * len(urls), len(urls), payload_bytes)
+            await backlog.fill(database, self._vault, added, shape)
+
+    async def fill(self, url: str, shape: BacklogShape) -> None:
+        """Replace all endpoints with new ones that point to `url`, and create a backlog for them."""
+        endpoints = await self.subscribe([url] * shape.endpoints)
+        self.report(f"creating a backlog of {shape.events:,} events")
+        async with self.database(size=2) as database:
+            await backlog.fill(database, self._vault, endpoints, shape)
+
+    async def count_pending(self) -> int:
+        """Return the number of deliveries that are pending or in flight."""
+        async with self.database() as database:
+            return await HealthStore(database).backlog()
+
+    async def version(self) -> str:
+        """Return the PostgreSQL version."""
+        async with self.database() as database:
+            return (await DatabaseInspector(database).server()).version
+
+    async def migrate(self) -> None:
+        async with self.database() as database:
+            await migrate(database)
 
     def _environ(self, **settings: str) -> dict[str, str]:
         return {
@@ -210,8 +188,6 @@ def defer_interrupts() -> Iterator[None]:
 
 
 def sink_url(sink: ChildProcess) -> str:
-    """Read a newly started sink's address from its first output line, and return its URL. The sink is the load test's
-    HTTP receiver.
-    """
+    """Return the URL of a newly started sink (the load test's HTTP receiver). Call this only once per sink."""
     address = sink.read_json()
     return f"http://{address['host']}:{address['port']}/sink"

@@ -36,18 +36,27 @@ class ChildProcess:
         return document
 
     def request_counts(self) -> dict[str, Any]:
-        """Send SIGUSR1 to a sink and return the counts that it prints."""
+        """Ask the sink (the load test's HTTP receiver) for its current counters."""
         self.process.send_signal(signal.SIGUSR1)
         return self.read_json()
+
+
+def count_successes(counts: Mapping[str, int]) -> int:
+    """Return the number of 200 responses, given a sink's `request_counts`."""
+    return counts["requests"] - counts["failed"] - counts["throttled"] - counts["cut"]
+
+
+def print_json(document: Mapping[str, Any]) -> None:
+    """Write one JSON line for the parent process to read."""
+    sys.stdout.write(json.dumps(document) + "\n")
+    sys.stdout.flush()
 
 
 @contextlib.contextmanager
 def child_process(
     module: str, *arguments: str, environ: Mapping[str, str] | None = None, log: Path | None = None
 ) -> Iterator[ChildProcess]:
-    """Run `python -m module arguments` for the duration of the block. The child's stderr goes to `log`, or else to this
-    process's stderr.
-    """
+    """Run `python -m module arguments` for the duration of the block. If `log` is given, stderr goes there."""
     with contextlib.ExitStack() as stack:
         errors = stack.enter_context(log.open("ab")) if log else None
         process = subprocess.Popen(

@@ -29,7 +29,6 @@ class ReceiverBehavior:
     seed: int = 0
 
     def __post_init__(self) -> None:
-        """Raise `ValueError` if the fractions are out of range."""
         shares = (self.failing, self.throttled.share, self.slow.share)
         if min(shares) < 0 or sum(shares) > 1:
             raise ValueError(
@@ -54,9 +53,8 @@ class ReceiverBehavior:
         )
 
     def is_dead(self, index: int) -> bool:
-        """Return whether the endpoint at this index refuses connections. Such endpoints are spread evenly, and the
-        first endpoint is never one of them.
-        """
+        """Return whether the endpoint at this index refuses connections. The first endpoint never does."""
+        # Spread the dead endpoints evenly.
         return int((index + 1) * self.dead) > int(index * self.dead)
 
     def describe(self) -> str:

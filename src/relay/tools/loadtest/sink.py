@@ -14,22 +14,20 @@ import argparse
 import asyncio
 import os
 import random
-import resource
 import signal
 import struct
-import sys
 import time
 from array import array
 from collections import deque
 from collections.abc import Iterator
 from dataclasses import asdict, dataclass
 from pathlib import Path
-from typing import Any, cast
+from typing import cast
 
 import httptools
-import msgspec
 import uvloop
 
+from relay.tools.loadtest.processes import print_json
 from relay.tools.loadtest.receivers import ALL_HEALTHY, ReceiverBehavior, TimedShare, parse_share
 
 RESPONSE = b"HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: 2\r\n\r\nok"
@@ -117,7 +115,6 @@ class _Sink:
         return _Connection(self) if self.record is None else _RecordingConnection(self, self.record)
 
     def close(self) -> None:
-        """Abort all connections."""
         for connection in tuple(self.connections):
             connection.abort()
 
@@ -239,7 +236,7 @@ class _RecordingConnection(_Connection):
 
 
 class _MixedConnection(_RecordingConnection):
-    """A connection that fails or delays some requests. A delayed response holds up the ones behind it."""
+    """A connection that fails or delays some requests. Later responses wait for a delayed response."""
 
     def __init__(self, sink: _Sink, record: ArrivalLog, picker: _ResponsePicker) -> None:
         self._picker = picker
@@ -305,19 +302,19 @@ async def run(
     counts = SinkCounts(unix=time.time(), monotonic=time.monotonic())
     sink = _Sink(counts, record, receivers)
     server = await loop.create_server(sink.protocol, *bind, backlog=BACKLOG)
-    cpu_at_start = _cpu_seconds()
+    cpu_at_start = time.process_time()
 
     def report() -> None:
         counts.recorded = 0 if record is None else record.count
         counts.unrecorded = counts.requests - counts.recorded - counts.failed - counts.throttled
-        counts.cpu_seconds = _cpu_seconds() - cpu_at_start
-        _print(asdict(counts))
+        counts.cpu_seconds = time.process_time() - cpu_at_start
+        print_json(asdict(counts))
 
     for number in (signal.SIGTERM, signal.SIGINT):
         loop.add_signal_handler(number, stop.set)
     loop.add_signal_handler(signal.SIGUSR1, report)
     host, port = server.sockets[0].getsockname()[:2]
-    _print({"host": host, "port": port, "pid": os.getpid()})
+    print_json({"host": host, "port": port, "pid": os.getpid()})
     await stop.wait()
     server.close()
     sink.close()
@@ -362,16 +359,6 @@ def _bind(text: str) -> tuple[str, int]:
     if not host or not port.isdecimal() or int(port) > 65535:
         raise argparse.ArgumentTypeError("expected an address such as 127.0.0.1:9100 or [::1]:9100")
     return host.strip("[]"), int(port)
-
-
-def _cpu_seconds() -> float:
-    usage = resource.getrusage(resource.RUSAGE_SELF)
-    return usage.ru_utime + usage.ru_stime
-
-
-def _print(document: dict[str, Any]) -> None:
-    sys.stdout.buffer.write(msgspec.json.encode(document) + b"\n")
-    sys.stdout.buffer.flush()
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Send the delayed explicit acks of the `/ack-later` mode.
+"""Send the delayed acknowledgments (acks) of the test receiver's `/ack-later` mode.
 
 The number of pending acks, their concurrency and their duration are limited. Each ack is counted as sent or failed,
 unless `close` cancels it.
@@ -18,7 +18,6 @@ MAX_PENDING = 10_000
 MAX_CONCURRENCY = 8
 REQUEST_TIMEOUT_SECONDS = 5.0
 RETRY_DELAYS_SECONDS = (0.2, 1.0, 5.0)
-"""The delays before each retry of a failed ack."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,7 +31,7 @@ class AckCounts:
 
 
 class Acknowledger:
-    """Sends acks to `POST {relay_url}/v1/receipts/{id}/acks`, with the key if one is given."""
+    """Sends acks to `POST {relay_url}/v1/receipts/{id}/acks`, authenticated with `api_key` if it is given."""
 
     def __init__(
         self,

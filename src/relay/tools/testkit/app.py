@@ -37,8 +37,6 @@ class _TooLarge(Exception):
 
 @dataclass(slots=True)
 class _Request:
-    """One complete request."""
-
     method: str
     path: str
     query: str
@@ -47,7 +45,6 @@ class _Request:
 
     @property
     def segments(self) -> tuple[str, ...]:
-        """The non-empty path segments."""
         return tuple(filter(None, self.path.split("/")))
 
     def options(self) -> Mapping[str, str]:
@@ -61,31 +58,35 @@ class _Request:
 
 
 class ReceiverApp:
-    """The application that `create_app` returns. It must be used from a single event loop."""
+    """The test receiver's ASGI application. It must be used from a single event loop.
+
+    `clock` returns Unix seconds, and `keyring` holds the secrets for `/verify`. Explicit acks are sent to `relay_url`
+    with `api_key`. Bodies are kept if `keep_bodies` is set or the URL has `?body=1`. `on_arrival` is called on the
+    event loop for each recorded request and must not block.
+    """
 
     def __init__(
         self,
         *,
         clock: Callable[[], float],
         keyring: Keyring,
-        log: ArrivalLog,
-        acknowledger: Acknowledger,
-        keep_bodies: bool,
-        on_arrival: Callable[[Arrival], None] | None,
+        relay_url: str,
+        api_key: Secret | None,
+        keep_bodies: bool = False,
+        on_arrival: Callable[[Arrival], None] | None = None,
     ) -> None:
         self._clock = clock
-        self._log = log
+        self._log = ArrivalLog()
         self.keyring = keyring
-        self._acknowledger = acknowledger
+        self._acknowledger = Acknowledger(relay_url, api_key)
         self._keep_bodies = keep_bodies
         self._on_arrival = on_arrival
         self._request_counts: OrderedDict[str, int] = OrderedDict()
-        self._responder = Responder(acknowledger)
+        self._responder = Responder(self._acknowledger)
         self._chats = ChatRouter(clock)
-        self._control = ControlRoutes(log, keyring, acknowledger, self._reset)
+        self._control = ControlRoutes(self._log, keyring, self._acknowledger, self._reset)
 
     async def __call__(self, scope: Message, receive: Receive, send: Send) -> None:
-        """Handle one HTTP request."""
         if scope["type"] != "http":
             raise NotImplementedError(f"The receiver supports only HTTP, not {scope['type']}.")
         try:
@@ -119,8 +120,8 @@ class ReceiverApp:
         if isinstance(document, StreamedJson):
             await _send_document(document, send)
             return
-        reply: Reply | None = document or self._send_message(request, segments, options)
-        reply = reply or self._deliver(request, segments, options)
+        reply: Reply | None = document or self._handle_chat_message(request, segments, options)
+        reply = reply or self._handle_delivery(request, segments, options)
         if reply is None:
             reply = problem(404, "no_such_mode", "Unknown mode. GET / lists the modes.")
         await self._responder.perform(reply, scope, receive, send)
@@ -129,7 +130,9 @@ class ReceiverApp:
         self._request_counts.clear()
         self._chats.clear()
 
-    def _send_message(self, request: _Request, segments: tuple[str, ...], options: Mapping[str, str]) -> Reply | None:
+    def _handle_chat_message(
+        self, request: _Request, segments: tuple[str, ...], options: Mapping[str, str]
+    ) -> Reply | None:
         """Handle and record a request to a chat service, or return None for any other path."""
         reply = self._chats.handle_message(request.method, segments, options, request.body)
         if reply is not None:
@@ -137,7 +140,9 @@ class ReceiverApp:
             self._record(redacted, options, self._clock(), reply.status, None)
         return reply
 
-    def _deliver(self, request: _Request, segments: tuple[str, ...], options: Mapping[str, str]) -> Reply | None:
+    def _handle_delivery(
+        self, request: _Request, segments: tuple[str, ...], options: Mapping[str, str]
+    ) -> Reply | None:
         """Choose the reply to a delivery and record it, or return None for an unknown mode."""
         now = self._clock()
         failure: VerificationFailure | None = None
@@ -190,32 +195,6 @@ class ReceiverApp:
         )
         if self._on_arrival is not None:
             self._on_arrival(arrival)
-
-
-def create_app(
-    *,
-    clock: Callable[[], float],
-    keyring: Keyring | None = None,
-    relay_url: str = "http://127.0.0.1:8080",
-    api_key: Secret | None = None,
-    keep_bodies: bool = False,
-    log: ArrivalLog | None = None,
-    on_arrival: Callable[[Arrival], None] | None = None,
-) -> ReceiverApp:
-    """Create a receiver.
-
-    `clock` returns Unix seconds, and `keyring` holds the secrets for `/verify`. Explicit acks are sent to `relay_url`
-    with `api_key`. Bodies are kept if `keep_bodies` is set or the URL has `?body=1`. Pass `log` to change the log's
-    limits. `on_arrival` is called on the event loop for each recorded request and must not block.
-    """
-    return ReceiverApp(
-        clock=clock,
-        keyring=Keyring() if keyring is None else keyring,
-        log=ArrivalLog() if log is None else log,
-        acknowledger=Acknowledger(relay_url, api_key),
-        keep_bodies=keep_bodies,
-        on_arrival=on_arrival,
-    )
 
 
 async def _read(scope: Message, receive: Receive) -> _Request:

@@ -17,6 +17,7 @@ import msgspec
 from relay.domain.auth.secret import Secret
 from relay.tools.testkit.acks import Acknowledger
 from relay.tools.testkit.arrivals import Arrival, ArrivalLog
+from relay.tools.testkit.chat.fake import JSON
 from relay.tools.testkit.chat.router import USAGE
 from relay.tools.testkit.keyring import DEFAULT_NAME, Keyring
 from relay.tools.testkit.modes import MODES, HeaderLines, InvalidOption, PlainResponse, problem
@@ -27,7 +28,6 @@ CHUNK_SIZE = 50
 _NUMBER = re.compile(r"[0-9]{1,15}(\.[0-9]{1,9})?")
 _MIN_TIMESTAMP = 1e9
 _MIN_TIMESTAMP_MS = 1e12
-_JSON: HeaderLines = ((b"content-type", b"application/json"),)
 _BYTES: HeaderLines = (
     (b"content-type", b"application/octet-stream"),
     (b"x-content-type-options", b"nosniff"),
@@ -57,7 +57,7 @@ class StreamedJson:
 
     chunks: Iterator[bytes]
     status: int = 200
-    headers: HeaderLines = _JSON
+    headers: HeaderLines = JSON
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,15 +68,6 @@ class ControlRequest:
     segments: tuple[str, ...]
     query: Mapping[str, str]
     body: bytes
-
-
-@dataclass(frozen=True, slots=True)
-class _Selection:
-    """The filter and output options of `/received`."""
-
-    matches: Callable[[Arrival], bool]
-    limit: int | None
-    with_headers: bool
 
 
 class ControlRoutes:
@@ -112,10 +103,9 @@ class ControlRoutes:
         return _method_not_allowed(routes) if respond is None else respond()
 
     def _received(self, query: Mapping[str, str]) -> StreamedJson:
-        selection = _selection(query)
-        chosen = filter(selection.matches, self._log.kept())
-        arrivals = list(islice(chosen, selection.limit))
-        head = {
+        limit, with_headers = _output_options(query)
+        arrivals = list(islice(filter(_filter(query), self._log.kept()), limit))
+        summary = {
             "total": self._log.total,
             "dropped": self._log.dropped,
             "incomplete": self._log.incomplete,
@@ -124,17 +114,17 @@ class ControlRoutes:
         }
         ids = dict.fromkeys(arrival.delivery_id for arrival in arrivals if arrival.delivery_id is not None)
         counts = {delivery_id: self._log.count(delivery_id) for delivery_id in ids}
-        return StreamedJson(_received_chunks(head, arrivals, counts, with_headers=selection.with_headers))
+        return StreamedJson(_received_chunks(summary, arrivals, counts, with_headers=with_headers))
 
     def _counts(self) -> StreamedJson:
         counts = self._log.counts()
-        head = {
+        summary = {
             "total": self._log.total,
             "distinct": len(counts),
             "forgotten": self._log.forgotten_ids,
             "duplicates": sum(counts.values()) - len(counts),
         }
-        return StreamedJson(_count_chunks(head, counts))
+        return StreamedJson(_count_chunks(summary, counts))
 
     def _body(self, delivery_id: str) -> PlainResponse:
         arrival = self._log.latest(delivery_id)
@@ -182,21 +172,22 @@ def _method_not_allowed(methods: Iterable[str]) -> PlainResponse:
 
 
 def _received_chunks(
-    head: Mapping[str, object], arrivals: Sequence[Arrival], counts: Mapping[str, int], *, with_headers: bool
+    summary: Mapping[str, object], arrivals: Sequence[Arrival], counts: Mapping[str, int], *, with_headers: bool
 ) -> Iterator[bytes]:
     """Yield the JSON of `/received`, `CHUNK_SIZE` arrivals at a time."""
-    yield msgspec.json.encode(head)[:-1] + b',"data":['
+    yield msgspec.json.encode(summary)[:-1] + b',"data":['
     for start in range(0, len(arrivals), CHUNK_SIZE):
         rendered = [_render(arrival, with_headers=with_headers) for arrival in arrivals[start : start + CHUNK_SIZE]]
         yield (b"," if start else b"") + msgspec.json.encode(rendered)[1:-1]
     yield from _count_chunks(None, counts)
 
 
-def _count_chunks(head: Mapping[str, object] | None, counts: Mapping[str, int]) -> Iterator[bytes]:
-    """Yield the JSON `counts` object in chunks. With `head`, yield a complete document that starts with those fields.
-    Without it, finish the document that `_received_chunks` began.
+def _count_chunks(summary: Mapping[str, object] | None, counts: Mapping[str, int]) -> Iterator[bytes]:
+    """Yield the JSON `counts` object in chunks, as the last field of a document.
+
+    With `summary`, start a new document with those fields. Otherwise, finish the one that `_received_chunks` began.
     """
-    yield (b"]" if head is None else msgspec.json.encode(head)[:-1]) + b',"counts":{'
+    yield (b"]" if summary is None else msgspec.json.encode(summary)[:-1]) + b',"counts":{'
     remaining, separator = iter(counts.items()), b""
     while chunk := dict(islice(remaining, 10 * CHUNK_SIZE)):
         yield separator + msgspec.json.encode(chunk)[1:-1]
@@ -230,8 +221,8 @@ def _render(arrival: Arrival, *, with_headers: bool) -> dict[str, object]:
     return rendered
 
 
-def _selection(query: Mapping[str, str]) -> _Selection:
-    """Parse the options of `/received`. May raise `InvalidOption`."""
+def _output_options(query: Mapping[str, str]) -> tuple[int | None, bool]:
+    """Return the `limit` and `headers` options of `/received`. Raise `InvalidOption` for a bad or unknown option."""
     known = ("since", "path", "delivery_id", "limit", "headers")
     for name in query:
         if name not in known:
@@ -242,11 +233,11 @@ def _selection(query: Mapping[str, str]) -> _Selection:
     headers = _BOOLEANS.get(query.get("headers", "1"))
     if headers is None:
         raise InvalidOption("`headers` must be 1 or 0.")
-    return _Selection(_filter(query), None if limit is None else int(limit), headers)
+    return None if limit is None else int(limit), headers
 
 
 def _filter(query: Mapping[str, str]) -> Callable[[Arrival], bool]:
-    is_since = _since(query["since"]) if "since" in query else _always
+    is_since = _since(query.get("since", "0"))
     path, delivery_id = query.get("path"), query.get("delivery_id")
     return lambda arrival: (
         (path is None or arrival.path == path)
@@ -278,7 +269,3 @@ def _since_timestamp(text: str) -> Callable[[Arrival], bool]:
         raise InvalidOption("`since` must be an arrival number, an RFC 3339 time or Unix seconds.") from None
     timestamp = (parsed if parsed.tzinfo else parsed.replace(tzinfo=UTC)).timestamp()
     return lambda arrival: arrival.at >= timestamp
-
-
-def _always(_: Arrival) -> bool:
-    return True

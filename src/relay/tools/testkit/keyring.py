@@ -19,10 +19,6 @@ RegisteredSecrets = Mapping[str, tuple[Secret, ...]]
 """Secrets by name, newest first."""
 
 
-def _no_persistence(_: RegisteredSecrets) -> None:
-    """Do nothing."""
-
-
 class Keyring:
     """The test receiver's signing secrets, by name, newest first.
 
@@ -35,7 +31,7 @@ class Keyring:
         self,
         *configured: Secret,
         registered: RegisteredSecrets | None = None,
-        persist: Callable[[RegisteredSecrets], None] = _no_persistence,
+        persist: Callable[[RegisteredSecrets], None] = lambda _: None,
     ) -> None:
         self._configured = configured
         self._by_name: dict[str, tuple[Secret, ...]] = {DEFAULT_NAME: (), **(registered or {})}

@@ -149,17 +149,9 @@ def problem(status: int, code: str, detail: str) -> PlainResponse:
 _OK = PlainResponse(200, body=b"ok\n")
 
 
-def _ok(_: ModeRequest) -> Reply:
-    return _OK
-
-
 def _verify(request: ModeRequest) -> Reply:
     rejection = request.verify()
     return _OK if rejection is None else problem(401, rejection.reason, rejection.detail)
-
-
-def _always500(_: ModeRequest) -> Reply:
-    return _plain(500)
 
 
 def _status(request: ModeRequest) -> Reply:
@@ -183,7 +175,9 @@ def _flaky(request: ModeRequest) -> Reply:
 
 def _too_many(request: ModeRequest) -> Reply:
     value = request.query.get("retry_after", "1")
-    return PlainResponse(429, (*_TEXT, (b"retry-after", _header_value("retry_after", value))), b"too many requests\n")
+    if not _HEADER_VALUE.fullmatch(value):
+        raise InvalidOption("`retry_after` must be printable ASCII or empty.")
+    return PlainResponse(429, (*_TEXT, (b"retry-after", value.encode("ascii"))), b"too many requests\n")
 
 
 def _bigbody(request: ModeRequest) -> Reply:
@@ -193,10 +187,6 @@ def _bigbody(request: ModeRequest) -> Reply:
 
 def _trickle(request: ModeRequest) -> Reply:
     return Trickle(_status_option(request, 200), _seconds(request, 50, minimum=1))
-
-
-def _hang(_: ModeRequest) -> Reply:
-    return Hang()
 
 
 def _reset(request: ModeRequest) -> Reply:
@@ -236,16 +226,16 @@ def _ack_later(request: ModeRequest) -> Reply:
 
 
 MODES: Mapping[str, Mode] = {
-    "ok": Mode("/ok", "200", _ok),
+    "ok": Mode("/ok", "200", lambda _: _OK),
     "verify": Mode("/verify", "200 if the signature, timestamp and digest are valid, otherwise 401", _verify),
-    "always500": Mode("/always500", "500", _always500),
+    "always500": Mode("/always500", "500", lambda _: _plain(500)),
     "status": Mode("/status/{code}", "the given status, 200 to 599", _status),
     "slow": Mode("/slow?ms=1000&status=200", "responds after the given delay", _slow),
     "flaky": Mode("/flaky?pct=50&seed=&status=500", "fails the given percentage of requests, reproducibly", _flaky),
     "429": Mode("/429?retry_after=1", "429 with the given Retry-After, sent verbatim", _too_many),
     "bigbody": Mode("/bigbody?kb=1024&status=200", "a body of the given size", _bigbody),
     "trickle": Mode("/trickle?ms=50&status=200", "an endless body, one byte per interval", _trickle),
-    "hang": Mode("/hang", "accepts the request and never responds", _hang),
+    "hang": Mode("/hang", "accepts the request and never responds", lambda _: Hang()),
     "reset": Mode("/reset?at=body", "resets the connection mid-response, or before it (at=start)", _reset),
     "redirect": Mode("/redirect?to=/ok&status=302", "redirects to the given location", _redirect),
     "gzipbomb": Mode("/gzipbomb?mb=100", "a small gzip body that expands to the given size", _gzipbomb),
@@ -284,9 +274,3 @@ def _seconds(request: ModeRequest, default_ms: float, *, minimum: float = 0) -> 
 
 def _status_option(request: ModeRequest, default: int) -> int:
     return int(_number(request, "status", default, minimum=200, maximum=599))
-
-
-def _header_value(name: str, value: str) -> bytes:
-    if not _HEADER_VALUE.fullmatch(value):
-        raise InvalidOption(f"`{name}` must be printable ASCII or empty.")
-    return value.encode("ascii")

@@ -44,7 +44,7 @@ _CHUNK = bytes(range(32, 127)).ljust(64, b"-") * 690
 _YIELD_EVERY = 16
 """The number of chunks to send before yielding to the event loop."""
 
-_GZIP_HEAD = bytes((0x1F, 0x8B, 8, 0, 0, 0, 0, 0, 2, 255))
+_GZIP_HEADER = bytes((0x1F, 0x8B, 8, 0, 0, 0, 0, 0, 2, 255))
 _NO_LINGER = struct.pack("ii", 1, 0)
 _BINARY: HeaderLines = ((b"content-type", b"application/octet-stream"),)
 _GZIP: HeaderLines = ((b"content-type", b"text/plain"), (b"content-encoding", b"gzip"))
@@ -55,7 +55,7 @@ class Responder:
 
     def __init__(self, acknowledger: Acknowledger) -> None:
         self._acknowledger = acknowledger
-        self._held: set[asyncio.Transport] = set()
+        self._open_transports: set[asyncio.Transport] = set()
         self._released = False
 
     async def perform(self, reply: Reply, scope: Message, receive: Receive, send: Send) -> None:
@@ -63,7 +63,8 @@ class Responder:
         if isinstance(reply, PlainResponse):
             await send_response(reply, send)
             return
-        with self._holding(transport_of(scope)) as transport:
+        extension = scope.get("extensions", {}).get(TRANSPORT)
+        with self._tracking(None if extension is None else extension["transport"]) as transport:
             match reply:
                 case DelayedResponse():
                     if not await _wait_for_disconnect(reply.seconds, receive):
@@ -85,25 +86,23 @@ class Responder:
                     assert_never(reply)
 
     def release(self) -> None:
-        """Abort all connections that replies such as `Hang` are keeping open. Later replies of that kind are aborted
-        immediately.
-        """
+        """Abort the connections that replies such as `Hang` keep open, now and for all later requests."""
         self._released = True
-        for transport in tuple(self._held):
+        for transport in tuple(self._open_transports):
             transport.abort()
 
     @contextmanager
-    def _holding(self, transport: asyncio.Transport | None) -> Iterator[asyncio.Transport | None]:
+    def _tracking(self, transport: asyncio.Transport | None) -> Iterator[asyncio.Transport | None]:
         if transport is None:
             yield None
             return
         if self._released:
             transport.abort()
-        self._held.add(transport)
+        self._open_transports.add(transport)
         try:
             yield transport
         finally:
-            self._held.discard(transport)
+            self._open_transports.discard(transport)
 
     async def _ack_later(self, reply: AckLater, send: Send) -> None:
         if self._acknowledger.schedule(reply.receipt_id, reply.delivery_id, reply.seconds):
@@ -112,14 +111,7 @@ class Responder:
             await send_response(problem(503, "too_many_acks", "Too many acks are pending."), send)
 
 
-def transport_of(scope: Message) -> asyncio.Transport | None:
-    """Return the request's transport, if the server exposes it."""
-    extension = scope.get("extensions", {}).get(TRANSPORT)
-    return None if extension is None else extension["transport"]
-
-
 async def send_response(reply: PlainResponse, send: Send) -> None:
-    """Send a complete response."""
     headers = [*reply.headers]
     if reply.status not in (204, 304):
         headers.append((b"content-length", b"%d" % len(reply.body)))
@@ -194,9 +186,7 @@ async def _flushed(transport: asyncio.Transport) -> None:
 
 @cache
 def _bomb_parts() -> tuple[bytes, bytes]:
-    """Return the two parts of a gzip bomb: a deflate block that expands to one mebibyte of zeros and can be repeated,
-    and the bytes that end the deflate stream.
-    """
+    """Return a repeatable deflate block that expands to 1 MiB of zeros, and the bytes that end the deflate stream."""
     # A full flush aligns the block to a byte and resets the history, which makes it repeatable.
     compressor = zlib.compressobj(9, zlib.DEFLATED, -zlib.MAX_WBITS)
     block = compressor.compress(bytes(_MEBIBYTE)) + compressor.flush(zlib.Z_FULL_FLUSH)
@@ -205,13 +195,13 @@ def _bomb_parts() -> tuple[bytes, bytes]:
 
 def _bomb_size(mebibytes: int) -> int:
     block, end = _bomb_parts()
-    return len(_GZIP_HEAD) + mebibytes * len(block) + len(end) + 8
+    return len(_GZIP_HEADER) + mebibytes * len(block) + len(end) + 8
 
 
 def _bomb(mebibytes: int) -> Iterator[bytes]:
     block, end = _bomb_parts()
     zeros, checksum = bytes(_MEBIBYTE), 0
-    yield _GZIP_HEAD
+    yield _GZIP_HEADER
     for _ in range(mebibytes):
         checksum = zlib.crc32(zeros, checksum)
         yield block

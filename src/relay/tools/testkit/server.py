@@ -59,9 +59,7 @@ class _Server(uvicorn.Server):
         await self._stop.wait()
 
     async def shutdown(self, sockets: list[socket.socket] | None = None) -> None:
-        """Abort connections that modes such as `/hang` keep open, give other responses `GRACE_SECONDS` to finish, then
-        abort the rest.
-        """
+        """Abort hanging connections, give other responses `GRACE_SECONDS` to finish, then abort all connections."""
         for server in self.servers:
             server.close()
         for listener in sockets or ():

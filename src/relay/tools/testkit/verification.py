@@ -18,9 +18,7 @@ from enum import StrEnum
 from relay.domain.auth.secret import Secret
 
 TOLERANCE_SECONDS = 300.0
-"""The maximum allowed difference between a request's timestamp and the current time. Common webhook libraries use the
-same value.
-"""
+"""The maximum difference between a request's timestamp and the current time, as in common webhook libraries."""
 
 _TIMESTAMP = re.compile(rb"[0-9]{1,12}")
 _HEX_DIGEST = re.compile(rb"[0-9a-f]{64}")
@@ -68,10 +66,8 @@ class _Received:
     body: bytes
     secrets: Sequence[Secret]
     now: float
-    window: float
 
-    def header(self, name: bytes) -> bytes:
-        """Return a required header's value."""
+    def require_header(self, name: bytes) -> bytes:
         value = self.headers.get(name)
         if not value:
             raise _Rejected(
@@ -87,20 +83,19 @@ class _Received:
                 f"The timestamp {timestamp[:40]!r} is not in Unix seconds.",
             )
         age = self.now - int(timestamp)
-        if abs(age) > self.window:
+        if abs(age) > TOLERANCE_SECONDS:
             side = "old" if age > 0 else "ahead"
             raise _Rejected(
                 VerificationFailureReason.TIMESTAMP_STALE,
-                f"The timestamp is {abs(age):.0f} s {side}. The tolerance is {self.window:.0f} s.",
+                f"The timestamp is {abs(age):.0f} s {side}. The tolerance is {TOLERANCE_SECONDS:.0f} s.",
             )
 
     def require_match(self, offered: Sequence[bytes], expected: Iterable[bytes]) -> None:
-        """Reject the request unless one of its signatures matches an expected one. Every pair is compared in constant
-        time.
-        """
+        """Reject the request unless one of its signatures matches an expected signature."""
         known = list(expected)
         if not known:
             raise _Rejected(VerificationFailureReason.SECRET_MISSING, "No secret is registered. POST one to /secret.")
+        # Compare every pair, so that timing does not reveal which signature matched.
         matches = [hmac.compare_digest(candidate, correct) for candidate in offered for correct in known]
         if not any(matches):
             raise _Rejected(
@@ -110,18 +105,13 @@ class _Received:
 
 
 def verify(
-    headers: Mapping[bytes, bytes],
-    body: bytes,
-    secrets: Sequence[Secret],
-    *,
-    now: float,
-    window: float = TOLERANCE_SECONDS,
+    headers: Mapping[bytes, bytes], body: bytes, secrets: Sequence[Secret], *, now: float
 ) -> VerificationFailure | None:
     """Check every signature and the `Content-Digest`. Return None if the request is valid.
 
-    Header names are lowercase, and `now` and `window` are in seconds. GitHub's scheme has no timestamp to check.
+    Header names are lowercase, and `now` is in Unix seconds. GitHub's scheme has no timestamp to check.
     """
-    received = _Received(headers, body, secrets, now, window)
+    received = _Received(headers, body, secrets, now)
     checks = [check for name, check in _CHECKS.items() if name in headers]
     if not checks:
         names = ", ".join(name.decode() for name in _CHECKS)
@@ -142,9 +132,9 @@ def _check_relay(received: _Received) -> None:
 
     The signed content is `<timestamp>.<body>`, and the HMAC key is the entire secret string.
     """
-    timestamp = received.header(b"relay-timestamp")
-    signature = received.header(b"relay-signature")
-    received.header(b"relay-delivery-id")
+    timestamp = received.require_header(b"relay-timestamp")
+    signature = received.require_header(b"relay-signature")
+    received.require_header(b"relay-delivery-id")
     if not _RELAY_SIGNATURE.fullmatch(signature):
         raise _Rejected(
             VerificationFailureReason.SIGNATURE_MALFORMED, "Expected the format v1=<64 hexadecimal digits>[,v1=…]."
@@ -162,7 +152,7 @@ def _check_stripe(received: _Received) -> None:
 
     The signed content is `<t>.<body>`, and the HMAC key is the entire secret string.
     """
-    match = _STRIPE_SIGNATURE.fullmatch(received.header(b"stripe-signature"))
+    match = _STRIPE_SIGNATURE.fullmatch(received.require_header(b"stripe-signature"))
     if match is None:
         raise _Rejected(
             VerificationFailureReason.SIGNATURE_MALFORMED, "Expected the format t=<seconds>,v1=<64 hexadecimal digits>."
@@ -181,9 +171,9 @@ def _check_github(received: _Received) -> None:
 
     The signed content is the body, and the HMAC key is the entire secret string.
     """
-    received.header(b"x-github-event")
-    received.header(b"x-github-delivery")
-    scheme, _, digest = received.header(b"x-hub-signature-256").partition(b"=")
+    received.require_header(b"x-github-event")
+    received.require_header(b"x-github-delivery")
+    scheme, _, digest = received.require_header(b"x-hub-signature-256").partition(b"=")
     if scheme != b"sha256" or not _HEX_DIGEST.fullmatch(digest):
         raise _Rejected(
             VerificationFailureReason.SIGNATURE_MALFORMED, "Expected the format sha256=<64 hexadecimal digits>."
@@ -193,9 +183,9 @@ def _check_github(received: _Received) -> None:
 
 def _check_standard(received: _Received) -> None:
     """Check Standard Webhooks' space-separated `v1,<base64>` signatures over `<id>.<timestamp>.<body>`."""
-    message_id = received.header(b"webhook-id")
-    timestamp = received.header(b"webhook-timestamp")
-    signature = received.header(b"webhook-signature")
+    message_id = received.require_header(b"webhook-id")
+    timestamp = received.require_header(b"webhook-timestamp")
+    signature = received.require_header(b"webhook-signature")
     if b"." in message_id:
         raise _Rejected(VerificationFailureReason.SIGNATURE_MALFORMED, "webhook-id must not contain a period.")
     if not _STANDARD_SIGNATURE.fullmatch(signature):

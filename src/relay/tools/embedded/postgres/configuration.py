@@ -26,7 +26,6 @@ HBA_TEXT = """\
 local   all          all   scram-sha-256
 local   replication  all   scram-sha-256
 """
-"""The contents of `pg_hba.conf`."""
 
 _MIB = 1024 * 1024
 _MIN_BUFFERS = 32 * _MIB
@@ -91,8 +90,8 @@ def settings_text(
         PostgresSetting(name, value, "Set by the program that started this server.")
         for name, value in overrides.items()
     ]
-    head = f"# Written by Relay at each start, for PostgreSQL {environment.version}. Changes to this file are lost.\n"
-    return head + "\n".join(map(str, settings)) + "\n"
+    header = f"# Written by Relay at each start, for PostgreSQL {environment.version}. Changes to this file are lost.\n"
+    return header + "\n".join(map(str, settings)) + "\n"
 
 
 def _access(environment: ServerEnvironment) -> Sequence[PostgresSetting]:

@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from relay.tools.embedded.account import ProgramRunner
-from relay.tools.embedded.credentials import DatabasePasswords
+from relay.tools.embedded.credentials import OWNER, DatabasePasswords
 from relay.tools.embedded.errors import StartFailed, StopFailed
 from relay.tools.embedded.layout import ServerPaths
 from relay.tools.embedded.postgres.log import LogFile, LogFollower, recovery_progress
@@ -27,7 +27,7 @@ from relay.tools.embedded.postgres.postmaster import (
     stop_orphans,
 )
 from relay.tools.embedded.programs import PostgresPrograms
-from relay.tools.embedded.query import QueryFailed, owner_client
+from relay.tools.embedded.query import PsqlClient, QueryFailed
 from relay.tools.embedded.sockets import remove_stale_sockets
 from relay.tools.embedded.timing import Timing
 
@@ -43,7 +43,6 @@ class StartupProgress:
     is_canceled: Callable[[], bool]
 
     def raise_if_canceled(self) -> None:
-        """Raise `StartFailed` if the start was canceled."""
         if self.is_canceled():
             raise StartFailed("Startup was canceled before PostgreSQL was ready.")
 
@@ -53,10 +52,6 @@ def clean_up_after_crash(
 ) -> None:
     """Stop a killed server's child processes, and remove its pid file and socket. The server must not be running.
 
-    A stale pid file prevents PostgreSQL from starting if another process has reused the pid. Removing the file is safe
-    even if the old server is still running but invisible to this process, because PostgreSQL also detects a running
-    server by its shared memory.
-
     Raise `StartFailed` if the child processes do not exit.
     """
     if remaining := find_orphans(cluster_name):
@@ -65,6 +60,8 @@ def clean_up_after_crash(
             raise StartFailed(
                 f"Processes of a killed server did not exit: {', '.join(map(str, find_orphans(cluster_name)))}"
             )
+    # A stale pid file blocks startup if another process has reused the pid. Removing the file is safe even if the old
+    # server is running but invisible to this process, because PostgreSQL also detects it by its shared memory.
     pid_path(layout.cluster).unlink(missing_ok=True)
     remove_stale_sockets(sockets)
 
@@ -72,10 +69,9 @@ def clean_up_after_crash(
 def launch(
     layout: ServerPaths, runner: ProgramRunner, clear: Callable[[], None], progress: StartupProgress, timing: Timing
 ) -> Postmaster:
-    """Start the server and wait until it accepts queries. `clear` is called before each attempt, to remove anything
-    that a crashed server left behind.
+    """Start the server and wait until it accepts queries. Stop it if startup fails (`StartFailed`) or is interrupted.
 
-    If startup fails with `StartFailed` or is interrupted, the server is stopped.
+    `clear` is called before each attempt, to remove anything that a crashed server left behind.
     """
     deadline = time.monotonic() + timing.orphans
     while True:
@@ -150,7 +146,7 @@ def check_login(
 
     The query is retried for `retry_seconds`, because a new password takes time to reach a standby.
     """
-    client = owner_client(programs, sockets, credentials)
+    client = PsqlClient(programs, sockets, credentials.owner, OWNER)
     deadline = time.monotonic() + retry_seconds
     while True:
         try:
@@ -178,19 +174,16 @@ def stop_strays(layout: ServerPaths, report: Callable[[str], None], timing: Timi
 
 def stop_server(postmaster: Postmaster, timing: Timing) -> None:
     """Try a fast shutdown, then an immediate one, then SIGKILL. May raise `StopFailed` or `PermissionError`."""
-    _stop_with(postmaster, ((signal.SIGINT, timing.fast_stop), *_immediate_steps(timing)))
+    _stop_with(postmaster, timing, (signal.SIGINT, timing.fast_stop))
 
 
 def abort_server(postmaster: Postmaster, timing: Timing) -> None:
     """Try an immediate shutdown, then SIGKILL. May raise `StopFailed` or `PermissionError`."""
-    _stop_with(postmaster, _immediate_steps(timing))
+    _stop_with(postmaster, timing)
 
 
-def _immediate_steps(timing: Timing) -> tuple[tuple[signal.Signals, float], ...]:
-    return ((signal.SIGQUIT, timing.hard_stop), (signal.SIGKILL, timing.kill))
-
-
-def _stop_with(postmaster: Postmaster, steps: tuple[tuple[signal.Signals, float], ...]) -> None:
+def _stop_with(postmaster: Postmaster, timing: Timing, *first_steps: tuple[signal.Signals, float]) -> None:
+    steps = (*first_steps, (signal.SIGQUIT, timing.hard_stop), (signal.SIGKILL, timing.kill))
     postmaster.resume()  # A suspended process would not handle the signals.
     if not any(postmaster.signal_and_wait(signum, seconds) for signum, seconds in steps):
         raise StopFailed(f"The PostgreSQL server (process {postmaster.pid}) did not exit.")

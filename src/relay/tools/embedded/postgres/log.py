@@ -112,6 +112,5 @@ class LogTrimmer:
                 logger.warning("log_not_cut", extra={"fields": fields})
 
     def stop(self) -> None:
-        """Stop the thread and wait for it."""
         self._stopped.set()
         self._thread.join()

@@ -58,9 +58,7 @@ def read_pid_file(cluster: Path) -> PidFile | None:
 
 @dataclass(frozen=True, slots=True)
 class ProcessInfo:
-    """An entry in the process table. `args` holds the command-line arguments, or the process title if the process has
-    set one.
-    """
+    """An entry in the process table. `args` is the command line, or the process title if the process has set one."""
 
     pid: int
     parent: int
@@ -132,9 +130,7 @@ def is_listening(sockets: str) -> bool:
 
 
 class Postmaster:
-    """A PostgreSQL server process. `child` is set if this Relay process started the server, and None if an earlier
-    Relay process left it running.
-    """
+    """A PostgreSQL server process. `child` is None unless this Relay process started the server."""
 
     def __init__(self, pid: int, cluster: Path, child: subprocess.Popen[bytes] | None = None) -> None:
         self.pid = pid
@@ -144,9 +140,7 @@ class Postmaster:
 
     @classmethod
     def for_stray(cls, pid: int, cluster: Path) -> Postmaster:
-        """Create a handle for a server whose data directory was deleted or replaced. Such a server has no pid file, so
-        it is identified by its command line.
-        """
+        """Create a handle for a server that is still running although its data directory was deleted or replaced."""
         found = cls(pid, cluster)
         found._is_stray = True
         return found
@@ -154,24 +148,24 @@ class Postmaster:
     @classmethod
     def running(cls, cluster: Path) -> Postmaster | None:
         """Return the server running in this data directory, if any. May raise `OSError`."""
-        read_status = read_pid_file(cluster)
-        if read_status is None:
+        pid_file = read_pid_file(cluster)
+        if pid_file is None:
             return None
-        found = cls(read_status.pid, cluster)
+        found = cls(pid_file.pid, cluster)
         return found if found.alive() else None
 
     def alive(self) -> bool:
         if self._child is not None:
             return self._child.poll() is None
-        if self._is_stray:
+        if self._is_stray:  # Its pid file is gone, so identify it by its command line.
             return self.pid in find_strays(self._cluster)
         process = read_process(self.pid)
         return process is not None and is_server_of(process, self._cluster)
 
     def read_status(self) -> PidFile | None:
         """Return the server's pid file, or None if it has not written one yet. May raise `OSError`."""
-        read_status = read_pid_file(self._cluster)
-        return read_status if read_status is not None and read_status.pid == self.pid else None
+        pid_file = read_pid_file(self._cluster)
+        return pid_file if pid_file is not None and pid_file.pid == self.pid else None
 
     def signal_and_wait(self, signum: signal.Signals, timeout: float) -> bool:
         """Send a signal and return whether the server exited within `timeout`.

@@ -39,7 +39,7 @@ from relay.tools.embedded.postgres.launch import (
 from relay.tools.embedded.postgres.log import LogFile, LogTrimmer
 from relay.tools.embedded.postgres.postmaster import Postmaster
 from relay.tools.embedded.programs import PostgresPrograms, find_programs
-from relay.tools.embedded.query import PsqlClient, superuser_client
+from relay.tools.embedded.query import PsqlClient
 from relay.tools.embedded.replication.base_backup import copy_server
 from relay.tools.embedded.replication.configuration import (
     PASSWORD_FILE,
@@ -58,9 +58,7 @@ CATCH_UP_SECONDS = 15.0
 
 @dataclass(frozen=True, slots=True)
 class ServerSpec:
-    """The configuration of a server. `settings` overrides Relay's default PostgreSQL settings. `group` lists the
-    servers that replicate the database, or is None for a standalone server.
-    """
+    """One server's configuration. `settings` overrides PostgreSQL settings. `group` is None without replication."""
 
     layout: ServerPaths
     connections: int
@@ -71,7 +69,7 @@ class ServerSpec:
 
 @dataclass(frozen=True, slots=True)
 class RunningServer:
-    """The resources held while a server runs."""
+    """A started server, with the lock and the log rotation thread that must be released when it stops."""
 
     lock: FileLock
     postmaster: Postmaster
@@ -82,7 +80,7 @@ class RunningServer:
 
     def client(self) -> PsqlClient:
         """Return a superuser client for the server."""
-        return superuser_client(self.programs, self.sockets, self.credentials)
+        return PsqlClient(self.programs, self.sockets, self.credentials.superuser)
 
 
 @dataclass(frozen=True, slots=True)
@@ -135,9 +133,7 @@ class ServerStartup:
         )
 
     def _account(self) -> Account:
-        """Return the account that runs this server: the owner of its data directory or, if that does not exist yet, the
-        owner of another replica's directory.
-        """
+        """Return the account that owns this server's data directory or, for a new server, another replica's."""
         names = self._spec.group.others(self._layout.replica) if self._spec.group is not None else ()
         directories = [self._layout.cluster, *(ServerPaths(self._layout.data_dir, name).cluster for name in names)]
         return account_for(next((directory for directory in directories if directory.exists()), self._layout.cluster))

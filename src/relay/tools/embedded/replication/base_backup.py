@@ -16,8 +16,7 @@ from relay.tools.embedded.credentials import PORT, SUPERUSER
 from relay.tools.embedded.query import PsqlClient
 from relay.tools.embedded.replication.configuration import PASSWORD_FILE
 
-COPY_SECONDS = 6 * 3600.0
-"""The timeout for copying the whole database."""
+COPY_TIMEOUT_SECONDS = 6 * 3600.0
 
 REPORT_INTERVAL_SECONDS = 2.0
 
@@ -36,12 +35,9 @@ _NEW_SLOT = (
 def copy_server(
     client: PsqlClient, cluster: Path, directory: Path, name: str, runner: ProgramRunner, report: Callable[[str], None]
 ) -> None:
-    """Copy the server in `cluster` into an empty directory for the standby `name`. May raise `EmbeddedError`.
-
-    The standby's replication slot is recreated first, so that the primary retains the WAL written during the copy.
-    `pg_basebackup` streams through a separate slot, because the standby's slot must advance only when the standby
-    itself receives WAL.
-    """
+    """Copy the server in `cluster` into an empty directory for the standby `name`. May raise `EmbeddedError`."""
+    # Recreate the standby's replication slot first, so that the primary retains the WAL written during the copy.
+    # pg_basebackup uses a separate slot, because the standby's slot must advance only when the standby receives WAL.
     for statement in _NEW_SLOT:
         client.query(statement.format(name=name))
     runner.run(
@@ -54,7 +50,7 @@ def copy_server(
         "--wal-method=stream",
         "--checkpoint=fast",
         "--progress",
-        timeout=COPY_SECONDS,
+        timeout=COPY_TIMEOUT_SECONDS,
         extra_environment={"PGPASSFILE": str(cluster / PASSWORD_FILE)},
         on_output=_ProgressReporter(name, report),
     )

@@ -83,13 +83,12 @@ def _primary_conninfo(name: str, sockets: Sequence[Path]) -> str:
     """Return a connection string for whichever server accepts writes. `passfile` is relative to the data directory."""
     hosts = ",".join(map(str, sockets))
     return (
-        f"host={_quoted(hosts)} port={PORT} user={SUPERUSER} passfile={PASSWORD_FILE} application_name={name}"
+        f"host={_libpq_quote(hosts)} port={PORT} user={SUPERUSER} passfile={PASSWORD_FILE} application_name={name}"
         " target_session_attrs=read-write connect_timeout=5"
     )
 
 
-def _quoted(value: str) -> str:
-    """Quote a value for a libpq connection string."""
+def _libpq_quote(value: str) -> str:
     escaped = value.replace("\\", "\\\\").replace("'", "\\'")
     return f"'{escaped}'"
 

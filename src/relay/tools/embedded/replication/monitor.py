@@ -12,9 +12,7 @@ from enum import Enum
 from relay.tools.embedded.query import PsqlClient
 
 MAX_STALL_SECONDS = 600.0
-"""The upper limit on how long Relay waits for a disconnected standby to make progress before rebuilding it. The wait
-doubles after each rebuild, up to this limit, until the standby reconnects.
-"""
+"""The longest wait before a stalled standby is rebuilt. The wait doubles after each rebuild, until it reconnects."""
 
 _STANDBY_STATUS = """
     SELECT name, coalesce(max(slot.wal_status), ''), coalesce(max(sender.state), '')

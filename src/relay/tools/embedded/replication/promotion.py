@@ -52,16 +52,13 @@ def furthest(positions: Mapping[str, WalPosition]) -> str:
 
 
 def final_positions(clients: Mapping[str, PsqlClient], progress: StartupProgress) -> Mapping[str, WalPosition]:
-    """Wait until all standbys have finished replaying WAL, and return their WAL positions. May raise `EmbeddedError`.
-
-    The positions must be the same in two consecutive polls. WAL that has just arrived may briefly be missing from both
-    the receive position and the replay position that a standby reports.
-    """
+    """Wait until all standbys have finished replaying WAL, and return their positions. May raise `EmbeddedError`."""
     deadline = time.monotonic() + REPLAY_TIMEOUT_SECONDS
     previous: Mapping[str, WalPosition] = {}
     while True:
         samples = {name: _sample(client) for name, client in clients.items()}
         positions = {name: position for name, (position, _) in samples.items()}
+        # Require two identical polls, because a standby may not yet report WAL that has just arrived.
         if positions == previous and all(settled for _, settled in samples.values()):
             return positions
         previous = positions

@@ -120,7 +120,7 @@ class EmbeddedReplicas:
     def stop(self) -> None:
         """Stop all servers, starting with the primary so that the standbys receive all of its WAL.
 
-        If one does not exit, stop the others and then raise `EmbeddedError`.
+        If a server does not exit, stop the remaining servers and then raise `EmbeddedError`.
         """
         servers, self._servers = self._servers, {}
         lock, self._lock = self._lock, None
@@ -132,12 +132,8 @@ class EmbeddedReplicas:
 
     def _acquire(self, programs: PostgresPrograms) -> None:
         """Validate the directories and take the supervisor lock. May raise `EmbeddedError` or `OSError`."""
-        existing = [
-            name
-            for name in REPLICAS
-            if data_directory.exists(ServerPaths(self._data_dir, name).cluster, programs.major)
-        ]
-        accounts = {account_for(ServerPaths(self._data_dir, name).cluster) for name in existing or self._names[:1]}
+        existing = [name for name in REPLICAS if data_directory.exists(self._cluster(name), programs.major)]
+        accounts = {account_for(self._cluster(name)) for name in existing or self._names[:1]}
         if len(accounts) > 1:
             raise UnusableDataDirectory(
                 f"{' and '.join(existing)} in {self._layout.home} have different owners. Use `chown -R` to give "
@@ -150,10 +146,11 @@ class EmbeddedReplicas:
         self._programs = programs
         if len(existing) > 1 or self._group is not None:
             # With standbys, `max_connections` can only grow, because a standby's must be at least the primary's.
-            recorded = [
-                recorded_max_connections(programs, ServerPaths(self._data_dir, name).cluster) for name in existing
-            ]
-            self._connections = max(self._connections, *recorded) if recorded else self._connections
+            recorded = [recorded_max_connections(programs, self._cluster(name)) for name in existing]
+            self._connections = max([self._connections, *recorded])
+
+    def _cluster(self, name: str) -> Path:
+        return ServerPaths(self._data_dir, name).cluster
 
     def _read_roles(self) -> ServerRoles:
         assert self._programs is not None
@@ -239,7 +236,7 @@ class EmbeddedReplicas:
 
     def _bring_up_standby(self, name: str, primary: EmbeddedServer, progress: StartupProgress) -> bool:
         server = self._server(name)
-        gone = is_gone(ServerPaths(self._data_dir, name).cluster)
+        gone = is_gone(self._cluster(name))
         if server.alive() and not gone:
             return True
         try:
@@ -310,10 +307,10 @@ class EmbeddedReplicas:
             return None
 
     def _is_healthy(self, name: str) -> bool:
-        return self._server(name).alive() and not is_gone(ServerPaths(self._data_dir, name).cluster)
+        return self._server(name).alive() and not is_gone(self._cluster(name))
 
     def _is_standby(self, name: str) -> bool:
-        return is_standby(ServerPaths(self._data_dir, name).cluster)
+        return is_standby(self._cluster(name))
 
 
 def _startup_progress(on_progress: Callable[[str], None], cancel: threading.Event | None) -> StartupProgress:

@@ -17,9 +17,7 @@ from relay.tools.embedded.programs import PostgresPrograms
 from relay.tools.embedded.replication.configuration import REPLICAS, is_standby
 
 ALONE_FILE = "r1.alone"
-"""The name of a marker file that indicates that the standbys may be missing writes. The file is created when server r1
-runs without its standbys, and removed when they have caught up.
-"""
+"""A marker file that exists from the time server r1 runs without its standbys until they have caught up."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,15 +44,13 @@ def read_roles(data_dir: Path, names: tuple[str, ...], programs: PostgresProgram
         checkpoints = "; ".join(f"{name}: {describe_checkpoint(programs, clusters[name])}" for name in primaries)
         raise UnusableDataDirectory(
             f"{' and '.join(primaries)} in {ServerPaths(data_dir).home} both claim to be the primary ({checkpoints}). "
-            "Move the unwanted data directory elsewhere. Relay then rebuilds it from the other."
+            "Move the unwanted data directory elsewhere. Relay then rebuilds that server from the remaining primary."
         )
     return ServerRoles(primaries[0] if primaries else None, standbys, gone)
 
 
 def check_standalone(data_dir: Path) -> None:
-    """Raise `UnusableDataDirectory` unless server r1 can run without standbys. If other replicas exist, mark them as
-    out of date.
-    """
+    """Raise `UnusableDataDirectory` unless server r1 can run alone. Mark any other replicas as out of date."""
     layout = ServerPaths(data_dir)
     others = [name for name in REPLICAS[1:] if ServerPaths(data_dir, name).cluster.exists()]
     if not others:

@@ -39,7 +39,7 @@ def encode_request(url: str, headers: Sequence[tuple[str, str]], body: bytes) ->
 
 
 class LoadClient:
-    """A pool of connections to one address."""
+    """An HTTP client that keeps a pool of connections to one address."""
 
     def __init__(
         self, url: str, on_result: ResultCallback, *, timeout_seconds: float, connections: int = MAX_CONNECTIONS
@@ -80,7 +80,7 @@ class LoadClient:
 
     def close(self) -> None:
         """Abort all connections without reporting their requests."""
-        self._on_result = _ignore_result
+        self._on_result = lambda *_: None
         self._waiting.clear()
         for task in self._connecting:
             task.cancel()
@@ -88,7 +88,6 @@ class LoadClient:
             connection.abort(CONNECTION_LOST)
 
     def on_opened(self, connection: _Connection) -> None:
-        """Add a new connection to the pool."""
         self._all.add(connection)
         self.on_idle(connection)
 
@@ -109,7 +108,6 @@ class LoadClient:
             self._start_connection()
 
     def on_result(self, index: int, status: str, body: bytes) -> None:
-        """Report a request's result."""
         self._on_result(index, status, body)
 
     async def _connect(self) -> None:
@@ -140,7 +138,6 @@ class _Connection(asyncio.Protocol):
         self._client.on_opened(self)
 
     def send(self, index: int, data: bytes) -> None:
-        """Send a request on this idle connection."""
         assert self._transport is not None, "an idle connection has a transport"
         self._index = index
         self.sent_at = time.monotonic()
@@ -157,11 +154,9 @@ class _Connection(asyncio.Protocol):
             self._finish_response(status, keep_alive=keep_alive)
 
     def on_body(self, body: bytes) -> None:
-        """Collect a body chunk from the parser."""
         self._body.append(body)
 
     def on_message_complete(self) -> None:
-        """Record that the parser has a complete response."""
         self._completed = str(self._parser.get_status_code()), self._parser.should_keep_alive()
 
     def _finish_response(self, status: str, *, keep_alive: bool) -> None:
@@ -190,7 +185,3 @@ class _Connection(asyncio.Protocol):
             self._client.on_lost(self)
         if index is not None:
             self._client.on_result(index, reason, b"")
-
-
-def _ignore_result(_: int, __: str, ___: bytes) -> None:
-    """Discard the result."""

@@ -12,14 +12,11 @@ from __future__ import annotations
 import argparse
 import asyncio
 import gc
-import json
-import sys
 import time
 from collections import Counter
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any
 
 import msgspec
 import uvloop
@@ -30,6 +27,7 @@ from relay.tools.loadtest.backlog import EVENT_TYPE, event_type, payload
 from relay.tools.loadtest.generator.client import SWEEP_SECONDS, LoadClient, encode_request
 from relay.tools.loadtest.generator.schedule import Arrivals, Schedule
 from relay.tools.loadtest.measurement.histogram import Histogram
+from relay.tools.loadtest.processes import print_json
 from relay.tools.loadtest.receivers import ALL_HEALTHY, ReceiverBehavior
 
 TICK_SECONDS = 0.001
@@ -38,8 +36,7 @@ TIMEOUT_SECONDS = 30.0
 ACCEPTED = "202"
 
 GC_THRESHOLD = 50_000
-"""The garbage collection threshold. It is high so that collection pauses in the generator do not distort the results.
-"""
+"""Makes garbage collection rare, so that its pauses do not distort the measured latencies."""
 
 
 MAX_PREBUILT_BYTES = 64 * 1024 * 1024
@@ -76,7 +73,6 @@ class EventBodies:
 
     @property
     def fit_in_memory(self) -> bool:
-        """Return whether all bodies are small enough to build in advance."""
         return sum(self.sizes) * max(1, self.types) <= MAX_PREBUILT_BYTES
 
 
@@ -154,8 +150,8 @@ class LoadGenerator:
             "posted": posted,
             "share": posted / len(self._schedule),
             "elapsed": elapsed,
-            "answered": self._completed,
-            "owed": len(results.due_at),
+            "completed": self._completed,
+            "deliveries": len(results.due_at),
             "undeliverable": results.undeliverable,
             "late": results.max_lag,
         }
@@ -184,15 +180,9 @@ class LoadGenerator:
 
 
 async def _sweep(client: LoadClient) -> None:
-    """Periodically time out overdue requests."""
     while True:
         await asyncio.sleep(SWEEP_SECONDS)
         client.sweep(time.monotonic())
-
-
-def _print(document: Mapping[str, Any]) -> None:
-    sys.stdout.write(json.dumps(document) + "\n")
-    sys.stdout.flush()
 
 
 def _options() -> argparse.Namespace:
@@ -228,12 +218,12 @@ def main() -> None:
     gc.set_threshold(GC_THRESHOLD)
     before = time.process_time()  # Exclude startup from the reported CPU time.
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
-        results = runner.run(generator.run(_print, options.parts))
+        results = runner.run(generator.run(print_json, options.parts))
     options.due_at.write_bytes(msgspec.json.encode(results.due_at))
-    _print(
+    print_json(
         {
-            "answers": results.statuses,
-            "answered": results.latencies.encode(),
+            "statuses": results.statuses,
+            "latencies": results.latencies.encode(),
             "undeliverable": results.undeliverable,
             "late": results.max_lag,
             "cpu_seconds": time.process_time() - before,

@@ -41,7 +41,5 @@ class Schedule:
         return self._due[index]
 
     def until(self, elapsed: float, sent: int) -> int:
-        """Return the total number of requests that are due by `elapsed` seconds. The search skips the first `sent`
-        requests, which are known to be due.
-        """
+        """Return how many requests are due by `elapsed` seconds, including the `sent` requests already sent."""
         return bisect_right(self._due, elapsed, sent)

@@ -60,14 +60,13 @@ async def record_usage(env: BenchEnvironment) -> AsyncIterator[UsageRecorder]:
     """Sample resource usage for the duration of the block."""
     recorder = UsageRecorder()
     await env.migrate()
-    database = await env.connect()
-    task = asyncio.create_task(_sample_forever(recorder, env, HealthStore(database)))
-    try:
-        yield recorder
-    finally:
-        task.cancel()
-        await asyncio.wait([task])
-        await database.close()
+    async with env.database() as database:
+        task = asyncio.create_task(_sample_forever(recorder, env, HealthStore(database)))
+        try:
+            yield recorder
+        finally:
+            task.cancel()
+            await asyncio.wait([task])
     if not task.cancelled():
         task.result()
 

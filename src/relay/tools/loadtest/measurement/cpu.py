@@ -36,7 +36,7 @@ class ResourceUsage:
         )
 
     def per_item(self, number: int) -> DeliveryCost:
-        """Divide this usage by `number` to get the average cost per delivery or event."""
+        """Return the average cost of one delivery or event, given how many there were."""
         return DeliveryCost(
             {component: round(seconds / number * 1e6, 1) for component, seconds in self.cpu.items()},
             round(self.wal.bytes / number, 1),
@@ -55,13 +55,9 @@ class DeliveryCost:
 
 def machine_seconds() -> float:
     """Return the total CPU time that this machine has used since boot."""
-    user, nice, system, _idle, _waiting, irq, softirq, *_ = _machine_ticks()
+    all_cores = Path("/proc/stat").read_text(encoding="ascii").split("\n", 1)[0]
+    user, nice, system, _idle, _waiting, irq, softirq, *_ = map(int, all_cores.split()[1:])
     return (user + nice + system + irq + softirq) / _TICKS
-
-
-def _machine_ticks() -> list[int]:
-    """Return the counters for all cores from the first line of /proc/stat."""
-    return [int(ticks) for ticks in Path("/proc/stat").read_text(encoding="ascii").split("\n", 1)[0].split()[1:]]
 
 
 def tree_seconds(root: int) -> float:
@@ -73,11 +69,8 @@ def tree(root: int) -> set[int]:
     """Return the PIDs of a process and its current descendants."""
     parents = dict(_parents())
     members = {root}
-    grown = True
-    while grown:
-        found = {pid for pid, parent in parents.items() if parent in members} - members
-        members |= found
-        grown = bool(found)
+    while children := {pid for pid, parent in parents.items() if parent in members} - members:
+        members |= children
     return members
 
 

@@ -29,7 +29,7 @@ _HALF_BITS = 10
 
 _COOKIE = 0x1C849313
 _COMPRESSED_COOKIE = 0x1C849314
-_HEAD = struct.Struct(">IIIIQQd")
+_HEADER = struct.Struct(">IIIIQQd")
 _OUTER = struct.Struct(">II")
 
 
@@ -46,7 +46,6 @@ class Histogram:
 
     @classmethod
     def from_seconds(cls, seconds: Iterable[float]) -> Histogram:
-        """Build a histogram from durations in seconds."""
         result = cls()
         for each in seconds:
             result.record(each)
@@ -56,12 +55,6 @@ class Histogram:
         """Record a duration, rounded to microseconds and capped at one hour."""
         self._counts[_index(min(max(round(seconds / UNIT_SECONDS), 0), HIGHEST))] += 1
         self.total += 1
-
-    def add(self, other: Histogram) -> None:
-        """Merge another histogram into this one."""
-        for index, count in other.nonzero_counts():
-            self._counts[index] += count
-        self.total += other.total
 
     def nonzero_counts(self) -> Iterator[tuple[int, int]]:
         """Yield the index and count of each non-empty bucket, shortest durations first."""
@@ -83,8 +76,8 @@ class Histogram:
     def encode(self) -> str:
         """Return the compressed V2 encoding in base64, with values in microseconds."""
         counts = b"".join(_encode_counts(self._counts))
-        head = _HEAD.pack(_COOKIE, len(counts), 0, DIGITS, LOWEST, HIGHEST, 1.0)
-        packed = zlib.compress(head + counts)
+        header = _HEADER.pack(_COOKIE, len(counts), 0, DIGITS, LOWEST, HIGHEST, 1.0)
+        packed = zlib.compress(header + counts)
         return base64.b64encode(_OUTER.pack(_COMPRESSED_COOKIE, len(packed)) + packed).decode("ascii")
 
     @classmethod
@@ -95,13 +88,13 @@ class Histogram:
             cookie, length = _OUTER.unpack_from(outer)
             packed = outer[_OUTER.size :]
             inner = zlib.decompress(packed)
-            head = _HEAD.unpack_from(inner)
+            header = _HEADER.unpack_from(inner)
         except (ValueError, struct.error, zlib.error) as error:
             raise InvalidHistogram(f"not a compressed histogram: {error}") from error
-        counts = inner[_HEAD.size :]
+        counts = inner[_HEADER.size :]
         if (cookie, length) != (_COMPRESSED_COOKIE, len(packed)):
             raise InvalidHistogram("not a compressed V2 histogram")
-        if head != (_COOKIE, len(counts), 0, DIGITS, LOWEST, HIGHEST, 1.0):
+        if header != (_COOKIE, len(counts), 0, DIGITS, LOWEST, HIGHEST, 1.0):
             raise InvalidHistogram("the histogram has a different range or precision")
         result = cls()
         result._read(counts)

@@ -28,7 +28,6 @@ class MachineInfo:
 
     @property
     def is_idle(self) -> bool:
-        """Return whether the machine was idle before the run."""
         return self.busy <= MAX_IDLE_LOAD * self.cores
 
 

@@ -6,6 +6,7 @@ counts as zero.
 
 from __future__ import annotations
 
+import statistics
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -13,8 +14,7 @@ from pathlib import Path
 from relay.tools.loadtest.measurement.cpu import tree
 
 WARMUP_FRACTION = 0.25
-"""The fraction of the run that counts as warm-up. Memory growth is ignored during warm-up, while caches and pools fill.
-"""
+"""Memory growth is ignored during this first fraction of the run, while caches and pools fill."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,7 +38,7 @@ def tree_mib(root: int) -> float:
 
 
 def summarize_memory(samples: Sequence[tuple[float, float]]) -> MemoryUsage:
-    """Summarize samples, the first of which precedes the load. Raise `ValueError` if there are none."""
+    """Summarize (seconds, MiB) samples, starting with one from before the load. Raise `ValueError` if empty."""
     if not samples:
         raise ValueError("there are no memory samples")
     sizes = [mib for _, mib in samples]
@@ -50,13 +50,9 @@ def summarize_memory(samples: Sequence[tuple[float, float]]) -> MemoryUsage:
 
 def slope(points: Sequence[tuple[float, float]]) -> float:
     """Return the least-squares slope, or 0 if there are fewer than two distinct x values."""
-    number = len(points)
-    if number < 2:
+    if len({x for x, _ in points}) < 2:
         return 0.0
-    mean_x = sum(x for x, _ in points) / number
-    mean_y = sum(y for _, y in points) / number
-    spread = sum((x - mean_x) ** 2 for x, _ in points)
-    return sum((x - mean_x) * (y - mean_y) for x, y in points) / spread if spread else 0.0
+    return statistics.linear_regression([x for x, _ in points], [y for _, y in points]).slope
 
 
 def _kib(pid: int) -> int:

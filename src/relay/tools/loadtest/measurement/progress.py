@@ -14,15 +14,13 @@ from typing import Any
 
 from relay.tools.loadtest.installation import BenchEnvironment
 from relay.tools.loadtest.measurement.memory import MemoryUsage, summarize_memory, tree_mib
-from relay.tools.loadtest.processes import ChildProcess
+from relay.tools.loadtest.processes import ChildProcess, count_successes
 
 QUARTERS = 4
 MAX_SAMPLES = 240
-"""Maximum number of samples per load."""
 
 IN_FLIGHT_SECONDS = 0.25
-"""The normal size of the backlog, expressed in seconds of traffic. A backlog up to this size does not count as growing.
-"""
+"""A backlog of up to this many seconds of traffic is normal, and does not count as growing."""
 
 MAX_GROWTH_RATIO = 1.5
 
@@ -55,8 +53,9 @@ class BacklogTrend:
 
 @dataclass(slots=True)
 class LoadObserver:
-    """Samples progress, backlog and memory during a load of `rate` deliveries per second. `trees` maps each component's
-    name to the PID of its root process.
+    """Samples progress, backlog and memory while a load runs.
+
+    `rate` is in deliveries per second. `trees` maps each component's name to the PID of its root process.
     """
 
     env: BenchEnvironment
@@ -65,7 +64,7 @@ class LoadObserver:
     seconds: float
     rate: float
     samples: dict[str, list[tuple[float, float]]] = field(default_factory=dict)
-    owed: list[int] = field(default_factory=list)
+    backlog: list[int] = field(default_factory=list)
     unanswered: list[int] = field(default_factory=list)
 
     @property
@@ -79,16 +78,16 @@ class LoadObserver:
         part = 0
         while True:
             line = await asyncio.to_thread(generator.read_json)
-            if "answers" in line:
+            if "statuses" in line:
                 return line
             passed = int(line["share"] * self.parts)
             quarters = passed * QUARTERS // self.parts - part * QUARTERS // self.parts
             part = passed
             self._report_progress(line)
             if quarters:  # Several quarters can pass at once if the generator was delayed.
-                owed = max(0, await self.env.count_pending() - int(line["undeliverable"]))
-                self.owed += [owed] * quarters
-                self.unanswered += [int(line["posted"] - line["answered"])] * quarters
+                pending = max(0, await self.env.count_pending() - int(line["undeliverable"]))
+                self.backlog += [pending] * quarters
+                self.unanswered += [int(line["posted"] - line["completed"])] * quarters
             await self._sample_memory(line["elapsed"])
 
     async def _sample_memory(self, elapsed: float) -> None:
@@ -97,20 +96,18 @@ class LoadObserver:
             self.samples.setdefault(name, []).append((round(elapsed, 1), mib))
 
     def _report_progress(self, line: Mapping[str, float]) -> None:
-        counts = self.sink.request_counts()
-        arrived = counts["requests"] - counts["failed"] - counts["throttled"] - counts["cut"]
+        arrived = count_successes(self.sink.request_counts())
         self.env.report(
             f"{line['elapsed']:.0f} s of {self.seconds:.0f}: sent {line['posted']:,.0f}, responses "
-            f"{line['answered']:,.0f}, delivered {arrived:,}, backlog {max(0, int(line['owed']) - arrived):,}, "
+            f"{line['completed']:,.0f}, delivered {arrived:,}, backlog {max(0, int(line['deliveries']) - arrived):,}, "
             f"max send lag {line['late'] * 1000:.1f} ms"
         )
 
     def queue(self) -> BacklogTrend | None:
         """Return the backlog trend, or None if the load ended before all quarters were sampled."""
-        if len(self.owed) < QUARTERS:
+        if len(self.backlog) < QUARTERS:
             return None
-        return BacklogTrend(tuple(self.owed), round(self.rate * IN_FLIGHT_SECONDS), tuple(self.unanswered))
+        return BacklogTrend(tuple(self.backlog), round(self.rate * IN_FLIGHT_SECONDS), tuple(self.unanswered))
 
     def memory(self) -> dict[str, MemoryUsage]:
-        """Return the memory usage of each process tree."""
         return {name: summarize_memory(samples) for name, samples in self.samples.items()}

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from dataclasses import asdict, dataclass
 
 from relay.tools.loadtest.measurement.machine import MAX_IDLE_LOAD
-from relay.tools.loadtest.reports.latency import latency_header, latency_row
+from relay.tools.loadtest.reports.latency import latency_header, latency_row, status_counts
 from relay.tools.loadtest.scenarios.bench import Baseline, BenchReport, SustainedResult
 
 TARGET_DRAIN = 8_500.0
@@ -19,15 +19,12 @@ GOAL_DRAIN = 12_000.0
 
 TARGET_US = 190.0
 GOAL_US = 130.0
-"""The target and the stretch goal for CPU time per delivery when draining a backlog, in microseconds. The time includes
-the dispatcher and PostgreSQL.
+"""The target and stretch goal for dispatcher plus PostgreSQL CPU microseconds per delivery, while draining a backlog.
 """
 
 TARGET_RATE = 4_000.0
 GOAL_RATE = 5_000.0
-"""The target and the stretch goal for sustained throughput, in events per second. Each request carries one event, and
-the backlog must not grow.
-"""
+"""The target and stretch goal for events per second, with one event per request and a backlog that does not grow."""
 
 TARGET_P99_MS = 106.0
 """The target for the p99 latency from a request's scheduled time to delivery."""
@@ -91,7 +88,6 @@ def is_reference_machine(report: BenchReport) -> bool:
 
 
 def text(report: BenchReport) -> str:
-    """Format the report as text."""
     shape, drain = report.plan.shape, report.drain
     title = (
         f"{shape.deliveries:,} deliveries of {shape.payload_bytes} bytes to {shape.endpoints} endpoint(s)"
@@ -146,8 +142,7 @@ def _cell(value: float | None, format_spec: str) -> str:
 
 def _load_lines(sustained: SustainedResult) -> Iterator[str]:
     steady = sustained.steady
-    statuses = ", ".join(f"{number:,} x {status}" for status, number in sorted(steady.answers.items()))
-    yield f"responses: {statuses}; lost {steady.lost}, duplicates {steady.duplicates}"
+    yield f"responses: {status_counts(steady.answers)}; lost {steady.lost}, duplicates {steady.duplicates}"
     yield latency_header("ms from scheduled time to")
     yield latency_row("accepted (202)", steady.answered_ms)
     yield latency_row("delivered", steady.arrived_ms)
@@ -168,6 +163,5 @@ def _verdicts(report: BenchReport) -> Iterator[str]:
 
 
 def as_json(report: BenchReport) -> str:
-    """Format the report as JSON."""
     results = {"targets": [asdict(each) for each in targets(report)], "quiet": is_reference_machine(report)}
     return json.dumps({**asdict(report), **results})

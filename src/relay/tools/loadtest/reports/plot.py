@@ -65,9 +65,7 @@ def bar_chart(title: str, x_label: str, values: Sequence[Bar], *, height: int = 
     top = _round_up(max((each.value for each in values), default=1.0))
     pitch = (WIDTH - LEFT - RIGHT) / max(1, len(values))
     bar_width = min(72.0, pitch * 0.62)
-    parts = [
-        *_grid_lines([top * quarter / 4 for quarter in range(5)], lambda value: axis_y - plot_height * value / top),
-    ]
+    parts = _grid_lines([top * quarter / 4 for quarter in range(5)], lambda value: axis_y - plot_height * value / top)
     for index, each in enumerate(values):
         middle, bar_height = LEFT + pitch * (index + 0.5), plot_height * each.value / top
         kind = "bar chosen" if each.highlighted else "bar"
@@ -143,10 +141,10 @@ def _text(x: float, y: float, text: str, kind: str = "", anchor: str = "start") 
 
 
 def _svg(title: str, height: int, parts: Sequence[str]) -> str:
-    head = (
+    opening_tag = (
         f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {height}" width="{WIDTH}" height="{height}"'
         f' role="img" aria-label="{escape(title)}">'
     )
     background = f'<rect class="background" width="{WIDTH}" height="{height}" rx="6"/>'
     inner = [f"<style>{_STYLE}</style>", background, _text(LEFT - 44, 28, title, "title"), *parts]
-    return "\n".join([head, *inner, "</svg>", ""])
+    return "\n".join([opening_tag, *inner, "</svg>", ""])

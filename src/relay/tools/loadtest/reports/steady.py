@@ -10,7 +10,7 @@ from dataclasses import asdict
 from typing import Any
 
 from relay.tools.loadtest.measurement.machine import MachineInfo
-from relay.tools.loadtest.reports.latency import ALL_PERCENTILES, latency_header, latency_row
+from relay.tools.loadtest.reports.latency import ALL_PERCENTILES, latency_header, latency_row, status_counts
 from relay.tools.loadtest.scenarios.steady import LoadSpec, SteadyResult
 
 FORMAT = "relay loadtest steady, 1"
@@ -21,14 +21,12 @@ MIN_GROWTH_SECONDS = 60
 
 
 def text(steady: SteadyResult) -> str:
-    """Format the report as text."""
-    statuses = ", ".join(f"{number:,} x {status}" for status, number in sorted(steady.answers.items()))
     costs = (
         f"CPU time per event: gateway {steady.gateway_us:.0f} µs, dispatcher {steady.dispatcher_us:.0f} µs, "
         f"PostgreSQL {steady.postgres_us:.0f} µs; load generator: {steady.generator_us:.0f} µs"
     )
     lines = [
-        f"{_describe_load(steady.load)}: {statuses}",
+        f"{_describe_load(steady.load)}: {status_counts(steady.answers)}",
         *_receivers(steady),
         latency_header("ms from scheduled time to", ALL_PERCENTILES),
         latency_row("accepted (202)", steady.answered_ms, ALL_PERCENTILES),
@@ -83,12 +81,10 @@ def _backlog_and_memory(steady: SteadyResult) -> list[str]:
 
 
 def as_json(steady: SteadyResult) -> str:
-    """Format the report as JSON."""
     return json.dumps(document(steady))
 
 
 def document(steady: SteadyResult) -> dict[str, Any]:
-    """Return the report as a dictionary."""
     fields = asdict(steady)
     if steady.queue is not None:
         fields["queue"]["is_flat"] = steady.queue.is_flat

@@ -12,6 +12,7 @@ from pathlib import Path
 
 from relay.tools.loadtest.measurement.histogram import Histogram
 from relay.tools.loadtest.reports import plot
+from relay.tools.loadtest.reports.latency import ALL_PERCENTILES
 from relay.tools.loadtest.results import write_atomically
 from relay.tools.loadtest.scenarios.steady import SteadyResult
 from relay.tools.loadtest.scenarios.sweep import (
@@ -26,20 +27,18 @@ from relay.tools.loadtest.scenarios.sweep import (
 )
 
 MIN_GAIN = 1.1
-"""The minimum speedup in delivery rate for which a change is recommended. The improvement must also be at least twice
-the variation between runs.
-"""
+"""The smallest speedup for which a change is recommended. `gain_threshold` raises it if the runs were noisy."""
 
 SECTION = re.compile(r"(<!-- sweep: made by [^>]*-->\n\n)(.*?)(\n<!-- sweep: end -->)", re.DOTALL)
 TIMES_PLOT = "times.svg"
-_PERCENTILES = ("p50", "p90", "p95", "p99", "p99.9", "max")
 _QUANTILES = (0.0, 0.25, 0.5, 0.75, 0.9, 0.95, 0.98, 0.99, 0.995, 0.998, 0.999)
 
 
 @dataclass(frozen=True, slots=True)
 class Recommendation:
-    """The current, best and worst values of one setting. `gain` is the best value's delivery rate divided by the
-    current value's. `loss` is the same ratio for the worst value.
+    """The current, best and worst values of one setting.
+
+    `gain` and `loss` are the delivery rates with the best and worst values, divided by the current rate.
     """
 
     knob: Knob
@@ -48,10 +47,6 @@ class Recommendation:
     gain: float
     worst: int
     loss: float
-
-    def is_worthwhile(self, threshold: float) -> bool:
-        """Return whether the gain justifies a change."""
-        return self.gain >= threshold
 
 
 def noise(sweep: SweepResult) -> float | None:
@@ -142,7 +137,7 @@ def _recommendations_table(sweep: SweepResult) -> Iterator[str]:
     yield "| setting | current | fastest value | relative rate | slowest value | relative rate | recommendation |"
     yield "|---|---|---|---|---|---|---|"
     for each in recommendations(sweep):
-        verdict = f"**set it to {each.best:,}**" if is_idle and each.is_worthwhile(threshold) else "no change"
+        verdict = f"**set it to {each.best:,}**" if is_idle and each.gain >= threshold else "no change"
         yield (
             f"| {_knob_label(each.knob)} | {each.current:,} | {each.best:,} | {each.gain:.2f} x | {each.worst:,} |"
             f" {each.loss:.2f} x | {verdict} |"
@@ -198,8 +193,8 @@ def _loads(sweep: SweepResult, directory: str) -> Iterator[str]:
         "each request's scheduled time."
     )
     yield ""
-    yield f"| events/s | gateways | dispatchers | until | {' | '.join(_PERCENTILES)} | backlog | lost, duplicates |"
-    yield "|---|---|---|---|" + "---|" * (len(_PERCENTILES) + 2)
+    yield f"| events/s | gateways | dispatchers | until | {' | '.join(ALL_PERCENTILES)} | backlog | lost, duplicates |"
+    yield "|---|---|---|---|" + "---|" * (len(ALL_PERCENTILES) + 2)
     for _, steady in steadies:
         load = steady.load
         flat = "" if steady.queue is None else "flat" if steady.queue.is_flat else "grows"
@@ -208,7 +203,9 @@ def _loads(sweep: SweepResult, directory: str) -> Iterator[str]:
             ("202", steady.answered_ms, (flat, f"{steady.lost}, {steady.duplicates}")),
             ("endpoint's 200", steady.arrived_ms, ("", "")),
         ):
-            yield f"{start} {until} | " + " | ".join([*(f"{times[name]:.1f}" for name in _PERCENTILES), *rest]) + " |"
+            yield (
+                f"{start} {until} | " + " | ".join([*(f"{times[name]:.1f}" for name in ALL_PERCENTILES), *rest]) + " |"
+            )
     yield ""
 
 
@@ -266,7 +263,6 @@ def _line(step: SweepStep, steady: SteadyResult) -> plot.LineSeries:
 
 
 def plot_name(knob: Knob) -> str:
-    """Return the file name of the plot for one setting."""
     return f"{knob.name.replace('_', '-')}.svg"
 
 

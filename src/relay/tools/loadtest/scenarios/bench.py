@@ -28,7 +28,6 @@ from relay.tools.loadtest.scenarios.steady import LoadSpec, SteadyResult, measur
 from relay.tools.loadtest.sink import read_arrivals
 
 DRAIN_TIMEOUT_SECONDS = 600.0
-"""A drain that takes longer than this fails."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,9 +41,7 @@ class BenchPlan:
 
 @dataclass(frozen=True, slots=True)
 class Baseline:
-    """The throughput of the HTTP client or the queue in isolation, with CPU microseconds, WAL bytes and commits per
-    delivery.
-    """
+    """The throughput of the HTTP client alone or the queue alone. All fields except `rate` are per delivery."""
 
     rate: float
     client_us: float
@@ -105,10 +102,9 @@ def run(plan: BenchPlan, on_progress: ProgressCallback) -> BenchReport:
     """Measure both baselines, the drain and the steady load. Raise `RuntimeError` if a child process fails."""
     busy = os.getloadavg()[0]
     with bench_environment(on_progress) as env:
-        bench = _Bench(plan, env)
-        client_floor = asyncio.run(bench.client_floor())
-        queue_floor = asyncio.run(bench.queue_floor())
-        drain = asyncio.run(bench.drain())
+        client_floor = asyncio.run(_measure_client(plan, env))
+        queue_floor = asyncio.run(_measure_queue(plan, env))
+        drain = asyncio.run(_measure_drain(plan, env))
         sustained = asyncio.run(measure_sustained(plan.load, env)) if plan.load else None
     ratio = drain.rate / min(client_floor.rate, queue_floor.rate)
     return BenchReport(plan, busy, os.cpu_count() or 1, client_floor, queue_floor, drain, sustained, ratio)
@@ -121,60 +117,53 @@ async def measure_sustained(load: LoadSpec, env: BenchEnvironment) -> SustainedR
     return SustainedResult(steady, recorder.usage().per_item(load.number))
 
 
-class _Bench:
-    """Runs the measurements of one benchmark against one database server with default durability settings."""
-
-    def __init__(self, plan: BenchPlan, env: BenchEnvironment) -> None:
-        self._plan = plan
-        self._env = env
-
-    async def client_floor(self) -> Baseline:
-        """Measure the HTTP client alone, by sending one request per planned delivery without using the queue."""
-        shape = self._plan.shape
-        await self._env.migrate()
-        self._env.report("baseline: HTTP client only")
-        with child_process("relay.tools.loadtest.sink") as sink:
-            return await measure_client_baseline(
-                self._env, sink, sink_url(sink), shape.deliveries, shape.payload_bytes, self._plan.workers
-            )
-
-    async def queue_floor(self) -> Baseline:
-        """Measure the queue alone, by claiming deliveries and recording them as delivered without sending them."""
-        await self._env.fill(UNUSED_URL, self._plan.shape)
-        self._env.report("baseline: queue only")
-        with contextlib.ExitStack() as stack:
-            environ = {"DATABASE_URL": self._env.dsn}
-            clients = [
-                stack.enter_context(child_process("relay.tools.loadtest.scenarios.floors", "queue", environ=environ))
-                for _ in range(self._plan.workers)
-            ]
-            return await _collect_baseline(self._env, clients)
-
-    async def drain(self) -> DrainResult:
-        """Run dispatchers until they have delivered the backlog to the sink."""
-        plan, record = self._plan, self._env.directory / "arrivals"
-        expected = plan.shape.deliveries
-        with child_process(
-            "relay.tools.loadtest.sink", "--record", str(record), "--capacity", str(expected * 2)
-        ) as sink:
-            await self._env.fill(sink_url(sink), plan.shape)
-            self._env.report(f"drain: {plan.workers} dispatcher process(es)")
-            with self._env.dispatcher(plan.workers) as dispatcher:
-                seconds, cost = await wait_for_drain(self._env, expected, sink=sink, dispatcher=dispatcher)
-            deliveries = sink.request_counts()["requests"]
-        arrived = {delivery for delivery, _ in read_arrivals(record)}
-        return DrainResult(
-            rate=expected / seconds,
-            dispatcher_us=cost.us["dispatcher"],
-            postgres_us=cost.us[POSTGRES],
-            sink_us=cost.us["sink"],
-            machine_us=cost.us[MACHINE],
-            wal_bytes=cost.wal_bytes,
-            commits=cost.commits,
-            deliveries=deliveries,
-            lost=max(expected - len(arrived), await self._env.count_pending()),
-            duplicates=deliveries - len(arrived),
+async def _measure_client(plan: BenchPlan, env: BenchEnvironment) -> Baseline:
+    """Measure the HTTP client alone, by sending one request per planned delivery without using the queue."""
+    shape = plan.shape
+    await env.migrate()
+    env.report("baseline: HTTP client only")
+    with child_process("relay.tools.loadtest.sink") as sink:
+        return await measure_client_baseline(
+            env, sink, sink_url(sink), shape.deliveries, shape.payload_bytes, plan.workers
         )
+
+
+async def _measure_queue(plan: BenchPlan, env: BenchEnvironment) -> Baseline:
+    """Measure the queue alone, by claiming deliveries and recording them as delivered without sending them."""
+    await env.fill(UNUSED_URL, plan.shape)
+    env.report("baseline: queue only")
+    with contextlib.ExitStack() as stack:
+        environ = {"DATABASE_URL": env.dsn}
+        clients = [
+            stack.enter_context(child_process("relay.tools.loadtest.scenarios.floors", "queue", environ=environ))
+            for _ in range(plan.workers)
+        ]
+        return await _collect_baseline(env, clients)
+
+
+async def _measure_drain(plan: BenchPlan, env: BenchEnvironment) -> DrainResult:
+    """Run dispatchers until they have delivered the backlog to the sink."""
+    record = env.directory / "arrivals"
+    expected = plan.shape.deliveries
+    with child_process("relay.tools.loadtest.sink", "--record", str(record), "--capacity", str(expected * 2)) as sink:
+        await env.fill(sink_url(sink), plan.shape)
+        env.report(f"drain: {plan.workers} dispatcher process(es)")
+        with env.dispatcher(plan.workers) as dispatcher:
+            seconds, cost = await wait_for_drain(env, expected, sink=sink, dispatcher=dispatcher)
+        deliveries = sink.request_counts()["requests"]
+    arrived = {delivery for delivery, _ in read_arrivals(record)}
+    return DrainResult(
+        rate=expected / seconds,
+        dispatcher_us=cost.us["dispatcher"],
+        postgres_us=cost.us[POSTGRES],
+        sink_us=cost.us["sink"],
+        machine_us=cost.us[MACHINE],
+        wal_bytes=cost.wal_bytes,
+        commits=cost.commits,
+        deliveries=deliveries,
+        lost=max(expected - len(arrived), await env.count_pending()),
+        duplicates=deliveries - len(arrived),
+    )
 
 
 async def measure_client_baseline(
@@ -229,15 +218,15 @@ async def wait_for_drain(
     while not sink.request_counts()["requests"]:
         await asyncio.sleep(0.005)
         before = await env.usage(sink=sink, dispatcher=dispatcher)
-        _check(dispatcher, deadline)
+        _raise_if_stalled(dispatcher, deadline)
     while sink.request_counts()["requests"] < expected or await env.count_pending():
         await asyncio.sleep(0.1)
-        _check(dispatcher, deadline)
+        _raise_if_stalled(dispatcher, deadline)
     usage = (await env.usage(sink=sink, dispatcher=dispatcher)).since(before)
     return usage.seconds, usage.per_item(expected)
 
 
-def _check(dispatcher: ChildProcess, deadline: float) -> None:
+def _raise_if_stalled(dispatcher: ChildProcess, deadline: float) -> None:
     if dispatcher.process.poll() is not None:
         raise RuntimeError("the dispatcher exited before the backlog was drained")
     if time.monotonic() > deadline:

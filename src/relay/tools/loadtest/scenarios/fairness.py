@@ -17,17 +17,15 @@ from collections.abc import Iterator
 from dataclasses import asdict, dataclass
 
 from relay.tools.loadtest.installation import BenchEnvironment, ProgressCallback, bench_environment
-from relay.tools.loadtest.reports.latency import latency_header, latency_row
-from relay.tools.loadtest.scenarios.steady import BacklogSpec, LoadSpec, SteadyResult, measure
+from relay.tools.loadtest.reports.latency import latency_header, latency_row, status_counts
+from relay.tools.loadtest.scenarios.steady import BacklogSpec, LoadSpec, SteadyResult, measure, refusing_url
 
 TARGET_RATIO = 1.5
 """The target: failing endpoints may increase the healthy endpoints' p99 latency by at most this factor."""
 
 LOOPBACK = "127.0.0.1"
 LISTEN_BACKLOG = 4096
-"""The listen queue size of the hanging endpoint. The kernel accepts this many connections, which the endpoint never
-reads.
-"""
+"""How many connections the kernel accepts for the hanging endpoint, which never reads from them."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,9 +49,7 @@ class FairnessPlan:
 
 @dataclass(frozen=True, slots=True)
 class FairnessRound:
-    """The results of one load in three cases: healthy endpoints only, with a hanging endpoint, and with unreachable
-    endpoints.
-    """
+    """The results of the same load with healthy endpoints alone, with a hanging endpoint, and with unreachable ones."""
 
     alone: SteadyResult
     hanging: SteadyResult
@@ -70,9 +66,7 @@ class FairnessReport:
     rounds: tuple[FairnessRound, ...]
 
     def ratios(self) -> dict[str, dict[str, float]]:
-        """Return, for each kind of failing endpoint, the median factor by which it increases the healthy endpoints' p50
-        and p99 latency.
-        """
+        """Return how many times slower (p50 and p99) the healthy endpoints were with each kind of failing endpoint."""
         return {
             name: {percentile: self._ratio(name, percentile) for percentile in ("p50", "p99")}
             for name in ("hanging", "dead")
@@ -92,15 +86,20 @@ class FairnessReport:
 
     @property
     def met(self) -> bool:
-        """Return whether the target was met."""
         return self.worst <= TARGET_RATIO
 
 
 def run(plan: FairnessPlan, on_progress: ProgressCallback) -> FairnessReport:
     """Measure all cases in each round. Raise `RuntimeError` if a child process fails."""
     busy = os.getloadavg()[0]
-    with bench_environment(on_progress) as env, _hanging() as hanging, _refused() as refused, _blackhole() as blackhole:
-        dead = tuple((refused, blackhole, f"http://dead-{index}.invalid/")[index % 3] for index in range(plan.dead))
+    with (
+        bench_environment(on_progress) as env,
+        _hanging() as hanging,
+        refusing_url() as refused,
+        _blackhole() as blackhole,
+    ):
+        # c-ares reports `.onion` hostnames as nonexistent without querying a DNS server (RFC 7686).
+        dead = tuple((refused, blackhole, f"http://dead-{index}.onion/")[index % 3] for index in range(plan.dead))
         beside_dead = BacklogSpec(dead, max(1, plan.owed // max(1, plan.dead)))
         rounds = tuple(
             asyncio.run(_round(plan, env, BacklogSpec((hanging,), plan.owed), beside_dead)) for _ in range(plan.rounds)
@@ -126,14 +125,6 @@ def _hanging() -> Iterator[str]:
 
 
 @contextlib.contextmanager
-def _refused() -> Iterator[str]:
-    """Yield a URL whose port is reserved but refuses connections."""
-    with socket.socket() as bound_socket:
-        bound_socket.bind((LOOPBACK, 0))
-        yield _url(bound_socket)
-
-
-@contextlib.contextmanager
 def _blackhole() -> Iterator[str]:
     """Yield a URL where connection attempts hang, because its listen queue is full."""
     with socket.create_server((LOOPBACK, 0), backlog=0) as listener, contextlib.ExitStack() as stack:
@@ -149,7 +140,6 @@ def _url(bound_socket: socket.socket) -> str:
 
 
 def text(report: FairnessReport) -> str:
-    """Format the report as text."""
     plan, ratios = report.plan, report.ratios()
     title = (
         f"{plan.rate:,.0f} events/s for {plan.seconds:.0f} s to {plan.healthy} healthy endpoints round-robin, "
@@ -172,9 +162,8 @@ def text(report: FairnessReport) -> str:
 def _outcome(report: FairnessReport) -> str:
     results = [steady for each in report.rounds for steady in (each.alone, each.hanging, each.dead)]
     statuses = sum((Counter(steady.answers) for steady in results), Counter[str]())
-    summary = ", ".join(f"{number:,} x {status}" for status, number in sorted(statuses.items()))
     lost, duplicates = sum(steady.lost for steady in results), sum(steady.duplicates for steady in results)
-    return f"{summary}; lost {lost}, duplicates {duplicates}"
+    return f"{status_counts(statuses)}; lost {lost}, duplicates {duplicates}"
 
 
 def _verdict(report: FairnessReport) -> str:
@@ -187,7 +176,6 @@ def _verdict(report: FairnessReport) -> str:
 
 
 def as_json(report: FairnessReport) -> str:
-    """Format the report as JSON."""
     evaluation = {
         "ratios": report.ratios(),
         "target": {"p99_ratio": report.worst, "wanted_ratio": TARGET_RATIO, "met": report.met},

@@ -19,9 +19,7 @@ from relay.tools.loadtest.installation import UNUSED_URL, BenchEnvironment, Prog
 from relay.tools.loadtest.processes import child_process
 
 TARGET_RATIO = 1.5
-"""The target: a delivery that shares its receipt may cost at most this many times as much as a delivery with its own
-receipt.
-"""
+"""The target: sharing a receipt may increase the cost of a delivery by at most this factor."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,15 +43,12 @@ class AckCost:
 
     @property
     def cpu_us(self) -> float:
-        """Return the combined CPU time."""
         return self.worker_us + self.postgres_us
 
 
 @dataclass(frozen=True, slots=True)
 class FanOutRound:
-    """The cost per delivery when each delivery has its own receipt (`own`), and when an event's deliveries to all
-    endpoints share one receipt (`shared`).
-    """
+    """The cost per delivery when each event goes to one endpoint (`own`) or to all endpoints (`shared`)."""
 
     own: AckCost
     shared: AckCost
@@ -61,15 +56,13 @@ class FanOutRound:
 
 @dataclass(frozen=True, slots=True)
 class FanOutReport:
-    """The results of one run."""
+    """The results of a fan-out test."""
 
     plan: FanOutPlan
     rounds: tuple[FanOutRound, ...]
 
     def ratios(self) -> dict[str, float]:
-        """Return the cost per delivery with shared receipts divided by the cost with separate receipts, as the median
-        of all rounds.
-        """
+        """Return the median ratio of `shared` cost to `own` cost, for wall-clock time and for CPU time."""
         clock = [each.shared.clock_us / each.own.clock_us for each in self.rounds]
         cpu = [each.shared.cpu_us / each.own.cpu_us for each in self.rounds]
         return {"clock": round(statistics.median(clock), 2), "processor": round(statistics.median(cpu), 2)}
@@ -115,7 +108,6 @@ def _measure_drain(plan: FanOutPlan, shape: BacklogShape, env: BenchEnvironment)
 
 
 def text(report: FanOutReport) -> str:
-    """Format the report as text."""
     plan, ratios = report.plan, report.ratios()
     lines = [
         (
@@ -140,7 +132,6 @@ def text(report: FanOutReport) -> str:
 
 
 def as_json(report: FanOutReport) -> str:
-    """Format the report as JSON."""
     ratios = report.ratios()
     target = {"ratio": max(ratios.values()), "wanted_ratio": TARGET_RATIO, "met": report.met}
     return json.dumps({**asdict(report), "ratios": ratios, "target": target})

@@ -11,9 +11,7 @@ from __future__ import annotations
 
 import argparse
 import asyncio
-import json
 import os
-import sys
 import time
 from collections.abc import Sequence
 from pathlib import Path
@@ -29,6 +27,7 @@ from relay.net import HttpSender, SendLimits
 from relay.store.db.database import CommitMode, Database
 from relay.store.queue.deliveries import FIRST_ENDPOINT, Queue
 from relay.tools.loadtest.backlog import new_id, payload
+from relay.tools.loadtest.processes import print_json
 
 HEADERS = tuple((f"Relay-Filler-{index:02d}", "x" * 32) for index in range(14))
 """Headers of about the same number and size as a real delivery's."""
@@ -127,9 +126,7 @@ class _StartTime:
 
 def _report(done: int, started: _StartTime, closed: int = 0) -> None:
     seconds, cpu_seconds = time.monotonic() - started.monotonic, time.process_time() - started.cpu
-    json.dump({"done": done, "seconds": seconds, "cpu_seconds": cpu_seconds, "closed": closed}, sys.stdout)
-    sys.stdout.write("\n")
-    sys.stdout.flush()
+    print_json({"done": done, "seconds": seconds, "cpu_seconds": cpu_seconds, "closed": closed})
 
 
 def main() -> None:

@@ -17,7 +17,7 @@ import msgspec
 from relay.tools.loadtest.installation import BenchEnvironment, ProgressCallback, bench_environment
 from relay.tools.loadtest.measurement.machine import MAX_IDLE_LOAD
 from relay.tools.loadtest.processes import child_process
-from relay.tools.loadtest.reports.latency import latency_header, latency_row
+from relay.tools.loadtest.reports.latency import latency_header, latency_row, status_counts
 from relay.tools.loadtest.scenarios.quorum_floor import QuorumBaseline
 from relay.tools.loadtest.scenarios.steady import LoadSpec, SteadyResult, measure
 
@@ -62,12 +62,10 @@ class QuorumReport:
 
     @property
     def met(self) -> bool:
-        """Return whether the target was met."""
         return self.p99_ms <= TARGET_MS
 
     @property
     def is_idle(self) -> bool:
-        """Return whether the machine was idle before the run."""
         return self.busy <= MAX_IDLE_LOAD * self.cores
 
     def ratios(self) -> dict[str, dict[str, float]]:
@@ -120,7 +118,6 @@ async def _measure_baseline(plan: QuorumPlan, env: BenchEnvironment) -> QuorumBa
 
 
 def text(report: QuorumReport) -> str:
-    """Format the report as text."""
     plan, floor, alone, quorum = report.plan, report.floor, report.alone, report.quorum
     ratios = report.ratios()
     title = (
@@ -153,13 +150,13 @@ def text(report: QuorumReport) -> str:
 
 
 def _outcome(steady: SteadyResult) -> str:
-    machines = f"{steady.load.quorum} server{'s' if steady.load.quorum > 1 else ''}"
-    statuses = ", ".join(f"{number:,} x {status}" for status, number in sorted(steady.answers.items()))
+    servers = f"{steady.load.quorum} server{'s' if steady.load.quorum > 1 else ''}"
     costs = (
         f"gateway {steady.gateway_us:.0f}, dispatcher {steady.dispatcher_us:.0f}, PostgreSQL {steady.postgres_us:.0f}"
     )
     return (
-        f"{machines}: {statuses}; lost {steady.lost}, duplicates {steady.duplicates}; CPU time per event in µs: {costs}"
+        f"{servers}: {status_counts(steady.answers)}; lost {steady.lost}, duplicates {steady.duplicates}; "
+        f"CPU time per event in µs: {costs}"
     )
 
 
@@ -172,7 +169,6 @@ def _verdict(report: QuorumReport) -> str:
 
 
 def as_json(report: QuorumReport) -> str:
-    """Format the report as JSON."""
     evaluation = {
         "ratios": report.ratios(),
         "target": {"p99_ms": report.p99_ms, "wanted_ms": TARGET_MS, "goal_ms": GOAL_MS, "met": report.met},

@@ -13,9 +13,7 @@ from __future__ import annotations
 
 import argparse
 import asyncio
-import json
 import os
-import sys
 import time
 from array import array
 from dataclasses import asdict, dataclass
@@ -27,6 +25,7 @@ from relay.store.replication.barrier import commit_barrier
 from relay.store.replication.quorum import read_replication_status
 from relay.tools.loadtest.generator.open_loop import TICK_SECONDS
 from relay.tools.loadtest.measurement.histogram import percentiles
+from relay.tools.loadtest.processes import print_json
 
 WAIT_SECONDS = 60.0
 """How long to wait for the quorum to confirm all commits, counted from the last commit's scheduled time."""
@@ -130,9 +129,7 @@ def main() -> None:
     options = parser.parse_args()
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
         floor = runner.run(measure(os.environ["DATABASE_URL"], options.rate, options.number, options.quorum))
-    json.dump(asdict(floor), sys.stdout)
-    sys.stdout.write("\n")
-    sys.stdout.flush()
+    print_json(asdict(floor))
 
 
 if __name__ == "__main__":

@@ -25,15 +25,14 @@ from relay.tools.loadtest.measurement.histogram import Histogram
 from relay.tools.loadtest.measurement.machine import MachineInfo, this_machine
 from relay.tools.loadtest.measurement.memory import MemoryUsage
 from relay.tools.loadtest.measurement.progress import BacklogTrend, LoadObserver
-from relay.tools.loadtest.processes import ChildProcess, child_process
+from relay.tools.loadtest.processes import ChildProcess, child_process, count_successes
 from relay.tools.loadtest.receivers import ALL_HEALTHY, ReceiverBehavior
 from relay.tools.loadtest.sink import read_arrivals
 
 START_TIMEOUT_SECONDS = 60.0
 
 SETTLE_SECONDS = 60.0
-"""Stop waiting for the remaining deliveries if none arrives for this long. The value is longer than a retry delay and
-longer than a circuit breaker's first cooldown.
+"""Stop waiting if no delivery arrives for this long. It exceeds a retry delay and a circuit breaker's first cooldown.
 """
 
 
@@ -63,7 +62,6 @@ class LoadSpec:
     arrivals: Arrivals = Arrivals.CONSTANT
 
     def __post_init__(self) -> None:
-        """Raise `ValueError` unless the number of endpoints is a multiple of the endpoints per event."""
         if self.endpoints % self.endpoints_per_event:
             raise ValueError(f"{self.endpoints} endpoints cannot be divided into groups of {self.endpoints_per_event}")
 
@@ -74,19 +72,14 @@ class LoadSpec:
 
     @property
     def endpoints_per_event(self) -> int:
-        """Return the number of endpoints that receive each event."""
         return 1 if self.in_turn else self.fan_out or self.endpoints
 
     @property
     def types(self) -> int:
-        """Return the number of event types, each with its own set of endpoints, or 0 if all endpoints receive every
-        event.
-        """
-        return (
-            0
-            if self.endpoints_per_event == self.endpoints and not self.in_turn
-            else self.endpoints // self.endpoints_per_event
-        )
+        """The number of event types, each with its own endpoints, or 0 if all endpoints receive every event."""
+        if self.endpoints_per_event == self.endpoints and not self.in_turn:
+            return 0
+        return self.endpoints // self.endpoints_per_event
 
     @property
     def sizes(self) -> tuple[int, ...]:
@@ -96,7 +89,7 @@ class LoadSpec:
 
 @dataclass(frozen=True, slots=True)
 class BacklogSpec:
-    """A backlog of `events` for each URL."""
+    """A backlog to create: one endpoint per URL, each with `events` pending deliveries."""
 
     urls: tuple[str, ...]
     events: int
@@ -148,6 +141,16 @@ class SteadyResult:
         return messages
 
 
+@dataclass(frozen=True, slots=True)
+class _Deployment:
+    """The running processes under test. `url` is the gateway's base URL."""
+
+    url: str
+    gateway: ChildProcess
+    dispatcher: ChildProcess
+    sink: ChildProcess
+
+
 def run(load: LoadSpec, on_progress: ProgressCallback) -> tuple[SteadyResult, MachineInfo]:
     """Run the load in a temporary environment. Raise `RuntimeError` if a child process fails."""
     with bench_environment(on_progress) as env:
@@ -161,54 +164,58 @@ async def measure(load: LoadSpec, env: BenchEnvironment, *, other_backlog: Backl
     `other_backlog` adds endpoints with pending deliveries before the load starts. The run does not wait for those
     deliveries.
     """
-    bind = f"127.0.0.1:{_free_port()}"
-    record, due_at = env.directory / "arrivals", env.directory / "due"
-    with contextlib.ExitStack() as stack:
-        sink = stack.enter_context(child_process("relay.tools.loadtest.sink", *_sink_arguments(load, record)))
-        refused = stack.enter_context(_refusing_url())
-        urls = [refused if load.receivers.is_dead(index) else "" for index in range(load.endpoints)]
+    bind, record = f"127.0.0.1:{_free_port()}", env.directory / "arrivals"
+    check_backlog = other_backlog is None
+    with child_process("relay.tools.loadtest.sink", *_sink_arguments(load, record)) as sink, refusing_url() as refused:
         alive = sink_url(sink)
-        await env.subscribe(
-            [url or alive for url in urls], endpoints_per_type=load.endpoints_per_event if load.types else None
-        )
+        urls = [refused if load.receivers.is_dead(index) else alive for index in range(load.endpoints)]
+        await env.subscribe(urls, endpoints_per_type=load.endpoints_per_event if load.types else None)
         if other_backlog is not None:
             await env.add_backlog(other_backlog.urls, other_backlog.events, load.payload_bytes)
-        gateway = stack.enter_context(env.gateway(bind, load.gateways, quorum=load.quorum))
-        dispatcher = stack.enter_context(env.dispatcher(load.dispatchers, quorum=load.quorum))
-        await _wait_until_ready(bind, gateway)
-        environ = {}
-        if load.auth is not None:
-            secret = await asyncio.to_thread(authentication.create_source, f"http://{bind}", load.auth)
-            environ = {authentication.SECRET_VARIABLE: secret}
-        env.report(f"posting {load.number:,} events")
+        with (
+            env.gateway(bind, load.gateways, quorum=load.quorum) as gateway,
+            env.dispatcher(load.dispatchers, quorum=load.quorum) as dispatcher,
+        ):
+            await _wait_until_ready(bind, gateway)
+            deployment = _Deployment(f"http://{bind}", gateway, dispatcher, sink)
+            steady, due = await _send_load(load, env, deployment, check_backlog=check_backlog)
+    # The sink writes its arrival log only when it exits.
+    return with_arrivals(steady, record, due, check_backlog=check_backlog)
 
-        def cpu_times() -> tuple[float, float, float]:
-            return tree_seconds(gateway.pid), tree_seconds(dispatcher.pid), env.postgres_seconds()
 
-        trees = {"gateway": gateway.pid, "dispatcher": dispatcher.pid}
-        observer = LoadObserver(env, sink, trees, load.seconds, load.rate * load.endpoints_per_event)
-        before = cpu_times()
-        arguments = _generator_arguments(load, f"http://{bind}/v1/events", due_at, observer.parts)
-        generator = stack.enter_context(
-            child_process("relay.tools.loadtest.generator.open_loop", *arguments, environ=environ)
-        )
+async def _send_load(
+    load: LoadSpec, env: BenchEnvironment, deployment: _Deployment, *, check_backlog: bool
+) -> tuple[SteadyResult, dict[str, float]]:
+    """Send the load. Return a partial result for `with_arrivals` to complete, and each delivery's scheduled time."""
+    sink, due_at = deployment.sink, env.directory / "due"
+    environ = await _generator_environ(load, deployment.url)
+    env.report(f"posting {load.number:,} events")
+    trees = {"gateway": deployment.gateway.pid, "dispatcher": deployment.dispatcher.pid}
+
+    def cpu_times() -> list[float]:
+        return [*map(tree_seconds, trees.values()), env.postgres_seconds()]
+
+    observer = LoadObserver(env, sink, trees, load.seconds, load.rate * load.endpoints_per_event)
+    before = cpu_times()
+    arguments = _generator_arguments(load, f"{deployment.url}/v1/events", due_at, observer.parts)
+    with child_process("relay.tools.loadtest.generator.open_loop", *arguments, environ=environ) as generator:
         report = await observer.until_done(generator)
         due = msgspec.json.decode(due_at.read_bytes(), type=dict[str, float])
         undeliverable = int(report["undeliverable"])
-        backlog = await _wait_until_settled(env, sink, len(due), undeliverable, check_backlog=other_backlog is None)
+        backlog = await _wait_until_settled(env, sink, len(due), undeliverable, check_backlog=check_backlog)
         costs = [(after - start) / load.number * 1e6 for after, start in zip(cpu_times(), before, strict=True)]
         counts = sink.request_counts()
         steady = SteadyResult(
             load=load,
-            answers=report["answers"],
-            answered_ms=Histogram.decode(report["answered"]).percentiles(),
+            answers=report["statuses"],
+            answered_ms=Histogram.decode(report["latencies"]).percentiles(),
             arrived_ms={},
             lost=0,
-            duplicates=_count_successes(counts),
+            duplicates=count_successes(counts),
             gateway_us=costs[0],
             dispatcher_us=costs[1],
             postgres_us=costs[2],
-            answered=report["answered"],
+            answered=report["latencies"],
             deliveries=len(due) + undeliverable,
             owed=backlog,
             undeliverable=undeliverable,
@@ -218,21 +225,21 @@ async def measure(load: LoadSpec, env: BenchEnvironment, *, other_backlog: Backl
             queue=observer.queue(),
             memory=observer.memory(),
         )
-    return with_arrivals(steady, record, due, check_backlog=other_backlog is None)
+    return steady, due
 
 
 def with_arrivals(steady: SteadyResult, record: Path, due: Mapping[str, float], *, check_backlog: bool) -> SteadyResult:
-    """Return a copy of `steady` with delivery latencies, losses and duplicates computed from the sink's arrival log in
-    `record`.
+    """Complete a partial result with the delivery latencies, losses and duplicates from the sink's log, `record`.
 
     On input, `steady.owed` must be the total remaining backlog, and `steady.duplicates` the total number of arrivals.
-    Both are replaced by their final values.
+    `due` maps each delivery ID to its scheduled time.
     """
-    arrived, distinct = Histogram(), 0
-    for _, seconds in _first_arrivals(record, due):
-        distinct += 1
-        if seconds is not None:
-            arrived.record(seconds)
+    arrived = Histogram()
+    seen: set[str] = set()
+    for delivery, at in read_arrivals(record):
+        if delivery in due and delivery not in seen:
+            arrived.record(at - due[delivery])
+        seen.add(delivery)
     missing = len(due) - arrived.total
     gone, late = missing, 0
     if check_backlog:
@@ -245,7 +252,7 @@ def with_arrivals(steady: SteadyResult, record: Path, due: Mapping[str, float], 
         arrived=arrived.encode(),
         lost=gone + late,
         owed=late,
-        duplicates=steady.duplicates - distinct,
+        duplicates=steady.duplicates - len(seen),
     )
 
 
@@ -272,23 +279,15 @@ def _generator_arguments(load: LoadSpec, url: str, due_at: Path, parts: int) -> 
     return [*(str(each) for pair in arguments.items() for each in pair), *sizes]
 
 
-def _first_arrivals(record: Path, due: Mapping[str, float]) -> Iterator[tuple[str, float | None]]:
-    """Yield each delivery's ID and the latency of its first arrival. The latency is None for a delivery that is not in
-    `due`.
-    """
-    seen = set()
-    for delivery, at in read_arrivals(record):
-        if delivery not in seen:
-            seen.add(delivery)
-            yield delivery, at - due[delivery] if delivery in due else None
-
-
-def _count_successes(counts: Mapping[str, int]) -> int:
-    return counts["requests"] - counts["failed"] - counts["throttled"] - counts["cut"]
+async def _generator_environ(load: LoadSpec, url: str) -> dict[str, str]:
+    """Create a source if the load is authenticated, and return the variables that pass its secret to the generator."""
+    if load.auth is None:
+        return {}
+    return {authentication.SECRET_VARIABLE: await asyncio.to_thread(authentication.create_source, url, load.auth)}
 
 
 @contextlib.contextmanager
-def _refusing_url() -> Iterator[str]:
+def refusing_url() -> Iterator[str]:
     """Yield a URL whose port is reserved but refuses connections."""
     with socket.socket() as bound_socket:
         bound_socket.bind(("127.0.0.1", 0))
@@ -306,7 +305,7 @@ async def _wait_until_settled(
     deadline = time.monotonic() + SETTLE_SECONDS
     # Poll, because the other processes send no notifications.
     while time.monotonic() < deadline:
-        counted = _count_successes(sink.request_counts())
+        counted = count_successes(sink.request_counts())
         backlog = await env.count_pending() if check_backlog else 0
         if counted >= expected and backlog <= undeliverable:
             break

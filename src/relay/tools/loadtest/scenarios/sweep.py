@@ -92,9 +92,7 @@ KNOBS = (
         share=0.2,
     ),
 )
-"""The settings that a sweep varies. Concurrency limits are measured with receivers that take 50 ms, because instant
-responses never reach those limits.
-"""
+"""The settings that a sweep varies. Concurrency limits use 50 ms receivers, since instant ones never reach a limit."""
 
 LOADS = ((1, 1), (1, 2), (2, 2))
 """The gateway and dispatcher process counts for the steady loads."""
@@ -125,8 +123,9 @@ class DrainMeasurement:
 
 @dataclass(frozen=True, slots=True)
 class SweepStep:
-    """One measurement of a sweep. It delivers a backlog, or runs a steady load if `rate` is set. `again` marks a repeat
-    of the baseline configuration.
+    """One measurement of a sweep: draining a backlog or, if `rate` is set, running a steady load.
+
+    `again` marks a repeat of the baseline configuration.
     """
 
     configuration: SweepConfiguration
@@ -166,7 +165,6 @@ class SweepResult:
 
     @property
     def is_complete(self) -> bool:
-        """Return whether every step was run."""
         return len(self.measured) == self.steps
 
     def errors(self) -> list[str]:
@@ -240,7 +238,6 @@ def run(plan: SweepPlan, on_progress: ProgressCallback, save: Callable[[SweepRes
 
 
 def describe_step(step: SweepStep) -> str:
-    """Describe a step briefly."""
     configuration = step.configuration
     if step.rate:
         return f"{step.rate:,.0f} events/s, gateways {configuration.gateways}, dispatchers {configuration.dispatchers}"

@@ -69,9 +69,7 @@ class _ChatState:
 
 
 class FakeChatService:
-    """The in-memory state of one fake chat service. `default_limit` returns the rate limit for a chat that has none
-    configured.
-    """
+    """The in-memory state of one fake chat service. `default_limit` returns a new chat's rate limit."""
 
     def __init__(self, errors: tuple[str, ...], default_limit: Callable[[str], RateLimit]) -> None:
         self.errors = errors
@@ -79,7 +77,7 @@ class FakeChatService:
         self.reset(None)
 
     def reset(self, chat_id: str | None) -> None:
-        """Reset one chat, or all of them."""
+        """Clear the messages, errors and limits of one chat, or of all chats if `chat_id` is None."""
         if chat_id is None:
             self._chats: dict[str, _ChatState] = {}
             self._messages: deque[Message] = deque(maxlen=MAX_MESSAGES)
@@ -88,7 +86,7 @@ class FakeChatService:
             self._messages = deque((each for each in self._messages if each.to != chat_id), maxlen=MAX_MESSAGES)
 
     def messages(self, chat_id: str | None) -> list[Message]:
-        """Return the messages of one chat, or of all, oldest first."""
+        """Return one chat's messages, oldest first, or all messages if `chat_id` is None."""
         return [each for each in self._messages if chat_id is None or each.to == chat_id]
 
     def store(self, message: Message) -> int:
@@ -107,9 +105,7 @@ class FakeChatService:
         return script
 
     def rate_limit_delay(self, chat_id: str, now: float) -> float:
-        """Return the seconds until the chat's rate limit allows a request. If the result is 0, the request is allowed
-        and counts toward the limit.
-        """
+        """Return the seconds until the chat's rate limit allows a request. If that is 0, count the request."""
         chat = self._get_chat(chat_id)
         while chat.request_times and chat.request_times[0] <= now - chat.limit.seconds:
             chat.request_times.popleft()
