@@ -23,6 +23,9 @@ SOURCE = "bench"
 SECRET_VARIABLE = "RELAY_LOADTEST_SECRET"  # noqa: S105 - the name of a variable, not a secret
 """Passes the source's secret to the load generator. Other users could read a command-line argument."""
 
+NO_PROXY = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+"""Opens the local gateway's URLs directly, even if `http_proxy` is set."""
+
 _TIMEOUT_SECONDS = 10.0
 
 
@@ -41,7 +44,7 @@ def _post(url: str, document: Mapping[str, Any], headers: Mapping[str, str]) -> 
     body = json.dumps(document).encode()
     request = urllib.request.Request(url, body, {"Content-Type": "application/json", **headers})  # noqa: S310 - our own gateway
     try:
-        with urllib.request.urlopen(request, timeout=_TIMEOUT_SECONDS) as response:  # noqa: S310 - our own gateway
+        with NO_PROXY.open(request, timeout=_TIMEOUT_SECONDS) as response:
             result: dict[str, Any] = json.load(response)
     except OSError as error:
         raise RuntimeError(f"could not create a credential: {error}") from error

@@ -9,7 +9,6 @@ import asyncio
 import contextlib
 import socket
 import time
-import urllib.request
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -329,7 +328,7 @@ async def _wait_until_ready(bind: str, gateway: ChildProcess) -> None:
 
 def _is_ready(url: str) -> bool:
     try:
-        with urllib.request.urlopen(url, timeout=5.0) as response:  # noqa: S310 - our own gateway
+        with authentication.NO_PROXY.open(url, timeout=5.0) as response:
             return bool(response.status == 200)
     except OSError:
         return False

@@ -14,6 +14,7 @@ from dataclasses import dataclass, field, replace
 import msgspec
 
 from relay import settings
+from relay.tools.embedded import EmbeddedError
 from relay.tools.loadtest.backlog import BacklogShape
 from relay.tools.loadtest.installation import (
     MAX_IN_FLIGHT,
@@ -265,7 +266,7 @@ def _run_step(plan: SweepPlan, step: SweepStep) -> StepResult:
             if step.rate:
                 return StepResult(step, steady=asyncio.run(measure(_load(plan, step), env)))
             return StepResult(step, drained=asyncio.run(_measure_drain(plan, step, env)))
-    except RuntimeError as error:
+    except (RuntimeError, EmbeddedError) as error:
         return StepResult(step, fault=str(error))
 
 

@@ -99,10 +99,10 @@ class FakeChatService:
         chat = self._get_chat(chat_id)
         if chat.script is None or chat.remaining is None:
             return chat.script
-        script, chat.remaining = chat.script, chat.remaining - 1
-        if not chat.remaining:
-            chat.script = chat.remaining = None
-        return script
+        if chat.remaining == 0:
+            return None
+        chat.remaining -= 1
+        return chat.script
 
     def rate_limit_delay(self, chat_id: str, now: float) -> float:
         """Return the seconds until the chat's rate limit allows a request. If that is 0, count the request."""
