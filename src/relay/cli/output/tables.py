@@ -1,7 +1,7 @@
 """Render tables and colored text on a terminal.
 
-Untrusted text is escaped and never interpreted as markup. The text is the same without color or UTF-8. IDs, URLs, names
-and times are never split across lines, so that users can copy them.
+Untrusted text is escaped and never interpreted as markup. Terminals without color or UTF-8 show the same words. IDs,
+URLs, names and times are never split across lines, so that users can copy them.
 """
 
 from __future__ import annotations

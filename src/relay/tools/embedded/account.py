@@ -34,7 +34,7 @@ OnOutput = Callable[[bytes], None]
 
 
 class RunMode(Enum):
-    """How a program is run under the server's account. The last two values are Linux capability names."""
+    """How to run a program under the server's account. The `DAC_*` modes also grant it that Linux capability."""
 
     SAME_USER = "none, since this is the account already"
     SWITCH_USER = "none"

@@ -23,8 +23,8 @@ _MAX_ID_LENGTH = 200
 class Arrival:
     """One fully received request.
 
-    `number` counts from 1 since the log was cleared. `at` is the Unix time at which the body was complete. `count` is
-    how often the delivery id has arrived so far, or 0 without an id. `status` is the response status, or None if no
+    `number` is a sequence number that starts at 1. `at` is the Unix time at which the body was complete. `count` is how
+    many requests have carried this delivery id, or 0 without an id. `status` is the response status, or None if no
     response was sent. `refusal` is the reason that `/verify` rejected the request. `body` is None unless the receiver
     was asked to keep bodies.
     """

@@ -71,7 +71,7 @@ def _backlog_and_memory(steady: SteadyResult) -> list[str]:
             ", ".join(f"{each:,}" for each in counts) for counts in (steady.queue.owed, steady.queue.unanswered)
         )
         flat = "flat" if steady.queue.is_flat else "growing: Relay is not keeping up"
-        lines.append(f"backlog after each quarter of the load: {backlog}; awaiting a response: {unanswered} ({flat})")
+        lines.append(f"backlog after each quarter of the run: {backlog}; posts in flight: {unanswered} ({flat})")
     for name, each in steady.memory.items():
         growth = f", {each.slope_per_minute:+.2f} per minute" if steady.load.seconds >= MIN_GROWTH_SECONDS else ""
         lines.append(

@@ -19,7 +19,7 @@ from relay.tools.loadtest.installation import UNUSED_URL, BenchEnvironment, Prog
 from relay.tools.loadtest.processes import child_process
 
 TARGET_RATIO = 1.5
-"""The target: sharing a receipt may increase the cost of a delivery by at most this factor."""
+"""The highest acceptable cost of a fanned-out delivery, as a multiple of the cost with a single endpoint."""
 
 
 @dataclass(frozen=True, slots=True)
