@@ -12,9 +12,11 @@ from relay.settings import read
 from relay.store.encryption.vault import new_key
 from tests.support.credentials import TENANT
 
+KEY = new_key().expose()
+
 
 async def test_local_key_creation_is_audited(database_dsn: str) -> None:
-    settings = read({"DATABASE_URL": database_dsn, "RELAY_SECRET_KEYS": new_key().expose()})
+    settings = read({"DATABASE_URL": database_dsn, "RELAY_SECRET_KEYS": KEY})
     key, _ = await create_local_key(settings, name="first", scopes=[Scope.ADMIN], tenant=TENANT, log=lambda _: None)
     connection = await asyncpg.connect(database_dsn)
     try:
@@ -33,16 +35,16 @@ async def test_local_key_creation_is_audited(database_dsn: str) -> None:
     ],
 )
 async def test_invalid_local_key_gives_one_line_error(
-    database_dsn: str, refused: str, name: str, scope: Scope, tenant: str
+    shared_dsn: str, refused: str, name: str, scope: Scope, tenant: str
 ) -> None:
-    settings = read({"DATABASE_URL": database_dsn, "RELAY_SECRET_KEYS": new_key().expose()})
+    settings = read({"DATABASE_URL": shared_dsn, "RELAY_SECRET_KEYS": KEY})
     with pytest.raises(CannotRun, match=refused) as error:
         await create_local_key(settings, name=name, scopes=[scope], tenant=tenant, log=lambda _: None)
     assert "\n" not in str(error.value)
 
 
 async def test_duplicate_key_name_is_rejected(database_dsn: str) -> None:
-    settings = read({"DATABASE_URL": database_dsn, "RELAY_SECRET_KEYS": new_key().expose()})
+    settings = read({"DATABASE_URL": database_dsn, "RELAY_SECRET_KEYS": KEY})
     await create_local_key(settings, name="first", scopes=[Scope.ADMIN], tenant=TENANT, log=lambda _: None)
     with pytest.raises(CannotRun, match="'first'"):
         await create_local_key(settings, name="first", scopes=[Scope.READ], tenant=TENANT, log=lambda _: None)

@@ -14,6 +14,7 @@ from relay.process.errors import CannotRun
 from relay.store.db.database import Database
 from tests.store import bulk
 from tests.store.harness import Harness, event
+from tests.support.installation import eventually
 
 MEBIBYTE = 1024  # `ru_maxrss` is in kibibytes.
 
@@ -63,10 +64,12 @@ async def test_canceled_verification_leaves_nothing(harness: Harness, installati
 
 
 async def wait_until_disconnected(harness: Harness) -> None:
-    """Wait until the verification's connections are closed, or raise `TimeoutError`."""
-    async with asyncio.timeout(60):
-        while await harness.value("select count(*) from pg_stat_activity where application_name = 'relay verify'"):
-            pass
+    """Wait until the verification's connections are closed, or raise `WaitTimeout`."""
+
+    async def is_disconnected() -> bool:
+        return not await harness.value("select count(*) from pg_stat_activity where application_name = 'relay verify'")
+
+    await eventually(is_disconnected, 60, "the verification disconnects")
 
 
 async def test_read_only_database_is_verified(harness: Harness, installation: Installation) -> None:

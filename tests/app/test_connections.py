@@ -73,7 +73,8 @@ def startup_error(service: Service) -> str:
     return line
 
 
-@pytest.mark.parametrize("kind", [pytest.param("gateway", marks=pytest.mark.slow), "dispatcher"])
+@pytest.mark.slow
+@pytest.mark.parametrize("kind", ["gateway", "dispatcher"])
 def test_service_exceeding_connection_limit_does_not_start(external: Installation, kind: str) -> None:
     line = startup_error(getattr(external, kind)(workers="2", database_pool="150"))
     assert {2, 150, 300} <= set(numbers(line))

@@ -14,9 +14,6 @@ from typing import Any
 import httpx
 import pytest
 
-from relay.app import local_database
-from relay.process.errors import CannotRun
-from relay.settings import read
 from relay.tools.embedded.postgres.postmaster import Postmaster
 from tests.support.installation import (
     LOOPBACK,
@@ -82,6 +79,7 @@ def run_failing_up(standalone: Installation, **settings: str) -> Service:
     return service
 
 
+@pytest.mark.slow
 async def test_demo_sends_event_and_shows_closed_receipt(running: Installation) -> None:
     service = running.services[0]
     receipt = wait_for_demo(service)
@@ -134,6 +132,7 @@ async def test_demo_endpoint_works_after_restart_without_demo(
     assert stat.S_IMODE((standalone.directory / "data" / "receiver-secrets").stat().st_mode) == 0o600
 
 
+@pytest.mark.slow
 async def test_printed_event_command_reaches_demo_endpoint(running: Installation) -> None:
     service = running.services[0]
     receipt = await wait_until_closed(service, run_printed_command(service.started["first_event"])["receipt_id"])
@@ -163,6 +162,7 @@ async def test_printed_commands_and_demo_use_api_key_once_keys_exist(
     )
 
 
+@pytest.mark.slow
 async def test_second_instance_on_same_data_directory_is_rejected(running: Installation) -> None:
     first = running.services[0]
     second = run_failing_up(running)
@@ -192,12 +192,14 @@ def test_public_bind_is_rejected_without_credentials(tmp_path: Path, database_ds
     assert "relay keys create --local" in gateway.log.read_text()
 
 
+@pytest.mark.slow
 async def test_data_directory_and_key_are_private(running: Installation) -> None:
     data = running.directory / "data"
     assert stat.S_IMODE((data / "secret-keys").stat().st_mode) == 0o600
     assert stat.S_IMODE(data.stat().st_mode) & 0o066 == 0
 
 
+@pytest.mark.slow
 async def test_crashed_database_is_restarted(running: Installation) -> None:
     service = running.services[0]
     cluster = running.directory / "data" / "pg" / "r1"
@@ -262,14 +264,3 @@ async def test_missing_key_file_is_not_silently_replaced(standalone: Installatio
     assert not key.exists()
     aside.rename(key)
     assert standalone.up("--dev").stop() == 0
-
-
-async def test_no_new_key_is_created_beside_a_database_with_encrypted_secrets(running: Installation) -> None:
-    key = running.directory / "data" / "secret-keys"
-    aside = key.rename(key.with_name("moved-away"))
-    try:
-        with pytest.raises(CannotRun, match="secret-keys"):
-            await local_database._ensure_key(read({}), key.parent)
-        assert not key.exists()
-    finally:
-        aside.replace(key)

@@ -25,6 +25,7 @@ def primary_of(standalone: Installation) -> Path | None:
     return next((cluster for cluster in clusters if cluster.exists() and not is_standby(cluster)), None)
 
 
+@pytest.mark.slow
 async def test_event_is_on_two_of_three_servers_and_survives_primary_loss(standalone: Installation) -> None:
     service = standalone.up("--replicas", "3")
     assert service.started

@@ -60,11 +60,8 @@ async def test_workers_exit_when_parent_is_killed(standalone: Installation, test
     await standalone.wait_for_no_orphans()
 
 
-@pytest.mark.parametrize(
-    "number",
-    [signal.SIGINT, *(pytest.param(each, marks=pytest.mark.slow) for each in (signal.SIGTERM, signal.SIGHUP))],
-    ids=lambda number: number.name,
-)
+@pytest.mark.slow
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP], ids=lambda number: number.name)
 async def test_signal_stops_parent_and_worker_with_status_0(
     standalone: Installation, testkit: Service, number: signal.Signals
 ) -> None:

@@ -114,12 +114,14 @@ def _load_one_certificate_authority(small_bundle, monkeypatch):
 
 @pytest.fixture(scope="package")
 def relay(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Service]:
-    """Run a gateway, a dispatcher and a receiver with their own database."""
+    """Run a gateway, a dispatcher and a receiver with their own database, and check that they stop cleanly."""
     installation = Installation(tmp_path_factory.mktemp("relay"), None)
     try:
         service = installation.up("--dev", telegram_url=UNREACHABLE_TELEGRAM_URL)
         assert service.started
         yield service
+        assert service.stop() == 0
+        assert installation.processes() == []
     finally:
         installation.close()
 

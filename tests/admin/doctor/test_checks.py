@@ -50,7 +50,7 @@ from tests.support.cluster import Cluster
 from tests.support.database import Server
 from tests.support.deliveries import new_id
 from tests.support.forbidden import SPELLINGS, ConnectionTrap
-from tests.support.installation import LOOPBACK, free_port
+from tests.support.installation import LOOPBACK, NO_CA_CONTEXT, free_port
 from tests.support.messages import numbers
 from tests.support.partitions import create_partition
 from tests.support.scripted_dns import NxDomain, Records, ScriptedDns
@@ -93,20 +93,21 @@ async def run_doctor(dsn: str, **settings: str) -> dict[str, Finding]:
         **own_ports(),
         **settings,
     }
-    return {each.check: each for each in await run_checks(read(environment), endpoint=None, is_local=True)}
+    found = await run_checks(read(environment), endpoint=None, is_local=True, verify=NO_CA_CONTEXT)
+    return {each.check: each for each in found}
 
 
 def level_and_text(finding: Finding) -> tuple[Level, str]:
     return finding.level, finding.text
 
 
-async def test_overly_broad_egress_networks_are_a_warning(database_dsn: str) -> None:
-    level, text = level_and_text((await run_doctor(database_dsn, RELAY_EGRESS_ALLOW_CIDRS="0.0.0.0/0"))["settings"])
+async def test_overly_broad_egress_networks_are_a_warning(shared_dsn: str) -> None:
+    level, text = level_and_text((await run_doctor(shared_dsn, RELAY_EGRESS_ALLOW_CIDRS="0.0.0.0/0"))["settings"])
     assert (level, "0.0.0.0/0" in text) == (Level.WARNING, True)
 
 
-async def test_fresh_installation_only_lacks_its_processes(database_dsn: str) -> None:
-    found = await run_doctor(database_dsn)
+async def test_fresh_installation_only_lacks_its_processes(shared_dsn: str) -> None:
+    found = await run_doctor(shared_dsn)
     errors = [name for name, each in found.items() if each.level is not Level.OK]
     assert errors == ["gateway", "dispatcher"]
     assert "`relay dispatcher`" in found["dispatcher"].text
@@ -123,8 +124,8 @@ async def test_fresh_installation_only_lacks_its_processes(database_dsn: str) ->
     } <= set(found)
 
 
-async def test_unconfigured_quorum_is_an_error_naming_the_setting(database_dsn: str) -> None:
-    level, text = level_and_text((await run_doctor(database_dsn, RELAY_JOURNAL_QUORUM="2"))["quorum"])
+async def test_unconfigured_quorum_is_an_error_naming_the_setting(shared_dsn: str) -> None:
+    level, text = level_and_text((await run_doctor(shared_dsn, RELAY_JOURNAL_QUORUM="2"))["quorum"])
     assert level is Level.FAULT
     assert "ANY 1 (" in text
 
@@ -161,14 +162,14 @@ async def test_unreachable_database_is_one_error_without_password() -> None:
     assert "schema" not in found
 
 
-async def test_wrong_password_is_reported(database_dsn: str, database_server: Server) -> None:
-    found = await run_doctor(await guest_dsn(database_dsn, database_server, "not this"))
+async def test_wrong_password_is_reported(shared_dsn: str, database_server: Server) -> None:
+    found = await run_doctor(await guest_dsn(shared_dsn, database_server, "not this"))
     assert found["database"].level is Level.FAULT
     assert found["database"].text != (await run_doctor(f"postgresql://relay@{LOOPBACK}:1/relay"))["database"].text
     assert "password" in found["database"].text  # This word comes from PostgreSQL's error.
 
 
-async def test_unmigrated_database_suggests_migrate(database_dsn: str, database_server: Server) -> None:
+async def test_unmigrated_database_suggests_migrate(database_server: Server) -> None:
     async with own_database(database_server) as dsn:
         found = await run_doctor(dsn)
     assert level_and_text(found["schema"])[0] is Level.FAULT
@@ -184,15 +185,15 @@ async def own_database(server: Server) -> AsyncIterator[str]:
     await server.run(f"drop database {name} with (force)")
 
 
-async def test_role_without_ownership_reports_missing_privileges(database_dsn: str, database_server: Server) -> None:
-    found = await run_doctor(await guest_dsn(database_dsn, database_server, "guest"))
+async def test_role_without_ownership_reports_missing_privileges(shared_dsn: str, database_server: Server) -> None:
+    found = await run_doctor(await guest_dsn(shared_dsn, database_server, "guest"))
     assert "OWNER TO relay_guest" in found["role"].text
     assert "acks_counted" in found["schema"].text
     assert (found["role"].level, found["schema"].level) == (Level.FAULT, Level.FAULT)
 
 
-async def test_too_few_connections_is_an_error(database_dsn: str) -> None:
-    found = await run_doctor(database_dsn, RELAY_WORKERS="64", RELAY_DATABASE_POOL="100")
+async def test_too_few_connections_is_an_error(shared_dsn: str) -> None:
+    found = await run_doctor(shared_dsn, RELAY_WORKERS="64", RELAY_DATABASE_POOL="100")
     assert found["connections"].level is Level.FAULT
     assert "RELAY_WORKERS" in found["connections"].text
 
@@ -295,7 +296,7 @@ def json_server(document: Any, status: int = 200, date: datetime | None = None) 
 async def test_unready_gateway_reports_each_failed_check() -> None:
     document = {"ready": False, "checks": {"database": "ok", "queue": "the oldest is late", "dispatcher": "none"}}
     with json_server(document, status=503) as url:
-        found = await diagnose_gateway(url, trust_env=False)
+        found = await diagnose_gateway(url, trust_env=False, verify=NO_CA_CONTEXT)
     texts = [each.text for each in found.findings if each.level is Level.FAULT]
     assert texts == ["queue: the oldest is late", "dispatcher: none"]
 
@@ -303,7 +304,7 @@ async def test_unready_gateway_reports_each_failed_check() -> None:
 @pytest.mark.parametrize("document", [{"hello": "world"}, ["ready"], {"ready": True, "checks": None}])
 async def test_other_service_at_relay_url_is_an_error(document: Any) -> None:
     with json_server(document) as url:
-        found = await diagnose_gateway(url, trust_env=False)
+        found = await diagnose_gateway(url, trust_env=False, verify=NO_CA_CONTEXT)
     assert not found.is_relay
     assert (found.findings[0].level, "RELAY_URL" in found.findings[0].text) == (Level.FAULT, True)
 
@@ -311,7 +312,7 @@ async def test_other_service_at_relay_url_is_an_error(document: Any) -> None:
 async def test_gateway_clock_skew_is_a_warning() -> None:
     ready = {"ready": True, "checks": {"database": "ok"}}
     with json_server(ready, date=datetime.now(UTC) - timedelta(hours=1)) as url:
-        found = await diagnose_gateway(url, trust_env=False)
+        found = await diagnose_gateway(url, trust_env=False, verify=NO_CA_CONTEXT)
     (clock,) = [each for each in found.findings if each.check == "gateway clock"]
     assert clock.level is Level.WARNING
     assert numbers(clock.text)[0] > 3_500
@@ -364,16 +365,16 @@ def test_port_in_use_reports_address_where_relay_responded() -> None:
     assert (ours.level, url in ours.text) == (Level.OK, True)
 
 
-async def test_database_and_gateway_clocks_are_separate_checks(database_dsn: str) -> None:
+async def test_database_and_gateway_clocks_are_separate_checks(shared_dsn: str) -> None:
     with json_server({"ready": True, "checks": {"database": "ok"}}) as url:
-        found = await run_doctor(database_dsn, RELAY_URL=url)
+        found = await run_doctor(shared_dsn, RELAY_URL=url)
     assert {"database clock", "gateway clock"} <= set(found)
 
 
 async def test_gateway_without_database_is_one_error() -> None:
     document = {"database": "it does not dns_response", "queue": "it is not known", "dispatcher": "it is not known"}
     with json_server({"ready": False, "checks": document}, status=503) as url:
-        found = await diagnose_gateway(url, trust_env=False)
+        found = await diagnose_gateway(url, trust_env=False, verify=NO_CA_CONTEXT)
     assert [document["database"] in each.text for each in found.findings if each.level is Level.FAULT] == [True]
 
 

@@ -4,32 +4,32 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
-from pathlib import Path
 from typing import Any
 
 import pytest
 
-from tests.cli.conftest import Shell, only_line, run_on_terminal
+from relay.tools.embedded import running_dsn
+from tests.cli.conftest import EXAMPLE_KEY, Shell, only_line, run_on_terminal
 from tests.cli.scripted_api import scripted
 from tests.support.installation import LOOPBACK, Installation, Service
+from tests.tools.embedded.conftest import temp_data_dir
 
 
 @pytest.fixture(scope="module")
-def relay_dir(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """Create the directory of this module's Relay."""
-    return tmp_path_factory.mktemp("guarded")
+def local(shared_dsn: str) -> Shell:
+    """Provide a shell with direct access to this module's database."""
+    return Shell(DATABASE_URL=shared_dsn, RELAY_SECRET_KEYS=EXAMPLE_KEY)
 
 
 @pytest.fixture(scope="module")
-def secured_relay(relay_dir: Path) -> Iterator[tuple[Service, str]]:
-    """Create a key, start Relay, and provide the service and the key's secret."""
-    installation = Installation(relay_dir, None)
+def secured_relay(
+    tmp_path_factory: pytest.TempPathFactory, shared_dsn: str, local: Shell
+) -> Iterator[tuple[Service, str]]:
+    """Create a key, start a gateway, and provide the service and the key's secret."""
+    made = local.run_json("keys", "create", "--local", "--scope", "operator")
+    installation = Installation(tmp_path_factory.mktemp("secured"), shared_dsn, {"RELAY_SECRET_KEYS": EXAMPLE_KEY})
     try:
-        lonely = Shell(RELAY_DATA_DIR=str(installation.directory / "data"))
-        done = lonely.spawn("keys", "create", "--local", "--scope", "operator")
-        assert done.returncode == 0, done.stderr
-        made = json.loads(done.stdout)
-        service = installation.up()
+        service = installation.gateway()
         assert service.started
         yield service, made["secret"]
     finally:
@@ -187,16 +187,22 @@ def test_usage_error_names_the_fix(offline: Shell, words: tuple[str, ...], says:
     assert says in done.stderr.decode()
 
 
-def test_local_key_works_immediately_on_running_relay(secured_relay: tuple[Service, str], relay_dir: Path) -> None:
+def test_local_key_works_immediately_on_running_relay(secured_relay: tuple[Service, str], local: Shell) -> None:
     service, _ = secured_relay
-    shell = Shell(RELAY_DATA_DIR=str(relay_dir / "data"))
-    made = shell.run_json("keys", "create", "rescue", "--local")
+    made = local.run_json("keys", "create", "rescue", "--local")
     assert made["scopes"] == ["admin"]
-    again = shell.run("keys", "create", "rescue", "--local")
+    again = local.run("keys", "create", "rescue", "--local")
     assert (again.returncode, "rescue" in again.stderr.decode()) == (1, True)
-    unknown_tenant = shell.run("keys", "create", "--local", "--tenant", "acct_missing")
+    unknown_tenant = local.run("keys", "create", "--local", "--tenant", "acct_missing")
     assert (unknown_tenant.returncode, "acct_missing" in unknown_tenant.stderr.decode()) == (1, True)
     assert Shell(RELAY_URL=service.url, RELAY_API_KEY=made["secret"]).run("keys", "list").returncode == 0
+
+
+def test_local_key_creates_and_stops_embedded_database() -> None:
+    with temp_data_dir() as directory:
+        assert Shell(RELAY_DATA_DIR=str(directory)).run_json("keys", "create", "--local")["scopes"] == ["admin"]
+        assert (directory / "secret-keys").exists()
+        assert running_dsn(directory) is None
 
 
 def test_local_key_requires_a_database() -> None:
