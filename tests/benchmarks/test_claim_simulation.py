@@ -46,10 +46,12 @@ def test_no_endpoint_queue_is_held_by_two_claims(monkeypatch: pytest.MonkeyPatch
 
 
 def test_overloaded_server_saturates() -> None:
-    result = simulate(replace(SMALL, cores=1, rate=40_000.0))
+    overloaded = replace(SMALL, cores=1, rate=40_000.0, seconds=0.1)
 
-    assert result.busy_ms > 0.9 * 1000.0 * SMALL.seconds
-    assert result.delivered < 0.5 * 40_000.0 * SMALL.seconds
+    result = simulate(overloaded)
+
+    assert result.busy_ms > 0.9 * 1000.0 * overloaded.seconds
+    assert result.delivered < 0.5 * overloaded.rate * overloaded.seconds
 
 
 def test_broadcast_wakeups_cause_more_empty_claims() -> None:

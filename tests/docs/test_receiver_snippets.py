@@ -155,7 +155,10 @@ RECEIVERS = {
 }
 
 
-@pytest.mark.parametrize("language", RECEIVERS)
+# Go compiles its standard library when the build cache is empty.
+@pytest.mark.parametrize(
+    "language", [pytest.param(name, marks=[pytest.mark.slow] if name == "go" else []) for name in RECEIVERS]
+)
 def test_receiver_accepts_only_valid_signatures(language: str, tmp_path: Path) -> None:
     page, beginning, command = RECEIVERS[language]
     text = block(page, beginning).text.replace("whsec_…", SECRET)
@@ -209,7 +212,7 @@ def receiver() -> Iterator[str]:
             """Suppress request logging."""
 
     with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
-        thread = Thread(target=server.serve_forever)
+        thread = Thread(target=server.serve_forever, kwargs={"poll_interval": 0.05})
         thread.start()
         yield f"http://127.0.0.1:{server.server_port}/hook"
         server.shutdown()

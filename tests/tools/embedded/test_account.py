@@ -28,7 +28,7 @@ from relay.tools.embedded.account import (
 from relay.tools.embedded.errors import NoUsableAccount
 from relay.tools.embedded.programs import PostgresPrograms, find_programs
 from relay.tools.embedded.server import EmbeddedServer
-from tests.tools.embedded.conftest import OtherUser, as_root, fetch, message_with, server_process
+from tests.tools.embedded.conftest import OtherUser, as_root, copy, fetch, message_with, server_process
 
 MakeServer = Callable[..., EmbeddedServer]
 
@@ -54,7 +54,12 @@ def parent_permissions(path: Path) -> dict[Path, tuple[int, int, int]]:
 
 
 @as_root
-async def test_parent_directory_permissions_are_unchanged(data: Path, make_server: MakeServer) -> None:
+@pytest.mark.parametrize("exists", [True, pytest.param(False, marks=pytest.mark.slow)], ids=["existing", "new"])
+async def test_parent_directory_permissions_are_unchanged(
+    data: Path, template: Path, make_server: MakeServer, exists: bool
+) -> None:
+    if exists:
+        copy(template, data)
     assert stat.S_IMODE(data.parent.stat().st_mode) == 0o700
     wheel = find_programs().directory
     before = parent_permissions(data) | parent_permissions(wheel)

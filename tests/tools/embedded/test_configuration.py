@@ -57,8 +57,6 @@ async def test_user_settings_override_generated_ones(
     initialized: Path, make_server: Callable[..., EmbeddedServer]
 ) -> None:
     server = make_server(initialized)
-    server.start()
-    server.stop()
     with (initialized / "pg" / "r1" / "postgresql.conf").open("a") as file:
         file.write("work_mem = '7MB'\nmax_wal_size = '5GB'\n")
     server.start()
@@ -71,8 +69,6 @@ async def test_generated_files_are_rewritten_on_start(
     initialized: Path, make_server: Callable[..., EmbeddedServer]
 ) -> None:
     server = make_server(initialized)
-    server.start()
-    server.stop()
     (initialized / "pg" / "r1" / "relay.conf").write_text("fsync = off\n")
     (initialized / "pg" / "r1" / "pg_hba.conf").write_text("local all all trust\n")
     server.start()

@@ -7,6 +7,7 @@ import shutil
 import signal
 import subprocess
 import sys
+import time
 from pathlib import Path
 
 import pytest
@@ -23,6 +24,9 @@ from relay.tools.embedded.timing import Timing
 from tests.tools.embedded.conftest import READY_SECONDS, OtherUser, as_root, cancel_at, message_with, rows
 
 STREAMING = "SELECT application_name FROM pg_stat_replication WHERE state = 'streaming' ORDER BY application_name"
+
+REPAIR_INTERVAL_SECONDS = 0.2
+"""Each repair starts several `psql` processes, so tests pause between repairs."""
 
 
 @pytest.fixture
@@ -90,7 +94,10 @@ def repair_until_streaming(folder: Path, servers: EmbeddedReplicas, lines: list[
 
     def check() -> bool:
         healthy = servers.repair((lines if lines is not None else []).append)
-        return healthy and len(rows(address(folder), STREAMING)) == 2
+        if healthy and len(rows(address(folder), STREAMING)) == 2:
+            return True
+        time.sleep(REPAIR_INTERVAL_SECONDS)
+        return False
 
     return wait_until(check, READY_SECONDS)
 
@@ -236,6 +243,7 @@ def test_stalled_standby_is_restarted_then_rebuilt(folder: Path, servers: Embedd
     restarts = set()
 
     def copied() -> bool:
+        time.sleep(REPAIR_INTERVAL_SECONDS)
         restarts.update({pid_of(folder, "r2")} - {first})
         servers.repair()
         return not marker.exists()
@@ -340,6 +348,7 @@ def test_lost_passwords_are_reset_on_all_servers(folder: Path) -> None:
 
 REPLICAS_PROGRAM = """
 import sys
+import time
 from pathlib import Path
 from relay.tools.embedded import EmbeddedReplicas
 servers = EmbeddedReplicas(Path(sys.argv[1]), 3, quorum=2)

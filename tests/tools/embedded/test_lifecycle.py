@@ -15,6 +15,7 @@ from relay.tools.embedded.postgres.postmaster import Postmaster, wait_until
 from relay.tools.embedded.programs import find_programs
 from relay.tools.embedded.server import EmbeddedServer
 from relay.tools.embedded.timing import Timing
+from tests.support.installation import children, kill
 from tests.tools.embedded.conftest import READY_SECONDS, fetch, rows
 
 MakeServer = Callable[..., EmbeddedServer]
@@ -142,6 +143,16 @@ async def test_connected_clients_do_not_block_shutdown(initialized: Path, make_s
     with pytest.raises((asyncpg.PostgresError, asyncpg.InterfaceError, OSError)):
         await client.execute("SELECT 1")
     client.terminate()
+
+
+def test_frozen_server_is_resumed_and_stopped_cleanly(initialized: Path, make_server: MakeServer) -> None:
+    server = make_server(initialized)
+    server.start()
+    for pid in (server.pid, *children(server.pid)):
+        kill(pid, signal.SIGSTOP)
+    server.stop()
+    assert "immediate shutdown" not in (initialized / "pg" / "r1.log").read_text()
+    assert not (initialized / "pg" / "r1" / "postmaster.pid").exists()
 
 
 def test_frozen_server_is_killed(initialized: Path, make_server: MakeServer, monkeypatch: pytest.MonkeyPatch) -> None:

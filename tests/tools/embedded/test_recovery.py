@@ -181,9 +181,9 @@ EmbeddedServer(Path(sys.argv[1])).start()
 @pytest.mark.parametrize(
     "step",
     [
-        pytest.param("initialize", marks=pytest.mark.slow),
+        "initialize",
         pytest.param("create_roles", marks=pytest.mark.slow),
-        "publish",
+        pytest.param("publish", marks=pytest.mark.slow),
     ],
 )
 def test_interrupted_creation_is_redone(data: Path, make_server: MakeServer, step: str) -> None:

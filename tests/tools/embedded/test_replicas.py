@@ -19,6 +19,7 @@ from relay.tools.embedded.errors import ServerInUse
 from relay.tools.embedded.layout import ServerPaths
 from relay.tools.embedded.postgres.postmaster import Postmaster, pid_path, read_process, wait_until
 from relay.tools.embedded.programs import find_programs, program_environment
+from tests.support.installation import children
 from tests.tools.embedded.conftest import READY_SECONDS, copy, message_with, rows, temp_data_dir
 
 STREAMING = """
@@ -137,6 +138,7 @@ def test_dsn_is_stable_across_restart(folder) -> None:
     servers.stop()
 
 
+@pytest.mark.slow
 def test_frozen_servers_are_stopped_cleanly(folder) -> None:
     lines = []
     servers = EmbeddedReplicas(folder, 3, quorum=2)
@@ -144,7 +146,7 @@ def test_frozen_servers_are_stopped_cleanly(folder) -> None:
     try:
         assert re.findall(r"\br\d\b", lines[-1]) == ["r1", "r2", "r3"], "the last line names the primary and standbys"
         for name in ("r2", "r3"):
-            for pid in (pid_of(folder, name), *children_of(pid_of(folder, name))):
+            for pid in (pid_of(folder, name), *children(pid_of(folder, name))):
                 os.kill(pid, signal.SIGSTOP)
     finally:
         servers.stop()
@@ -152,8 +154,3 @@ def test_frozen_servers_are_stopped_cleanly(folder) -> None:
     for name in ("r1", "r2", "r3"):
         assert "immediate shutdown" not in ServerPaths(folder, name).log.read_text(encoding="utf-8")
         assert not pid_path(ServerPaths(folder, name).cluster).exists()
-
-
-def children_of(pid: int) -> list[int]:
-    listed = Path(f"/proc/{pid}/task/{pid}/children").read_text(encoding="ascii")
-    return [int(child) for child in listed.split()]

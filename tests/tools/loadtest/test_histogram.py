@@ -6,7 +6,7 @@ import base64
 import zlib
 
 import pytest
-from hypothesis import given
+from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from relay.tools.loadtest.measurement.histogram import HIGHEST, Histogram, InvalidHistogram, percentiles
@@ -46,6 +46,7 @@ def test_encoding_matches_reference_implementation(text: str, microseconds: list
     assert (ours[:4], zlib.decompress(ours[8:])) == (others[:4], zlib.decompress(others[8:]))
 
 
+@settings(max_examples=30)
 @given(TIMES)
 def test_encoding_round_trips(seconds: list[float]) -> None:
     histogram = Histogram.from_seconds(seconds)

@@ -1,7 +1,6 @@
 """Tests for the load-test sink, run as a real process."""
 
 import json
-import os
 import selectors
 import signal
 import socket
@@ -16,7 +15,7 @@ from pathlib import Path
 
 import pytest
 
-from relay.tools.loadtest.sink import ArrivalLog, read_arrivals
+from relay.tools.loadtest.sink import ArrivalLog, main, read_arrivals
 
 TIMEOUT_SECONDS = 60.0
 OK = b"\r\n\r\nok"
@@ -267,12 +266,12 @@ def test_id_of_wrong_length_is_not_recorded(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("bind", ["127.0.0.1", ":0", "127.0.0.1:70000", "127.0.0.1:x"])
-def test_invalid_bind_address_is_a_usage_error(bind: str) -> None:
-    command = [sys.executable, "-m", "relay.tools.loadtest.sink", "--bind", bind]
-    finished = subprocess.run(command, capture_output=True, timeout=TIMEOUT_SECONDS, check=False, env=dict(os.environ))
+def test_invalid_bind_address_is_a_usage_error(bind: str, capsys: pytest.CaptureFixture[str]) -> None:
+    with pytest.raises(SystemExit) as exited:
+        main(["--bind", bind])
 
-    assert finished.returncode == 2
-    assert b"127.0.0.1:9100" in finished.stderr
+    assert exited.value.code == 2
+    assert "127.0.0.1:9100" in capsys.readouterr().err
 
 
 def send_requests(connection: socket.socket, number: int) -> list[int]:
@@ -344,5 +343,6 @@ def test_disconnect_before_slow_response_is_not_recorded(tmp_path: Path) -> None
         deadline = time.monotonic() + TIMEOUT_SECONDS
         while sink.counts()["cut"] < 1:
             assert time.monotonic() < deadline, "the sink did not count the disconnect"
+            time.sleep(0.02)
         counts = sink.stop()
     assert (counts["requests"], counts["cut"], counts["recorded"]) == (1, 1, 0)

@@ -22,6 +22,7 @@ from relay.tools.loadtest.scenarios import steady
 from relay.tools.loadtest.scenarios.steady import LoadSpec, SteadyResult, with_arrivals
 from relay.tools.loadtest.sink import ArrivalLog
 from tests.support.installation import RELAY
+from tests.support.run import once
 from tests.tools.loadtest.texts import has_line_with, numbers
 
 LOAD = LoadSpec(100, 10, 12, 500, gateways=1, dispatchers=1)
@@ -162,8 +163,11 @@ def test_command_fails_on_loss_but_still_reports(
 
 @pytest.fixture(scope="module")
 def measured(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Any]:
+    return once("steady-load", lambda: run_mixed_load(tmp_path_factory.mktemp("results") / "mixed.json"))
+
+
+def run_mixed_load(path: Path) -> dict[str, Any]:
     """Run a load that combines several options and return its result file."""
-    path = tmp_path_factory.mktemp("results") / "mixed.json"
     groups = ("--endpoints", "6", "--fan-out", "3", "--dead", "0.34", "--arrivals", "poisson")
     mix = ("--fail", "0.05", "--slow", "0.05:0.3", "--payload-bytes", "100", "--payload-bytes", "20000")
     done = command("--rate", "60", "--seconds", "1", *groups, *mix, "--output", str(path))

@@ -29,6 +29,7 @@ from relay.tools.loadtest.reports.sweep import (
     text,
     write_page,
 )
+from relay.tools.loadtest.scenarios import sweep as scenario
 from relay.tools.loadtest.scenarios.steady import LoadSpec, SteadyResult
 from relay.tools.loadtest.scenarios.sweep import (
     BASELINE,
@@ -278,7 +279,8 @@ def test_short_sweep_writes_page_plots_and_result(tmp_path: Path) -> None:
     assert [path.name for path in (tmp_path / "page").iterdir()] == ["claim-batch.svg"]
 
 
-def test_interrupt_keeps_completed_measurements(tmp_path: Path) -> None:
+@pytest.mark.slow
+def test_sigint_keeps_completed_measurements_and_leaves_no_files(tmp_path: Path) -> None:
     page, result = tmp_path / "page.md", tmp_path / "sweep.json"
     page.write_text(PAGE)
     directory = Path(tempfile.mkdtemp())  # Socket paths under tmp_path would be too long.
@@ -300,6 +302,23 @@ def test_interrupt_keeps_completed_measurements(tmp_path: Path) -> None:
     assert decode(out) == kept
     assert page.read_text() == PAGE.replace("old\n", render_section(kept, "page"))
     directory.rmdir()  # This fails if the sweep left files behind.
+
+
+def test_interrupt_keeps_completed_measurements(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys) -> None:
+    def run_first_step_only(_: SweepPlan, step: SweepStep) -> StepResult:
+        if result.exists():
+            raise KeyboardInterrupt
+        return StepResult(step, drained=drained(1_000))
+
+    page, result = tmp_path / "page.md", tmp_path / "sweep.json"
+    page.write_text(PAGE)
+    monkeypatch.setattr(scenario, "_run_step", run_first_step_only)  # A real step starts a database and dispatchers.
+    words = ("--knob", "pool", "--value", "16", "--seconds", "0", "--page", str(page), "--output", str(result))
+    assert main(["loadtest", "sweep", *words]) == 130
+    kept = decode(result.read_bytes())
+    assert (kept.is_complete, [each.drained for each in kept.measured]) == (False, [drained(1_000)])
+    assert decode(capsys.readouterr().out) == kept
+    assert page.read_text() == PAGE.replace("old\n", render_section(kept, "page"))
 
 
 INTERRUPTED = """

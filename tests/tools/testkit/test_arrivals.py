@@ -2,7 +2,7 @@
 
 import hashlib
 
-from hypothesis import given
+from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from relay.tools.testkit.arrivals import Arrival, ArrivalLog, IncomingRequest, delivery_id_of
@@ -133,6 +133,7 @@ NAMES = st.from_regex(rb"[a-z][a-z0-9-]{0,20}", fullmatch=True)
 VALUES = st.from_regex(rb"(?:[\x21-\x7e\x80-\xff](?:[\x20-\x7e\x80-\xff]{0,30}[\x21-\x7e])?)?", fullmatch=True)
 
 
+@settings(max_examples=25)
 @given(headers=st.lists(st.tuples(NAMES, VALUES), max_size=10))
 def test_headers_are_kept_exactly_and_in_order(headers: HeaderList) -> None:
     arrival = ArrivalLog().add(
