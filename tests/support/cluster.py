@@ -49,6 +49,7 @@ SETTINGS = {
     "wal_keep_size": "512MB",  # A newly promoted primary has no slot that retains WAL for the other standby.
     "wal_retrieve_retry_interval": "50ms",  # How often a standby tries to find the new primary.
     "dynamic_shared_memory_type": "mmap",  # Stored in the data directory, so a killed server leaks nothing.
+    "scram_iterations": "1",  # With the default, hashing the password is most of the cost of a connection.
 }
 """Settings for all three servers. `fsync` stays on, because a quorum means nothing without it."""
 
@@ -253,6 +254,9 @@ class Cluster(ServerGroup):
     async def set_up(self) -> None:
         """Create the three servers and the template database."""
         await self.start(self.primary)
+        # Hash the passwords again, so that `scram_iterations` applies to them.
+        for role, password in ((SUPERUSER, self._credentials.superuser), (OWNER, self._credentials.owner)):
+            await self.fetch(self.primary, f"alter role {role} password '{password.expose()}'")
         self.kill(self.primary)
         await self.start(self.primary)
         for name in self.standbys:

@@ -37,6 +37,7 @@ START_SECONDS = 90.0
 STOP_SECONDS = 60.0
 GONE_SECONDS = 30.0
 POLL_SECONDS = 0.03
+MAX_POLL_SECONDS = 0.25
 SCAN_INTERVAL_SECONDS = 0.2
 LOG_TAIL_BYTES = 6_000
 
@@ -83,15 +84,19 @@ class WaitTimeout(AssertionError):
 
 
 async def eventually(check: Callable[[], Awaitable[T]], timeout: float, description: str) -> T:
-    """Poll until the result is truthy, and return it. Raises `WaitTimeout` with the last result."""
-    deadline = time.monotonic() + timeout
+    """Poll until the result is truthy, and return it. Raises `WaitTimeout` with the last result.
+
+    The interval grows, because a check often opens a connection and takes CPU time from the work that it waits for.
+    """
+    deadline, interval = time.monotonic() + timeout, POLL_SECONDS
     while True:
         result = await check()
         if result:
             return result
         if time.monotonic() > deadline:
             raise WaitTimeout(f"timed out after {timeout:g} s waiting until: {description} (last result: {result!r})")
-        await asyncio.sleep(POLL_SECONDS)
+        await asyncio.sleep(interval)
+        interval = min(interval * 1.5, MAX_POLL_SECONDS)
 
 
 def free_port() -> int:

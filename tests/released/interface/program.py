@@ -9,6 +9,7 @@ import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, redirect_stderr, redirect_stdout
 from dataclasses import dataclass
+from functools import cache
 from importlib.metadata import entry_points
 from pathlib import Path
 from typing import Any
@@ -60,8 +61,7 @@ class Service:
 
 def run(arguments: list[str], settings: dict[str, str]) -> Result:
     """Call the console script's entry point as if its output were piped."""
-    (entry_point,) = entry_points(group="console_scripts", name="relay")
-    main = entry_point.load()
+    main = _entry_point()
     with (
         mock.patch.dict(os.environ, _environment(settings), clear=True),
         mock.patch.multiple(sys, argv=["relay", *arguments], stdin=io.StringIO()),
@@ -107,6 +107,13 @@ def wait_for(description: str, check: Callable[[], Any], interval: float = 0.1) 
             raise TimeoutError(f"Timed out waiting for {description}")
         time.sleep(interval)
     return result
+
+
+@cache
+def _entry_point() -> Callable[[], int | None]:
+    """Load the console script's function. Finding it reads the metadata of every installed package."""
+    (entry_point,) = entry_points(group="console_scripts", name="relay")
+    return entry_point.load()
 
 
 def _environment(settings: dict[str, str]) -> dict[str, str]:
