@@ -24,9 +24,8 @@ def test_every_shell_block_is_marked_to_run() -> None:
     assert len(FENCE.findall((ROOT / PAGE).read_text())) == (ROOT / PAGE).read_text().count("```sh") > 0
 
 
-@pytest.mark.parametrize(
-    "command", [pytest.param(each, marks=pytest.mark.slow) if each.startswith("relay") else each for each in COMMANDS]
-)
+@pytest.mark.slow
+@pytest.mark.parametrize("command", COMMANDS)
 def test_runbook_command_succeeds(monitored_relay: MonitoredRelay, command: str) -> None:
     environment = {**monitored_relay.environment} | {"RELAY_URL": monitored_relay.gateway.url}
     environment["PATH"] = f"{RELAY.parent}:{environment['PATH']}"

@@ -288,7 +288,7 @@ def running(shared_relay: Installation) -> Iterator[SharedRelay]:
 @pytest.fixture(scope="package")
 def shared_gateways(request: pytest.FixtureRequest) -> Iterator[Installation]:
     for installation in shared_installation(request, LONG_TIMEOUTS):
-        first, second = installation.gateway(), installation.gateway()
+        first, second = installation.gateway(), installation.gateway(console="false")
         installation.environment["RELAY_URL"] = first.url
         assert second.started
         yield installation
@@ -296,7 +296,7 @@ def shared_gateways(request: pytest.FixtureRequest) -> Iterator[Installation]:
 
 @pytest.fixture
 def gateways_only(shared_gateways: Installation) -> Iterator[SharedRelay]:
-    """Two shared gateways and no dispatcher. A test may start dispatchers with its own settings."""
+    """Two shared gateways, the second without the console. A test may start dispatchers with its own settings."""
     with borrowed(shared_gateways) as view:
         yield view
 

@@ -196,6 +196,7 @@ async def test_explicit_ack_closes_the_receipt(running: SharedRelay) -> None:
     await eventually(counted, DEADLINE, "the gateway counts the receipt that it closed")
 
 
+@pytest.mark.slow
 async def test_missing_ack_redelivers_only_to_that_endpoint(gateways_only: SharedRelay, receiver: Receiver) -> None:
     gateway = gateways_only.gateway
     dispatcher = gateways_only.installation.dispatcher(receipt_deadline_secs="1")

@@ -28,6 +28,8 @@ from tests.support.producer import Producer, numbered_events
 from tests.support.receiver import Receiver
 from tests.system.conftest import SharedRelay
 
+pytestmark = pytest.mark.slow
+
 DEADLINE = 90.0
 
 DISPATCHERS = 4
@@ -86,7 +88,6 @@ async def assert_within_the_limit(installation: Installation | SharedRelay, rece
     assert max_excess([at for _, at in arrivals]) <= RATE * jitter + 0.01
 
 
-@pytest.mark.slow
 async def test_four_dispatchers_share_one_rate_limit(
     installation: Installation, receiver: Receiver, transport: Mapping[str, str]
 ) -> None:
@@ -132,7 +133,6 @@ async def assert_deferral_is_reported(installation: Installation, gateway: Servi
     assert deferred["deferred_for_ms"] > 0
 
 
-@pytest.mark.slow
 async def test_rate_limit_holds_across_dispatcher_crashes(installation: Installation, receiver: Receiver) -> None:
     gateway = installation.gateway()
     dispatchers = [installation.dispatcher(**SHORT_LEASE) for _ in range(2)]
@@ -193,7 +193,6 @@ def probes(requests: Sequence[tuple[float, str]]) -> list[tuple[float, str]]:
     return list(requests[first:])
 
 
-@pytest.mark.slow
 async def test_open_circuit_breaker_sends_one_probe_per_cooldown(
     installation: Installation, transport: Mapping[str, str]
 ) -> None:
@@ -241,7 +240,6 @@ async def reported(dispatchers: Sequence[Service], gauge: str, value: float) -> 
     return sum(metrics(each).get(gauge, 0.0) for each in dispatchers) == value
 
 
-@pytest.mark.slow
 async def test_probe_of_killed_dispatcher_is_replaced_after_its_deadline(installation: Installation) -> None:
     backlog = 50
     async with ManualReceiver() as receiver:
@@ -299,7 +297,6 @@ async def test_resumed_endpoint_gets_its_backlog_immediately(gateways_only: Shar
     assert await gateways_only.value("select bool_and(attempts = 1) from deliveries")
 
 
-@pytest.mark.slow
 async def test_raised_rate_limit_applies_immediately(gateways_only: SharedRelay, receiver: Receiver) -> None:
     installation, gateway = gateways_only.installation, gateways_only.gateway
     change = {"rate_per_second": 1_000, "burst": 1_000}

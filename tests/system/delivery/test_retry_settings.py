@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+import pytest
+
 from tests.support.installation import add_endpoint, eventually
 from tests.support.producer import Producer, numbered_events
 from tests.support.receiver import Receiver
 from tests.system.conftest import SharedRelay
+
+pytestmark = pytest.mark.slow
 
 DEADLINE = 60.0
 

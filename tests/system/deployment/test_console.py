@@ -11,9 +11,9 @@ import httpx
 import pytest
 
 from relay.console.sessions import COOKIE
-from tests.support.installation import NO_CA_CONTEXT, Installation, Service
+from tests.support.installation import NO_CA_CONTEXT, Service
 from tests.support.raw_http import request
-from tests.system.conftest import Production
+from tests.system.conftest import Production, SharedRelay
 
 STOP_SECONDS = 90.0
 
@@ -51,14 +51,15 @@ def test_session_is_valid_on_every_worker(production: Production) -> None:
     assert [is_signed_in(browser) for _ in range(10)] == [True] * 10
 
 
-async def test_disabled_console_returns_404(installation: Installation) -> None:
-    gateway = installation.gateway(console="false")
-    with new_browser(gateway) as browser:
+def test_disabled_console_returns_404(gateways_only: SharedRelay) -> None:
+    _, without_console = gateways_only.gateways
+    with new_browser(without_console) as browser:
         responses = [browser.get(path) for path in ("/console", "/console/", "/console/sign-in")]
     assert {(each.status_code, each.json()["code"]) for each in responses} == {(404, "not_found")}
 
 
-@pytest.mark.parametrize("workers", ["1", pytest.param("2", marks=pytest.mark.slow)])
+@pytest.mark.slow
+@pytest.mark.parametrize("workers", ["1", "2"])
 async def test_shutdown_closes_event_streams_promptly(production: Production, workers: str) -> None:
     """The session comes from another gateway, so this also shows that gateways share sessions."""
     gateway = production.installation.gateway(workers=workers)

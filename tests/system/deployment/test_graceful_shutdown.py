@@ -17,7 +17,8 @@ from tests.support.receiver import Receiver
 DEADLINE = 60.0
 
 
-@pytest.mark.parametrize("last_responds", [True, pytest.param(False, marks=pytest.mark.slow)], ids=["error", "timeout"])
+@pytest.mark.slow
+@pytest.mark.parametrize("last_responds", [True, False], ids=["error", "timeout"])
 @pytest.mark.usefixtures("long_timeouts")
 async def test_dispatcher_finishes_in_flight_requests_and_releases_the_rest(
     installation: Installation, last_responds

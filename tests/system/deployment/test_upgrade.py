@@ -7,6 +7,8 @@ import pytest
 from tests.support.installation import LOOPBACK, Installation, add_endpoint, post
 from tests.support.receiver import Receiver
 
+pytestmark = pytest.mark.slow
+
 CLOSED_SECONDS = 30.0
 
 
@@ -14,7 +16,6 @@ async def _record_newer_migration(installation: Installation) -> None:
     await installation.fetch("insert into schema_migrations (number, name, sha256) values (9999, '9999_later', '')")
 
 
-@pytest.mark.slow
 async def test_running_processes_survive_a_newer_migration(installation: Installation, receiver: Receiver) -> None:
     gateway, dispatcher = installation.gateway(), installation.dispatcher()
     add_endpoint(gateway, receiver.url())
@@ -25,7 +26,7 @@ async def test_running_processes_survive_a_newer_migration(installation: Install
     await installation.wait_until_delivered(1, CLOSED_SECONDS)
 
 
-@pytest.mark.parametrize("role", [pytest.param("gateway", marks=pytest.mark.slow), "dispatcher"])
+@pytest.mark.parametrize("role", ["gateway", "dispatcher"])
 async def test_process_older_than_the_schema_does_not_start(installation: Installation, role: str) -> None:
     await _record_newer_migration(installation)
     installation.environment |= {"RELAY_BIND": f"{LOOPBACK}:0", "RELAY_METRICS_BIND": f"{LOOPBACK}:0"}

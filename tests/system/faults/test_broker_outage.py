@@ -28,6 +28,7 @@ from tests.support.installation import (
 from tests.support.producer import Producer, numbered_events
 from tests.support.receiver import Receiver
 from tests.support.stream_server import StreamServer, valkey
+from tests.system.conftest import SharedRelay
 
 EVENTS = 6_000
 DEADLINE = 120.0
@@ -145,25 +146,24 @@ LOSSES: tuple[Callable[[StreamServer], object], ...] = (
 )
 
 
-@pytest.mark.usefixtures("long_timeouts")
 @pytest.mark.parametrize("count", [1, pytest.param(2, marks=pytest.mark.slow)], ids=["one-dispatcher", "two"])
 async def test_dispatchers_recover_from_stream_loss_without_restart(
-    fleet: Installation, broker: StreamServer, receiver: Receiver, count
+    broker: StreamServer, gateways_only: SharedRelay, receiver: Receiver, count
 ) -> None:
     """The stream is flushed, loses its group, is deleted, and its server restarts, each time with a backlog."""
-    gateway = fleet.gateway()
-    dispatchers = [fleet.dispatcher() for _ in range(count)]
+    installation, gateway = gateways_only.installation, gateways_only.gateway
+    dispatchers = [installation.dispatcher(broker_url=broker.url, **FAST_SWEEP) for _ in range(count)]
     await asyncio.gather(*(wait_for_mode(each, 1) for each in dispatchers))
     add_endpoint(gateway, receiver.url(), rate_per_second=50, burst=5)
-    await fleet.mark_endpoints_responsive()
+    await installation.mark_endpoints_responsive()
     events, producer = [], Producer([gateway.url])
     for number, lose in enumerate(LOSSES):
-        batch = numbered_events(30, prefix=f"loss-{number}")
+        batch = numbered_events(30, prefix=f"loss-{count}-{number}")
         await producer.post(batch, DEADLINE)
         await receiver.wait_for_async(len(events) + 1, DEADLINE)
         events += batch
         lose(broker)
-    await fleet.wait_until_delivered(len(events), DEADLINE)
+    await gateways_only.wait_until_delivered(len(events), DEADLINE)
     arrivals = receiver.received()
     assert_all_delivered(arrivals, producer.accepted, events)
     assert len(arrivals) == len(events), "a delivery that was announced twice must be sent once"

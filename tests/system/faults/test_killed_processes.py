@@ -85,6 +85,7 @@ async def test_killed_gateway_loses_no_accepted_event(
     assert positions == list(range(1, count + 1)), "journal positions have a gap"
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("long_timeouts")
 async def test_idle_dispatcher_takes_over_expired_leases(
     installation: Installation,
@@ -163,7 +164,8 @@ async def test_unrecorded_success_is_resent_with_the_same_id(
     assert await installation.value("select attempts from deliveries") == 2
 
 
-@pytest.mark.parametrize("kind", [pytest.param("gateway", marks=pytest.mark.slow), "dispatcher"])
+@pytest.mark.slow
+@pytest.mark.parametrize("kind", ["gateway", "dispatcher"])
 async def test_workers_exit_when_their_parent_is_killed(installation: Installation, kind: str) -> None:
     service = installation.gateway(workers="2") if kind == "gateway" else installation.dispatcher(workers="2")
     assert service.started["workers"] == 2

@@ -11,19 +11,17 @@ from tests.support.installation import Installation, add_endpoint, eventually, k
 from tests.support.leases import expire_leases
 from tests.support.manual_receiver import ManualReceiver
 from tests.support.producer import Producer, numbered_events
+from tests.system.conftest import SharedRelay
 
 DEADLINE = 60.0
 
 
-@pytest.mark.usefixtures("long_timeouts")
-async def test_late_outcome_is_recorded_but_does_not_change_the_delivery(
-    installation: Installation,
-) -> None:
+async def test_late_outcome_is_recorded_but_does_not_change_the_delivery(gateways_only: SharedRelay) -> None:
+    installation, gateway = gateways_only.installation, gateways_only.gateway
     async with ManualReceiver() as receiver:
-        gateway = installation.gateway()
         stalled = installation.dispatcher()
         add_endpoint(gateway, receiver.url)
-        await Producer([gateway.url]).post(numbered_events(1), DEADLINE)
+        await Producer([gateway.url]).post(numbered_events(1, prefix="stalled"), DEADLINE)
         first = await receiver.next_request(DEADLINE)
         worker = stalled.worker()
         kill(worker, signal.SIGSTOP)
@@ -38,11 +36,11 @@ async def test_late_outcome_is_recorded_but_does_not_change_the_delivery(
         kill(worker, signal.SIGCONT)
 
         async def both_recorded() -> bool:
-            return bool(await installation.value("select count(*) = 2 from delivery_attempts"))
+            return bool(await gateways_only.value("select count(*) = 2 from delivery_attempts"))
 
         await eventually(both_recorded, DEADLINE, "the expired lease and the late attempt are both recorded")
-        row = (await installation.fetch("select status::text, attempts, lease_token from deliveries"))[0]
-        reaped, late = await installation.fetch(
+        row = (await gateways_only.fetch("select status::text, attempts, lease_token from deliveries"))[0]
+        reaped, late = await gateways_only.fetch(
             "select attempt, outcome_class::text, error_class, lease_token from delivery_attempts order by at"
         )
         assert (row["status"], row["attempts"]) == ("in_flight", 2), "the late outcome changed the successor's claim"
@@ -55,10 +53,10 @@ async def test_late_outcome_is_recorded_but_does_not_change_the_delivery(
         third = await receiver.next_request(DEADLINE)
         assert (third.delivery_id, third.attempt) == (first.delivery_id, 3)
         third.respond(200)
-        await installation.wait_until_delivered(1, DEADLINE)
+        await gateways_only.wait_until_delivered(1, DEADLINE)
         assert receiver.waiting == 0, "the delivery was sent a fourth time"
 
-    attempts = await installation.fetch("select attempt, outcome_class::text from delivery_attempts order by at")
+    attempts = await gateways_only.fetch("select attempt, outcome_class::text from delivery_attempts order by at")
     assert [row["attempt"] for row in attempts] == [1, 1, 2, 3]
     assert [row["outcome_class"] for row in attempts][2:] == ["retryable", "success"]
     assert metrics(stalled)["relay_leases_lost_total"] == 1

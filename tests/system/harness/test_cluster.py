@@ -12,6 +12,8 @@ import pytest
 from tests.support.cluster import Cluster, running_cluster
 from tests.support.installation import eventually
 
+pytestmark = pytest.mark.slow
+
 DEADLINE = 60.0
 WAITS = "select count(*) from pg_stat_activity where wait_event = 'SyncRep'"
 
@@ -72,7 +74,6 @@ class Writer:
                 await self._changed.wait()
 
 
-@pytest.mark.slow
 async def test_failover_keeps_every_confirmed_commit(cluster: Cluster) -> None:
     lost, behind = cluster.primary, cluster.standbys[0]
     async with cluster.database() as name:
@@ -95,7 +96,6 @@ async def test_failover_keeps_every_confirmed_commit(cluster: Cluster) -> None:
         await connection.close()
 
 
-@pytest.mark.slow
 async def test_lost_primary_is_rebuilt_as_a_standby(cluster: Cluster) -> None:
     lost = cluster.primary
     cluster.destroy(lost)
@@ -106,7 +106,6 @@ async def test_lost_primary_is_rebuilt_as_a_standby(cluster: Cluster) -> None:
     assert lost in cluster.standbys
 
 
-@pytest.mark.slow
 async def test_heal_restores_settings_and_standbys(
     cluster: Cluster,
 ) -> None:
@@ -119,7 +118,6 @@ async def test_heal_restores_settings_and_standbys(
     assert await cluster.value(cluster.primary, "show synchronous_standby_names") == names
 
 
-@pytest.mark.slow
 def test_cluster_is_cleaned_up_after_a_failure() -> None:
     with contextlib.suppress(ZeroDivisionError), running_cluster() as cluster:
         directory = Path(cluster.dsn().partition("host=")[2].partition("/pg/")[0])

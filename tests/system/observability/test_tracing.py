@@ -13,6 +13,8 @@ from tests.support.installation import Installation, Service, add_endpoint, api,
 from tests.support.receiver import Receiver
 from tests.system.conftest import LONG_TIMEOUTS, SharedRelay, borrowed, shared_installation
 
+pytestmark = pytest.mark.slow
+
 TRACE, SPAN = "0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331"
 DEADLINE = 60.0
 KINDS = {
@@ -90,7 +92,6 @@ async def test_trace_propagates_from_sender_to_receiver(
     assert ended["delivery_id"] == receipt["deliveries"][0]["id"]
 
 
-@pytest.mark.slow
 async def test_untraced_request_starts_a_new_trace(
     services: list[Service], receiver: Receiver, collector: Collector
 ) -> None:
@@ -117,7 +118,6 @@ async def test_rejected_request_has_only_a_server_span(services: list[Service], 
     assert (span.kind, attributes(span)["http.response.status_code"]) == (Span.SPAN_KIND_SERVER, 400)
 
 
-@pytest.mark.slow
 async def test_unreachable_collector_drops_spans_without_blocking(
     gateways_only: SharedRelay, receiver: Receiver
 ) -> None:

@@ -22,6 +22,8 @@ from tests.support.raw_http import ConnectionClosed, RawConnection, Reply
 from tests.support.receiver import Receiver
 from tests.system.conftest import QUORUM, managed
 
+pytestmark = pytest.mark.slow
+
 DEADLINE = 60.0
 JOURNAL_TIMEOUT_MS = "3000"
 """Long enough that a paused request does not time out before the test acts."""
@@ -146,7 +148,6 @@ def event(request: pytest.FixtureRequest) -> Event:
     return numbered_events(1, prefix=request.node.name)[0]
 
 
-@pytest.mark.slow
 @each_point
 async def test_retry_after_gateway_crash_creates_one_event(
     cluster: Cluster, proxied: ProxiedRelay, event: Event, point: FaultPoint
@@ -180,7 +181,6 @@ async def test_event_committed_by_a_crashed_gateway_is_delivered(
     assert len({arrival.delivery_id for arrival in await proxied.wait_for_arrivals(event)}) == 1
 
 
-@pytest.mark.slow
 async def test_voided_event_is_delivered_only_after_a_retry(
     cluster: Cluster, proxied: ProxiedRelay, event: Event
 ) -> None:

@@ -101,12 +101,12 @@ async def test_losing_the_primary_under_load_loses_no_event(
     load = Load(gateway)
     async with load.running(DEADLINE * rounds):
         for _ in range(rounds):
+            for lost in set(cluster.standbys) - set(cluster.alive):
+                await cluster.rebuild(lost)
             await load.wait_for_progress()
-            lost = cluster.primary
-            cluster.destroy(lost)
+            cluster.destroy(cluster.primary)
             await cluster.promote_furthest()
             await load.wait_for_progress()
-            await cluster.rebuild(lost)
     await assert_nothing_is_missing(cluster_installation, load, receiver)
 
 

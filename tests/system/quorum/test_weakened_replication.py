@@ -14,6 +14,8 @@ from tests.support.installation import Installation, Service, api, eventually
 from tests.support.producer import numbered_events, post_once, post_until_accepted
 from tests.system.conftest import QUORUM, managed
 
+pytestmark = pytest.mark.slow
+
 DEADLINE = 60.0
 
 
@@ -93,7 +95,6 @@ async def test_weakened_replication_rejects_events_until_restored(
     await eventually(partial(journal_is_ok, gateway), DEADLINE, "the journal check passes again")
 
 
-@pytest.mark.slow
 async def test_renamed_standbys_do_not_count_toward_the_quorum(cluster_installation, cluster) -> None:
     gateway = cluster_installation.gateway()
     first, second = numbered_events(2)

@@ -12,6 +12,8 @@ from tests.support.network import OWN_ADDRESS
 from tests.support.receiver import Receiver
 from tests.system.security.test_forbidden_addresses import PLACEHOLDER_URL, STRICT, endpoint_uuid
 
+pytestmark = pytest.mark.slow
+
 DEADLINE = 60.0
 
 _OWN = check_address(EgressPolicy(own_addresses=frozenset({ip_address("127.0.0.1")})), "127.0.0.1")
@@ -39,7 +41,6 @@ async def dead_letter_reason(installation: Installation, endpoint: str, url: str
     return await eventually(reason, DEADLINE, "the delivery is dead") or ""
 
 
-@pytest.mark.slow
 @pytest.mark.isolated
 async def test_own_address_is_rejected_even_inside_an_allowed_range(
     installation: Installation,

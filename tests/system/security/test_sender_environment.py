@@ -9,6 +9,8 @@ from tests.support.installation import add_endpoint, eventually, post
 from tests.support.receiver import Receiver
 from tests.system.conftest import SharedRelay
 
+pytestmark = pytest.mark.slow
+
 DEADLINE = 60.0
 
 
