@@ -130,23 +130,32 @@ async def row_counts(harness: Harness) -> list[int]:
     return list(counts)
 
 
-@pytest.mark.parametrize(("pointer", "body"), INVALID)
-async def test_invalid_field_is_reported_by_pointer(harness: Harness, pointer: str, body: dict[str, Any]) -> None:
+def invalid_bodies(pointer: str) -> list[dict[str, Any]]:
+    return [body for each, body in INVALID if each == pointer]
+
+
+POINTERS = sorted({pointer for pointer, _ in INVALID})
+
+
+@pytest.mark.parametrize("pointer", POINTERS)
+async def test_invalid_field_is_reported_by_pointer(harness: Harness, pointer: str) -> None:
     before = await row_counts(harness)
-    reply = await harness.send("POST", ENDPOINTS, body)
-    assert (reply.status, reply.code) == (422, "invalid")
-    assert pointer in [error["pointer"] for error in reply.json()["errors"]]
+    for body in invalid_bodies(pointer):
+        reply = await harness.send("POST", ENDPOINTS, body)
+        assert (reply.status, reply.code) == (422, "invalid"), body
+        assert pointer in [error["pointer"] for error in reply.json()["errors"]], body
     assert await row_counts(harness) == before
 
 
-@pytest.mark.parametrize(("pointer", "body"), [each for each in INVALID if each[0] not in ("/url", "/secret", "/name")])
-async def test_invalid_patch_changes_nothing(harness: Harness, pointer: str, body: dict[str, Any]) -> None:
+async def test_invalid_patch_changes_nothing(harness: Harness) -> None:
     endpoint = await harness.create()
     del endpoint["secret"]
     path = f"{ENDPOINTS}/{endpoint['id']}"
-    reply = await harness.send("PATCH", path, {**body, "burst": body.get("burst", 7)})
-    assert (reply.status, reply.code) == (422, "invalid")
-    assert pointer in [error["pointer"] for error in reply.json()["errors"]]
+    for pointer, body in INVALID:
+        if pointer not in ("/url", "/secret", "/name"):
+            reply = await harness.send("PATCH", path, {**body, "burst": body.get("burst", 7)})
+            assert (reply.status, reply.code) == (422, "invalid"), body
+            assert pointer in [error["pointer"] for error in reply.json()["errors"]], body
     assert (await harness.get(path)).json() == endpoint
 
 
@@ -228,13 +237,12 @@ async def test_errors_do_not_echo_secrets(harness: Harness) -> None:
     ],
     ids=lambda value: repr(value[:20]) if isinstance(value, bytes) else None,
 )
-@pytest.mark.parametrize("method", ["POST", "PATCH"])
-async def test_non_object_body_is_rejected(harness: Harness, method: str, body: bytes, status: int, code: str) -> None:
-    path = ENDPOINTS if method == "POST" else f"{ENDPOINTS}/ep_{'0' * 32}"
-    for pieces in ([body], [body[:5], body[5:]]):
-        reply = await call(harness.app, method, path, headers=[JSON], body=pieces, declared=len(pieces) == 1)
-        assert (reply.status, reply.code) == (status, code)
-        assert len(reply.body) < 10_000
+async def test_non_object_body_is_rejected(harness: Harness, body: bytes, status: int, code: str) -> None:
+    for method, path in (("POST", ENDPOINTS), ("PATCH", f"{ENDPOINTS}/ep_{'0' * 32}")):
+        for pieces in ([body], [body[:5], body[5:]]):
+            reply = await call(harness.app, method, path, headers=[JSON], body=pieces, declared=len(pieces) == 1)
+            assert (reply.status, reply.code) == (status, code), method
+            assert len(reply.body) < 10_000
 
 
 @pytest.mark.parametrize(

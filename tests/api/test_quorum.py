@@ -22,13 +22,14 @@ async def harness(cluster: Cluster, cluster_database: str) -> AsyncIterator[Harn
 
 
 @pytest.fixture
-async def short_timeout(harness: Harness, cluster: Cluster) -> AsyncIterator[Harness]:
-    """Run a second gateway with a short quorum timeout, for requests that the standbys cannot confirm."""
-    async with Harness.start(harness.dsn, quorum=2, quorum_seconds=0.25) as created:
+async def short_timeout(cluster: Cluster, cluster_database: str) -> AsyncIterator[Harness]:
+    """Run a gateway with a short quorum timeout, for requests that the standbys cannot confirm."""
+    async with Harness.start(cluster.dsn(cluster_database), quorum=2, quorum_seconds=0.25) as created:
         yield created
         cluster.thaw()
 
 
+@pytest.mark.slow
 async def test_confirmed_change_succeeds(harness: Harness) -> None:
     created = await harness.create(name="ledger")
     assert (await harness.send("PATCH", f"{ENDPOINTS}/{created['id']}", {"burst": 5})).status == 200
@@ -47,6 +48,7 @@ async def test_ack_needs_quorum_and_applies_once(harness: Harness, short_timeout
     assert await harness.count("receipts where acked = 1") == 1
 
 
+@pytest.mark.slow
 async def test_unconfirmed_change_returns_503(short_timeout: Harness, cluster: Cluster) -> None:
     cluster.freeze()
     reply = await short_timeout.send("POST", ENDPOINTS, {"url": URL, "name": "ledger"})
@@ -60,7 +62,8 @@ async def test_lost_quorum_blocks_writes_but_not_reads(
     created = await harness.create(name="ledger")
     path = f"{ENDPOINTS}/{created['id']}"
     cluster.freeze()
-    assert (await short_timeout.send("PATCH", path, {"burst": 7})).status == 503
+    unconfirmed = await short_timeout.send("PATCH", path, {"burst": 7})
+    assert (unconfirmed.status, unconfirmed.code, unconfirmed.headers["retry-after"]) == (503, "journal_quorum", "1")
     rejected = await short_timeout.send("PATCH", path, {"burst": 9})
     assert (rejected.status, rejected.code) == (503, "journal_quorum")
     assert rejected.json()["detail"] == _NO_QUORUM.detail

@@ -38,24 +38,22 @@ async def call_operation(
     )
 
 
+BAD_ENCODINGS = [
+    ("application/json; charset=test", b"{}", 415, "content_type"),
+    ("application/json; charset=utf-16", '{"type":"a"}'.encode("utf-16"), 415, "content_type"),
+    ("application/json; charset=latin-1", b'{"type":"\xe9"}', 415, "content_type"),
+    ("application/json; charset=utf-8", b'{"type":"\xff"}', 400, "malformed"),
+    ("application/json; charset=UTF-8", b'\xef\xbb\xbf{"type":"a"}', 400, "malformed"),
+    ("application/json", '{"type":"a"}'.encode("utf-16"), 400, "malformed"),
+]
+
+
 @each_operation
-@pytest.mark.parametrize(
-    ("content_type", "body", "status", "code"),
-    [
-        ("application/json; charset=test", b"{}", 415, "content_type"),
-        ("application/json; charset=utf-16", '{"type":"a"}'.encode("utf-16"), 415, "content_type"),
-        ("application/json; charset=latin-1", b'{"type":"\xe9"}', 415, "content_type"),
-        ("application/json; charset=utf-8", b'{"type":"\xff"}', 400, "malformed"),
-        ("application/json; charset=UTF-8", b'\xef\xbb\xbf{"type":"a"}', 400, "malformed"),
-        ("application/json", '{"type":"a"}'.encode("utf-16"), 400, "malformed"),
-    ],
-)
-async def test_body_must_be_utf8_without_bom(
-    harness: Harness, name: str, content_type: str, body: bytes, status: int, code: str
-) -> None:
+async def test_body_must_be_utf8_without_bom(harness: Harness, name: str) -> None:
     """Any other charset, known or not, returns 415. Invalid UTF-8 or a byte order mark returns 400."""
-    reply = await call_operation(harness, name, body, content_type)
-    assert (reply.status, reply.code) == (status, code)
+    for content_type, body, status, code in BAD_ENCODINGS:
+        reply = await call_operation(harness, name, body, content_type)
+        assert (reply.status, reply.code) == (status, code), (content_type, body)
 
 
 @each_operation

@@ -146,7 +146,7 @@ class Browser:
         """Open the sign-in form and submit it with the key."""
         await self.get("/console/sign-in")
         page = await self.post("/console/sign-in", {"key": key, "next": "/console/"})
-        await self.get("/console/")
+        await self.get("/console/settings/schemas")  # A cheap page that has the new session's CSRF token.
         return page
 
     def _request_headers(self) -> list[tuple[str, str]]:

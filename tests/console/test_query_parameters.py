@@ -35,7 +35,8 @@ PATHS = sorted(paths())
 async def test_every_route_rejects_unknown_parameters(
     harness: ConsoleHarness, browser: Browser, method: str, path: str
 ) -> None:
-    await browser.get("/console/settings/keys")  # This page has a form, which provides a CSRF token.
+    if method != "GET":
+        await browser.get("/console/settings/keys")  # This page has a form, which provides a CSRF token.
     url = f"{path}?consmer=ledger"
     page = await (browser.get(url) if method == "GET" else browser.post(url))
     assert page.status == 400

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import html
+import json
 import re
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -72,12 +74,18 @@ def test_every_operation_has_descriptions() -> None:
             assert response["description"] != "Successful Response", name
 
 
+@cache
+def validator_for(schema_json):
+    """Compile a schema once. Hundreds of responses share the schema of a problem document."""
+    schema = {**json.loads(schema_json), "components": DOCUMENT["components"]}
+    return jsonschema_rs.Draft202012Validator(schema, validate_formats=True)
+
+
 def test_every_body_has_valid_example() -> None:
     errors = []
     for name, label, media in media_types():
         examples = [each["value"] for each in media["examples"].values()] if "examples" in media else [media["example"]]
-        schema = {**media.get("schema", {}), "components": DOCUMENT["components"]}
-        validator = jsonschema_rs.Draft202012Validator(schema, validate_formats=True)
+        validator = validator_for(json.dumps(media.get("schema", {})))
         errors += [(name, label, str(error)) for example in examples for error in validator.iter_errors(example)]
     assert errors == []
 

@@ -101,6 +101,7 @@ async def test_counts_are_capped(harness: Harness) -> None:
     assert (await health(harness, endpoint))["pending"] == MAX_COUNTED
 
 
+@pytest.mark.slow
 async def test_rates_use_only_recent_attempts(harness: Harness) -> None:
     """The success rate reflects recent attempts, however many dead letters there are."""
     endpoint = await harness.create(name="ledger", rate_per_second=100_000, burst=100_000, max_in_flight=256)

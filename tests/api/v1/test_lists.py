@@ -249,12 +249,12 @@ BAD_FILTERS = {
 """Each request, with the parameters, values and limits that its error must name."""
 
 
-@pytest.mark.parametrize("path", BAD_FILTERS)
-async def test_bad_filter_error_names_valid_values(harness: Harness, path: str) -> None:
+async def test_bad_filter_error_names_valid_values(harness: Harness) -> None:
     endpoint = await harness.create(name="ledger")
-    reply = await harness.get(path.replace("ID", endpoint["id"]))
-    assert (reply.status, reply.code) == (400, "bad_filter")
-    assert set(BAD_FILTERS[path].split()) <= set(re.findall(r"\w+", reply.json()["detail"]))
+    for path, named in BAD_FILTERS.items():
+        reply = await harness.get(path.replace("ID", endpoint["id"]))
+        assert (reply.status, reply.code) == (400, "bad_filter"), path
+        assert set(named.split()) <= set(re.findall(r"[\w-]+", reply.json()["detail"])), path
 
 
 async def test_unknown_consumer_error_suggests_existing_ones(harness: Harness) -> None:

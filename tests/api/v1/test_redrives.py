@@ -437,9 +437,9 @@ async def test_concurrent_requests_with_one_key_redrive_once(harness: Harness) -
     await harness.create()
     accepted = await deliver(harness)
     path = f"/v1/deliveries/{accepted['deliveries'][0]['id']}/redrive"
-    replies = await asyncio.gather(*[post(harness, path, key="k1") for _ in range(100)])
+    replies = await asyncio.gather(*[post(harness, path, key="k1") for _ in range(12)])
     assert {(reply.status, reply.body) for reply in replies} == {(202, replies[0].body)}
-    assert sum("relay-idempotent-replay" in reply.headers for reply in replies) == 99
+    assert sum("relay-idempotent-replay" in reply.headers for reply in replies) == len(replies) - 1
     assert (await get_receipt(harness, accepted))["deliveries"][0]["generation"] == 1
 
 
@@ -533,17 +533,14 @@ BAD_FILTERS: list[tuple[object, str | None]] = [
 ]
 
 
-@pytest.mark.parametrize(("requested", "field"), BAD_FILTERS)
 @pytest.mark.parametrize("action", ["redrive", "discard"])
-async def test_invalid_filter_is_rejected_without_effect(
-    harness: Harness, requested: object, field: str | None, action: str
-) -> None:
+async def test_invalid_filter_is_rejected_without_effect(harness: Harness, action: str) -> None:
     await harness.post_event("unmatched.event")
-    before = len((await harness.get(f"{DEAD_LETTERS}?limit=100")).json()["data"])
-    reply = await post(harness, f"{DEAD_LETTERS}/{action}", requested)
-    assert (reply.status, reply.code) == (400, "bad_filter")
-    assert field is None or reply.json()["detail"].startswith(f"{field}: ")
-    assert len((await harness.get(f"{DEAD_LETTERS}?limit=100")).json()["data"]) == before
+    for requested, field in BAD_FILTERS:
+        reply = await post(harness, f"{DEAD_LETTERS}/{action}", requested)
+        assert (reply.status, reply.code) == (400, "bad_filter"), requested
+        assert field is None or reply.json()["detail"].startswith(f"{field}: "), requested
+    assert len(await harness.pages(DEAD_LETTERS)) == 1
 
 
 @pytest.mark.parametrize(

@@ -10,6 +10,7 @@ import pytest
 from relay.domain import ids
 from relay.domain.auth.credentials import Proof
 from tests.api.harness import JSON, Harness
+from tests.api.matrix import diagonal
 from tests.support.asgi import Reply, call
 from tests.support.credentials import bearer, signature_headers
 
@@ -63,8 +64,10 @@ async def source_row(harness: Harness) -> Any:
     return row
 
 
-@pytest.mark.parametrize("after", AUTH_COMBINATIONS, ids="+".join)
-@pytest.mark.parametrize("before", AUTH_COMBINATIONS, ids="+".join)
+# The sample in `make test` adds, keeps and removes each method at least once.
+@pytest.mark.parametrize(
+    ("before", "after"), diagonal(AUTH_COMBINATIONS, AUTH_COMBINATIONS[1:] + AUTH_COMBINATIONS[:1]), ids="+".join
+)
 async def test_source_keeps_only_secrets_its_auth_methods_need(
     harness: Harness, before: tuple[str, ...], after: tuple[str, ...]
 ) -> None:

@@ -177,14 +177,13 @@ async def test_other_tenants_id_looks_like_unknown_id(harness: Harness) -> None:
     assert await tenants.state() == before
 
 
-@pytest.mark.parametrize("name", sorted(LISTS | COUNTS))
-async def test_lists_exclude_other_tenants(harness: Harness, name: str) -> None:
+async def test_lists_exclude_other_tenants(harness: Harness) -> None:
     tenants = await create_tenants(harness)
-    ours = await tenants.call(name, tenant=tenants.ours)
-    theirs = await tenants.call(name, tenant=tenants.theirs)
-    assert len(ours.json()["data"]) >= 1
-    visible = [each for each in theirs.json()["data"] if each.get("tenant") != THEIRS]
-    assert visible == []
+    for name in sorted(LISTS | COUNTS):
+        ours = await tenants.call(name, tenant=tenants.ours)
+        theirs = await tenants.call(name, tenant=tenants.theirs)
+        assert len(ours.json()["data"]) >= 1, name
+        assert [each for each in theirs.json()["data"] if each.get("tenant") != THEIRS] == [], name
 
 
 @pytest.mark.parametrize("name", sorted(BULK))
@@ -205,14 +204,12 @@ async def test_bulk_actions_skip_other_tenants(harness: Harness, name: str, dry_
     assert await tenants.state() == before
 
 
-@pytest.mark.parametrize("name", sorted(CREATES))
-async def test_create_does_not_affect_other_tenant(harness: Harness, name: str) -> None:
+async def test_create_does_not_affect_other_tenant(harness: Harness) -> None:
     tenants = await create_tenants(harness)
     before = await tenants.state()
-    created = await tenants.call(
-        name, CREATES[name], tenant=tenants.theirs, type=tenants.resource_ids["type"], version="v1"
-    )
-    assert created.status in (201, 202), created
+    for name, body in CREATES.items():
+        created = await tenants.call(name, body, tenant=tenants.theirs, type=tenants.resource_ids["type"], version="v1")
+        assert created.status in (201, 202), (name, created)
     assert await tenants.state() == before
 
 

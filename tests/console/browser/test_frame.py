@@ -38,17 +38,20 @@ async def has_session_ended(monitor: PageMonitor) -> bool:
     return response.headers.get("location", "").startswith("/console/sign-in")
 
 
+@pytest.mark.slow
 async def test_admin_key_signs_in(visitor: Visitor) -> None:
     _, page = await visitor.signed_in()
     await expect(page.locator("#now")).to_be_visible()
     await expect(page.get_by_role("status")).to_have_text(NOTICES["signed_in"])
 
 
+@pytest.mark.slow
 async def test_read_key_signs_in(visitor: Visitor) -> None:
     _, page = await visitor.signed_in(key=visitor.relay.read)
     await expect(page.locator("#now")).to_be_visible()
 
 
+@pytest.mark.slow
 async def test_sign_in_returns_to_requested_page(visitor: Visitor) -> None:
     monitor = await visitor.new_context()
     page = await monitor.context.new_page()
@@ -58,6 +61,7 @@ async def test_sign_in_returns_to_requested_page(visitor: Visitor) -> None:
     await page.wait_for_url("**/console/events?type=an.alert*")
 
 
+@pytest.mark.slow
 async def test_wrong_key_is_rejected_and_not_echoed(visitor: Visitor) -> None:
     monitor = await visitor.new_context()
     page = await monitor.context.new_page()
@@ -68,12 +72,14 @@ async def test_wrong_key_is_rejected_and_not_echoed(visitor: Visitor) -> None:
     assert await has_session_ended(monitor)
 
 
+@pytest.mark.slow
 async def test_sign_in_and_out_work_without_javascript(visitor: Visitor) -> None:
     _, page = await visitor.signed_in(WITHOUT_SCRIPT)
     await page.get_by_role("button", name="Sign out").click()
     await expect(page.get_by_role("status")).to_have_text(NOTICES["signed_out"])
 
 
+@pytest.mark.slow
 async def test_signing_out_ends_the_session_for_a_copied_cookie_too(visitor: Visitor) -> None:
     monitor, page = await visitor.open_page(STATIC_PAGE)
     copied = await visitor.new_context()
@@ -84,6 +90,7 @@ async def test_signing_out_ends_the_session_for_a_copied_cookie_too(visitor: Vis
     assert await has_session_ended(copied)
 
 
+@pytest.mark.slow
 async def test_revoked_key_ends_session_on_next_request(visitor: Visitor) -> None:
     relay = visitor.relay
     key = relay.call("POST", "/v1/keys", {"name": "leaves-soon", "scopes": ["read"]})
@@ -93,6 +100,7 @@ async def test_revoked_key_ends_session_on_next_request(visitor: Visitor) -> Non
     await page.wait_for_url(SIGN_IN)
 
 
+@pytest.mark.slow
 async def test_live_page_redirects_to_sign_in_when_session_ends(visitor: Visitor) -> None:
     relay = visitor.relay
     key = relay.call("POST", "/v1/keys", {"name": "leaves-unseen", "scopes": ["read"]})
@@ -101,6 +109,7 @@ async def test_live_page_redirects_to_sign_in_when_session_ends(visitor: Visitor
     await page.wait_for_url(SIGN_IN)
 
 
+@pytest.mark.slow
 async def test_no_script_can_read_the_cookie(visitor: Visitor) -> None:
     monitor, page = await visitor.signed_in()
     assert await page.evaluate("document.cookie") == ""

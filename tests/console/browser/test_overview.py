@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import pytest
 from playwright.async_api import expect
 
 from tests.console.browser.conftest import Visitor, wait_until_live
 from tests.support.showcase import Showcase
 
 
+@pytest.mark.slow
 async def test_overview_updates_live_and_links_to_dead_letters(visitor: Visitor, tenant: Showcase) -> None:
     unrouted = "/console/dead-letters?reason=no_route"
     _, page = await visitor.open_page("/console/", key=tenant.admin)

@@ -69,6 +69,7 @@ async def test_expected_error_must_occur(chromium: Browser) -> None:
                 await (await monitor.context.new_page()).goto("/")
 
 
+@pytest.mark.slow
 async def test_axe_reports_rule_and_element(chromium: Browser, axe_script: str) -> None:
     with serving(GOOD + "<main><input name=nameless></main>") as server:
         async with monitored(chromium, server.url("")) as monitor:

@@ -52,17 +52,17 @@ async def test_confirmation_page_has_no_effect(harness: ConsoleHarness, browser:
     assert await harness.relay.count("receipts") == 0
 
 
-@pytest.mark.parametrize("method", ["get", "post"])
-@pytest.mark.parametrize("action", ACTIONS)
-async def test_read_key_is_forbidden_for_each_action(harness: ConsoleHarness, action: str, method: str) -> None:
+async def test_read_key_is_forbidden_for_each_action(harness: ConsoleHarness) -> None:
     endpoint = await harness.relay.create(name="ledger")
     await harness.relay.credentials.key("operator")
     browser = harness.browser()
     await browser.sign_in((await harness.relay.credentials.key("read")).secret)
-    page = await (browser.get if method == "get" else browser.post)(action_path(endpoint, action))
-    assert (page.status, "admin" in page.alert) == (403, True)
-    rows = await harness.relay.sql("select status::text, removed_at, revision from endpoints")
-    assert [tuple(row) for row in rows] == [("active", None, 1)]
+    for action in ACTIONS:
+        for request in (browser.get, browser.post):
+            page = await request(action_path(endpoint, action))
+            assert (page.status, "admin" in page.alert) == (403, True), (request.__name__, action)
+            rows = await harness.relay.sql("select status::text, removed_at, revision from endpoints")
+            assert [tuple(row) for row in rows] == [("active", None, 1)], (request.__name__, action)
 
 
 @pytest.mark.parametrize("method", ["get", "post"])
@@ -74,9 +74,7 @@ async def test_read_key_cannot_create_endpoint(harness: ConsoleHarness, method: 
     assert page.status == 403
 
 
-@pytest.mark.parametrize("method", ["get", "post"])
-@pytest.mark.parametrize("action", ACTIONS)
-async def test_other_tenants_endpoint_returns_404(harness: ConsoleHarness, action: str, method: str) -> None:
+async def test_other_tenants_endpoint_returns_404(harness: ConsoleHarness) -> None:
     await harness.relay.credentials.key("operator")
     await harness.relay.credentials.tenant("acct_theirs")
     theirs = await harness.relay.credentials.key("admin", tenant="acct_theirs")
@@ -89,10 +87,10 @@ async def test_other_tenants_endpoint_returns_404(harness: ConsoleHarness, actio
     (row,) = await harness.relay.sql("select id from endpoints")
     browser = harness.browser()
     await browser.sign_in(theirs.secret)
-    path = action_path({"id": f"ep_{row['id'].hex}"}, action)
-    page = await (browser.get if method == "get" else browser.post)(path)
-    assert page.status == 404
-    assert (await ours.get(path)).status == 200
+    for action in ACTIONS:
+        path = action_path({"id": f"ep_{row['id'].hex}"}, action)
+        assert [(await request(path)).status for request in (browser.get, browser.post)] == [404, 404], action
+        assert (await ours.get(path)).status == 200, action
 
 
 async def test_endpoint_page_links_to_actions_for_admin(harness: ConsoleHarness, browser: Browser) -> None:

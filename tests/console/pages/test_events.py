@@ -194,8 +194,7 @@ async def test_event_awaiting_ack_is_labeled_as_such(harness: ConsoleHarness, br
     assert labels(await browser.get(PATH)) == [label(waiting_for="ack")] != [label()]
 
 
-@pytest.mark.parametrize("path", [PATH, "/console/tail"])
-async def test_all_consumers_of_an_event_are_counted(harness: ConsoleHarness, path: str) -> None:
+async def test_all_consumers_of_an_event_are_counted(harness: ConsoleHarness) -> None:
     """This includes an event that is too old for the tail to read from the journal."""
     tail = JournalTail(harness.relay.database, harness.relay.barrier, max_lookback=0)
     browser = ConsoleHarness.wrapping(harness.relay, tail=tail).browser()
@@ -207,10 +206,11 @@ async def test_all_consumers_of_an_event_are_counted(harness: ConsoleHarness, pa
     await harness.relay.sql(
         "update deliveries set status = 'dead', dead_reason = 'exhausted', dead_at = now() where status = 'pending'"
     )
-    page = await browser.get(path)
-    (acked,) = page.values("data-acked") or page.texts('data-name="acked"')
-    assert re.findall(r"\d+", acked) == ["1", "103"]
-    assert "102" in labels(page)[0]
+    for path in (PATH, "/console/tail"):
+        page = await browser.get(path)
+        (acked,) = page.values("data-acked") or page.texts('data-name="acked"')
+        assert re.findall(r"\d+", acked) == ["1", "103"], path
+        assert "102" in labels(page)[0], path
 
 
 WAITS = {**BLOCKING_SQL, "ack": "update deliveries set status = 'in_flight', received_at = now()"}

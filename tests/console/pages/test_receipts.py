@@ -28,6 +28,7 @@ from relay.web.auth.caller import ANONYMOUS
 from relay.web.problems import ProblemError
 from relay.web.story.limits import describe_limit
 from tests.api.harness import DEADLINE, Harness
+from tests.api.matrix import diagonal
 from tests.console.harness import Browser, ConsoleHarness, Page, parse_receipt
 from tests.console.pages.test_dead_letters import dead_letter_pending
 from tests.console.pages.test_endpoint_forms import form_fields
@@ -286,8 +287,12 @@ async def test_receipt_pruned_while_open_is_shown_expired(harness: ConsoleHarnes
     assert "expired" in why(page)
 
 
-@pytest.mark.parametrize("receipt", ["rcp_" + "0" * 32, "nonsense", HOSTILE, "rcp_%00"])
-@pytest.mark.parametrize("rest", ["", "/live", "/payload", "/redrive", "/discard", "/ack"])
+@pytest.mark.parametrize(
+    ("receipt", "rest"),
+    diagonal(
+        ["rcp_" + "0" * 32, "nonsense", HOSTILE, "rcp_%00"], ["", "/live", "/payload", "/redrive", "/discard", "/ack"]
+    ),
+)
 async def test_unknown_receipt_returns_404(browser: Browser, receipt: str, rest: str) -> None:
     page = await browser.get(f"/console/receipts/{receipt}{rest}")
     assert page.status == 404

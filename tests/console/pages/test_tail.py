@@ -24,6 +24,7 @@ from tests.console.harness import HOST, Browser, ConsoleHarness, Page, values_of
 from tests.console.pages.test_events import HOSTILE, listed
 from tests.store.harness import TENANT
 from tests.support.runtime import real_runtime
+from tests.support.variants import slow_after
 
 PATH = "/console/tail"
 
@@ -289,9 +290,9 @@ async def test_consumer_filter_with_nul_is_rejected(browser: Browser) -> None:
     assert (await browser.get(f"{PATH}?consumer=a%00b")).status == 400
 
 
-@pytest.mark.parametrize("batches", [(50, 50, 50), (50, 50, 50, 50), (100, 100, 100, 7)])
+@pytest.mark.parametrize("batches", slow_after(1, [[100, 100, 100, 7], [50, 50, 50], [50, 50, 50, 50]]))
 async def test_reconnect_updates_exactly_the_rows_on_the_page(
-    harness: ConsoleHarness, browser: Browser, batches: tuple[int, ...]
+    harness: ConsoleHarness, browser: Browser, batches: list[int]
 ) -> None:
     await harness.relay.create(name="ledger")
     await harness.relay.post_batch(50)

@@ -60,6 +60,7 @@ async def test_event_is_streamed_only_after_quorum_and_is_not_skipped(harness: H
     assert [each.receipt_id for each in found.arrivals] == [unconfirmed]
 
 
+@pytest.mark.slow
 async def test_event_rejected_for_missing_quorum_is_not_streamed(harness: Harness, cluster: Cluster) -> None:
     async with Harness.start(harness.dsn, quorum=2) as long_timeout:
         await long_timeout.create(name="ledger")
