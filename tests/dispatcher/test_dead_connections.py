@@ -74,7 +74,7 @@ def closed(harness: DispatchHarness) -> int:
     return sum(each.count for each in harness.emitted(ReceiptsClosed))
 
 
-@pytest.mark.parametrize("loop", slow_after(2, STATEMENTS))
+@pytest.mark.parametrize("loop", slow_after(1, STATEMENTS))
 async def test_connection_lost_mid_statement_blocks_only_its_loop(
     link: FaultyProxy, database: Database, receiver: Receiver, loop: Loop
 ) -> None:

@@ -15,8 +15,12 @@ from relay.net import SendLimits
 from tests.support.dispatching import DEADLINE, LONG_TIMEOUTS, RETRY, TUNING, DispatchHarness
 from tests.support.forbidden import EMBEDDED, FORBIDDEN_IPV4, FORBIDDEN_IPV6, block_sockets, samples
 from tests.support.receiver import Receiver
+from tests.support.reused_database import REUSE_DATABASE
 from tests.support.scripted_dns import DnsResponse, NoResponse, Records, ScriptedDns
 from tests.support.scripted_server import ScriptedServer, responding
+from tests.support.variants import slow_after
+
+pytestmark = REUSE_DATABASE
 
 STRICT = EgressPolicy(require_https=False, allowed_ports=None)
 HIGH_CONCURRENCY = replace(TUNING, concurrency=256, drain_seconds=0.2)
@@ -47,8 +51,9 @@ async def breaker(harness: DispatchHarness, endpoint: UUID) -> tuple[str, int]:
     return row["breaker"], row["failures"]
 
 
+@pytest.mark.parametrize("step", slow_after(1, [10, 1]), ids=["some addresses", "all addresses"])
 async def test_hostname_in_forbidden_range_is_never_dialed(
-    harness: DispatchHarness, monkeypatch: pytest.MonkeyPatch
+    harness: DispatchHarness, monkeypatch: pytest.MonkeyPatch, step: int
 ) -> None:
     """Check the first, middle and last address of each range, alone and together with a public address.
 
@@ -56,7 +61,7 @@ async def test_hostname_in_forbidden_range_is_never_dialed(
     """
     opened = block_sockets(monkeypatch)
     alone = [ip for network in (*FORBIDDEN_IPV4, *FORBIDDEN_IPV6) for ip in samples(network)] + EMBEDDED
-    responses = [[ip] for ip in alone] + [[PUBLIC, ip] for ip in EMBEDDED] + [["10.0.0.1", PUBLIC]]
+    responses = [[ip] for ip in alone[::step]] + [[PUBLIC, ip] for ip in EMBEDDED[::step]] + [["10.0.0.1", PUBLIC]]
 
     def zone(name: str, _query_count: int) -> DnsResponse:
         return Records(responses[int(name.partition(".")[0].removeprefix("n"))], ttl=60)

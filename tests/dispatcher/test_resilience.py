@@ -47,8 +47,11 @@ from tests.support.failing_inserts import reject_attempt_inserts
 from tests.support.faulty_proxy import FaultyProxy
 from tests.support.manual_receiver import ManualReceiver
 from tests.support.receiver import Receiver
+from tests.support.reused_database import FRESH_DATABASE, REUSE_DATABASE
 from tests.support.runtime import fast_runtime
 from tests.support.scripted_server import never_accepting
+
+pytestmark = REUSE_DATABASE
 
 
 async def test_shutdown_finishes_sends_and_releases_the_rest(harness: DispatchHarness, receiver: Receiver) -> None:
@@ -132,6 +135,7 @@ async def attempt_errors(harness: DispatchHarness, delivery_id: UUID) -> list[tu
     return [(each.attempt, each.error_class) for each in await harness.receipts.attempts(delivery)]
 
 
+@FRESH_DATABASE
 async def test_rejected_attempt_record_does_not_block_reaping(harness: DispatchHarness, receiver: Receiver) -> None:
     endpoint = await harness.endpoint(receiver.url("/ok"))
     await harness.events(2, endpoint)
@@ -358,11 +362,12 @@ async def test_failing_listener_does_not_repeat_outcome_write(harness: DispatchH
     assert (await harness.receipt(first)).outcome is ReceiptOutcome.DELIVERED
 
 
+@FRESH_DATABASE
 async def test_outcome_with_lost_database_reply_is_reported_once(
     database_dsn: str, database: Database, receiver: Receiver
 ) -> None:
     async with FaultyProxy(database_dsn) as link:
-        harness = DispatchHarness(link.dsn, database)
+        harness = DispatchHarness(link.dsn, database, housekeeping=False)
         endpoint = await harness.endpoint(receiver.url("/ok/lost"))
         async with harness.dispatching():
             link.drop_next_response(b"/ok/lost")

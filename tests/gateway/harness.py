@@ -45,6 +45,7 @@ BATCH_PATH = "/v1/events/batch"
 JSON = ("Content-Type", "application/json")
 MAX_PAYLOAD_BYTES = 65_536
 MAX_BATCH_BYTES = 262_144
+POOL_OPTIONS = {"name": "relay-tests", "size": 4}
 VALIDATOR_LIMITS = ValidatorLimits(waiting_seconds=DEADLINE, answering_seconds=DEADLINE)
 
 Headers = Iterable[tuple[str, str]]
@@ -96,14 +97,15 @@ class Harness:
         is_private: bool = True,
         key_retention_seconds: float = 86_400.0,
         validator_pool: ValidatorPool | None = None,
+        pool: Database | None = None,
         **tuning: float,
     ) -> AsyncIterator[Harness]:
         """Run a gateway on the database and drain it at the end.
 
-        `tuning` sets fields of `AppendTuning`. A validator pool that is passed in stays open.
+        `tuning` sets fields of `AppendTuning`. A validator pool or connection pool that is passed in stays open.
         """
         tuning = {"retry_window_seconds": DEADLINE, "void_seconds": DEADLINE, **tuning}
-        database = await until_available(partial(Database.connect, dsn, name="relay-tests", size=4, timeout=timeout))
+        database = pool or await until_available(partial(Database.connect, dsn, timeout=timeout, **POOL_OPTIONS))
         vault, recorder, effective_runtime = vault or Vault([new_key()]), EventRecorder(), runtime or real_runtime()
         endpoints, schemas, own_pool = (
             EndpointStore(database, vault),
@@ -147,8 +149,8 @@ class Harness:
         finally:
             await gateway.drain(5.0)
             await own_pool.close()
-            await barrier_database.close()
-            await database.close()
+            for opened in {barrier_database, database} - {pool}:
+                await opened.close()
 
     async def request(
         self,
@@ -213,11 +215,8 @@ class Harness:
 
     async def until_append_blocks(self) -> None:
         """Wait until an append is blocked by `appends_blocked`."""
-        async with asyncio.timeout(DEADLINE):
-            while not await self.sql(
-                "select 1 from pg_locks where not granted and locktype in ('transactionid', 'tuple')"
-            ):
-                pass
+        waiting = "select 1 from pg_locks where not granted and locktype in ('transactionid', 'tuple')"
+        await eventually(partial(self.sql, waiting), DEADLINE, "an append is blocked")
 
     async def until_queued(self, events: int, posts: Sequence[asyncio.Task[Reply]] = ()) -> None:
         """Wait until the queued events and the finished `posts` add up to `events`."""

@@ -11,6 +11,7 @@ from tests.gateway.harness import Harness, event
 from tests.store.timeouts import until_available
 from tests.support.faulty_proxy import FaultyProxy
 from tests.support.installation import eventually
+from tests.support.variants import slow_after
 
 STATEMENT_TIMEOUT_SECONDS = 0.5
 DEADLINE = 30.0
@@ -36,7 +37,7 @@ async def post_until_accepted(harness: Harness, key: str) -> list[tuple[int, str
     return errors
 
 
-@pytest.mark.parametrize("marker", STATEMENTS.values(), ids=STATEMENTS)
+@pytest.mark.parametrize("marker", slow_after(2, STATEMENTS.values()), ids=STATEMENTS)
 async def test_connection_lost_mid_statement_returns_503_and_retry_stores_once(
     database_dsn: str, marker: bytes
 ) -> None:

@@ -19,7 +19,7 @@ from relay.sandbox.worker import INVALID_JSON
 from relay.services.publisher import NewEvent
 from relay.web.auth.caller import ANONYMOUS
 from relay.web.problems import FieldError
-from tests.gateway.harness import JSON, TENANT, VALIDATOR_LIMITS, Harness, element, event
+from tests.gateway.harness import JSON, POOL_OPTIONS, TENANT, VALIDATOR_LIMITS, Harness, element, event
 from tests.support.asgi import Reply
 from tests.support.installation import eventually
 from tests.support.runtime import real_runtime
@@ -46,8 +46,11 @@ async def pool() -> AsyncIterator[ValidatorPool]:
 
 
 @pytest_asyncio.fixture(loop_scope="module")
-async def harness(database_dsn: str, pool: ValidatorPool) -> AsyncIterator[Harness]:
-    async with Harness.start(database_dsn, validator_pool=pool) as created:
+async def harness(reused_database, pool: ValidatorPool) -> AsyncIterator[Harness]:
+    async with (
+        reused_database.pool(**POOL_OPTIONS) as connections,
+        Harness.start(reused_database.dsn, pool=connections, validator_pool=pool) as created,
+    ):
         yield created
 
 

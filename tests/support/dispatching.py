@@ -8,7 +8,7 @@ import math
 import os
 import time
 from collections.abc import AsyncIterator, Callable
-from contextlib import asynccontextmanager
+from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
@@ -51,6 +51,7 @@ from relay.store.queue.wakeups import WakeupListener, WakeupSender
 from relay.transports.interface import Platforms, PreparedDestination
 from relay.transports.registry import prepare, transport_for_url
 from tests.support.deliveries import PAYLOAD, new_id
+from tests.support.reused_database import ReusedDatabase
 from tests.support.runtime import EventRecorder, real_runtime
 from tests.support.scripted_dns import scripted_resolver
 
@@ -83,9 +84,13 @@ class DispatchHarness:
     """A database with helpers to create endpoints and events, run dispatchers, and inspect the results.
 
     Without `housekeeping`, its dispatchers do not maintain partitions, prune, roll up statistics or measure the queue.
+    With `reused`, they borrow its connection pools instead of opening their own.
     """
 
-    def __init__(self, dsn: str, database: Database, *, housekeeping: bool = True) -> None:
+    def __init__(
+        self, dsn: str, database: Database, *, housekeeping: bool = True, reused: ReusedDatabase | None = None
+    ) -> None:
+        self._reused = reused
         self.housekeeping = housekeeping
         self.dsn = dsn
         self.database = database
@@ -166,7 +171,9 @@ class DispatchHarness:
         connection = await asyncpg.connect(self.dsn)
         try:
             await connection.execute(
-                "select pg_terminate_backend(pid) from pg_stat_activity where application_name = $1", name
+                "select pg_terminate_backend(pid) from pg_stat_activity"
+                " where application_name = $1 and datname = current_database()",
+                name,
             )
         finally:
             await connection.close()
@@ -196,10 +203,22 @@ class DispatchHarness:
         connecting = {} if database_timeout is None else {"connect_seconds": database_timeout}
         listening = {} if database_timeout is None else {**connecting, "ping_timeout_seconds": database_timeout}
         measuring = {} if database_timeout is None else {"measuring_seconds": database_timeout}
-        pool = partial(Database.connect, self.dsn, timeout=database_timeout, **connecting)
-        claims = await pool(name="claims", size=1, commits=CommitMode.LAZY)
-        records = await pool(name="records", size=3)
-        announces = await pool(name="announces", size=1)
+        pools = AsyncExitStack()
+
+        async def connect(**options: Any) -> Database:
+            opened = await Database.connect(self.dsn, timeout=database_timeout, **connecting, **options)
+            pools.push_async_callback(opened.close)
+            return opened
+
+        async def borrow(**options: Any) -> Database:
+            if self._reused is None or database_timeout is not None:
+                return await connect(**options)
+            return await pools.enter_async_context(self._reused.pool(**options))
+
+        claims = await borrow(name="claims", size=1, commits=CommitMode.LAZY)
+        records = await borrow(name="records", size=3)
+        # This pool is never reused, because its session holds the publisher's lock.
+        announces = None if broker is None else await connect(name="announces", size=1)
         stop = asyncio.Event()
         destinations = Destinations(records, self.vault, default_retry=retry)
         with scripted_resolver(limits) as scripted:
@@ -226,10 +245,8 @@ class DispatchHarness:
                 yield RunningDispatcher(stop, task)
             finally:
                 stop.set()
-                await asyncio.wait_for(task, 30)
-                await claims.close()
-                await records.close()
-                await announces.close()
+                async with pools:
+                    await asyncio.wait_for(task, 30)
 
     async def until(self, condition: Callable[[], bool], timeout: float = DEADLINE) -> None:
         """Wait until the condition is true, checking after each telemetry event. Raises `TimeoutError`."""

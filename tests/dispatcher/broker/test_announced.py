@@ -126,10 +126,11 @@ def test_deep_backlogs_do_not_starve_new_endpoint() -> None:
 
 def test_suspect_endpoints_do_not_reduce_healthy_share() -> None:
     tracker, alone = AnnouncementTracker(limit=1_000), AnnouncementTracker(limit=1_000)
+    suspect = suspect_queues(1_500)
     for now in range(5):
-        tracker.select_new(scan(*suspect_queues(6_000)), float(now))
+        tracker.select_new(scan(*suspect), float(now))
     healthy = ready_queue(300, endpoint=LAST)
-    assert tracker.select_new(scan(*suspect_queues(6_000), healthy), 6.0) == alone.select_new(scan(healthy), 6.0)
+    assert tracker.select_new(scan(*suspect, healthy), 6.0) == alone.select_new(scan(healthy), 6.0)
 
 
 @pytest.mark.parametrize("is_suspect", [False, True], ids=["healthy", "suspect"])

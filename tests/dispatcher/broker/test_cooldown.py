@@ -103,6 +103,7 @@ async def test_flapping_broker_gets_increasing_cooldowns(
             while time.monotonic() - started < WINDOW:
                 await harness.events(5, endpoint)
                 sent += 5
+                await asyncio.sleep(COOLDOWN)  # Pace the load.
                 await harness.until(lambda: attempted(harness) >= sent)  # noqa: B023 - The lambda is not used after this iteration.
             if trigger.startswith("without"):
                 await harness.until(lambda: False in modes(harness))

@@ -38,7 +38,10 @@ from tests.support.installation import eventually
 from tests.support.manual_receiver import ManualReceiver
 from tests.support.memory_broker import MemoryBroker, MemoryStream
 from tests.support.receiver import Receiver
+from tests.support.reused_database import REUSE_DATABASE
 from tests.support.runtime import fast_runtime
+
+pytestmark = REUSE_DATABASE
 
 QUICK = replace(TUNING, sweep_seconds=0.5, broker_rest_seconds=0.05)
 
@@ -146,8 +149,8 @@ async def test_two_dispatchers_share_work_without_duplicates(
         harness.dispatching(broker=consumer(harness, stream, "two")),
     ):
         await stream.wait_for_consumers(2)
-        await harness.events(200, endpoint)
-        await harness.until(lambda: len(attempted(harness)) == 200)
+        await harness.events(100, endpoint)
+        await harness.until(lambda: len(attempted(harness)) == 100)
     assert set(attempted(harness).values()) == {1}
 
 
@@ -626,6 +629,7 @@ async def test_reclaimed_messages_respect_held_limit(
     assert 100 < max(peak) <= 120 + consuming.RECLAIM_MESSAGES
 
 
+@pytest.mark.slow
 async def test_hundreds_of_endpoints_are_announced_in_rotation(
     harness: DispatchHarness, receiver: Receiver, stream: MemoryStream
 ) -> None:

@@ -76,6 +76,7 @@ async def test_dead_letter_past_retention_expires_its_receipt(harness: DispatchH
     await assert_consistent(harness.dsn)
 
 
+@pytest.mark.slow
 async def test_dead_letter_outlives_delivered_events(harness: DispatchHarness, receiver: Receiver) -> None:
     receipts = await harness.events(1, await harness.endpoint(receiver.url("/status/404")))
     async with harness.dispatching(runtime=FAST_RUNTIME):
@@ -88,6 +89,7 @@ async def test_dead_letter_outlives_delivered_events(harness: DispatchHarness, r
     assert ReceiptOutcome.EXPIRED not in {each.outcome for each in harness.emitted(ReceiptsClosed)}
 
 
+@pytest.mark.slow
 async def test_delivered_event_outlives_shorter_dead_letter_window(
     harness: DispatchHarness, receiver: Receiver
 ) -> None:
@@ -116,6 +118,7 @@ def pruner_rounds(harness: DispatchHarness) -> list[LoopSucceeded]:
     return [each for each in harness.emitted(LoopSucceeded) if each.loop is Loop.PRUNER]
 
 
+@pytest.mark.slow
 async def test_long_read_postpones_retention_without_blocking_ingest(
     harness: DispatchHarness, receiver: Receiver
 ) -> None:

@@ -16,6 +16,9 @@ from relay.store.queue.deliveries import Queue, RecordResult
 from tests.support.dispatching import DEADLINE, RETRY, TUNING, DispatchHarness
 from tests.support.manual_receiver import ManualReceiver
 from tests.support.receiver import Receiver
+from tests.support.reused_database import REUSE_DATABASE
+
+pytestmark = REUSE_DATABASE
 
 CONCURRENCY, PREFETCH = 4, 4
 SMALL = replace(

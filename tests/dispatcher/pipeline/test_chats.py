@@ -29,7 +29,10 @@ from tests.support.deliveries import new_id
 from tests.support.dispatching import PERMISSIVE_POLICY, TENANT, DispatchHarness
 from tests.support.forbidden import ConnectionTrap
 from tests.support.receiver import Receiver
+from tests.support.reused_database import REUSE_DATABASE
 from tests.support.variants import slow_after
+
+pytestmark = REUSE_DATABASE
 
 BOT = "110201543:AAHdqTcvCH1vGWJxfSeofSAs0K5PALDsaw"
 HOOK = "aB3-_xY0aB3-_xY0aB3-_xY0"
@@ -46,14 +49,18 @@ def platforms(receiver: Receiver) -> Platforms:
     return Platforms(telegram=receiver.url(""), discord=receiver.url("/api"))
 
 
+# Without `verify=False`, httpx loads the CA bundle for each request, even over plain HTTP.
+PLAIN_HTTP = {"trust_env": False, "verify": False}
+
+
 def configure_chat(receiver: Receiver, path: str) -> None:
     """Configure a fake chat's errors or rate limit."""
-    assert httpx.post(receiver.url(path), trust_env=False).status_code == 204
+    assert httpx.post(receiver.url(path), **PLAIN_HTTP).status_code == 204
 
 
 def chat_messages(receiver: Receiver, path: str) -> list[Any]:
     """Return the messages that a fake chat has accepted."""
-    data: list[Any] = httpx.get(receiver.url(path), trust_env=False).json()["data"]
+    data: list[Any] = httpx.get(receiver.url(path), **PLAIN_HTTP).json()["data"]
     return data
 
 

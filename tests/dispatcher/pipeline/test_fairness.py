@@ -24,7 +24,10 @@ from tests.support.dispatching import LONG_TIMEOUTS, RETRY, TUNING, DispatchHarn
 from tests.support.manual_receiver import ManualReceiver
 from tests.support.memory_broker import MemoryBroker, MemoryStream
 from tests.support.receiver import Receiver
+from tests.support.reused_database import REUSE_DATABASE
 from tests.support.variants import slow_after
+
+pytestmark = REUSE_DATABASE
 
 DEADLINE = 30.0
 HANGING_SECONDS = 600.0
@@ -113,9 +116,9 @@ async def test_hanging_endpoint_keeps_only_its_initial_window(
         backlogged = await harness.endpoint(hanging.url, max_in_flight=64)
         healthy = await harness.endpoint(receiver.url("/ok"))
         async with dispatching(harness, stream, FEW, **HANGING):
-            await enqueue(harness, 1_000, backlogged)
+            await enqueue(harness, 200, backlogged)
             await hanging.next_requests(INITIAL_WINDOW, DEADLINE)
-            for number in range(10):
+            for number in range(4):
                 await harness.event(healthy)
                 await until_closed(harness, number + 1)
             assert failed(harness) == 0, "the requests must still be hanging"

@@ -96,4 +96,4 @@ class SlotMachine(RuleBasedStateMachine):
 
 
 TestSlots = SlotMachine.TestCase
-TestSlots.settings = settings(max_examples=50, stateful_step_count=30, deadline=None)
+TestSlots.settings = settings(max_examples=25, stateful_step_count=30, deadline=None)

@@ -26,7 +26,10 @@ from tests.support.dispatching import DEADLINE, RETRY, TUNING, DispatchHarness
 from tests.support.faulty_proxy import FaultyProxy
 from tests.support.manual_receiver import ManualReceiver
 from tests.support.receiver import Receiver
+from tests.support.reused_database import FRESH_DATABASE, REUSE_DATABASE
 from tests.support.variants import slow_after
+
+pytestmark = REUSE_DATABASE
 
 SLOTS, BUGS, EVENTS = 2, 5, 10
 LONG_RETRY = replace(RETRY, base_seconds=60.0, max_seconds=60.0)
@@ -206,11 +209,12 @@ async def test_failure_counts_once_after_connection_loss(
     assert await breaker(harness) == ("closed", 4, 0)
 
 
+@FRESH_DATABASE
 async def test_failure_counts_once_after_lost_database_reply(
     database_dsn: str, database: Database, receiver: Receiver
 ) -> None:
     async with FaultyProxy(database_dsn) as link:
-        harness = DispatchHarness(link.dsn, database)
+        harness = DispatchHarness(link.dsn, database, housekeeping=False)
         endpoint = await harness.endpoint(receiver.url("/status/500/lost"))
         async with harness.dispatching(retry=LONG_RETRY):
             link.drop_next_response(b"/status/500/lost")

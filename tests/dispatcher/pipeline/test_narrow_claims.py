@@ -12,7 +12,10 @@ from relay.domain.telemetry.events import AttemptsRecorded
 from relay.store.queue.deliveries import Claim, Queue
 from tests.support.dispatching import TUNING, DispatchHarness
 from tests.support.receiver import Receiver
+from tests.support.reused_database import REUSE_DATABASE
 from tests.support.runtime import real_runtime
+
+pytestmark = REUSE_DATABASE
 
 
 def config_with(**changes):

@@ -40,8 +40,8 @@ LONG_TIMEOUT = replace(QUORUM, quorum_seconds=60.0)
 
 
 @pytest.fixture
-async def harness(cluster: Cluster, cluster_database: str) -> AsyncIterator[DispatchHarness]:
-    dsn = cluster.dsn(cluster_database)
+async def harness(cluster: Cluster, reused_cluster_database: str) -> AsyncIterator[DispatchHarness]:
+    dsn = cluster.dsn(reused_cluster_database)
     database = await Database.connect(dsn, name="tests", size=3)
     yield DispatchHarness(dsn, database, housekeeping=False)
     cluster.thaw()

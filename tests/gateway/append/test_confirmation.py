@@ -17,14 +17,15 @@ from tests.store.timeouts import SHORT_SECONDS
 from tests.support.asgi import Reply
 from tests.support.cluster import Cluster
 from tests.support.installation import eventually
+from tests.support.variants import slow_after
 
 KEY = ("Idempotency-Key", "order-1")
 DEADLINE = 30.0
 
 
 @pytest.fixture
-async def harness(cluster_database: str, cluster: Cluster) -> AsyncIterator[Harness]:
-    async with Harness.start(cluster.dsn(cluster_database), quorum=2) as created:
+async def harness(reused_cluster_database: str, cluster: Cluster) -> AsyncIterator[Harness]:
+    async with Harness.start(cluster.dsn(reused_cluster_database), quorum=2) as created:
         await created.gateway.start()
         yield created
         cluster.thaw()
@@ -152,10 +153,10 @@ async def test_quorum_regained_before_void_returns_202(harness: Harness, cluster
 
 
 async def test_a_replay_is_not_confirmed_once_its_event_is_void(
-    harness: Harness, cluster: Cluster, cluster_database: str, monkeypatch: pytest.MonkeyPatch
+    harness: Harness, cluster: Cluster, reused_cluster_database: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     may_void = hold_voids(monkeypatch)
-    async with Harness.start(cluster.dsn(cluster_database), quorum=2) as other:
+    async with Harness.start(cluster.dsn(reused_cluster_database), quorum=2) as other:
         await other.gateway.start()
         await harness.subscribe()
         cluster.freeze()
@@ -176,11 +177,11 @@ async def test_a_replay_is_not_confirmed_once_its_event_is_void(
 
 
 async def test_event_confirmed_by_another_gateway_is_not_voided(
-    harness: Harness, cluster: Cluster, cluster_database: str, monkeypatch: pytest.MonkeyPatch
+    harness: Harness, cluster: Cluster, reused_cluster_database: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The first gateway's void is delayed. Meanwhile another gateway confirms the event, and more WAL is written."""
     may_void = hold_voids(monkeypatch)
-    async with Harness.start(cluster.dsn(cluster_database), quorum=2) as other:
+    async with Harness.start(cluster.dsn(reused_cluster_database), quorum=2) as other:
         await other.gateway.start()
         await harness.subscribe()
         cluster.freeze()
@@ -211,11 +212,14 @@ async def test_one_standby_is_enough(harness: Harness, cluster: Cluster) -> None
 
 @pytest.mark.parametrize(
     ("setting", "value", "expected"),
-    [
-        ("synchronous_standby_names", "", "synchronous_standby_names"),
-        ("synchronous_standby_names", "ANY 1 (*)", "*"),
-        ("synchronous_commit", "remote_write", "remote_write"),
-    ],
+    slow_after(
+        1,
+        [
+            ("synchronous_standby_names", "", "synchronous_standby_names"),
+            ("synchronous_standby_names", "ANY 1 (*)", "*"),
+            ("synchronous_commit", "remote_write", "remote_write"),
+        ],
+    ),
 )
 async def test_weakened_replication_setting_blocks_next_202(
     harness: Harness, cluster: Cluster, setting: str, value: str, expected: str
@@ -231,6 +235,7 @@ async def test_weakened_replication_setting_blocks_next_202(
     assert (await harness.post()).status == 202
 
 
+@pytest.mark.slow
 async def test_unknown_standby_name_confirms_nothing(harness: Harness, cluster: Cluster) -> None:
     assert (await harness.post()).status == 202
     await cluster.alter_system(synchronous_standby_names="ANY 1 (elsewhere)")

@@ -35,6 +35,7 @@ from tests.gateway.harness import Harness, event
 from tests.support.asgi import Reply
 from tests.support.logs import logged_text
 from tests.support.runtime import real_runtime
+from tests.support.variants import slow_after
 
 _TRIGGER = """
 create function inject_error() returns trigger language plpgsql as $$ begin {body} return new; end $$;
@@ -63,7 +64,9 @@ async def post_in_one_append(harness: Harness, *types: str) -> list[Reply]:
     return [await each for each in together]
 
 
-@pytest.mark.parametrize("bad_indexes", [(0,), (7,), (19,), (3, 4, 11), tuple(range(20))], ids=str)
+@pytest.mark.parametrize(
+    "bad_indexes", slow_after(1, [((3, 4, 11),), ((0,),), ((7,),), ((19,),), (tuple(range(20)),)]), ids=str
+)
 async def test_only_unstorable_event_is_rejected(harness: Harness, bad_indexes: tuple[int, ...]) -> None:
     await install_trigger(harness, DATA_ERROR)
     replies = await post_in_one_append(harness, *("guilty" if n in bad_indexes else "innocent" for n in range(20)))

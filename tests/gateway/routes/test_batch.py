@@ -21,6 +21,9 @@ from relay.domain.telemetry.events import (
 from relay.gateway.append.groups import MAX_ROWS
 from tests.gateway.harness import BATCH_PATH, JSON, MAX_BATCH_BYTES, MAX_PAYLOAD_BYTES, TENANT, Harness, element, event
 from tests.support.asgi import Reply
+from tests.support.reused_database import REUSE_DATABASE
+
+pytestmark = REUSE_DATABASE
 
 KEY = ("Idempotency-Key", "order-17")
 
@@ -230,13 +233,13 @@ async def test_request_headers_apply_to_each_event(harness: Harness) -> None:
     ],
 )  # fmt: skip
 async def test_rejected_batch_is_counted_and_stores_nothing(
-    shared_harness: Harness, headers: list[tuple[str, str]], body: bytes, status: int, code: str, reason: RejectReason
+    harness: Harness, headers: list[tuple[str, str]], body: bytes, status: int, code: str, reason: RejectReason
 ) -> None:
-    reply = await shared_harness.request(headers=headers, body=body, path=BATCH_PATH)
+    reply = await harness.request(headers=headers, body=body, path=BATCH_PATH)
     assert (reply.status, reply.code) == (status, code)
-    assert await shared_harness.stored_nothing()
-    assert shared_harness.recorder.of_type(RequestRefused) == [RequestRefused(reason)]
-    assert len(shared_harness.recorder.of_type(RequestServed)) == 1
+    assert await harness.stored_nothing()
+    assert harness.recorder.of_type(RequestRefused) == [RequestRefused(reason)]
+    assert len(harness.recorder.of_type(RequestServed)) == 1
 
 
 async def test_batch_size_limit_is_exact(harness: Harness) -> None:
@@ -251,8 +254,8 @@ async def test_batch_size_limit_is_exact(harness: Harness) -> None:
 
 
 @pytest.mark.parametrize("method", ["GET", "PUT", "DELETE", "HEAD", "OPTIONS"])
-async def test_only_post_is_allowed(shared_harness: Harness, method: str) -> None:
-    reply = await shared_harness.request(method, path=BATCH_PATH)
+async def test_only_post_is_allowed(harness: Harness, method: str) -> None:
+    reply = await harness.request(method, path=BATCH_PATH)
     assert (reply.status, reply.code, reply.headers["allow"]) == (405, "method_not_allowed", "POST")
 
 

@@ -13,6 +13,9 @@ from relay.domain.events.cloudevents import CloudEvent
 from relay.domain.telemetry.events import RejectReason, RequestRefused
 from tests.gateway.harness import TENANT, Harness
 from tests.support.asgi import Reply
+from tests.support.reused_database import REUSE_DATABASE
+
+pytestmark = REUSE_DATABASE
 
 STRUCTURED = ("Content-Type", "application/cloudevents+json; charset=UTF-8")
 REQUIRED_HEADERS = {"ce-specversion": "1.0", "ce-id": "A-1", "ce-source": "/billing", "ce-type": "invoice.paid"}
@@ -159,18 +162,18 @@ async def test_unsupported_format_is_opaque_with_type_header(harness: Harness) -
     ],
 )
 async def test_rejected_event_is_counted_and_stores_nothing(
-    shared_harness: Harness, content_type: str, code: str, reason: RejectReason
+    harness: Harness, content_type: str, code: str, reason: RejectReason
 ) -> None:
-    reply = await post_binary(shared_harness, b"{}", content_type, ce_source=None)
+    reply = await post_binary(harness, b"{}", content_type, ce_source=None)
     assert reply.code == code
-    assert await shared_harness.stored_nothing()
-    assert shared_harness.recorder.of_type(RequestRefused) == [RequestRefused(reason)]
+    assert await harness.stored_nothing()
+    assert harness.recorder.of_type(RequestRefused) == [RequestRefused(reason)]
 
 
 @pytest.mark.parametrize("name", ["id", "source", "type", "subject"])
 @pytest.mark.parametrize("value", [3, True])
-async def test_string_attributes_reject_other_types(shared_harness: Harness, name: str, value: object) -> None:
-    reply = await post_structured(shared_harness, **{name: value})
+async def test_string_attributes_reject_other_types(harness: Harness, name: str, value: object) -> None:
+    reply = await post_structured(harness, **{name: value})
     assert (reply.status, reply.code) == (400, "malformed")
 
 

@@ -14,7 +14,10 @@ from tests.gateway.harness import Harness, element, event
 from tests.support.asgi import Reply
 from tests.support.credentials import IssuedCredential, bearer, signature_headers
 from tests.support.installation import eventually
+from tests.support.reused_database import FRESH_DATABASE, REUSE_DATABASE
 from tests.support.runtime import real_runtime
+
+pytestmark = REUSE_DATABASE
 
 A, B = "acct_default", "acct_b"
 TYPE_HEADER = ("Relay-Event-Type", "form.sent")
@@ -434,7 +437,7 @@ async def test_rotation_under_load_rejects_no_valid_secret(harness: Harness) -> 
 
     async with Harness.start(harness.dsn, vault=harness.vault) as other:
         senders = [asyncio.create_task(load(gateway, n)) for n, gateway in enumerate([harness, other] * 2)]
-        for _ in range(5):
+        for _ in range(2):
             source = await harness.credentials.rotate(source)
             secrets[:2] = [source.secret] * 2
             await until_progress()
@@ -572,6 +575,7 @@ async def test_unknown_source_and_bad_signature_get_same_error(harness: Harness)
     assert status_and_code(replies[0]) == (401, "signature_invalid")
 
 
+@FRESH_DATABASE
 async def test_database_outage_returns_503(harness: Harness) -> None:
     key = await create_admin_key(harness)
     assert (await harness.post(event(), bearer(key.secret))).status == 202

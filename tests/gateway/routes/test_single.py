@@ -21,6 +21,9 @@ from relay.domain.telemetry.events import (
     RequestServed,
 )
 from tests.gateway.harness import JSON, MAX_PAYLOAD_BYTES, TENANT, Harness, event
+from tests.support.reused_database import REUSE_DATABASE
+
+pytestmark = REUSE_DATABASE
 
 AWKWARD = '{"type": "invoice.paid",\n "n":1.0e400, "z":-0.0, "d":1,"d":2, "s":"\\ud800\\u0000é", "k":[]}'.encode()
 
@@ -130,13 +133,13 @@ async def test_idempotency_key_becomes_event_id(harness: Harness) -> None:
     ],
 )
 async def test_rejected_event_is_counted_and_stores_nothing(
-    shared_harness: Harness, headers: list[tuple[str, str]], body: bytes, status: int, code: str, reason: RejectReason
+    harness: Harness, headers: list[tuple[str, str]], body: bytes, status: int, code: str, reason: RejectReason
 ) -> None:
-    reply = await shared_harness.request(headers=headers, body=body)
+    reply = await harness.request(headers=headers, body=body)
     assert (reply.status, reply.code) == (status, code)
-    assert await shared_harness.stored_nothing()
-    assert shared_harness.recorder.of_type(RequestRefused) == [RequestRefused(reason)]
-    assert len(shared_harness.recorder.of_type(RequestServed)) == 1
+    assert await harness.stored_nothing()
+    assert harness.recorder.of_type(RequestRefused) == [RequestRefused(reason)]
+    assert len(harness.recorder.of_type(RequestServed)) == 1
 
 
 async def test_errors_follow_validation_order(harness: Harness) -> None:
@@ -164,8 +167,8 @@ async def test_payload_size_limit_is_exact(harness: Harness) -> None:
 
 
 @pytest.mark.parametrize("method", ["GET", "PUT", "PATCH", "DELETE", "HEAD", "OPTIONS"])
-async def test_only_post_is_allowed(shared_harness: Harness, method: str) -> None:
-    reply = await shared_harness.request(method)
+async def test_only_post_is_allowed(harness: Harness, method: str) -> None:
+    reply = await harness.request(method)
     assert (reply.status, reply.code, reply.headers["allow"]) == (405, "method_not_allowed", "POST")
 
 

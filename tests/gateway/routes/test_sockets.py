@@ -13,6 +13,9 @@ from relay.gateway.routes.single import PATH
 from relay.web.middleware import route_by_path
 from tests.gateway.harness import MAX_BATCH_BYTES, MAX_PAYLOAD_BYTES, Harness, element, event
 from tests.support.asgi import served
+from tests.support.reused_database import REUSE_DATABASE
+
+pytestmark = REUSE_DATABASE
 
 BATCH_HEAD = f"POST {batch.PATH} HTTP/1.1\r\nHost: relay\r\nContent-Type: application/json\r\n"
 HEAD = f"POST {PATH} HTTP/1.1\r\nHost: relay\r\nContent-Type: application/json\r\n"
@@ -93,8 +96,8 @@ async def test_chunked_event_is_accepted(harness: Harness) -> None:
 @pytest.mark.parametrize(
     ("head", "limit"), [(HEAD, MAX_PAYLOAD_BYTES), pytest.param(BATCH_HEAD, MAX_BATCH_BYTES, marks=pytest.mark.slow)]
 )
-async def test_endless_body_is_rejected_and_connection_closed(shared_harness: Harness, head: str, limit: int) -> None:
-    async with client(shared_harness) as connection:
+async def test_endless_body_is_rejected_and_connection_closed(harness: Harness, head: str, limit: int) -> None:
+    async with client(harness) as connection:
         await connection.send(head.encode(), b"Transfer-Encoding: chunked\r\n\r\n")
         sent = 0
         response = asyncio.create_task(connection.read_response())
@@ -106,17 +109,17 @@ async def test_endless_body_is_rejected_and_connection_closed(shared_harness: Ha
         assert (status, headers["connection"]) == (413, "close")
         assert sent < limit + 8 * 1024 * 1024
         assert await connection.is_closed()
-    assert await shared_harness.stored_nothing()
+    assert await harness.stored_nothing()
 
 
 @pytest.mark.parametrize(("head", "limit"), [(HEAD, MAX_PAYLOAD_BYTES), (BATCH_HEAD, MAX_BATCH_BYTES)])
-async def test_oversized_content_length_is_rejected_before_body(shared_harness: Harness, head: str, limit: int) -> None:
-    async with client(shared_harness) as connection:
+async def test_oversized_content_length_is_rejected_before_body(harness: Harness, head: str, limit: int) -> None:
+    async with client(harness) as connection:
         announced = f"Content-Length: {limit + 1}\r\nExpect: 100-continue\r\n\r\n"
         await connection.send(head.encode(), announced.encode())
         status, headers, _ = await connection.read_response()
         assert (status, headers["connection"]) == (413, "close")
-    assert await shared_harness.stored_nothing()
+    assert await harness.stored_nothing()
 
 
 async def test_batch_chunks_may_split_a_payload(harness: Harness) -> None:
@@ -148,12 +151,12 @@ async def test_disconnect_during_body_stores_nothing(harness: Harness) -> None:
 @pytest.mark.parametrize(
     "line", ["Content-Length: 5\r\nTransfer-Encoding: chunked", "Content-Length: -1", "Content-Length: 5, 5"]
 )
-async def test_conflicting_length_headers_are_rejected(shared_harness: Harness, line: str) -> None:
-    async with client(shared_harness) as connection:
+async def test_conflicting_length_headers_are_rejected(harness: Harness, line: str) -> None:
+    async with client(harness) as connection:
         await connection.send(HEAD.encode(), f"{line}\r\n\r\n".encode(), chunk(event()), b"0\r\n\r\n")
         assert (await connection.read_response())[0] == 400
         assert await connection.is_closed()
-    assert await shared_harness.stored_nothing()
+    assert await harness.stored_nothing()
 
 
 async def test_invalid_chunk_returns_400(harness: Harness) -> None:
