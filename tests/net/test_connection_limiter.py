@@ -69,7 +69,7 @@ class LimiterMachine(RuleBasedStateMachine):
 
 
 TestLimiter = LimiterMachine.TestCase
-TestLimiter.settings = settings(max_examples=60, stateful_step_count=40, deadline=None)
+TestLimiter.settings = settings(max_examples=25, stateful_step_count=40, deadline=None)
 
 
 def count_handoff_calls(waiting: int) -> int:

@@ -53,6 +53,7 @@ async def test_checks_schemas_and_validates_payloads(validator_pool: ValidatorPo
     assert "object" in error.detail
 
 
+@pytest.mark.slow
 async def test_runaway_validation_is_killed_and_next_one_works(validator_pool: ValidatorPool) -> None:
     assert await validator_pool.validate(TENANT, BOMB, b"{}") == []
     first = pid_of(validator_pool)
@@ -215,11 +216,13 @@ async def _is(value: bool) -> bool:
     return value
 
 
-async def test_close_stops_worker_and_next_request_restarts_it(validator_pool: ValidatorPool) -> None:
+async def test_close_stops_worker_and_spare_and_next_request_restarts_them(validator_pool: ValidatorPool) -> None:
     assert await validator_pool.validate(TENANT, b"{}", b"1") == []
     first: Any = validator_pool._main_worker._process
+    spare = spare_of(validator_pool)
     await validator_pool.close()
     assert first.returncode is not None
+    assert spare.returncode is not None
     assert await validator_pool.validate(TENANT, b"{}", b"1") == []
 
 
@@ -248,10 +251,3 @@ async def test_dead_spare_is_not_used(validator_pool: ValidatorPool) -> None:
         await each.wait()
     assert await validator_pool.validate("quick", b"{}", b"{}") == []
     assert pid_of(validator_pool) != spare.pid
-
-
-async def test_close_stops_spare(validator_pool: ValidatorPool) -> None:
-    await validator_pool.validate("quick", b"{}", b"{}")
-    spare = spare_of(validator_pool)
-    await validator_pool.close()
-    assert spare.returncode is not None

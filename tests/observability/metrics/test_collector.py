@@ -59,14 +59,6 @@ def open_slots(directory: Path, *numbers: int, clock: float = 1.0) -> Iterator[M
     return (Metrics(DISPATCHER, slot=MetricsSlot(directory, number), clock=lambda: clock) for number in numbers)
 
 
-def test_counts_survive_killed_worker(directory: Path) -> None:
-    worker = start_worker(directory, 0, 250, "die")
-    assert worker.wait(TIMEOUT_SECONDS) == -signal.SIGKILL
-    after = read(directory)
-    assert after.value("relay_leases_reaped_total") == 250
-    assert after.value("dlq_inflow_total", consumer="worker-0", reason="exhausted") == 250
-
-
 def test_replacement_worker_keeps_counters_and_resets_gauges(directory: Path) -> None:
     assert start_worker(directory, 0, 10, "die").wait(TIMEOUT_SECONDS) == -signal.SIGKILL
     assert read(directory).value("relay_in_flight") == 7
@@ -76,10 +68,12 @@ def test_replacement_worker_keeps_counters_and_resets_gauges(directory: Path) ->
     assert (after.value("relay_leases_reaped_total"), after.value("relay_in_flight")) == (11, 0)
 
 
-def test_cleanup_resets_dead_workers_gauges(directory: Path) -> None:
+def test_killed_workers_counts_survive_and_cleanup_resets_its_gauges(directory: Path) -> None:
     """The worker had seven requests in flight when it was killed and has not been replaced yet."""
     assert start_worker(directory, 0, 10, "die").wait(TIMEOUT_SECONDS) == -signal.SIGKILL
-    assert read(directory).value("relay_in_flight") == 7
+    before = read(directory)
+    assert (before.value("relay_leases_reaped_total"), before.value("relay_in_flight")) == (10, 7)
+    assert before.value("dlq_inflow_total", consumer="worker-0", reason="exhausted") == 10
     record_worker_lost(DISPATCHER, MetricsSlot(directory, 0))
     after = read(directory)
     assert (after.value("relay_leases_reaped_total"), after.value("relay_in_flight")) == (10, 0)
@@ -119,6 +113,7 @@ def test_hundred_killed_workers_lose_no_counts_and_leak_no_files(directory: Path
     assert sorted(path.name for path in directory.iterdir()) == [FILE, *(f"slot-{slot}.cells" for slot in range(4))]
 
 
+@pytest.mark.slow
 def test_counters_never_decrease_as_workers_exit(directory: Path) -> None:
     workers = [start_worker(directory, slot, 20_000, end) for slot, end in enumerate(("leave", "die", "leave"))]
     samples: list[float] = []

@@ -45,6 +45,7 @@ from tests.support.certificates import (
 from tests.support.credentials import IssuedCredential, bearer, signature_headers
 from tests.support.raw_http import ConnectionClosed, RawConnection, Reply, request
 from tests.support.runtime import real_runtime
+from tests.support.variants import slow_after
 
 TIMEOUT_SECONDS = 20.0
 EVENTS, BATCH, AUDIT = "/v1/events", "/v1/events/batch", "/v1/endpoints"
@@ -152,23 +153,18 @@ async def source_of_last_event(site: TlsGateway) -> str:
 # Handshake failures.
 
 
-invalid_client_certificates = pytest.mark.parametrize(
-    "make",
-    [
-        lambda authority: authority.issue(NAME, begins=-LONG, ends=-dt.timedelta(minutes=1)),
-        lambda authority: authority.issue(NAME, begins=dt.timedelta(hours=1), ends=LONG),
-        lambda authority: authority.issue(NAME, usages=FOR_SERVERS),
-    ],
-    ids=["expired", "not yet valid", "for servers only"],
-)
+def invalid_certificates(authority: ClientCA) -> dict[str, ClientCertificate]:
+    return {
+        "expired": authority.issue(NAME, begins=-LONG, ends=-dt.timedelta(minutes=1)),
+        "not yet valid": authority.issue(NAME, begins=dt.timedelta(hours=1), ends=LONG),
+        "for servers only": authority.issue(NAME, usages=FOR_SERVERS),
+    }
 
 
-@invalid_client_certificates
-async def test_invalid_client_certificate_fails_handshake(
-    site: TlsGateway, make: Callable[[ClientCA], ClientCertificate]
-) -> None:
+async def test_invalid_client_certificate_fails_handshake(site: TlsGateway) -> None:
     await site.harness.credentials.source("mtls", name="billing", subject=NAME)
-    assert await site.handshake_fails(make(site.clients))
+    for defect, client in invalid_certificates(site.clients).items():
+        assert await site.handshake_fails(client), defect
 
 
 async def test_certificate_from_unknown_ca_fails_handshake(site: TlsGateway, tmp_path: Path) -> None:
@@ -248,21 +244,21 @@ async def test_subject_must_match_exactly(site: TlsGateway) -> None:
     assert not await site.harness.count("journal")
 
 
-@pytest.mark.parametrize(
-    ("subject", "alternatives", "common_names"),
-    [
-        (NAME, ["other.example.com", NAME.upper()], []),
-        (NAME, [], [NAME]),
-        ("Warehouse 7", [], ["Warehouse 7"]),
-        ("spiffe://mesh/billing", [x509.UniformResourceIdentifier("spiffe://mesh/billing")], ["x"]),
-        ("ops@example.com", [x509.RFC822Name("ops@example.com")], []),
-    ],
-)
-async def test_any_certificate_name_can_match_subject(
-    site: TlsGateway, subject: str, alternatives: list[str | x509.GeneralName], common_names: list[str]
-) -> None:
-    await site.harness.credentials.source("mtls", name="billing", subject=subject)
-    assert status_and_code(await site.post(site.clients.issue(*alternatives, common_names=common_names))) == ACCEPTED
+MATCHES = [
+    (NAME, ["other.example.com", NAME.upper()], []),
+    (NAME, [], [NAME]),
+    ("Warehouse 7", [], ["Warehouse 7"]),
+    ("spiffe://mesh/billing", [x509.UniformResourceIdentifier("spiffe://mesh/billing")], ["x"]),
+    ("ops@example.com", [x509.RFC822Name("ops@example.com")], []),
+]
+
+
+async def test_any_certificate_name_can_match_subject(site: TlsGateway) -> None:
+    source = await site.harness.credentials.source("mtls", name="billing", subject="unused.example.com")
+    for subject, alternatives, common_names in MATCHES:
+        await site.harness.credentials.change(source, "mtls", subject=subject)
+        reply = await site.post(site.clients.issue(*alternatives, common_names=common_names))
+        assert status_and_code(reply) == ACCEPTED, (alternatives, common_names)
 
 
 async def test_fingerprint_matches_only_one_certificate(site: TlsGateway) -> None:
@@ -316,7 +312,7 @@ REVOCATIONS: dict[str, Revocation] = {
 }
 
 
-@pytest.mark.parametrize("end", REVOCATIONS.values(), ids=REVOCATIONS)
+@pytest.mark.parametrize("end", slow_after(1, REVOCATIONS.values()), ids=REVOCATIONS)
 async def test_revocation_applies_to_open_connections_on_every_gateway(
     database_dsn: str, tmp_path: Path, end: Revocation
 ) -> None:
@@ -513,7 +509,7 @@ async def test_trusted_proxy_forwards_client_certificate(
         assert status_and_code(await site.post(None, written(site.clients.issue("x.example.com").der))) == INVALID
 
 
-@pytest.mark.parametrize("proxy", ["10.0.0.0/8", "127.0.0.2/32", "::1/128"])
+@pytest.mark.parametrize("proxy", slow_after(1, ["127.0.0.2/32", "10.0.0.0/8", "::1/128"]))
 async def test_header_from_untrusted_peer_is_ignored(database_dsn: str, tmp_path: Path, proxy: str) -> None:
     """The header neither authenticates the request nor causes an error."""
     async with Harness.start(database_dsn) as harness, behind_proxies(harness, tmp_path, proxy) as site:
@@ -575,20 +571,18 @@ async def test_oversized_certificate_header_is_rejected(database_dsn: str, tmp_p
         assert status_and_code(reply) == (400, "malformed")
 
 
-@invalid_client_certificates
-async def test_invalid_forwarded_certificate_is_rejected(
-    database_dsn: str, tmp_path: Path, make: Callable[[ClientCA], ClientCertificate]
-) -> None:
+async def test_invalid_forwarded_certificate_is_rejected(database_dsn: str, tmp_path: Path) -> None:
     async with Harness.start(database_dsn) as harness, behind_proxies(harness, tmp_path, LOOPBACK_NETWORK) as site:
         await harness.credentials.source("mtls", name="billing", subject=NAME)
-        assert status_and_code(await site.post(None, rfc9440_header(make(site.clients).der))) == INVALID
+        for defect, client in invalid_certificates(site.clients).items():
+            assert status_and_code(await site.post(None, rfc9440_header(client.der))) == INVALID, defect
 
 
-@pytest.mark.parametrize("empty", ["", "::"])
-async def test_empty_header_means_no_certificate(database_dsn: str, tmp_path: Path, empty: str) -> None:
+async def test_empty_header_means_no_certificate(database_dsn: str, tmp_path: Path) -> None:
     async with Harness.start(database_dsn) as harness, behind_proxies(harness, tmp_path, LOOPBACK_NETWORK) as site:
-        assert status_and_code(await site.post(None, ("Client-Cert", empty), bearer(site.admin.secret))) == ACCEPTED
-        assert status_and_code(await site.post(None, ("Client-Cert", empty))) == MISSING
+        for header in (("Client-Cert", ""), ("Client-Cert", "::")):
+            assert status_and_code(await site.post(None, header, bearer(site.admin.secret))) == ACCEPTED
+            assert status_and_code(await site.post(None, header)) == MISSING
 
 
 async def test_trusted_proxy_works_without_tls(database_dsn: str) -> None:
