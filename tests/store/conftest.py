@@ -36,11 +36,23 @@ async def reused_database(module_database: tuple[Database, dict[str, str]]) -> A
 
 
 @pytest.fixture
-def harness(request: pytest.FixtureRequest) -> Harness:
-    """Return a harness for a migrated database. See `reuse.py` for how the database is chosen."""
-    return Harness.for_database(
-        request.getfixturevalue("reused_database" if reuses_database(request.node) else "database")
-    )
+def database(request: pytest.FixtureRequest) -> Database:
+    """Return the module's pool if the test reuses its database (see `reuse.py`), and a fresh one otherwise."""
+    return request.getfixturevalue("reused_database" if reuses_database(request.node) else "database")
+
+
+@pytest.fixture
+def database_dsn(request: pytest.FixtureRequest) -> str:
+    """Return the DSN of `database`."""
+    if not reuses_database(request.node):
+        return request.getfixturevalue("database_dsn")
+    request.getfixturevalue("reused_database")
+    return request.getfixturevalue("shared_dsn")
+
+
+@pytest.fixture
+def harness(database: Database) -> Harness:
+    return Harness.for_database(database)
 
 
 @pytest.fixture
@@ -81,8 +93,8 @@ async def empty_database(empty_dsn: str) -> AsyncIterator[Database]:
     await pool.close()
 
 
-@pytest.fixture
-async def frozen(database: Database) -> AsyncIterator[Harness]:
+@pytest_asyncio.fixture(loop_scope="module")
+async def frozen(reused_database: Database) -> AsyncIterator[Harness]:
     """Yield a harness whose clock is frozen: it runs in one transaction, so `now()` does not advance."""
-    async with database.dedicated_connection() as connection, connection.transaction():
+    async with reused_database.dedicated_connection() as connection, connection.transaction():
         yield Harness.for_database(single_connection(connection))

@@ -34,6 +34,7 @@ from relay.store.queue.deliveries import FIRST_ENDPOINT, UNBOUNDED, Allowance, C
 TENANT = "acct_default"
 SOURCE = "anonymous"
 KEY_RETENTION_SECONDS = 86_400.0
+POLL_SECONDS = 0.02
 
 OUTCOME_CLASSES = {
     DeliveryTransition.ACK: OutcomeClass.SUCCESS,
@@ -178,7 +179,7 @@ class Harness:
         )
         async with asyncio.timeout(20.0):
             while not task.done() and await self.value(blocked) == 0:
-                pass
+                await asyncio.wait([task], timeout=POLL_SECONDS)
 
     async def count_rows(self, table: str) -> int:
         return int(await self.value(f"select count(*) from {table}"))  # noqa: S608 - the table name comes from a test

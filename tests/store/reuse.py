@@ -1,11 +1,11 @@
 """Reuse one database and its connections for all tests of a module.
 
 Cloning a database and warming up its sessions costs more than most tests do. In a module with `pytestmark =
-reuse_database`, the `harness` fixture resets the rows of one database after each test instead. Connections belong to an
-event loop, so these tests also share their loop.
+reuse_database`, the `harness`, `database` and `database_dsn` fixtures reset the rows of one database after each test
+instead. Connections belong to an event loop, so these tests and their async fixtures also share their loop.
 
 Mark a test `own_database` if it changes the schema or a session, inspects plans or server statistics, or uses an async
-fixture such as `database`, `database_dsn` or `frozen`.
+fixture that lacks `loop_scope="module"`. The `frozen` fixture always reuses the database.
 """
 
 import pytest

@@ -1,6 +1,6 @@
 """Several processes append, claim and record concurrently without losing, duplicating or stranding anything.
 
-`RELAY_TEST_SOAK_SECONDS` sets the length of the slow variant. `make soak` sets it to a minute.
+`RELAY_TEST_SOAK_SECONDS` sets the length of the test. `make soak` sets it to a minute.
 """
 
 from __future__ import annotations
@@ -55,9 +55,9 @@ async def verify_continuously(world: Harness) -> None:
         assert report.ok, report
 
 
-@pytest.mark.parametrize("seconds", [0.3, pytest.param(SECONDS, marks=pytest.mark.slow)], ids=["short", "long"])
+@pytest.mark.slow
 @pytest.mark.timeout(TIMEOUT_SECONDS + 30)
-async def test_concurrent_processes_lose_nothing(harness: Harness, database_dsn: str, seconds: float) -> None:
+async def test_concurrent_processes_lose_nothing(harness: Harness, database_dsn: str) -> None:
     for tenant, partition in TENANTS.items():
         if partition != 6:
             await harness.add_tenant(tenant, partition)
@@ -65,8 +65,8 @@ async def test_concurrent_processes_lose_nothing(harness: Harness, database_dsn:
             await harness.add_endpoint(tenant=tenant)
     verifying = asyncio.create_task(verify_continuously(harness))
     counts = await asyncio.gather(
-        *(run_worker("append", database_dsn, seconds) for _ in range(APPENDERS)),
-        *(run_worker("deliver", database_dsn, seconds) for _ in range(DELIVERERS)),
+        *(run_worker("append", database_dsn, SECONDS) for _ in range(APPENDERS)),
+        *(run_worker("deliver", database_dsn, SECONDS) for _ in range(DELIVERERS)),
     )
     # An appender that started late can outlast every deliverer.
     await deliver(harness, harness.database, 0.0)

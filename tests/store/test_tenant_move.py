@@ -66,15 +66,17 @@ async def test_tenant_is_copied_unchanged(source: Harness, target: Harness, data
     assert await target.endpoints.list(TENANT, limit=10) == await source.endpoints.list(TENANT, limit=10)
 
 
+@pytest.mark.parametrize("step", [15, pytest.param(1, marks=pytest.mark.slow)])
 async def test_truncated_script_writes_nothing(
-    source: Harness, target: Harness, database_dsn: str, target_dsn: str
+    source: Harness, target: Harness, database_dsn: str, target_dsn: str, step: int
 ) -> None:
     """The reader of a pipe cannot tell whether the writer finished or was killed."""
     script = await asyncio.to_thread(export_script, database_dsn)
     lines = script.splitlines(keepends=True)
     before = await row_counts(target)
     ends = [len("".join(lines[:number])) for number in range(len(lines))]
-    for end in sorted({*ends, *(end + len(line) // 2 for end, line in zip(ends[:-1], lines, strict=False))}):
+    cuts = {*ends, *(end + len(line) // 2 for end, line in zip(ends[:-1], lines, strict=False))}
+    for end in sorted(cuts, reverse=True)[::step]:
         await asyncio.to_thread(run_script, target_dsn, script[:end])
         assert await row_counts(target) == before, script[:end][-80:]
     assert await asyncio.to_thread(run_script, target_dsn, script) == COPIED

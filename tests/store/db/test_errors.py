@@ -30,7 +30,7 @@ from relay.store.db.errors import (
 from relay.store.db.migrate import migrate
 from relay.store.maintenance.health import HealthStore
 from relay.store.maintenance.retention import Retention
-from tests.store.harness import Harness
+from tests.store.harness import POLL_SECONDS, Harness
 from tests.store.timeouts import until_available
 from tests.support.database import Server
 from tests.support.faulty_proxy import FaultyProxy
@@ -265,8 +265,8 @@ async def test_server_ends_statement_abandoned_by_client(harness: Harness, datab
         async with database.connection() as connection:
             await connection.execute("select pg_sleep(60)")
     async with asyncio.timeout(TIMEOUT_SECONDS):
-        while await harness.value("select count(*) from pg_stat_activity where application_name = 'gives up'"):
-            pass
+        while await harness.value("select count(*) from pg_stat_activity where application_name = 'gives up'"):  # noqa: ASYNC110 - polls the server
+            await asyncio.sleep(POLL_SECONDS)
     await database.close()
 
 

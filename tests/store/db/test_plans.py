@@ -3,7 +3,7 @@
 The database has 100,000 deliveries for 2,000 endpoints, and half of them belong to one paused endpoint. The plans are
 generic and cached, as in a session that planned its statements while the tables were empty.
 
-The tests that need their own copy of that database are slow.
+The tests that need that database are slow. `make test` checks plans with a tenth of the deliveries.
 """
 
 from __future__ import annotations
@@ -30,11 +30,13 @@ from tests.store import bulk
 from tests.store.harness import Harness, attempt, event, idempotency_key, new_id, single_connection, throttled_for
 from tests.support.database import TEMPLATE, Server
 from tests.support.run import once
+from tests.support.variants import slow_after
 
 ROWS = 100_000
 ENDPOINTS = 2_000
 LARGE_TABLES = ("deliveries", "journal", "receipts", "delivery_attempts", "idempotency_keys")
 DATABASE = "relay_plans"
+STAGES = ("filled_after_planning", "not_analyzed", "replanned", "analyzed")
 
 # Plans do not show the constraint that an insert relies on, or the statements inside a function.
 UNIQUE_ONLY = {"insert_endpoint", "insert_secret", "claim_request_key", "keep_verification"} | {
@@ -151,35 +153,44 @@ async def plans_of(connection: Connection) -> dict[str, PlanSummary]:
     return {each.name: await explain(connection, each) for each in EXPLAINED}
 
 
+async def collect_plans(dsn: str, rows: int) -> dict[str, dict[str, PlanSummary]]:
+    """Fill the tables, and return the plans before and after statistics exist, in an old session and in a new one."""
+    early = await session(dsn)
+    for statement in EXPLAINED:
+        await prepare(early, statement)
+    filler = await session(dsn)
+    await fill(filler, rows)
+    found = {"filled_after_planning": await plans_of(early)}
+    soon = await session(dsn)
+    for statement in EXPLAINED:
+        await prepare(soon, statement)
+    found["not_analyzed"] = await plans_of(soon)
+    await bulk.analyze(filler)
+    found["replanned"] = await plans_of(early)
+    late = await session(dsn)
+    for statement in EXPLAINED:
+        await prepare(late, statement)
+    found["analyzed"] = await plans_of(late)
+    for each in (early, soon, filler, late):
+        await each.close()
+    return found
+
+
 @pytest.fixture(scope="module")
 def full_plans(plans_dsn: str) -> dict[str, dict[str, PlanSummary]]:
-    """The plans for full tables: before and after statistics exist, in an old session and in a new one.
+    """The plans for full tables, collected once for all workers."""
+    return once("plans", lambda: asyncio.run(collect_plans(plans_dsn, ROWS)))
 
-    Tables are filled once for all workers.
-    """
+
+@pytest.fixture(scope="module")
+def reduced_plans(database_server: Server) -> dict[str, dict[str, PlanSummary]]:
+    """The plans for a tenth of the deliveries, collected once for all workers."""
 
     async def collect() -> dict[str, dict[str, PlanSummary]]:
-        early = await session(plans_dsn)
-        for statement in EXPLAINED:
-            await prepare(early, statement)
-        filler = await session(plans_dsn)
-        await fill(filler)
-        found = {"filled_after_planning": await plans_of(early)}
-        soon = await session(plans_dsn)
-        for statement in EXPLAINED:
-            await prepare(soon, statement)
-        found["not_analyzed"] = await plans_of(soon)
-        await bulk.analyze(filler)
-        found["replanned"] = await plans_of(early)
-        late = await session(plans_dsn)
-        for statement in EXPLAINED:
-            await prepare(late, statement)
-        found["analyzed"] = await plans_of(late)
-        for each in (early, soon, filler, late):
-            await each.close()
-        return found
+        async with database_server.copy_of(TEMPLATE) as dsn:
+            return await collect_plans(dsn, ROWS // 10)
 
-    return once("plans", lambda: asyncio.run(collect()))
+    return once("reduced-plans", lambda: asyncio.run(collect()))
 
 
 @pytest.fixture(scope="module")
@@ -204,13 +215,26 @@ async def full_dsn(database_server: Server, full_database: str) -> AsyncIterator
         yield dsn
 
 
-@pytest.fixture(params=["filled_after_planning", "not_analyzed", "replanned", "analyzed"])
-def plans(request: pytest.FixtureRequest, full_plans: dict[str, dict[str, PlanSummary]]) -> dict[str, PlanSummary]:
+@pytest.fixture(params=["reduced_plans", pytest.param("full_plans", marks=pytest.mark.slow)])
+def plans_by_stage(request: pytest.FixtureRequest) -> dict[str, dict[str, PlanSummary]]:
+    return request.getfixturevalue(request.param)
+
+
+@pytest.fixture(params=STAGES)
+def plans(request: pytest.FixtureRequest, plans_by_stage: dict[str, dict[str, PlanSummary]]) -> dict[str, PlanSummary]:
     """Return each statement's plan at one stage of the database's life."""
-    return full_plans[request.param]
+    return plans_by_stage[request.param]
 
 
+@pytest.mark.parametrize(
+    ("plans_by_stage", "plans"),
+    slow_after(
+        2, [("reduced_plans", "replanned"), ("reduced_plans", "analyzed"), *(("full_plans", each) for each in STAGES)]
+    ),
+    indirect=True,
+)
 def test_statements_use_their_declared_indexes(plans: dict[str, PlanSummary]) -> None:
+    """Without statistics, the planner prefers some of these indexes only at full size."""
     unused = [
         (statement.name, alternatives)
         for statement in EXPLAINED

@@ -7,6 +7,7 @@ import os
 from uuid import UUID
 
 import pytest
+import pytest_asyncio
 
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.store.db.filters import DeadLetterFilter
@@ -14,6 +15,9 @@ from relay.store.dead_letters.idempotency import RequestInProgress, RequestKey, 
 from relay.store.dead_letters.redrive import RedriveEffect, RedriveResult, RedriveStore, RedriveTransaction
 from relay.store.maintenance.retention import Retention
 from tests.store.harness import TENANT, Harness, attempt
+from tests.store.reuse import reuse_database
+
+pytestmark = reuse_database
 
 OTHER = "acct_other"
 KEY = RequestKey("again", b"\x01" * 32)
@@ -24,7 +28,7 @@ def redrives(harness: Harness) -> RedriveStore:
     return RedriveStore(harness.database, entropy=os.urandom, key_retention_seconds=3600.0)
 
 
-@pytest.fixture
+@pytest_asyncio.fixture(loop_scope="module")
 async def delivery(harness: Harness) -> UUID:
     """Create a dead letter and return its id."""
     await harness.enqueue(1, await harness.add_endpoint())

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Awaitable, Callable
 from datetime import UTC, datetime, timedelta
-from itertools import cycle, islice
+from itertools import cycle, islice, product
 from uuid import UUID
 
 import pytest
@@ -83,8 +83,9 @@ async def add_dead_letters(world: Harness, number: int, *, tenant: str = TENANT,
 
 
 @pytest.fixture
-async def thousand_dead_letters(harness: Harness) -> None:
-    await add_dead_letters(harness, 1000)
+async def many_dead_letters(harness: Harness) -> None:
+    """Create more dead letters than the first scan window holds."""
+    await add_dead_letters(harness, 300)
 
 
 FILTERS = [
@@ -101,7 +102,6 @@ FILTERS = [
     DeadLetterFilter(since=datetime(2026, 9, 14, 9, 41, 7, 214_159, tzinfo=UTC)),
     DeadLetterFilter(until=datetime(2026, 9, 14, 9, 41, 7, 214_160, tzinfo=UTC), type="invoice.*"),
 ]
-each_filter = pytest.mark.parametrize("wanted", FILTERS, ids=lambda each: str(each).removeprefix("DeadLetterFilter"))
 
 
 async def expected(world: Harness, criteria: DeadLetterFilter, tenant: str = TENANT) -> list[UUID]:
@@ -128,7 +128,7 @@ def ids_of(items: list[DeadLetter]) -> list[UUID]:
 
 @own_database
 async def test_paging_returns_each_dead_letter_once_newest_first(
-    harness: Harness, store: DeadLetters, thousand_dead_letters: None
+    harness: Harness, store: DeadLetters, many_dead_letters: None
 ) -> None:
     for criteria in FILTERS:
         assert ids_of(await read_all(store, criteria)) == await expected(harness, criteria) != [], criteria
@@ -139,7 +139,7 @@ async def test_paging_returns_each_dead_letter_once_newest_first(
     "criteria", [*FILTERS[:2], *(pytest.param(each, marks=pytest.mark.slow) for each in FILTERS[2:])]
 )
 async def test_paging_is_stable_during_concurrent_changes(
-    harness: Harness, store: DeadLetters, thousand_dead_letters: None, criteria: DeadLetterFilter
+    harness: Harness, store: DeadLetters, many_dead_letters: None, criteria: DeadLetterFilter
 ) -> None:
     before = await expected(harness, criteria)
     endpoints = [row[0] for row in await harness.sql("select id from endpoints order by name")]
@@ -169,13 +169,13 @@ async def test_paging_is_stable_during_concurrent_changes(
     assert stable != set()
 
 
-@each_filter
-async def test_list_excludes_other_tenants(harness: Harness, store: DeadLetters, wanted: DeadLetterFilter) -> None:
+async def test_list_excludes_other_tenants(harness: Harness, store: DeadLetters) -> None:
     await harness.add_tenant(OTHER, 1)
     await add_dead_letters(harness, 60)
     await add_dead_letters(harness, 60, tenant=OTHER, partition=1)
-    for tenant in (TENANT, OTHER):
-        assert ids_of(await read_all(store, wanted, tenant=tenant)) == await expected(harness, wanted, tenant) != []
+    for tenant, wanted in product((TENANT, OTHER), FILTERS):
+        listed = ids_of(await read_all(store, wanted, tenant=tenant))
+        assert listed == await expected(harness, wanted, tenant) != [], (tenant, wanted)
 
 
 async def test_dead_letter_includes_failure_details(harness: Harness, store: DeadLetters) -> None:
@@ -256,7 +256,7 @@ async def test_receipt_filter_finds_unrouted_event(harness: Harness, store: Dead
 
 
 @own_database
-async def test_group_counts_match_list(harness: Harness, store: DeadLetters, thousand_dead_letters: None) -> None:
+async def test_group_counts_match_list(harness: Harness, store: DeadLetters, many_dead_letters: None) -> None:
     groups = (await store.groups(TENANT, limit=100)).groups
     listed = Counter((each.consumer, each.reason) for each in await read_all(store, DeadLetterFilter(), limit=100))
     assert {(each.consumer, each.reason): each.count for each in groups} == listed

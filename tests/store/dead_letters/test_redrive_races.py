@@ -20,6 +20,7 @@ from relay.store.dead_letters.idempotency import StoredResponse
 from relay.store.dead_letters.redrive import NotRedrivable, RedriveStore, RedriveTransaction
 from tests.store.harness import TENANT, Harness, attempt, event, single_connection
 from tests.store.reuse import own_database, reuse_database
+from tests.support.variants import slow_after
 
 pytestmark = reuse_database
 
@@ -121,6 +122,22 @@ async def remove(world: Harness, scenario: Scenario) -> None:
 CHANGES = (redrive_receipt, redrive_delivered, redrive_leased, redrive_unrouted, redrive_all, discard_all)
 OTHERS = (*CHANGES, record_ack, record_dead_letter, reap, claim, remove)
 
+# Every operation runs both first and second, against an operation that needs the same rows.
+QUICK_PAIRS = (
+    (redrive_receipt, record_ack),
+    (redrive_delivered, record_dead_letter),
+    (redrive_leased, reap),
+    (redrive_unrouted, discard_all),
+    (redrive_all, remove),
+    (discard_all, redrive_unrouted),
+    (redrive_receipt, claim),
+    (record_ack, redrive_delivered),
+    (record_dead_letter, redrive_all),
+    (reap, redrive_leased),
+    (claim, redrive_receipt),
+    (remove, redrive_all),
+)
+
 
 async def assert_counts_consistent(world: Harness) -> None:
     """Assert that each receipt's counters match its deliveries, and that it is open only while one is outstanding."""
@@ -148,7 +165,7 @@ async def deliver_all(world: Harness) -> None:
 
 @pytest.mark.parametrize(
     ("first", "second"),
-    list(dict.fromkeys((*product(CHANGES, OTHERS), *product(OTHERS, CHANGES)))),
+    slow_after(len(QUICK_PAIRS), dict.fromkeys((*QUICK_PAIRS, *product(CHANGES, OTHERS), *product(OTHERS, CHANGES)))),
     ids=lambda each: each.__name__,
 )
 async def test_any_pair_of_changes_keeps_counts_consistent(
@@ -244,7 +261,10 @@ async def test_endpoint_removed_during_redrive_is_dead_lettered_again(harness: H
 
 
 @own_database
-async def test_mixed_concurrent_changes_do_not_deadlock_or_miscount(harness: Harness, database_dsn: str) -> None:
+@pytest.mark.parametrize("rounds", [10, pytest.param(40, marks=pytest.mark.slow)])
+async def test_mixed_concurrent_changes_do_not_deadlock_or_miscount(
+    harness: Harness, database_dsn: str, rounds: int
+) -> None:
     """Run every kind of change concurrently in real sessions. An error in any of them fails the test."""
     endpoints = await harness.add_endpoints(3)
     receipts = await harness.enqueue(30, *endpoints)
@@ -254,7 +274,7 @@ async def test_mixed_concurrent_changes_do_not_deadlock_or_miscount(harness: Har
     other = Harness.for_database(pool)
 
     async def dispatch() -> None:
-        for _ in range(40):
+        for _ in range(rounds):
             claimed = (await other.claim(batch=20, lease=rng.choice((60.0, -1.0)))).deliveries
             transitions = (
                 DeliveryTransition.ACK,
@@ -276,7 +296,7 @@ async def test_mixed_concurrent_changes_do_not_deadlock_or_miscount(harness: Har
             await other.queue.reap(batch=5)
 
     async def repeat(change: Callable[[RedriveTransaction], Awaitable[object]]) -> None:
-        for _ in range(40):
+        for _ in range(rounds):
             try:
                 await perform(other, change)
             except NotRedrivable:

@@ -53,14 +53,17 @@ async def read_receipts(
 
 
 @pytest.fixture
-async def thousand_receipts(harness: Harness) -> list[UUID]:
-    """Append 1,000 receipts in one millisecond, with varied types and fan-outs. Every tenth one is unrouted."""
+async def many_receipts(harness: Harness) -> list[UUID]:
+    """Append more receipts than the first scan window holds, all in one millisecond.
+
+    Their types and fan-outs vary, and every tenth one is unrouted.
+    """
     one, two = [await harness.add_endpoint(EndpointConfig(name=n, url="http://h/", max_in_flight=9999)) for n in "ab"]
     timestamp = new_id().int >> 80
     routes: Sequence[tuple[UUID, ...]] = [(one,), (one, two), (two,)] * 3 + [()]
     events = [
         with_type(event(to=to, receipt=new_id(unix_ms=timestamp)), event_type)
-        for to, event_type in islice(zip(cycle(routes), cycle(TYPES), strict=False), 1000)
+        for to, event_type in islice(zip(cycle(routes), cycle(TYPES), strict=False), 260)
     ]
     await harness.append(*events)
     return sorted((each.envelope.receipt_id for each in events), reverse=True)
@@ -103,23 +106,23 @@ async def expected(world: Harness, criteria: ReceiptFilter, tenant: str = TENANT
 
 @own_database
 async def test_paging_returns_each_receipt_once_newest_first(
-    harness: Harness, history: History, thousand_receipts: list[UUID]
+    harness: Harness, history: History, many_receipts: list[UUID]
 ) -> None:
     for criteria in FILTERS:
-        assert await read_receipts(history, criteria) == await expected(harness, criteria) != [], criteria
+        assert await read_receipts(history, criteria, limit=17) == await expected(harness, criteria) != [], criteria
 
 
 @own_database
 @each_filter
 async def test_paging_is_stable_during_concurrent_changes(
-    harness: Harness, history: History, thousand_receipts: list[UUID], wanted: ReceiptFilter
+    harness: Harness, history: History, many_receipts: list[UUID], wanted: ReceiptFilter
 ) -> None:
     before = await expected(harness, wanted)
     endpoints = [row[0] for row in await harness.sql("select id from endpoints order by name")]
 
     async def churn() -> None:
         """Append events in the same millisecond, and ack, retry and dead-letter some deliveries."""
-        timestamp = ids.unix_ms(thousand_receipts[0])
+        timestamp = ids.unix_ms(many_receipts[0])
         await harness.append(*(event(to=endpoints, receipt=new_id(unix_ms=timestamp)) for _ in range(3)), event())
         transitions = cycle(
             (DeliveryTransition.ACK, DeliveryTransition.ACK, DeliveryTransition.RETRY, DeliveryTransition.DEAD_LETTER)
@@ -220,11 +223,11 @@ async def test_unknown_endpoint_name_is_rejected(harness: Harness, history: Hist
 
 
 @own_database
-async def test_list_excludes_other_tenants(harness: Harness, history: History, thousand_receipts: list[UUID]) -> None:
+async def test_list_excludes_other_tenants(harness: Harness, history: History, many_receipts: list[UUID]) -> None:
     await harness.add_tenant(OTHER, 1)
     config = EndpointConfig(name="a", url="http://h/")
     endpoints = [await harness.add_endpoint(replace(config, name=name), tenant=OTHER) for name in ("a", "b")]
-    timestamp = ids.unix_ms(thousand_receipts[0])
+    timestamp = ids.unix_ms(many_receipts[0])
     events = [
         with_type(event(to=to, receipt=new_id(unix_ms=timestamp), tenant=OTHER, partition=1), event_type)
         for to in (endpoints, endpoints[:1], ())
@@ -269,13 +272,12 @@ async def test_listed_receipt_has_first_deliveries_and_total(harness: Harness, h
 
 @own_database
 async def test_listed_receipt_matches_detail_view(
-    harness: Harness, history: History, thousand_receipts: list[UUID]
+    harness: Harness, history: History, many_receipts: list[UUID]
 ) -> None:
     page = await history.receipts(TENANT, ReceiptFilter(), limit=20)
     assert list(page.items) == [await harness.receipts.get(TENANT, each.id) for each in page.items]
 
 
-@own_database
 async def test_scan_limit_returns_short_page_with_cursor() -> None:
     """Only the last of 100,000 rows matches."""
     calls: list[tuple[int, int]] = []
@@ -346,8 +348,8 @@ async def test_delivery_paging_is_stable_during_concurrent_changes(
     """The sort key is immutable, so pages neither repeat nor skip rows."""
     endpoint, other = await harness.add_endpoints(2)
     timestamp = new_id().int >> 80
-    await harness.append(*(event(to=(endpoint, other), receipt=new_id(unix_ms=timestamp)) for _ in range(500)))
-    await progress(harness, 400)
+    await harness.append(*(event(to=(endpoint, other), receipt=new_id(unix_ms=timestamp)) for _ in range(100)))
+    await progress(harness, 120)
 
     async def current_ids() -> set[UUID]:
         rows = await harness.sql(

@@ -173,7 +173,6 @@ async def test_signals_are_isolated_by_tenant(harness: Harness, store: SignalSto
     assert (theirs.depth.pending, len(theirs.inflow), theirs.queues.open_breakers) == (1, 1, 1)
 
 
-@own_database
 async def test_oldest_open_receipt_matches_gauge(harness: Harness, store: SignalStore) -> None:
     endpoints = await harness.add_endpoints(2)
     old = min(await harness.enqueue(2, endpoints[0]))
@@ -196,7 +195,6 @@ _OWN_WINDOW = "update endpoints set retry = jsonb_build_object('window_seconds',
 _PRESET = "update endpoints set retry = jsonb_build_object('preset', 'patient') where id = $1"
 
 
-@own_database
 @pytest.mark.parametrize(
     ("changes", "counts"),
     [

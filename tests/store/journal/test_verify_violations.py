@@ -2,20 +2,20 @@
 
 from __future__ import annotations
 
-import asyncio
 import os
-from collections.abc import Iterator
+from collections.abc import AsyncIterator
 from dataclasses import dataclass
 from datetime import date
 from uuid import UUID
 
-import asyncpg
 import pytest
+import pytest_asyncio
 
 from relay.domain.events.verification import VerificationReport, ViolationKind
-from relay.store.db.database import Database
+from relay.store.db.database import Connection, Database
 from relay.store.journal.verify import JournalVerifier, RecordScan
 from tests.store.harness import Harness, event, new_id, single_connection
+from tests.store.reuse import reuse_database
 from tests.store.verification import (
     DAY_MS,
     OTHER,
@@ -27,10 +27,11 @@ from tests.store.verification import (
     violation_kinds,
 )
 from tests.support.consistency import assert_consistent
-from tests.support.database import Server
+from tests.support.database import TEMPLATE, Server
+
+pytestmark = reuse_database
 
 K = ViolationKind
-DATABASE = f"relay_faults_{os.getpid()}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -288,30 +289,25 @@ $$
 """
 
 
-@pytest.fixture(scope="module")
-def healthy(database_server: Server) -> Iterator[tuple[str, ReceiptsByState]]:
-    """Create a database with every state. Tests must roll back their changes."""
-
-    async def make() -> ReceiptsByState:
-        await database_server.run(f"create database {DATABASE} template relay_template")
-        database = await Database.connect(database_server.dsn(DATABASE), name="relay-tests", size=1)
+@pytest_asyncio.fixture(scope="module", loop_scope="module")
+async def healthy(database_server: Server) -> AsyncIterator[tuple[Connection, ReceiptsByState]]:
+    """Yield a connection to a database with every state. Tests must roll back their changes."""
+    async with database_server.copy_of(TEMPLATE) as dsn:
+        database = await Database.connect(dsn, name="relay-tests", size=1)
         world = Harness.for_database(database)
         receipts = await populate_all_states(world)
         await world.sql(REMOVE)
         assert (await run_verification(world)).ok
+        async with database.dedicated_connection() as connection:
+            yield connection, receipts
         await database.close()
-        return receipts
-
-    yield database_server.dsn(DATABASE), asyncio.run(make())
-    asyncio.run(database_server.run(f"drop database {DATABASE} with (force)"))
 
 
 @pytest.mark.parametrize("corruption", CORRUPTIONS, ids=lambda each: each.name)
 async def test_corruption_reports_exactly_its_violations(
-    healthy: tuple[str, ReceiptsByState], corruption: Corruption
+    healthy: tuple[Connection, ReceiptsByState], corruption: Corruption
 ) -> None:
-    dsn, receipts = healthy
-    connection = await asyncpg.connect(dsn)
+    connection, receipts = healthy
     transaction = connection.transaction()
     await transaction.start()
     try:
@@ -321,14 +317,13 @@ async def test_corruption_reports_exactly_its_violations(
         report = await run_verification(world)
     finally:
         await transaction.rollback()
-        await connection.close()
     assert violation_kinds(report) == corruption.kinds
     assert report.unaccounted == corruption.unaccounted
     assert not report.ok
     assert report.gapless == (K.MISSING_POSITION not in corruption.kinds)
 
 
-def test_every_violation_kind_is_covered() -> None:
+async def test_every_violation_kind_is_covered() -> None:
     leftovers = {K.LEFTOVER_RECEIPT, K.LEFTOVER_DELIVERY}  # Caused by pruning; see test_verify.
     assert set().union(*(corruption.kinds for corruption in CORRUPTIONS)) == set(ViolationKind) - leftovers
 

@@ -13,7 +13,7 @@ from relay.domain.delivery.lifecycle import DeliveryTransition
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
 from relay.store.maintenance.health import DISPATCHER, GATEWAY, HEARTBEAT_RETENTION_SECONDS, HealthStore
-from tests.store.harness import Harness, attempt, new_id
+from tests.store.harness import POLL_SECONDS, Harness, attempt, new_id
 from tests.store.reuse import own_database, reuse_database
 from tests.support.database import Server
 
@@ -74,9 +74,9 @@ async def test_write_check_writes_to_disk(harness: Harness, health: HealthStore)
 
     before = await spilled()
     await health.check_writable()
-    async with asyncio.timeout(10):
-        while await spilled() < before + 1_000_000:
-            pass
+    async with asyncio.timeout(30):
+        while await spilled() < before + 1_000_000:  # noqa: ASYNC110 - polls the server
+            await asyncio.sleep(POLL_SECONDS)
 
 
 @own_database

@@ -18,6 +18,9 @@ from relay.store.maintenance.health import HealthStore
 from relay.store.queue.deliveries import FIRST_ENDPOINT
 from tests.store import bulk
 from tests.store.harness import TENANT, Harness, attempt, event, new_id
+from tests.store.reuse import own_database, reuse_database
+
+pytestmark = reuse_database
 
 
 async def measure(health: HealthStore) -> QueueMeasured:
@@ -209,31 +212,33 @@ async def test_expired_lease_is_counted_until_reaped(harness: Harness, health: H
     assert (await measure(health)).leases_expired == 0
 
 
-@pytest.mark.parametrize(
-    ("statement", "arguments"),
-    [
-        ("measure_queue", (1800.0, 3600.0, 300.0)),
-        ("measure_lateness", (FIRST_ENDPOINT, 20_000)),
-        ("dead_letter_removed", (500,)),
-    ],
-)
-async def test_periodic_statements_skip_idle_endpoints(
-    harness: Harness, statement: str, arguments: tuple[object, ...]
-) -> None:
+PERIODIC_STATEMENTS = {
+    "measure_queue": (1800.0, 3600.0, 300.0),
+    "measure_lateness": (FIRST_ENDPOINT, 20_000),
+    "dead_letter_removed": (500,),
+}
+
+
+@own_database
+async def test_periodic_statements_skip_idle_endpoints(harness: Harness) -> None:
     """Scanning a million idle endpoints would take seconds on every five-second run."""
     async with harness.database.connection() as connection:
         idle = await bulk.add_endpoints(connection, 3_000)
         await bulk.enqueue(connection, 20, idle[:10])
         await connection.execute("update endpoints set removed_at = now() where id = any ($1::uuid[])", idle[:2])
         await bulk.analyze(connection)
-        plan_json = await connection.fetchval(
-            f"explain (analyze, buffers, format json) {statements.text(statement)}", *arguments
-        )
-    top = json.loads(plan_json)[0]["Plan"]
-    assert top["Shared Hit Blocks"] + top["Shared Read Blocks"] < 1_000
+        for statement, arguments in PERIODIC_STATEMENTS.items():
+            plan_json = await connection.fetchval(
+                f"explain (analyze, buffers, format json) {statements.text(statement)}", *arguments
+            )
+            top = json.loads(plan_json)[0]["Plan"]
+            assert top["Shared Hit Blocks"] + top["Shared Read Blocks"] < 1_000, statement
 
 
-@pytest.mark.parametrize("rows", [1_000, 20_500], ids=["few", "above the scan limit"])
+@pytest.mark.parametrize(
+    "rows", [1_000, pytest.param(20_500, marks=pytest.mark.slow)], ids=["few", "above the scan limit"]
+)
+@own_database
 async def test_oldest_open_receipt_is_found_among_many_in_flight(harness: Harness, rows: int) -> None:
     async with harness.database.connection() as connection:
         await bulk.enqueue(connection, rows, await bulk.add_endpoints(connection, 3))

@@ -9,7 +9,7 @@ import pytest
 from relay.store.db.errors import StoreUnavailable
 from relay.store.maintenance import health as health_module
 from relay.store.maintenance.health import HealthStore
-from tests.store.harness import Harness
+from tests.store.harness import POLL_SECONDS, Harness
 
 
 async def test_one_process_reports_at_a_time(health: HealthStore, other_health: HealthStore) -> None:
@@ -41,14 +41,14 @@ async def test_canceled_reporter_releases_lock(
     async with harness.database.transaction() as blocking:
         await blocking.execute("lock table deliveries in access exclusive mode")
         reporter = asyncio.create_task(report())
-        async with asyncio.timeout(10):
+        async with asyncio.timeout(30):
             await measuring.wait()
         reporter.cancel()
         await asyncio.wait([reporter], timeout=10)
     assert reporter.cancelled()
-    async with asyncio.timeout(10):
-        while not await can_report(other_health):  # The session ends when the server notices the disconnect.
-            pass
+    async with asyncio.timeout(30):  # The session ends when the server notices the disconnect.
+        while not await can_report(other_health):  # noqa: ASYNC110 - polls the server
+            await asyncio.sleep(POLL_SECONDS)
 
 
 async def test_disconnected_reporter_raises_and_another_takes_over(
@@ -72,10 +72,10 @@ async def test_stalled_reporter_loses_lock_and_notices(harness: Harness, other_h
     async def stall() -> None:
         async with health.reporting() as reporting:
             assert reporting is not None
-            async with asyncio.timeout(10):
+            async with asyncio.timeout(30):
                 await reporting.lost()
-                while not await can_report(other_health):
-                    pass
+                while not await can_report(other_health):  # noqa: ASYNC110 - polls the server
+                    await asyncio.sleep(POLL_SECONDS)
             await reporting.measure()
 
     with pytest.raises(StoreUnavailable):

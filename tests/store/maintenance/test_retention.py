@@ -20,7 +20,7 @@ from relay.store.history.listing import History
 from relay.store.maintenance.health import HealthStore
 from relay.store.maintenance.retention import ExpiredDeadLetters, PruneResult, Retention
 from relay.store.queue.acks import AckRequest, AckStore
-from tests.store.harness import TENANT, Harness, attempt, event, idempotency_key, single_connection
+from tests.store.harness import POLL_SECONDS, TENANT, Harness, attempt, event, idempotency_key, single_connection
 from tests.store.verification import discard, populate_all_states, redrive, run_verification
 from tests.support.partitions import backdate, create_partition
 
@@ -377,8 +377,8 @@ async def test_session_killed_during_step_changes_nothing(
     assert (await Retention(single_connection(connection)).prune_day(day, DELIVERED_DAYS)).result is PruneResult.THINNED
     connection.terminate()
     async with asyncio.timeout(20):
-        while await harness.value("select count(*) from pg_stat_activity where pid = $1", server):
-            pass
+        while await harness.value("select count(*) from pg_stat_activity where pid = $1", server):  # noqa: ASYNC110 - polls the server
+            await asyncio.sleep(POLL_SECONDS)
     assert await run_retention(retention) == [(PruneResult.THINNED, 3, 1)]
     assert await harness.count_rows("receipts") == 1
     assert await verifies(harness)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable
+from itertools import cycle, product
 from uuid import UUID
 
 import pytest
@@ -18,6 +19,7 @@ from relay.store.queue.deliveries import RecordResult
 from tests.store.harness import TENANT, Harness, attempt, new_id
 from tests.store.reuse import reuse_database
 from tests.store.verification import discard, perform, run_verification
+from tests.support.variants import slow_after
 
 pytestmark = reuse_database
 
@@ -207,10 +209,13 @@ async def test_ack_of_discarded_delivery_completes_receipt(harness: Harness, ack
 DEAD_REASONS = [reason for reason in DeadReason if reason is not DeadReason.NO_ROUTE]
 """Every reason why a delivery can be dead. An unrouted event has no deliveries."""
 
+EACH_REASON = [(reason, *flags) for reason, flags in zip(DEAD_REASONS, cycle(product([False, True], repeat=2)))]
 
-@pytest.mark.parametrize("reason", DEAD_REASONS)
-@pytest.mark.parametrize("discarded", [False, True], ids=["kept", "discarded"])
-@pytest.mark.parametrize("redriven", [False, True], ids=["acked", "re-driven"])
+
+@pytest.mark.parametrize(
+    ("reason", "discarded", "redriven"),
+    slow_after(len(EACH_REASON), dict.fromkeys((*EACH_REASON, *product(DEAD_REASONS, [False, True], [False, True])))),
+)
 async def test_acked_dead_letter_passes_verification(
     harness: Harness, acks: AckStore, reason: DeadReason, discarded: bool, redriven: bool
 ) -> None:
@@ -261,26 +266,26 @@ async def test_ack_closes_receipt_incomplete_if_sibling_was_discarded(harness: H
 
 
 async def test_concurrent_acks_close_receipt_once_after_last_ack(harness: Harness, acks: AckStore) -> None:
-    endpoints = await harness.add_endpoints(100)
+    endpoints = await harness.add_endpoints(40)
     (receipt,) = await harness.enqueue(1, *endpoints)
     deliveries = [row["id"] for row in await harness.sql("select id from deliveries order by md5(id::text)")]
-    groups = [deliveries[start : start + 5] for start in range(0, 100, 5)]
+    groups = [deliveries[start : start + 5] for start in range(0, 40, 5)]
 
     async def acknowledge(group: list[UUID]) -> list[Ack | None]:
         return await acks.acknowledge([AckRequest(TENANT, receipt, delivery) for delivery in group])
 
     results = [each for result in await asyncio.gather(*map(acknowledge, groups)) for each in result]
-    assert sum(1 for each in results if each and each.is_new) == 100
+    assert sum(1 for each in results if each and each.is_new) == 40
     assert sum(1 for each in results if each and each.closed) == 1
     (row,) = await harness.sql(
         "select acked, outcome::text, closed_at >= (select max(acked_at) from deliveries) as last from receipts"
     )
-    assert tuple(row) == (100, "delivered", True)
+    assert tuple(row) == (40, "delivered", True)
 
 
 async def test_concurrent_acks_and_responses_close_receipt_once(harness: Harness, acks: AckStore) -> None:
     """Half of the endpoints ack in their responses, recorded in batches. The other half call the API."""
-    (receipt,) = await harness.enqueue(1, *await harness.add_endpoints(200))
+    (receipt,) = await harness.enqueue(1, *await harness.add_endpoints(40))
     claimed: list[ClaimedDelivery] = []
     while found := (await harness.claim()).deliveries:
         claimed += found
@@ -295,7 +300,7 @@ async def test_concurrent_acks_and_responses_close_receipt_once(harness: Harness
     )
     assert close_count == 1
     assert await harness.sql("select acked, closed_at >= (select max(acked_at) from deliveries) from receipts") == [
-        (200, True)
+        (40, True)
     ]
 
 

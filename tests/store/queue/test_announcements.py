@@ -7,6 +7,7 @@ from collections.abc import AsyncIterator
 from uuid import UUID
 
 import pytest
+import pytest_asyncio
 
 from relay.domain.endpoints.config import EndpointConfig
 from relay.store.db.database import Database
@@ -14,10 +15,13 @@ from relay.store.db.errors import StoreUnavailable
 from relay.store.queue import announcements
 from relay.store.queue.announcements import PublisherElection, PublisherSession, ReadyScan
 from relay.store.queue.deliveries import FIRST_ENDPOINT
-from tests.store.harness import UNLIMITED, Harness
+from tests.store.harness import POLL_SECONDS, UNLIMITED, Harness
+from tests.store.reuse import reuse_database
+
+pytestmark = reuse_database
 
 
-@pytest.fixture
+@pytest_asyncio.fixture(loop_scope="module")
 async def elections(database_dsn: str) -> AsyncIterator[list[PublisherElection]]:
     """Yield elections for two competing processes."""
     pools = [await Database.connect(database_dsn, name=f"announces {number}", size=1) for number in range(2)]
@@ -26,7 +30,7 @@ async def elections(database_dsn: str) -> AsyncIterator[list[PublisherElection]]
         await pool.close()
 
 
-@pytest.fixture
+@pytest_asyncio.fixture(loop_scope="module")
 async def leader(elections: list[PublisherElection]) -> AsyncIterator[PublisherSession]:
     """Yield a leader whose idle timeout outlasts the test's setup."""
     async with elections[0].leading() as leadership:
@@ -71,6 +75,7 @@ async def wait_for_leadership(second: PublisherElection) -> None:
             async with second.leading() as successor:
                 if successor is not None:
                     return
+            await asyncio.sleep(POLL_SECONDS)
 
 
 async def test_earliest_due_deliveries_are_ready(harness: Harness, leader: PublisherSession) -> None:

@@ -242,7 +242,6 @@ async def test_next_due_is_none_for_empty_queue(harness: Harness) -> None:
     assert await harness.queue.seconds_to_next_due() is None
 
 
-@own_database
 async def test_next_due_is_earliest_among_open_endpoints(frozen: Harness) -> None:
     endpoints = await frozen.add_endpoints(4)
     for endpoint, due_in in zip(endpoints, (30.0, 20.0, 10.0, 40.0), strict=True):
@@ -255,7 +254,6 @@ async def test_next_due_is_earliest_among_open_endpoints(frozen: Harness) -> Non
     assert 15 < seconds <= 20
 
 
-@own_database
 async def test_held_endpoint_is_due_when_hold_ends(frozen: Harness) -> None:
     """Otherwise the claimer would spin on deliveries that it cannot take."""
     (endpoint,) = await frozen.add_endpoints(1)

@@ -94,7 +94,6 @@ async def deferrals(world: Harness) -> list[tuple[str, int]]:
 # Rate limit.
 
 
-@own_database
 async def test_burst_is_claimed_at_once_then_rate_applies(frozen: Harness) -> None:
     await add_endpoint_with_backlog(frozen, rate=5, burst=5, backlog=50)
     assert len((await frozen.claim()).deliveries) == 5
@@ -124,7 +123,6 @@ async def test_prompt_release_refunds_tokens(harness: Harness) -> None:
     assert len((await harness.claim()).deliveries) == 3
 
 
-@own_database
 async def test_release_after_refill_refunds_nothing(frozen: Harness) -> None:
     await add_endpoint_with_backlog(frozen, rate=5, burst=5, backlog=50)
     claimed = (await frozen.claim()).deliveries
@@ -163,7 +161,6 @@ async def test_sql_token_bucket_matches_domain_model(harness: Harness) -> None:
         assert available == pytest.approx(bucket.available(now), abs=2e-6 * bucket.rate + 1e-9)
 
 
-@own_database
 async def test_clock_set_back_does_not_block_endpoint(frozen: Harness) -> None:
     await add_endpoint_with_backlog(frozen, rate=5, burst=5, backlog=50)
     await frozen.claim()
@@ -175,7 +172,6 @@ async def test_clock_set_back_does_not_block_endpoint(frozen: Harness) -> None:
     assert len((await frozen.claim()).deliveries) == 5
 
 
-@own_database
 async def test_next_due_is_when_next_token_arrives(frozen: Harness) -> None:
     await add_endpoint_with_backlog(frozen, rate=0.5, burst=3, backlog=10)
     await frozen.claim()
@@ -267,7 +263,6 @@ async def test_successful_probe_closes_breaker(harness: Harness) -> None:
     assert len((await harness.claim()).deliveries) == 20
 
 
-@own_database
 async def test_cooldown_doubles_after_each_failed_probe(frozen: Harness) -> None:
     """Each cooldown ends with one probe, and each probe uses a different delivery."""
     await trip_breaker(frozen, backlog=30)
@@ -295,7 +290,6 @@ async def test_half_open_breaker_counts_only_probe(harness: Harness) -> None:
     assert (await breaker(harness))[0] == "half_open"
 
 
-@own_database
 async def test_lost_probe_is_replaced_after_deadline(frozen: Harness) -> None:
     await trip_breaker(frozen)
     await advance_time(frozen, 30.0)
@@ -310,7 +304,6 @@ async def test_lost_probe_is_replaced_after_deadline(frozen: Harness) -> None:
     assert await breaker(frozen) == ("closed", 0, 0)
 
 
-@own_database
 async def test_probe_deadline_follows_endpoint_timeout(frozen: Harness) -> None:
     await trip_breaker(frozen)
     await frozen.sql("update endpoints set timeout_seconds = 40")
@@ -353,7 +346,6 @@ async def test_disabled_breaker_counts_and_blocks_nothing(harness: Harness) -> N
     assert await breaker(harness) == ("open", 0, 1)
 
 
-@own_database
 async def test_next_due_waits_for_cooldown_and_polls_during_probe(frozen: Harness) -> None:
     await trip_breaker(frozen)
     cooling = await frozen.queue.seconds_to_next_due()
@@ -442,7 +434,6 @@ async def test_blocked_endpoint_is_reported_once_per_block(harness: Harness) -> 
     assert [[limit for _, limit in each] for each in reported] == [[DeferralReason.BREAKER], [], []]
 
 
-@own_database
 @pytest.mark.parametrize(
     ("reason", "close", "reopen"),
     [
@@ -471,7 +462,6 @@ async def test_deferral_records_reason_and_duration_without_using_attempt(
     assert await frozen.value("select attempt from delivery_attempts") == 0
 
 
-@own_database
 async def test_pause_is_recorded_as_deferral_on_resume(frozen: Harness) -> None:
     endpoint = await add_endpoint_with_backlog(frozen, backlog=3)
     await frozen.endpoints.set_state(TENANT, endpoint, EndpointState.PAUSED)
@@ -483,7 +473,6 @@ async def test_pause_is_recorded_as_deferral_on_resume(frozen: Harness) -> None:
     assert (reason, length // 1000) == ("paused", 5)
 
 
-@own_database
 async def test_consecutive_limits_each_record_deferral(frozen: Harness) -> None:
     endpoint = await add_endpoint_with_backlog(frozen, backlog=3)
     await frozen.endpoints.set_state(TENANT, endpoint, EndpointState.PAUSED)
@@ -511,7 +500,6 @@ async def test_delivery_added_after_unblocking_has_no_deferral(harness: Harness)
     assert await deferrals(harness) == []
 
 
-@own_database
 async def test_concurrency_deferral_is_recorded_only_when_stuck(frozen: Harness) -> None:
     endpoint = await add_endpoint_with_backlog(frozen, backlog=3)
     full = allowance_for({endpoint: UNBOUNDED})
@@ -553,7 +541,6 @@ async def test_429_holds_only_endpoints_with_same_credential(harness: Harness) -
     assert outsider not in {row[0] for row in rows}
 
 
-@own_database
 async def test_blocked_endpoint_lags_only_after_unblocking(frozen: Harness) -> None:
     await trip_breaker(frozen)
     await advance_time(frozen, 20.0)
@@ -584,7 +571,6 @@ async def test_endpoint_awaiting_probe_has_no_lag(harness: Harness) -> None:
     assert (await breaker(harness))[0] == "half_open"
 
 
-@own_database
 async def test_recovered_endpoint_has_no_lag(frozen: Harness) -> None:
     await trip_breaker(frozen)
     await advance_time(frozen, 30.0)
@@ -599,7 +585,6 @@ async def lag(world: Harness) -> float | None:
     return (await HealthStore(world.database).sample_lag()).late
 
 
-@own_database
 async def test_endpoint_reports_blocking_limit_and_reopen_time(frozen: Harness) -> None:
     tripped_id = await trip_breaker(frozen)
     endpoint = await frozen.endpoints.get(TENANT, tripped_id)
@@ -628,7 +613,6 @@ async def test_delivery_behind_concurrency_limit_has_reason_and_no_lag(harness: 
     assert await lag(harness) is None
 
 
-@own_database
 async def test_lag_starts_when_full_endpoint_becomes_idle(frozen: Harness) -> None:
     endpoint = await frozen.add_endpoint(replace(UNLIMITED, name="narrow", max_in_flight=2))
     await frozen.enqueue(5, endpoint)

@@ -19,8 +19,6 @@ from tests.store.reuse import own_database, reuse_database
 
 pytestmark = reuse_database
 
-DELIVERED_ROWS = 20_000
-
 
 async def narrow(world: Harness, *, after: UUID = FIRST_ENDPOINT, batch: int = 100) -> Claim:
     return await world.queue.claim_due(after=after, batch=batch, token=new_id(), lease_seconds=60.0, narrow=True)
@@ -81,13 +79,18 @@ async def test_wide_claim_finds_missed_rows_and_resets_scan_start(
 
 
 @pytest.fixture
-async def pinned_session(harness: Harness, database_dsn: str) -> AsyncIterator[asyncpg.Connection]:
+def delivered_rows() -> int:
+    return 20_000
+
+
+@pytest.fixture
+async def pinned_session(harness: Harness, database_dsn: str, delivered_rows: int) -> AsyncIterator[asyncpg.Connection]:
     """Yield a session with the store's settings. Another transaction holds a snapshot from before the rows were
     delivered.
     """
     async with harness.database.connection() as connection:
         endpoints = await bulk.add_endpoints(connection, 10)
-        await bulk.enqueue(connection, DELIVERED_ROWS + 1000, endpoints)
+        await bulk.enqueue(connection, delivered_rows + 1000, endpoints)
         await connection.execute("update endpoint_state set looked_from = now() - interval '2 hours'")
         await bulk.analyze(connection)
     holder, session = (
@@ -99,7 +102,7 @@ async def pinned_session(harness: Harness, database_dsn: str) -> AsyncIterator[a
     await session.execute(
         "update deliveries set status = 'delivered', acked_at = now()"
         " where id in (select id from deliveries order by due_at limit $1)",
-        DELIVERED_ROWS,
+        delivered_rows,
     )
     yield session
     for each in (session, holder):
@@ -120,8 +123,9 @@ async def claim_blocks(session: asyncpg.Connection, *, narrow: bool) -> int:
 
 
 @own_database
+@pytest.mark.parametrize("delivered_rows", [4_000, pytest.param(20_000, marks=pytest.mark.slow)])
 async def test_narrow_claim_cost_ignores_unvacuumed_deliveries(
-    pinned_session: asyncpg.Connection,
+    pinned_session: asyncpg.Connection, delivered_rows: int
 ) -> None:
     """A wide claim scans all of the dead rows twice."""
     wide = await claim_blocks(pinned_session, narrow=False)
@@ -129,10 +133,11 @@ async def test_narrow_claim_cost_ignores_unvacuumed_deliveries(
     await pinned_session.execute("update endpoint_state set looked_from = $1", first_pending)
     narrow = await claim_blocks(pinned_session, narrow=True)
     assert narrow < 300 * 25
-    assert wide - narrow > DELIVERED_ROWS / 4
+    assert wide - narrow > delivered_rows / 4
 
 
 @own_database
+@pytest.mark.slow
 async def test_claim_cost_ignores_old_endpoint_state_versions(
     pinned_session: asyncpg.Connection,
 ) -> None:
@@ -175,6 +180,7 @@ SET_DELIVERED = "update deliveries set status = 'delivered', lease_token = null,
 
 
 @own_database
+@pytest.mark.slow
 async def test_is_full_cost_ignores_finished_deliveries(
     pinned_session: asyncpg.Connection,
 ) -> None:

@@ -92,7 +92,6 @@ async def test_partly_discarded_receipt_closes_incomplete(harness: Harness) -> N
     assert (await harness.record(attempt(acked))).closed == {receipt: ReceiptOutcome.CLOSED_INCOMPLETE}
 
 
-@own_database
 async def test_retry_is_due_after_its_delay(frozen: Harness) -> None:
     await frozen.enqueue(1, await frozen.add_endpoint())
     claimed = await frozen.claim_one()
@@ -253,7 +252,6 @@ async def test_attempt_without_day_partition_goes_to_default_partition(harness: 
     assert await harness.count_rows("delivery_attempts_default") == 1
 
 
-@own_database
 async def test_hold_blocks_endpoint_and_shows_reason(frozen: Harness) -> None:
     endpoint = await frozen.add_endpoint()
     (receipt, _) = await frozen.enqueue(2, endpoint)

@@ -41,7 +41,6 @@ async def test_release_of_later_attempt_keeps_generation_start(harness: Harness)
     assert (row["attempts"], row["generation_started_at"]) == (1, started_at)
 
 
-@own_database
 @pytest.mark.parametrize("delay", [0.25, 1.5, 30.0])
 async def test_released_delivery_is_due_after_delay(frozen: Harness, delay: float) -> None:
     await frozen.enqueue(1, await frozen.add_endpoint())

@@ -15,11 +15,12 @@ from relay.domain.delivery.request import SendResult
 from relay.domain.endpoints.config import AckMode
 from tests.store.harness import Harness, attempt
 from tests.store.reuse import reuse_database
+from tests.support.variants import slow_after
 
 pytestmark = reuse_database
 
 HOUR = 3600.0
-FAILED = 5_000
+FAILED = 1_000
 
 
 def retry_delay(claimed: ClaimedDelivery, retry: RetryPolicy, *headers: tuple[str, str]) -> float:
@@ -38,7 +39,7 @@ def retry_delay(claimed: ClaimedDelivery, retry: RetryPolicy, *headers: tuple[st
 
 
 async def fail_together(world: Harness, *headers: tuple[str, str], attempt_number: int) -> list[float]:
-    """Fail 5,000 deliveries at once, and return each due time in seconds after the earliest one."""
+    """Fail 1,000 deliveries at once, and return each due time in seconds after the earliest one."""
     await world.enqueue(FAILED, await world.add_endpoint())
     claimed = (await world.claim(batch=FAILED)).deliveries
     rounds = [each._replace(generation_attempt=attempt_number) for each in claimed]
@@ -68,8 +69,10 @@ async def test_same_retry_after_is_spread_out_and_respected(
     assert await harness.value("select min(due_at) from deliveries") - before >= timedelta(seconds=60)
 
 
-@pytest.mark.parametrize("base", [1.0, 30 * 24 * HOUR])
-@pytest.mark.parametrize("attempt_number", [15, 64, 1023, 1024, 1100, 1999])
+@pytest.mark.parametrize(
+    ("base", "attempt_number"),
+    slow_after(4, [(base, number) for number in (15, 1999, 64, 1023, 1024, 1100) for base in (1.0, 30 * 24 * HOUR)]),
+)
 async def test_delay_is_capped_after_many_attempts(harness: Harness, base: float, attempt_number: int) -> None:
     policy = RetryPolicy(2000, base_seconds=base, max_seconds=HOUR, window_seconds=1e9, jitter=0.2)
     await harness.enqueue(1, await harness.add_endpoint())

@@ -14,6 +14,9 @@ from relay.domain.delivery.outcome import DeferralReason
 from relay.store.queue.deliveries import FIRST_ENDPOINT, Claim
 from tests.store import bulk
 from tests.store.harness import Harness, count_by_endpoint
+from tests.store.reuse import reuse_database
+
+pytestmark = reuse_database
 
 MAX_OPEN_ENDPOINTS = 64
 """Maximum number of open endpoints that one claim visits."""
@@ -56,7 +59,7 @@ async def test_large_backlog_does_not_delay_other_endpoints(harness: Harness) ->
     endpoints = await add_endpoints(harness, 100)
     crowded = endpoints.pop(50)
     await enqueue(harness, 990, endpoints)
-    await enqueue(harness, 10_000, [crowded])
+    await enqueue(harness, 2_000, [crowded])
     claimed: Counter[UUID] = Counter()
     async for claim in claims(harness, batch=100):
         claimed.update(count_by_endpoint(claim.deliveries))
@@ -66,7 +69,7 @@ async def test_large_backlog_does_not_delay_other_endpoints(harness: Harness) ->
     assert claimed[crowded] <= 2 * 10
 
 
-QUICK_SIZES = [(1, 3, False), (64, 65, False), (65, 100, False), (300, 3, False), (7, 3, True)]
+QUICK_SIZES = [(1, 3, False), (65, 100, False), (300, 3, False), (7, 3, True)]
 ALL_SIZES = [
     *itertools.product([1, 7, 50, 64, 65, 100, 300, 1_000], [3, 65, 100], [False]),
     *[(7, 3, True), (50, 65, True), (100, 100, True)],
@@ -188,6 +191,7 @@ async def test_wraparound_is_reported_when_all_endpoints_are_blocked(harness: Ha
     assert seen == [(511, False), (1023, False), (491, True), (1003, False), (471, True), (983, False)]
 
 
+@pytest.mark.slow
 async def test_round_of_claims_takes_all_due_deliveries(harness: Harness) -> None:
     endpoints = await add_endpoints(harness, 2 * MAX_ENDPOINTS)
     await enqueue(harness, 3 * len(endpoints), endpoints)

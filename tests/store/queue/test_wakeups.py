@@ -10,7 +10,7 @@ import pytest
 
 from relay.store.db.errors import StoreUnavailable
 from relay.store.queue.wakeups import WakeupListener, WakeupSender
-from tests.store.harness import Harness
+from tests.store.harness import POLL_SECONDS, Harness
 from tests.support.faulty_proxy import FaultyProxy
 
 TIMEOUT_SECONDS = 30.0
@@ -101,5 +101,5 @@ async def test_canceled_listener_closes_its_connection(harness: Harness, databas
         pass
     count_sessions = "select count(*) from pg_stat_activity where application_name = 'listener'"
     async with asyncio.timeout(TIMEOUT_SECONDS):
-        while await harness.value(count_sessions):
-            pass
+        while await harness.value(count_sessions):  # noqa: ASYNC110 - polls the server
+            await asyncio.sleep(POLL_SECONDS)

@@ -7,6 +7,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable
 
 import asyncpg
 import pytest
+import pytest_asyncio
 
 from relay.domain.quorum import ReplicationSettings, SynchronousStandbys
 from relay.domain.telemetry.events import QuorumLost, QuorumRegained
@@ -22,6 +23,14 @@ from tests.support.runtime import EventRecorder, real_runtime
 
 WAITING = "select pid from pg_stat_activity where application_name = $1 and wait_event = 'SyncRep'"
 TERMINATE = "select pg_terminate_backend(pid) from pg_stat_activity where application_name = $1"
+
+
+@pytest_asyncio.fixture(scope="module", loop_scope="module")
+async def cluster_database(session_cluster: Cluster) -> AsyncIterator[str]:
+    """Yield the name of one database for all tests, because none of them writes to a table."""
+    await session_cluster.heal()
+    async with session_cluster.database() as name:
+        yield name
 
 
 @pytest.fixture
