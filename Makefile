@@ -7,9 +7,10 @@ HA_VENV := .venv-ha
 DOCS_VENV := .venv-docs
 PIP_TOOLS := pip-tools==7.6.2
 
-# The first suitable Python in this list is used. Choose another with `make setup PYTHON=...`.
+# The first suitable Python in this list is used. Choose another with `make setup PYTHON=...`. A distribution's 3.11
+# comes before the one on the PATH, which is often a pyenv build without optimizations and about a fifth slower.
 PYTHON ?=
-PYTHONS := $(or $(PYTHON),python3.13 python3.12 python3.11 python3)
+PYTHONS := $(or $(PYTHON),python3.13 python3.12 /usr/bin/python3.11 python3.11 python3)
 define make_venv
 @for python in $(PYTHONS); do \
 	if $$python -c 'import ensurepip, sys, venv; sys.exit(sys.version_info < (3, 11))' >/dev/null 2>&1; then \

@@ -6,6 +6,8 @@
 * Property tests draw the same examples on every machine. `--hypothesis-profile=explore` draws new ones.
 """
 
+import gc
+import inspect
 import os
 import shutil
 import signal
@@ -36,6 +38,25 @@ for number in (signal.SIGHUP, signal.SIGINT):
 
 _run = pytest.StashKey[Run]()
 _leftovers = pytest.StashKey[list[str]]()
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_collection():
+    """Keep the garbage collector away from the imported modules and collected tests, which live for the whole run."""
+    gc.disable()
+    try:
+        return (yield)
+    finally:
+        gc.freeze()
+        gc.enable()
+
+
+@pytest.hookimpl(wrapper=True, tryfirst=True)
+def pytest_pycollect_makeitem(collector, obj):
+    """Do not generate the cases of a slow test that will be deselected. For the API fuzzer, that takes seconds."""
+    collected = yield
+    is_slow = inspect.isfunction(obj) and any(mark.name == "slow" for mark in getattr(obj, "pytestmark", ()))
+    return None if is_slow and collector.config.getoption("markexpr") == "not slow" else collected
 
 
 def pytest_collection_modifyitems(items):

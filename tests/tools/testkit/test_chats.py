@@ -155,6 +155,11 @@ def test_discord_rejects_invalid_request(client: httpx.Client) -> None:
     assert client.get(f"/api/webhooks/4711/{HOOK}").status_code == 405
 
 
+def test_error_scripted_zero_times_is_never_returned(client):
+    client.post("/discord/4711", params={"error": "forbidden", "times": 0})
+    assert send_discord(client).status_code == 200
+
+
 @pytest.mark.parametrize("error", discord.ERRORS)
 def test_discord_returns_scripted_error(client: httpx.Client, error: str) -> None:
     client.post("/discord/4711", params={"error": error, "times": 2})

@@ -155,8 +155,10 @@ def tls_verification(url: str) -> ssl.SSLContext | bool:
 
     Raise `CommandFailed` if they cannot be read.
     """
+    if urlsplit(url).scheme != "https":
+        return ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)  # Trust nothing. Loading the default bundle takes 40 ms.
     file, directory = os.environ.get("SSL_CERT_FILE"), os.environ.get("SSL_CERT_DIR")
-    if not (file or directory) or urlsplit(url).scheme != "https":
+    if not (file or directory):
         return True
     try:
         return ssl.create_default_context(cafile=file or None, capath=directory or None)
