@@ -1,6 +1,7 @@
 """Custom headers cannot override Relay's own, and a sender's text cannot inject headers."""
 
 from urllib.parse import unquote
+from uuid import UUID
 
 import pytest
 from hypothesis import given, settings
@@ -18,6 +19,7 @@ from relay.domain.delivery.headers import (
     unmask_headers,
 )
 from relay.domain.endpoints import signing
+from relay.domain.endpoints.config import SignatureProfile
 
 RESERVED_EXAMPLES = """
     Host Connection Keep-Alive TE Trailer Transfer-Encoding Upgrade Proxy-Connection Proxy-Authorization HTTP2-Settings
@@ -37,9 +39,9 @@ def test_reserved_header_is_rejected_case_insensitively() -> None:
 
 
 def test_signature_headers_are_reserved() -> None:
-    names = [
-        value for name, value in vars(signing).items() if name.startswith(("RELAY_", "WEBHOOK_", "STRIPE_", "GITHUB_"))
-    ]
+    secret = signing.new_secret(bytes(signing.SECRET_ENTROPY_BYTES))
+    signers = [signing.create_signer(profile, (secret,)) for profile in SignatureProfile]
+    names = {name for signer in signers for name, _ in signer.headers(0, UUID(int=1), "invoice.paid", b"")}
     assert len(names) == 9
     assert [name for name in names if not is_reserved(name)] == []
 

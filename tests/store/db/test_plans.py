@@ -144,7 +144,7 @@ async def fill(connection: Connection, rows: int = ROWS, endpoints: int = ENDPOI
     )
     await connection.execute(
         "update deliveries set status = 'dead', dead_reason = 'exhausted', dead_at = now()"
-        " where id in (select id from deliveries where status = 'pending' limit $1)",
+        " where id in (select id from deliveries where status = 'pending' order by id limit $1)",
         rows // 50,
     )
 

@@ -75,7 +75,7 @@ class ProfiledSession:
 
 async def fill(dsn: str, size: Size) -> None:
     """Fill the database to the given size. A fifth of the due deliveries become dead letters."""
-    database = await Database.connect(dsn, name="filler", size=1)
+    database = await Database.connect(dsn, name="filler", size=1, timeout=600)
     async with database.connection() as connection:
         endpoints = await bulk.add_endpoints(connection, size.endpoints)
     today = datetime.now(UTC).date()
