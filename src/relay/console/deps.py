@@ -27,11 +27,7 @@ class BulkLimits:
 
 @dataclass(frozen=True, slots=True)
 class ConsoleDeps:
-    """The services and settings that the console's pages use.
-
-    Event streams end once `is_draining` returns true. `sight` returns the primary database's replication status or
-    raises `StoreUnavailable`. `quorum` is the number of servers that must store each event.
-    """
+    """The services and settings that the console's pages use."""
 
     services: ServiceDeps
     sessions: Sessions
@@ -39,7 +35,10 @@ class ConsoleDeps:
     tail: JournalTail
     runtime: Runtime
     sight: Callable[[], Awaitable[ReplicationStatus]]
+    """Returns the primary database's replication status, or raises `StoreUnavailable`."""
     quorum: int
+    """The number of database servers that must store each event."""
     is_draining: Callable[[], bool]
+    """Returns true once the process is shutting down, which ends all event streams."""
     version: str
     bulk: BulkLimits = field(default_factory=BulkLimits)

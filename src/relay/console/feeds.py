@@ -1,8 +1,7 @@
-"""Stream live page updates as server-sent events (WHATWG HTML, 9.2).
+"""Stream live page updates to browsers as server-sent events (WHATWG HTML, 9.2).
 
-Clients that watch the same data share one polling task, which stops when the last client leaves. A client that falls
-behind is disconnected and reconnects. A stream ends when the user's session ends or the process shuts down. Any process
-can resume a stream.
+Browsers that watch the same data share one polling task. A stream ends when the user's session ends, the process shuts
+down or the browser reads too slowly. The browser can then reconnect to any process.
 """
 
 from __future__ import annotations
@@ -37,11 +36,11 @@ class FeedLimits:
     max_streams: int = 256
     max_streams_per_tenant: int = 64
     max_backlog: int = 64
-    """Maximum number of snapshots queued for one listener."""
+    """Maximum number of updates queued for one browser. A browser that falls further behind is disconnected."""
     pause_seconds: float = 1.0
-    """Maximum time before a stream notices that it should close."""
+    """How long a stream waits for an update before it checks whether it should close."""
     session_check_seconds: float = 15.0
-    """How often a stream checks that its session is still valid, and sends a keepalive for proxies."""
+    """Interval at which a stream checks that its session is still valid and sends a keepalive for proxies."""
 
 
 class ServerSentEvent(NamedTuple):
@@ -77,7 +76,7 @@ class _Listener:
 
 
 class _Feed:
-    """A polling task and its listeners."""
+    """A task that polls for data and sends each change to the subscribed streams."""
 
     def __init__(self, poll: Poll, interval: float, runtime: Runtime) -> None:
         self._poll = poll
@@ -160,11 +159,10 @@ class Feeds:
         write: Callable[[Any], Iterable[ServerSentEvent]],
         is_session_valid: Callable[[], Awaitable[bool]],
     ) -> StreamingResponse:
-        """Return a response that streams the latest snapshot of the watched data and then every change.
+        """Return a response that streams the current result of `poll`, and then every change to it.
 
-        Streams with the same `tenant` and `key` share a polling task, which uses the first stream's `poll` and
-        `interval`. `write` converts a snapshot into events. Raise `ProblemError` (`overloaded`) if too many streams are
-        open.
+        `write` converts each result into server-sent events. Raise `ProblemError` (`overloaded`) if too many streams
+        are open.
         """
         limits = self._limits
         if self._streams.total() >= limits.max_streams or self._streams[tenant] >= limits.max_streams_per_tenant:
@@ -184,6 +182,8 @@ class Feeds:
 
     @contextmanager
     def _subscribe(self, key: Hashable, poll: Poll, interval: float) -> Iterator[_Listener]:
+        # Streams with the same key share one polling task, which uses the first stream's `poll` and `interval`. The
+        # task stops when its last listener leaves.
         feed = self._feeds.get(key)
         if feed is None or feed.task.done():
             feed = self._feeds[key] = _Feed(poll, interval, self._runtime)

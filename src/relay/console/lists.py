@@ -1,7 +1,7 @@
 """Filters, pagination and field errors for list and form pages.
 
-The URL holds the filter and the cursors of the pages visited so far. A link therefore always shows the same rows, and
-"Newer" returns to the same pages even after new rows arrive. The services validate the filters.
+A list's URL holds its filter and the cursor of every page visited so far. This lets the "Newer" link return to the same
+rows even after new rows arrive. Filters are validated by the services, not here.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ MAX_CURSORS = 20
 
 _MAX_CHARACTERS = 300
 FROM = "from"
-"""The name of the query parameter that holds a page cursor. No other parameter may be repeated."""
+"""The query parameter for page cursors. It appears once per visited page, and is the only parameter that may repeat."""
 
 
 _TIME = re.compile(r"(\d{4}-\d\d-\d\d)(?:[Tt ](\d\d:\d\d)(?::(\d\d(?:\.\d+)?))?)?", re.ASCII)
@@ -118,10 +118,10 @@ def filter_errors(rejection: ProblemError, names: Iterable[str]) -> dict[str, st
 
 
 def form_errors(rejection: ProblemError, fields: Collection[str], *, nested: str = "") -> dict[str, str]:
-    """Return a form's errors by field name, with general errors under the key "".
+    """Convert a service's rejection into form errors, keyed by field name. General errors have the key "".
 
-    Re-raise `rejection` if it was not caused by the user's input. `nested` is the JSON Pointer prefix of a nested
-    object, such as `/retry/`, whose members are separate fields in the form.
+    Re-raise `rejection` if the user's input did not cause it. `nested` is a JSON Pointer prefix, such as `/retry/`, to
+    remove so that the members of a nested object match their form fields.
     """
     problem = rejection.problem
     if problem.kind.status not in {400, 409, 413, 422}:

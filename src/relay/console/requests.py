@@ -49,25 +49,27 @@ logger = logging.getLogger(__name__)
 SIGN_IN = "/console/sign-in"
 
 FORM_BYTES = 256 * 1024
-"""Maximum size of a form, which may contain a schema."""
+"""Maximum size of a submitted form. It is large because a form may contain a JSON Schema."""
 
 _MAX_FIELDS = 200
 _CLAIM_BYTES = 32
 _FORM_SOURCE = "console"
-"""The source name under which one-time form tokens are stored in the table of signed requests. A real source can have
-the same name, because its requests have different digests.
+"""The source name used to store one-time form tokens in the replay protection table for signed requests.
+
+A real source with the same name causes no conflict, because its requests have different digests.
 """
 
 TENANT_PARAMETER = "tenant"
 """The query parameter in which a live page sends the tenant that it was rendered for."""
 
 _CSRF_FAILED = (
-    "This form did not come from a Relay page in this browser, or you switched tenants after opening it. "
-    "Reload the page and try again."
+    "Relay could not verify this form. It came from another site or session, or you switched tenants after "
+    "opening it. Reload the page and try again."
 )
 _ALREADY_SUBMITTED = (
-    "This form was already submitted, so nothing was changed this time. Check the audit log under Settings to "
-    "see whether the first submission succeeded. Secrets are shown only once. To try again, reload the page."
+    "This form was already submitted, so nothing was changed this time. If it created a secret, the secret "
+    "cannot be shown again. Check the audit log under Settings to see whether the first submission succeeded. "
+    "To try again, reload the page."
 )
 _DATABASE_UNAVAILABLE = "The database did not respond. Try again shortly."
 
@@ -210,7 +212,7 @@ def layout_context(request: Request, visit: PageVisit | None) -> dict[str, Any]:
 
 
 def catch_bugs(endpoint: Endpoint) -> Endpoint:
-    """Wrap an endpoint so that an unexpected exception is logged and rendered as an error page."""
+    """Wrap a route handler so that an unexpected exception is logged and rendered as an error page."""
 
     async def safe(request: Request) -> Response:
         try:
@@ -231,12 +233,10 @@ def page_endpoint(
     form_scope: Scope = Scope.ADMIN,
     in_any_tenant: bool = False,
 ) -> Endpoint:
-    """Turn a page handler into a route endpoint.
+    """Wrap a page handler with authentication, CSRF protection and error pages.
 
-    `parameters` are the allowed query parameters. Unknown or repeated ones are rejected, unless `is_page` is false.
-    `form_scope` is the scope needed to submit a form. It is checked before the handler runs, so a 403 takes precedence
-    over validation errors. If `in_any_tenant` is true, a form is accepted even if the session switched tenants after
-    the form was rendered.
+    `parameters` lists the allowed query parameters, and `is_page=False` turns off that check. `form_scope` is the scope
+    required to submit a form. `in_any_tenant` accepts a form that was opened before the user switched tenants.
     """
 
     async def endpoint(request: Request) -> Response:
@@ -260,6 +260,7 @@ def page_endpoint(
                     _parameter_names(request), parameters, no_parameters_hint="This page takes no parameters."
                 )
             if is_submission:
+                # Check the scope before the handler runs, so that a 403 takes precedence over validation errors.
                 _require_form_scope(visit, form_scope)
             return await handler(visit)
         except ProblemError as rejection:
@@ -288,7 +289,7 @@ def _relative_url(request: Request) -> str:
 
 
 def _parameter_names(request: Request) -> Iterator[str]:
-    """Yield the name of each query parameter to validate. Repeated cursors count once."""
+    """Yield the query parameter names to validate. The cursor parameter may repeat, so it is yielded only once."""
     names = [name for name, _ in request.query_params.multi_items()]
     yield from (name for name in names if name not in {NOTICE_PARAMETER, FROM})
     if FROM in names:
@@ -302,7 +303,7 @@ def redirect_to_sign_in(request: Request) -> Response:
 
 
 def _redirect(request: Request, url: str) -> Response:
-    """Redirect the whole page, even for an htmx request. An event stream is ended, which reloads the page."""
+    """Redirect the whole page, even for an htmx request. For an event stream, end it so that the browser reloads."""
     if MEDIA_TYPE in request.headers.get("accept", ""):
         return ended_stream()
     if request.headers.get("hx-request"):

@@ -1,8 +1,7 @@
 """Session cookies and CSRF tokens.
 
-The API key behind a session is checked on every request, so revoking a key ends its sessions. A form submission must
-come from the same origin and include the CSRF token that matches its cookie. Signing in always issues a new session
-token. While no keys exist, the console serves only requests addressed to the local host.
+Signing in always issues a new session token. The session's API key is checked on every request, so revoking a key ends
+its sessions. Until the first API key is created, the console needs no sign-in but accepts only a local `Host` header.
 """
 
 from __future__ import annotations
@@ -29,7 +28,7 @@ SESSION_SECONDS = 12 * 3600.0
 _ENTROPY_BYTES = 32
 _FORM = "relay console form"
 _TOKEN_PART_LENGTH = 32
-"""Length of each half of a CSRF token. The first half depends on the cookie, and the second also on the tenant."""
+"""Length of each half of a CSRF token. The first half is derived from the cookie, the second from cookie and tenant."""
 
 INVALID_KEY = "This is not a valid API key. Keys start with rlk_ and are shown once, when they are created."
 

@@ -30,14 +30,17 @@ class Disconnected(Exception):
 
 
 class BodyBudget:
-    """Limits the total memory of partly read request bodies. A single body may exceed the limit on its own."""
+    """Limits the total memory of partly read request bodies. A body may exceed the limit if no other is being read."""
 
     def __init__(self, limit: int = MAX_BUFFERED_BYTES) -> None:
         self.bytes = 0
         self._limit = limit
 
     def reserve(self, reserved: int, size: int) -> None:
-        """Reserve `size` bytes for a body that already has `reserved` bytes. Raises `ProblemError` (`overloaded`)."""
+        """Reserve `size` more bytes for a body that already holds `reserved` bytes.
+
+        Raises `ProblemError` (`overloaded`) if that would exceed the limit.
+        """
         if self.bytes + size > self._limit and self.bytes > reserved:
             raise reject(ErrorCode.OVERLOADED, "Too many large requests are in progress. Try again in a moment.")
         self.bytes += size
@@ -113,10 +116,7 @@ def too_large(limit: int) -> ProblemError:
 
 
 class BodyReader:
-    """Reads request bodies with a size limit of `limit` bytes and a time limit of `READ_SECONDS`.
-
-    A single timer checks all reads once a second. A timer per read would make ingesting an event 10% more expensive.
-    """
+    """Reads request bodies with a size limit of `limit` bytes and a time limit of `READ_SECONDS`."""
 
     def __init__(
         self,
@@ -142,6 +142,8 @@ class BodyReader:
         loop = task.get_loop()
         self._reading[task] = loop.time()
         if not self._sweeping:
+            # One timer checks all reads once a second. A timer per read would make ingesting an event 10% more
+            # expensive.
             self._sweeping = True
             loop.call_later(self._sweep_seconds, self._sweep, loop)
         try:

@@ -81,22 +81,19 @@ def check_utf8(body: bytes) -> None:
 
 
 def replace_lone_surrogates(text: bytes) -> bytes:
-    """Replace each escaped lone surrogate with an escaped U+FFFF, keeping the length the same.
-
-    Escaped backslashes are temporarily replaced with NUL bytes, which valid JSON never contains, so that every
-    remaining backslash starts an escape.
-    """
+    """Replace each unpaired UTF-16 surrogate escape in JSON text with the equally long escape for U+FFFF."""
     if b"\0" in text:
         return text
+    # Temporarily replace escaped backslashes with NUL bytes, which valid JSON never contains, so that every remaining
+    # backslash starts an escape.
     escapes = text.replace(rb"\\", b"\0\0")
     return _LONE_SURROGATE.sub(rb"\\uffff", escapes).replace(b"\0\0", rb"\\")
 
 
 def allow_lone_surrogates(decode: Callable[[bytes], T]) -> Callable[[bytes], T]:
-    """Wrap a msgspec decoder to accept lone surrogates, which RFC 8259 (section 8.2) permits.
+    """Wrap a msgspec decoder to accept unpaired UTF-16 surrogates, which it decodes as U+FFFF.
 
-    If decoding fails, the wrapper retries with each lone surrogate replaced by U+FFFF. The replacement has the same
-    length, so offsets do not change. U+FFFF is not allowed in any idempotency key, event type or CloudEvents attribute.
+    RFC 8259 (section 8.2) permits them, but msgspec rejects them.
     """
 
     def wrapper(text: bytes) -> T:
@@ -105,6 +102,8 @@ def allow_lone_surrogates(decode: Callable[[bytes], T]) -> Callable[[bytes], T]:
         except msgspec.ValidationError:
             raise
         except msgspec.DecodeError:
+            # The replacement has the same length, so offsets do not change. U+FFFF is not allowed in an idempotency
+            # key, event type or CloudEvents attribute, so those values are rejected instead of silently altered.
             substituted = replace_lone_surrogates(text)
             if substituted == text:
                 raise

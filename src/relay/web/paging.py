@@ -91,7 +91,9 @@ class Paginator(Generic[P]):
         )
 
     def page(self, rows: Sequence[T], limit: int, position_of: Callable[[T], P]) -> tuple[Sequence[T], str | None]:
-        """Return the first `limit` rows and the next page's cursor. Pass one extra row if another page exists."""
+        """Return the first `limit` rows and the next page's cursor. Query `limit + 1` rows so that a next page is
+        detected.
+        """
         items = rows[:limit]
         return items, self.write_cursor(position_of(items[-1])) if len(rows) > limit else None
 

@@ -69,11 +69,10 @@ class Authenticator:
     async def authenticate(
         self, peer: Peer | None, headers: Mapping[bytes, bytes], read_body: ReadBody
     ) -> Authenticated:
-        """Authenticate a request against cached credentials, which may be slightly out of date.
+        """Authenticate a request against cached credentials. Raises `ProblemError` on failure.
 
-        Before writing anything, check that the returned `Caller.version` is still current. The body is read only to
-        verify a signature. Raises `ProblemError` if the latest credentials reject the request or the body cannot be
-        read.
+        The cache may still contain a revoked credential. Before writing anything, check that the returned
+        `Caller.version` is current. `read_body` is called only to verify a signature.
         """
         bearer = read_bearer(headers.get(AUTHORIZATION))
         subjects = () if peer is None else self._subjects(peer, headers)
@@ -97,10 +96,10 @@ class Authenticator:
         )
 
     async def authenticate_digest(self, secret_sha256: bytes | None, tenant: str | None) -> Caller:
-        """Authenticate a bearer secret's SHA-256 digest against the latest credentials. Raises `ProblemError`.
+        """Authenticate a bearer token, given as its SHA-256 digest, against the latest credentials.
 
-        `tenant` defaults to the credential's tenant. If the digest is None, the caller is anonymous, provided that
-        anonymous access is still enabled.
+        Pass None to authenticate anonymously. `tenant` defaults to the credential's own tenant. Raises `ProblemError`
+        on failure.
         """
         credentials = await self.credential_cache.latest()
         result = self._identify(credentials, PresentedCredentials(secret_sha256), tenant, None, b"")

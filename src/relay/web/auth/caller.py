@@ -37,20 +37,20 @@ LoadCredentials = Callable[[int | None], Awaitable[CredentialSet | None]]
 
 @dataclass(frozen=True, slots=True)
 class Caller:
-    """The identity and permissions of a request.
-
-    `actor` names the credential for the audit log: `key:<name>`, `source:<name>` or `anonymous`. `scopes` includes
-    implied scopes. `presented` holds the credentials that the request sent. `version` is the version of the credential
-    set that they were checked against. `home` is the operator's own tenant if the operator is acting on another tenant.
-    """
+    """The identity and permissions of a request."""
 
     tenant: str
     source: str
     actor: str
+    """The credential's name in the audit log: `key:<name>`, `source:<name>` or `anonymous`."""
     scopes: frozenset[Scope]
+    """The granted scopes and all scopes that they imply."""
     presented: PresentedCredentials = NO_CREDENTIALS
+    """The credentials that the request sent."""
     version: int = 0
+    """The version of the `CredentialSet` that authenticated the request."""
     home: str | None = None
+    """The operator's own tenant, if an operator is acting on another tenant."""
 
     @property
     def actors_tenant(self) -> str:
@@ -81,7 +81,7 @@ class CredentialCache:
         self._anonymous = ANONYMOUS
         self._load_lock = asyncio.Lock()
         self.change_lock = asyncio.Lock()
-        """The lock to acquire while changing credentials, so that changes from one process do not conflict."""
+        """Held while changing credentials, so that this process makes only one change at a time."""
         self._requested = self._completed = 0
         self._error: StoreUnavailable | None = None
 
@@ -92,7 +92,7 @@ class CredentialCache:
     async def latest(self) -> CredentialSet:
         """Load the current credentials from the database. Raises `StoreUnavailable`.
 
-        Calls made while a query is running wait and share the next query, because the running query could miss a recent
+        Concurrent calls share a query, but never one that started before the call, because it could miss a recent
         change.
         """
         self._requested += 1
@@ -172,8 +172,8 @@ MISSING = Problem(
 CROSS_SITE = Problem(
     ErrorCode.CREDENTIAL_MISSING,
     (
-        "Without an API key, Relay accepts browser requests only from its own pages at a local hostname or IP "
-        "address. Create an API key and send it with the request."
+        "Relay has no API key yet, so it rejects browser requests that come from another site or use a public "
+        "hostname. Create an API key and send it with the request."
     ),
 )
 WRONG_TENANT = Problem(ErrorCode.SCOPE_MISSING, "The credential does not have access to that tenant.")
@@ -212,7 +212,7 @@ def read_bearer(authorization: bytes | None) -> bytes | None:
 
 
 def in_tenant(caller: Caller, credentials: CredentialSet, tenant: str | None) -> Caller | Problem:
-    """Return `caller` acting on `tenant`, or an error if access is denied. If `tenant` is None, nothing changes."""
+    """Return `caller` switched to `tenant`, or an error if access is denied. None keeps the current tenant."""
     if tenant is None or tenant == caller.tenant:
         return caller
     if Scope.OPERATOR not in caller.scopes or tenant not in credentials.tenants:

@@ -1,8 +1,7 @@
-"""Parse client certificates from a TLS connection or a proxy's `Client-Cert` header.
+"""Parse client certificates from a TLS connection or a trusted proxy's `Client-Cert` header.
 
-Relay or the proxy has already verified the certificate chain during the TLS handshake. The header is read only on
-connections from a trusted proxy, and the proxy's own certificate is ignored. The validity period is checked on every
-request, because a certificate can expire while a connection is open.
+The TLS handshake with Relay or the proxy has already verified the certificate chain. The validity period is checked
+again on every request, because a certificate can expire while a connection is open.
 """
 
 from __future__ import annotations
@@ -144,7 +143,7 @@ def _parse_header(value: bytes) -> ClientCertificate:
 
 
 def _pem_body(pem: bytes) -> bytes:
-    """Return the Base64 text between the PEM boundaries. Several certificates produce invalid Base64."""
+    """Return the Base64 text of a PEM certificate. If `pem` holds several certificates, the result fails to decode."""
     pem = pem.strip()
     if not (pem.startswith(_BEGIN) and pem.endswith(_END)):
         raise InvalidCertificate("the header is neither a byte sequence nor PEM")

@@ -1,8 +1,8 @@
 """Protect anonymous access against cross-site requests (CSRF) and DNS rebinding.
 
-Until Relay has an API key, any local request has full access, and any website can make a local browser send one. A
-request with `Origin`, `Sec-Fetch-Site` or `Accept-Language` is treated as a browser's. Other requests are never
-rejected here.
+Until Relay has an API key, any local request has full access, and a malicious website could make a local browser send
+one. Only browser requests are checked. They are recognized by an `Origin`, `Sec-Fetch-Site` or `Accept-Language`
+header.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ SITE = b"sec-fetch-site"
 LANGUAGE = b"accept-language"
 """A header that browsers always send, used to recognize their requests.
 
-Only its presence is checked. Node's `fetch` sends the value `*`, but a web page can send that value too.
+Any value counts, even the `*` that Node's `fetch` sends, because a malicious page could send `*` to pose as Node.
 """
 
 HEADERS = frozenset({HOST, ORIGIN, SITE, LANGUAGE})

@@ -39,11 +39,11 @@ class ReplayGuard:
         self._claiming: asyncio.Task[None] | None = None
 
     async def check(self, authenticated: Authenticated, fingerprint: bytes, keys: Sequence[str] = ()) -> None:
-        """Reject the request if its signature was already used with a different `fingerprint`.
+        """Raise `ProblemError` (`signature_invalid`) if the signature was already used with a different `fingerprint`.
 
-        Unsigned requests always pass. `keys` are the request's idempotency keys. If Relay has already stored them, it
-        keeps them for as long as it remembers the signature. Raises `ProblemError` (`signature_invalid`) or
-        `StoreUnavailable`.
+        Unsigned requests always pass. `keys` are the request's idempotency keys. Those already stored are kept until
+        the signature expires, so that a replay is still recognized as a duplicate. Raises `StoreUnavailable` if the
+        database is down.
         """
         if authenticated.digest is None:
             return

@@ -47,9 +47,9 @@ class Acceptor:
         self._resume()
 
     def accept_backlog(self) -> None:
-        """Stop listening and accept the pending connections, so that closing the socket does not reset them.
+        """Before shutdown, accept the pending connections and stop listening. Closing the socket would reset them.
 
-        This is skipped for TLS, because a client cannot have sent a request before its handshake.
+        Pending TLS connections are not accepted. They have had no handshake, so they cannot have sent a request.
         """
         self._stop_accepting()
         try:

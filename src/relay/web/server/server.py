@@ -54,13 +54,15 @@ class ConnectionTimeouts:
     """How long the server waits for a client, in seconds."""
 
     keep_alive: int = 75
-    """Idle time between requests. It exceeds the 60 seconds that most load balancers use."""
+    """Idle time between requests. It exceeds the usual 60 seconds of load balancers, so that they close first."""
     head: float = 20.0
-    """Time for the request line and headers, for a new connection's first byte, and for the TLS handshake."""
+    """Time limit for each of these: the TLS handshake, a new connection's first byte, and a request's line and headers.
+    """
     half_closed: float = 10.0
-    """Time to respond after a client half-closes the connection. Most such clients have in fact disconnected."""
+    """Time left to respond after a client shuts down its sending side, which usually means that it has disconnected."""
     grace: float = 0.5
-    """Time for one more request after shutdown begins. Its response tells the client to reconnect."""
+    """How long an idle connection may still send a request after shutdown begins. The response closes the connection.
+    """
 
 
 DEFAULT_TIMEOUTS = ConnectionTimeouts()
@@ -155,10 +157,9 @@ class _Server(uvicorn.Server):
 
 
 class BoundedHttpProtocol(HttpToolsProtocol):
-    """uvicorn's HTTP protocol, extended to limit non-body data and to return errors as problem documents.
+    """uvicorn's HTTP protocol, extended to limit the size of headers and other non-body data.
 
-    Headers, trailers and chunk extensions count toward one size limit. The count restarts after each body chunk and
-    each completed request. The headers usually arrive in one read, so the check costs a single comparison.
+    It also reports protocol errors as RFC 9457 problem documents.
     """
 
     _overhead_bytes = 0
@@ -269,9 +270,9 @@ class BoundedHttpProtocol(HttpToolsProtocol):
         super().on_body(body)
 
     def on_message_complete(self) -> None:
-        """Mark the request as complete, unless its body is still to come.
+        """Mark the request as complete, unless it is an `Upgrade` request with an unread body.
 
-        The parser also calls this method after the headers of an `Upgrade` request, before it has read the body.
+        For those requests, the parser calls this method too early, right after the headers.
         """
         if self.parser.should_upgrade() and self._framing():
             return
@@ -288,6 +289,8 @@ class BoundedHttpProtocol(HttpToolsProtocol):
         if not self._parse(data):
             self._reject("The request is not valid HTTP.")
             return
+        # Headers, trailers and chunk extensions share one size limit. The count restarts after each body chunk and each
+        # completed request. The headers usually arrive in one read, so this check costs a single comparison.
         self._overhead_bytes = 0 if self._advanced else self._overhead_bytes + len(data)
         if self._overhead_bytes > HEAD_BYTES:
             subject = "The request line and headers" if self._in_head else "Trailers and chunk extensions"
@@ -298,10 +301,10 @@ class BoundedHttpProtocol(HttpToolsProtocol):
             self._start_head_timer()
 
     def _parse(self, data: bytes) -> bool:
-        """Parse all the data. Return False if it is not valid HTTP.
+        """Feed all the data to the parser. Return False if it is not valid HTTP.
 
-        The parser stops after the headers of a request with `Upgrade`, which Java's HTTP client sends in every request.
-        Relay ignores the header (RFC 9110, section 7.8) and continues parsing the request.
+        An `Upgrade` header stops the parser, and Java's HTTP client sends one in every request. Relay ignores the
+        header (RFC 9110, section 7.8) and resumes parsing.
         """
         while data:
             try:

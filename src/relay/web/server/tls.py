@@ -49,7 +49,7 @@ def tls_from_settings(settings: Settings) -> TlsConfig | None:
 
 _KEY_MISMATCH = "the key does not match the certificate"
 _UNREADABLE = "PEM lib"
-"""OpenSSL's message when it fails to read a file and gives no reason."""
+"""The generic message that OpenSSL gives for a file that it cannot parse."""
 
 _REASONS = {
     "KEY_VALUES_MISMATCH": _KEY_MISMATCH,

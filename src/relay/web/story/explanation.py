@@ -108,8 +108,9 @@ def _cause(receipt: Json, delivery: Json, endpoints: Mapping[str, Json], now: da
         case "dead", _:
             last = f" after {failed}" if failed else ""
             return (
-                f"the delivery became a dead letter at {delivery['boundary']} ({delivery['reason']}){last}. To "
-                f"retry it, use {advice.redrive(receipt, delivery['consumer'])}"
+                f"the delivery became a dead letter at stage {delivery['boundary']} "
+                f"({delivery['reason']}){last}. To retry it, use "
+                f"{advice.redrive(receipt, delivery['consumer'])}"
             )
         case "pending", "paused":
             endpoint = endpoints.get(delivery["endpoint_id"], {})
@@ -153,7 +154,10 @@ def due_time(timestamp: str, now: datetime) -> tuple[str, str]:
 
 
 def _earliest_other_attempt(missing: Sequence[Json], explained: Json, now: datetime) -> str:
-    """Describe the earliest scheduled attempt, or return "" if there is none or it belongs to `explained`."""
+    """Describe the earliest scheduled attempt among the `missing` (unacknowledged) deliveries.
+
+    Return "" if there is none, or if it belongs to `explained`, the delivery that the message already describes.
+    """
     waiting = [each for each in missing if each["next_attempt_at"] and each["status"] == "pending"]
     if not waiting:
         return ""

@@ -47,8 +47,8 @@ def normal_range(normal: Json, formatter: Callable[[float], str]) -> str:
 def inflow_thresholds(row: Json, marks: Json) -> Json:
     """Return the warning and critical thresholds for an endpoint's count of new dead letters.
 
-    One event that matched no endpoint is already critical. One delivery that the egress policy blocked is already a
-    warning.
+    `marks` has the defaults. The critical threshold drops to 1 for events that matched no endpoint. The warning
+    threshold drops to 1 if the egress policy blocked a delivery.
     """
     if row["consumer"] is None:
         return {"warn": None, "page": 1.0}

@@ -56,23 +56,24 @@ MAX_CLOCK_SKEW_MS = 100.0
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """A period of a delivery's timeline, from `start` to `end`.
-
-    `line` is the delivery's state during the period, `mark` is what happened at its end, and `then` is the state that
-    follows. `facts` are phrases that describe the step. `attempt` is the attempt made in the period, if any.
-    """
+    """A period of a delivery's timeline, from `start` to `end`."""
 
     start: float
     end: float
     line: Interval
+    """The delivery's state during the period."""
     mark: Milestone | None
+    """What happened at the end of the period, such as a failure or an acknowledgment."""
     then: Interval
+    """The delivery's state after the period."""
     facts: tuple[str, ...] = ()
+    """Phrases that describe the step to the user."""
     attempt: Json | None = None
+    """The attempt made during the period, if any."""
 
 
 def steps(receipt: Json, delivery: Json, attempts: Iterable[Json], now: datetime) -> list[Step]:
-    """Return a delivery's history and its current wait, oldest first. The gaps between steps are omitted."""
+    """Return a delivery's attempts, outcomes and current wait, oldest first. Use `waits` for the gaps between them."""
     received_at = parse_timestamp(receipt["received_at"])
     milestones = list(_milestones(receipt, delivery))
     attempted = ((redrives, _clip_attempt(step, milestones)) for redrives, step in _attempts(attempts, received_at))
@@ -127,10 +128,9 @@ def _not_before(step: Step, limit: float) -> Step:
 
 
 def _clip_attempt(step: Step, milestones: Iterable[tuple[int, Step]]) -> Step:
-    """Shorten an attempt that appears to end after its outcome was recorded.
+    """Correct for clock skew by shortening an attempt that appears to end after its outcome was recorded.
 
-    The dispatcher times the attempt but PostgreSQL timestamps the outcome, so the two can disagree. An acknowledgment
-    that is at least `MAX_CLOCK_SKEW_MS` early really arrived during the attempt, and does not shorten it.
+    The dispatcher's clock times the attempt, but PostgreSQL's clock timestamps the outcome.
     """
     if step.attempt is None or step.mark is None:
         return step
@@ -148,6 +148,8 @@ def _is_clipped_by(step: Step, milestone: Step) -> bool:
         or step.start - milestone.end >= MAX_CLOCK_SKEW_MS
     ):
         return False
+    # An acknowledgment that precedes the attempt's end by `MAX_CLOCK_SKEW_MS` or more is not clock skew. It really
+    # arrived during the attempt, so the attempt keeps its length.
     return over < MAX_CLOCK_SKEW_MS or (milestone.mark is Milestone.DEAD and step.mark is Milestone.FAILED)
 
 

@@ -1,8 +1,7 @@
-"""Re-drive or discard dead letters in bulk: a confirmation page, then one request per batch.
+"""Re-drive or discard dead letters in bulk.
 
-The form holds a job's whole state: its filter, cutoff time, cursor and id. Each batch has an idempotency key, so a
-repeated request has no further effect. Dead letters created after the cutoff are skipped, so a delivery that fails
-again is not re-driven twice. Abandoning a job leaves no batch half done.
+After the user confirms, the browser sends one request per batch. The job's state travels in hidden form fields, so the
+server stores none. Each batch is atomic and idempotent, so the user can safely repeat a request or leave the page.
 """
 
 from __future__ import annotations
@@ -69,22 +68,22 @@ _DISCARD = BulkAction(DISCARD, discard_dead_letters, "Discard", "Discarding", "d
 
 @dataclass(frozen=True, slots=True)
 class BulkJob:
-    """The progress of a bulk re-drive or discard.
-
-    `total` is the number of matching dead letters counted so far, and `more` is true if that count was capped. `clock`
-    is when the job last started or resumed, and `base` is the value of `done` at that time.
-    """
+    """The progress of a bulk re-drive or discard."""
 
     fields: Mapping[str, str]
     until: str
     run: str
     total: int
+    """The number of matching dead letters counted so far."""
     more: bool = False
+    """Whether counting stopped at its limit, so that more than `total` may match."""
     step: int = 1
     done: int = 0
     cursor: str = ""
     clock: str = ""
+    """The time when the job last started or resumed."""
     base: int = 0
+    """The value of `done` when the job last started or resumed."""
 
     @classmethod
     def read(cls, values: Form | QueryParams) -> BulkJob:
@@ -229,13 +228,17 @@ async def _confirmation_context(visit: PageVisit, kind: BulkAction, listing: Lis
 def _is_count_expensive(
     selection: Mapping[str, str], groups: Sequence[DeadLetterGroup], max_counted: int, *, has_more_groups: bool
 ) -> bool:
-    """Return whether counting may be slow. A filter on event type has to read the receipt of every dead letter."""
+    """Return whether counting may be slow, which is the case when many dead letters must be filtered by event type."""
     is_large = has_more_groups or any(each.more for each in groups) or sum(each.count for each in groups) > max_counted
+    # Filtering by event type has to read the receipt of every dead letter.
     return "type" in selection and "receipt_id" not in selection and is_large
 
 
 def _cutoff(selection: Mapping[str, str], counted: DeadLettersCounted) -> str:
-    """Return the time after which the job ignores new dead letters: the earlier of `counted.as_of` and `until`."""
+    """Return the job's cutoff time: the time of the count, or the filter's `until` if that is earlier.
+
+    The job skips dead letters created after the cutoff, so a delivery that fails again is not re-driven twice.
+    """
     now = counted.as_of
     until = selection.get("until")
     try:

@@ -1,7 +1,7 @@
 """Pause, resume, test or remove an endpoint, or rotate its secret.
 
-Every action has a confirmation page. A secret appears only in the response that created it. Submitting the rotation
-form twice rotates the secret only once. A second rotation would invalidate the secret that the receiver still uses.
+Every action has a confirmation page. A new secret is shown only once. Resubmitting the rotation form has no effect,
+because a second rotation would invalidate the secret that the receiver still uses.
 """
 
 from __future__ import annotations
@@ -122,7 +122,10 @@ def _rotation_effects(endpoint: EndpointShown) -> Iterator[str]:
         return
     yield "Relay generates a new secret and shows it once, on the next page."
     if endpoint.signature == "github":
-        yield "The old secret stops working immediately, because the github profile allows only one signature."
+        yield (
+            "The old secret stops working immediately, because the github signature format allows only one "
+            "signature per request."
+        )
     else:
         yield "Until the old secret expires, requests are signed with both secrets, so you can switch at any time."
     if endpoint.previous_secret_expires_at:
@@ -153,7 +156,7 @@ async def rotate(visit: PageVisit) -> Response:
 def show_secret(
     visit: PageVisit, endpoint: EndpointShown, title: str, secret: str, *, until: str | None = None
 ) -> Response:
-    """Render the page that shows a new signing secret. A chat endpoint's token is never shown."""
+    """Render the page that shows a new signing secret. A Telegram or Discord endpoint's token is never shown."""
     return visit.page(
         "endpoints/secret.html",
         title=title,

@@ -23,11 +23,12 @@ _OPTION_NAMES = tuple(option.name for option in OPTIONS)
 FIELDS = ("name", "url", "transport", *_OPTION_NAMES, "event_types", "retry", *RETRY_NUMBERS, "headers", "secret")
 
 DEFAULT, CUSTOM = "", "own"
-"""Values of the form's retry menu: `DEFAULT` selects the installation's policy, and `CUSTOM` the user's numbers."""
+"""The options in the form's retry policy menu: use the server's default policy, or the values entered in the form."""
 
 REENTER = f"{MASK}type-again{MASK}"
-"""Replaces credentials in a submitted URL when the form is shown again. Unlike a plain `MASK`, it cannot be mistaken
-for part of the stored URL.
+"""The placeholder for credentials in a submitted URL when the form is redisplayed with errors.
+
+It differs from `MASK` so that a newly entered URL is never mistaken for the unchanged, masked URL of the endpoint.
 """
 
 _AFTER_CHAT_SCHEME = "|".join(f"(?<=^{name}://)" for name in CHAT_TRANSPORTS)
@@ -101,7 +102,7 @@ def _without_credentials(form: Form) -> Iterator[str]:
 
 
 def _first_word(line: str) -> str:
-    """Return the first word of a header line that has no colon. The rest is dropped because it may be a secret."""
+    """Return the first word of a malformed header line, for display. The rest is dropped because it may be a secret."""
     return _NAME_END.split(line, maxsplit=1)[0][:64]
 
 

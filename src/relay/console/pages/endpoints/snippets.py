@@ -25,7 +25,7 @@ FILES: Mapping[str, tuple[str, str]] = {
     "libraries.py.txt": ("docs/guides/receiving.md", "standardwebhooks.Webhook"),
     "libraries.js.txt": ("docs/guides/receiving.md", "new Webhook"),
 }
-"""Maps each snippet file to the document that it is extracted from and a line prefix that identifies its code block."""
+"""The source of each snippet file: a documentation page, and the start of a line that identifies the code block."""
 
 _SAFE_SECRET = re.compile(r"[A-Za-z0-9_+/=.-]+", re.ASCII)
 _LANGUAGES = {
@@ -41,7 +41,7 @@ _LIBRARIES: Mapping[str, tuple[str, ...]] = {
     SignatureProfile.STRIPE: ("stripe.", "new Stripe("),
     SignatureProfile.GITHUB: ("await verifyWithFallback(",),
 }
-"""For each signature profile, the prefixes that select its lines from the library snippet files."""
+"""The lines to show from the client library snippets for each signature profile, identified by how they start."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,9 +53,9 @@ class Snippet:
 
 
 def snippets(profile: str, secret: str = SECRET_PLACEHOLDER) -> list[Snippet]:
-    """Return the snippets for a signature profile.
+    """Return code samples that verify signatures of the given profile with `secret`.
 
-    A secret with characters that could end a string literal is replaced with the placeholder.
+    If the secret contains characters that are unsafe in a string literal, the samples show a placeholder instead.
     """
     secret = secret if _SAFE_SECRET.fullmatch(secret) else SECRET_PLACEHOLDER
     if profile == SignatureProfile.NONE:

@@ -64,7 +64,7 @@ _WAITING_STATES: Mapping[str, StatusBadge] = {
     "retry": StatusBadge("… open: waiting for retry", "warn"),
     "ack": StatusBadge("… open: waiting for ack", "wait"),
 }
-"""The status badge for each reason why a delivery can wait. An open receipt shows the first badge that applies."""
+"""The status badge for each reason that a delivery may be waiting. If several apply, the first one listed is shown."""
 
 
 def receipt_status(receipt: ReceiptShown) -> StatusBadge:

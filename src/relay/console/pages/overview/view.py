@@ -40,13 +40,13 @@ from relay.web.story.signals import (
 DEAD_LETTERS, ENDPOINTS = "/console/dead-letters", "/console/endpoints"
 
 COMMIT_END, OPEN_END, LETTERS_END = 0.060, 1200.0, 30.0
-"""The maximum of each gauge, in its signal's unit. Larger values are clamped."""
+"""The full-scale values of the gauges: commit latency (seconds), oldest open receipt (seconds) and new dead letters."""
 
 _MIN_RANGE_WIDTH = 0.01
 """Minimum width of the normal range, as a fraction of the gauge."""
 
 _EDGE_MARGIN = 0.1
-"""A label this close to a gauge's left edge is left-aligned to avoid clipping. The unit is the gauge's width."""
+"""Labels within this fraction of a gauge's width from its left edge are left-aligned, so that they are not clipped."""
 
 MAX_ENDPOINTS, MIN_ENDPOINTS = 12, 4
 """The maximum and minimum number of endpoints listed in the section on new dead letters."""
@@ -231,7 +231,7 @@ def _events(number: int) -> str:
 def _describe_inflow(row: InflowShown) -> str:
     number, name = row.letters, row.consumer
     description = f"{format_count(number)} {'dead letter' if number == 1 else 'dead letters'} in 15 minutes"
-    return f"No route: {description}" if name is None else f"{name}: {description} ({_reasons(row)})"
+    return f"No matching endpoint: {description}" if name is None else f"{name}: {description} ({_reasons(row)})"
 
 
 def _state(verdict: str) -> StatusBadge:
@@ -321,12 +321,12 @@ def _facts(signals: SignalsShown) -> list[Statistic]:
     return [
         Statistic("Accepted", f"{throughput.accepted_per_second:.1f}", "events per second, last minute"),
         Statistic(
-            "Acked", f"{throughput.acked_per_second:.1f}", "deliveries per second, one-minute average as of 20 s ago"
+            "Acked", f"{throughput.acked_per_second:.1f}", "deliveries per second, over the minute that ended 20 s ago"
         ),
         Statistic(
             "Lag",
             format_seconds(round(signals.late_seconds, 1)),
-            "longest delay at an endpoint that is ready to receive",
+            "how overdue the oldest delivery is, excluding blocked endpoints",
         ),
         Statistic("Pending", _format_capped(depth.pending, cap), "deliveries"),
         Statistic("In flight", _format_capped(depth.in_flight, cap), "deliveries"),

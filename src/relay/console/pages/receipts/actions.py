@@ -37,7 +37,7 @@ MAX_LISTED = 50
 
 
 _LONG_LIMITS = ("breaker", "retry_after")
-"""The reasons for a delay that can last long enough to mention on the re-drive confirmation page."""
+"""The endpoint limits that can delay a delivery for a long time. The re-drive confirmation page warns about them."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,7 +1,8 @@
-"""Lay out the diagram of an event: its four stages, and one timeline per delivery, drawn to scale.
+"""Lay out the diagram on an event's receipt page, in SVG units.
 
-Time runs from left to right, every shape stays within its row, and the diagram's size is bounded. The input has the
-JSON shape that `relay.web.story` uses. Coordinates are in SVG units.
+The diagram shows the four processing stages (Accept, Durable, Route, Prove) above one timeline per delivery. Time runs
+from left to right, to scale. Every shape stays within its row, and the diagram's size is bounded. The input is the
+API's JSON.
 """
 
 from __future__ import annotations
@@ -34,7 +35,7 @@ _MARKER_WIDTH, _MAX_MARKER_SHIFT = 15.0, 30.0
 _NAME_CHAR_WIDTH, _MIN_NAME_CHARS, _NAME_MARGIN = 8.8, 12, 9.0
 
 PHASES = (
-    ("wait", "claimed for", "wait_ms", 4.0),
+    ("wait", "wait to send", "wait_ms", 4.0),
     ("connect", "connect", "connect_ms", 9.0),
     ("send", "send", "send_ms", 14.0),
     ("first-byte", "first byte", "first_byte_ms", 20.0),
@@ -56,32 +57,31 @@ _MARKER_KINDS = {
     Milestone.NEXT: "next",
 }
 _COVERED = {("received", "acked"), ("failed", "dead")}
-"""Pairs of marker kinds. If both occur at the same position, only the second is drawn."""
+"""Pairs of (hidden, shown) marker kinds. When the two overlap, the shown marker replaces the hidden one."""
 
 _STAGE_ROLES = {
     "B1": "Gateway checks the sender",
-    "B2": "Journal stores the event",
+    "B2": "Database stores the event",
     "B3": "Dispatcher sends it",
-    "B4": "Receipt collects the acks",
+    "B4": "Endpoints acknowledge it",
 }
 
 
 @dataclass(frozen=True, slots=True)
 class Station:
-    """One of the four stages, drawn at the top of the diagram.
-
-    `passage` says whether the event passed this stage, stopped at it or has not reached it yet. `reached` is the status
-    of the line that leads to the stage. `at_x` is the stage's position on the time axis.
-    """
+    """The icon and labels for one processing stage (Accept, Durable, Route or Prove) at the top of the diagram."""
 
     x: float
     name: str
     role: str
     passage: str
+    """Whether the event passed this stage, stopped at it or has not reached it yet."""
     reached: str
+    """The CSS class of the line that leads to this stage."""
     summary: str
     detail: str
     at_x: float | None
+    """The stage's position on the time axis."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -135,7 +135,10 @@ class DeliveryTimeline:
 
 @dataclass(frozen=True, slots=True)
 class Diagram:
-    """The layout of the diagram. The event's line splits into one row per delivery at `trunk_x`, until `closed_x`."""
+    """The layout of an event's diagram.
+
+    The delivery rows branch off the event's line at `trunk_x`, and rejoin it at `closed_x` when the receipt closes.
+    """
 
     height: float
     scale: TimeScale
@@ -258,7 +261,7 @@ def _segments(steps: Sequence[Step], scale: TimeScale) -> Iterator[Segment]:
     for before, step in pairwise(steps):
         if before.mark is Milestone.FAILED and before.then is Interval.IN_PROGRESS:
             # The last attempt is followed by the dead-letter record, not by a backoff.
-            until_dead = _line_segment(before.end, step.start, before.then, "stopped; recorded after", scale)
+            until_dead = _line_segment(before.end, step.start, before.then, "dead letter recorded after", scale)
             yield from (replace(piece, kind="stopped") for piece in until_dead)
         else:
             yield from _line_segment(before.end, step.start, before.then, "", scale)
@@ -330,7 +333,7 @@ def _markers(steps: Sequence[Step], scale: TimeScale) -> Iterator[Marker]:
 
 
 def _deduplicate(markers: Iterable[Marker]) -> list[Marker]:
-    """Drop markers that repeat a nearby marker, or that a later marker at the same position replaces."""
+    """Remove nearby markers of the same kind, and markers that a later one hides (see `_COVERED`)."""
     kept: list[Marker] = []
     for marker in markers:
         near = [each for each in kept[-len(_MARKER_KINDS) :] if marker.x - each.x < _MARKER_MERGE_DISTANCE]

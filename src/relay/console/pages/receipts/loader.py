@@ -36,7 +36,7 @@ DELIVERY_FILTERS: Mapping[str, Callable[[DeliveryShown], bool]] = {
     "missing": lambda each: is_outstanding(as_json(each)),
     "acked": lambda each: each.status == "delivered",
 }
-"""The test that selects deliveries for each value of the `show` query parameter."""
+"""The predicate that filters deliveries for each value of the `show` query parameter."""
 
 _MAX_START_DIGITS = 6
 _MAX_SUGGESTIONS = 5
@@ -46,7 +46,7 @@ _IDLE_POLLS, _IDLE_SLOWDOWN = 15, 5
 
 @dataclass(frozen=True, slots=True)
 class Selection:
-    """Selects the deliveries to show: an optional endpoint name, an optional status filter and a page offset."""
+    """The deliveries to show, selected by an optional endpoint name, an optional status filter and a page offset."""
 
     consumer: str | None = None
     show: str | None = None
@@ -139,7 +139,10 @@ class ReceiptPoller:
         self._unchanged_polls = 0
 
     async def __call__(self) -> TimedSnapshot | None:
-        """Return the page's new data, or None if nothing changed. An idle receipt is read less often."""
+        """Return the page's new data, or None if nothing changed.
+
+        If the receipt has not changed for a while, most calls return None without querying the database.
+        """
         self._unchanged_polls += 1
         if self._unchanged_polls > _IDLE_POLLS and self._unchanged_polls % _IDLE_SLOWDOWN:
             return None

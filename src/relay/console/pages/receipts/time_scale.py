@@ -12,7 +12,7 @@ LEFT, RIGHT = 26.0, 974.0
 """The x coordinates of the two ends of the time axis."""
 
 MAX_LINEAR_RATIO = 50.0
-"""The axis becomes logarithmic when it spans more than this multiple of the time taken to route the event."""
+"""The axis is logarithmic if the event's total duration divided by its routing time exceeds this ratio."""
 
 _LOG_UNIT_MS = 1.0
 _MIN_SPAN_MS = 1.0
@@ -67,6 +67,6 @@ class TimeScale:
 
 
 def fit_scale(begin: float, last: float) -> TimeScale:
-    """Choose the scale for an event that was routed at `begin` and last changed at `last`."""
+    """Choose a linear or logarithmic axis. `begin` (routing) and `last` (latest change) are in ms since the request."""
     last = max(last, _MIN_SPAN_MS)
     return TimeScale(last, last <= MAX_LINEAR_RATIO * max(begin, _MIN_SPAN_MS))

@@ -32,7 +32,9 @@ MAX_TIMELINE_ROWS = 200
 
 FIRST_ATTEMPTS, LAST_ATTEMPTS = 4, 12
 FIRST_ATTEMPTS_SINGLE, LAST_ATTEMPTS_SINGLE = 20, 80
-"""How many of a delivery's first and last attempts are listed. `_SINGLE` applies when one endpoint is selected."""
+"""The number of earliest and latest attempts listed per delivery. The `_SINGLE` limits apply when the page is filtered
+to one endpoint.
+"""
 
 PHASE_BAR_WIDTH = 120.0
 """Width of the timing bar for the longest attempt, in SVG units."""
@@ -98,7 +100,7 @@ class AttemptRow:
 
 @dataclass(frozen=True, slots=True)
 class AttemptList:
-    """The table of a delivery's attempts. `left_out` attempts are omitted after the first `before` rows."""
+    """The table of a delivery's attempts. A long table omits `left_out` attempts from the middle, at row `before`."""
 
     consumer: str
     delivery_id: str
@@ -155,7 +157,7 @@ class StoryView:
 
 
 class Buttons:
-    """Provides the console's button labels to `explain`, which tells the user how to fix a failed delivery."""
+    """Supplies the console's button labels for advice such as "To retry it, use Re-drive". See `explain`."""
 
     def redrive(self, _: Json, consumer: str | None) -> str:
         return f"\N{LEFT DOUBLE QUOTATION MARK}{redrive_button(consumer)}\N{RIGHT DOUBLE QUOTATION MARK}"
@@ -216,7 +218,7 @@ def story(snapshot: ReceiptSnapshot, selection: Selection, now: datetime) -> Sto
 
 
 def _with_countdowns(explanation: str, receipt: ReceiptShown, now: datetime) -> Iterator[tuple[str, str | None]]:
-    """Split the explanation into `(text, due time)` parts, so that the browser can show due times as countdowns."""
+    """Split the explanation into `(text, due time or None)` parts. The browser shows a countdown for each due time."""
     times = {each.next_attempt_at for each in receipt.deliveries if each.next_attempt_at}
     phrases = {phrase: at for at in times if (phrase := ", ".join(due_time(at, now))) in explanation}
     for part in re.split(f"({'|'.join(map(re.escape, phrases))})", explanation) if phrases else [explanation]:
@@ -427,10 +429,10 @@ def durability(receipt: ReceiptShown) -> str:
         return "Not recorded."
     if "confirmed" in at:
         return (
-            f"Written to disk {at['committed']} after the request. The journal has one copy, so no replica had to "
-            "confirm it."
+            f"Written to disk {at['committed']} after the request. Relay is configured to store one copy, so "
+            "it did not wait for a database replica."
         )
     return (
-        f"Committed {at['committed']} after the request. The quorum confirmed it before the 202 response and "
-        "the first attempt. The time of confirmation is not recorded."
+        f"Committed {at['committed']} after the request. The required database replicas confirmed the write "
+        "before the 202 response and the first delivery attempt. The time of confirmation is not recorded."
     )

@@ -72,7 +72,9 @@ async def revoke_key(visit: PageVisit) -> Response:
 
 
 async def show_sources(visit: PageVisit, errors: dict[str, str] | None = None, editing_id: str = "") -> Response:
-    """Render the sources page, with `errors` on the form for source `editing_id` or else on the creation form."""
+    """Render the sources page. `errors` appear on the edit form of source `editing_id`, or on the creation form if
+    `editing_id` is empty.
+    """
     listing = ListRequest.read(SOURCES, visit.request.query_params, ())
     result = await sources.list_sources(visit.client, listing.params(PageQuery, limit=PAGE_SIZE))
     return visit.page(

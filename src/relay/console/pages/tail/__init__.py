@@ -1,1 +1,1 @@
-"""The live tail."""
+"""The live tail page, which shows events as they arrive."""

@@ -15,17 +15,18 @@ MAX_ROWS = 200
 """The number of rows that a page keeps. It must match the table's `data-max-rows` attribute."""
 
 NO_EVENT = 0
-"""The sequence number used for an "and N more" row, which summarizes events that are not shown."""
+"""The placeholder sequence number of an "and N more" row, which stands for events that are not shown."""
 
 _OFFSET = re.compile("[0-9]{0,18}")
 
 
 @dataclass(frozen=True, slots=True)
 class TailCursor:
-    """A journal position and the sequence numbers of the visible rows, oldest first.
+    """A browser's position in the journal, and the sequence numbers of the rows that it shows, oldest first.
 
-    Each row is encoded as its offset from the position, and `NO_EVENT` as an empty string. For example,
-    `p07:90.40..1.0` means position 90 with four rows: event 50, a summary row, event 89 and event 90.
+    The text form is the position followed by each row's distance from it, separated by dots. An "and N more" row is
+    left empty. For example, `p07:90.40..1.0` is position 90 in partition 7, showing event 50, an "and N more" row,
+    event 89 and event 90.
     """
 
     place: JournalPosition

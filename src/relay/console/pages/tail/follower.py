@@ -1,7 +1,7 @@
-"""Follow the end of a tenant's journal and send new events to each listener.
+"""Poll a tenant's journal for new events and stream them to browsers on the live tail page.
 
-A listener receives each event after its cursor once, in journal order. If events have to be skipped, it receives their
-count instead. The cursor is part of the stream, so any process can resume the stream.
+Each browser receives each event once, in order. If events arrive too fast to show, it receives a count of the skipped
+events instead. The stream includes the browser's cursor, so any process can resume it.
 """
 
 from __future__ import annotations
@@ -70,7 +70,9 @@ class TailFilter:
     consumer: str | None = None
 
     def matching(self, found: TailPage) -> list[JournalEntry]:
-        """Return the events that match this filter. `found` must have been queried for the same endpoint."""
+        """Return the events in `found` that match this filter. The query for `found` must have used this filter's
+        endpoint.
+        """
         return [
             each
             for each in found.arrivals
@@ -80,19 +82,20 @@ class TailFilter:
 
 @dataclass(frozen=True, slots=True, eq=False)
 class TailSnapshot:
-    """The result of one poll of the journal.
-
-    `numbers` are the sequence numbers of the recent matching events. `lines` are the entries that a page may show. The
-    poll read from sequence number `since` to the position `place`, and skipped `left_out` events. `changed` has the
-    sequence numbers of the events whose status changed.
-    """
+    """The result of one poll of the journal."""
 
     numbers: tuple[int, ...]
+    """The sequence numbers of the recent events that match the filter."""
     lines: Mapping[int, TailEntry]
+    """The events that a page may show, keyed by sequence number."""
     since: int
+    """The sequence number after which the poll started reading."""
     place: JournalPosition
+    """The position at which the poll stopped reading."""
     left_out: int
+    """The number of events that the poll skipped because too many had arrived."""
     changed: frozenset[int]
+    """The sequence numbers of the events whose status changed."""
 
 
 class TailPoller:
@@ -109,7 +112,7 @@ class TailPoller:
         self._rests_until = runtime.monotonic()
 
     async def poll(self) -> TailSnapshot | None:
-        """Return the changes since the last poll, or None if there are none or polling is paused."""
+        """Return the changes since the last poll, or None if there are none or the poller is backing off."""
         if self._runtime.monotonic() < self._rests_until:
             return None
         found = await self.read_after(self._at or 0)
@@ -168,7 +171,7 @@ class TailPoller:
 
 
 class Listener:
-    """One browser's position in the live tail. `missed` has the events that arrived before this stream began."""
+    """Tracks which live tail rows one browser has received. `missed` has the events to send first when it connects."""
 
     def __init__(
         self, tail_filter: TailFilter, at: TailCursor | None = None, missed: TailSnapshot | None = None
@@ -196,7 +199,9 @@ class Listener:
             yield ServerSentEvent("became", "".join(changes))
 
     def _rows(self, snapshot: TailSnapshot, lines: Mapping[int, TailEntry], after: int) -> dict[int, str]:
-        """Render the new rows by sequence number, oldest first. The summary of skipped events precedes them."""
+        """Return the HTML of each new row, keyed by sequence number. If events were skipped, an "and N more" row is
+        first.
+        """
         fresh = [number for number in snapshot.numbers if number > after]
         rendered = {number: lines[number].markup for number in fresh[-MAX_ROWS_PER_POLL:] if number in lines}
         # Events skipped before this listener's cursor do not count.
@@ -214,5 +219,5 @@ def _latest(snapshots: Iterable[TailSnapshot]) -> dict[int, TailEntry]:
 
 
 def first_day(now: datetime) -> date:
-    """Return the oldest date to read from the journal. Just after midnight, recent events have yesterday's date."""
+    """Return the first date to search in the journal: yesterday, to include events from just before midnight."""
     return now.date() - timedelta(days=1)

@@ -45,7 +45,10 @@ async def show_tail(visit: PageVisit) -> Response:
 
 
 async def _rows(visit: PageVisit, listing: ListRequest) -> tuple[list[TailRow], TailCursor | None]:
-    """Return the page's initial rows and the cursor at which its stream starts (None if the journal has no quorum)."""
+    """Return the page's initial rows and the cursor at which its stream starts.
+
+    The cursor is None if too few database replicas have confirmed the latest events.
+    """
     tail_filter = parse_tail_filter(listing.fields)
     poller = TailPoller(visit.deps.tail, visit.caller.tenant, tail_filter, visit.deps.runtime)
     now = await poller.read_after(0, INITIAL_ROWS)
