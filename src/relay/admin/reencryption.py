@@ -1,7 +1,7 @@
-"""Re-encrypt all stored secrets with the newest key, and mark the older keys as retired (`relay keys reencrypt`).
+"""Re-encrypt all stored secrets with the newest key (`relay keys reencrypt`).
 
-A key is retired only when no process can ever need it again. A key that has never been used is not retired, because the
-operator may be about to switch to it.
+An older key is then marked as retired, which means that no process can need it again. A key that has never been used is
+not retired, because the operator may be about to switch to it.
 """
 
 from __future__ import annotations
@@ -26,7 +26,9 @@ BATCH_SIZE = 200
 
 TIMEOUT_SECONDS = 10.0
 MAX_PASSES = 20
-"""The maximum number of passes over all secrets. Passes repeat while other processes encrypt with an older key."""
+"""The maximum number of passes over all secrets. Another pass is needed if a running process has meanwhile encrypted a
+secret with an older key.
+"""
 
 SERVICES = ("relay gateway", "relay dispatcher")
 """The `application_name` prefixes of the services' connections."""
@@ -57,8 +59,8 @@ async def reencrypt(
 ) -> ReencryptionResult:
     """Re-encrypt every secret with the newest key. May raise `CannotRun` or `SettingsError`.
 
-    It is safe to interrupt, repeat or run concurrently. With `give_up`, missing keys are retired even if some secrets
-    cannot be decrypted without them.
+    It is safe to interrupt, repeat or run concurrently. With `give_up`, Relay stops requiring lost keys, even though
+    the secrets that they encrypted stay unreadable.
     """
     async with (
         ensure_database(settings, log) as installation,
@@ -74,7 +76,8 @@ async def reencrypt(
 
 
 async def _register_keys(installation: Installation, database: Database, *, give_up: bool) -> list[KeyMarker]:
-    """Record the configured keys in the database, and return the recorded keys that are no longer configured.
+    """Record the configured encryption keys in the database. Return any previously recorded keys that are missing from
+    the configuration.
 
     Raise `CannotRun` if a running gateway or dispatcher may lack the newest key.
     """
@@ -83,8 +86,8 @@ async def _register_keys(installation: Installation, database: Database, *, give
         SERVICES
     ):
         raise CannotRun(
-            "The running gateways and dispatchers do not have the newest key, so they would be unable to "
-            "decrypt re-encrypted secrets. Restart all of them with the new key listed after the old one. "
+            "The running gateways and dispatchers do not have the newest key, so they could not decrypt "
+            "re-encrypted secrets. Restart all of them with the new key listed last in RELAY_SECRET_KEYS. "
             "Then restart them again with the new key listed first."
         )
     return await register_keys(database, vault, allow_missing=MissingKeys.ALL if give_up else MissingKeys.SOME)

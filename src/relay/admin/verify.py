@@ -1,11 +1,12 @@
-"""Verify the whole journal and its receipts and deliveries (`relay verify`).
+"""Check the integrity of all stored events, receipts and deliveries (`relay verify`).
 
-The scan first checks the sequence of event positions in each journal partition, ignoring events added after the scan
-began. It then matches events, receipts and deliveries by id, one day at a time, and finally checks the idempotency
-keys.
+The scan has three steps:
 
-The scan is safe on a live system. Each query reads one consistent snapshot, and a violation counts only if a second
-query confirms it. Only one batch of rows is in memory, and an interrupted scan needs no cleanup.
+1. Check that the events in each journal partition are numbered without gaps.
+2. Match events, receipts and deliveries by ID, one day at a time.
+3. Check the idempotency keys.
+
+The scan is safe to interrupt and to run on a live system. It ignores events added after it began.
 """
 
 from __future__ import annotations
@@ -68,7 +69,9 @@ class AdaptiveWindow:
 
 @dataclass(slots=True)
 class _Progress:
-    """The scan's progress. Each event counts as two steps, because it is checked once by position and once by id."""
+    """The scan's progress. Each event counts as two steps: checking its journal position, and matching it with its
+    receipt and deliveries.
+    """
 
     total: int
     on_progress: OnProgress
@@ -98,6 +101,7 @@ class Verifier:
 
     async def run(self) -> VerificationReport:
         """Run the scan and return the report. May raise `StoreUnavailable`."""
+        # Each query reads one batch of rows from a consistent snapshot, and only that batch is held in memory.
         extent = await self._store.extent()
         progress = _Progress(2 * extent.positions, self._on_progress)
         self._builder.add((await _confirmed(self._store.strays)).faults)
@@ -177,10 +181,9 @@ async def _confirmed(query: Callable[[], Awaitable[ScanResult]]) -> ScanResult:
 async def verify(
     installation: Installation, on_progress: OnProgress, warn: Callable[[str], None]
 ) -> VerificationReport:
-    """Verify the database and store the result. May raise `CannotRun`.
+    """Check the database's integrity and save the result in the database. May raise `CannotRun`.
 
-    The scan uses one connection. If the database is a read-only standby, the result cannot be stored and `warn` is
-    called instead.
+    The scan uses one connection. If the result cannot be saved, as on a read-only standby, `warn` is called.
     """
     async with installation.database("relay verify", 1, timeout=STATEMENT_SECONDS) as database:
         with database_errors(NotMigrated):
@@ -196,6 +199,5 @@ async def _save_report(store: JournalVerifier, report: VerificationReport, warn:
         await store.save_result(report)
     except CannotWrite as error:
         warn(
-            "The metric of unaccounted deliveries was not updated, because the result could not be saved: "
-            f"{one_line(error)}"
+            f"Could not save the result, so the relay_unaccounted_deliveries metric was not updated: {one_line(error)}"
         )

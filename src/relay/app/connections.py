@@ -19,7 +19,9 @@ These connections need session state or must not wait behind API requests.
 """
 
 MIN_EMBEDDED_CONNECTIONS = 100
-"""The minimum `max_connections` for the embedded database, which leaves capacity for an extra gateway or dispatcher."""
+"""The minimum `max_connections` for the embedded database. It leaves enough connections for an extra gateway or
+dispatcher.
+"""
 
 MAX_EMBEDDED_CONNECTIONS = 2_000
 """The maximum `max_connections` for the embedded database. Each connection costs a process and memory for locks."""
@@ -34,14 +36,14 @@ def dispatcher_connections(settings: Settings) -> int:
 
 
 def gateway_connections(settings: Settings) -> int:
-    """Return the maximum number of direct connections from one machine's gateways."""
+    """Return the maximum number of direct (not via a pooler) database connections from one machine's gateways."""
     return settings.workers * (
         settings.database_pool if settings.api_pooler_url is None else GATEWAY_DIRECT_CONNECTIONS
     )
 
 
 def total_connections(settings: Settings) -> int:
-    """Return the maximum number of direct connections from the workers of `relay up`."""
+    """Return the maximum number of direct (not via a pooler) database connections from the `relay up` workers."""
     return gateway_connections(settings) + dispatcher_connections(settings)
 
 

@@ -68,7 +68,9 @@ NAME = "relay dispatcher"
 logger = logging.getLogger("relay")
 
 MAX_QUORUM_WAIT_SECONDS = 0.25
-"""How long a batch of deliveries may wait for its events to be replicated. Waiting also delays later batches."""
+"""How long the dispatcher waits for a batch's events to be replicated before it can send them. Keep this short, because
+later batches wait too.
+"""
 
 QUERY_TIMEOUT_SECONDS = 10.0
 """The timeout for the dispatcher's routine queries. Without it, a dead connection could stall deliveries."""
@@ -79,7 +81,9 @@ to the broker. The remaining connections record attempt results and read endpoin
 """
 
 RETENTION_TIMEOUT_SECONDS = 900.0
-"""The timeout for one retention step, which may scan a whole day of many millions of events."""
+"""The timeout for one step of deleting expired data. A step may scan a full day's events, which can be millions of
+rows.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -120,13 +124,17 @@ async def run_dispatcher(work: WorkerContext) -> None:
 
 
 async def _apply_settings(pools: _Pools, installation: Installation, settings: Settings) -> None:
-    """Close circuit breakers if they are now disabled, and warn about endpoint timeouts that exceed the lease."""
+    """Apply changed settings at startup.
+
+    If circuit breakers are now disabled, close the open ones. Warn about endpoints whose request timeout is longer than
+    RELAY_LEASE_SECS allows.
+    """
     await Queue(pools.claims, pools.records, queue_limits(settings)).close_breakers()
     capped = await _destinations(pools, installation, settings).exceeding_max_timeout()
     if capped:
         detail = (
             f"These endpoints have a timeout_seconds above {_max_timeout(settings):g} s, the maximum that "
-            "RELAY_LEASE_SECS allows. Relay uses the maximum instead. Lower their timeout or raise "
+            "RELAY_LEASE_SECS allows, so Relay caps their timeout at that value. Lower their timeout or raise "
             "RELAY_LEASE_SECS."
         )
         logger.warning("timeouts_cut", extra={"fields": {"endpoints": capped, "detail": detail}})

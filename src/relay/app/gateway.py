@@ -192,7 +192,9 @@ async def _warn_of_unused_standbys(pools: _Pools, settings: Settings) -> None:
 
 
 def _authenticator(work: WorkerContext, pools: _Pools, vault: Vault, runtime: Runtime) -> Authenticator:
-    """Create the authenticator. Without credentials, anonymous access is allowed only on a loopback address."""
+    """Create the authenticator. Until a credential exists, it allows anonymous access if the gateway listens on
+    loopback.
+    """
     reader = CredentialReader(pools.appends, vault, monotonic=runtime.monotonic)
     cache = CredentialCache(
         reader.read, monotonic=runtime.monotonic, is_private=bound_address(work.listener).is_loopback

@@ -235,17 +235,14 @@ def ensure_keys(directory: Path) -> tuple[Secret, ...]:
 
 
 def add_key(directory: Path) -> int:
-    """Add a new encryption key at the top of the key file and return the number of keys. May raise `CannotRun`.
-
-    If two calls run concurrently, one may overwrite the other's new key. No data is lost, because that key has not been
-    used yet.
-    """
+    """Add a new encryption key at the top of the key file and return the number of keys. May raise `CannotRun`."""
     existing = read_keys(directory)
     if existing is None:
         raise CannotRun(
             f"{directory / KEY_FILE} does not exist. `relay up` creates it with the embedded database. For an "
             "external database, set the keys in RELAY_SECRET_KEYS."
         )
+    # A concurrent call may overwrite this new key. That loses no data, because the key has not been used yet.
     lines = "".join(f"{key.expose()}\n" for key in (new_key(), *existing))
     try:
         owner = (directory / KEY_FILE).stat()

@@ -31,7 +31,7 @@ from relay.store.encryption.keys import has_encrypted_data
 from relay.tools.embedded import EmbeddedError, EmbeddedReplicas, running_dsn
 
 POLL_SECONDS = 1.0
-"""How often to check that the server processes are alive. Standbys are queried less often."""
+"""How often to check that the database processes are alive. Standby servers are also queried, but less often."""
 
 RETRY_SECONDS = 5.0
 """The delay after a failed restart."""
@@ -44,10 +44,10 @@ T = TypeVar("T")
 async def local_database(
     settings: Settings, replicas: int, *, log: LogMessage, warn: LogMessage
 ) -> AsyncIterator[asyncio.Task[None]]:
-    """Run `replicas` embedded database servers during the block, and yield the task that restarts failed servers.
+    """Run `replicas` embedded database servers during the block, creating an encryption key if there is none.
 
-    Create an encryption key if there is none. `log` receives progress messages and `warn` receives problems. The task
-    ends only on an unexpected exception. May raise `CannotRun`.
+    Yield the supervisor task, which restarts failed servers and ends only if it crashes. `log` receives progress
+    messages and `warn` receives warnings. May raise `CannotRun`.
     """
     directory = settings.data_dir.expanduser().absolute()
     database = EmbeddedReplicas(

@@ -1,8 +1,6 @@
 """The demo of `relay up --demo`: send one event and show its progress.
 
-The demo is an ordinary API client that uses `RELAY_API_KEY`. If its endpoint exists from an earlier run, the demo
-rotates the signing secret, because the old secret cannot be retrieved. A failed demo is reported and does not stop
-Relay.
+The demo is an ordinary API client that uses `RELAY_API_KEY`. If it fails, the error is printed and Relay keeps running.
 """
 
 from __future__ import annotations
@@ -55,7 +53,10 @@ class Demo:
             self._print_result(receipt)
 
     def _subscribe(self, relay: ApiClient) -> None:
-        """Register the test receiver as an endpoint, and give it the secret that it needs to verify signatures."""
+        """Register the test receiver as an endpoint, and give it the secret that it needs to verify signatures.
+
+        If the endpoint exists from an earlier run, rotate its secret, because the old one cannot be retrieved.
+        """
         url = f"{self._stack.receiver}/verify/{NAME}"
         existing = next((each for each in relay.pages("/v1/endpoints") if each["name"] == NAME), None)
         if existing is None:

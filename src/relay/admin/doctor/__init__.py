@@ -29,8 +29,8 @@ async def run_checks(
 ) -> Findings:
     """Run all checks and return their findings in a fixed order.
 
-    Pass `is_local` if RELAY_URL points to this machine, to bypass any proxy. `verify` configures TLS verification for
-    RELAY_URL. As a side effect, this function replaces the event loop's default executor.
+    `is_local` means that RELAY_URL points to this machine, so no proxy is used. `verify` is httpx's TLS verification
+    option. This function replaces the event loop's default executor.
     """
     asyncio.get_running_loop().set_default_executor(DaemonThreadExecutor())
     gateway = asyncio.create_task(_diagnose_gateway(settings, trust_env=not is_local, verify=verify), name="gateway")

@@ -1,6 +1,7 @@
 """Warn about disabled endpoints, open circuit breakers, dead letters and data that is overdue for deletion.
 
-These conditions are not failures of Relay. They are caused by a receiver or by a long-running transaction.
+These are warnings rather than failures, because the cause is outside Relay: a failing receiver or a long-running
+transaction.
 """
 
 from __future__ import annotations

@@ -12,7 +12,8 @@ from relay.store.db.errors import StoreUnavailable
 from relay.store.queue.deliveries import Queue
 
 MAX_MESSAGES_COMPARED = 200
-"""The maximum number of messages to scan for another installation's deliveries."""
+"""The maximum number of broker messages to inspect when checking whether another Relay installation shares the stream.
+"""
 
 _TIMEOUT_ADVICE = "Check the server, the Sentinels and the network. Dispatchers poll for deliveries in the meantime."
 
@@ -54,8 +55,16 @@ async def _find_foreign_deliveries(address: BrokerAddress, database: Database) -
     if not foreign:
         return ()
     problem = f"{len(foreign)} of {len(deliveries)} deliveries in {address.display_url} are not in this database"
-    cause = "Another Relay installation uses the same stream, which delays deliveries in both"
-    return (warning("broker", f"{problem}. {cause}. Give each its own Redis database (/1) or stream (?stream=NAME)."),)
+    cause = "Another Relay installation uses the same Redis stream, which delays deliveries for both"
+    return (
+        warning(
+            "broker",
+            (
+                f"{problem}. {cause}. In RELAY_BROKER_URL, give each its own Redis database (/1) or stream "
+                "(?stream=NAME)."
+            ),
+        ),
+    )
 
 
 async def _diagnose(address: BrokerAddress) -> Findings:

@@ -1,6 +1,6 @@
 """Check for clock skew between this machine and a server.
 
-Network delay makes the server's time uncertain, so only a difference that the delay cannot explain counts as skew.
+A difference between the clocks counts as skew only if network latency cannot explain it.
 """
 
 from __future__ import annotations

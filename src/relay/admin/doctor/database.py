@@ -28,7 +28,7 @@ CONNECTIONS = 5
 CONNECT_SECONDS = 5.0
 STATEMENT_SECONDS = 5.0
 LOCK_CHECK_DELAY_SECONDS = 2.0
-"""How long the other checks get to run before the lock check starts."""
+"""How long to delay the check for blocking locks, so that it also finds any lock that blocks the other checks."""
 
 MAX_HEARTBEAT_AGE_SECONDS = 30.0
 """The heartbeat age at which `/readyz` reports that no dispatcher is running."""
@@ -43,7 +43,7 @@ async def diagnose_database(
 ) -> Findings:
     """Run all database checks, then call `diagnose_contents` if the schema is up to date.
 
-    A missing database configuration is only a warning if `is_remote` reports that Relay runs on another machine.
+    If no database is configured, report a failure, or only a warning if `is_remote` says that Relay runs elsewhere.
     """
     try:
         installation = find_installation(settings)

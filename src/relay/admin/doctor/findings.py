@@ -47,7 +47,7 @@ def failure(check: str, text: str) -> Finding:
 async def with_timeout(
     check: str, work: Coroutine[None, None, Findings], timeout_advice: str, *, within: float = CHECK_TIMEOUT_SECONDS
 ) -> Findings:
-    """Run a check, and turn a timeout or an `ImportError` into a finding."""
+    """Run a check and return its findings. If it times out or raises `ImportError`, return a finding that says so."""
     try:
         async with asyncio.timeout(within):
             return await work

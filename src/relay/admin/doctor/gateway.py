@@ -15,7 +15,9 @@ from relay.admin.doctor.findings import Finding, Findings, failure, ok, warning
 from relay.app.installation import one_line
 
 RESPONSE_TIMEOUT_SECONDS = 4.0
-"""The timeout for the `/readyz` request, which can take two seconds. Keep it below `CHECK_TIMEOUT_SECONDS`."""
+"""The timeout for the `/readyz` request. It must exceed the two seconds that `/readyz` can take, and stay below
+`CHECK_TIMEOUT_SECONDS`.
+"""
 
 _DATE_PRECISION = timedelta(seconds=2)
 """How far the `Date` header may lag: up to one second from rounding, and one more because the server caches it."""

@@ -22,7 +22,9 @@ from relay.web.server.tls import tls_from_settings
 PORT_TIMEOUT_SECONDS = 2.0
 
 NEARLY_FULL, FULL = 0.10, 0.02
-"""Fractions of free disk space below which the check warns and fails. PostgreSQL stops when the disk is full."""
+"""The disk check warns if the free fraction of the disk is below `NEARLY_FULL`, and fails if it is below `FULL`.
+PostgreSQL stops when the disk is full.
+"""
 
 GIB = 1 << 30
 ENOUGH_FREE_BYTES = 20 * GIB
@@ -65,13 +67,16 @@ def diagnose_certificate(settings: Settings) -> Findings:
 
 
 def _client_ca_finding(context: ssl.SSLContext, path: Path) -> Finding:
-    """Warn if the certificate of any authority that signs client certificates has expired."""
+    """Warn if any CA certificate that is used to verify client certificates has expired."""
     count, now = context.cert_store_stats()["x509"], time.time()
     expired = sum(ssl.cert_time_to_seconds(str(each["notAfter"])) < now for each in context.get_ca_certs())
     if expired:
         return warning(
             "client authorities",
-            f"{expired} of {count} in {path} have expired. Certificates that they signed are rejected.",
+            (
+                f"{expired} of {count} CA certificates in {path} have expired. Client certificates that they "
+                "signed are rejected."
+            ),
         )
     return ok("client authorities", f"{count} in {path}")
 

@@ -97,10 +97,10 @@ def _egress_mismatch(rejected: tuple[EndpointAddress, ...]) -> Findings:
         return ()
     subject = f"{len(rejected)} active endpoint{'s' if len(rejected) > 1 else ''} ({rejected[0].name}"
     text = (
-        f"{subject}{', …' if len(rejected) > 1 else ''}) would be rejected by this shell's egress settings. If "
-        "the running Relay uses other settings (`relay up --dev`, `make run`), set the same values in this "
-        f"shell for {', '.join(_EGRESS_SETTINGS)}. If it uses the same settings, deliveries to rejected "
-        "endpoints become dead letters with the reason `refused`."
+        f"{subject}{', …' if len(rejected) > 1 else ''}) would be blocked by the outbound network settings in "
+        "this shell. If Relay runs with the same settings, deliveries to blocked endpoints become dead "
+        "letters with the reason `refused`. If Relay runs with other settings (`relay up --dev`, `make run`), "
+        f"export its values of {', '.join(_EGRESS_SETTINGS)} and run this check again."
     )
     return (warning("egress", text),)
 

@@ -35,13 +35,16 @@ async def diagnose_connections(database: Database, settings: Settings) -> Findin
         gateways * gateway_connections(settings) + dispatchers * dispatcher_connections(settings)
     ) // settings.workers
     connected = (
-        f"{gateways} gateway and {dispatchers} dispatcher workers are connected and may open {possible} connections "
-        "with this shell's RELAY_DATABASE_POOL"
+        f"{gateways} gateway and {dispatchers} dispatcher workers are connected and may open up to {possible} "
+        "connections (based on RELAY_DATABASE_POOL in this shell)"
     )
     if possible > allowed.connections:
         limit = f"the database allows only {allowed.connections}. Raise its {allowed.limit}."
         return (warning("connections", f"{connected}; {limit}"),)
-    sufficient = f"Enough for the {needed} connections of a gateway and a dispatcher with this shell's RELAY_WORKERS"
+    sufficient = (
+        f"The database allows the {needed} connections that one gateway and one dispatcher need (based on "
+        "RELAY_WORKERS in this shell)"
+    )
     return (ok("connections", f"{sufficient}; {connected}" if possible else f"{sufficient}; no workers are connected"),)
 
 

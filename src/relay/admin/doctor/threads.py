@@ -1,7 +1,7 @@
 """An executor for blocking checks and DNS lookups that may hang.
 
-The event loop and the interpreter both join an ordinary executor's threads on exit, so one hung check would keep the
-findings from being printed.
+Python waits for an ordinary executor's threads at exit, so one hung check would prevent `relay doctor` from printing
+its findings.
 """
 
 from __future__ import annotations

@@ -40,12 +40,12 @@ def chat_platforms(settings: Settings) -> Platforms:
 
 
 def _own_addresses(*binds: BindAddress) -> Iterator[Address]:
-    """Yield the IP addresses that Relay listens on, so that endpoints cannot point to them.
+    """Yield the non-loopback IP addresses that Relay listens on, so that endpoints cannot point to them.
 
-    A delivery to Relay itself could create a loop or reach an API that trusts local callers. Loopback addresses are
-    omitted, because other services share them and a separate egress rule covers them. Addresses behind NAT or a load
-    balancer cannot be detected.
+    A delivery to Relay itself could create a loop or reach an API that trusts local callers.
     """
+    # Loopback addresses are omitted, because other services share them and a separate egress rule covers them. Relay's
+    # addresses behind NAT or a load balancer cannot be detected.
     for bind in binds:
         for bound in _resolve_bind(bind):
             if bound.is_unspecified:
@@ -81,9 +81,10 @@ def log_sender_bug(detail: str, bug: BaseException) -> None:
 def interface_addresses(ipv4_routes: Path = IPV4_ROUTES, ipv6_addresses: Path = IPV6_ADDRESSES) -> frozenset[Address]:
     """Return all non-loopback interface addresses of this machine or container, read from /proc.
 
-    Python has no API for this. Resolving the hostname returns the hosts file entry (127.0.1.1 on Debian), and `ioctl`
-    returns only one address per interface. A missing or unexpected table yields fewer addresses, never an error.
+    If a /proc file is missing or malformed, its addresses are omitted and no error is raised.
     """
+    # Python has no API that lists these addresses. Resolving the hostname returns the hosts file entry (127.0.1.1 on
+    # Debian), and `ioctl` returns only one address per interface.
     known: set[Address] = {*_ipv4(_lines(ipv4_routes)), *_ipv6(_lines(ipv6_addresses))}
     return frozenset(each for each in known if not each.is_loopback)
 

@@ -16,16 +16,16 @@ logger = logging.getLogger("relay")
 async def key_warnings(database: Database, vault: Vault, *, identify_keys: bool) -> list[str]:
     """Return warnings about encryption keys that need the operator's attention. May raise `StoreUnavailable`.
 
-    With `identify_keys`, secrets stored without a key id are decrypted to find out which key they use. This takes about
-    20 µs per secret.
+    With `identify_keys`, decrypt each secret that was stored without a key ID to find out which key it uses.
     """
     reencryption = Reencryption(database, vault)
+    # Identifying a key by decryption takes about 20 µs per secret.
     counts = await reencryption.count_secrets(identify_keys=identify_keys)
     markers = await registered_keys(database, vault)
     warnings = []
     if counts.unreadable and await reencryption.has_users_without_key():
         problem = f"{_secrets(counts.unreadable)} encrypted with a key that is not in RELAY_SECRET_KEYS"
-        warnings.append(f"{problem}. Run `relay keys reencrypt` to see what uses them.")
+        warnings.append(f"{problem}. Run `relay keys reencrypt` to list the affected endpoints and sources.")
     outdated = counts.older + (counts.unnamed if len(vault.key_ids) > 1 else 0)
     has_active_old_key = any(not is_retired for key_id, is_retired in markers.items() if key_id != vault.newest)
     if (outdated or has_active_old_key) and not markers.get(vault.newest):

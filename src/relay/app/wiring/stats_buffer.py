@@ -1,7 +1,8 @@
-"""Buffer commit latencies and acknowledgment counts in memory, and periodically write them to the database.
+"""Buffer commit latencies and acknowledgment counts in memory, and write them to the database periodically and at
+shutdown.
 
 Relay's health reports are calculated from these statistics. Counting never waits for the database, and an idle process
-writes nothing. Counts from a failed write are included in the next write, and a final write happens at shutdown.
+writes nothing.
 """
 
 from __future__ import annotations
@@ -82,9 +83,9 @@ class StatsBuffer:
     async def flush(self) -> None:
         """Write the counts gathered since the last flush.
 
-        May raise `StoreUnavailable` after a partial write. If the database commits a write but its response is lost,
-        the next flush adds the same counts again.
+        On `StoreUnavailable`, the unwritten counts are kept for the next flush.
         """
+        # If the database commits a write but its response is lost, the next flush writes the same counts a second time.
         if self._has_commits:
             counts, self._commits, self._has_commits = self._commits, [0] * signals.BUCKETS, False
             try:

@@ -1,8 +1,7 @@
 """Set up a worker's metrics, logs and traces, and report dropped log lines and spans.
 
-Background threads may drop log lines and spans, but must not update metrics. The event loop therefore polls the drop
-counts and emits them as telemetry events. Shutdown waits at most `FLUSH_SECONDS` for the trace collector, then reports
-any remaining drops.
+Background threads count the log lines and spans that they drop. Those threads must not update metrics, so the event
+loop polls their counts and reports them.
 """
 
 from __future__ import annotations
@@ -67,6 +66,7 @@ async def reporting_drops(log_writer: LogHandler, spans: TracingListener | None,
         async with background_task(monitor.run(), name="drop monitor"):
             yield
     finally:
+        # Close the exporter first, so that the last poll includes the spans that could not be flushed in time.
         if spans is not None:
             await asyncio.to_thread(spans.close, FLUSH_SECONDS)
         monitor.poll()

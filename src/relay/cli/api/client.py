@@ -1,8 +1,7 @@
 """Call Relay's HTTP API, page through lists, and turn failures into readable errors.
 
-Proxy environment variables apply to a remote Relay but never to a loopback address, where a proxy would needlessly see
-the event or the API key. SSL_CERT_FILE and SSL_CERT_DIR apply to both. Redirects are not followed, so the API key goes
-only to the configured address. Every call returns or raises `CommandFailed` within its timeout.
+Every call returns or raises `CommandFailed` within its timeout. SSL_CERT_FILE and SSL_CERT_DIR select the trusted
+certificate authorities.
 """
 
 from __future__ import annotations
@@ -28,13 +27,15 @@ TIMEOUT = httpx.Timeout(30.0, connect=5.0)
 PAGE_SIZE = 100
 
 _HOSTNAME_MISMATCH_CODES = frozenset({62, 64})
+"""OpenSSL's error codes for a certificate that was issued for another host."""
+
 _VALIDITY_PERIOD_CODES = frozenset({9, 10})
-"""OpenSSL's error codes for a certificate that names another host, and for one that is expired or not yet valid."""
+"""OpenSSL's error codes for a certificate that is expired or not yet valid."""
 
 NO_FILTERS: Mapping[str, str | None] = MappingProxyType({})
 
 
-_TLS_HINT = "Check its logs. If it serves TLS, start RELAY_URL with https://."
+_TLS_HINT = "Check its logs. If it serves TLS, use https:// in RELAY_URL."
 """Advice for a connection that closed without a response, which is how a TLS server reacts to plain HTTP."""
 
 
@@ -134,8 +135,10 @@ def connect(settings: Settings, timeout: httpx.Timeout | float = TIMEOUT) -> Ite
         base_url=settings.url,
         headers=headers,
         timeout=timeout,
+        # Ignore proxy variables for a loopback address, where a proxy would needlessly see the event or API key.
         trust_env=not is_loopback_url(settings.url),
         verify=tls_verification(settings.url),
+        # A redirect could send the API key to another address.
         follow_redirects=False,
     ) as http:
         yield ApiClient(http)

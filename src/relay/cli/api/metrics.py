@@ -61,7 +61,7 @@ def _fetch(client: httpx.Client) -> str:
         for chunk in response.iter_bytes():
             body += chunk
             if time.monotonic() > deadline or len(body) > MAX_BYTES:
-                raise ScrapeError("the response is too large or too slow")
+                raise ScrapeError("the response is too large or took too long")
     return body.decode(errors="replace")
 
 

@@ -11,10 +11,10 @@ from relay.cli.input.stdin import confirm, is_interactive
 
 
 def check_overlap(resource: Mapping[str, Any], verb: str) -> None:
-    """Ask for confirmation if a rotation would expire the previous secret early. Raise `CommandFailed` if not
-    confirmed.
+    """Ask for confirmation if a rotation would expire the previous secret early.
 
-    `verb` is inserted into the prompt, as in "the previous secret is valid until".
+    Raise `CommandFailed` unless the user confirms. `verb` completes the prompt "the previous secret ... until TIME",
+    for example with "is valid".
     """
     until = resource["previous_secret_expires_at"]
     if until is None or datetime.fromisoformat(until) <= datetime.now(UTC):

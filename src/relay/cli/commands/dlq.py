@@ -33,7 +33,9 @@ BATCH_SIZE = 1_000
 """The number of dead letters to re-drive or discard per API call. One call takes about a second."""
 
 MAX_IDLE_CALLS = 3
-"""The limit on consecutive API calls that change nothing because another client is changing the same dead letters."""
+"""A bulk re-drive or discard stops after this many consecutive API calls that change nothing. Such calls occur when
+another client is changing the same dead letters.
+"""
 
 MAX_COUNTED = 10_000
 """The maximum number of dead letters to count. A larger queue is reported as "more than 10000"."""
@@ -57,7 +59,10 @@ class CappedCount(NamedTuple):
 def filter_options(command: F) -> F:
     for option in (
         click.option(
-            "--since", type=TIMESTAMP, metavar="WHEN", help=f"Only dead letters from this time on: {TIME_FORMATS}."
+            "--since",
+            type=TIMESTAMP,
+            metavar="WHEN",
+            help=f"Only dead letters created at or after this time: {TIME_FORMATS}.",
         ),
         click.option("--type", metavar="PATTERN", help="Filter by event type, such as invoice.paid or 'invoice.*'."),
         click.option("--reason", type=click.Choice(REASONS), help="Filter by dead-letter reason."),
@@ -208,10 +213,10 @@ def _change_in_batches(
 def _rounds(
     relay: ApiClient, action: str, body: dict[str, str], counted: CappedCount, limit: int | None, streams: Streams
 ) -> Iterator[int]:
-    """Yield the number of dead letters to re-drive or discard in each round.
+    """Split a bulk re-drive or discard into rounds, and yield the number of dead letters in each.
 
-    A queue with more than `MAX_COUNTED` dead letters takes several rounds. Dead letters added after the command started
-    are not counted. They stay in the queue, because the API processes the oldest first.
+    Only `MAX_COUNTED` dead letters are counted at a time, so a larger queue takes several rounds. Dead letters added
+    after the command started are excluded.
     """
     newest = next(relay.pages(PATH, body, size=1), None) if counted.more else None
     if newest is None:
@@ -224,11 +229,12 @@ def _rounds(
         yield remaining
         changed += remaining
         dead, new = _count(relay, action, body), _count(relay, action, since)
+        # The API processes the oldest first, so leaving the new dead letters out of the count keeps them in the queue.
         remaining = dead.known - new.known
         if limit is not None:
             remaining = min(remaining, limit - changed)
         elif dead.more and remaining <= 0:
             streams.note(
-                f"New dead letters during this run: {new}. Older dead letters may remain. Run the command "
-                "again to process them."
+                f"New dead letters arrived during this run ({new}), so some older ones may not have been "
+                "processed. Run the command again to process them."
             )

@@ -219,13 +219,13 @@ def test(streams: Streams, endpoint: str) -> None:
 @json_option
 @click.pass_obj
 def rotate_secret(streams: Streams, endpoint: str, force: bool, secret_file: str | None) -> None:
-    """Generate a new signing secret and show it once. During an overlap period, requests are signed with both the old
-    and the new secret.
+    """Generate a new signing secret and show it once.
 
-    Relay keeps at most two secrets. Rotating again during the overlap drops the oldest secret immediately, so receivers
-    that know only that secret reject every request. In that case, the command asks for confirmation on a terminal and
-    needs --force elsewhere. For a chat endpoint, pass the new token with --secret-file. The token takes effect
-    immediately.
+    During an overlap period, requests are signed with both the old and the new secret. Rotating again during that
+    period expires the oldest secret immediately, which breaks receivers that still use it. The command then asks for
+    confirmation, or requires --force if there is no terminal.
+
+    For a chat endpoint, pass the new token with --secret-file. It takes effect immediately.
     """
     token = read_secret(secret_file, streams) if secret_file else None
     body = None if token is None else {"secret": token}

@@ -71,7 +71,7 @@ def list_all(streams: Streams) -> None:
 @click.option(
     "--source",
     metavar="NAME",
-    help="Source that the key authenticates as. By default, events are attributed to the key itself.",
+    help="Source to attribute this key's events to. By default, they are attributed to the key itself.",
 )
 @click.option("--tenant", metavar="ID", help="Tenant that owns the key. Defaults to the tenant of RELAY_API_KEY.")
 @click.option("--local", is_flag=True, help="Write the key directly to the database. The scope defaults to admin.")

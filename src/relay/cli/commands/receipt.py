@@ -63,13 +63,12 @@ NOT_FOUND, OVERLOADED = 404, 503
 def command(
     streams: Streams, /, receipt_id: str | None, watch: bool, timeout: float, limit: int | None, **filters: str | None
 ) -> None:
-    """Show an event's receipt, or list receipts, newest first, if you omit ID.
+    """Show an event's receipt. Without ID, list receipts, newest first.
 
-    A receipt shows why the event has not been delivered yet, its progress through the four stages, and a timeline of
-    attempts and waits for each endpoint.
+    A receipt shows the event's progress, a timeline of attempts for each endpoint, and the reason for any delay.
 
-    With --watch, exits with 1 if the receipt does not close in time, or if it needs your action because the remaining
-    deliveries are dead-lettered or their endpoints are paused or disabled. The output says what to do.
+    With --watch, exits with 1 if the receipt does not close in time or needs your action, for example because of a dead
+    letter or a paused or disabled endpoint. The output says what to do.
     """
     if receipt_id is None and watch:
         raise click.UsageError("--watch requires a receipt ID.")
@@ -175,7 +174,7 @@ def _wait_for_close(relay: ApiClient, path: str, seconds: float) -> dict[str, An
 
 
 def _why_open(receipt: dict[str, Any], timeout: float) -> Iterator[str]:
-    """Yield sentences that explain why the receipt is open. The caller reports paused and disabled endpoints."""
+    """Yield the reasons that the receipt is still open, other than paused or disabled endpoints."""
     if not is_settled(receipt):
         yield f"The receipt is still open after {timeout:g} s. The status of each delivery shows why."
         return

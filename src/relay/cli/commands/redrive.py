@@ -29,9 +29,11 @@ from relay.cli.output.tables import show, table
 def command(streams: Streams, which: str, consumer: str | None) -> None:
     """Retry an event's unacknowledged deliveries now, or resend one delivery even if it succeeded.
 
-    Deliveries in progress are skipped. IDs stay the same, and the Relay-Generation header, which counts re-drives,
-    increases by one. An event that matched no endpoint is matched against the current endpoints, or only against the
-    endpoint given by --consumer.
+    Deliveries in progress are skipped. A retried delivery keeps its ID, and its Relay-Generation header increases by
+    one.
+
+    If the event matched no endpoint when it arrived, Relay routes it again using the current subscriptions. Use
+    --consumer to route it to only one endpoint.
     """
     is_delivery = DELIVERY_ID.fullmatch(which) is not None
     if is_delivery and consumer is not None:
@@ -54,7 +56,10 @@ def _print_delivery(relay: ApiClient, delivery: dict[str, Any], streams: Streams
         for note in blocked_notes(relay, [delivery]):
             streams.note(note)
     watch_command = f"relay receipt {delivery['receipt_id']} --watch"
-    streams.result(delivery, f"Re-driven as generation {delivery['generation']}. Follow it with: {watch_command}")
+    streams.result(
+        delivery,
+        f"Queued to be sent again (Relay-Generation: {delivery['generation']}). Follow it with: {watch_command}",
+    )
 
 
 def _print_receipt(response: dict[str, Any], streams: Streams) -> None:

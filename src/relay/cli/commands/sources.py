@@ -141,9 +141,9 @@ def change(streams: Streams, source: str, auth: tuple[str, ...], subject: str | 
 def rotate(streams: Streams, source: str, force: bool) -> None:
     """Rotate a source's secret. The new secret is shown only once.
 
-    The old secret stays valid for a grace period. Relay keeps at most two secrets, so rotating again during that period
-    expires the oldest immediately, and senders that still use it are rejected. In that case, the command asks for
-    confirmation on a terminal and requires --force elsewhere.
+    The old secret stays valid for a grace period. Rotating again during that period expires the oldest secret
+    immediately, which breaks senders that still use it. The command then asks for confirmation, or requires --force if
+    there is no terminal.
     """
     with connect(read_settings()) as relay:
         found = find_resource(relay, PATH, "source", source)

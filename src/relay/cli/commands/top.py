@@ -70,13 +70,13 @@ class _MetricsUrl(click.ParamType[str]):
 def command(streams: Streams, every: float, once: bool, urls: tuple[str, ...]) -> int:
     """Show a live overview of Relay's health and throughput.
 
-    Shows the three health signals with their status, normal range and thresholds. Also shows events accepted and
-    delivered per second, queue lag and depth, deferrals, open circuit breakers, dead letters per endpoint, and p99
-    ingest and delivery latency.
+    Health: commit latency, age of the oldest open receipt, and new dead letters, each with its status, normal range and
+    thresholds. These come from GET /v1/signals at RELAY_URL, using RELAY_API_KEY. If that request fails, the overview
+    shows the error in their place.
 
-    The signals come from GET /v1/signals at RELAY_URL, using RELAY_API_KEY. If that request fails, the overview shows
-    why and continues without them. Everything else comes from each process's /metrics. Rates and percentiles cover the
-    last 20 seconds. A dash means that no process reports the value.
+    Throughput: events accepted and delivered per second, queue lag and depth, postponed deliveries, open circuit
+    breakers, dead letters per endpoint, and p99 ingest and delivery latency. These come from each process's /metrics.
+    Rates and percentiles cover the last 20 seconds. A dash means that no process reports the value.
 
     Press q to quit. Piping the output or passing --json implies --once, which exits with 1 if a process is unreachable.
     """

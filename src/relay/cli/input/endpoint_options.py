@@ -137,7 +137,10 @@ def read_secret(file: str, streams: Streams) -> str:
 
 
 def changed_headers(current: Mapping[str, str], given: Mapping[str, str], removed: Iterable[str]) -> dict[str, str]:
-    """Return the full set of headers after a change. The API keeps the stored value of a header sent as `***`."""
+    """Return the endpoint's headers after adding `given` and deleting `removed`.
+
+    Masked values (`***`) can be sent back unchanged, because the API then keeps the stored value.
+    """
     dropped = {name.lower() for name in (*removed, *given)}
     return {**{name: value for name, value in current.items() if name.lower() not in dropped}, **given}
 

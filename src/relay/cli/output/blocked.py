@@ -27,7 +27,7 @@ class CommandHints:
     """The CLI commands to suggest when explaining why a receipt is still open."""
 
     def redrive(self, receipt: Mapping[str, Any], consumer: str | None) -> str:
-        """Return the command that re-drives an event, to only one endpoint if `consumer` gives an endpoint name."""
+        """Return the command that re-drives an event. `consumer` limits it to the endpoint with that name."""
         option = "" if consumer is None else f" --consumer {shlex.quote(consumer)}"
         return f"`relay redrive {receipt['receipt_id']}{option}`"
 

@@ -245,7 +245,7 @@ def _dead_letter_table(dead: Sequence[DeadLetterCount] | None) -> Iterator[Rende
     if dead is None:
         yield escaped_text("dead letters  -")
     elif not dead:
-        yield escaped_text("No endpoint has dead letters. For unrouted events, run: relay dlq list")
+        yield escaped_text("No endpoint has dead letters. To see events that matched no endpoint, run: relay dlq list")
     else:
         # No gauge reports the number of unrouted events.
         rows = [

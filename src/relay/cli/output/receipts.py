@@ -1,4 +1,6 @@
-"""Render receipts from the API's JSON as list rows, headlines and timeline entries. See `story` for the full view."""
+"""Render receipts from the API's JSON as list rows, headlines and timeline entries. The `story` module renders a
+receipt in full.
+"""
 
 from __future__ import annotations
 

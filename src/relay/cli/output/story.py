@@ -28,7 +28,8 @@ Json = Mapping[str, Any]
 
 MAX_STEPS = 24
 _FIRST_STEPS = 6
-"""A delivery is described in at most `MAX_STEPS` lines: its first `_FIRST_STEPS` steps, followed by its latest steps.
+"""How many of a delivery's earliest steps are shown if it has more than `MAX_STEPS`. The remaining lines show its
+latest steps.
 """
 
 _MIN_DESCRIBED_WAIT_MS = 50.0
@@ -199,7 +200,9 @@ def _render_delivery(
 
 
 def _strip(timeline: Sequence[Step], scale: _Scale, story: ReceiptView) -> list[_Cell]:
-    """Return the symbol for each column of a delivery's timeline. If steps overlap, the latest milestone is shown."""
+    """Return the symbol for each column of a delivery's timeline. If several steps end in one column, the latest is
+    shown.
+    """
     cells: list[_Cell] = [Interval.NOTHING] * scale.width
     for number, step in enumerate(timeline):
         if number:

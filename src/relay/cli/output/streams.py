@@ -45,9 +45,9 @@ class Streams:
         return self._err if self._err.isatty() and not self.json_requested else None
 
     def mark_done(self, action: str) -> None:
-        """Record that the command succeeded, with a clause such as "the key was revoked".
+        """Record that the command's change was made. `action` describes it, such as "the key was revoked".
 
-        If stdout cannot be written, `finish` prints the clause to stderr.
+        If stdout cannot be written, `finish` prints `action` to stderr, so that the user still knows the outcome.
         """
         self._completed_action = action
 

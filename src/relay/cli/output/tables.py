@@ -40,7 +40,7 @@ def escaped_text(text: object, style: str = "") -> Text:
 
 @dataclass(frozen=True)
 class ResponsiveTable:
-    """A table, or one block per row on a terminal too narrow for it."""
+    """A table that is printed as one list of names and values per row if the terminal is too narrow for its columns."""
 
     columns: Sequence[str]
     rows: Sequence[Sequence[Text]]
@@ -104,8 +104,8 @@ def table(
 ) -> ResponsiveTable:
     """Build a table. Cells that are already `Text` keep their style.
 
-    Columns in `wrappable` may wrap between words. Columns in `optional` are omitted if they are empty in every row. If
-    the terminal is too narrow, `fallback` is shown instead, or one block per row if there is none.
+    Columns in `wrappable` may wrap between words. Columns in `optional` are omitted if they are empty in every row.
+    `fallback` replaces the default layout for narrow terminals.
     """
     cells = [[_cell("" if value is None else value) for value in row] for row in rows]
     kept = [

@@ -35,7 +35,9 @@ _KINDS = {"endpoint": ids.ENDPOINT, "source": ids.SOURCE}
     "reencrypt",
     epilog=example('RELAY_SECRET_KEYS="$NEW,$OLD" relay keys reencrypt', "relay keys reencrypt --give-up"),
 )
-@click.option("--give-up", is_flag=True, help="Allow Relay to start without encryption keys that are lost.")
+@click.option(
+    "--give-up", is_flag=True, help="Stop requiring lost encryption keys, so that Relay can start without them."
+)
 @json_option
 @click.pass_obj
 def reencrypt_secrets(streams: Streams, give_up: bool) -> int:
@@ -68,7 +70,7 @@ def _summary_lines(result: ReencryptionResult) -> list[str]:
     retired = [describe_key(key) for key in result.keys if key.is_retired]
     if len(result.keys) == 1 and not result.given_up:
         return ["Nothing to do: RELAY_SECRET_KEYS or the key file contains only one key."]
-    lines = [f"Re-encrypted {_count_secrets(result.reencrypted)}. All readable secrets now use key 1."]
+    lines = [f"Re-encrypted {_count_secrets(result.reencrypted)}. All readable secrets now use the first key."]
     if retired:
         hint = "Remove only this key from RELAY_SECRET_KEYS or the key file."
         lines += [f"No longer needed: {each}. {hint}" for each in retired]
@@ -88,7 +90,8 @@ def _unused_key_advice(result: ReencryptionResult) -> str | None:
     if result.reencrypted:
         return f"Never used: {names}. Keep an unused key if you plan to rotate to it."
     return (
-        f"All readable secrets already used the first key. Never used: {names}. Check that the new key is listed first."
+        f"All readable secrets were already encrypted with the first key. Never used: {names}. If you are "
+        "rotating keys, check that the new key is listed first."
     )
 
 

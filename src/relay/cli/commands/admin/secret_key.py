@@ -54,4 +54,7 @@ def _add(streams: Streams) -> None:
     if streams.json_requested:
         streams.document({"file": str(directory / KEY_FILE), "keys": keys})
     else:
-        streams.line(f"Added a new key as the first of {keys} in {directory / KEY_FILE}. Restart `relay up` to use it.")
+        streams.line(
+            f"Added a new key at the top of {directory / KEY_FILE}, which now has {keys} keys. Restart `relay up` "
+            "to use it."
+        )

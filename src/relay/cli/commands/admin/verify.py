@@ -92,8 +92,12 @@ def _show(report: VerificationReport, streams: Streams) -> None:
     dead = f"{counts.dead:,} dead" + (f" ({counts.discarded:,} discarded)" if counts.discarded else "")
     pruned = sum(each.pruned for each in report.partitions)
     rows = [
-        ("events", f"{counts.events:,}" + (f", and {counts.void:,} void" if counts.void else "")),
-        ("positions", _positions(report) + (f"; {pruned:,} pruned" if pruned else "")),
+        (
+            "events",
+            f"{counts.events:,}"
+            + (f", and {counts.void:,} void (not replicated, so never accepted)" if counts.void else ""),
+        ),
+        ("positions", _positions(report) + (f"; {pruned:,} deleted by retention" if pruned else "")),
         ("payloads", _pluralize(report.count(ViolationKind.HASH_MISMATCH), "hash mismatch", "hash mismatches")),
         ("deliveries", f"{counts.matched:,} = {counts.delivered:,} delivered + {counts.waiting:,} waiting + {dead}"),
         ("unaccounted", f"{report.unaccounted:,}"),

@@ -271,9 +271,7 @@ def _load(options: _SteadyOptions) -> steady.LoadSpec:
     "--page",
     type=click.Path(dir_okay=False, exists=True, path_type=Path),
     metavar="FILE",
-    help=(
-        "Markdown file to update with the result tables. Plots are saved next to it, in a directory of the same name."
-    ),
+    help=("Markdown file to update with the result tables. Plots are saved in a directory named after the file."),
 )
 @output_option
 @json_option
@@ -291,7 +289,7 @@ def sweep_command(
     """
     plan = _plan(options)
     if page is not None:
-        with _file_errors("Cannot write the page"):
+        with _file_errors("Cannot write the Markdown file"):
             sweep_report.check_page(page)
 
     def save(measured: sweep.SweepResult) -> None:
@@ -302,7 +300,7 @@ def sweep_command(
     with measurement_errors():
         measured = sweep.run(plan, progress_printer(streams), save)
     if page is not None:
-        with _file_errors("Cannot write the page"):
+        with _file_errors("Cannot write the Markdown file"):
             sweep_report.write_page(page, measured)
     streams.mark_done("the measurement finished")
     streams.line(sweep.encode(measured) if streams.json else sweep_report.text(measured))
@@ -341,10 +339,10 @@ def _file_errors(message: str) -> Iterator[None]:
 @json_option
 @click.pass_obj
 def quorum_command(streams: Streams, rate: float, seconds: float, payload_bytes: int) -> None:
-    """Measure the latency cost of confirming each event on two of three database servers.
+    """Measure the added latency of storing each event on two of three database servers.
 
-    Compares that latency with two baselines: the same load confirmed by one server, and a replicated commit without
-    Relay. The latency target for the 202 response assumes an idle machine. Uses its own temporary servers on this
+    Compares that latency with two baselines: the same load without waiting for replication, and a replicated commit
+    without Relay. Starts its own temporary database servers. The performance target in the report assumes an idle
     machine.
     """
     with measurement_errors():
@@ -374,9 +372,10 @@ def fairness_command(
 ) -> None:
     """Measure how much failing endpoints slow down deliveries to healthy ones.
 
-    Sends a constant load to healthy endpoints in three situations: alone, next to a hanging endpoint with a large
-    backlog, and next to unreachable endpoints (refused connections, dropped connections and unresolvable hostnames).
-    The target assumes an idle machine. Uses its own temporary database and receivers.
+    Sends a constant load to healthy endpoints in three scenarios: alone, alongside a hanging endpoint with a large
+    backlog, and alongside unreachable endpoints (refused connections, dropped connections and unresolvable hostnames).
+
+    Uses its own temporary database and receivers. The performance target in the report assumes an idle machine.
     """
     plan = fairness.FairnessPlan(rate, seconds, healthy, owed, dead, rounds, payload_bytes)
     with measurement_errors():
@@ -388,15 +387,24 @@ def fairness_command(
 @command.command("fan-out", epilog=example("relay loadtest fan-out --rounds 1"))
 @click.option("--endpoints", type=click.IntRange(2), default=1_000, show_default=True, help="Endpoints per event.")
 @click.option("--events", type=click.IntRange(1), default=20, show_default=True, help="Events per endpoint.")
-@click.option("--workers", type=click.IntRange(1), default=4, show_default=True, help="Processes that record acks.")
+@click.option(
+    "--workers",
+    type=click.IntRange(1),
+    default=4,
+    show_default=True,
+    help="Number of processes that record delivery results.",
+)
 @click.option("--rounds", type=click.IntRange(1), default=3, show_default=True, help="Number of repetitions.")
 @json_option
 @click.pass_obj
 def fan_out_command(streams: Streams, endpoints: int, events: int, workers: int, rounds: int) -> None:
-    """Compare the cost of recording acks on a shared receipt and on separate receipts.
+    """Measure the database cost of delivering one event to many endpoints.
 
-    Several processes claim and record deliveries concurrently, without HTTP. Fails unless every receipt closes exactly
-    once. The target assumes an idle machine. Uses its own temporary database.
+    All deliveries of an event update the same receipt. This test compares that case with deliveries that each have
+    their own receipt. Several processes record delivery results concurrently, without HTTP. Fails unless every receipt
+    closes exactly once.
+
+    Uses its own temporary database. The performance target in the report assumes an idle machine.
     """
     with measurement_errors():
         report = fanout.run(fanout.FanOutPlan(endpoints, events, workers, rounds), progress_printer(streams))
