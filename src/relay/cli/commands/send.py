@@ -19,6 +19,9 @@ from relay.cli.output.streams import Streams
 
 EMPTY_PAYLOAD = b"{}"
 
+_MAY_BE_STORED_CODES = ("database_unavailable", "journal_quorum")
+"""The error codes that Relay can return even though it stored the event."""
+
 
 @click.command(
     "send",
@@ -101,21 +104,18 @@ def command(
 
 @contextmanager
 def _cli_errors(streams: Streams, *, has_key: bool) -> Iterator[None]:
-    """Rewrite API errors to refer to --key, and print the problem document if --json was given."""
+    """Add advice about --key to errors where a retry could create a duplicate. With --json, print the error as JSON."""
     try:
         yield
     except ApiError as error:
         if streams.json_requested and error.problem is not None:
             streams.document(error.problem)
-        text = str(error)
-        if has_key:
-            text = text.replace("the same Idempotency-Key", "the same --key")
-        else:
-            for words in (" so that it cannot count twice", " if it had one", ""):
-                text = text.replace(
-                    f", with the same Idempotency-Key{words}", "; without --key, this may create a duplicate event"
-                )
-        raise error.with_message(text) from error
+        if error.problem is None or error.problem["code"] not in _MAY_BE_STORED_CODES:
+            raise
+        advice = (
+            "Use the same --key when you retry." if has_key else "Without --key, a retry may create a duplicate event."
+        )
+        raise error.with_message(f"{error}. {advice}") from error
 
 
 def _read_payload(file: str | None, streams: Streams) -> bytes:
