@@ -1,7 +1,7 @@
 """Authenticate every request under `/v1` against the latest credentials.
 
-The services check the caller's scope and the journal's quorum. This middleware runs the same checks earlier, so that
-401, 403 and 503 take precedence over routing and parsing errors.
+This middleware also checks the caller's scope and that enough database replicas are available. The services repeat both
+checks, but running them here makes 401, 403 and 503 take precedence over routing and parsing errors.
 """
 
 from __future__ import annotations
@@ -36,7 +36,8 @@ _SCOPES = [
 def required_scope(method: str, path: str) -> Scope | None:
     """Return the scope that a request requires, or None if it is public. `path` may be a path template.
 
-    All read methods on a path share one scope, and so do all write methods. Unknown paths require `read` or `admin`.
+    A path has one scope for its read methods and one for its write methods. An unknown path under `/v1` requires `read`
+    for a read and `admin` for a write.
     """
     if path != "/v1" and not path.startswith("/v1/"):
         return None
@@ -92,7 +93,7 @@ class AuthMiddleware:
 
 
 def _headers(scope: AsgiScope) -> dict[bytes, bytes]:
-    """Return the authentication headers. A repeated header is joined into one invalid value, so it is rejected."""
+    """Return the authentication headers. The values of a repeated header are joined, so that authentication fails."""
     found: dict[bytes, bytes] = {}
     for name, value in scope["headers"]:
         if name in HEADERS:

@@ -26,11 +26,12 @@ class JsonRoute(APIRoute):
     """An API route that validates its JSON body before FastAPI handles the request.
 
     The application must use `ErrorMiddleware` and have a `BodyReader` in its state. The body is optional if the
-    handler's body parameter has a default. `NO_OBJECT` is the error code for a null body, and `NO_BODY` is the error
-    message for a missing body.
+    handler's body parameter has a default.
     """
 
+    # The error code for a body that is JSON null.
     NO_OBJECT: ClassVar[ErrorCode] = ErrorCode.INVALID
+    # The error message for a missing body.
     NO_BODY: ClassVar[str] = "The request has no body. Send JSON."
 
     def get_route_handler(self) -> Callable[[Request], Coroutine[Any, Any, Response]]:

@@ -69,12 +69,10 @@ class Router:
         route_class: type[APIRoute] = JsonRoute,
         raw: bool = False,
     ) -> Callable[[F], F]:
-        """Register a route handler.
+        """Register a route handler. The first sentence of its docstring becomes the OpenAPI summary.
 
-        The first sentence of the handler's docstring becomes the OpenAPI summary, and the rest becomes the description.
-        `operation_id` is public and must not change. `scope` is the scope that the use case requires. A caller that
-        lacks it is rejected before the body is parsed. If `errors` includes `bad_filter`, unknown query parameters are
-        rejected. Set `raw` if `responses` declares its own content type.
+        `operation_id` is public and must not change. Callers without `scope` are rejected before the body is parsed.
+        Set `raw` if `responses` declares its own content type.
         """
         method, path = request_line.split()
         if method not in READ_METHODS:
@@ -89,6 +87,7 @@ class Router:
                 operation_id=operation_id,
                 status_code=status,
                 responses={**(responses or {}), **problems(*errors)},
+                # Operations that can return `bad_filter` reject unknown query parameters.
                 dependencies=[Depends(_reject_unknown_parameters)] if ErrorCode.BAD_FILTER in errors else [],
                 response_class=Response if raw else Default(JSONResponse),
                 route_class_override=route_class,

@@ -29,10 +29,10 @@ from relay.web.auth.caller import CredentialCache
 
 @dataclass(frozen=True, slots=True)
 class IngestLimits:
-    """The gateway's limits.
+    """The gateway's size limits and options.
 
-    `payload_bytes` limits one event and `batch_bytes` one batch request. `max_waiting` limits the events queued for an
-    append. `traces` enables request spans, whose context is stored with the events.
+    `payload_bytes` limits one event, `batch_bytes` one batch request, and `max_waiting` the number of queued events.
+    `traces` enables tracing of ingest requests.
     """
 
     payload_bytes: int
@@ -97,8 +97,8 @@ def create_gateway(
 ) -> Gateway:
     """Create a gateway.
 
-    `wakeups` needs a database connection that is free during an append. The caller must keep `barrier`, which waits for
-    the replicas, and the validator pool running until `Gateway.drain` returns.
+    `wakeups` must not share a database connection with journal appends. Keep `barrier` (which waits for replica
+    confirmations) and the validator pool running until `Gateway.drain` returns.
     """
     route_cache = RouteCache(rules.endpoints, rules.catalog)
     validator = PayloadValidator(

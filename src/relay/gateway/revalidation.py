@@ -1,6 +1,6 @@
-"""Validate queued events again when the schema catalog changes before their append.
+"""Validate queued events again if a schema changes before they are stored.
 
-Validation can be slow, so it runs concurrently with appends. Every event is either rejected, or validated and requeued.
+Validation can be slow, so it runs concurrently with appends. Events that pass are requeued, and the rest are rejected.
 The events of a batch are requeued together.
 """
 
@@ -21,7 +21,7 @@ RETRY_WINDOW_SECONDS = 5.0
 """How long to keep revalidating an event while its schemas keep changing."""
 
 SCHEMAS_CHANGING = Problem(
-    ErrorCode.DATABASE_UNAVAILABLE, "The schemas are changing too quickly to validate the event. Send it again."
+    ErrorCode.DATABASE_UNAVAILABLE, "The event could not be validated because the schemas kept changing. Send it again."
 )
 
 logger = logging.getLogger(__name__)
@@ -55,7 +55,7 @@ class Revalidator:
             task.add_done_callback(self._tasks.pop)
 
     async def drain(self, timeout: float) -> int:
-        """Wait up to `timeout` seconds, then cancel the remaining validations. Return how many events they had."""
+        """Wait up to `timeout` seconds, then cancel the remaining validations. Return the number of events affected."""
         if not self._tasks:
             return 0
         _, unfinished = await asyncio.wait(list(self._tasks), timeout=timeout)

@@ -1,7 +1,7 @@
 """Cache the routing rules and the schema catalog.
 
-The database rejects an append that used an outdated version of either, and the cache then loads the changes. Each
-snapshot is immutable, so routes computed from it stay valid until it is replaced.
+If an append was based on outdated rules or schemas, the database rejects it and the cache is reloaded. Each snapshot is
+immutable, so routes computed from it stay valid until it is replaced.
 """
 
 from __future__ import annotations

@@ -1,10 +1,7 @@
-"""Choose the schema for an event and validate its payload.
+"""Choose the schema for an event and validate its payload, without modifying it.
 
-The cost of a validation is estimated as the schema's weight (a measure of its complexity) times the payload's size.
-Cheap validations run on the event loop, and the rest run in the sandbox process under a time limit.
-
-Before rejecting a payload, the validator checks that it used the latest schema catalog. It never rejects a payload
-whose idempotency key has already been accepted. Payloads are not modified.
+Cheap validations run on the event loop. The rest run in the sandbox process under a time limit. The cost is estimated
+as the schema's complexity score (its weight) times the payload's size.
 """
 
 from __future__ import annotations
@@ -83,7 +80,10 @@ class PayloadValidator:
         self._work_since_yield = 0
 
     async def validate(self, request: ValidationRequest) -> Validated | Problem:
-        """Return the schema that the payload matched, or the problem to report."""
+        """Return the schema that the payload matched, or the problem to report.
+
+        A payload is never rejected if an event with the same idempotency key has already been accepted.
+        """
         try:
             return await self._validate(request)
         except StoreUnavailable:
@@ -99,6 +99,7 @@ class PayloadValidator:
             result = await self._validate_with(catalog, request)
             if not isinstance(result, Problem):
                 return Validated(result, catalog.version)
+            # Before rejecting the payload, check that it was validated against the latest schemas.
             newest, is_key_used = await self._schemas.check_before_rejecting(
                 request.tenant, request.source, request.key
             )
@@ -153,7 +154,9 @@ class PayloadValidator:
             return (BEYOND_BOUNDS,)
 
     async def _yield_periodically(self, work: int) -> None:
-        """Let other tasks run once the validations since the last pause have cost more than `MAX_INLINE_WORK`."""
+        """Yield to the event loop once the total cost of the validations since the last yield exceeds
+        `MAX_INLINE_WORK`.
+        """
         self._work_since_yield += work
         if self._work_since_yield > MAX_INLINE_WORK:
             self._work_since_yield = 0

@@ -1,7 +1,7 @@
-"""The rules shared by all use cases: authorization, tenant scoping, audit logging and waiting for the quorum.
+"""The rules shared by all use cases: authorization, tenant scoping, audit logging and waiting for replication.
 
-Callers pass a `Client`, but a use case's function takes a `Context`. Only the `@query` and `@command` decorators
-convert a `Client` to a `Context`, so a use case cannot skip these rules by accident.
+The `@query` and `@command` decorators apply these rules and turn the caller's `Client` into a `Context`. Every use case
+needs a `Context`, so it cannot skip the rules by accident.
 """
 
 from __future__ import annotations
@@ -36,12 +36,15 @@ logger = logging.getLogger(__name__)
 
 UNAVAILABLE = Problem(ErrorCode.DATABASE_UNAVAILABLE, "The database did not respond. Try again shortly.")
 _NO_QUORUM = Problem(
-    ErrorCode.JOURNAL_QUORUM, "The journal has no quorum, so Relay cannot accept changes. Try again shortly."
+    ErrorCode.JOURNAL_QUORUM,
+    "Relay cannot accept changes because too few database replicas are available. Try again shortly.",
 )
 _UNCONFIRMED = Problem(
     ErrorCode.JOURNAL_QUORUM,
-    "The change was made, but too few replicas confirmed it in time, so it may be lost."
-    " Check whether it was applied, and repeat it if not.",
+    (
+        "The change was made, but it may be lost because too few database replicas confirmed it in time. Check "
+        "whether it is still in effect, and repeat it if not."
+    ),
 )
 
 
@@ -153,15 +156,13 @@ def require_quorum(barrier: Barrier) -> None:
 
 @asynccontextmanager
 async def _confirmed(barrier: Barrier) -> AsyncIterator[None]:
-    """Run the `with` block, then wait until enough standbys have confirmed its writes.
-
-    After a failover, the old primary may briefly accept writes on existing connections, and those writes are lost. To
-    detect this, the confirmation must come from the same PostgreSQL timeline as the writes.
-    """
+    """Run the `with` block, then wait until enough standbys have confirmed its writes."""
     if not barrier.standbys_needed:
         yield
         return
     require_quorum(barrier)
+    # After a failover, the old primary may briefly accept writes on existing connections, and those writes are lost.
+    # To detect this, the confirmation must come from the same PostgreSQL timeline as the writes.
     current = barrier.timeline
     with track_timelines() as timelines:
         yield

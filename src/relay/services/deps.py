@@ -38,9 +38,9 @@ from relay.web.auth.authenticator import Authenticator
 class EndpointLimits:
     """Installation-wide defaults and limits for endpoint options.
 
-    `in_flight` and `max_in_flight` are the default and the maximum for an endpoint's concurrency limit.
-    `max_timeout_seconds` is the longest request timeout that leaves time to record the result before the lease expires.
-    `retry` is the default retry policy.
+    `in_flight` is an endpoint's default concurrency limit, and `max_in_flight` is the highest allowed.
+    `max_timeout_seconds` is the longest request timeout that leaves time to record the result before the delivery's
+    lease expires. `retry` is the default retry policy.
     """
 
     in_flight: int

@@ -115,7 +115,8 @@ def reject_null(value: object) -> object:
 def request_config(example: JsonDict, *, nullable: Collection[str] = ()) -> ConfigDict:
     """Return the configuration of a request model. Unknown fields are rejected, so that typos are not ignored.
 
-    None means "omitted" in these models, so the schema allows null only for the `nullable` fields.
+    These models use None for an omitted field, so their JSON Schema allows an explicit null only for the `nullable`
+    fields.
     """
 
     def finish(schema: dict[str, Any]) -> None:

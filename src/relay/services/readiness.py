@@ -26,7 +26,7 @@ DISPATCHER_SECONDS = 30.0
 MIN_CACHE_SECONDS = 1.0
 MAX_CACHE_SECONDS = 5.0
 CACHE_FACTOR = 50
-"""A readiness result is cached for this many times as long as the checks took, within the two limits above."""
+"""A result is cached for this multiple of the checks' duration, from `MIN_CACHE_SECONDS` to `MAX_CACHE_SECONDS`."""
 
 OK = "ok"
 
@@ -37,9 +37,8 @@ Checks = Mapping[str, str]
 class Readiness:
     """The readiness checks of one process.
 
-    The `intake` store uses the same database connections as the ingest routes. The `health` store has its own
-    connections, because the delivery queue check can block on a lock. That check fails if a delivery is more than
-    `late_seconds` overdue.
+    `intake` must use the ingest routes' database connections. `health` needs its own, because the delivery queue check
+    can block on a lock. `late_seconds` is how overdue a delivery may be before that check fails.
     """
 
     def __init__(
@@ -100,9 +99,9 @@ class Readiness:
     async def _dispatcher(self) -> str:
         ago = await self._health.seconds_since(DISPATCHER)
         if ago is None:
-            return "no dispatcher has ever reported; start one with `relay dispatcher`"
+            return "no dispatcher has ever sent a heartbeat; start one with `relay dispatcher`"
         if ago > DISPATCHER_SECONDS:
-            return f"no dispatcher has reported for {ago:.0f} s"
+            return f"no dispatcher has sent a heartbeat for {ago:.0f} s"
         return OK
 
     async def _queue(self) -> str:
@@ -130,7 +129,7 @@ class Readiness:
 
 
 class _CachedChecks:
-    """Caches the result of `check`. The result expires early when the quorum is lost or regained."""
+    """Caches the result of `check`. The result expires early when the replica quorum is lost or regained."""
 
     def __init__(
         self, check: Callable[[], Awaitable[Checks]], runtime: Runtime, lacks_quorum: Callable[[], bool]
@@ -174,7 +173,7 @@ async def _checked(check: Awaitable[str], seconds: float) -> str:
 
 
 class DurabilityShown(BaseModel):
-    """How many copies of the journal must confirm an event before Relay returns 202, and how many exist."""
+    """How many database servers must confirm an event before Relay returns 202, out of how many."""
 
     confirmed: int = Field(examples=[1])
     of: int = Field(examples=[1])

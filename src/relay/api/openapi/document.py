@@ -95,7 +95,7 @@ def _add_tenant_header(operation: dict[str, Any]) -> None:
         "name": "Relay-Tenant",
         "in": "header",
         "required": False,
-        "description": "The tenant to act on. Only operators can change it from the credential's tenant.",
+        "description": "The tenant to act on. Defaults to your own. Only operators can select another one.",
         "schema": {"type": "string", "examples": ["default"]},
     }
     operation["parameters"] = [*operation.get("parameters", ()), header]

@@ -24,8 +24,8 @@ _ACCEPTED: dict[str, Any] = {
         "journal_pos": {
             "type": "string",
             "description": (
-                "The event's journal partition and its sequence number in that partition. Sequence numbers have "
-                "no gaps."
+                "The event's position in Relay's event log: a partition and a sequence number. Sequence "
+                "numbers in a partition have no gaps."
             ),
             "pattern": "^p[0-9]{2}:[0-9]+$",
             "examples": ["p06:18442913"],
@@ -33,7 +33,7 @@ _ACCEPTED: dict[str, Any] = {
         "received_at": {"type": "string", "format": "date-time", "examples": [EXAMPLE_TIME]},
         "durability": {
             "type": "object",
-            "description": "How many copies of the journal confirmed the event, and how many exist.",
+            "description": "How many database servers confirmed storing the event, out of how many.",
             "required": ["confirmed", "of"],
             "properties": {"confirmed": {"type": "integer"}, "of": {"type": "integer"}},
             "examples": [{"confirmed": 1, "of": 1}],
@@ -77,10 +77,7 @@ _SINGLE_EVENT_HEADERS: Mapping[str, Header] = {
     ),
     "ce-specversion": ("The CloudEvents version in binary mode: `1.0`.", "1.0"),
     "ce-id": (
-        (
-            "The CloudEvent's id, used as the event id. The id and the CloudEvent's source together form the "
-            "idempotency key."
-        ),
+        ("The CloudEvent's id, which becomes the event id. Together with `ce-source`, it forms the idempotency key."),
         "4711",
     ),
     "ce-source": ("The CloudEvent's source, a URI reference.", "/billing"),

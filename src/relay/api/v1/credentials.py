@@ -36,10 +36,11 @@ _ERRORS = (*BODY_ERRORS, ErrorCode.INVALID)
     "create_source", "POST /sources", sources.create_source.scope, *_ERRORS, ErrorCode.FIRST_KEY, status=201
 )
 async def create_source(client: ApiClient, body: SourceNew, response: Response) -> SourceCreated:
-    """Create a source. The response includes its secret, which is not shown again.
+    """Create a source. A source identifies a system that sends events. The response includes its secret, which is not
+    shown again.
 
-    Depending on `auth`, the secret is a bearer token, a signing key or both. If the source uses both methods, create a
-    separate API key for it to use as the bearer token. The source's secret is then used only for signing.
+    Depending on `auth`, the secret is a bearer token, a signing key or both. To keep the two separate, create an API
+    key for the source and use that as the bearer token. The source's secret is then used only for signing.
     """
     source = await sources.create_source(client, body)
     response.headers["location"] = f"/v1/sources/{source.id}"
@@ -84,7 +85,9 @@ async def remove_source(client: ApiClient, source_id: SourceId) -> Response:
 
 @router.operation("create_key", "POST /keys", keys.create_key.scope, *_ERRORS, ErrorCode.FIRST_KEY, status=201)
 async def create_key(client: ApiClient, body: KeyNew, response: Response) -> KeyCreated:
-    """Create an API key. Its secret is shown only in this response. Creating the first key ends anonymous access."""
+    """Create an API key. Its secret is shown only in this response. Once the first key exists, requests must be
+    authenticated.
+    """
     key = await keys.create_key(client, body)
     response.headers["location"] = f"/v1/keys/{key.id}"
     return key

@@ -140,9 +140,10 @@ async def remove_endpoint(client: ApiClient, endpoint_id: EndpointId) -> Respons
     responses={200: _WITH_ETAG},
 )
 async def pause_endpoint(client: ApiClient, endpoint_id: EndpointId, response: Response) -> EndpointShown:
-    """Pause an endpoint. New events are still routed to it, but nothing is sent until you resume it.
+    """Pause an endpoint. New events are queued for it, but nothing is sent until you resume it.
 
-    Pausing does not change an endpoint that was disabled for returning 410 (401, 403 or 404 for chat endpoints).
+    A disabled endpoint stays disabled. Relay disables an endpoint that returns 410, or a chat endpoint that returns
+    401, 403 or 404.
     """
     return _with_etag(response, await service.pause_endpoint(client, endpoint_id))
 

@@ -88,7 +88,9 @@ async def get_receipt(client: ApiClient, receipt_id: ReceiptId) -> ReceiptShown:
 async def wait_for_receipt(
     client: ApiClient, request: Request, receipt_id: ReceiptId, timeout: Timeout = 30.0
 ) -> ReceiptShown:
-    """Wait until a receipt closes. If it is still open after `timeout`, the response has its current state."""
+    """Wait until a receipt closes. It closes when every delivery is acknowledged or discarded. After `timeout` seconds,
+    the receipt is returned even if it is still open.
+    """
 
     async def until_disconnected() -> None:
         while (await request.receive())["type"] != "http.disconnect":
@@ -148,7 +150,7 @@ async def list_dead_letters(client: ApiClient, params: Annotated[DeadLetterQuery
 
 @router.operation("group_dead_letters", "GET /dead-letters/groups", dead_letters.group_dead_letters.scope, *LIST_ERRORS)
 async def group_dead_letters(client: ApiClient, params: PageParams) -> DeadGroupPage:
-    """Count dead letters by endpoint and reason. The counts on one page add up to at most 10,000."""
+    """Count dead letters by endpoint and reason. Each page counts at most 10,000 dead letters in total."""
     return await dead_letters.group_dead_letters(client, params)
 
 
@@ -204,9 +206,13 @@ def _accepted(result: Idempotent[M]) -> Response:
 async def redrive_receipt(
     client: ApiClient, receipt_id: ReceiptId, key: IdempotencyKey, body: ReceiptToRedrive = _ALL_ENDPOINTS
 ) -> Response:
-    """Retry an event's unacknowledged deliveries. Dead letters, including discarded ones, are queued again, and pending
-    retries become due immediately. Deliveries in flight are not affected. An event that matched no endpoint is routed
-    again, either to all current subscribers or only to `consumer`.
+    """Retry an event's unacknowledged deliveries.
+
+    Dead letters, including discarded ones, are queued again. Scheduled retries become due immediately. Deliveries in
+    flight are not affected.
+
+    If the event originally matched no endpoint, it is sent to the endpoints that now subscribe to its type. Set
+    `consumer` to send it to only one endpoint.
     """
     return _accepted(await redrive.redrive_receipt(client, receipt_id, body, key))
 
@@ -251,5 +257,7 @@ async def redrive_dead_letters(client: ApiClient, key: IdempotencyKey, body: Dea
     ErrorCode.BAD_CURSOR,
 )
 async def discard_dead_letters(client: ApiClient, key: IdempotencyKey, body: DeadLettersWanted) -> Response:
-    """Discard dead letters, oldest first. A receipt with no other open deliveries closes as `closed_incomplete`."""
+    """Discard dead letters, oldest first. If this leaves a receipt with no open deliveries, it closes as
+    `closed_incomplete`.
+    """
     return _accepted(await redrive.discard_dead_letters(client, body, key))

@@ -15,7 +15,7 @@ async def read_signals(client: ApiClient) -> SignalsShown:
     """Retrieve the three health signals. They are commit latency, the age of the oldest open receipt, and new dead
     letters. The response includes their normal ranges and related statistics.
 
-    Commit latency covers all tenants, because they share the journal. Everything else covers only your tenant. The
-    response is cached for one second, or longer if it is expensive to compute.
+    Commit latency is measured across all tenants. Everything else covers only your tenant. The response is cached for 1
+    to 30 seconds.
     """
     return await service.read_signals(client)

@@ -1,10 +1,10 @@
 """Append events to the journal using group commit.
 
-One append runs at a time. Events that arrive in the meantime are written together, as a group, by the next append. The
-next append can start while earlier groups are still waiting for the quorum.
+One append runs at a time. Events that arrive in the meantime are written together by the next append, which does not
+wait for the replicas to confirm earlier ones.
 
-A queued event is appended even if its client disconnects. Each request gets exactly one outcome, after the append and,
-if required, the quorum's confirmation. If the database rejects one event, only that event fails.
+Each request gets exactly one outcome, after the append and any required replica confirmation. A queued event is
+appended even if its client disconnects. If the database rejects one event, only that event fails.
 """
 
 from __future__ import annotations
@@ -66,13 +66,11 @@ OVERLOADED = Problem(
 )
 UNAVAILABLE = Problem(
     ErrorCode.DATABASE_UNAVAILABLE,
-    (
-        "The database did not respond. Send the event again, with the same Idempotency-Key so that it cannot "
-        "count twice."
-    ),
+    "The database did not respond. Send the event again with the same Idempotency-Key to avoid a duplicate.",
 )
 STALE = Problem(
-    ErrorCode.DATABASE_UNAVAILABLE, "The routing rules are changing too quickly to route the event. Send it again."
+    ErrorCode.DATABASE_UNAVAILABLE,
+    "The event could not be routed because the configuration kept changing. Send it again.",
 )
 BUSY = Problem(
     ErrorCode.DATABASE_UNAVAILABLE,
@@ -85,7 +83,7 @@ UNSTORABLE = Problem(
 logger = logging.getLogger(__name__)
 
 BUSY_REQUESTS = 4
-"""The gateway is under load if one append writes the events of at least this many HTTP requests."""
+"""Appends are delayed to form larger groups once a single append serves at least this many HTTP requests."""
 
 MAX_DELAY_SECONDS = 0.01
 
@@ -93,8 +91,7 @@ MAX_DELAY_SECONDS = 0.01
 class AppendPacer:
     """Delays appends under load, so that each append writes more events.
 
-    An append has a fixed cost of about fifteen events, for the round trip, commit and locks. Under load, the delay
-    equals the duration of the previous append, up to `longest_seconds`. Times are monotonic seconds.
+    The delay equals the duration of the previous append, up to `longest_seconds`. Times are monotonic seconds.
     """
 
     def __init__(self, longest_seconds: float = MAX_DELAY_SECONDS) -> None:
@@ -102,6 +99,7 @@ class AppendPacer:
         self._not_before = 0.0
 
     def record_append(self, started: float, now: float, requests: int) -> None:
+        # The round trip, commit and locks of one append cost about as much as writing fifteen events.
         self._not_before = now + min(now - started, self._longest_seconds) if requests >= BUSY_REQUESTS else now
 
     def delay(self, now: float) -> float:
@@ -279,7 +277,7 @@ class Appender:
             self._emit(JournalCouldNotWrite())
 
     async def _consistent_snapshot(self) -> tuple[RoutingTable, CredentialSet]:
-        """Load the routing rules and the credentials, and retry until both have the same credentials version."""
+        """Load the routing rules and the credentials, retrying until they agree on the credentials version."""
         for _ in range(_MAX_SNAPSHOT_READS):
             routes, credentials = await self._route_cache.current(), await self._credential_cache.cached()
             if credentials.version == routes.versions.credentials:
@@ -304,7 +302,7 @@ class Appender:
                 self._finish(group, appended)
 
     def _affected(self, group: AppendGroup | None) -> Sequence[Submission]:
-        """Return the submissions of a failed append. If it failed before `group` was chosen, take the whole queue."""
+        """Return the submissions of a failed append: those in `group`, or the whole queue if `group` is None."""
         return self._queue.take_all() if group is None else group.submissions
 
     async def _back_off(self) -> None:
@@ -318,7 +316,7 @@ class Appender:
         self._ensure_running()
 
     def _reject_waiting(self) -> None:
-        """Fail all queued events with a "no quorum" error."""
+        """Fail all queued events because too few database replicas are available."""
         waiting = self._queue.take_all()
         self._emit(QuorumFailed(len(waiting)))
         resolve_all(waiting, QUORUM_UNAVAILABLE)
@@ -332,7 +330,8 @@ class Appender:
     def _bisect(self, group: AppendGroup, error: WriteRejected) -> None:
         """Retry a rejected append in two halves, to find the event that the database rejects.
 
-        An event fails when it is rejected alone. Finding one bad event among n takes about 2 log n appends.
+        Once an append of a single event is rejected, that event fails. Finding one bad event among n takes about 2 log
+        n appends.
         """
         retries = group.submissions
         if len(group.members) == 1:

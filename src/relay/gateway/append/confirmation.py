@@ -30,25 +30,26 @@ VOID_SECONDS = 0.5
 QUORUM_TIMED_OUT = Problem(
     ErrorCode.JOURNAL_QUORUM,
     (
-        "The event was not accepted because too few replicas confirmed it in time. Send it again, with the same "
-        "Idempotency-Key if it had one."
+        "The event was not accepted because too few database replicas confirmed it in time. Send it again. If "
+        "it had an Idempotency-Key, use the same one."
     ),
 )
 QUORUM_UNAVAILABLE = Problem(
-    ErrorCode.JOURNAL_QUORUM, "The journal has no quorum, so Relay is not accepting events. Send the event again later."
+    ErrorCode.JOURNAL_QUORUM,
+    "Relay is not accepting events because too few database replicas are available. Send the event again later.",
 )
 QUORUM_UNCERTAIN = Problem(
     ErrorCode.JOURNAL_QUORUM,
     (
-        "Relay could not confirm that enough replicas have the event, but it may still be delivered. Send it "
-        "again, with the same Idempotency-Key so that it cannot count twice."
+        "Relay could not confirm that enough database replicas stored the event, but it may still be "
+        "delivered. Send it again with the same Idempotency-Key to avoid a duplicate."
     ),
 )
 UNCONFIRMED = Problem(
     ErrorCode.DATABASE_UNAVAILABLE,
     (
-        "The event was stored and may be delivered, but its replication status is unknown. Send it again, with "
-        "the same Idempotency-Key so that it cannot count twice."
+        "The event was stored and may be delivered, but Relay could not confirm that it was replicated. Send "
+        "it again with the same Idempotency-Key to avoid a duplicate."
     ),
 )
 
@@ -63,13 +64,12 @@ logger = logging.getLogger(__name__)
 class ConfirmationResult:
     """The result of waiting for the replicas to confirm one append.
 
-    If `confirmed` is false, Relay tried to cancel (void) the appended events, and `void_results` has the outcome for
-    each. A repeated request refers to an earlier event. `not_voided` has the ids of the earlier events that are still
-    valid, or is None if the lookup failed.
+    If `confirmed` is false, Relay tried to cancel (void) the new events, and `void_results` has the outcome for each.
     """
 
     confirmed: bool
     void_results: Mapping[UUID, VoidResult]
+    # For duplicate requests: the receipt ids of the original events that were not canceled. None if the lookup failed.
     not_voided: set[UUID] | None
 
     def problem_for(self, receipt: UUID, result: AppendResult) -> Problem | None:
@@ -175,10 +175,9 @@ class QuorumConfirmer:
         )
 
     async def _not_voided(self, appended: Sequence[Appended]) -> set[UUID] | None:
-        """Look up the earlier events that repeated requests refer to, and return the ids of those not canceled.
+        """Return the receipt ids of the original events of duplicate requests, except for events that were canceled.
 
-        An earlier event can be canceled while the repeated request waits for the quorum. Return None if the lookup
-        fails.
+        The original event can be canceled while its duplicate waits for the replicas. Return None if the lookup fails.
         """
         replayed = {each.earlier for each in appended if each.result is AppendResult.REPLAYED and each.earlier}
         if not replayed:
@@ -192,7 +191,9 @@ class QuorumConfirmer:
     async def _void_unconfirmed(
         self, group: AppendGroup, appended: Sequence[Appended], appended_at: float
     ) -> Mapping[UUID, VoidResult]:
-        """Cancel the events of an unconfirmed append. Return the result for each, or no results after a timeout."""
+        """Cancel the events of an unconfirmed append. Return the result for each, or an empty mapping on failure or
+        timeout.
+        """
         self._emit(QuorumFailed(len(group.submissions)))
         # Dispatchers rely on no event being voided sooner than `VOID_AFTER_SECONDS` after its append.
         await self._runtime.sleep(max(0.0, appended_at + VOID_AFTER_SECONDS - self._runtime.monotonic()))

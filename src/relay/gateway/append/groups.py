@@ -20,13 +20,13 @@ from relay.web.auth.caller import Caller
 from relay.web.problems import ErrorCode, Problem
 
 MAX_ROWS = 2_000
-"""Maximum deliveries per append. An unrouted event counts as one delivery. Larger appends would only add latency."""
+"""Maximum deliveries per append. Larger appends would only add latency. An event with no deliveries counts as one."""
 
 MAX_BYTES = 8 * 1024 * 1024
 
 MAX_BATCH_ROWS = 20_000
 MAX_BATCH_BYTES = 32 * 1024 * 1024
-"""The higher limits that apply to keep the events of one batch request together in one append."""
+"""An append may exceed `MAX_ROWS` and `MAX_BYTES` up to these limits, to avoid splitting a batch request."""
 
 KEY_REUSED = Problem(
     ErrorCode.IDEMPOTENCY_KEY_REUSED,
@@ -172,7 +172,7 @@ def _without(taken: list[Submission], rejected: list[tuple[Submission, Problem]]
 
 
 def _can_split(last: Submission, following: Submission, rows: int, size: int) -> bool:
-    """Return whether the append may end between two consecutive events. `rows` and `size` include `following`."""
+    """Return whether the append may end after `last`. `rows` and `size` are its totals if `following` were added."""
     is_within_a_batch = following.batch is not None and following.batch is last.batch
     return not is_within_a_batch or rows > MAX_BATCH_ROWS or size > MAX_BATCH_BYTES
 

@@ -38,10 +38,10 @@ SubmissionOutcome = Stored | Replayed | Problem
 
 
 class Validated(NamedTuple):
-    """A payload that passed validation.
+    """The result of validating a payload successfully.
 
-    `schema` is the schema that it matched, if any. `catalog_version` is None for events that are exempt from
-    validation.
+    `schema` is the schema that it matched, if any. `catalog_version` is the version of the schema catalog that was
+    used, or None if the event is exempt from validation.
     """
 
     schema: str | None
@@ -58,26 +58,24 @@ def _future() -> asyncio.Future[SubmissionOutcome]:
 
 @dataclass(slots=True, eq=False)
 class Submission:
-    """A validated event and its pending outcome.
-
-    `key` and `fingerprint` are None without an idempotency key. `accepted_at` is a monotonic time. `max_group_size`
-    limits the number of events in this event's next append. It is None until the database rejects an append that
-    contains the event, and halves with each rejection.
-
-    `batch` is an opaque marker shared by the events of one batch request. `target_endpoint` restricts the event to one
-    endpoint. `catalog_version` is the version of the schema catalog that validated the payload, if any.
-    """
+    """A validated event and its pending outcome."""
 
     envelope: Envelope
     caller: Caller
+    # The idempotency key and a hash of the request's content. Both are None if the request has no key.
     key: str | None
     fingerprint: bytes | None
-    accepted_at: float
+    accepted_at: float  # Monotonic time.
     outcome: asyncio.Future[SubmissionOutcome] = field(default_factory=_future)
+    # Maximum number of events in this event's next append. It is None until the database rejects an append that
+    # contains the event, and halves with each rejection.
     max_group_size: int | None = None
+    # An opaque marker shared by the events of one batch request.
     batch: object | None = None
+    # If set, the event is delivered only to this endpoint.
     target_endpoint: UUID | None = None
     requested_schema: SchemaName | None = None
+    # The version of the schema catalog that validated the payload, if any.
     catalog_version: int | None = None
 
     @property

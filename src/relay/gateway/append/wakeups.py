@@ -1,7 +1,6 @@
 """Notify dispatchers that deliveries are due.
 
-Notifications are sent after the append, one at a time, and at most once per `MIN_INTERVAL_SECONDS`. Sending more would
-be wasteful: each one wakes several processes, and a woken dispatcher claims again after that interval anyway. A failed
+Notifications are sent after the append, one at a time, and at most once per `MIN_INTERVAL_SECONDS`. A failed
 notification only delays deliveries until the next poll.
 """
 
@@ -15,7 +14,11 @@ from relay.store.db.errors import StoreUnavailable, WriteRejected
 from relay.store.queue.wakeups import WakeupSender
 
 MIN_INTERVAL_SECONDS = 0.01
-"""Minimum time between two notifications. Dispatchers do not poll for deliveries more often than this."""
+"""Minimum time between two notifications.
+
+Sending more would be wasteful: each one wakes several processes, and a woken dispatcher checks for deliveries again
+after this interval anyway.
+"""
 
 logger = logging.getLogger(__name__)
 

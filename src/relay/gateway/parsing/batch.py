@@ -68,7 +68,10 @@ _members = msgspec.json.Decoder(_EventFields)
 _untyped = msgspec.json.Decoder(_RawEventFields)
 
 _SURROGATE_SUBSTITUTE = rb"\uffff"
-"""The escape that replaces lone surrogates before decoding. U+FFFF is not allowed in an event type or event id."""
+"""The JSON escape that replaces lone Unicode surrogates, which the decoder rejects.
+
+U+FFFF is invalid in an event type or event id, so the replacement cannot make an invalid value valid.
+"""
 
 # Keep numbers as text, because some exceed Python's limit for integer conversion.
 _scanner = JSONDecoder(parse_int=str, parse_float=str, strict=False)
@@ -98,7 +101,10 @@ def parse_batch(body: bytes, max_payload_bytes: int) -> list[BatchEvent | Proble
 
 @allow_lone_surrogates
 def _split(text: bytes) -> tuple[bytes, list[msgspec.Raw]]:
-    """Split a JSON array. Return `text` and the first `MAX_EVENTS` + 1 elements, without decoding them."""
+    """Split a JSON array into undecoded elements, and return them with the `text` that was split.
+
+    At most `MAX_EVENTS` + 1 elements are returned, which is enough to detect an oversized batch.
+    """
     return text, [each for each in msgspec.structs.astuple(_array.decode(text)) if each is not _ABSENT]
 
 
@@ -131,7 +137,10 @@ def _parse_event(raw: msgspec.Raw, max_payload_bytes: int) -> BatchEvent | Probl
 
 
 def _parse_with_duplicates(raw: msgspec.Raw) -> _EventFields | Problem:
-    """Parse an element that has a field of the wrong type. If that field appears twice, its last value is used."""
+    """Parse an element leniently after strict parsing has failed.
+
+    Strict parsing rejects a repeated field if any of its values has the wrong type. Here, only the last value counts.
+    """
     try:
         members = _untyped.decode(raw)
     except msgspec.ValidationError as error:
@@ -152,9 +161,9 @@ def _decode_problem(error: str) -> Problem:
 
 
 def _restore_payloads(elements: list[BatchEvent | Problem], raw: Sequence[msgspec.Raw], body: bytes) -> None:
-    """Replace each payload in `elements` with the original bytes from `body` if decoding changed it.
+    """Restore the original bytes from `body` in each payload whose lone Unicode surrogates were replaced for decoding.
 
-    Decoding replaces lone Unicode surrogates with an escape of the same length, so byte offsets stay valid.
+    The replacement has the same length as the original, so byte offsets stay valid.
     """
     for index, (each, original) in enumerate(zip(raw, _slices(raw, body), strict=True)):
         element = elements[index]

@@ -85,7 +85,7 @@ def read_cloudevent(mode: ContentMode, headers: Headers, body: bytes) -> ParsedC
             assert_never(mode)
     header_type = headers.get(EVENT_TYPE)
     if header_type is not None and header_type.decode("latin-1") != parsed.event.type:
-        raise _malformed("its type differs from the Relay-Event-Type header. Omit the header")
+        raise _malformed("its type differs from the Relay-Event-Type header. Remove that header")
     return parsed
 
 

@@ -19,7 +19,8 @@ from relay.web.auth.caller import Caller
 class RequestInfo(NamedTuple):
     """The data shared by all events in one request.
 
-    `received_at` is the gateway's wall clock time. `arrived` and `validated` are monotonic times.
+    `received_at` is the gateway's wall clock time. `arrived` and `validated` are the monotonic times at which the
+    request arrived and passed validation.
     """
 
     caller: Caller

@@ -30,9 +30,9 @@ TRACESTATE = b"tracestate"
 CLOUDEVENT_PREFIX = b"ce-"
 
 CLOUDEVENT = b"(cloudevent)"
-"""A marker that `read_headers` adds if the request has any `ce-` header.
+"""A pseudo-header that `read_headers` adds to its result if the request has any `ce-` header.
 
-Its value is the name of a repeated `ce-` header, or empty if no header is repeated.
+Its value is empty, unless a `ce-` header appears twice. In that case, the value is the name of that header.
 """
 
 _INGEST_HEADERS = frozenset(

@@ -1,6 +1,7 @@
 """`POST /v1/events/batch`: accept up to 1,000 events and return a result for each.
 
-Events are handled in order and independently. Each is rejected, stored or replayed as it would be in its own request.
+Events are handled in order and independently. Each is stored, rejected or recognized as a duplicate, just as if it had
+been sent alone.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """The base class of the ingest routes. They use plain ASGI to avoid framework overhead.
 
-Each request gets exactly one response and is timed, unless its client disconnects.
+Unless the client disconnects, each request gets exactly one response and its duration is recorded.
 """
 
 from __future__ import annotations

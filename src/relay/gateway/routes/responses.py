@@ -1,7 +1,7 @@
 """Build the 202 response to an accepted event.
 
-The append assigns the journal position, so the body is built as two pieces around it. The pieces are stored with the
-idempotency key, so a replay returns exactly the same bytes.
+The body contains the event's journal position, which is unknown until the event is stored. It is therefore built as a
+prefix and a suffix. Both are stored with the idempotency key, so that a duplicate request gets exactly the same bytes.
 """
 
 from __future__ import annotations
@@ -28,7 +28,10 @@ def head(envelope: Envelope) -> bytes:
 
 
 def tail(received_at: datetime, durability: Durability, deliveries: Iterable[tuple[UUID, str]]) -> bytes:
-    """Return the rest of the 202 response body. `deliveries` has (delivery id, result of `target`) pairs."""
+    """Return the part of the 202 response body that comes after the journal position.
+
+    `deliveries` pairs each delivery id with the JSON fragment that `target` returned for its endpoint.
+    """
     items = ",".join([f'{{"id":"{delivery}",{fragment}' for delivery, fragment in deliveries])
     return (
         f'","received_at":"{timestamps.write(received_at)}",'
@@ -37,7 +40,7 @@ def tail(received_at: datetime, durability: Durability, deliveries: Iterable[tup
 
 
 def target(rule: Rule) -> str:
-    """Return the `endpoint_id` and `consumer` fields that end a delivery object in the 202 response."""
+    """Return the JSON fragment that ends a delivery in the 202 response: its `endpoint_id` and `consumer` fields."""
     return f'"endpoint_id":"{ids.write(ids.ENDPOINT, rule.endpoint_id)}","consumer":{_json_string(rule.consumer)}}}'
 
 

@@ -66,7 +66,8 @@ class IngestAuth:
     ) -> None:
         """Raise `ProblemError` (`signature_invalid`) if a signature is reused for a different request.
 
-        `key` is the request's idempotency key, and `keys` are those of all its events. Unsigned requests always pass.
+        `key` is the idempotency key of a single-event request. `keys` has the idempotency key of every event in the
+        request. Unsigned requests always pass.
         """
         if authenticated.digest is None:
             return
@@ -77,7 +78,9 @@ class IngestAuth:
 
 
 def effective_key(authenticated: Authenticated, key: str | None, index: int | None = None) -> str | None:
-    """Return the client's idempotency key. A signed request without one gets a key derived from its digest."""
+    """Return the idempotency key to use: the client's `key`, or for a signed request without one, a key derived from
+    the request's digest.
+    """
     if key is not None or authenticated.digest is None:
         return key
     return derived_idempotency_key(authenticated.digest, index)

@@ -1,7 +1,7 @@
 """Collect span data while an ingest request is served.
 
-Events store the context of the publish span, so that each attempt can link to it. With tracing disabled, this module is
-not used, and events keep the client's trace context.
+Each event is stored with the trace context of the span that published it, so that its delivery attempts can link to
+that span. With tracing disabled, events keep the client's trace context.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ ENTROPY_BYTES = TRACE_ENTROPY_BYTES + SPAN_BYTES
 
 
 class RequestTracer:
-    """One request's spans. `entropy` is `ENTROPY_BYTES` random bytes."""
+    """Collects the spans of one request. `entropy` is `ENTROPY_BYTES` random bytes for the trace and span ids."""
 
     __slots__ = ("_caller", "_producer", "_published", "_server")
 
@@ -41,7 +41,9 @@ class RequestTracer:
         return (("traceparent", str(self._producer)), *(each for each in context if each[0] != "traceparent"))
 
     def record_publish(self, after: float, until: float, caller: Caller, count: int) -> None:
-        """Record the span for storing `count` events. `after` and `until` are seconds since the request arrived."""
+        """Record the span for storing `count` events. It runs from `after` to `until`, in seconds since the request
+        arrived.
+        """
         self._published = PublishSpan(after, until, count, caller.tenant, caller.source)
 
     def record_event(self, event_type: str, event_id: str, receipt_id: UUID, forwarded: Forwarded) -> None:

@@ -31,7 +31,7 @@ _BUSY = Problem(ErrorCode.OVERLOADED, "Too many credential changes are in progre
 async def apply_change(ctx: Context, change: Callable[[int], Awaitable[T]]) -> T:
     """Run `change`, which modifies keys, sources or tenants, and convert its errors to `ProblemError`.
 
-    `change` receives the expected version of the stored credentials. If that version is outdated, the caller's
+    `change` receives the current version of the credentials, for optimistic locking. On a conflict, the caller's
     credential is checked again and `change` is retried. Changes in one process run one at a time.
     """
     lock = ctx.deps.authenticator.credential_cache.change_lock
@@ -54,8 +54,8 @@ async def apply_change(ctx: Context, change: Callable[[int], Awaitable[T]]) -> T
         raise reject(ErrorCode.SCOPE_MISSING, detail, scope=str(Scope.OPERATOR)) from None
     except OperatorRequired:
         detail = (
-            "Only an operator can set certificate_subject when there are several tenants, because all tenants "
-            "share certificate names."
+            "Only an operator can set certificate_subject when there are several tenants, because each "
+            "subject must be unique across all tenants."
         )
         raise reject(ErrorCode.SCOPE_MISSING, detail, scope=str(Scope.OPERATOR)) from None
     except TenantInUse:

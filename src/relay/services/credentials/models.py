@@ -50,7 +50,12 @@ class KeyNew(BaseModel):
     model_config = request_config({"name": "on-call", "scopes": ["admin"]})
 
     name: Name = Field(description="Unique within the tenant. It identifies the key in the audit log.")
-    scopes: Scopes = Field(description="`admin` includes `read` and `ingest`. `operator` is `admin` in every tenant.")
+    scopes: Scopes = Field(
+        description=(
+            "The key's permissions. `admin` includes `read` and `ingest`. `operator` grants `admin` access to every "
+            "tenant."
+        )
+    )
     source: SourceName | None = Field(
         None,
         description=(
@@ -114,7 +119,7 @@ class SourceNew(BaseModel):
     @model_validator(mode="after")
     def _check_together(self) -> SourceNew:
         if (Proof.MTLS in self.auth) != (self.certificate_subject is not None):
-            raise ValueError("Set both certificate_subject and mtls, or neither")
+            raise ValueError("Set certificate_subject and include mtls in auth, or omit both")
         return self
 
 
@@ -132,14 +137,14 @@ class SourceChange(BaseModel):
         ),
     )
     certificate_subject: Subject | None = Field(
-        None, description=f"{_SUBJECT_HELP} Set it to null to remove it. `auth` must then not include `mtls`."
+        None, description=f"{_SUBJECT_HELP} To remove it, set it to null and remove `mtls` from `auth`."
     )
 
     _not_null = field_validator("auth", mode="before")(reject_null)
 
 
 class SourceShown(BaseModel):
-    """A source."""
+    """A source: a system that sends events, and how it authenticates."""
 
     id: SourceText
     tenant: str = Field(examples=["acct_default"])

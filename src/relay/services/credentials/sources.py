@@ -151,5 +151,5 @@ def _changed_auth(change: SourceChange, source: SourceRow) -> SourceAuth:
     if "certificate_subject" in change.model_fields_set:
         subject = change.certificate_subject
     if (Proof.MTLS in auth) != (subject is not None):
-        raise invalid_field(None, "Set both certificate_subject and mtls, or neither.")
+        raise invalid_field(None, "Set certificate_subject and include mtls in auth, or remove both.")
     return SourceAuth(auth, subject)

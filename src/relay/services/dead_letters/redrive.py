@@ -47,7 +47,8 @@ _MAX_PAUSE_SECONDS = 0.25
 def request_key(key: str, *request: bytes) -> RequestKey:
     """Return the parsed idempotency key with a hash of the `request` values.
 
-    The values are joined with NUL bytes, so only the last value may contain one.
+    The values are joined with NUL bytes before hashing. To keep the hash unambiguous, only the last value may contain a
+    NUL.
     """
     try:
         return RequestKey(parse_key(key), hashlib.sha256(b"\0".join(request)).digest())

@@ -132,7 +132,7 @@ class RatesShown(BaseModel):
 
 
 class FailuresShown(BaseModel):
-    """The attempts in the last day that failed for one cause, with the ids that identify the latest failure."""
+    """The attempts in the last day that failed for one cause. The ids refer to the latest of these attempts."""
 
     outcome_class: OutcomeClass = Field(examples=["retryable"])
     reason: str | None = Field(examples=["server_error"])
@@ -162,8 +162,8 @@ class EndpointHealthShown(BaseModel):
     rates: RatesShown
     failures: list[FailuresShown] = Field(
         description=(
-            "The causes of recent failures, most frequent first. They are sampled from the newest deliveries in "
-            "each status."
+            "The causes of recent failures, most frequent first. Only the newest deliveries of each status "
+            "are examined."
         )
     )
 

@@ -36,10 +36,10 @@ _DAY = 86_400.0
 _NULLABLE = ("retry", *(option.name for option in OPTIONS if option.nullable))
 
 CLOSED_BY_HELP = (
-    "The limit that currently blocks deliveries, such as `breaker` or `rate_limit`. It uses the same names as "
-    "a delivery's `waiting_for`."
+    "Why deliveries to the endpoint are currently blocked, such as `breaker` (the circuit breaker) or "
+    "`rate_limit`. A delivery's `waiting_for` uses the same values."
 )
-OPENS_AT_HELP = "When the limit in `closed_by` stops blocking deliveries. Null if that time is unknown."
+OPENS_AT_HELP = "When deliveries stop being blocked for the reason in `closed_by`. Null if that time is unknown."
 
 if TYPE_CHECKING:
     # A type checker cannot see the fields that `_with_options` adds, so it takes their types from the declarations.

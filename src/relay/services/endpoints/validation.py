@@ -128,8 +128,8 @@ def check_profile(profile: SignatureProfile, secrets: Iterable[Secret]) -> None:
             check_secret(profile, secret.expose())
         except InvalidSecret:
             detail = (
-                f"The current secret is not valid for {profile}. Rotate it first: generated secrets work with "
-                "every profile."
+                f"The current secret has the wrong format for the signature profile {profile}. Rotate the "
+                "secret first: generated secrets work with every profile."
             )
             raise invalid_field("signature", detail) from None
 
@@ -159,8 +159,8 @@ def _retry_conflict(installation: RetryPolicy, rule: Mapping[str, object]) -> st
         return ""
     if policy.base_seconds > policy.max_seconds:
         return (
-            f"max_seconds is shorter than the first delay of {policy.base_seconds:g} seconds "
-            "(RELAY_RETRY_BASE_SECS). Set base_seconds too."
+            f"max_seconds is shorter than the default first retry delay of {policy.base_seconds:g} seconds "
+            "(RELAY_RETRY_BASE_SECS). Raise max_seconds, or set a lower base_seconds."
         )
     if policy.base_seconds > policy.window_seconds:
         return (

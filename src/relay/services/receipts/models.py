@@ -52,8 +52,8 @@ class DeliveryShown(BaseModel):
     reason: DeadReason | None = Field(description="Why the delivery became a dead letter.")
     boundary: Boundary = Field(
         description=(
-            "The delivery's current or final stage. It is B3 (Route) until the endpoint receives the event, "
-            "and B4 (Prove) after that."
+            "The delivery's stage: B3 (Route) until the endpoint receives the event, then B4 (Prove), which "
+            "covers its acknowledgment."
         ),
         examples=["B4"],
     )
@@ -143,8 +143,8 @@ class RedrivenShown(BaseModel):
     consumer: str = Field(examples=["ledger"])
     generation: int = Field(
         description=(
-            "How many times the delivery has been re-driven. It is 0 if this re-drive routed the event to the "
-            "endpoint for the first time."
+            "How many times the delivery has been re-driven. It is 0 if this re-drive created the delivery, "
+            "because the event had not been routed to this endpoint before."
         ),
         examples=[1],
     )
@@ -191,11 +191,10 @@ class AckShown(BaseModel):
 
 
 class AttemptShown(BaseModel):
-    """A delivery attempt or a deferral.
+    """A delivery attempt, or a deferral (`deferred`): a period in which a limit kept the delivery from being sent.
 
-    A deferral (`deferred`) is a period during which a limit prevented the delivery from being sent. It is listed after
-    it ends, and has the same number as the previous attempt. `at` is when the request was sent. `wait_ms` is the time
-    between a dispatcher claiming the delivery and sending the request. Durations are in milliseconds.
+    A deferral is listed once it ends, with the number of the previous attempt. For an attempt, `at` is when the request
+    was sent, and `wait_ms` is how long it waited between leaving the queue and being sent.
     """
 
     attempt: int = Field(examples=[1])

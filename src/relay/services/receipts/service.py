@@ -120,7 +120,7 @@ async def acknowledge(ctx: Context, receipt_id: UUID, given: AckGiven) -> AckSho
     delivery = None if given.delivery_id is None else parse_delivery_id(given.delivery_id)
     ack = await ctx.deps.ack_batcher.acknowledge(AckRequest(ctx.tenant, receipt_id, delivery, given.consumer))
     if ack is None and delivery is None:
-        raise reject(ErrorCode.NOT_FOUND, "The receipt has no delivery to a consumer with that name.")
+        raise reject(ErrorCode.NOT_FOUND, "The receipt has no delivery to an endpoint with that name.")
     if ack is None:
         raise not_found("delivery")
     return AckShown(

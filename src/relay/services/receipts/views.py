@@ -30,8 +30,8 @@ WAITS_FOR_ACK = "ack"
 def show_receipt(view: ReceiptView, *, confirmed_by_commit: bool) -> ReceiptShown:
     """Convert a stored receipt to its response model.
 
-    `confirmed_by_commit` is true if no replica has to confirm events. Otherwise the timeline omits the confirmation,
-    because recording its time would take a second write per event.
+    Set `confirmed_by_commit` if events need no replica confirmation. Only then does the timeline show when the event
+    was confirmed, because storing the time of a replica's confirmation would take a second write per event.
     """
     return ReceiptShown(
         receipt_id=ids.write(ids.RECEIPT, view.id),
@@ -101,7 +101,9 @@ def next_attempt_at(view: DeliveryView) -> datetime | None:
 
 
 def boundary(view: DeliveryView) -> Boundary:
-    """Return the delivery's stage: B4 (Prove) if the endpoint has received the event, and B3 (Route) otherwise."""
+    """Return the delivery's stage: B3 (Route) until the endpoint receives the event, then B4 (Prove, the acknowledgment
+    stage).
+    """
     return Boundary.B4 if view.status is DeliveryStatus.DELIVERED or view.was_received else Boundary.B3
 
 

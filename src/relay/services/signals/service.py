@@ -12,7 +12,9 @@ from relay.services.fields import EXAMPLE_ENDPOINT, EXAMPLE_RECEIPT, EndpointTex
 from relay.store.history.signals import MAX_COUNTED, BlockedEndpoints, DeadLetterInflow, EndpointRef, SignalsSnapshot
 from relay.web import timestamps
 
-_VERDICT = "The status according to the thresholds in `marks`. `unknown` if there is no data."
+_VERDICT = (
+    "The signal's status, based on the warning and critical thresholds in `marks`. `unknown` if there is no data."
+)
 _NORMAL = "The normal range over the last 30 days. Null until there are three days of data."
 
 
@@ -40,7 +42,7 @@ class MarksShown(BaseModel):
 
 
 class CommitShown(BaseModel):
-    """How long senders wait for a 202, in seconds. This covers all tenants, because they share the journal."""
+    """How long senders wait for a 202 response, in seconds, measured across all tenants."""
 
     p99_seconds: float | None = Field(
         description="The 99th percentile over the last five minutes, accurate to 10%. Null if there were no events.",
@@ -71,8 +73,8 @@ class InflowShown(BaseModel):
     normal: NormalShown | None = Field(description=_NORMAL, examples=[{"low": 0.0, "high": 1.0, "days": 30}])
     verdict: SignalVerdict = Field(
         description=(
-            "The status according to the thresholds. A single `no_route` dead letter is critical, and a single "
-            "`refused` one is a warning."
+            "The status, based on the thresholds in `marks`. Regardless of the thresholds, any dead letter "
+            "with the reason `no_route` is critical, and any with the reason `refused` is at least a warning."
         ),
         examples=["warn"],
     )
@@ -89,7 +91,9 @@ class InflowShown(BaseModel):
 
 
 class DeadLetterInflowShown(BaseModel):
-    """New dead letters by endpoint. Some endpoints that had dead letters yesterday are listed with a count of 0."""
+    """New dead letters by endpoint. Up to 20 endpoints with the most dead letters yesterday are listed even if their
+    count is 0.
+    """
 
     data: list[InflowShown] = Field(
         description="Events that matched no endpoint come first, then endpoints by descending count."
