@@ -59,30 +59,30 @@ RECORD_GRACE_SECONDS = 5.0
 
 @dataclass(frozen=True, slots=True)
 class DispatcherConfig:
-    """The dispatcher's settings.
-
-    `concurrency` limits simultaneous sends, and `drain_seconds` is the time they get to finish at shutdown. A delivery
-    is sent only after its event is stored on `quorum` servers, and a batch waits up to `quorum_seconds` for that.
-    `deadlines` defines when deliveries are overdue, and `windows` sets the retention periods. Broker announcements
-    older than `sweep_seconds` are repeated.
-
-    An idle recorder reports that it is alive every `quiet_seconds`. Daily statistics are rolled up every
-    `condense_seconds`. A broker that failed is not used for at least `broker_rest_seconds`.
-    """
+    """The dispatcher's settings."""
 
     claim: ClaimConfig
     concurrency: int
+    """Maximum number of simultaneous sends."""
     max_payload_bytes: int
     heartbeat_seconds: float
     drain_seconds: float
+    """Time allowed at shutdown for sends in progress to finish."""
     deadlines: DeliveryDeadlines = DEFAULT_DEADLINES
+    """The ages at which deliveries count as overdue."""
     windows: RetentionPeriods = DEFAULT_RETENTION
     quorum: int = 1
+    """Number of database servers that must store an event before it is sent."""
     quorum_seconds: float = 0.25
+    """How long a batch of deliveries waits for its events to be replicated."""
     sweep_seconds: float = 15.0
+    """How long a delivery may stay unclaimed before its id is published to the broker again."""
     quiet_seconds: float = QUIET_SECONDS
+    """Interval at which an idle recorder reports that it is alive."""
     condense_seconds: float = ROLLUP_INTERVAL_SECONDS
+    """Interval between rollups of per-minute statistics into daily rows."""
     broker_rest_seconds: float = MIN_COOLDOWN_SECONDS
+    """Minimum time before the broker is used again after a failure."""
     consumer: ConsumerTuning = field(default_factory=ConsumerTuning)
 
 
@@ -96,7 +96,7 @@ class BrokerDependencies:
 
 @dataclass(frozen=True, slots=True)
 class DispatcherStores:
-    """The stores that a dispatcher uses. Setting `fleet` enables broker mode."""
+    """The database stores that a dispatcher uses. If `fleet` is set, it also uses a broker instead of polling."""
 
     queue: Queue
     acks: AckStore
@@ -121,8 +121,8 @@ SenderFactory = Callable[[OnResults], HttpSender[InFlightDelivery]]
 class Dispatcher:
     """A worker that claims, sends and records deliveries until it is stopped.
 
-    In broker mode, it claims announced deliveries and competes to be the publisher. Otherwise it polls for due
-    deliveries. `address` is its metrics address and is only logged.
+    It learns of due deliveries from the broker if one is configured, and otherwise by polling the database. `address`
+    is the address of its metrics server, used only for logging.
     """
 
     def __init__(
@@ -186,10 +186,10 @@ class Dispatcher:
         self._idle = asyncio.Event()
 
     async def run(self, stop: asyncio.Event) -> None:
-        """Run until `stop` is set, then finish the sends in progress and release the other deliveries.
+        """Run until `stop` is set, then finish the sends in progress and return unsent deliveries to the queue.
 
-        If supervision itself fails, raise its exception, so that the process does not keep running without its loops.
-        An unexpected exception from closing the broker is also raised, after the drain.
+        If the loop supervisor crashes or closing the broker fails unexpectedly, raise that exception after shutting
+        down.
         """
         await self._sender.start()
         background = asyncio.create_task(supervise(self._background, runtime=self._runtime, emit=self._emit))
@@ -197,6 +197,7 @@ class Dispatcher:
         stopping = asyncio.create_task(stop.wait())
         self._emit(ProcessStarted(Process.DISPATCHER, self._address))
         try:
+            # Also stop if a supervisor fails, so that the process does not keep running without its loops.
             await asyncio.wait({stopping, background, claiming}, return_when=asyncio.FIRST_COMPLETED)
             self._emit(ProcessDraining(Process.DISPATCHER))
         finally:

@@ -15,17 +15,15 @@ Item = TypeVar("Item")
 
 
 class Origin(Generic[Item]):
-    """A host and port, with its number of active requests and its queue of (ticket, request) pairs.
-
-    A ticket is a sequence number that records arrival order. `offered_ticket` is the ticket of this origin's entry in
-    the limiter's heap, or 0 if it has no entry.
-    """
+    """A host and port, with its number of active requests and its queue of waiting requests."""
 
     __slots__ = ("active", "offered_ticket", "waiting")
 
     def __init__(self) -> None:
         self.active = 0
+        # Each entry is (ticket, request). A ticket is a sequence number that records arrival order.
         self.waiting: deque[tuple[int, Item]] = deque()
+        # The ticket of this origin's entry in the limiter's heap, or 0 if it has no entry.
         self.offered_ticket = 0
 
     @property

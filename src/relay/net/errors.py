@@ -115,7 +115,7 @@ URL_REASONS = frozenset(
         EgressRejectionReason.CREDENTIAL,
     }
 )
-"""Egress rejection reasons that concern the URL itself. All other reasons concern the address that it resolves to."""
+"""The reasons for which SSRF protection rejects a URL itself, as opposed to the IP address that it resolves to."""
 
 _PINNED_HOSTNAME = re.compile(r" via \S+")
 

@@ -48,9 +48,8 @@ OnError = Callable[[str, BaseException], None]
 class MultiHandle:
     """A libcurl multi handle that runs on the event loop. Call its methods only from the thread of `loop`.
 
-    `on_finished` receives finished transfers and must `remove` their handles. It may be called from the event loop or
-    from inside any method that runs transfers. `on_busy` is called only from the event loop, with the sockets that had
-    unusually many epoll events for one request.
+    `on_finished` receives finished transfers and must `remove` their handles. It can be called from inside `run`.
+    `on_busy` receives the sockets that may be receiving an oversized response, and is called only from the event loop.
     """
 
     def __init__(
@@ -122,10 +121,10 @@ class MultiHandle:
             self._register(fd, interest)
 
     def forget_idle(self) -> None:
-        """Stop watching idle connections. Call this before opening any socket.
+        """Remove idle connections from the epoll set. Call this before opening any socket.
 
-        Idle sockets stay registered to save two system calls per request. However, libcurl can close one without
-        notice, and a new socket can then reuse its descriptor.
+        libcurl can close an idle socket without notice, and a new socket with the same descriptor would be mistaken for
+        it.
         """
         for fd in list(self._idle):
             self._forget(fd)
@@ -154,6 +153,8 @@ class MultiHandle:
                 busy.add(fd)
             self._act(fd, ACTIONS[events & 31])
             if self._clock() > until:
+                # epoll reports the remaining sockets again in the next iteration. They are then handled before sockets
+                # that are receiving data continuously.
                 self._unserved = [fd for fd, _ in ready[index:]]
                 break
         if self._due_at is not None and self._due_at <= self._clock():
@@ -165,7 +166,10 @@ class MultiHandle:
         self._arm()
 
     def _fair_order(self, ready: list[tuple[int, int]]) -> list[tuple[int, int]]:
-        """Sort the ready sockets: first the quiet ones, then busy ones that the last wakeup skipped, then the rest."""
+        """Sort the ready sockets so that high-traffic ones cannot starve the others.
+
+        Low-traffic sockets come first, then high-traffic ones that the last wakeup had no time for, then the rest.
+        """
         positions = {fd: index for index, fd in enumerate(self._unserved)}
         self._unserved = []
         event_counts = self._event_counts
@@ -233,10 +237,8 @@ class MultiHandle:
             self._on_error("failed to watch a socket", error)
 
     def _watch_idle(self, fd: int) -> None:
-        """After libcurl releases a socket, monitor it for unexpected incoming data.
-
-        If the response arrived immediately, the socket may never have been registered for reading.
-        """
+        """Watch a socket that has become idle, to detect unexpected incoming data."""
+        # If the response arrived immediately, the socket may never have been registered for reading.
         if self._watched[fd] != _READ:
             try:
                 self._epoll.modify(fd, _READ)
@@ -244,6 +246,7 @@ class MultiHandle:
                 self._forget(fd)
                 return
             self._watched[fd] = _READ
+        # Idle sockets stay registered to save two system calls per request.
         self._idle.add(fd)
 
     def _register(self, fd: int, interest: int) -> None:

@@ -14,7 +14,8 @@ from contextlib import contextmanager, suppress
 import pycurl
 
 MAX_READS, READ_BYTES = 16, 65536
-"""Limits on reading and discarding unexpected data. A peer that sends more gets a connection reset."""
+"""Limits on draining unexpected data from a connection before it is closed. If more remains, the peer gets a TCP reset.
+"""
 
 _HTTP1_VERSIONS = frozenset({pycurl.CURL_HTTP_VERSION_1_0, pycurl.CURL_HTTP_VERSION_1_1})
 
@@ -79,7 +80,7 @@ def bytes_transferred(curl: pycurl.Curl, fd: int, *, exclusive: bool) -> int:
 
 
 def bytes_received(curl: pycurl.Curl, fd: int) -> int | None:
-    """Return the number of bytes received on the connection, or None unless the response is known to be HTTP/1."""
+    """Return the number of bytes received on an HTTP/1 connection. Return None for another or unknown HTTP version."""
     if fd < 0 or curl.getinfo(pycurl.INFO_HTTP_VERSION) not in _HTTP1_VERSIONS:
         return None
     counters = _tcp_counters(fd)

@@ -24,13 +24,11 @@ from relay.domain.egress.policy import EgressRejection
 from relay.net.limits import ResolverLimits
 from relay.net.multi import OnError
 
+# c-ares lowers the first timeout to 0.25 s for a DNS server that has been fast, and doubles the timeout with each try.
+# Four tries therefore leave enough time for a lookup that takes one second.
 FIRST_TRY_SECONDS = 1.0
 TRIES = 4
-"""The timeout of the first DNS query, and the number of tries.
-
-c-ares lowers the first timeout to 0.25 s for a DNS server that has been fast, and doubles the timeout with each try.
-Four tries therefore leave enough time for a lookup that takes one second.
-"""
+"""The timeout of the first DNS query, and the number of tries."""
 
 ADDRESSES_PER_FAMILY = 8
 

@@ -33,13 +33,13 @@ class AddressPin:
 def pin(target: ParsedUrl, addresses: Sequence[str]) -> AddressPin:
     """Return the libcurl options that restrict the target to `addresses`, which must be in canonical form.
 
-    A single address is used directly. Several addresses are added to libcurl's DNS cache under a synthetic hostname, so
-    that libcurl tries them with Happy Eyeballs (RFC 8305). The cache entry has a `+` prefix, which lets it expire, so
-    it must be set again before each request.
+    Set the `resolve` option again before each request, because the DNS cache entry that it creates expires.
     """
     if len(addresses) == 1:
         via, resolve = _in_brackets(addresses[0]), []
     else:
+        # Add the addresses to libcurl's DNS cache under a synthetic hostname, so that libcurl tries them with Happy
+        # Eyeballs (RFC 8305). The `+` prefix lets the cache entry expire.
         via = "-".join(sorted(addresses)).replace(":", "_") + ".pinned.invalid"
         resolve = [f"+{via}:{target.port}:{','.join(map(_in_brackets, addresses))}"]
     return AddressPin(target.url, [f"::{via}:{target.port}"], resolve, frozenset(addresses))

@@ -109,7 +109,7 @@ class HttpSender(Generic[Token]):
     async def close(self, timeout: float) -> None:
         """Wait up to `timeout` seconds for requests in flight, abort the rest, and release all resources.
 
-        An aborted request is reported as CUT_SHORT if it may have been sent, and as LOCAL otherwise.
+        An aborted request gets the error class `CUT_SHORT` if the endpoint may have received it, and `LOCAL` otherwise.
         """
         if not self._open:
             return
@@ -334,7 +334,9 @@ class HttpSender(Generic[Token]):
             return result
         if not (transfer.was_stalled or self._is_stalled(self._clock())):
             return result
-        detail = "the request timed out while Relay was stalled, so the endpoint is not at fault"
+        detail = (
+            "the request timed out because the Relay process was temporarily unresponsive; the endpoint is not at fault"
+        )
         return result._replace(error_class=transfer.adjust_local_error(ErrorClass.LOCAL), detail=detail)
 
     def _is_stalled(self, now: float) -> bool:
@@ -366,7 +368,7 @@ class HttpSender(Generic[Token]):
     # The periodic timeout check.
 
     def _sweep(self) -> None:
-        """Abort requests that are silent or queued for too long, or whose response is too large."""
+        """Abort requests that hit the read timeout, waited too long for a connection, or received too much data."""
         self._sweep_timer = None
         try:
             now = self._clock()

@@ -131,11 +131,9 @@ class Transfer(Generic[Token]):
         self._set_times(now - self.submitted_at, now - self.connecting_since)
 
     def failed_on_stale_connection(self, code: int) -> bool:
-        """Return whether a reused connection failed before the response began, which is not the endpoint's fault.
-
-        libcurl's own retries are not enough. It gives up after five idle connections, all of which may be dead. If it
-        does open a new connection, the addresses that Relay gave it may have expired by then.
-        """
+        """Return whether the request failed on a dead keep-alive connection and should be retried on a new one."""
+        # libcurl's own retries are not enough. It gives up after five idle connections, all of which may be dead. If it
+        # does open a new connection, the addresses that Relay gave it may have expired by then.
         if self.opened_connection or self._header_lines or self._is_retry:
             return False
         if self._lost_pin:
@@ -178,15 +176,13 @@ class Transfer(Generic[Token]):
         return self._build_result(error, detail, now)
 
     def is_flooded(self, fd: int) -> bool:
-        """Return whether the connection has received more than the largest allowed response.
-
-        This check is needed because libcurl does not limit or report framing data such as chunk extensions. On a reused
-        connection, counting starts at the first check, because earlier bytes may belong to other responses.
-        """
+        """Return whether the connection has received more than the largest allowed response, including framing."""
+        # Ask the kernel, because libcurl does not limit or report framing data such as chunk extensions.
         received = progress.bytes_received(self.curl, fd)
         if received is None:
             return False
         if self.received_before < 0:
+            # On a reused connection, count from the first check, because earlier bytes may belong to other responses.
             self.received_before = 0 if self.opened_connection else received
         limits = self._context.limits
         return received - self.received_before > limits.response_cap_bytes + limits.framing_bytes
@@ -288,7 +284,9 @@ class Transfer(Generic[Token]):
         return None if self._body_seen <= limits.response_cap_bytes else 0
 
     def _on_resolve(self) -> int:
-        """Tell libcurl whether to go on: return 0 for an IP address, or 1 to abort the DNS lookup of a hostname."""
+        """Stop libcurl from doing its own DNS lookup. Return 1 (abort) for a hostname, or 0 (continue) for an IP
+        address.
+        """
         self._lost_pin = self._pin is None or bool(self._pin.resolve)
         return int(self._lost_pin)
 
@@ -337,18 +335,16 @@ class Transfer(Generic[Token]):
         return SendResult(status, error, headers, self._snippet, detail, self._phases(now))
 
     def adjust_local_error(self, error: ErrorClass) -> ErrorClass:
-        """Return `error`, but replace LOCAL with CUT_SHORT if part of the request may have been sent."""
+        """Change the error class `LOCAL` (nothing was sent) to `CUT_SHORT` if some data may have been sent."""
         return ErrorClass.CUT_SHORT if error is ErrorClass.LOCAL and self._may_have_sent_bytes() else error
 
     def _may_have_sent_bytes(self) -> bool:
-        """Return whether any byte of the request may have been sent. If unsure, return True.
-
-        libcurl's count of sent bytes can lag. It writes as soon as the connection is ready and updates the count
-        afterward. Over TLS, it counts only complete blocks. The count does include bytes written to a reused connection
-        that then failed.
-        """
+        """Return whether any byte of the request may have been sent. If unsure, return True."""
         if self.may_have_sent or self.active_since is None:
             return self.may_have_sent
+        # libcurl's count of sent bytes can lag: it writes as soon as the connection is ready and updates the count
+        # afterward, and over TLS it counts only complete blocks. So any established connection counts as sent. The
+        # count is still needed for bytes written to a reused connection that then failed.
         return bool(self._connected_after() or self.curl.getinfo(pycurl.REQUEST_SIZE))
 
     def _phases(self, now: float) -> PhaseTimings:
@@ -372,10 +368,7 @@ class Transfer(Generic[Token]):
         return PhaseTimings(0.0, connect_ms, (sent - ready) / 1000, (first_byte - sent) / 1000, total_ms)
 
     def _connected_after(self) -> int | None:
-        """Return the microseconds until the connection was ready, including TLS, or None if it never was.
-
-        When a transfer fails, libcurl fills in its other missing timings, but not the connect and TLS times.
-        """
+        """Return the microseconds until the connection was ready, including TLS, or None if it never was."""
         getinfo = self.curl.getinfo
         if self._lost_pin:
             return None
@@ -383,17 +376,16 @@ class Transfer(Generic[Token]):
             pretransfer: int = getinfo(pycurl.PRETRANSFER_TIME_T)
             return pretransfer
         over_tls = self.route.target.scheme == "https"
+        # When a transfer fails, libcurl fills in its other missing timings but leaves these two at zero.
         ready: int = getinfo(pycurl.APPCONNECT_TIME_T if over_tls else pycurl.CONNECT_TIME_T)
         return ready or None
 
     def _classify_error(self, code: int, text: str, now: float) -> tuple[ErrorClass, str]:
-        """Return a failure's error class and message. Local causes take precedence over libcurl's error.
-
-        An egress rejection is reported only if no other address connected. A failure to create a socket is reported
-        only if no other address was tried.
-        """
+        """Return a failure's error class and message. Local causes take precedence over libcurl's error."""
         getinfo = self.curl.getinfo
         system_error = getinfo(pycurl.OS_ERRNO)
+        # A hostname can have several addresses. Report an egress rejection only if no other address connected, and a
+        # failure to create a socket only if no other address was tried.
         if code == pycurl.E_COULDNT_CONNECT:
             if self._rejection is not None:
                 return errors.rejection_class(self._rejection.reason), self._rejection.detail
@@ -401,7 +393,10 @@ class Transfer(Generic[Token]):
                 return ErrorClass.LOCAL, self._local_error
         if self._lost_pin or code == pycurl.E_COULDNT_RESOLVE_HOST:
             self._context.on_error("libcurl tried to resolve a hostname itself", RuntimeError(text))
-            return ErrorClass.LOCAL, "the resolved address was no longer available"
+            return (
+                ErrorClass.LOCAL,
+                "Relay's cached IP address for the hostname expired before the connection was opened",
+            )
         if code == pycurl.E_OPERATION_TIMEDOUT and self._is_connect_timeout(now):
             return ErrorClass.CONNECT_TIMEOUT, errors.clean_message(text)
         error = errors.error_class(code, system_error, text)
@@ -413,8 +408,7 @@ class Transfer(Generic[Token]):
         return error, errors.clean_message(text)
 
     def _is_connect_timeout(self, now: float) -> bool:
-        """Return whether the connect timeout, rather than the total timeout, ended the transfer.
-
-        libcurl counts whole milliseconds, so its total timeout can expire slightly before `deadline`.
-        """
+        """Return whether the connect timeout, rather than the total timeout, ended the transfer."""
+        # libcurl counts whole milliseconds, so its total timeout can expire slightly before `deadline`. Comparing `now`
+        # with the deadline is therefore not enough.
         return not self.is_connected and self._connect_ms < self._total_ms and now < self.deadline

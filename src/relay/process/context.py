@@ -14,21 +14,20 @@ from relay.settings import Settings
 
 @dataclass(frozen=True, slots=True)
 class WorkerContext:
-    """A worker's settings, listening socket and shutdown events.
-
-    When `stop` is set, the worker accepts no new work, finishes within `drain_seconds` and returns. `leaving` is set no
-    later than `stop`, and its only effect is to make readiness checks fail. `slot` identifies the worker's metrics
-    file, or is None to keep metrics in memory. The worker calls `ready` once, when it has started.
-    """
+    """A worker's settings, listening socket and shutdown events."""
 
     settings: Settings
     listener: socket.socket
     slot: MetricsSlot | None
+    """Identifies the worker's metrics file. If None, metrics are kept in memory."""
     drain_seconds: float
     leaving: asyncio.Event
+    """Set when shutdown begins, no later than `stop`. Its only effect is to make readiness checks fail."""
     stop: asyncio.Event
+    """When this is set, the worker must accept no new work, finish within `drain_seconds` and return."""
     log_writer: LogHandler
     ready: Callable[[], None]
+    """The worker calls this once, when it has started."""
 
 
 WorkerMain = Callable[[WorkerContext], Awaitable[None]]

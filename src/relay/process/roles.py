@@ -23,23 +23,22 @@ GATEWAY_DRAIN_SECONDS = 10.0
 """How long a stopping gateway waits for requests in progress."""
 
 LAST_APPENDS_SECONDS = 5.0
-"""How long a stopping gateway waits for its last journal writes. This must exceed the timeout of one write."""
+"""How long a stopping gateway waits for its last database writes. This must exceed the timeout of one write."""
 
+# The margin must cover every cleanup step. A gateway needs `LAST_APPENDS_SECONDS`. A dispatcher needs one second to
+# close its sender, `RECORD_GRACE_SECONDS` to write outcomes, and one second to finish metrics scrapes. Both need
+# `CLOSE_SECONDS` per database pool, `FLUSH_SECONDS` to export spans and one second to flush logs. Closing the broker
+# connection adds no time, because it runs concurrently.
 STOP_MARGIN_SECONDS = 13.0
-"""Time allowed for cleanup after a stopping worker has finished its requests.
-
-A gateway needs `LAST_APPENDS_SECONDS`. A dispatcher needs one second for its sender, `RECORD_GRACE_SECONDS`, and one
-second for metrics scrapes. Both need `CLOSE_SECONDS` per pool, `FLUSH_SECONDS` for spans and one second for logs.
-Closing the broker connection adds no time, because it runs concurrently.
-"""
+"""Time allowed for cleanup after a stopping worker has finished its requests."""
 
 
 @dataclass(frozen=True, slots=True)
 class ShutdownTimeouts:
-    """The durations of a worker's shutdown phases, in seconds.
+    """The timeouts of a worker's shutdown, in seconds.
 
-    The worker keeps running normally for `delay` seconds, then has `drain` seconds to finish its work. It is killed if
-    it is still running after `stop` seconds, which is the sum of the two plus a margin.
+    The worker keeps running normally for `delay`, then has `drain` to finish its work. `stop` is the total time after
+    which it is killed: `delay` plus `drain` plus `STOP_MARGIN_SECONDS`.
     """
 
     drain: float
@@ -48,11 +47,9 @@ class ShutdownTimeouts:
 
 
 def shutdown_timeouts(role: Role, settings: Settings) -> ShutdownTimeouts:
-    """Return the shutdown timeouts for a role.
-
-    A dispatcher's drain timeout equals the default request timeout. If an endpoint has a longer timeout, its unfinished
-    deliveries are returned to the queue.
-    """
+    """Return the shutdown timeouts for a role."""
+    # A dispatcher waits for the default request timeout. If an endpoint has a longer timeout, its unfinished deliveries
+    # are returned to the queue.
     drain = settings.total_timeout_secs if role is Role.DISPATCHER else GATEWAY_DRAIN_SECONDS
     delay = settings.shutdown_delay_secs if role is Role.GATEWAY else 0.0
     return ShutdownTimeouts(drain, delay + drain + STOP_MARGIN_SECONDS, delay)

@@ -19,15 +19,16 @@ STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 async def until_interrupted(
     body: Callable[[asyncio.Event], Coroutine[None, None, None]], *, same_seconds: float = DUPLICATE_SIGNAL_SECONDS
 ) -> bool:
-    """Run `body` until it finishes or the first signal cancels it. Return whether it was interrupted.
+    """Run `body` until it finishes or a stop signal cancels it. Return whether it was interrupted.
 
-    A second signal sets the event passed to `body`, which tells `body` to cut its cleanup short. A signal within
-    `DUPLICATE_SIGNAL_SECONDS` of the previous one is ignored, because some programs signal both a process and its
-    process group. Call this only once, as the process's last action, because the signals stay ignored afterward.
+    A second signal sets the event passed to `body`, asking it to cut its cleanup short. Call this only once, as the
+    process's last action, because stop signals are ignored afterward.
     """
     force_stop = asyncio.Event()
     task = asyncio.create_task(body(force_stop))
     loop = asyncio.get_running_loop()
+    # A signal within `same_seconds` of the previous one is ignored, because some programs signal both a process and its
+    # process group.
     last_signal_at = 0.0
 
     def interrupt() -> None:

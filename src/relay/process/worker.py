@@ -37,10 +37,10 @@ MAX_OPEN_FILES = 65_536
 EXIT_CRASHED = 70
 """The exit status after an unexpected exception (EX_SOFTWARE)."""
 
+# With Python's default of 700, a collection runs every few dozen requests, frees little, and costs the gateway a tenth
+# of its CPU time.
 GC_THRESHOLD = 20_000
-"""Allocations between garbage collections of the youngest generation. With Python's default of 700, a collection runs
-every few dozen requests, frees little, and costs the gateway a tenth of its CPU time.
-"""
+"""Allocations between garbage collections of the youngest generation."""
 
 
 def main(role: Role, body: WorkerMain, arguments: Sequence[str] | None = None) -> int:
@@ -121,7 +121,9 @@ async def _run_worker(
 
 
 class Shutdown:
-    """A worker's shutdown events: `leaving` fails readiness checks, and `stop` follows `delay_seconds` later."""
+    """A worker's shutdown events. Setting `leaving` makes readiness checks fail, and `stop` is set `delay_seconds`
+    later.
+    """
 
     def __init__(self, delay_seconds: float) -> None:
         self._delay_seconds = delay_seconds

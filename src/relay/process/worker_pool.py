@@ -144,10 +144,9 @@ class WorkerPool:
             _signal(process, signal.SIGTERM)
 
     async def _wait_shutdown_delay(self, seconds: float) -> None:
-        """Wait for the shutdown delay, during which the workers still accept requests.
+        """Let the workers keep accepting requests for `seconds` before they start to shut down.
 
-        Another stop signal ends the delay early. One more signal after that also skips the wait for requests in
-        progress.
+        A second stop signal ends this delay early. A third also skips the wait for requests in progress.
         """
         if self._alive:
             self._warn(

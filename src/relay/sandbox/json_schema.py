@@ -24,7 +24,7 @@ MAX_PATTERN_BYTES = 1024 * 1024
 _MAX_DETAIL_LENGTH = 300
 
 _HUGE = Decimal("1E+999999999999999999")
-"""The value used for numbers that are too large for `Decimal`. Validation gives the same result for either."""
+"""A stand-in for JSON numbers that overflow `Decimal`. It is so large that they validate as their true value would."""
 
 _MAX_INTEGER_DIGITS = 1_000
 """Integers with more digits are parsed as `Decimal`, because parsing an `int` takes quadratic time."""
@@ -125,7 +125,7 @@ _decode = allow_lone_surrogates(msgspec.json.Decoder(float_hook=_parse_number).d
 
 
 def _parse_with_long_integers(text: bytes) -> object:
-    """Parse with the slower standard library, for integers that are too long for msgspec."""
+    """Parse JSON with the slower standard library, as a fallback when an integer is too long for msgspec."""
     return json.loads(
         replace_lone_surrogates(text),
         parse_int=_parse_integer,

@@ -1,9 +1,10 @@
 """Validate schemas and payloads in child processes that are killed if they take too long.
 
-Threads would not work: the JSON Schema library holds the GIL, and even a small schema can take unbounded time. There
-are two workers, each started on first use and handling one request at a time. A spare process is kept ready to replace
-the main worker without delay. Tenants that recently had a slow request use the second worker, where they delay only
-each other. Every request finishes, and none affects another's result.
+Threads would not work: the JSON Schema library holds the GIL, and even a small schema can take unbounded time.
+
+There are two workers, each handling one request at a time. Tenants that recently had a slow request use the slow
+worker, where they delay only each other. All other tenants use the main worker, which has a spare process ready to
+replace it. Every request finishes, and none affects another's result.
 """
 
 from __future__ import annotations
@@ -74,17 +75,15 @@ class ValidatorLimits:
     max_waiting: int = 200
     """Maximum number of waiting requests per tenant and worker."""
     long_seconds: float = 0.05
-    """A tenant moves to the slow worker after a request that uses more CPU time than this."""
+    """A tenant whose request uses more CPU time than this is moved to a separate, low-priority worker."""
     probation_requests: int = 100
     """Number of consecutive fast requests after which a tenant moves back to the main worker."""
     waiting_seconds: float = 5.0
     """Maximum time that a request waits for a worker."""
+    # If queue time counted, requests at the end of a long queue would time out just after starting, and each timeout
+    # would kill a worker.
     answering_seconds: float = 5.0
-    """Maximum time to wait for a worker's response, including the worker's startup.
-
-    Time spent in the queue does not count. If it did, requests at the end of a long queue would time out just after
-    starting, and each timeout would kill a worker.
-    """
+    """Maximum time to wait for a worker's response, including the worker's startup but not time spent in the queue."""
 
 
 DEFAULT_LIMITS = ValidatorLimits()

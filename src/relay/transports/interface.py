@@ -23,7 +23,7 @@ class Platforms:
 
 
 class ValidUrl(NamedTuple):
-    """A normalized endpoint URL. `name_prefix` starts the name that Relay generates for an unnamed endpoint."""
+    """A normalized endpoint URL. If the user gives the endpoint no name, Relay generates one from `name_prefix`."""
 
     url: str
     name_prefix: str

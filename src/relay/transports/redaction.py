@@ -1,9 +1,7 @@
 """Redact a request's credentials from a response that echoes them.
 
 A failing receiver often echoes the request, and Relay stores and displays the start of the response. A credential is
-also redacted if it is cut off at the end of the stored text. Encoded credentials are not detected. NUL bytes are
-removed before searching. Otherwise, a credential in a UTF-16 response would be missed but would still be readable when
-displayed.
+redacted even if it is cut off at the end of the stored text. Encoded credentials, such as Base64, are not detected.
 """
 
 from __future__ import annotations
@@ -16,8 +14,9 @@ from relay.domain.delivery.request import SendResult
 STARS = "***"
 
 MIN_PREFIX_LENGTH = 6
-"""The shortest prefix of a secret that is redacted when a truncated response ends in the middle of the secret. Secrets
-of this length or shorter are never redacted, because they often match by accident.
+"""How many leading characters of a secret must appear at the end of a truncated response to be redacted.
+
+A whole secret of this length or shorter is never redacted, because it would often match by accident.
 """
 
 
@@ -35,6 +34,8 @@ class Redactor:
     def redact(self, result: SendResult) -> SendResult:
         """Replace the endpoint's credentials with asterisks in the result's snippet and detail."""
         snippet, detail = result.snippet, result.detail
+        # Remove NUL bytes before searching. Otherwise, a credential in a UTF-16 response would be missed but would
+        # still be readable when displayed.
         if b"\0" in snippet:
             snippet = snippet.replace(b"\0", b"")
         if self._prefixes.search(snippet):

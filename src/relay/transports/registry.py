@@ -35,11 +35,10 @@ def describe_default(option: Option) -> str:
 def prepare(
     destination: Destination, *, user_agent: str, timeout_seconds: float, platforms: Platforms, traces: bool = False
 ) -> PreparedDestination:
-    """Precompute the parts of a destination's requests that are the same for every delivery.
+    """Precompute an endpoint's per-request constants. The result can be cached until the endpoint's revision changes.
 
-    Callers can cache the result until the destination's revision changes. `timeout_seconds` applies if the destination
-    has no timeout of its own. If `traces` is true, a trace that starts with a delivery attempt is marked as sampled.
-    Raises `ValueError` if the URL or secret is invalid for the transport.
+    `timeout_seconds` is the default request timeout. `traces` sets the sampled flag on any new trace that an attempt
+    starts. Raises `ValueError` if the URL or secret is invalid for the transport.
     """
     return DRIVERS[destination.transport].prepare(
         destination, user_agent=user_agent, timeout_seconds=timeout_seconds, platforms=platforms, traces=traces

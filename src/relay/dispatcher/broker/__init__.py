@@ -1,1 +1,4 @@
-"""Broker mode: announce due deliveries and claim the announced ones."""
+"""Broker mode: one dispatcher publishes the ids of due deliveries to Redis, and all dispatchers read and claim them.
+
+Publishing a delivery's id is called announcing the delivery.
+"""

@@ -1,16 +1,10 @@
-"""Track the deliveries that the publisher has announced to the broker, and choose the ones to announce next.
+"""Track which delivery ids have been published ("announced") to the broker, and choose the ones to publish next.
 
 The state is kept only in memory, so a newly elected publisher starts with none. Every tracked delivery was pending at
-the last scan of its endpoint. At most `MAX_ANNOUNCED` deliveries are tracked. This limit bounds the size of the Redis
-stream and its pending list, so neither needs trimming.
+the last scan of its endpoint.
 
-The capacity is split into two pools. Unresponsive ("suspect") endpoints share a tenth of it, because their deliveries
-may stay unclaimed for a long time. Healthy endpoints share the rest.
-
-Half of the healthy pool is reserved for endpoints that have no announcement yet, so slow endpoints with large backlogs
-cannot crowd them out. One endpoint may take up to half of the free space in the other half. When an endpoint is waiting
-for a full pool, the endpoints in that pool get no new announcements until their current ones are claimed. All endpoints
-therefore take turns.
+At most `MAX_ANNOUNCED` deliveries are tracked. Healthy and unresponsive endpoints have separate shares ("pools") of
+this limit, and the endpoints in each pool take turns.
 """
 
 from __future__ import annotations
@@ -24,7 +18,10 @@ from relay.store.queue.announcements import ReadyDelivery, ReadyQueue, ReadyScan
 from relay.store.queue.deliveries import FIRST_ENDPOINT
 
 MAX_ANNOUNCED = 10_000
-"""Maximum number of announced but unclaimed deliveries, across all dispatchers."""
+"""Maximum number of delivery ids that are published to the broker but not yet claimed, across all dispatchers.
+
+This bounds the size of the Redis stream and its pending list, so neither needs trimming.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,11 +32,13 @@ class _AnnouncedQueue:
 
 
 class AnnouncementTracker:
-    """The deliveries that the elected publisher has announced. Times are monotonic seconds."""
+    """The unclaimed deliveries whose ids this process has published to the broker. Times are monotonic seconds."""
 
     def __init__(self, limit: int = MAX_ANNOUNCED) -> None:
         self._limit = limit
         self._queues: dict[UUID, _AnnouncedQueue] = {}
+        # Unresponsive ("suspect") endpoints share a tenth of the limit, because their deliveries may stay unclaimed for
+        # a long time. Healthy endpoints share the rest.
         self._suspect_limit = max(1, limit // 10)
         self._sizes = {False: 0, True: 0}
         self._starved = self._starved_last_round = frozenset[bool]()
@@ -49,11 +48,10 @@ class AnnouncementTracker:
         return sum(self._sizes.values())
 
     def select_new(self, scan: ReadyScan, now: float, *, stale_before: float | None = None) -> list[UUID]:
-        """Return the deliveries to announce after this scan, grouped by endpoint, and mark them as announced.
+        """Return the delivery ids to publish to the broker after this scan, grouped by endpoint, and start tracking
+        them.
 
-        A delivery is normally announced once. It is announced again if it becomes due again after a claim, if its
-        endpoint was blocked in the meantime, or if its announcement is older than `stale_before`. Deliveries that no
-        longer appear in their endpoint's scan are no longer tracked.
+        Ids that were published before the time `stale_before` and are still unclaimed are returned again.
         """
         if scan.after == FIRST_ENDPOINT:
             self._starved_last_round, self._starved = self._starved, frozenset()
@@ -65,6 +63,8 @@ class AnnouncementTracker:
 
     def _select_from_queue(self, queue: ReadyQueue, now: float, stale_before: float | None) -> list[UUID]:
         known = self._pop(queue.endpoint_id)
+        # A delivery is normally announced once. It is announced again if it becomes due again after a claim, or if its
+        # endpoint was blocked in the meantime. Deliveries that are missing from the scan are no longer tracked.
         announced = known.rows if known is not None and known.block_marker == queue.block_marker else {}
         kept = {
             row: announced[row]
@@ -72,6 +72,8 @@ class AnnouncementTracker:
             if row in announced and (stale_before is None or announced[row] >= stale_before)
         }
         share = self._queue_limit(queue.is_suspect)
+        # While an endpoint is waiting for space in a full pool, the others in that pool get no new announcements until
+        # their current ones are claimed. This makes the endpoints take turns.
         if known is not None and queue.is_suspect in self._starved | self._starved_last_round:
             share = 0
         fresh = [row for row in queue.rows if row not in kept][: max(0, share - len(kept))]
@@ -84,12 +86,14 @@ class AnnouncementTracker:
         return [delivery for delivery, _ in fresh]
 
     def _queue_limit(self, is_suspect: bool) -> int:
-        """Return how many announcements one endpoint may have, given the capacity that other endpoints are using."""
+        """Return how many unclaimed delivery ids one endpoint may have in the broker, given what the others have."""
         pool_size = self._suspect_limit if is_suspect else self._limit - self._suspect_limit
         size = self._sizes[is_suspect]
         # An endpoint that becomes unresponsive moves its announcements to the suspect pool, which can then exceed its
         # size.
         free = min(pool_size - size, self._limit - self.size)
+        # Half of the healthy pool is reserved for endpoints that have no announcement yet, so that slow endpoints with
+        # large backlogs cannot crowd them out. One endpoint may take up to half of the free space in the other half.
         return min(free, 1 if is_suspect else max(1, (pool_size // 2 - size) // 2))
 
     def _pop(self, endpoint: UUID) -> _AnnouncedQueue | None:
@@ -99,7 +103,7 @@ class AnnouncementTracker:
         return known
 
     def _forget_drained(self, scan: ReadyScan) -> None:
-        """Forget endpoints that the scan covered but did not return. All their deliveries have been claimed."""
+        """Stop tracking the scanned endpoints that have no deliveries left to claim."""
         seen = {queue.endpoint_id for queue in scan.queues}
         for endpoint in [each for each in self._queues if each not in seen and _is_scanned(each, scan)]:
             self._pop(endpoint)

@@ -1,21 +1,12 @@
-"""Claim the deliveries that broker messages announce, and fall back to polling when the broker is unavailable.
+"""Read delivery ids from the broker and claim those deliveries. Poll the database if the broker is down or silent.
 
 A message does not give this process ownership of a delivery; only a lease does. Each delivery is claimed by id, subject
-to the usual limits, and is skipped if another dispatcher claimed it first. The consumer also polls the database if no
-message arrives for one sweep interval.
+to the usual limits, and is skipped if another dispatcher claimed it first. A message is acknowledged once the claims
+for all its deliveries have been committed.
 
-A message or delivery is "held" from when this process reads it until the process has finished claiming it. A message is
-acknowledged once the claims for all its deliveries have been committed. It is acknowledged immediately if other held
-messages already contain all its deliveries.
-
-The number of free concurrency slots determines how many new messages are read. Messages left unacknowledged for too
-long are reclaimed regardless of free slots. If more than `MAX_HELD` deliveries are held, the oldest messages are
-dropped and reclaimed later. To avoid that, a process that is short of slots stops reading at half of `MAX_HELD`.
-
-If a delivery's endpoint has no free slot in this process, the claim is retried when a send finishes. Reading continues
-in the meantime, so a busy endpoint does not delay the others. For each endpoint, the process holds up to twice as many
-deliveries as the endpoint's concurrency limit. It announces the rest again, with backoff, for other dispatchers to
-claim.
+If an endpoint has no free concurrency slot in this process, its delivery ids stay in memory ("held") and the claim is
+retried when a send finishes. Reading continues in the meantime, so a busy endpoint does not delay the others.
+`Rebalancer` passes excess ids on to other dispatchers.
 """
 
 from __future__ import annotations
@@ -45,13 +36,13 @@ RECLAIM_INTERVAL_SECONDS, RECLAIM_IDLE_SECONDS, RECLAIM_MESSAGES = 5.0, 10.0, 20
 """How often to take over other consumers' unacknowledged messages, their minimum idle time, and the batch size."""
 
 RETRY_ALL_SECONDS = 0.25
-"""Interval between attempts to claim all deliveries read from the broker, even for endpoints with no free slot."""
+"""Interval between retries of every unclaimed delivery in memory, including those whose endpoint is busy."""
 
 PROBE_SECONDS = 1.0
 """Interval between checks of whether an unavailable broker has recovered."""
 
 NEVER_SECONDS, NO_MESSAGE = 1e9, "0-1"
-"""An idle time and a message id that match no message, for testing broker commands without side effects."""
+"""Dummy arguments that match no message, used to check that broker commands work without changing anything."""
 
 RELEASE_TIMEOUT_SECONDS = 2.0
 """Time allowed at shutdown for returning unclaimed deliveries to the broker."""
@@ -81,14 +72,14 @@ class ConsumerTuning:
 
 
 class HeldMessages:
-    """The messages that this process has read but not acknowledged, oldest first, and their unclaimed deliveries.
-
-    Messages contain only delivery ids. A delivery's endpoint becomes known when an attempt to claim the delivery leaves
-    it unclaimed.
+    """The broker messages that this process has read but not acknowledged, oldest first, and their unclaimed
+    deliveries.
     """
 
     def __init__(self) -> None:
         self._messages: dict[str, tuple[UUID, ...]] = {}
+        # Maps each delivery to its endpoint. Messages contain only delivery ids, so the endpoint is None until a failed
+        # attempt to claim the delivery reveals it.
         self._unclaimed: dict[UUID, UUID | None] = {}
 
     def __len__(self) -> int:
@@ -116,11 +107,14 @@ class HeldMessages:
         return [delivery for delivery, endpoint in self._unclaimed.items() if endpoint is None]
 
     def left_over(self) -> list[tuple[UUID, UUID]]:
-        """Return (delivery, endpoint) pairs for the deliveries that this process has tried but failed to claim."""
+        """Return (delivery id, endpoint id) for each delivery that this process has tried but failed to claim."""
         return [(delivery, endpoint) for delivery, endpoint in self._unclaimed.items() if endpoint is not None]
 
     def settle(self, requested: Iterable[UUID], left_over: dict[UUID, UUID]) -> list[str]:
-        """Apply a claim's result. Remove the messages that have nothing left to claim, and return their ids."""
+        """Mark the `requested` deliveries as done, except those in `left_over`, which could not be claimed yet.
+
+        Remove the messages whose deliveries are all done, and return their ids.
+        """
         for delivery in requested:
             self._unclaimed.pop(delivery, None)
         self._unclaimed |= left_over
@@ -224,15 +218,14 @@ class BrokerConsumer:
             await _cancel_and_wait(probing)
 
     async def _probe(self) -> None:
-        """Try each broker command that the consumer needs, and repeat until they all succeed.
-
-        A read-only check is not enough. A Redis replica, or a server that cannot save to disk, rejects only writes, and
-        Redis treats a consumer group read as a write. A Redis user may also lack permission for a single command.
-        """
+        """Try each broker command that the consumer needs, and repeat until they all succeed."""
         while True:
             while cooldown := self._mode.cooldown_seconds:
                 await self._runtime.sleep(cooldown)
             try:
+                # A read-only check is not enough. A Redis replica, or a server that cannot save to disk, rejects only
+                # writes, and Redis treats a consumer group read as a write. A Redis user may also lack permission for a
+                # single command.
                 redundant = self._held.add(await self._broker.receive(count=1, wait_seconds=0))
                 redundant += self._held.add(await self._broker.reclaim(idle_seconds=NEVER_SECONDS, count=1))
                 await self._broker.acknowledge(redundant or [NO_MESSAGE])
@@ -244,7 +237,7 @@ class BrokerConsumer:
             await self._runtime.sleep(PROBE_SECONDS)
 
     async def _consume(self) -> None:
-        """Claim announced deliveries until the broker becomes unavailable."""
+        """Claim the deliveries listed in broker messages until the broker becomes unavailable."""
         self._last_message_at = self._reclaimed_at = self._runtime.monotonic()
         try:
             while self._mode.is_active:
@@ -268,9 +261,12 @@ class BrokerConsumer:
     async def _read(self) -> None:
         """Wait for a message, or until it is time to try claiming previously read deliveries again."""
         now = self._runtime.monotonic()
+        # Beyond `max_held` deliveries, the oldest messages are dropped and must be reclaimed later. To avoid that, a
+        # process that is short of slots stops reading at half of `max_held`.
         if self._is_saturated and not (self._receiving is not None and self._receiving.done()):
             self._is_saturated, self._last_message_at = False, now
             return
+        # Free slots determine how many new messages are read, but not how many abandoned ones are reclaimed.
         if now - self._reclaimed_at >= self._tuning.reclaim_every_seconds:
             await self._reclaim(now)
         receiving = self._receive()
@@ -311,7 +307,7 @@ class BrokerConsumer:
             await _cancel_and_wait(wakeup_task)
 
     def _retry_at(self) -> float:
-        """Return the time of the next attempt to claim leftover deliveries. The delay grows until a send finishes."""
+        """Return when to retry the unclaimed deliveries. The backoff is skipped if a send has finished."""
         return self._requested_at + (
             self._pause if self._in_flight.finished_count == self._finished_count else PACE_SECONDS
         )
@@ -346,7 +342,7 @@ class BrokerConsumer:
         await self._claimer.pace(requested_at, claim)
 
     async def _check_unknown_ids(self, requested: Sequence[UUID], now: float) -> None:
-        """Report announced delivery ids that are not in this database, which suggests that the broker is shared."""
+        """Report delivery ids that are not in this database, a sign that another installation shares the broker."""
         if now >= self._unknown_check_at:
             count = await self._claimer.count_unknown(requested)
             self._unknown_check_at = now + (UNKNOWN_REPORT_SECONDS if count else UNKNOWN_CHECK_SECONDS)

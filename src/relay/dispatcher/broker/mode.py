@@ -58,9 +58,9 @@ class BrokerMode:
         self._change(to=False)
 
     def mark_available(self, loop: Loop) -> None:
-        """Record that this loop can use the broker, or does not need it.
+        """Record that the broker works for `loop` (the claimer or the publisher), or that `loop` does not need it.
 
-        A call during the cooldown does not change the mode, so the caller must repeat it.
+        During the cooldown after a broker failure, this does not change the mode, so call it again later.
         """
         self._errors.pop(loop, None)
         if not (self.is_active or self._errors or self.cooldown_seconds):

@@ -1,15 +1,10 @@
-"""Announce due deliveries to the broker. One elected process, the leader, does this for all dispatchers.
+"""Publish ("announce") the ids of due deliveries to the broker. One elected leader does this for all dispatchers.
 
 Deliveries are announced up to each endpoint's limit. Endpoints that are blocked, for example by an open circuit
 breaker, are skipped. When idle, the publisher scans the database once per poll interval.
 
-Announcements can be lost, so a periodic sweep repeats those that are still unclaimed. A lost announcement is repeated
-within the sweep interval plus the time that messages wait in the broker.
-
-The sweep skips announcements that may still be unread, because duplicates would only lengthen the stream. Messages are
-read in order, so the sweep repeats only announcements that are at least one sweep interval older than the oldest unread
-message. A new leader does not know what was already announced, so it waits until all messages have been read before it
-announces anything.
+Broker messages can be lost, so a periodic sweep announces unclaimed deliveries again. A lost message is replaced within
+the sweep interval plus the time that messages wait in the broker.
 """
 
 from __future__ import annotations
@@ -29,10 +24,13 @@ from relay.store.queue.announcements import PublisherElection, PublisherSession
 from relay.store.queue.deliveries import FIRST_ENDPOINT
 
 MAX_PER_ENDPOINT = 500
-"""Maximum deliveries per endpoint and per dispatcher in one scan. This is more than can be claimed between scans."""
+"""One scan returns at most this many of an endpoint's deliveries for each running dispatcher.
+
+This is more than the dispatchers can claim between two scans.
+"""
 
 MAX_PAUSE_SECONDS = 0.1
-"""Maximum pause between scans while announcements are unclaimed. The pause doubles from `PACE_SECONDS`."""
+"""Maximum pause between database scans while published deliveries remain unclaimed. It doubles from `PACE_SECONDS`."""
 
 IDLE_TO_SCAN_RATIO = 4
 """After a scan of all endpoints finds nothing new, the publisher pauses for this multiple of the scan's duration.
@@ -41,22 +39,22 @@ The pause is capped at `KEEPALIVE_SECONDS`. It limits database load when thousan
 """
 
 BACKLOG_CHECK_SECONDS = 1.0
-"""Interval between checks of the broker's backlog while announcements are unclaimed."""
+"""Interval between checks of the broker's backlog while published deliveries remain unclaimed."""
 
 KEEPALIVE_SECONDS = 2.0
-"""Maximum time between the leader's queries. The database ends an idle leader's session a few seconds later."""
+"""Maximum time between the leader's queries. It must stay below the idle timeout of the leader's database session."""
 
 RETRY_SECONDS = 1.0
-"""Delay before retrying a broker that rejected an announcement."""
+"""Delay before trying again after publishing to the broker has failed."""
 
 
 @dataclass(frozen=True, slots=True)
 class PublisherConfig:
     """The publisher's settings.
 
-    A process tries to become leader every `poll_seconds`. Announcements older than `sweep_seconds` are repeated. If
-    `skip_unread` is set, announcements that may still be unread are not repeated. `max_announced` limits the number of
-    unclaimed announcements.
+    A process tries to become leader every `poll_seconds`. A delivery id that is still unclaimed after `sweep_seconds`
+    is published again, unless `skip_unread` is set and its message may still be unread. At most `max_announced`
+    published ids may be unclaimed at once.
     """
 
     poll_seconds: float
@@ -67,9 +65,9 @@ class PublisherConfig:
 
 
 class BrokerPublisher:
-    """The loop that announces due deliveries for the whole installation while this process holds the leader lock.
+    """The loop that publishes the ids of due deliveries to the broker while this process holds the leader lock.
 
-    `mark_blocked` takes an endpoint id, and records which endpoints with higher ids are blocked.
+    It calls `mark_blocked` (see `Claimer.mark_blocked`) when a scan finds blocked endpoints that are not recorded yet.
     """
 
     def __init__(
@@ -105,7 +103,7 @@ class BrokerPublisher:
         self._stale_before: float | None = None
 
     async def run(self) -> None:
-        """Try to become leader, and announce while leading, until canceled. Raises `StoreUnavailable`."""
+        """Try to become leader, and publish delivery ids while leading, until canceled. Raises `StoreUnavailable`."""
         while True:
             pause = self._config.poll_seconds
             try:
@@ -123,17 +121,16 @@ class BrokerPublisher:
             await self._runtime.sleep(pause)
 
     async def _retry_rejected(self) -> None:
-        """Test a broker that rejected the last announcement by announcing one of those deliveries again.
+        """If the last publish failed, publish one of its delivery ids again to check that the broker has recovered.
 
-        This runs before the process tries to become leader. A server can respond and still reject writes, so only a
-        successful announcement shows that it has recovered.
+        A ping would not be enough, because a server can respond and still reject writes.
         """
         if self._rejected_id is not None:
             await self._broker.announce([[self._rejected_id]])
             self._rejected_id = None
 
     async def _lead(self, session: PublisherSession) -> None:
-        """Announce until the broker or the database becomes unavailable."""
+        """Publish the ids of due deliveries until the broker or the database becomes unavailable."""
         self._reset()
         await self._wait_until_read(session)
         while True:
@@ -157,7 +154,10 @@ class BrokerPublisher:
         self._announced_in_round, self._scan_seconds = 0, 0.0
 
     async def _wait_until_read(self, session: PublisherSession) -> None:
-        """Wait until the previous leader's announcements have been read, so that they are not duplicated."""
+        """Wait until the previous leader's broker messages have been read, to avoid publishing duplicates.
+
+        A new leader does not know which delivery ids those messages contain.
+        """
         while self._config.skip_unread:
             backlog = await self._broker.backlog()
             # Enable the broker before waiting, because this process may have to read those announcements itself.
@@ -169,7 +169,9 @@ class BrokerPublisher:
             await self._runtime.sleep(MAX_PAUSE_SECONDS)
 
     async def _announce(self, session: PublisherSession, now: float) -> bool:
-        """Scan the next endpoints and announce their new deliveries. Return whether there were any."""
+        """Scan the next page of endpoints and publish the ids of their newly due deliveries. Return whether any were
+        found.
+        """
         scan = await session.scan(after=self._after, max_per_endpoint=MAX_PER_ENDPOINT)
         self._scan_seconds += self._runtime.monotonic() - now
         if scan.is_unmarked:
@@ -188,7 +190,7 @@ class BrokerPublisher:
         return bool(fresh)
 
     async def _wait_for_work(self, session: PublisherSession) -> None:
-        """Sleep until there may be something new to announce."""
+        """Sleep until there may be new deliveries to publish."""
         if self._announced.size:
             await self._wakeup.wait(min(max(self._pause, IDLE_TO_SCAN_RATIO * self._scan_seconds), KEEPALIVE_SECONDS))
             self._pause = min(2 * self._pause, MAX_PAUSE_SECONDS)
@@ -200,18 +202,18 @@ class BrokerPublisher:
         await self._wakeup.wait(max_wait if seconds is None else min(max(seconds, PACE_SECONDS), max_wait))
 
     async def _schedule_sweep(self) -> None:
-        """Schedule old, unclaimed deliveries to be announced to the broker again during the next scan of all endpoints.
-
-        If the broker has no unread or unacknowledged messages, all unclaimed deliveries are announced again.
-        """
+        """Make the next full scan republish old, unclaimed delivery ids, in case their messages were lost."""
         now = self._runtime.monotonic()
         if not self._announced.size or now < self._backlog_checked_at + self._config.backlog_check_seconds:
             return
         backlog = await self._broker.backlog()
         self._backlog_checked_at = now
+        # If the broker has no unread or unacknowledged messages, every unclaimed delivery is announced again.
         if not backlog.unread and not backlog.pending:
             self._stale_before = now
             return
+        # Skip announcements that may still be unread, because duplicates would only lengthen the stream. Messages are
+        # read in order, so repeat only those that are at least one sweep interval older than the oldest unread message.
         unread_age = backlog.unread_seconds if self._config.skip_unread else 0.0
         if unread_age < 0:  # The age of the unread messages is unknown.
             self._emit_success(Loop.SWEEP)

@@ -13,14 +13,17 @@ from uuid import UUID
 from relay.dispatcher.pipeline.endpoint_queues import EndpointQueues
 
 KEPT_WINDOWS = 2
-"""Deliveries to keep per endpoint, as a multiple of its concurrency limit. It matches the publisher's multiple."""
+"""How many unclaimed deliveries a consumer keeps per endpoint, as a multiple of the endpoint's concurrency limit.
+
+The publisher uses the same multiple when it decides how many to publish.
+"""
 
 MIN_PAUSE_SECONDS, MAX_PAUSE_SECONDS = 0.1, 2.0
-"""Bounds of the pause between passing one endpoint's surplus deliveries to other dispatchers. The pause doubles."""
+"""Bounds of the exponential backoff between handoffs of one endpoint's excess deliveries to other dispatchers."""
 
 
 class Rebalancer:
-    """Selects surplus deliveries to pass on to other dispatchers. Times are monotonic seconds."""
+    """Selects the deliveries that this process is too busy to claim, for handoff. Times are monotonic seconds."""
 
     def __init__(self, queues: EndpointQueues) -> None:
         self._queues = queues

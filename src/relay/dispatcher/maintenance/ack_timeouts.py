@@ -13,7 +13,8 @@ from relay.domain.telemetry.events import DeadLettered, Listener, Loop, LoopSucc
 from relay.store.queue.acks import AckStore
 
 MAX_INTERVAL_SECONDS, MIN_INTERVAL_SECONDS = 5.0, 0.25
-"""Bounds of the interval between checks for overdue acks, which is otherwise a quarter of the ack deadline."""
+"""Bounds of the interval between checks for overdue acks. Within them, the interval is a quarter of the ack deadline.
+"""
 
 BATCH = 500
 

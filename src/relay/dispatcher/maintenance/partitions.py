@@ -35,12 +35,10 @@ class PartitionMaintainer:
         self._emit = emit
 
     async def run(self) -> None:
-        """Run until canceled. Raises `StoreUnavailable`.
-
-        If a step cannot get its lock (`StoreBusy`), it is retried in the next iteration, and the current iteration does
-        not report success. Retrying immediately would repeatedly block queries that read all partitions.
-        """
+        """Create and drop partitions every minute until canceled. Raises `StoreUnavailable`."""
         while True:
+            # A step that cannot get its lock waits for the next iteration, and this iteration does not report success.
+            # Retrying immediately would repeatedly block queries that read all partitions.
             created = await self._unless_busy(self._store.ensure_partitions(DAYS_AHEAD))
             dropped = await self._unless_busy(self._drop_expired())
             if created is not None and dropped is not None:

@@ -36,9 +36,9 @@ class Pruner:
         self._is_blocked = False
 
     async def run(self) -> None:
-        """Run until canceled. Raises `StoreUnavailable`.
+        """Delete expired data until canceled. Raises `StoreUnavailable`.
 
-        If an hourly retention step fails with `StoreBusy`, the steps are retried a minute later instead of raising.
+        If lock contention (`StoreBusy`) interrupts the hourly cleanup, the cleanup is retried a minute later.
         """
         due = self._runtime.monotonic()
         while True:
@@ -80,7 +80,7 @@ class Pruner:
                 return
 
     async def _prune_journal(self) -> None:
-        """Prune each old journal partition. If any was locked, raise `StoreBusy` after trying the rest."""
+        """Remove finished events from each old daily partition. If any is locked, raise `StoreBusy` after the rest."""
         busy: list[StoreBusy] = []
         min_days = min(self._windows.delivered_days, self._windows.dead_days)
         for day in await self._store.days_to_prune(min_days):

@@ -1,7 +1,7 @@
 """Collect the delivery queue's gauge metrics.
 
-Only the process that holds the reporting lock reports them, so summing across instances counts each row once. That
-process also stores two inputs to the health signals: the age of the oldest open receipts and the number of new dead
+Only the process that holds the reporting lock exports them, so summing across instances does not double count. That
+process also stores two values for health checks: the age of the oldest unfinished receipts and the number of new dead
 letters.
 """
 
@@ -17,10 +17,10 @@ from relay.store.history.signals import AGGREGATION_BATCH_SIZE, SignalStore
 from relay.store.maintenance.health import REPORTING_INTERVAL_SECONDS, DeliveryDeadlines, HealthStore, QueueReporter
 
 INTERVAL_SECONDS, MAX_INTERVAL_SECONDS = REPORTING_INTERVAL_SECONDS, 30.0
-"""Bounds of the interval between queue measurements. The maximum must be below the session's idle timeout."""
+"""Bounds of the interval between queue measurements. Keep the maximum below the database session's idle timeout."""
 
 SAMPLE_INTERVAL_SECONDS = 60.0
-"""Interval between stored samples of the age of the oldest open receipts."""
+"""How often the age of the oldest unfinished receipts is saved to the database."""
 
 
 class QueueMetricsReporter:

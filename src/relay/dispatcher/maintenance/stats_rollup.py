@@ -11,7 +11,7 @@ from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded
 from relay.store.history.signal_rollup import SignalRollup
 
 INTERVAL_SECONDS = 60.0
-"""Interval at which the loop reports success. A longer interval would make the loop look stalled to monitoring."""
+"""Interval at which the loop reports that it is alive. A longer one would make it look stalled to monitoring."""
 ROLLUP_INTERVAL_SECONDS = 3600.0
 """Interval between rollups. A rollup reads all per-minute rows, which is too expensive to do every minute."""
 BATCH = 1000

@@ -1,7 +1,7 @@
-"""Check whether claimed deliveries may be sent, and queue (admit) those that may.
+"""Check whether claimed deliveries may be sent, and queue them for sending if so.
 
-A delivery is admitted if its event is replicated to a quorum of servers and its endpoint is usable. The leases of all
-other claimed deliveries are released, even if an exception occurs.
+A delivery may be sent if its event is stored on enough database replicas and its endpoint's configuration can be
+loaded. The leases of all other claimed deliveries are released, even if an exception occurs.
 """
 
 from __future__ import annotations

@@ -41,12 +41,7 @@ CONTENDED_SECONDS = 0.003
 
 
 SLOW_SECONDS, SLOW_SECONDS_PER_ROW = 0.030, 0.000_150
-"""A claim is slow if it takes longer than `SLOW_SECONDS` plus `SLOW_SECONDS_PER_ROW` for each claimed row.
-
-Claims become slow when a long-running transaction prevents PostgreSQL from vacuuming dead rows. After a slow claim, the
-claimer temporarily switches to a "narrow" scan, which reads only the recent part of each endpoint's queue. A full
-("wide") scan locks other processes out of its endpoints, so full scans may use only a fortieth of the time.
-"""
+"""A claim is slow if it takes longer than `SLOW_SECONDS` plus `SLOW_SECONDS_PER_ROW` for each claimed row."""
 NARROW_SECONDS, NARROW_TO_WIDE_RATIO = 2.0, 40.0
 
 
@@ -54,8 +49,8 @@ NARROW_SECONDS, NARROW_TO_WIDE_RATIO = 2.0, 40.0
 class ClaimConfig:
     """The maximum rows per claim, the lease duration, and the poll interval when idle.
 
-    After a claim that takes longer than `slow_seconds`, claims scan only a recent part of each queue for at least
-    `narrow_seconds`.
+    If a claim takes longer than `slow_seconds`, the claimer switches to a cheaper query for at least `narrow_seconds`.
+    That query reads only the recent part of each endpoint's queue.
     """
 
     batch: int
@@ -108,7 +103,7 @@ class Claimer:
                 await self.pace(requested_at, claim)
 
     async def claim_batch(self, announced: Sequence[UUID] | None = None) -> Claim:
-        """Claim one batch of deliveries and start sending them. If `announced` is given, claim only those ids."""
+        """Claim one batch of deliveries and start sending them. `announced` limits it to ids read from the broker."""
         requested_at = self._runtime.monotonic()
         claim = await self._shielded_claim(announced)
         if announced is None:
@@ -132,9 +127,9 @@ class Claimer:
         return len(await self._queue.unknown_ids(announced))
 
     async def mark_blocked(self, after: UUID) -> None:
-        """Record which endpoints are blocked while they have due deliveries, without claiming anything.
+        """Record which endpoints have due deliveries but are blocked, for example by an open circuit breaker.
 
-        Only endpoints with an id greater than `after` are checked. Raises `StoreUnavailable`.
+        Nothing is claimed. Only endpoints with an id greater than `after` are checked. Raises `StoreUnavailable`.
         """
         self._emit_blocked(
             await self._queue.claim_due(
@@ -196,6 +191,9 @@ class Claimer:
         now = self._runtime.monotonic()
         previous, duration = self._last_wide_seconds, now - requested_at
         self._last_wide_seconds = duration
+        # Claims become slow when a long-running transaction prevents PostgreSQL from vacuuming dead rows. The claimer
+        # then switches to a "narrow" scan, which reads only the recent part of each endpoint's queue. A full ("wide")
+        # scan locks other processes out of its endpoints, so full scans may use only a fortieth of the time.
         if duration > self._config.slow_seconds + SLOW_SECONDS_PER_ROW * len(claim.deliveries):
             # Use the faster of the last two full scans. A single slow scan usually means a stall, after which rows
             # arrive late and need another full scan soon.
@@ -227,7 +225,7 @@ class Claimer:
 
     @property
     def capacity(self) -> int:
-        """How many more deliveries may be claimed. Each delivery counts until its outcome is stored."""
+        """How many more deliveries this process may claim. A delivery occupies a slot until its outcome is stored."""
         return self._in_flight.capacity - self._recorder.unwritten
 
     @property
@@ -235,7 +233,7 @@ class Claimer:
         return max(1, min(self._config.batch, self.capacity))
 
     async def wait_for_capacity(self) -> None:
-        """Wait until there is capacity for half a batch."""
+        """Wait until this process has enough free slots to claim half a batch of deliveries."""
         required = max(1, self._config.batch // 2)
         if self.capacity >= required:
             return

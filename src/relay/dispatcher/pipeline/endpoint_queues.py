@@ -23,10 +23,14 @@ SILENT_SECONDS = 1.0
 """An endpoint with deliveries in flight counts as unresponsive after this long without a result."""
 
 STUCK_SECONDS = 0.1
-"""Seconds that an endpoint must stay at its concurrency limit before its waiting deliveries count as deferred."""
+"""Seconds that an endpoint must stay at its concurrency limit before the limit is recorded as delaying its deliveries.
+"""
 
 CLAIM_SECONDS = 60.0
-"""Upper bound on the time from requesting a claim to sending or releasing its deliveries."""
+"""The longest that a claim is assumed to take, from the query until its deliveries are sent or released.
+
+A newly blocked endpoint is remembered for this long, so that claims made before the block are not sent.
+"""
 
 IDLE_SECONDS = 1.0
 MAX_IDLE_QUEUES = 512
@@ -34,23 +38,21 @@ MAX_IDLE_QUEUES = 512
 
 
 class EndpointQueue:
-    """One endpoint's concurrency state in this process.
-
-    `window` is the current concurrency limit. `last_activity_at` is when a send last finished, or when the endpoint
-    stopped being idle. `full_since` is when the endpoint reached its limit, or None while a slot is free. `limited` is
-    whether the most recently admitted delivery took the last free slot. The limit grows only if it did. `peak` is the
-    highest number of deliveries in flight so far.
-    """
+    """One endpoint's concurrency state in this process. `window` is its current concurrency limit."""
 
     __slots__ = ("endpoint", "full_since", "in_flight", "last_activity_at", "limited", "peak", "suspect", "window")
 
     def __init__(self, endpoint: UUID) -> None:
         self.endpoint = endpoint
+        # `peak` is the highest number of deliveries in flight so far.
         self.in_flight = self.peak = 0
         self.window = INITIAL_WINDOW
         self.suspect = False
+        # Whether the most recently admitted delivery took the last free slot. The limit grows only if it did.
         self.limited = False
+        # When a send last finished, or when the endpoint stopped being idle.
         self.last_activity_at = 0.0
+        # When the endpoint reached its limit, or None while a slot is free.
         self.full_since: float | None = None
 
 
@@ -106,7 +108,7 @@ class EndpointQueues:
             queue.window += 1
 
     def on_throttle(self, queue: EndpointQueue, now: float) -> None:
-        """Record that the endpoint asked for a pause. Sending resumes with a single request."""
+        """Record that the endpoint is rate limiting Relay, and lower its concurrency limit to one."""
         queue.suspect = True
         queue.last_activity_at = now
         queue.window = 1
@@ -121,9 +123,9 @@ class EndpointQueues:
         self._paused.add(endpoint)
 
     def resume(self, endpoint: UUID) -> None:
-        """Resume claiming for a paused endpoint.
+        """Lift this process's in-memory pause on claiming for an endpoint.
 
-        Call this after the pause is stored in the database, because the claim query enforces the pause from then on.
+        Call this once the pause is stored in the database, where the claim query takes over enforcing it.
         """
         self._paused.discard(endpoint)
 
@@ -170,11 +172,12 @@ class EndpointQueues:
 
 
 def _window(queue: EndpointQueue, now: float, suspect_slots: int) -> int:
-    """Return the endpoint's concurrency limit for the next claim.
+    """Return the endpoint's concurrency limit for the next claim. An unresponsive endpoint may get no new slots.
 
-    An endpoint gets no new slots if it has had no result for `SILENT_SECONDS`, or if its last attempt failed and the
-    slots shared by unresponsive endpoints (`suspect_slots`) are used up.
+    `suspect_slots` is the number of free slots among those that unresponsive endpoints share.
     """
+    # An endpoint gets no new slots if it has had no result for `SILENT_SECONDS`, or if its last attempt failed and
+    # unresponsive endpoints have used up their share.
     if _is_silent(queue, now) or (queue.suspect and not suspect_slots):
         return min(queue.window, queue.in_flight)
     return queue.window

@@ -191,9 +191,10 @@ class Executor:
             # The last attempt normally dead-letters the delivery, unless its outcome was lost or the limit was lowered
             # since.
             summary = (
-                f"{claimed.generation_attempt - 1} attempts were made and the limit is {endpoint.retry.max_attempts}"
+                f"the attempt limit of {endpoint.retry.max_attempts} was reached after "
+                f"{claimed.generation_attempt - 1} attempts"
             )
-            cause = "the last attempt has no recorded response, or the retry policy was changed"
+            cause = "either the last attempt's result was lost, or the limit was lowered after that attempt"
             self._dead_letter(delivery, DeadReason.EXHAUSTED, f"{summary}: {cause}")
         else:
             return False

@@ -17,10 +17,10 @@ from relay.domain.delivery.lifecycle import ClaimedDelivery
 
 
 class InFlightDelivery:
-    """A claimed delivery that is waiting to be sent or is being sent.
+    """A claimed delivery that is waiting to be sent or is being sent. Times are monotonic seconds.
 
-    Times are monotonic seconds. The claim happened between `requested_at` and `claimed_at`, so the lease lasts at least
-    until `lease_ends_at`. `started_at` is None and `trace_entropy` is empty until the send starts.
+    `requested_at` and `claimed_at` are the start and end of the claim query. `lease_ends_at` is the earliest time at
+    which the lease can expire. `started_at` and `trace_entropy` are set when the send starts.
     """
 
     __slots__ = (

@@ -1,11 +1,10 @@
 """Prevent sending events that a database failover could still lose.
 
-A delivery is sent only after a check has shown that its event is replicated to a quorum of servers. The check may run
-before or after the claim. The gateway cancels events that are not replicated in time. After a late confirmation, the
-dispatcher therefore also verifies that it still holds the delivery's lease.
+A delivery is sent only after a check, before or after the claim, has shown that its event is stored on enough database
+servers (a quorum).
 
-Events older than the last confirmation need no new check. A backlog therefore adds no cost, and confirmed events are
-still delivered while the quorum is unavailable.
+One successful check covers every event committed before it. A backlog therefore needs no further checks, and can still
+be delivered while replicas are down.
 """
 
 from __future__ import annotations
@@ -57,6 +56,8 @@ class QuorumCheck:
         confirmed = await self._wait_for_quorum() and self._confirmed.numbering == claim.numbering
         withheld = set(fresh)
         if confirmed:
+            # The gateway cancels events that are not replicated in time. If the confirmation came late enough for that
+            # to have happened, verify that this process still holds the lease.
             elapsed = self._runtime.monotonic() - requested_at
             # After a change of server, the event ages may come from another clock, so recheck every lease.
             withheld = {each for each, age in fresh.items() if is_first or age + elapsed >= VOID_AFTER_SECONDS}
@@ -65,20 +66,18 @@ class QuorumCheck:
         return [each for each in claim.deliveries if each.id not in withheld]
 
     async def refresh(self) -> None:
-        """Check replication progress while there is nothing to claim. Raises `StoreUnavailable`.
-
-        Deliveries to an endpoint at its concurrency limit may not be claimed until after the quorum is lost. This check
-        records that their events are already replicated, so that they can still be sent.
-        """
+        """Record how far replication has progressed. Call this after an empty claim. Raises `StoreUnavailable`."""
+        # A busy endpoint's deliveries may not be claimed until after the replicas have failed. Recording now that their
+        # events are replicated allows them to be sent even then.
         if self._quorum > 1:
             status = await self._queue.replication_status()
             if self._confirms(status, status):
                 self._mark_confirmed(status)
 
     async def _wait_for_quorum(self) -> bool:
-        """Wait for everything committed so far to reach the quorum, and return whether it did so in time.
+        """Wait for everything committed so far to reach enough replicas, and return whether it did so in time.
 
-        Do not wait if the quorum is already known to be lost.
+        Return without waiting if an earlier wait timed out and the replicas have still not caught up.
         """
         started = self._runtime.monotonic()
         deadline = started + self._timeout if self._unconfirmed is None else started
@@ -100,7 +99,7 @@ class QuorumCheck:
         return True
 
     def _confirms(self, status: ReplicationStatus, first: ReplicationStatus) -> bool:
-        """Return whether `status` shows a quorum and comes from the same server as `first`."""
+        """Return whether `status` shows enough replicas caught up, with no failover since `first` was read."""
         return status.confirms(self._quorum) and status.horizon.numbering == first.horizon.numbering
 
     def _mark_confirmed(self, confirmed: ReplicationStatus) -> None:

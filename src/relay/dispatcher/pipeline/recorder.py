@@ -1,8 +1,9 @@
 """Write attempt outcomes to the database in batches, and emit telemetry for them.
 
 One batch is written at a time, and outcomes that arrive meanwhile join the next batch. An outcome stays buffered until
-it is written. It is dropped only if the database rejects it even without its response details. If the loop crashes or
-loses its connection, the batch is written again.
+it is written, even if the loop crashes or loses its connection.
+
+If the database rejects an outcome, it is retried without its response details, and dropped only if that also fails.
 """
 
 from __future__ import annotations
@@ -69,8 +70,8 @@ MAX_DETAIL_LENGTH = 500
 class PendingOutcome(NamedTuple):
     """The outcome of an attempt that has not been written to the database yet.
 
-    `accepted_at` and `finished_at` are monotonic times. `accepted_at` is derived from the event's age on the database's
-    clock, so this machine's wall clock does not affect it.
+    `accepted_at` is when Relay accepted the event, and `finished_at` is when the attempt ended. Both are monotonic
+    times and do not depend on this machine's wall clock.
     """
 
     record: AttemptRecord
@@ -221,7 +222,7 @@ class Recorder:
         return [_as_retry(o) if _is_permanent_failure(o) and o.record.endpoint_id in changed else o for o in batch]
 
     async def _write(self, batch: list[PendingOutcome], originals: list[PendingOutcome]) -> None:
-        """Write a batch and remove `originals` from the buffer.
+        """Write `batch`, then remove `originals`, the buffered outcomes that it was built from.
 
         Telemetry comes last, so that an exception in a listener cannot cause a second write.
         """
@@ -238,7 +239,7 @@ class Recorder:
                 self._in_flight.queues.resume(outcome.record.endpoint_id)
 
     def _release_blocked(self, batch: list[PendingOutcome], recorded: RecordResult) -> None:
-        """Release the leases of unsent deliveries to endpoints that these outcomes have just blocked."""
+        """Release the unsent deliveries of endpoints that these outcomes blocked, such as by a circuit breaker."""
         blocked = recorded.blocked.union(each.record.endpoint_id for each in batch if _blocks_endpoint(each))
         self._in_flight.queues.mark_blocked(blocked, self._runtime.monotonic())
         if blocked and (canceled := self._in_flight.cancel_waiting(blocked)):

@@ -33,18 +33,17 @@ from relay.transports.redaction import STARS, Redactor
 MAX_TOKEN_LENGTH = 256
 
 CHAT_DEFAULTS: Mapping[str, object] = {
+    # With one message at a time, a platform that is rate limiting returns one 429 instead of many, and messages arrive
+    # in order unless one is retried.
     "max_in_flight": 1,
+    # This is slightly below Discord's limit per webhook, because each 429 counts toward an IP ban.
     "rate_per_second": 2.0,
     "burst": 3,
+    # Rate limiting can last for hours during a backlog, so retries span a day.
     "retry": dict(CHAT_RETRY_OVERRIDES),
     "signature": SignatureProfile.NONE,
 }
-"""The default options of chat endpoints.
-
-Only one message is sent at a time. A platform that is rate limiting therefore returns one 429 instead of many, and
-messages arrive in order unless one is retried. The rate is slightly below Discord's limit per webhook, because each 429
-counts toward an IP ban. Rate limiting can last for hours during a backlog, so retries span a day.
-"""
+"""The default options of chat endpoints, chosen to stay within the platforms' rate limits."""
 
 _SCHEME = re.compile(r"([A-Za-z][A-Za-z0-9+.-]*)://")
 
@@ -62,8 +61,9 @@ class ChatDriver(TransportDriver):
     credential_help: str
     """The error message for an invalid token."""
     log_redaction: tuple[str, re.Pattern[str]]
-    """How to find a token in a log line: a substring that the line must contain, and a pattern that matches the token.
-    The pattern's capture group `kept` is not redacted.
+    """How to redact a token in logs: a substring that quickly identifies candidate lines, and a pattern for the token.
+
+    The text in the pattern's capture group `kept` stays visible.
     """
 
     @abstractmethod

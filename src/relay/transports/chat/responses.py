@@ -26,7 +26,7 @@ def json_body(result: SendResult) -> Mapping[str, object]:
 
 
 def with_retry_after(result: SendResult, requested: object) -> SendResult:
-    """Add a `Retry-After` header of `requested` seconds (rounded up), unless the result already asks for as long."""
+    """Add a `Retry-After` header of `requested` seconds (rounded up), unless an equal or longer one is present."""
     if isinstance(requested, bool) or not isinstance(requested, int | float) or not requested > 0:
         return result
     seconds = math.ceil(min(requested, _MAX_RETRY_AFTER_SECONDS))
@@ -39,7 +39,10 @@ def with_retry_after(result: SendResult, requested: object) -> SendResult:
 def with_detail(
     result: SendResult, message: object, *, status: PlatformStatus | None = None, advice: str = ""
 ) -> SendResult:
-    """Set the result's detail to the platform's message followed by `advice`, and set its platform status."""
+    """Return the result with the chat platform's error `message` and Relay's `advice` as its detail.
+
+    If given, `status` overrides the HTTP status code when the result is classified.
+    """
     text = message if isinstance(message, str) else ""
     text = "".join(character if character.isprintable() else " " for character in text[:_MAX_DETAIL_LENGTH]).strip()
     detail = "; ".join(filter(None, (text or result.detail, advice)))

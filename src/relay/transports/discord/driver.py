@@ -24,7 +24,8 @@ _FENCES = re.compile("`{3,}")
 
 _BLOCKED_CODE = 40333
 _BLOCKED_SECONDS = 600
-"""How long to wait after Discord blocks this server. Discord counts invalid requests over a period of this length."""
+"""How long to wait after Discord blocks this server's IP address. It equals Discord's window for counting bad requests.
+"""
 
 _GONE = {
     401: "the webhook token was rejected: set a valid one with rotate-secret, then resume the endpoint",
@@ -38,7 +39,7 @@ _FORUM = "the webhook's channel does not accept plain messages: use a text chann
 
 
 def _interpret(result: SendResult) -> SendResult:
-    """Add Discord's error message, retry delay and platform status to the result, with advice for known errors."""
+    """Add the error message and retry delay from Discord's response to the result, and classify known errors."""
     status = result.status_code
     if status in (200, 204):
         return result

@@ -14,14 +14,12 @@ _MIN_CREDENTIAL_LENGTH = 8
 _TOKEN_IN_PATH = re.compile(r"(?P<kept>/(?:bot[0-9]+:|webhooks/[0-9]+/|services/T[^/]*/B[^/]*/))(?P<token>[^/]+)")
 """The token in a Telegram, Discord or Slack URL that is used as a plain HTTP endpoint."""
 
+# A leaked signature lets anyone replay the request, and some formats never expire. The pattern also matches a signature
+# that is cut off at the end of the stored response, because the rest might be guessed.
 SIGNATURE = re.compile(
     rb"(?P<kept>\b(?:v1[=,]|sha256=))(?:[0-9a-f]{64}|[0-9A-Za-z+/]{43}=|[0-9a-f]{8,63}\Z|[0-9A-Za-z+/]{8,43}\Z)"
 )
-"""Matches a request signature in any of Relay's formats.
-
-Signatures are redacted because a leaked one lets anyone replay the request, and some formats never expire. The pattern
-also matches a signature that is cut off at the end of the stored response, because the rest might be guessed.
-"""
+"""Matches a request signature in any of Relay's formats, so that it can be redacted from a stored response."""
 
 
 def build_redactor(destination: Destination) -> Redactor:

@@ -25,8 +25,8 @@ from relay.transports.redaction import Redactor
 class HttpDestination:
     """An HTTP endpoint, with the parts of its requests that are the same for every delivery.
 
-    `overlap_signer` signs with both the current secret and the previous secret, if there is one. If `traces` is true, a
-    trace that starts with a delivery attempt is marked as sampled.
+    `overlap_signer` signs with both the old and the new secret during a secret rotation. `traces` sets the sampled flag
+    on any new trace that an attempt starts.
     """
 
     revision: int
