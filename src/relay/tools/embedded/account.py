@@ -1,8 +1,7 @@
-"""Choose the account that runs PostgreSQL, which cannot run as root.
+"""Choose the operating system account that runs PostgreSQL, which cannot run as root.
 
-Relay never changes the permissions of existing directories. If the account cannot reach the data directory, Relay
-grants the server the least powerful Linux capability that gives it access. Relay finds that capability by trial,
-because permission bits alone do not show what ACLs allow.
+If directory permissions keep that account out of the data directory, Relay does not change them. It runs the server
+with a Linux capability that bypasses them instead.
 """
 
 from __future__ import annotations
@@ -34,7 +33,10 @@ OnOutput = Callable[[bytes], None]
 
 
 class RunMode(Enum):
-    """How to run a program under the server's account. The `DAC_*` modes also grant it that Linux capability."""
+    """How to run a program under the server's account.
+
+    The `DAC_*` modes add the Linux capability of the same name, which bypasses file permission checks.
+    """
 
     SAME_USER = "none, since this is the account already"
     SWITCH_USER = "none"
@@ -80,10 +82,10 @@ def service_account() -> Account:
 
 
 def account_for(cluster: Path) -> Account:
-    """Return the account that should run PostgreSQL, which is the owner of the data directory.
+    """Return the account that should run PostgreSQL: the owner of the data directory.
 
-    For a new directory, return the current user, or a service account instead of root. Raise `NoUsableAccount` if this
-    process cannot run PostgreSQL as that account.
+    If the directory does not exist yet, return the current user, or a service account if the current user is root.
+    Raise `NoUsableAccount` if this process cannot run PostgreSQL as the chosen account.
     """
     current = current_account()
     try:
@@ -172,9 +174,10 @@ class ProgramRunner:
         extra_environment: Mapping[str, str] | None = None,
         on_output: OnOutput | None = None,
     ) -> str:
-        """Run a program with `text` as its input and return its output. `on_output` is called periodically.
+        """Run a program with `text` as its input and return its output.
 
-        Raise `StartFailed` if the program fails, times out or is canceled. In the last two cases it is killed.
+        `on_output` periodically receives the output so far. Raise `StartFailed` if the program fails, times out or is
+        canceled. The program is killed on timeout or cancellation.
         """
         try:
             process = self.spawn(program, *arguments, stdin=subprocess.PIPE, extra_environment=extra_environment)
@@ -227,14 +230,15 @@ def _with_capability(account: Account, capability: str) -> list[str]:
 
 
 def find_runner(account: Account, programs: PostgresPrograms, probe: Path) -> ProgramRunner:
-    """Find the least privileged mode in which the account can run PostgreSQL and read `probe`.
+    """Return a runner with the fewest privileges that let `account` run PostgreSQL.
 
-    `probe` is a directory that the account owns, containing an empty `postgresql.conf`. If no mode works, raise
-    `NoUsableAccount` naming the inaccessible directory.
+    Each `RunMode` is tested by reading the empty `postgresql.conf` in `probe`, a directory that the account owns. If no
+    mode works, raise `NoUsableAccount`.
     """
     if account.is_current:
         return ProgramRunner(account, programs, RunMode.SAME_USER)
     errors = []
+    # Try each mode, least privileged first, because permission bits alone do not show what ACLs allow.
     for mode in (RunMode.SWITCH_USER, RunMode.DAC_READ_SEARCH, RunMode.DAC_OVERRIDE):
         runner = ProgramRunner(account, programs, mode)
         try:
@@ -259,7 +263,7 @@ def _access_error_message(account: Account, programs: PostgresPrograms, probe: P
 
 
 def blocking_directory(path: Path, account: Account) -> Path | None:
-    """Return the outermost ancestor of `path` whose mode bits block the account, if any. May raise `OSError`."""
+    """Return the topmost parent directory of `path` that the account cannot enter, or None. May raise `OSError`."""
     return next(
         (directory for directory in reversed(path.parents) if not can_traverse(directory.stat(), account)), None
     )

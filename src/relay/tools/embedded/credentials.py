@@ -57,7 +57,7 @@ def read_credentials(path: Path) -> DatabasePasswords | None:
         return None
     except (ValueError, TypeError, KeyError) as error:
         raise UnusableDataDirectory(
-            f"{path} is not a valid password file. Delete it, and the next start sets new passwords."
+            f"{path} is not a valid password file. Delete it and restart Relay to generate new passwords."
         ) from error
 
 

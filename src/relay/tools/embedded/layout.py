@@ -30,7 +30,7 @@ class ServerPaths:
 
     @property
     def cluster(self) -> Path:
-        """PostgreSQL's data directory, which is created by an atomic rename."""
+        """The server's PostgreSQL data directory (PGDATA)."""
         return self.home / self.replica
 
     @property
@@ -66,10 +66,10 @@ class ServerPaths:
         return self.home / "credentials.json"
 
     def make_directories(self, *, traversable: bool) -> None:
-        """Create the data directory and its `pg` subdirectory if they are missing. May raise `OSError`.
+        """Create Relay's data directory and its `pg` subdirectory if they are missing. May raise `OSError`.
 
-        New directories have mode 0700, or 0711 if `traversable`, which lets the server's account reach its files
-        without a capability.
+        New directories get mode 0700. With `traversable`, they get 0711, so that a server running under another account
+        can enter them.
         """
         self.data_dir.parent.mkdir(parents=True, exist_ok=True)
         for directory in (self.data_dir, self.home):

@@ -23,11 +23,10 @@ def ignore_progress(_: str) -> None:
 
 
 class EmbeddedServer:
-    """One local PostgreSQL server in `DIR/pg/<replica>`.
+    """One local PostgreSQL server in `DIR/pg/<replica>`. Call `start` to run it. Not thread-safe.
 
-    `connections` sets `max_connections`. `settings` overrides Relay's default PostgreSQL settings and is meant for
-    tests. `group` lists the servers that replicate the database. Nothing happens until `start` is called. This class is
-    not thread-safe.
+    `connections` sets `max_connections`, and `settings` lets tests override other PostgreSQL settings. `group` lists
+    the servers that replicate the database.
     """
 
     def __init__(
@@ -68,19 +67,20 @@ class EmbeddedServer:
     def start(
         self, on_progress: Callable[[str], None] = ignore_progress, *, cancel: threading.Event | None = None
     ) -> None:
-        """Start the server, if it is not started yet, and return when it accepts queries. May raise `EmbeddedError`.
+        """Start the server and wait until it accepts queries. May raise `EmbeddedError`.
 
-        A missing data directory is initialized. If an earlier Relay process left the server running, this process takes
-        it over. Set `cancel` from another thread to abort.
+        Create the data directory if it is missing. Reuse the server if it is already running, even if an earlier Relay
+        process started it. Set `cancel` from another thread to abort.
         """
         self.start_with(StartupProgress(on_progress, cancel.is_set if cancel is not None else bool))
 
     def start_with(
         self, progress: StartupProgress, *, source: EmbeddedServer | None = None, rebuild: bool = False
     ) -> None:
-        """Start the server like `start`, but copy a missing data directory from `source` to create a standby.
+        """Start the server like `start`, optionally as a standby of `source`.
 
-        With `rebuild`, an existing data directory is replaced.
+        If `source` is given and this server has no data directory, copy the directory from `source`. With `rebuild`,
+        replace the data directory even if it exists.
         """
         if self._running is None:
             copy_source = None if source is None else CopySource(source._layout.cluster, source._require())
@@ -104,7 +104,7 @@ class EmbeddedServer:
 
     @property
     def started(self) -> bool:
-        """Whether the server was started and not stopped. It may have crashed since."""
+        """Whether `start` has succeeded and `stop` has not been called since. This stays True after a crash."""
         return self._running is not None
 
     def alive(self) -> bool:

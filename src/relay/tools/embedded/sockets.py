@@ -23,22 +23,23 @@ MAX_SOCKET_PATH_BYTES = 107
 
 
 def is_usable_socket_dir(directory: Path) -> bool:
-    """Return whether the socket's path would be short enough, valid UTF-8 and free of characters that need quoting.
+    """Return whether a Unix socket can be placed in this directory.
 
-    Commas are excluded because clients use them to separate hosts.
+    The socket's path must fit the length limit, be printable UTF-8, and contain no quotes, backslashes or commas.
     """
     try:
         length = len(str(directory / SOCKET_NAME).encode())
     except UnicodeEncodeError:
         return False
+    # Quotes and backslashes would need escaping, and clients use commas to separate hosts.
     return length <= MAX_SOCKET_PATH_BYTES and str(directory).isprintable() and not set(str(directory)) & set(",\"'\\")
 
 
 def choose_socket_dir(layout: ServerPaths, account: Account) -> Path:
     """Return the socket directory, without creating it. May raise `UnusableDataDirectory`.
 
-    It is next to the data directory or, if that path is unusable, in the temporary directory. Its name is stable, so
-    clients can reconnect after a restart.
+    Prefer a directory next to the data directory. If that path is unsuitable for a socket, use one in the system's
+    temporary directory. The path stays the same across restarts, so clients can reconnect.
     """
     for directory in (layout.sockets, _temporary(layout, account)):
         if is_usable_socket_dir(directory):
@@ -50,7 +51,7 @@ def choose_socket_dir(layout: ServerPaths, account: Account) -> Path:
 
 
 def prepare_socket_dir(layout: ServerPaths, account: Account) -> Path:
-    """Create the socket directory, or verify its owner, and return it. May raise `OSError` or `EmbeddedError`."""
+    """Create the socket directory if needed, check its owner and return it. May raise `OSError` or `EmbeddedError`."""
     directory = choose_socket_dir(layout, account)
     with contextlib.suppress(FileExistsError):
         directory.mkdir(mode=0o700)

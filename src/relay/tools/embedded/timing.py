@@ -10,7 +10,7 @@ class Timing:
     """Timeouts and intervals, in seconds."""
 
     initdb: float = 600.0
-    """Timeout for creating a data directory, which takes about a second, or much longer on a slow disk."""
+    """Timeout for creating a data directory. That usually takes about a second, but much longer on a slow disk."""
 
     recovery: float = 6 * 3600.0
     """Timeout for a server's start, including crash recovery, which usually takes minutes at most."""
@@ -28,7 +28,7 @@ class Timing:
     """How long to wait for a server to exit after SIGKILL."""
 
     orphans: float = 5.0
-    """How long to wait for a killed server's child processes to exit, before and after each signal."""
+    """How long to wait for a killed server's child processes to exit. The wait is repeated after each signal."""
 
     watch: float = 5.0
     """Interval between queries to the primary about its standbys."""

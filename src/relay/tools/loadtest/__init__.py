@@ -1,6 +1,5 @@
 """Load tests that measure Relay's throughput, latency and resource use.
 
-Deliveries go to the sink, a minimal HTTP server. To test behavior rather than performance, use the receiver in
-`testkit`. The sink and the load generator use little CPU time and report it separately, so it is not attributed to
-Relay.
+A load generator posts events, and Relay delivers them to a minimal HTTP server called the sink. Their CPU time is
+reported separately from Relay's. To test behavior rather than performance, use the receiver in `testkit`.
 """

@@ -21,7 +21,10 @@ from relay.tools.loadtest import backlog
 
 SOURCE = "bench"
 SECRET_VARIABLE = "RELAY_LOADTEST_SECRET"  # noqa: S105 - the name of a variable, not a secret
-"""Passes the source's secret to the load generator. Other users could read a command-line argument."""
+"""The environment variable that passes the source's secret to the load generator.
+
+A command-line argument would expose the secret to other users.
+"""
 
 NO_PROXY = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 """Opens the local gateway's URLs directly, even if `http_proxy` is set."""
@@ -30,10 +33,9 @@ _TIMEOUT_SECONDS = 10.0
 
 
 def create_source(url: str, method: Proof) -> str:
-    """Create an event source and return its secret.
+    """Create an event source and return its secret. Raise `RuntimeError` if a request to the gateway fails.
 
-    An admin key is created first, which disables anonymous access. Raise `RuntimeError` if the gateway rejects either
-    request.
+    This also creates an admin API key, which has the side effect of disabling anonymous access.
     """
     admin = _post(f"{url}/v1/keys", {"name": "bench-admin", "scopes": ["admin"]}, {})["secret"]
     source = _post(f"{url}/v1/sources", {"name": SOURCE, "auth": [method]}, {"Authorization": f"Bearer {admin}"})

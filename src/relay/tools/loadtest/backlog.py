@@ -53,7 +53,10 @@ def payload(size: int, event_type: str = EVENT_TYPE) -> bytes:
 
 
 def numbered(body: bytes, number: int) -> bytes:
-    """Make a payload unique without changing its length, by writing `number` (below 10⁸) over its last characters."""
+    """Make a payload unique by overwriting the end of its data with `number`, which must have at most 8 digits.
+
+    The payload's length does not change.
+    """
     end = b'%08d"}' % number
     return body[: -len(end)] + end
 
@@ -71,11 +74,10 @@ async def add_endpoints(
     max_in_flight: int,
     endpoints_per_type: int | None = None,
 ) -> list[UUID]:
-    """Create one endpoint per URL and return their IDs. Rate limits are set so high that only `max_in_flight` restricts
-    deliveries.
+    """Create one endpoint per URL and return their IDs.
 
-    With `endpoints_per_type`, each set of that many endpoints subscribes to its own event type. Otherwise, all
-    endpoints subscribe to the same event type.
+    By default, all endpoints subscribe to the same event type. With `endpoints_per_type`, they are split into groups of
+    that size, and each group subscribes to a different type.
     """
     store = EndpointStore(database, vault)
     endpoint_ids = []
@@ -84,6 +86,7 @@ async def add_endpoints(
             name=f"{name}-{index}",
             url=url,
             event_types=(event_type(index // endpoints_per_type) if endpoints_per_type else EVENT_TYPE,),
+            # The rate limit is so high that only `max_in_flight` restricts deliveries.
             rate_per_second=100_000,
             burst=100_000,
             max_in_flight=max_in_flight,

@@ -31,7 +31,7 @@ UNUSED_URL = "http://127.0.0.1:1/none"
 """A placeholder URL for endpoints in tests that send no HTTP requests."""
 
 MAX_IN_FLIGHT = 256
-"""The highest `max_in_flight` that Relay allows, per endpoint and dispatcher."""
+"""The highest `max_in_flight` that Relay allows: concurrent requests from one dispatcher to one endpoint."""
 
 DEFAULT_IN_FLIGHT = 32
 """The `max_in_flight` of an endpoint with default settings."""
@@ -64,7 +64,7 @@ class BenchEnvironment:
         return sum(tree_seconds(pid) for pid in self._servers.pids)
 
     async def usage(self, **components: ChildProcess) -> ResourceUsage:
-        """Sample the resource usage of these process trees, the database and the whole machine."""
+        """Sample the resource usage of the given process trees, the database and the whole machine."""
         async with self.database() as database:
             cpu = {name: tree_seconds(process.pid) for name, process in components.items()}
             return await self.usage_with(cpu, HealthStore(database))
@@ -103,7 +103,8 @@ class BenchEnvironment:
     async def subscribe(self, urls: Sequence[str], *, endpoints_per_type: int | None = None) -> list[UUID]:
         """Replace all endpoints with one endpoint per URL, and return their IDs.
 
-        With `endpoints_per_type`, each set of that many endpoints subscribes to its own event type.
+        With `endpoints_per_type`, the endpoints are split into groups of that size, and each group subscribes to a
+        different event type.
         """
         await self.migrate()
         async with self.database(size=2) as database:
@@ -188,6 +189,9 @@ def defer_interrupts() -> Iterator[None]:
 
 
 def sink_url(sink: ChildProcess) -> str:
-    """Return the URL of a newly started sink (the load test's HTTP receiver). Call this only once per sink."""
+    """Read a newly started sink's URL from its first output line. Call this only once per sink.
+
+    The sink is the load test's HTTP receiver.
+    """
     address = sink.read_json()
     return f"http://{address['host']}:{address['port']}/sink"

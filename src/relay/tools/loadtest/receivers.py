@@ -1,4 +1,4 @@
-"""Configure how a load test's receivers fail. By default, the sink returns 200 for every request."""
+"""Configure simulated endpoint failures for a load test. By default, every request gets a 200."""
 
 from __future__ import annotations
 
@@ -15,18 +15,18 @@ class TimedShare:
 
 @dataclass(frozen=True, slots=True)
 class ReceiverBehavior:
-    """The failure rates of the simulated receivers.
-
-    `failing` is the fraction of requests that get a 500. `throttled` configures 429 responses with Retry-After, and
-    `slow` configures delayed 200 responses. `dead` is the fraction of endpoints that refuse connections. `seed` makes a
-    run reproducible.
-    """
+    """The failure rates of the simulated endpoints."""
 
     failing: float = 0.0
+    """The fraction of requests that get a 500."""
     throttled: TimedShare = TimedShare()
+    """The fraction of requests that get a 429, and its Retry-After value."""
     slow: TimedShare = TimedShare()
+    """The fraction of requests that get a delayed 200, and the delay."""
     dead: float = 0.0
+    """The fraction of endpoints that refuse connections."""
     seed: int = 0
+    """The random seed, which makes a run reproducible."""
 
     def __post_init__(self) -> None:
         shares = (self.failing, self.throttled.share, self.slow.share)
@@ -43,7 +43,7 @@ class ReceiverBehavior:
         return not (self.failing or self.throttled.share or self.slow.share)
 
     def arguments(self) -> tuple[str, ...]:
-        """Return the sink's command-line arguments for this behavior."""
+        """Return the command-line arguments that make the sink (the load test's HTTP receiver) behave this way."""
         if self.always_succeed:
             return ()
         return (

@@ -1,10 +1,9 @@
-"""A minimal HTTP/1.1 server that stands in for all endpoints during a load test.
+"""The sink: a minimal HTTP/1.1 server that stands in for all endpoints during a load test.
 
-It supports keep-alive and pipelining, and counts requests. By default it returns 200. Optionally, it records when each
-delivery succeeded, and fails or delays a fraction of requests. The testkit has more modes but uses four times the CPU.
-Each request gets exactly one response, in order, after the whole request has been read.
+It counts requests and returns 200. It can also record arrival times, and fail or delay a fraction of requests. It has
+fewer features than the `testkit` receiver, but uses a quarter of the CPU time.
 
-Run it as `python -m relay.tools.loadtest.sink --bind 127.0.0.1:0`. Its first output line is `{"host", "port", "pid"}`.
+Run it as `python -m relay.tools.loadtest.sink --bind 127.0.0.1:0`. It first prints its host, port and pid as JSON.
 SIGUSR1 prints the current counts. SIGTERM and SIGINT print the final counts and stop it.
 """
 
@@ -43,30 +42,31 @@ _ROW = struct.Struct("<36sd")
 
 @dataclass(slots=True)
 class SinkCounts:
-    """The sink's counters.
-
-    `bytes_in` includes headers. `malformed` counts requests that got a 400. `requests` counts all well-formed requests.
-    Of those, `failed` counts 500 responses, `throttled` counts 429 responses, and `cut` counts requests whose client
-    disconnected before the response. The rest got a 200, and `slow` counts how many of these were delayed.
-
-    `unrecorded` counts requests that had no delivery ID or did not fit in the arrival log. `cpu_seconds` is the user
-    and system time since the sink started listening. `unix` and `monotonic` are simultaneous readings of the two
-    clocks, for converting the log's monotonic times to Unix time.
-    """
+    """The request counters of the sink (the load test's HTTP receiver)."""
 
     requests: int = 0
+    """All well-formed requests. Those not counted in `failed`, `throttled` or `cut` got a 200."""
     bytes_in: int = 0
+    """Bytes received, including headers."""
     connections: int = 0
     malformed: int = 0
+    """Requests that got a 400."""
     failed: int = 0
+    """Requests that got a 500."""
     throttled: int = 0
+    """Requests that got a 429."""
     slow: int = 0
+    """Requests that got a delayed 200."""
     cut: int = 0
+    """Requests whose client disconnected before the response."""
     recorded: int = 0
     unrecorded: int = 0
+    """Requests that had no delivery ID or did not fit in the arrival log."""
     cpu_seconds: float = 0.0
+    """User and system CPU time since the sink started listening."""
     unix: float = 0.0
     monotonic: float = 0.0
+    """The monotonic clock, read at the same moment as `unix`. Use the pair to convert arrival times to Unix time."""
 
 
 class ArrivalLog:
@@ -140,13 +140,17 @@ class _ResponsePicker:
 
 
 class _Connection(asyncio.Protocol):
-    """One client connection. The class does not define `on_header`, so the parser skips headers entirely."""
+    """One client connection, with support for keep-alive and pipelining.
+
+    Each request gets exactly one response, in order, after it has been read in full.
+    """
 
     def __init__(self, sink: _Sink) -> None:
         self._sink = sink
         self._counts = sink.counts
         self._complete = 0
         self._is_last = False
+        # This class defines no `on_header` callback, so the parser skips headers entirely.
         self._parser = httptools.HttpRequestParser(self)
         self._transport: asyncio.Transport | None = None
 
@@ -236,7 +240,7 @@ class _RecordingConnection(_Connection):
 
 
 class _MixedConnection(_RecordingConnection):
-    """A connection that fails or delays some requests. Later responses wait for a delayed response."""
+    """A connection that fails or delays some requests. Responses stay in order, so a delay holds up later ones."""
 
     def __init__(self, sink: _Sink, record: ArrivalLog, picker: _ResponsePicker) -> None:
         self._picker = picker
@@ -338,14 +342,14 @@ def main(arguments: list[str] | None = None) -> None:
         type=parse_share,
         default=TimedShare(),
         metavar="SHARE:SECONDS",
-        help="fraction of requests that get a 429, and their Retry-After",
+        help="fraction of requests that get a 429, and the Retry-After value in seconds",
     )
     parser.add_argument(
         "--slow",
         type=parse_share,
         default=TimedShare(),
         metavar="SHARE:SECONDS",
-        help="fraction of requests that get a delayed 200, and the delay",
+        help="fraction of requests that get a delayed 200, and the delay in seconds",
     )
     parser.add_argument("--seed", type=int, default=0, help="random seed")
     options = parser.parse_args(arguments)

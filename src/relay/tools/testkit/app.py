@@ -60,9 +60,11 @@ class _Request:
 class ReceiverApp:
     """The test receiver's ASGI application. It must be used from a single event loop.
 
-    `clock` returns Unix seconds, and `keyring` holds the secrets for `/verify`. Explicit acks are sent to `relay_url`
-    with `api_key`. Bodies are kept if `keep_bodies` is set or the URL has `?body=1`. `on_arrival` is called on the
-    event loop for each recorded request and must not block.
+    - `clock` returns Unix seconds.
+    - `keyring` holds the signing secrets for `/verify`.
+    - `relay_url` and `api_key` are used by `/ack-later` to acknowledge deliveries.
+    - `keep_bodies` records every request's body, as `?body=1` does for one URL.
+    - `on_arrival` is called on the event loop for each recorded request, and must not block.
     """
 
     def __init__(

@@ -1,7 +1,7 @@
-"""Record received requests and count each delivery id.
+"""Record received requests, and count the requests for each delivery id.
 
-The newest requests are kept, up to `keep` requests and `keep_bytes` of headers and bodies. Evictions are counted, so a
-reader can see whether the record is complete.
+The log is limited in both requests and bytes. When it is full, the oldest requests are dropped and counted, so a reader
+can tell whether the log is complete.
 """
 
 from __future__ import annotations
@@ -21,26 +21,26 @@ _MAX_ID_LENGTH = 200
 
 @dataclass(frozen=True, slots=True)
 class Arrival:
-    """One fully received request.
-
-    `number` is a sequence number that starts at 1. `at` is the Unix time at which the body was complete. `count` is how
-    many requests have carried this delivery id, or 0 without an id. `status` is the response status, or None if no
-    response was sent. `refusal` is the reason that `/verify` rejected the request. `body` is None unless the receiver
-    was asked to keep bodies.
-    """
+    """One fully received request."""
 
     number: int
+    """A sequence number that starts at 1."""
     at: float
+    """The Unix time at which the body was fully received."""
     method: str
     path: str
     query: str
     delivery_id: str | None
     count: int
+    """The number of requests with this delivery id so far, or 0 if the request has no id."""
     size: int
     sha256: str
     status: int | None
+    """The response status, or None if no response was sent."""
     refusal: str | None
+    """The reason that `/verify` rejected the request, if it did."""
     body: bytes | None = field(repr=False)
+    """The request body, or None unless the receiver was asked to keep it."""
     header_lines: bytes = field(repr=False)
 
     @property
@@ -142,7 +142,7 @@ class ArrivalLog:
         return self._latest.get(delivery_id)
 
     def count(self, delivery_id: str) -> int:
-        """Return how often this delivery id has arrived, or 0 if it is unknown or was evicted."""
+        """Return the number of requests with this delivery id, or 0 if the id is unknown or was evicted."""
         return self._counts.get(delivery_id, 0)
 
     def counts(self) -> dict[str, int]:

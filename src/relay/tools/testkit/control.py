@@ -183,9 +183,10 @@ def _received_chunks(
 
 
 def _count_chunks(summary: Mapping[str, object] | None, counts: Mapping[str, int]) -> Iterator[bytes]:
-    """Yield the JSON `counts` object in chunks, as the last field of a document.
+    """Yield the end of a JSON document in chunks: a `counts` field and the closing brace.
 
-    With `summary`, start a new document with those fields. Otherwise, finish the one that `_received_chunks` began.
+    If `summary` is given, first yield the start of a document with those fields. Otherwise, the output continues the
+    document that `_received_chunks` began.
     """
     yield (b"]" if summary is None else msgspec.json.encode(summary)[:-1]) + b',"counts":{'
     remaining, separator = iter(counts.items()), b""
@@ -247,10 +248,10 @@ def _filter(query: Mapping[str, str]) -> Callable[[Arrival], bool]:
 
 
 def _since(text: str) -> Callable[[Arrival], bool]:
-    """Parse the `since` parameter and return a filter for arrivals.
+    """Parse the `since` query parameter into a filter for recorded requests.
 
-    A number below one billion is an arrival number, and selects later arrivals. Any other value is a time, and selects
-    arrivals at or after it. A time can be in RFC 3339 format, Unix seconds or Unix milliseconds.
+    A number below one billion is a sequence number, and selects the requests after it. Any other value is a time (RFC
+    3339, Unix seconds or Unix milliseconds), and selects the requests from that time on.
     """
     if not _NUMBER.fullmatch(text):
         return _since_timestamp(text)
@@ -266,6 +267,6 @@ def _since_timestamp(text: str) -> Callable[[Arrival], bool]:
         # A plus sign that was not escaped in the query arrives as a space.
         parsed = datetime.fromisoformat(text.replace(" ", "+"))
     except ValueError:
-        raise InvalidOption("`since` must be an arrival number, an RFC 3339 time or Unix seconds.") from None
+        raise InvalidOption("`since` must be a request's sequence number, an RFC 3339 time or Unix seconds.") from None
     timestamp = (parsed if parsed.tzinfo else parsed.replace(tzinfo=UTC)).timestamp()
     return lambda arrival: arrival.at >= timestamp

@@ -22,9 +22,8 @@ RegisteredSecrets = Mapping[str, tuple[Secret, ...]]
 class Keyring:
     """The test receiver's signing secrets, by name, newest first.
 
-    `configured` holds default secrets, which are listed after any defaults added with `add`. `registered` holds secrets
-    saved by an earlier run. `persist` is called after each change. If `persist` raises, the exception propagates but
-    the change still applies.
+    `configured` holds the initial default secrets, and `registered` holds the secrets saved by an earlier run.
+    `persist` is called to save each change. If it raises, the change still applies in memory.
     """
 
     def __init__(
@@ -51,6 +50,7 @@ class Keyring:
         if own and name != DEFAULT_NAME:
             return own
         registered = self._by_name[DEFAULT_NAME]
+        # Default secrets that were registered with `add` come before the initial ones.
         return (*registered, *(each for each in self._configured if each not in registered))
 
     def forget(self, name: str | None = None) -> None:

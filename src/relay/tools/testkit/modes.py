@@ -110,19 +110,19 @@ Reply = PlainResponse | DelayedResponse | LargeBody | Trickle | GzipBomb | Hang 
 
 @dataclass(frozen=True, slots=True)
 class ModeRequest:
-    """The parts of a request from which a mode, such as `/slow`, chooses its reply.
-
-    `rest` holds the path segments after the mode. `query` has the last value of each option, and header names are
-    lowercase. `request_number` counts requests to this path from 1. `verify` checks the signature on demand, because
-    only `/verify` needs the result.
-    """
+    """The parts of a request from which a mode, such as `/slow`, chooses its reply."""
 
     path: str
     rest: tuple[str, ...]
+    """The path segments after the mode."""
     query: Mapping[str, str]
+    """The last value of each query parameter."""
     headers: Mapping[bytes, bytes]
+    """The request headers, with lowercase names."""
     request_number: int
+    """The request's sequence number among the requests to this path, starting at 1."""
     verify: Callable[[], VerificationFailure | None]
+    """Checks the signature. It is a callback because only `/verify` needs the result."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -231,7 +231,11 @@ MODES: Mapping[str, Mode] = {
     "always500": Mode("/always500", "500", lambda _: _plain(500)),
     "status": Mode("/status/{code}", "the given status, 200 to 599", _status),
     "slow": Mode("/slow?ms=1000&status=200", "responds after the given delay", _slow),
-    "flaky": Mode("/flaky?pct=50&seed=&status=500", "fails the given percentage of requests, reproducibly", _flaky),
+    "flaky": Mode(
+        "/flaky?pct=50&seed=&status=500",
+        "fails the given percentage of requests; the same seed fails the same requests",
+        _flaky,
+    ),
     "429": Mode("/429?retry_after=1", "429 with the given Retry-After, sent verbatim", _too_many),
     "bigbody": Mode("/bigbody?kb=1024&status=200", "a body of the given size", _bigbody),
     "trickle": Mode("/trickle?ms=50&status=200", "an endless body, one byte per interval", _trickle),

@@ -186,7 +186,10 @@ async def _flushed(transport: asyncio.Transport) -> None:
 
 @cache
 def _bomb_parts() -> tuple[bytes, bytes]:
-    """Return a repeatable deflate block that expands to 1 MiB of zeros, and the bytes that end the deflate stream."""
+    """Return the two parts of a gzip bomb: a deflate block that expands to 1 MiB of zeros, and the stream's end marker.
+
+    The block can be repeated any number of times before the end marker.
+    """
     # A full flush aligns the block to a byte and resets the history, which makes it repeatable.
     compressor = zlib.compressobj(9, zlib.DEFLATED, -zlib.MAX_WBITS)
     block = compressor.compress(bytes(_MEBIBYTE)) + compressor.flush(zlib.Z_FULL_FLUSH)

@@ -103,7 +103,7 @@ def _access(environment: ServerEnvironment) -> Sequence[PostgresSetting]:
         PostgresSetting(
             "unix_socket_permissions",
             "0777",
-            "Directory permissions control access instead, because Relay may run as a different user.",
+            "Relay may run as another user, so the socket is open to all. Its directory restricts access.",
         ),
         PostgresSetting("port", str(environment.port), "Used only in the socket's name."),
         PostgresSetting(
@@ -142,7 +142,7 @@ def _durability(environment: ServerEnvironment) -> Sequence[PostgresSetting]:
         PostgresSetting(
             "wal_compression",
             compression,
-            "Use lz4 if available. Avoid pglz, which takes 75 µs of CPU time per page to save 40% of the space.",
+            "Use lz4 if available. Avoid pglz: it saves 40% of the space but costs 75 µs of CPU time per page.",
         ),
     )
 

@@ -61,8 +61,7 @@ def create_staging_directory(layout: ServerPaths, account: Account) -> Path:
 def initialize(directory: Path, runner: ProgramRunner, timeout: float) -> None:
     """Run `initdb` in an empty directory. May raise `StartFailed` or `OSError`.
 
-    The builtin locale provider sorts by code point and supports Unicode case mapping without system locales. All logins
-    are rejected until `pg_hba.conf` is replaced.
+    The new server rejects all logins until the caller replaces `pg_hba.conf`.
     """
     runner.run(
         "initdb",
@@ -70,6 +69,7 @@ def initialize(directory: Path, runner: ProgramRunner, timeout: float) -> None:
         f"--username={SUPERUSER}",
         "--auth=reject",
         "--encoding=UTF8",
+        # The builtin provider sorts by code point and supports Unicode case mapping without system locales.
         "--locale-provider=builtin",
         "--builtin-locale=C.UTF-8",
         "--locale=C",

@@ -69,9 +69,10 @@ def clean_up_after_crash(
 def launch(
     layout: ServerPaths, runner: ProgramRunner, clear: Callable[[], None], progress: StartupProgress, timing: Timing
 ) -> Postmaster:
-    """Start the server and wait until it accepts queries. Stop it if startup fails (`StartFailed`) or is interrupted.
+    """Start the server and wait until it accepts queries.
 
-    `clear` is called before each attempt, to remove anything that a crashed server left behind.
+    If startup fails, stop the server and raise `StartFailed`. An interrupt also stops the server. `clear` is called
+    before each attempt, to remove anything that a crashed server left behind.
     """
     deadline = time.monotonic() + timing.orphans
     while True:
@@ -104,8 +105,8 @@ def _launch_once(layout: ServerPaths, runner: ProgramRunner, progress: StartupPr
 def await_ready(postmaster: Postmaster, log: LogFile, since: int, progress: StartupProgress, timing: Timing) -> None:
     """Wait until the server accepts queries, and report its recovery progress.
 
-    `since` is the log's size when the server started. Raise `StartFailed` if the server exits, logs nothing for
-    `timing.silence` or exceeds `timing.recovery`, or if the start is canceled.
+    `since` is the byte offset from which to read the log. Raise `StartFailed` if the server exits, if startup is
+    canceled, or if the `timing.silence` or `timing.recovery` timeout expires.
     """
     follower = LogFollower(log, since)
     started = last_output_at = time.monotonic()
@@ -156,8 +157,8 @@ def check_login(
             if time.monotonic() >= deadline:
                 if "password authentication failed" in message:
                     message += (
-                        f"\nIf {credentials_file} came from another database, delete it. "
-                        "The next start sets new passwords."
+                        f"\nIf {credentials_file} came from another database, delete it and restart Relay to "
+                        "generate new passwords."
                     )
                 raise StartFailed(f"PostgreSQL is running, but Relay cannot log in: {message}") from error
         else:

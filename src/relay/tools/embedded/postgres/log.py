@@ -47,8 +47,8 @@ class LogFile:
     def trim(self) -> None:
         """Rotate the log if it is too large, replacing the previous rotated file. May raise `OSError`.
 
-        The log is copied and truncated, because the server keeps it open. Lines written in between are lost. If the
-        disk has no space for the copy, the old content is discarded.
+        This works like logrotate's `copytruncate`, because the server keeps the file open. Lines written during the
+        copy may be lost. If the disk is full, the log is truncated without a copy.
         """
         if self.size() <= MAX_LOG_BYTES:
             return

@@ -80,10 +80,10 @@ def read_process(pid: int) -> ProcessInfo | None:
 
 
 def is_server_of(process: ProcessInfo, cluster: Path) -> bool:
-    """Return whether the process is, or may be, the server of this data directory.
+    """Return whether the process is the PostgreSQL server for this data directory.
 
-    A server started without an absolute `-D` path is identified by its working directory. If the working directory
-    cannot be read, return True, so that a running server is never mistaken for a stopped one.
+    If the server's data directory cannot be determined, return True, so that a running server is never mistaken for a
+    stopped one.
     """
     if Path(process.args[0]).name not in ("postgres", "postmaster") or process.args[0].startswith("postgres:"):
         return False
@@ -237,9 +237,10 @@ def find_orphans(cluster_name: str) -> list[int]:
 
 
 def stop_orphans(cluster_name: str, timeout: float) -> bool:
-    """Stop a killed server's child processes: wait, then send SIGQUIT, then SIGKILL, allowing `timeout` for each step.
+    """Stop a killed server's child processes, and return whether all of them exited.
 
-    Return whether all have exited. No data is lost, because the next start recovers from the WAL.
+    Wait for them to exit on their own, then send SIGQUIT, then SIGKILL. Each step may take up to `timeout`. No data is
+    lost, because the next start recovers from the WAL.
     """
 
     def gone() -> bool:

@@ -69,7 +69,7 @@ class ServerSpec:
 
 @dataclass(frozen=True, slots=True)
 class RunningServer:
-    """A started server, with the lock and the log rotation thread that must be released when it stops."""
+    """A started server and its resources. Stopping it must also release `lock` and stop `trimmer`."""
 
     lock: FileLock
     postmaster: Postmaster
@@ -133,7 +133,7 @@ class ServerStartup:
         )
 
     def _account(self) -> Account:
-        """Return the account that owns this server's data directory or, for a new server, another replica's."""
+        """Return the account to run this server as. A new server uses the same account as the existing replicas."""
         names = self._spec.group.others(self._layout.replica) if self._spec.group is not None else ()
         directories = [self._layout.cluster, *(ServerPaths(self._layout.data_dir, name).cluster for name in names)]
         return account_for(next((directory for directory in directories if directory.exists()), self._layout.cluster))
@@ -223,10 +223,9 @@ class ServerStartup:
         return credentials
 
     def _take_over(self, sockets: Path, credentials: DatabasePasswords) -> Postmaster | None:
-        """Take over a server that was left running when an earlier Relay process was killed.
+        """Take over and return a server that an earlier Relay process left running, or return None if there is none.
 
-        Return None if no server is running. If the server is shutting down or its settings are out of date, stop it and
-        return None.
+        A server that is shutting down or has outdated settings cannot be reused. In that case, stop it and return None.
         """
         running = Postmaster.running(self._layout.cluster)
         if running is None:
@@ -257,10 +256,9 @@ class ServerStartup:
         )
 
     def _cluster_name(self, directory: Path) -> str:
-        """Return the server's `cluster_name` setting.
+        """Return the server's `cluster_name` setting, which identifies its processes.
 
-        The name includes the data directory's inode number. It therefore stays the same when the directory is renamed,
-        and a copy of the directory gets a different name.
+        The name includes the data directory's inode number, so it survives a rename but differs for a copy.
         """
         return f"relay-{self._layout.replica}-{directory.stat().st_ino:x}"
 

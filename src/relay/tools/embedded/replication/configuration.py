@@ -1,7 +1,6 @@
 """Replication settings for the embedded servers.
 
-Each server lists all the others both as synchronous standbys and as possible primaries, so a promotion changes no
-settings.
+Every server is configured for both roles, primary and standby, so a failover needs no configuration change.
 """
 
 from __future__ import annotations

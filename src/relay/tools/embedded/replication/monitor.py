@@ -12,7 +12,7 @@ from enum import Enum
 from relay.tools.embedded.query import PsqlClient
 
 MAX_STALL_SECONDS = 600.0
-"""The longest wait before a stalled standby is rebuilt. The wait doubles after each rebuild, until it reconnects."""
+"""The upper limit of the exponential backoff between rebuilds of a standby that fails to reconnect."""
 
 _STANDBY_STATUS = """
     SELECT name, coalesce(max(slot.wal_status), ''), coalesce(max(sender.state), '')

@@ -1,8 +1,10 @@
 """Start, stop and supervise one or three embedded servers as a single database.
 
-One Relay process supervises all servers, so no consensus is needed. A data directory is replaced only by a complete
-copy of a running primary. A standby is promoted only if the old primary's directory is gone, its process has exited,
-and no other standby is further ahead.
+One Relay process supervises all servers, so no consensus protocol is needed. Two rules prevent data loss:
+
+- A data directory is replaced only by a complete copy of the running primary.
+- Failover happens only after the primary's data directory is gone and its process has exited. It promotes the standby
+  with the most WAL.
 """
 
 from __future__ import annotations
@@ -89,10 +91,10 @@ class EmbeddedReplicas:
     def start(
         self, on_progress: Callable[[str], None] = ignore_progress, *, cancel: threading.Event | None = None
     ) -> None:
-        """Start all servers and return when the primary accepts writes.
+        """Start all servers and wait until the primary accepts writes. Set `cancel` from another thread to abort.
 
-        Set `cancel` from another thread to abort. If a standby fails to start, the failure is reported and `repair`
-        retries it later. If this method raises `EmbeddedError`, no server is running.
+        A standby that fails to start is only reported, and `repair` retries it later. Any other failure stops all
+        servers and raises `EmbeddedError`.
         """
         progress = _startup_progress(_deduplicated(on_progress), cancel)
         with translate_os_errors(self._layout), contextlib.ExitStack() as undo:
@@ -210,11 +212,11 @@ class EmbeddedReplicas:
         home = self._layout.home
         if not roles.standbys:
             raise UnusableDataDirectory(
-                f"All data directories in {home} are gone. Stop Relay and restore one from a backup."
+                f"All data directories in {home} are missing. Stop Relay and restore one from a backup."
             )
         check_promotable(self._data_dir, self._names, roles)
         for name in roles.gone:
-            progress.report(f"The primary {name} in {home} is gone")
+            progress.report(f"The data directory of the primary {name} is missing from {home}")
             self._server(name).stop(immediate=True)
             stop_strays(ServerPaths(self._data_dir, name), progress.report, self._timing)
         for name in roles.standbys:

@@ -17,7 +17,10 @@ from relay.tools.embedded.programs import PostgresPrograms
 from relay.tools.embedded.replication.configuration import REPLICAS, is_standby
 
 ALONE_FILE = "r1.alone"
-"""A marker file that exists from the time server r1 runs without its standbys until they have caught up."""
+"""A marker file showing that the standbys may be out of date, because server r1 ran without them.
+
+It is removed once they catch up.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,7 +53,10 @@ def read_roles(data_dir: Path, names: tuple[str, ...], programs: PostgresProgram
 
 
 def check_standalone(data_dir: Path) -> None:
-    """Raise `UnusableDataDirectory` unless server r1 can run alone. Mark any other replicas as out of date."""
+    """Check that server r1 can safely run without replication, or raise `UnusableDataDirectory`.
+
+    If standbys exist from an earlier run, record that they will be out of date.
+    """
     layout = ServerPaths(data_dir)
     others = [name for name in REPLICAS[1:] if ServerPaths(data_dir, name).cluster.exists()]
     if not others:
@@ -58,8 +64,8 @@ def check_standalone(data_dir: Path) -> None:
     advice = "Start with --replicas 3"
     if is_gone(layout.cluster):
         raise UnusableDataDirectory(
-            f"{layout.home} contains the replicas {' and '.join(others)}, but {layout.replica} is gone. "
-            f"{advice} to promote one of them."
+            f"{layout.home} contains the replicas {' and '.join(others)}, but the data directory of "
+            f"{layout.replica} is missing. {advice} to promote one of the replicas."
         )
     if is_standby(layout.cluster):
         raise UnusableDataDirectory(f"{layout.cluster} is a standby, not the primary. {advice}.")
@@ -68,8 +74,8 @@ def check_standalone(data_dir: Path) -> None:
     if other_primaries:
         raise UnusableDataDirectory(
             f"{' and '.join(other_primaries)} in {layout.home} took over from {layout.replica} as the primary, "
-            f"so {layout.replica} may be missing recent writes. {advice} to compare the servers, or set aside "
-            "the directory whose data you do not want."
+            f"so {layout.replica} may be missing recent writes. {advice} to compare the servers, or move the "
+            "unwanted data directory elsewhere."
         )
     write_atomically(
         layout.home / ALONE_FILE, "r1 has run without its standbys, so they may lack some of its writes.\n"
@@ -79,21 +85,24 @@ def check_standalone(data_dir: Path) -> None:
 def check_promotable(data_dir: Path, names: tuple[str, ...], roles: ServerRoles) -> None:
     """Raise `UnusableDataDirectory` if promoting a standby could lose acknowledged writes.
 
-    An acknowledged write may be on only one standby, so all of them must be available for comparison.
+    An acknowledged write may have reached only one standby, so every standby must be present to find the most
+    up-to-date one.
     """
     home = ServerPaths(data_dir).home
     if read_or_none(home / ALONE_FILE) is not None:
         raise UnusableDataDirectory(
-            f"r1 in {home} accepted writes without its standbys and is now gone. Restore it from a backup. To "
-            f"continue with the standbys' data instead, delete {home / ALONE_FILE}"
+            f"The data directory of r1 is missing from {home}, and r1 accepted writes that the standbys may "
+            "not have. Restore it from a backup. To continue with the standbys' data instead, delete "
+            f"{home / ALONE_FILE}"
         )
     if len(roles.standbys) < len(names) - 1:
         (survivor,) = roles.standbys
         lost = " and ".join(roles.gone)
         raise UnusableDataDirectory(
-            f"{lost} in {home} are gone, and {survivor} may lack writes that they acknowledged. Restore one of "
-            f"them from a backup. To continue with the data in {survivor} instead, stop Relay, delete "
-            f"{home / survivor / 'standby.signal'} and start Relay again."
+            f"The data directories of {lost} are missing from {home}, and {survivor} may not have all "
+            "acknowledged writes. Restore one of the missing directories from a backup. To continue with the "
+            f"data in {survivor} instead, stop Relay, delete {home / survivor / 'standby.signal'} and start "
+            "Relay again."
         )
 
 

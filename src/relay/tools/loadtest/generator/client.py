@@ -1,7 +1,7 @@
 """A minimal keep-alive HTTP client for the load generator.
 
-It omits SSRF checks, response size limits and TLS. This halves the CPU time that it takes from the machine under test.
-Each request is reported exactly once, with its response or error. Requests are not pipelined.
+To use less CPU on the machine under test, it omits SSRF checks, response size limits and TLS, which halves its cost. It
+reports one result (a response or an error) per request, and does not pipeline requests.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ SWEEP_SECONDS = 1.0
 CONNECTION_LOST = "connection"
 TIMED_OUT = "timeout"
 PROTOCOL_ERROR = "protocol"
-"""Errors that are reported in place of a status code."""
+"""These three error names are reported in place of a status code when a request gets no valid response."""
 
 ResultCallback = Callable[[int, str, bytes], None]
 """A callback that receives a request's index, its status code or error, and the response body."""

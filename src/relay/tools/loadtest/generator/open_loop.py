@@ -36,7 +36,7 @@ TIMEOUT_SECONDS = 30.0
 ACCEPTED = "202"
 
 GC_THRESHOLD = 50_000
-"""Makes garbage collection rare, so that its pauses do not distort the measured latencies."""
+"""A high garbage collection threshold, so that collection pauses rarely distort the measured latencies."""
 
 
 MAX_PREBUILT_BYTES = 64 * 1024 * 1024
@@ -78,18 +78,17 @@ class EventBodies:
 
 @dataclass(slots=True)
 class LoadResults:
-    """The results of one run of the load generator.
-
-    `latencies` are measured from each request's scheduled time to its 202 response. `due_at` maps each delivery ID to
-    its request's scheduled time. `undeliverable` counts deliveries to endpoints that refuse connections. `max_lag` is
-    the furthest that sending fell behind schedule, in seconds.
-    """
+    """The results of one run of the load generator."""
 
     latencies: Histogram = field(default_factory=Histogram)
+    """The time from each request's scheduled time to its 202 response."""
     due_at: dict[str, float] = field(default_factory=dict)
+    """The scheduled time of the request that created each delivery, by delivery ID."""
     statuses: Counter[str] = field(default_factory=Counter)
     undeliverable: int = 0
+    """The number of deliveries to endpoints that refuse connections."""
     max_lag: float = 0.0
+    """The furthest that sending fell behind schedule, in seconds."""
 
 
 class LoadGenerator:
@@ -194,7 +193,12 @@ def _options() -> argparse.Namespace:
     parser.add_argument("--number", type=int, required=True, help="total number of requests")
     parser.add_argument("--arrivals", type=Arrivals, default=Arrivals.CONSTANT, help="distribution of request times")
     parser.add_argument("--seed", type=int, default=0, help="random seed")
-    parser.add_argument("--payload-bytes", type=int, action="append", help="payload size; repeat to alternate sizes")
+    parser.add_argument(
+        "--payload-bytes",
+        type=int,
+        action="append",
+        help="payload size in bytes; repeat the option to cycle through several sizes",
+    )
     parser.add_argument("--types", type=int, default=0, help="number of event types to cycle through; 0 for one type")
     parser.add_argument("--dead", type=float, default=0.0, help="fraction of endpoints that refuse connections")
     parser.add_argument("--parts", type=int, default=1, help="number of progress lines")

@@ -41,5 +41,5 @@ class Schedule:
         return self._due[index]
 
     def until(self, elapsed: float, sent: int) -> int:
-        """Return how many requests are due by `elapsed` seconds, including the `sent` requests already sent."""
+        """Return the total number of requests due in the first `elapsed` seconds. `sent` is the number already sent."""
         return bisect_right(self._due, elapsed, sent)

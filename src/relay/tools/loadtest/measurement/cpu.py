@@ -75,9 +75,9 @@ def tree(root: int) -> set[int]:
 
 
 def child_seconds(*arguments: str) -> float | None:
-    """Return the total CPU time of matching child processes and their descendants, or None if no child matches.
+    """Return the total CPU time of the child processes whose command line contains the sequence `arguments`.
 
-    A child matches if its command line contains `arguments` consecutively.
+    Their descendants are included. Return None if no child matches.
     """
     pattern = b"\0" + b"\0".join(each.encode() for each in arguments) + b"\0"
     own_pid = os.getpid()

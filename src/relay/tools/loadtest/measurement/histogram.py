@@ -1,8 +1,7 @@
-"""An HDR histogram of durations with three significant digits.
+"""An HDR histogram of durations, with microsecond resolution and three significant digits.
 
-The text form is HdrHistogram's standard compressed V2 encoding, so other tools can plot or merge the histograms in a
-result file. docs/decisions/load-testing.md explains why this does not use the HdrHistogram library. At
-microsecond resolution, a percentile is never below the true value and at most 0.1% above it.
+Percentiles are rounded up by at most 0.1%. Histograms are serialized in HdrHistogram's compressed V2 format, so other
+tools can plot or merge them. docs/decisions/load-testing.md explains why Relay does not use the HdrHistogram library.
 """
 
 from __future__ import annotations
@@ -107,7 +106,7 @@ class Histogram:
                 index -= number
                 continue
             if index >= len(self._counts):
-                raise InvalidHistogram("the histogram has more counts than its range allows")
+                raise InvalidHistogram("the histogram has more buckets than its range allows")
             self._counts[index] = number
             self.total += number
             index += 1
@@ -163,4 +162,4 @@ def _decode_varints(encoded: bytes) -> Iterator[int]:
             yield (number >> 1) ^ -(number & 1)
             number = shift = 0
     if shift:
-        raise InvalidHistogram("the histogram ends in the middle of a number")
+        raise InvalidHistogram("the encoded histogram is truncated")

@@ -14,22 +14,24 @@ from pathlib import Path
 from relay.tools.loadtest.measurement.cpu import tree
 
 WARMUP_FRACTION = 0.25
-"""Memory growth is ignored during this first fraction of the run, while caches and pools fill."""
+"""The fraction of the run that counts as warm-up. Memory growth is ignored then, because caches and pools are filling.
+"""
 
 
 @dataclass(frozen=True, slots=True)
 class MemoryUsage:
-    """A process tree's memory in MiB: before, halfway through and at the end of the load, and at its peak.
-
-    `slope_per_minute` is the growth after warm-up. `samples` are pairs of elapsed seconds and MiB.
-    """
+    """A process tree's memory use during a load test, in MiB."""
 
     start: float
+    """Memory use before the load started."""
     middle: float
     end: float
     most: float
+    """Peak memory use."""
     slope_per_minute: float
+    """The growth rate after warm-up."""
     samples: tuple[tuple[float, float], ...]
+    """Pairs of elapsed seconds and MiB."""
 
 
 def tree_mib(root: int) -> float:
@@ -38,7 +40,10 @@ def tree_mib(root: int) -> float:
 
 
 def summarize_memory(samples: Sequence[tuple[float, float]]) -> MemoryUsage:
-    """Summarize (seconds, MiB) samples, starting with one from before the load. Raise `ValueError` if empty."""
+    """Summarize (seconds, MiB) samples. Raise `ValueError` if there are none.
+
+    The first sample must have been taken before the load started.
+    """
     if not samples:
         raise ValueError("there are no memory samples")
     sizes = [mib for _, mib in samples]

@@ -20,30 +20,27 @@ QUARTERS = 4
 MAX_SAMPLES = 240
 
 IN_FLIGHT_SECONDS = 0.25
-"""A backlog of up to this many seconds of traffic is normal, and does not count as growing."""
+"""The normal delivery time. A backlog of up to this many seconds of traffic does not count as growing."""
 
 MAX_GROWTH_RATIO = 1.5
 
 
 @dataclass(frozen=True, slots=True)
 class BacklogTrend:
-    """The backlog at the end of each quarter of the load.
-
-    `owed` is the backlog of reachable endpoints. `under_way` is the number of deliveries expected to be in flight at
-    any time. `unanswered` counts requests still waiting for the gateway, which are not yet part of the backlog.
-    """
+    """The backlog at the end of each quarter of a load test."""
 
     owed: tuple[int, ...]
+    """The number of pending deliveries to reachable endpoints."""
     under_way: int
+    """The number of deliveries expected to be in flight at any time."""
     unanswered: tuple[int, ...] = ()
+    """The number of requests still waiting for the gateway's response. They are not yet part of the backlog."""
 
     @property
     def is_flat(self) -> bool:
-        """Return whether Relay kept up with the load.
-
-        Relay kept up if the final backlog is at most `MAX_GROWTH_RATIO` times the backlog at the halfway point, or at
-        most `under_way`. The number of unanswered requests must pass the same test.
-        """
+        """Return whether Relay kept up with the load, meaning that neither deliveries nor requests piled up."""
+        # A count is flat if it grew by at most `MAX_GROWTH_RATIO` times between the halfway point and the end, or if it
+        # ended no higher than the number of deliveries normally in flight.
         return all(
             waiting[-1] <= max(MAX_GROWTH_RATIO * waiting[1], self.under_way)
             for waiting in (self.owed, self.unanswered)
@@ -98,9 +95,10 @@ class LoadObserver:
     def _report_progress(self, line: Mapping[str, float]) -> None:
         arrived = count_successes(self.sink.request_counts())
         self.env.report(
-            f"{line['elapsed']:.0f} s of {self.seconds:.0f}: sent {line['posted']:,.0f}, responses "
-            f"{line['completed']:,.0f}, delivered {arrived:,}, backlog {max(0, int(line['deliveries']) - arrived):,}, "
-            f"max send lag {line['late'] * 1000:.1f} ms"
+            f"{line['elapsed']:.0f} of {self.seconds:.0f} s: {line['posted']:,.0f} requests sent, "
+            f"{line['completed']:,.0f} completed, {arrived:,} deliveries received, backlog "
+            f"{max(0, int(line['deliveries']) - arrived):,}, at most {line['late'] * 1000:.1f} ms behind "
+            "schedule"
         )
 
     def queue(self) -> BacklogTrend | None:

@@ -19,12 +19,17 @@ GOAL_DRAIN = 12_000.0
 
 TARGET_US = 190.0
 GOAL_US = 130.0
-"""The target and stretch goal for dispatcher plus PostgreSQL CPU microseconds per delivery, while draining a backlog.
+"""The target and the stretch goal for CPU time per delivery while draining a backlog.
+
+Both are in microseconds, for the dispatcher and PostgreSQL combined.
 """
 
 TARGET_RATE = 4_000.0
 GOAL_RATE = 5_000.0
-"""The target and stretch goal for events per second, with one event per request and a backlog that does not grow."""
+"""The target and the stretch goal for events per second, sustained without a growing backlog.
+
+Each request carries one event.
+"""
 
 TARGET_P99_MS = 106.0
 """The target for the p99 latency from a request's scheduled time to delivery."""
@@ -94,16 +99,17 @@ def text(report: BenchReport) -> str:
         f" by {report.plan.workers} dispatcher process(es)"
     )
     busy = (
-        f"dispatcher + PostgreSQL: {drain.dispatcher_us + drain.postgres_us:.1f} µs per backlog delivery; "
-        f"{drain.rate * drain.machine_us / 1e6:.1f} of {report.cores} cores were busy during the drain"
+        f"dispatcher + PostgreSQL: {drain.dispatcher_us + drain.postgres_us:.1f} µs of CPU time per delivery; "
+        f"{drain.rate * drain.machine_us / 1e6:.1f} of {report.cores} cores were busy while draining the "
+        "backlog"
     )
     lines = [
         title,
         f"{'CPU time in µs per delivery':{_WIDTH}}" + "".join(f"{name:>12}" for name in _COLUMNS),
         *_table(report),
         busy,
-        f"ratio to the slower baseline: {report.ratio:.2f}",
-        f"drain: lost {drain.lost}, duplicates {drain.duplicates}",
+        f"drain rate relative to the slower baseline: {report.ratio:.2f}",
+        f"backlog drain: {drain.lost} deliveries lost, {drain.duplicates} duplicates",
         *(_load_lines(report.sustained) if report.sustained else ()),
         *_verdicts(report),
     ]
@@ -143,7 +149,7 @@ def _cell(value: float | None, format_spec: str) -> str:
 def _load_lines(sustained: SustainedResult) -> Iterator[str]:
     steady = sustained.steady
     yield f"responses: {status_counts(steady.answers)}; lost {steady.lost}, duplicates {steady.duplicates}"
-    yield latency_header("ms from scheduled time to")
+    yield latency_header("latency from scheduled time, ms")
     yield latency_row("accepted (202)", steady.answered_ms)
     yield latency_row("delivered", steady.arrived_ms)
     if steady.queue:

@@ -113,12 +113,12 @@ def percentile_chart(title: str, x_label: str, lines: Sequence[LineSeries], *, h
 
 
 def _nines(quantile: float) -> float:
-    """Return a quantile's position on the axis: 0 for 0, 1 for 0.9, 2 for 0.99."""
+    """Return a quantile's position on the logarithmic axis, in nines: 0.9 maps to 1, 0.99 to 2, and 0 to 0."""
     return -math.log10(1 - quantile)
 
 
 def _round_up(value: float) -> float:
-    """Round up to an axis maximum whose quarters are round numbers."""
+    """Round up to an axis maximum that divides into four round intervals."""
     if value <= 0:
         return 1.0
     unit = 10.0 ** math.floor(math.log10(value))

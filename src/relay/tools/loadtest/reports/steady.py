@@ -28,10 +28,10 @@ def text(steady: SteadyResult) -> str:
     lines = [
         f"{_describe_load(steady.load)}: {status_counts(steady.answers)}",
         *_receivers(steady),
-        latency_header("ms from scheduled time to", ALL_PERCENTILES),
+        latency_header("latency from scheduled time, ms", ALL_PERCENTILES),
         latency_row("accepted (202)", steady.answered_ms, ALL_PERCENTILES),
         latency_row("delivered", steady.arrived_ms, ALL_PERCENTILES),
-        f"maximum send lag: {steady.late_ms:.1f} ms",
+        f"the load generator fell at most {steady.late_ms:.1f} ms behind schedule",
         costs,
         *_backlog_and_memory(steady),
         f"lost {steady.lost}, duplicates {steady.duplicates}",
@@ -60,7 +60,7 @@ def _receivers(steady: SteadyResult) -> list[str]:
     counted = ", ".join(f"{number:,} {what}" for what, number in steady.refusals.items())
     return [
         f"receivers: {description}",
-        f"requests: {counted}; pending for dead endpoints: {steady.undeliverable:,}",
+        f"requests: {counted}; deliveries pending for unreachable endpoints: {steady.undeliverable:,}",
     ]
 
 
@@ -71,9 +71,11 @@ def _backlog_and_memory(steady: SteadyResult) -> list[str]:
             ", ".join(f"{each:,}" for each in counts) for counts in (steady.queue.owed, steady.queue.unanswered)
         )
         flat = "flat" if steady.queue.is_flat else "growing: Relay is not keeping up"
-        lines.append(f"backlog after each quarter of the run: {backlog}; posts in flight: {unanswered} ({flat})")
+        lines.append(
+            f"after each quarter of the run: backlog {backlog}; requests awaiting a response {unanswered} ({flat})"
+        )
     for name, each in steady.memory.items():
-        growth = f", {each.slope_per_minute:+.2f} per minute" if steady.load.seconds >= MIN_GROWTH_SECONDS else ""
+        growth = f", {each.slope_per_minute:+.2f} MiB per minute" if steady.load.seconds >= MIN_GROWTH_SECONDS else ""
         lines.append(
             f"{name} memory: {each.start:.1f} MiB before, {each.middle:.1f} halfway, {each.end:.1f} at the end{growth}"
         )

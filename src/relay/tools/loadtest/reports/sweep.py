@@ -38,7 +38,8 @@ _QUANTILES = (0.0, 0.25, 0.5, 0.75, 0.9, 0.95, 0.98, 0.99, 0.995, 0.998, 0.999)
 class Recommendation:
     """The current, best and worst values of one setting.
 
-    `gain` and `loss` are the delivery rates with the best and worst values, divided by the current rate.
+    `gain` is the delivery rate at the best value divided by the current rate. `loss` is the same ratio for the worst
+    value.
     """
 
     knob: Knob
@@ -91,7 +92,7 @@ def _value(knob: Knob, configuration: SweepConfiguration) -> int:
 
 
 def render_section(sweep: SweepResult, directory: str) -> str:
-    """Render the results as a Markdown section. `directory` is the path that its links to the plots use."""
+    """Render the results as a Markdown section that links to the plots in `directory`."""
     return "\n".join(
         [
             *_machine(sweep),
@@ -248,9 +249,9 @@ def plots(sweep: SweepResult) -> dict[str, str]:
 
 
 def _plotted_processes(sweep: SweepResult) -> tuple[int, int]:
-    """Return the numbers of gateways and dispatchers whose latencies are plotted.
+    """Choose the (gateways, dispatchers) process counts for the latency plot.
 
-    Use the baseline configuration's numbers if the plan includes them, and otherwise the first pair in the plan.
+    Prefer the baseline configuration's counts. If the plan does not include them, use its first pair.
     """
     default = (BASELINE.gateways, BASELINE.dispatchers)
     return default if default in sweep.plan.loads else sweep.plan.loads[0]
@@ -288,9 +289,9 @@ def check_page(page: Path) -> None:
 
 
 def write_page(page: Path, sweep: SweepResult) -> None:
-    """Write the results into a Markdown page, and the plots into a directory with the same name next to it.
+    """Write the results into a Markdown page. May raise `OSError`.
 
-    May raise `OSError`.
+    The plots go in a directory named after the page, such as `performance/` for `performance.md`.
     """
     directory = page.with_suffix("")
     directory.mkdir(exist_ok=True)

@@ -1,7 +1,7 @@
 """`make bench`: measure how fast Relay drains a backlog and how it handles a steady load.
 
-Two baselines are measured for comparison: the HTTP client alone and the queue alone. They are measured in the same run,
-because absolute timings vary between machines and only the ratios can be compared. No test depends on these timings.
+The same run measures two baselines: the HTTP client alone and the queue alone. Timings vary between machines, so
+compare the ratios to these baselines. No test depends on the timings.
 """
 
 from __future__ import annotations
@@ -54,21 +54,19 @@ class Baseline:
 
 @dataclass(frozen=True, slots=True)
 class DrainResult:
-    """The results of delivering a whole backlog. `lost` counts deliveries that never reached the receiver or were not
-    recorded as delivered.
-
-    `machine_us` is the whole machine's CPU time per delivery, including the kernel.
-    """
+    """The throughput and per-delivery cost of draining a backlog."""
 
     rate: float
     dispatcher_us: float
     postgres_us: float
     sink_us: float
     machine_us: float
+    """The whole machine's CPU time per delivery, including the kernel."""
     wal_bytes: float
     commits: float
     deliveries: int
     lost: int
+    """The number of deliveries that never reached the receiver or were not recorded as delivered."""
     duplicates: int
 
 
@@ -147,7 +145,7 @@ async def _measure_drain(plan: BenchPlan, env: BenchEnvironment) -> DrainResult:
     expected = plan.shape.deliveries
     with child_process("relay.tools.loadtest.sink", "--record", str(record), "--capacity", str(expected * 2)) as sink:
         await env.fill(sink_url(sink), plan.shape)
-        env.report(f"drain: {plan.workers} dispatcher process(es)")
+        env.report(f"draining the backlog with {plan.workers} dispatcher process(es)")
         with env.dispatcher(plan.workers) as dispatcher:
             seconds, cost = await wait_for_drain(env, expected, sink=sink, dispatcher=dispatcher)
         deliveries = sink.request_counts()["requests"]

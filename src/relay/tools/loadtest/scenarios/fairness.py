@@ -1,7 +1,7 @@
-"""`make bench-fairness`: measure delivery latency to healthy endpoints, with and without failing endpoints present.
+"""`make bench-fairness`: measure how much failing endpoints delay deliveries to healthy endpoints.
 
-All cases are measured in turn in the same run, because absolute timings vary between machines and only the ratios can
-be compared. No test depends on the target.
+One run measures the latency both with and without failing endpoints. Timings vary between machines, so compare the
+ratios. No test depends on the result.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ TARGET_RATIO = 1.5
 
 LOOPBACK = "127.0.0.1"
 LISTEN_BACKLOG = 4096
-"""How many connections the kernel accepts for the hanging endpoint, which never reads from them."""
+"""The listen queue size of the hanging endpoint, which lets clients connect but never reads their requests."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,16 +33,18 @@ class FairnessPlan:
     """The parameters of a fairness test.
 
     Each round runs the same load three times: with healthy endpoints only, with a hanging endpoint added, and with
-    unreachable endpoints added. The load sends `rate` events per second for `seconds`, spread over `healthy` endpoints.
-    The hanging endpoint has a backlog of `owed` events. `dead` is the number of unreachable endpoints, which share a
-    backlog of the same size.
+    unreachable endpoints added.
     """
 
     rate: float
+    """Events per second, spread over the healthy endpoints."""
     seconds: float
     healthy: int
+    """The number of healthy endpoints."""
     owed: int
+    """The size of the hanging endpoint's backlog, and of the unreachable endpoints' combined backlog."""
     dead: int
+    """The number of unreachable endpoints."""
     rounds: int
     payload_bytes: int
 
@@ -111,9 +113,9 @@ async def _round(plan: FairnessPlan, env: BenchEnvironment, hanging: BacklogSpec
     load = LoadSpec(plan.rate, plan.seconds, plan.healthy, plan.payload_bytes, gateways=1, dispatchers=1, in_turn=True)
     env.report("healthy endpoints alone")
     alone = await measure(load, env)
-    env.report(f"with a hanging endpoint and a backlog of {plan.owed:,}")
+    env.report(f"with a hanging endpoint that has {plan.owed:,} pending deliveries")
     beside_hanging = await measure(load, env, other_backlog=hanging)
-    env.report(f"with {plan.dead} dead endpoints")
+    env.report(f"with {plan.dead} unreachable endpoints")
     return FairnessRound(alone, beside_hanging, await measure(load, env, other_backlog=dead))
 
 
@@ -147,10 +149,14 @@ def text(report: FairnessReport) -> str:
     )
     lines = [title, latency_header("delivery latency, ms")]
     for number, measured in enumerate(report.rounds, 1):
-        cases = (("alone", measured.alone), ("one hanging", measured.hanging), (f"{plan.dead} dead", measured.dead))
+        cases = (
+            ("alone", measured.alone),
+            ("one hanging", measured.hanging),
+            (f"{plan.dead} unreachable", measured.dead),
+        )
         lines += [latency_row(f"round {number}: {name}", steady.arrived_ms) for name, steady in cases]
     lines.append(_outcome(report))
-    for name, key in (("the hanging endpoint", "hanging"), ("the dead endpoints", "dead")):
+    for name, key in (("the hanging endpoint", "hanging"), ("the unreachable endpoints", "dead")):
         lines.append(
             f"latency with {name}, relative to healthy endpoints alone: p50 {ratios[key]['p50']}, p99 "
             f"{ratios[key]['p99']}"
@@ -170,8 +176,8 @@ def _verdict(report: FairnessReport) -> str:
     verdict = "met" if report.met else "missed"
     busy = f"load average {report.busy:.1f} on {report.cores} cores before the run"
     return (
-        f"target: p99 at most {TARGET_RATIO} x that of healthy endpoints alone; measured {report.worst} x, "
-        f"{verdict} ({busy})"
+        f"target: p99 latency at most {TARGET_RATIO} x the p99 without failing endpoints; measured "
+        f"{report.worst} x, {verdict} ({busy})"
     )
 
 

@@ -1,9 +1,8 @@
 """`make bench-fan-out`: measure the cost per delivery when one event goes to many endpoints.
 
-The benchmark compares two backlogs with the same number of deliveries per endpoint. In one, each delivery has its own
-event and receipt. In the other, each event goes to all endpoints, so its receipt closes only after many acks. Several
-processes claim the deliveries and record them as delivered without sending them. The run fails unless every receipt is
-reported as closed exactly once.
+The benchmark compares two backlogs with the same number of deliveries. In the first, each event goes to one endpoint.
+In the second, each event goes to all endpoints. Worker processes mark the deliveries as delivered without sending them,
+so only the queue is measured.
 """
 
 from __future__ import annotations
@@ -62,7 +61,10 @@ class FanOutReport:
     rounds: tuple[FanOutRound, ...]
 
     def ratios(self) -> dict[str, float]:
-        """Return the median ratio of `shared` cost to `own` cost, for wall-clock time and for CPU time."""
+        """Return the cost with fan-out divided by the cost without it, for wall-clock time and for CPU time.
+
+        Each ratio is the median over all rounds.
+        """
         clock = [each.shared.clock_us / each.own.clock_us for each in self.rounds]
         cpu = [each.shared.cpu_us / each.own.cpu_us for each in self.rounds]
         return {"clock": round(statistics.median(clock), 2), "processor": round(statistics.median(cpu), 2)}
@@ -74,7 +76,10 @@ class FanOutReport:
 
 
 def run(plan: FanOutPlan, on_progress: ProgressCallback) -> FanOutReport:
-    """Measure both cases. Raise `RuntimeError` if a receipt does not close exactly once or a process fails."""
+    """Measure the cost per delivery with and without fan-out.
+
+    Raise `RuntimeError` if a process fails, or unless each event's receipt is reported as closed exactly once.
+    """
     own = BacklogShape(plan.endpoints * plan.events, plan.endpoints, plan.payload_bytes)
     shared = BacklogShape(plan.events, plan.endpoints, plan.payload_bytes, fan_out=plan.endpoints)
     with bench_environment(on_progress) as env:
@@ -85,9 +90,9 @@ def run(plan: FanOutPlan, on_progress: ProgressCallback) -> FanOutReport:
 
 
 def _measure_drain(plan: FanOutPlan, shape: BacklogShape, env: BenchEnvironment) -> AckCost:
-    """Measure the cost of claiming and recording a backlog."""
+    """Measure the cost of claiming a backlog's deliveries and marking them as delivered."""
     asyncio.run(env.fill(UNUSED_URL, shape))
-    env.report(f"recording with {plan.workers} processes, {shape.fan_out} deliveries per receipt")
+    env.report(f"marking deliveries as delivered with {plan.workers} processes, {shape.fan_out} deliveries per event")
     with contextlib.ExitStack() as stack:
         environ = {"DATABASE_URL": env.dsn}
         workers = [
@@ -100,7 +105,8 @@ def _measure_drain(plan: FanOutPlan, shape: BacklogShape, env: BenchEnvironment)
     done, closed = (sum(int(line[key]) for line in lines) for key in ("done", "closed"))
     if (done, closed) != (shape.deliveries, shape.events):
         raise RuntimeError(
-            f"{done} of {shape.deliveries} deliveries recorded, {closed} of {shape.events} receipts closed"
+            f"unexpected totals: {done} of {shape.deliveries} deliveries were recorded, and {closed} of "
+            f"{shape.events} receipts were closed"
         )
     clock = max(float(line["seconds"]) for line in lines)
     cpu_seconds = sum(float(line["cpu_seconds"]) for line in lines)
@@ -111,22 +117,22 @@ def text(report: FanOutReport) -> str:
     plan, ratios = report.plan, report.ratios()
     lines = [
         (
-            f"{plan.events} events to each of {plan.endpoints:,} endpoints, recorded by {plan.workers} processes; "
-            "times in µs per delivery"
+            f"{plan.events} events to each of {plan.endpoints:,} endpoints, marked as delivered by "
+            f"{plan.workers} processes; times in µs per delivery"
         ),
         f"{'':34}{'clock':>10}{'Python':>10}{'PostgreSQL':>12}",
     ]
     for number, measured in enumerate(report.rounds, 1):
-        cases = (("separate receipts", measured.own), (f"{plan.endpoints:,} per receipt", measured.shared))
+        cases = (("no fan-out", measured.own), (f"fan-out to {plan.endpoints:,}", measured.shared))
         lines += [
             f"{f'round {number}: {name}':34}{cost.clock_us:10.1f}{cost.worker_us:10.1f}{cost.postgres_us:12.1f}"
             for name, cost in cases
         ]
     verdict = "met" if report.met else "missed"
-    lines.append("each receipt closed once")
+    lines.append("verified: each receipt was closed exactly once")
     lines.append(
-        f"target: cost ratio at most {TARGET_RATIO} x; measured {ratios['clock']} x wall-clock time, "
-        f"{ratios['processor']} x CPU time, {verdict}"
+        f"target: fan-out costs at most {TARGET_RATIO} x as much per delivery; measured {ratios['clock']} x "
+        f"wall-clock time, {ratios['processor']} x CPU time, {verdict}"
     )
     return "\n".join(lines)
 

@@ -1,7 +1,7 @@
-"""Run one process of a baseline measurement: the HTTP client without the queue, or the queue without HTTP.
+"""A worker process that measures a baseline: the HTTP client without the queue, or the queue without HTTP.
 
-`bench` starts one such process for each dispatcher that it tests. The slower of the two baselines is the highest rate
-that an ideal dispatcher could reach.
+A dispatcher needs both, so the slower baseline is an upper bound on its delivery rate. `bench` starts as many of these
+workers as dispatchers.
 
 Run it as `python -m relay.tools.loadtest.scenarios.floors client|queue …`. It prints one JSON line with `done`,
 `seconds`, `cpu_seconds` and `closed`.

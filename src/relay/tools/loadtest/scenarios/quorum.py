@@ -1,8 +1,7 @@
-"""`make bench-quorum`: measure ingest latency when two servers must store each event.
+"""`make bench-quorum`: measure ingest latency when two of three database servers must store each event.
 
-The result is compared with a quorum of one, and with a baseline of PostgreSQL replication without Relay. All three
-cases run on the same three servers, because absolute timings vary between machines and only the ratios can be compared.
-No test depends on the target.
+The same run measures two references: Relay waiting for only one server, and replicated commits without Relay. Timings
+vary between machines, so compare the ratios. No test depends on the result.
 """
 
 from __future__ import annotations
@@ -42,18 +41,18 @@ class QuorumPlan:
 
 @dataclass(frozen=True, slots=True)
 class QuorumReport:
-    """The results of one run: replication without Relay (`floor`), a load with a quorum of one (`alone`), and a load
-    with a quorum of two (`quorum`).
-
-    `busy` is the one-minute load average before the run.
-    """
+    """The results of one run of the quorum benchmark."""
 
     plan: QuorumPlan
     busy: float
+    """The one-minute load average before the run."""
     cores: int
     floor: QuorumBaseline
+    """The baseline: replicated commits without Relay."""
     alone: SteadyResult
+    """The results when one server must store each event."""
     quorum: SteadyResult
+    """The results when two servers must store each event."""
 
     @property
     def p99_ms(self) -> float:
@@ -69,7 +68,7 @@ class QuorumReport:
         return self.busy <= MAX_IDLE_LOAD * self.cores
 
     def ratios(self) -> dict[str, dict[str, float]]:
-        """Return the ingest latency with a quorum, relative to one server and to the baseline."""
+        """Return the two-server ingest latency divided by the one-server latency, and by the baseline's latency."""
         references = {"to_one_machine": self.alone.answered_ms, "to_floor": self.floor.proven_ms}
         return {
             name: {
@@ -86,9 +85,9 @@ def run(plan: QuorumPlan, on_progress: ProgressCallback) -> QuorumReport:
     with bench_environment(on_progress, servers=SERVERS, quorum=QUORUM) as env:
         on_progress("baseline: replicated commits without Relay")
         floor = asyncio.run(_measure_baseline(plan, env))
-        on_progress("load confirmed by one server")
+        on_progress("sending events that must be stored on one server")
         alone = asyncio.run(measure(_load(plan, 1), env))
-        on_progress(f"load confirmed by {QUORUM} of {SERVERS} servers")
+        on_progress(f"sending events that must be stored on {QUORUM} of {SERVERS} servers")
         quorum = asyncio.run(measure(_load(plan, QUORUM), env))
     return QuorumReport(plan, busy, os.cpu_count() or 1, floor, alone, quorum)
 
@@ -126,13 +125,13 @@ def text(report: QuorumReport) -> str:
     )
     lines = [
         title,
-        latency_header("ms from scheduled time to"),
+        latency_header("latency from scheduled time, ms"),
         latency_row("baseline: confirmed", floor.proven_ms),
         latency_row("1 server: accepted (202)", alone.answered_ms),
         latency_row("1 server: delivered", alone.arrived_ms),
         latency_row(f"{QUORUM} servers: accepted (202)", quorum.answered_ms),
         latency_row(f"{QUORUM} servers: delivered", quorum.arrived_ms),
-        latency_header("baseline steps, ms each"),
+        latency_header("baseline latency by step, ms"),
         latency_row("local commit", floor.commit_ms),
         latency_row("barrier", floor.barrier_ms),
         latency_row("confirmation", floor.proof_ms),

@@ -1,9 +1,7 @@
 """The quorum baseline: measure how long small commits take to reach a quorum of servers, without Relay.
 
-A barrier is an extra commit that waits for the standbys. When it returns, the standbys also have all earlier commits.
-Like the gateway, this baseline runs at most one commit and one barrier at a time, and batches the work that arrives in
-the meantime into the next one. Relay can be faster, because it skips the barrier when the standbys have already
-confirmed the commit.
+Each write is first committed on the primary alone. A second, synchronous commit (the barrier) then waits for the
+standbys. When it returns, they also have all earlier commits.
 
 Run it as `python -m relay.tools.loadtest.scenarios.quorum_floor --rate …`. It prints a `QuorumBaseline` as one JSON
 line.
@@ -33,18 +31,18 @@ WAIT_SECONDS = 60.0
 
 @dataclass(frozen=True, slots=True)
 class QuorumBaseline:
-    """Latency percentiles of replicated commits, in milliseconds.
-
-    `proven_ms` runs from a commit's scheduled time until the quorum is confirmed. Its steps are the local commit
-    (`commit_ms`), the wait for the standbys (`barrier_ms`) and the check of their positions (`proof_ms`). `barriers`
-    counts the waits for the standbys.
-    """
+    """Latency percentiles of replicated commits, in milliseconds."""
 
     proven_ms: dict[str, float]
+    """The total time from a commit's scheduled time until a quorum of servers is known to have it."""
     commit_ms: dict[str, float]
+    """The time to commit on the primary."""
     barrier_ms: dict[str, float]
+    """The time spent waiting for the standbys."""
     proof_ms: dict[str, float]
+    """The time to check the standbys' WAL positions afterward."""
     barriers: int
+    """The number of waits for the standbys."""
 
 
 class _PacedCommits:
@@ -64,6 +62,8 @@ class _PacedCommits:
     async def run(self) -> QuorumBaseline:
         self._started_at = time.monotonic()
         async with asyncio.timeout(self._number / self._rate + WAIT_SECONDS), asyncio.TaskGroup() as tasks:
+            # Like the gateway, run at most one commit and one barrier at a time, and batch the work that arrives in the
+            # meantime. Relay can be faster, because it skips the barrier if the standbys already have the commit.
             tasks.create_task(self._commit_all())
             tasks.create_task(self._confirm_all())
         return QuorumBaseline(
@@ -125,7 +125,7 @@ def main() -> None:
     )
     parser.add_argument("--rate", type=float, required=True, help="commits per second")
     parser.add_argument("--number", type=int, required=True, help="total number of commits")
-    parser.add_argument("--quorum", type=int, required=True, help="servers that must have each commit")
+    parser.add_argument("--quorum", type=int, required=True, help="number of servers that must store each commit")
     options = parser.parse_args()
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
         floor = runner.run(measure(os.environ["DATABASE_URL"], options.rate, options.number, options.quorum))

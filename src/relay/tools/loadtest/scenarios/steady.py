@@ -31,20 +31,15 @@ from relay.tools.loadtest.sink import read_arrivals
 START_TIMEOUT_SECONDS = 60.0
 
 SETTLE_SECONDS = 60.0
-"""Stop waiting if no delivery arrives for this long. It exceeds a retry delay and a circuit breaker's first cooldown.
+"""Stop waiting for deliveries if none arrives for this long.
+
+The value is long enough to cover a retry delay and a circuit breaker's first cooldown.
 """
 
 
 @dataclass(frozen=True, slots=True)
 class LoadSpec:
-    """The parameters of a steady load.
-
-    By default, each event goes to all `endpoints`. With `in_turn`, it goes to one endpoint, and with `fan_out`, to that
-    many endpoints. In both cases the endpoints are chosen round-robin.
-
-    `quorum` is the number of servers that must store an event before the gateway returns 202. `auth` is None for
-    anonymous requests. If `payload_mix` is set, requests cycle through those sizes instead of using `payload_bytes`.
-    """
+    """The parameters of a steady load. By default, each event goes to all endpoints."""
 
     rate: float
     seconds: float
@@ -53,10 +48,15 @@ class LoadSpec:
     gateways: int
     dispatchers: int
     quorum: int = 1
+    """The number of database servers that must store an event before the gateway returns 202."""
     in_turn: bool = False
+    """Whether each event goes to only one endpoint, chosen round-robin."""
     auth: Proof | None = None
+    """The authentication method, or None for anonymous requests."""
     fan_out: int | None = None
+    """If set, each event goes to this many endpoints, chosen round-robin."""
     payload_mix: tuple[int, ...] = ()
+    """If set, requests cycle through these payload sizes instead of using `payload_bytes`."""
     receivers: ReceiverBehavior = ALL_HEALTHY
     arrivals: Arrivals = Arrivals.CONSTANT
 
@@ -75,7 +75,10 @@ class LoadSpec:
 
     @property
     def types(self) -> int:
-        """The number of event types, each with its own endpoints, or 0 if all endpoints receive every event."""
+        """The number of event types needed to give each group of endpoints its own type.
+
+        It is 0 if every event goes to all endpoints.
+        """
         if self.endpoints_per_event == self.endpoints and not self.in_turn:
             return 0
         return self.endpoints // self.endpoints_per_event
@@ -96,32 +99,34 @@ class BacklogSpec:
 
 @dataclass(frozen=True, slots=True)
 class SteadyResult:
-    """The results of a steady load. Fields that end in `_us` are CPU microseconds per event.
-
-    `answered_ms` holds the latency percentiles until Relay's 202, and `arrived_ms` those until the endpoint's 200.
-    `answered` and `arrived` are the corresponding encoded histograms. `late_ms` is the furthest that sending fell
-    behind schedule.
-
-    `lost` counts accepted deliveries that did not arrive. `owed` is how many of those are still pending in the
-    database. A delivery to an endpoint that refuses connections counts as lost only if it is no longer pending.
-    """
+    """The results of a steady load. Fields that end in `_us` are CPU microseconds per event."""
 
     load: LoadSpec
     answers: dict[str, int]
     answered_ms: dict[str, float]
+    """Percentiles of the latency until Relay returned 202."""
     arrived_ms: dict[str, float]
+    """Percentiles of the latency until the endpoint returned 200."""
     lost: int
+    """The number of accepted deliveries that did not arrive.
+
+    A delivery to an endpoint that refuses connections counts only if it is no longer pending.
+    """
     duplicates: int
     gateway_us: float
     dispatcher_us: float
     postgres_us: float
     answered: str = ""
+    """The encoded histogram from which `answered_ms` was computed."""
     arrived: str = ""
+    """The encoded histogram from which `arrived_ms` was computed."""
     deliveries: int = 0
     owed: int = 0
+    """The number of deliveries counted in `lost` that are still pending in the database."""
     undeliverable: int = 0
     refusals: dict[str, int] = field(default_factory=dict)
     late_ms: float = 0.0
+    """The furthest that sending fell behind schedule."""
     generator_us: float = 0.0
     queue: BacklogTrend | None = None
     memory: dict[str, MemoryUsage] = field(default_factory=dict)
@@ -185,7 +190,10 @@ async def measure(load: LoadSpec, env: BenchEnvironment, *, other_backlog: Backl
 async def _send_load(
     load: LoadSpec, env: BenchEnvironment, deployment: _Deployment, *, check_backlog: bool
 ) -> tuple[SteadyResult, dict[str, float]]:
-    """Send the load. Return a partial result for `with_arrivals` to complete, and each delivery's scheduled time."""
+    """Send the load, and return a partial result and each delivery's scheduled time.
+
+    Pass both to `with_arrivals` to complete the result.
+    """
     sink, due_at = deployment.sink, env.directory / "due"
     environ = await _generator_environ(load, deployment.url)
     env.report(f"posting {load.number:,} events")
@@ -228,11 +236,11 @@ async def _send_load(
 
 
 def with_arrivals(steady: SteadyResult, record: Path, due: Mapping[str, float], *, check_backlog: bool) -> SteadyResult:
-    """Complete a partial result with the delivery latencies, losses and duplicates from the sink's log, `record`.
+    """Add delivery latencies, losses and duplicates to the partial result from `_send_load`.
 
-    On input, `steady.owed` must be the total remaining backlog, and `steady.duplicates` the total number of arrivals.
-    `due` maps each delivery ID to its scheduled time.
+    `record` is the receiver's log of arrivals, and `due` maps each delivery ID to its scheduled time.
     """
+    # In the partial result, `owed` is the total remaining backlog and `duplicates` is the total number of arrivals.
     arrived = Histogram()
     seen: set[str] = set()
     for delivery, at in read_arrivals(record):
@@ -296,9 +304,9 @@ def refusing_url() -> Iterator[str]:
 async def _wait_until_settled(
     env: BenchEnvironment, sink: ChildProcess, expected: int, undeliverable: int, *, check_backlog: bool
 ) -> int:
-    """Wait until all deliveries have arrived and are recorded, or until they stop arriving.
+    """Wait until all deliveries have arrived and are marked as delivered, or until they stop arriving.
 
-    Return the remaining backlog, which includes deliveries to dead endpoints.
+    Return the remaining backlog, which includes deliveries to unreachable endpoints.
     """
     arrived, backlog = -1, 0
     deadline = time.monotonic() + SETTLE_SECONDS

@@ -36,7 +36,7 @@ _DEFAULTS = settings.read({})
 
 @dataclass(frozen=True, slots=True, order=True)
 class SweepConfiguration:
-    """Process counts, settings, and each endpoint's `max_in_flight`."""
+    """One configuration to measure: process counts, Relay settings and the endpoints' `max_in_flight`."""
 
     gateways: int = 1
     dispatchers: int = 2
@@ -59,19 +59,20 @@ BASELINE = SweepConfiguration()
 
 @dataclass(frozen=True, slots=True)
 class Knob:
-    """A setting to vary: its field in `SweepConfiguration`, its display name, and the values to try.
-
-    Each measurement delivers a backlog to `endpoints` endpoints that respond after `delay` seconds. `share` is the size
-    of that backlog as a fraction of `SweepPlan.events`.
-    """
+    """A setting that the sweep varies, with the values to try and the workload to measure them with."""
 
     name: str
+    """The setting's field in `SweepConfiguration`."""
     called: str
+    """The setting's name in reports."""
     values: tuple[int, ...]
     base: SweepConfiguration = BASELINE
     endpoints: int = 1
+    """The number of endpoints that the backlog is delivered to."""
     delay: float = 0.0
+    """The endpoints' response time in seconds."""
     share: float = 1.0
+    """The size of the backlog, as a fraction of `SweepPlan.events`."""
 
     def configurations(self) -> Iterator[SweepConfiguration]:
         """Yield a configuration for each value, including the baseline's."""
@@ -93,7 +94,11 @@ KNOBS = (
         share=0.2,
     ),
 )
-"""The settings that a sweep varies. Concurrency limits use 50 ms receivers, since instant ones never reach a limit."""
+"""The settings that a sweep varies.
+
+Concurrency limits are tested against endpoints that take 50 ms to respond. With instant responses, the limits would
+never be reached.
+"""
 
 LOADS = ((1, 1), (1, 2), (2, 2))
 """The gateway and dispatcher process counts for the steady loads."""
@@ -206,7 +211,7 @@ def _same_measurement(one: SweepStep, other: SweepStep) -> bool:
 def results_for_knob(sweep: SweepResult, knob: Knob) -> list[StepResult]:
     """Return the results for one setting, sorted by the setting's value.
 
-    A configuration that several settings share is measured only once, and appears in the results for each of them.
+    The same result can appear under several settings, because identical configurations are measured only once.
     """
     configurations = set(knob.configurations())
     found = [
@@ -244,7 +249,7 @@ def describe_step(step: SweepStep) -> str:
         return f"{step.rate:,.0f} events/s, gateways {configuration.gateways}, dispatchers {configuration.dispatchers}"
     if step.again:
         return "baseline, repeated"
-    return f"drain, {step.knob.replace('_', ' ')} {getattr(configuration, step.knob)}"
+    return f"draining a backlog with {step.knob.replace('_', ' ')} = {getattr(configuration, step.knob)}"
 
 
 def _time_remaining(elapsed: float, done: int, number: int) -> str:

@@ -1,7 +1,7 @@
 """A fake of Discord's `POST /api/webhooks/<id>/<token>`, with its documented errors and limits.
 
-Any well-formed token is accepted. Mentions that would notify someone are recorded in the message's `pings`. As on
-Discord, a request whose message is discarded still gets a success response unless `wait=true` is set.
+Any well-formed token is accepted. Mentions that would notify someone are recorded in the message's `pings`. Like
+Discord, the fake reports a discarded message as an error only if the request sets `wait=true`.
 """
 
 from __future__ import annotations
@@ -121,7 +121,7 @@ def _scripted(script: ScriptedError, *, wait: bool) -> PlainResponse:
 
 
 def _rate_limited(seconds: float, *, header: bool) -> PlainResponse:
-    """Return a 429 with fractional seconds in the body and whole seconds in the header."""
+    """Return a 429 whose retry delay is in fractional seconds in the body, and in whole seconds in `Retry-After`."""
     status, _, description = ERRORS["rate_limited"]
     document = {"message": description, "retry_after": round(seconds, 3), "global": False}
     headers = ((b"retry-after", b"%d" % math.ceil(seconds)), (b"x-ratelimit-scope", b"user"))

@@ -1,7 +1,10 @@
 """A fake of Telegram's `POST /bot<token>/sendMessage`, with its documented errors and limits.
 
-Any well-formed token is accepted. Text is limited to 4,096 UTF-16 units, the stricter of the documented and observed
-limits. The HTTP status equals `error_code`, except for the `not_ok` error, which returns 200.
+Any well-formed token is accepted. Text is limited to 4,096 UTF-16 code units, which is the stricter of Telegram's
+documented and observed limits.
+
+An error's HTTP status matches the `error_code` in its body. The exception is the simulated `not_ok` error, which has
+status 200.
 """
 
 from __future__ import annotations
