@@ -1,9 +1,7 @@
-"""The optional broker, which distributes the IDs of due deliveries among dispatchers.
+"""The optional message broker, which distributes the IDs of due deliveries among dispatchers.
 
-The broker carries only the IDs of rows committed in PostgreSQL, so its data can be lost at any time. The dispatcher
-decides what to announce and falls back to polling.
-
-`RedisStreams` is imported lazily, because redis-py would add about 10 MB to a process without a broker.
+Losing the broker's data is harmless, because it carries only the IDs of rows that are committed in PostgreSQL. The
+dispatcher decides which IDs to publish, and polls PostgreSQL while the broker is unavailable.
 """
 
 from importlib import import_module
@@ -27,6 +25,7 @@ __all__ = [
 ]
 
 
+# `RedisStreams` is imported lazily, because redis-py would add about 10 MB to a process without a broker.
 def __getattr__(name: str) -> object:
     if name != "RedisStreams":
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

@@ -118,10 +118,10 @@ class RedisClient:
 
 
 def _connection_options(seconds: float, connect_seconds: float) -> dict[str, Any]:
-    """Return connection options that retry once, immediately, after a lost connection.
+    """Return connection options that retry a command once, immediately, if the connection was lost.
 
-    The server may have closed an idle connection, or the primary may have been demoted. Further retries are up to the
-    caller. RESP2 is used because all servers since 7.0 respond to it the same way.
+    The retry helps when the server closed an idle connection or a failover replaced the primary. The options also
+    select the RESP2 protocol, whose responses are the same in all Redis versions since 7.0.
     """
     return {
         "socket_timeout": seconds,

@@ -16,8 +16,9 @@ FIELD = b"ids"
 _ID_BYTES = 16
 
 Entry = tuple[bytes, Sequence[bytes] | None] | None
-"""A stream entry as Redis returns it: an ID and a flat list of fields and values. If the entry was deleted, the list is
-None (before Redis 7.0, the whole entry is).
+"""A stream entry as Redis returns it: an ID and a flat list of fields and values.
+
+For a deleted entry, Redis returns None in place of the list. Versions before 7.0 return None for the whole entry.
 """
 
 

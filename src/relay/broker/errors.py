@@ -25,12 +25,15 @@ _MESSAGES: dict[str, str] = {
     "NOAUTH": "requires a password: add it to RELAY_BROKER_URL",
     "WRONGPASS": "rejected the user and password in RELAY_BROKER_URL",
     "NOPERM": (
-        "denied a command to this user: allow ~{stream} with +@stream, +eval, +exists, +info, +time, and +select "
-        "for a database other than 0"
+        "denied a command to Relay's user: in that user's ACL, allow the key ~{stream} and the commands "
+        "+@stream +eval +exists +info +time (and +select if the database number is not 0)"
     ),
-    "WRONGTYPE": "has a different data type under the key {stream}: delete it, or use another key (?stream=NAME)",
+    "WRONGTYPE": (
+        "has a key named {stream} that is not a stream: delete it, or choose another key by adding ?stream=NAME "
+        "to RELAY_BROKER_URL"
+    ),
     "NOREPLICAS": "rejects writes because too few replicas are connected (min-replicas-to-write)",
-    "MASTERDOWN": "is a replica that has lost its primary",
+    "MASTERDOWN": "is a replica that has lost its connection to the primary",
     "BUSY": "is busy running a script (stop it with SCRIPT KILL)",
     **dict.fromkeys(
         ("MOVED", "ASK", "CLUSTERDOWN", "CROSSSLOT", "TRYAGAIN"),
@@ -38,7 +41,10 @@ _MESSAGES: dict[str, str] = {
     ),
     **dict.fromkeys(
         ("NOGROUP", "UNBLOCKED"),
-        "keeps losing its stream: set maxmemory-policy to noeviction, and check that nothing flushes it repeatedly",
+        (
+            "keeps losing Relay's stream: set maxmemory-policy to noeviction, and check that no other program is "
+            "flushing the database"
+        ),
     ),
 }
 
@@ -47,13 +53,13 @@ _TLS_HINT = "; RELAY_BROKER_URL uses TLS (rediss), so check that the server does
 
 _ID_EXHAUSTED_ERRORS = ("invalid start ID for the interval", "exhausted the last possible ID")
 _ID_EXHAUSTED = (
-    "cannot add messages because the stream {stream} has an entry with the highest possible ID, which Relay "
-    "did not write: delete the key (DEL {stream}), and Relay will announce the deliveries again"
+    "cannot add messages to the stream {stream} because another program wrote an entry with the highest "
+    "possible ID: delete the stream (DEL {stream}), and Relay will publish the pending deliveries again"
 )
 
 _NO_PRIMARY = (
-    "has no primary: check that a Sentinel is reachable, accepts sentinel_password and knows a running "
-    "primary with this name"
+    "has no primary: check that a Sentinel is reachable, that sentinel_password is correct, and that the "
+    "primary named in the URL is running and known to the Sentinel"
 )
 _NOT_SENTINEL = "is not a Sentinel: use redis:// or rediss:// to connect to a server directly"
 _NO_STREAMS = "does not support streams: if it is a Sentinel, use redis+sentinel://host:26379/NAME"
@@ -73,7 +79,7 @@ def error_code(error: BaseException) -> str:
 def is_group_missing(error: BaseException) -> bool:
     """Return whether the error means that the stream or consumer group no longer exists.
 
-    In that case, a blocking read fails with UNBLOCKED before Redis 7.2 and with NOGROUP in later versions.
+    Redis reports this as NOGROUP. Before version 7.2, it reports UNBLOCKED for a blocking read.
     """
     return isinstance(error, ResponseError) and error_code(error) in {"NOGROUP", "UNBLOCKED"}
 

@@ -4,7 +4,7 @@ Every implementation must pass the broker conformance tests, which check these r
 
 - Each message is read by one consumer, and is *pending* until that consumer acknowledges it. `reclaim` takes over
   messages from consumers that are gone. A message may arrive twice, late or never. Duplicate and late messages are
-  harmless because a delivery must still be claimed in PostgreSQL. A periodic scan announces lost deliveries again.
+  harmless because a delivery must still be claimed in PostgreSQL. A periodic scan publishes lost deliveries again.
 - Every call times out after a few seconds, plus `wait_seconds` for `receive`. Canceling a call is safe, but it may or
   may not have taken effect.
 - Any call may raise `BrokerUnavailable`. The next call reconnects immediately, so a caller that loops must back off.
@@ -38,11 +38,12 @@ class Message:
 
 @dataclass(frozen=True, slots=True)
 class BrokerBacklog:
-    """The numbers of unread and pending messages.
+    """The numbers of unread messages and of pending (read but unacknowledged) messages.
 
-    `unread` is capped at 1,000, and is 0 if the stream or group does not exist. `unread_seconds` is the age of the
-    oldest unread message by the server's clock, and is negative if that clock was set back. Messages are read in order,
-    so any older message was either read or lost.
+    Attributes:
+        unread: Capped at 1,000. It is 0 if the stream or consumer group does not exist.
+        unread_seconds: The age of the oldest unread message. Any older message was either read or lost. The age comes
+            from the server's clock, so it can be negative if that clock was set back.
     """
 
     unread: int
@@ -74,14 +75,14 @@ class Broker(Protocol):
     async def receive(self, *, count: int, wait_seconds: float) -> Sequence[Message]:
         """Return up to `count` unread messages, oldest first, as soon as any is available.
 
-        Returns nothing after `wait_seconds`, which is capped at `MAX_WAIT_SECONDS`. A value of 0 does not block.
+        Return no messages if none arrives within `wait_seconds`, which is capped at `MAX_WAIT_SECONDS`.
         """
 
     async def reclaim(self, *, idle_seconds: float, count: int) -> Sequence[Message]:
-        """Take over up to `count` messages that have been pending for `idle_seconds`, from any consumer.
+        """Take over up to `count` messages that any consumer read but has not acknowledged for `idle_seconds`.
 
-        Each call scans part of the pending list and the next call continues from there, so an empty result does not
-        mean that nothing is idle. This also removes inactive consumers that have no pending messages.
+        Each call scans only the next part of the unacknowledged messages, so more may remain after an empty result. The
+        call also removes inactive consumers that have no unacknowledged messages.
         """
 
     async def acknowledge(self, messages: Sequence[str]) -> None:

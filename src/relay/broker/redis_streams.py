@@ -36,7 +36,7 @@ server kept evicting the stream.
 """
 
 CLOSE_SECONDS = 1.0
-"""Timeout for each of the two steps of `close`, and for closing idle connections after an error."""
+"""Timeout for each cleanup operation: leaving the consumer group, and closing connections."""
 
 _START = b"0-0"
 Result = TypeVar("Result")
@@ -57,7 +57,8 @@ class RedisStreams:
         self._response_timeout = response_timeout(address)
         self._claim_cursor = _START
         self._group_creations = 0
-        """How many times this process has created the consumer group. Joining an existing group counts as 1."""
+        """The number of times this process has created the consumer group. It becomes 1 on joining an existing group.
+        """
         self._group_lock = asyncio.Lock()
         self._connection_slots = asyncio.Semaphore(MAX_CONNECTIONS)
         """Makes callers wait for a free connection, because redis-py raises an error when its pool is exhausted."""
@@ -142,7 +143,7 @@ class RedisStreams:
         return entries.messages
 
     async def _with_group(self, call: Callable[[bool], Awaitable[Result]]) -> Result:
-        """Run `call(False)`. If the consumer group is missing, create the group and run `call(True)`."""
+        """Run `call`. If the consumer group is missing, create it and retry once. `call` receives True on the retry."""
         creations = self._group_creations
         try:
             result = await call(False)

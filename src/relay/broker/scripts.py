@@ -43,8 +43,9 @@ for _, group in ipairs(redis.call('XINFO', 'GROUPS', KEYS[1])) do
 end
 return 0
 """
-"""Destroy the consumer group if its read position is past the stream's last ID. Such a group would skip new entries
-until their time-based IDs caught up. The next read recreates the group.
+"""Destroy the consumer group if its read position is past the stream's last ID. The next read recreates the group.
+
+Otherwise, the group would skip every new entry whose ID is below that position.
 """
 
 REMOVE_CONSUMERS = """

@@ -74,7 +74,7 @@ async def append(
     changes: Sequence[FieldChange] = (),
     details: Mapping[str, object] | None = None,
 ) -> None:
-    """Add an entry in the caller's transaction. Changes that Relay makes itself have no author and are not logged."""
+    """Add an audit entry in the caller's transaction. Do nothing if there is no author, as for automatic changes."""
     if author is None:
         return
     await connection.execute(

@@ -1,10 +1,9 @@
 """Create, change and revoke tenants, sources and API keys.
 
-Every change increments the credentials version at the start of its transaction. This serializes the changes and stops
-other processes from accepting a revoked credential. The first credential must be a key that can create keys, and a
-tenant's last such key cannot be revoked.
+Every change first increments a counter, the credentials version. This serializes the changes and stops other processes
+from accepting a revoked credential. When this module raises one of its exceptions, nothing has been changed.
 
-When this module raises one of its exceptions, nothing has been changed.
+The first credential must be an admin key, which can create other keys. A tenant's last admin key cannot be revoked.
 """
 
 from __future__ import annotations
@@ -36,11 +35,11 @@ class CredentialsChanged(Exception):
 
 
 class AdminKeyRequired(Exception):
-    """No credentials exist yet, and the first one must be a key that can create keys."""
+    """No credentials exist yet, and the first one must be an admin key, which can create other keys."""
 
 
 class LastAdminKey(Exception):
-    """Revoking this key would leave no key that can create keys for the tenant."""
+    """Revoking this key would leave the tenant without an admin key, so nobody could create keys for it."""
 
 
 class OperatorKeyProtected(Exception):
@@ -64,7 +63,7 @@ class SourceNotBearer(Exception):
 
 
 class OperatorRequired(Exception):
-    """Certificate subjects are shared by all tenants, so only an operator can assign one."""
+    """Only an operator can set a client certificate subject, because subjects are unique across tenants."""
 
 
 class SourceHasKeys(Exception):
@@ -121,9 +120,9 @@ class TenantRow:
 class CredentialStore:
     """Storage for tenants, sources and API keys.
 
-    Each change takes the `credentials_version` that was used to authenticate the caller, or None if the caller needs no
-    authentication. It raises `CredentialsChanged` if a newer version exists, and `NoSuchTenant` if the tenant is
-    missing.
+    Methods that write take `credentials_version`: the version that the caller was authenticated against, or None to
+    skip the check. They raise `CredentialsChanged` if that version is outdated, and `NoSuchTenant` for an unknown
+    tenant.
     """
 
     def __init__(self, database: Database, vault: Vault, author: AuditActor | None = None) -> None:
@@ -198,7 +197,7 @@ class CredentialStore:
         is_operator: bool,
         credentials_version: int | None,
     ) -> SourceRow:
-        """Create a source and store its secret in the forms that its authentication methods need.
+        """Create a source and store its secret: hashed for bearer authentication, and encrypted for HMAC.
 
         If there are several tenants, only an operator can set a certificate subject. Raise `AdminKeyRequired`,
         `NameTaken` or `OperatorRequired` on failure.
@@ -242,11 +241,12 @@ class CredentialStore:
         is_operator: bool,
         credentials_version: int,
     ) -> tuple[SourceRow, bool]:
-        """Apply the authentication settings that `decide` returns for the current source.
+        """Change a source's authentication settings to the ones that `decide` returns for it.
 
-        Return the source and whether `secret` was used. If it was, it replaces all earlier secrets. Changing the
-        certificate subject has the same restriction as in `create_source`. Raise `NoSuchSource`, `NameTaken`,
-        `OperatorRequired`, `SourceHasKeys` or any error from `decide`.
+        Return the source, and whether the change needed a new secret. In that case, `secret` replaces all earlier
+        secrets.
+
+        Raise `NoSuchSource`, `NameTaken`, `OperatorRequired`, `SourceHasKeys` or any error from `decide`.
         """
         async with self._change_transaction(tenant, credentials_version) as connection:
             found = await connection.fetchrow(statements.text("get_source"), tenant, source_id)

@@ -1,8 +1,7 @@
 """Record signed requests so that replays can be detected.
 
-While a signature's timestamp is valid, recording the same signed content again returns the first request's fingerprint.
-The record does not need a synchronous commit. It is written before the event, so it reaches the disk no later than the
-event does.
+Each request is stored with its fingerprint (a hash of the request). While the signature is valid, a replay gets back
+the fingerprint of the original request.
 """
 
 from __future__ import annotations
@@ -36,16 +35,20 @@ class SignedRequests:
         *,
         seconds: float = REPLAY_RETENTION_SECONDS,
     ) -> dict[SignedRequest, bytes]:
-        """Remember each signed request for `seconds`, and return the first fingerprint recorded for each.
+        """Record each (signed request, fingerprint) pair for `seconds`. Return the first fingerprint stored per
+        request.
 
-        `requests` must not contain duplicates. `idempotency_keys` holds (tenant, source, key) tuples. Those keys that
-        exist are also kept for at least `seconds`, so that they cannot expire while a replay is possible. Can raise
-        `StoreUnavailable`.
+        `requests` must not contain duplicates. Any existing `idempotency_keys`, given as (tenant, source, key), are
+        extended to last at least as long, so that they cannot expire while a replay is possible.
+
+        Can raise `StoreUnavailable`.
         """
         arguments = [
             [*column] for column in zip(*((*request, fingerprint) for request, fingerprint in requests), strict=True)
         ]
         key_columns = [[*column] for column in zip(*idempotency_keys, strict=True)] or [[], [], []]
+        # This write does not need a synchronous commit. It precedes the event in the WAL, so it reaches the disk no
+        # later than the event does.
         async with self._database.connection() as connection:
             rows = await connection.fetch(
                 statements.text("claim_signed_requests"), *arguments, float(seconds), *key_columns

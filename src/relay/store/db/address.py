@@ -24,7 +24,7 @@ _TCP_OPTIONS = (("TCP_KEEPIDLE", 10), ("TCP_KEEPINTVL", 5), ("TCP_KEEPCNT", 3), 
 """TCP keepalive options, set where supported. `TCP_USER_TIMEOUT` is in milliseconds, and other times are in seconds."""
 
 BEGIN_READ_WRITE = "begin read write"
-"""Starts a writable transaction. On a standby it raises one of `STANDBY_ERRORS`."""
+"""The statement that starts a writable transaction. On a standby, it fails with one of `STANDBY_ERRORS`."""
 
 STANDBY_ERRORS = (asyncpg.FeatureNotSupportedError,)
 
@@ -50,11 +50,9 @@ async def connect_through_pooler(
     dsn: str | None = None,
     **arguments: Any,  # noqa: ANN401 - passed through to asyncpg
 ) -> asyncpg.Connection:
-    """Connect to a transaction pooler. If the DSN lists several, use the first whose server is writable.
-
-    asyncpg's own check for a writable server is not used, because a pooler may send its two steps to different servers.
-    """
-    # Ignore the DSN's target, because each transaction checks for itself that it can write.
+    """Connect to a transaction pooler. If the DSN lists several, use the first whose server is writable."""
+    # Disable asyncpg's check for a writable server, even if the DSN asks for it. It takes two steps, which a pooler
+    # may send to different servers. Instead, each transaction checks for itself that it can write.
     arguments = {**arguments, "target_session_attrs": SessionAttribute.any}
     return await _connect_first(split_hosts(dsn or ""), _dial_pooler, arguments)
 
@@ -123,7 +121,10 @@ def split_hosts(dsn: str) -> list[str]:
 
 
 def _rank(error: Exception) -> int:
-    """Return a sort key that puts the most informative connection error first: rejected, unreachable, standby."""
+    """Return a sort key that puts the most informative connection error first.
+
+    An error from PostgreSQL ranks first, then a network error, and then an error that says the server is a standby.
+    """
     if isinstance(error, asyncpg.PostgresError):
         return 0
     return 2 if isinstance(error, asyncpg.TargetServerAttributeNotMatched) else 1

@@ -1,12 +1,11 @@
 """Manage connection pools, session settings and timeouts.
 
-No caller waits for a hung server. When work times out or is canceled, its connection is closed immediately without
-contacting the server. Statements that were already sent may have run, or may still run until the statement timeout. A
-timeout also discards the pool's idle connections, so a dead network link costs one timeout instead of one per
-connection. Server-side timeouts release the locks of a client that stalls or disappears.
+No caller waits for a hung server: when an operation times out or is canceled, its connection is closed immediately.
+Statements that were already sent may still run, up to the statement timeout. Server-side timeouts release the locks of
+a client that stalls or disappears.
 
-Behind a transaction pooler (`pooled`), no state survives a transaction. Every block then runs as one transaction, sends
-its settings together with BEGIN, and caches no prepared statements.
+A transaction pooler such as PgBouncer keeps no session state between transactions. With a pooler, each use of a
+connection is therefore one transaction that sends its own settings and caches no prepared statements.
 """
 
 from __future__ import annotations
@@ -69,17 +68,21 @@ async def _skip_reset(_: Connection) -> None:
 
 
 _TRANSACTION_SETTINGS = {name: value for name, value in _SESSION_SETTINGS.items() if not name.startswith("tcp_")}
-"""Settings for each transaction through a pooler. TCP settings are omitted because the pooler owns that connection."""
+"""The settings sent with each transaction when a pooler is used.
+
+TCP settings are omitted because the server's TCP connection belongs to the pooler.
+"""
 
 
 class CommitMode(Enum):
     """The `synchronous_commit` level of a pool.
 
-    A commit that holds locks never waits for replication. See `relay.store.replication.barrier`.
+    Transactions that hold locks never wait for standbys when they commit. `relay.store.replication.barrier` waits for
+    replication afterward, once the locks are released.
     """
 
     LAZY = "off"
-    """Commit without waiting for the disk. Used for claims and wake-ups, where a lost commit only risks a duplicate."""
+    """Commit without waiting for the disk. Used where a lost commit risks only a duplicate delivery or a delay."""
 
     LOCAL = "local"
     """Wait for the server's own disk."""
@@ -119,8 +122,9 @@ class Database:
     ) -> Database:
         """Open a pool of up to `size` connections with `name` as their `application_name`.
 
-        `timeout` limits each block and each statement, in seconds, and defaults to `DEFAULT_TIMEOUT_SECONDS`. Set
-        `pooled` if the DSN points to a transaction pooler. Raise `StoreUnavailable` if the first connection fails.
+        `timeout` limits each use of a connection and each statement, in seconds. It defaults to
+        `DEFAULT_TIMEOUT_SECONDS`. Set `pooled` if the DSN points to a transaction pooler. Raise `StoreUnavailable` if
+        the first connection fails.
         """
         timeout = DEFAULT_TIMEOUT_SECONDS if timeout is None else timeout
         settings = {
@@ -176,7 +180,7 @@ class Database:
 
     @asynccontextmanager
     async def dedicated_connection(self) -> AsyncIterator[Connection]:
-        """Borrow a connection with no time limit on the block. Each statement still has the pool's timeout."""
+        """Borrow a connection for as long as needed. Each statement still has the pool's timeout."""
         assert self._setup_sql is None, "a pooler cannot provide a dedicated connection"
         with errors.translate_errors(), self._discard_idle_on_timeout():
             async with self._pool.acquire(timeout=self._timeout) as connection:
@@ -288,13 +292,13 @@ async def _rollback_on_error(connection: Connection, roll_back: Callable[[], Awa
 async def set_lock_timeout(connection: Connection) -> None:
     """Limit lock waits in this transaction to 500 ms, after which statements raise `StoreBusy`.
 
-    A session that waits for an exclusive lock blocks every session queued behind it.
+    The limit is short because other sessions queue behind a session that is waiting for an exclusive lock.
     """
     await connection.execute("set local lock_timeout = '500ms'")
 
 
 async def _check_session_settings(connection: Connection) -> None:
-    """Raise `UnexpectedPooler` if the startup settings were ignored. PostgreSQL itself never ignores them."""
+    """Raise `UnexpectedPooler` if the session settings were ignored, which happens only behind a connection pooler."""
     if await connection.fetchval("show enable_seqscan") != _SESSION_SETTINGS["enable_seqscan"]:
         raise errors.UnexpectedPooler(
             "the database is behind a connection pooler that ignores Relay's session settings"

@@ -74,7 +74,7 @@ class SchemaLimitReached(Exception):
 
 
 class QuorumNotConfigured(Exception):
-    """The server confirms commits with fewer copies than the quorum requires. The message says how to fix it."""
+    """PostgreSQL is configured to wait for fewer standbys than the quorum requires. The message says how to fix it."""
 
 
 class NotMigrated(Exception):
@@ -86,7 +86,7 @@ class NoSuchTenant(Exception):
 
 
 class EndpointChanged(Exception):
-    """The endpoint's current revision does not match any revision that the caller expected."""
+    """The endpoint was modified concurrently: its current revision is not one that the caller expected."""
 
 
 class NameTaken(Exception):

@@ -31,7 +31,7 @@ class ServerInfo:
 
 @dataclass(frozen=True, slots=True)
 class EndpointAddress:
-    """An endpoint to check for reachability. For a chat transport, `url` identifies the chat, not a server."""
+    """An endpoint to check for reachability. For a chat endpoint, such as Telegram, `url` identifies the chat."""
 
     name: str
     url: str
@@ -40,10 +40,10 @@ class EndpointAddress:
 
 @dataclass(frozen=True, slots=True)
 class LockHolder:
-    """A session that is blocking Relay's statements.
+    """A database session that holds a lock that Relay is waiting for.
 
-    `table` is None if the lock is not tied to a table. `began_ago` is None if the role cannot see it. A prepared
-    transaction has pid 0 and no role or name.
+    `table` is None if the lock is not on a table. `began_ago` is None if Relay's database role may not see the
+    session's details. For a prepared (two-phase) transaction, `pid` is 0, and `role` and `name` are None.
     """
 
     pid: int

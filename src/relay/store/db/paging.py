@@ -1,9 +1,9 @@
 """Keyset pagination with a bounded cost per page.
 
-When no index covers all filters, one index is scanned in batches of rows ("windows") of growing size. The scan stops
-when the page is full or after the last batch in `WINDOWS`. A page can therefore be short or empty and still have a next
-cursor. Cursors are immutable keys, so a row that exists throughout the listing appears exactly once despite concurrent
-writes.
+When no index covers all filters, rows are scanned in growing batches until the page is full or the batch sizes in
+`WINDOWS` are used up. A page can therefore be short or empty and still have a next cursor.
+
+Cursors are immutable keys, so concurrent writes cannot cause an existing row to be skipped or repeated.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Load the named SQL statements from the `.sql` files beside the store's modules.
 
-A statement starts at its `-- name:` line. Tests check the `-- parameters:`, `-- index:` and `-- fenced` lines below it.
-No SQL is assembled at run time.
+Each statement starts with a `-- name:` line. The comments below that line declare its parameters, the indexes that it
+must use, and whether it must check a lease token. Tests verify those declarations. No SQL is assembled at run time.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ class Statement:
     """A named SQL statement.
 
     `parameters` describes $1, $2 and so on. The query plan must use one index from each set in `indexes`. `fenced`
-    marks a write that follows a claim and must compare the lease token.
+    means that the statement updates a leased delivery, so it must check the lease token.
     """
 
     name: str
@@ -59,7 +59,7 @@ def _split_list(text: str) -> tuple[str, ...]:
 
 
 def statement_files() -> list[Path]:
-    """Return the `.sql` files in the store's subpackages. Directories without Python code hold DDL, not statements."""
+    """Return the `.sql` files in the store's Python subpackages. This excludes migrations and SQL functions."""
     packages = (marker.parent for marker in Path(__file__).parents[1].glob("*/__init__.py"))
     return sorted(file for package in packages for file in package.glob("*.sql"))
 

@@ -40,9 +40,10 @@ async def claim(connection: Connection, tenant: str, key: RequestKey, seconds: f
     """Reserve an idempotency key in the caller's transaction, or return the stored response if the key was used before.
 
     If this returns None, the caller must call `store_response`. Raise `RequestKeyReused` if the key belongs to a
-    different request, or `RequestInProgress` if a concurrent request has it. Waiting would tie up a connection.
+    different request, or `RequestInProgress` if a concurrent request is using it.
     """
     if not await connection.fetchval(statements.text("try_request_key"), tenant, key.key):
+        # Waiting for the other request would tie up a connection.
         raise RequestInProgress("a request with this idempotency key is in progress")
     if await connection.fetch(statements.text("claim_request_key"), tenant, key.key, key.fingerprint, seconds):
         return None

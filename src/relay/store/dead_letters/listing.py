@@ -83,7 +83,7 @@ class GroupCursor(NamedTuple):
 
 
 FIRST_GROUP = GroupCursor(_FIRST, DeadReason.EXHAUSTED)
-"""The cursor for the first page of the dead-letter summary. Unrouted events have the nil endpoint id and come first."""
+"""The cursor for the first page of the dead-letter summary, which starts with events that matched no routing rule."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -167,6 +167,7 @@ class DeadLetters:
                 self._max_per_group,
             )
         assert unrouted is not None, "an aggregate returns one row"
+        # Events that matched no routing rule have the nil endpoint id, so they sort first.
         if after == FIRST_GROUP and unrouted["count"]:
             rows.insert(0, unrouted)
         groups = tuple(_group(row) for row in rows[:limit])
@@ -185,9 +186,10 @@ async def pick(
 ) -> BulkSelection:
     """Select up to `limit` matching dead letters after the cursor, oldest first.
 
-    The scan is bounded, so it can return fewer when few rows match. If `redrivable` holds the routing rules, skip dead
-    letters that cannot be re-driven: deliveries to removed endpoints and events that still match no rule. Raise
-    `UnknownConsumer` if the filter names an unknown endpoint.
+    The number of rows scanned is limited, so a short result does not mean that no more match. Pass the routing rules as
+    `redrivable` to select only dead letters that can be re-driven.
+
+    Raise `UnknownConsumer` if the filter names an unknown endpoint.
     """
     endpoints = await endpoints_named(connection, tenant, filters.consumer)
     unrouted: set[UUID] = set()
@@ -220,6 +222,7 @@ def _routable(tenant: str, rules: RuleSet | None) -> tuple[bool, list[str], list
 def _pick_statement(
     tenant: str, filters: DeadLetterFilter, endpoints: list[UUID] | None, redrivable: RuleSet | None
 ) -> tuple[str, tuple[object, ...]]:
+    # A re-drive skips deliveries to removed endpoints and events that still match no routing rule.
     exclude_removed = redrivable is not None
     if endpoints is not None:
         return "pick_dead_letters_of_consumer", (exclude_removed, endpoints, filters.reason)
@@ -237,7 +240,10 @@ def _pick_scan(
     statement: tuple[str, tuple[object, ...]],
     unrouted: set[UUID],
 ) -> WindowScan[DeadLetterCursor]:
-    """Return a function that scans one batch of dead letters, oldest first, and adds unrouted events to `unrouted`."""
+    """Return a function that scans one batch of dead letters, oldest first.
+
+    The function also adds the ids of events that matched no routing rule to `unrouted`.
+    """
     name, more = statement
     match = type_match(filters.type)
 
@@ -274,7 +280,10 @@ def _list_scan(
     endpoints: list[UUID] | None,
     unrouted: set[UUID],
 ) -> WindowScan[DeadLetterCursor]:
-    """Return a function that scans one batch of dead letters, newest first, and adds unrouted events to `unrouted`."""
+    """Return a function that scans one batch of dead letters, newest first.
+
+    The function also adds the ids of events that matched no routing rule to `unrouted`.
+    """
     name, more = _list_statement(filters, endpoints)
     match = type_match(filters.type)
     since = filters.since or MIN_TIME

@@ -1,7 +1,7 @@
 """Re-drive and discard deliveries.
 
-Each request runs in one transaction together with its idempotency key. A leased delivery is never re-driven. A receipt
-is open exactly as long as it has a delivery that is neither acknowledged nor discarded.
+Each request's changes and its idempotency key are written in one transaction. A delivery that is being sent is never
+re-driven. A receipt stays open until all of its deliveries are acknowledged or discarded.
 """
 
 from __future__ import annotations
@@ -31,7 +31,10 @@ from relay.store.dead_letters.listing import PICK_WINDOWS, BulkSelection, DeadLe
 from relay.store.history.receipts import DeliveryView, delivery_view
 
 MAX_FAN_OUT = 20_000
-"""Maximum number of deliveries that one bulk re-drive creates for unrouted events. The first event is exempt."""
+"""Maximum number of deliveries that one bulk re-drive creates for events that had matched no routing rule.
+
+At least one event is always routed, even if it alone exceeds this limit.
+"""
 
 _RULES = msgspec.json.Decoder(list[tuple[UUID, str, tuple[str, ...]]])
 
@@ -138,12 +141,12 @@ class RedriveTransaction:
         return self._progress.effect()
 
     async def receipt(self, receipt: UUID, *, consumer: str | None = None) -> tuple[RedrivenDelivery, ...] | None:
-        """Re-drive a receipt's unacknowledged deliveries, except those in flight. Return None if it does not exist.
+        """Re-drive a receipt's unacknowledged deliveries, except those being sent. Return None for an unknown receipt.
 
-        This includes dead letters, even discarded ones, and deliveries waiting for a retry or an explicit ack. An
-        unrouted event is routed again with the current rules. `consumer` limits the re-drive to one endpoint. Raise
-        `UnknownConsumer` if that endpoint is unknown, or `NotRedrivable` if it does not subscribe to the unrouted
-        event.
+        If the event had matched no routing rule, route it again with the current rules.
+
+        `consumer` limits the re-drive to the endpoint with that name. Raise `UnknownConsumer` if there is none, or
+        `NotRedrivable` if the event is routed again and that endpoint does not subscribe to it.
         """
         endpoints = await endpoints_named(self._connection, self._tenant, consumer)
         found = await self._connection.fetchrow(statements.text("find_receipt"), self._tenant, receipt)
@@ -153,6 +156,7 @@ class RedriveTransaction:
             deliveries = await self._connection.fetch(
                 statements.text("deliveries_of_receipt"), self._tenant, receipt, *ids.delivery_range(receipt), endpoints
             )
+            # This includes dead letters, even discarded ones, and deliveries waiting for a retry or an explicit ack.
             redriven = await self._redrive([row["id"] for row in deliveries], "unacked")
         else:
             redriven = await self._route(receipt, endpoints)
@@ -241,7 +245,7 @@ class RedriveTransaction:
         return result
 
     async def as_of(self) -> datetime:
-        """Return a database timestamp just after the transaction's start, for use as an exclusive `until`."""
+        """Return a time just after this transaction began, for use as a filter's exclusive upper bound (`until`)."""
         timestamp: datetime = await self._connection.fetchval(statements.text("transaction_cutoff"))
         return timestamp
 
@@ -317,7 +321,10 @@ class RedriveTransaction:
     async def _create_deliveries(
         self, locked: Sequence[asyncpg.Record], rules: RuleSet
     ) -> tuple[list[_NewDelivery], bool]:
-        """Create deliveries for unrouted events. Return them, and whether the fan-out limit left any events out."""
+        """Create deliveries for events that had matched no routing rule.
+
+        Return the deliveries, and whether some events were skipped because the limit on new deliveries was reached.
+        """
         created: list[_NewDelivery] = []
         fan_outs: dict[UUID, int] = {}
         has_more = False

@@ -1,9 +1,9 @@
 """Check this process's encryption keys against the database, and store encrypted secrets.
 
-When a key is first used as the newest key, the database stores a marker for it: a known text encrypted with the key,
-plus the key's fingerprint. At startup, a process must decrypt the marker of every key that is not retired. A missing
-key therefore causes a startup error instead of stalled deliveries. Nothing is encrypted with a retired key, so it can
-safely be deleted.
+For each key in use, the database stores a marker: the key's fingerprint and a known text encrypted with the key. A
+process must decrypt every marker at startup, so a missing key causes a startup error instead of stalled deliveries.
+
+Retired keys are not checked. No secret is encrypted with them, so they can safely be deleted.
 """
 
 from __future__ import annotations
@@ -89,7 +89,7 @@ async def check_keys(database: Database, vault: Vault) -> bool:
 
 
 async def registered_keys(database: Database, vault: Vault) -> dict[bytes, bool]:
-    """Map the fingerprint of each vault key that is registered in the database to whether that key is retired."""
+    """Return {fingerprint: is retired} for each of this process's keys that is registered in the database."""
     async with database.connection() as connection:
         rows = await connection.fetch(statements.text("list_key_marks"))
     found = {row["key_id"] or vault.key_of(row["sealed"]): row["is_retired"] for row in rows}

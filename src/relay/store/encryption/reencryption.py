@@ -19,7 +19,7 @@ from relay.store.encryption.vault import Vault
 
 FIRST = UUID(int=0)
 
-_RETIRED = "the newest key is retired: move its replacement to the front of RELAY_SECRET_KEYS"
+_RETIRED = "the first key in RELAY_SECRET_KEYS is retired: move the key that replaced it to the front of the list"
 
 
 @dataclass(frozen=True, slots=True)
@@ -145,10 +145,10 @@ class Reencryption:
         return sum(before is not now for secret_id, before, now in replacements if secret_id in written)
 
     async def retire(self, unreadable: Collection[UUID], lost: Collection[KeyMarker]) -> bool:
-        """Atomically retire the vault's older keys and the `lost` keys.
+        """Atomically retire this process's older encryption keys and the permanently `lost` keys.
 
-        Return False and change nothing if a readable secret still uses an older key. Raise `KeysRetired` if the newest
-        key is itself retired, because no active key would remain.
+        Return False and change nothing if a secret that can be decrypted still uses an older key. Raise `KeysRetired`
+        if the newest key is already retired, because no active key would remain.
         """
         async with self._database.transaction() as connection:
             await connection.execute(statements.text("lock_key_marks"))

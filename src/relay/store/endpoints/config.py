@@ -1,8 +1,9 @@
 """Store endpoint configuration and secrets.
 
-A change that affects routing increments the rules version in the same transaction. Once the change is confirmed, no
-event can be appended with older rules. State that results from delivery attempts is written by the delivery queue
-instead: pauses after a 429, circuit breaker state and automatic disabling.
+A change that affects routing increments the rules version in the same transaction. Once the change is confirmed,
+gateways cannot append events using the old rules.
+
+The delivery queue, not this module, writes circuit breaker state, pauses after a 429 and automatic disabling.
 """
 
 from __future__ import annotations
@@ -110,7 +111,9 @@ class EndpointStore:
         return _endpoint(row)
 
     async def remove(self, tenant: str, endpoint_id: UUID) -> bool:
-        """Remove an endpoint and return whether it existed. The reaper dead-letters its backlog later."""
+        """Remove an endpoint and return whether it existed. A background task later dead-letters its pending
+        deliveries.
+        """
         async with self._database.transaction() as connection:
             removed = await connection.fetchrow(statements.text("remove_endpoint"), tenant, endpoint_id)
             if removed is not None:

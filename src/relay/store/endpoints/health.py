@@ -26,10 +26,9 @@ LOOKBACK_SECONDS = 86_400.0
 
 DETAIL_SAMPLE_SIZE = 250
 LIST_SAMPLE_SIZE = 20
-"""Number of deliveries sampled to find recent attempts, when reading one endpoint and when listing endpoints.
+"""Number of deliveries sampled per endpoint to find its recent attempts.
 
-The size applies separately to delivered, in-flight, and failed or re-driven deliveries. The sample therefore includes
-at least this many of the latest attempts.
+`DETAIL_SAMPLE_SIZE` applies when reading one endpoint, and `LIST_SAMPLE_SIZE` when listing endpoints.
 """
 
 _MAX_ATTEMPTS = 1_000
@@ -37,8 +36,9 @@ _MAX_ATTEMPTS = 1_000
 
 @dataclass(frozen=True, slots=True)
 class EndpointQueueHealth:
-    """An endpoint's rate limit, circuit breaker and delivery counts. `held_until` is the end of a pause that the
-    endpoint requested. The counts are capped at `MAX_COUNTED`.
+    """An endpoint's rate limit, circuit breaker and delivery counts. The counts are capped at `MAX_COUNTED`.
+
+    If the endpoint asked Relay to back off, for example with a 429, `held_until` is when sending resumes.
     """
 
     endpoint_id: UUID
@@ -86,6 +86,8 @@ class EndpointHealthReader:
     ) -> list[EndpointHealth]:
         async with self._database.snapshot() as connection:
             queues = await connection.fetch(statements.text("endpoint_queues"), tenant, endpoints, MAX_COUNTED)
+            # The sample size applies separately to three groups of deliveries: delivered, in flight, and failed or
+            # re-driven. The sample therefore includes at least that many of the latest attempts.
             rows = await connection.fetch(
                 statements.text("recent_attempts"),
                 tenant,

@@ -26,8 +26,11 @@ from relay.store.db.database import Connection, Database
 class DeliveryView:
     """A delivery as users see it.
 
-    `held_reason` and `held_until` are set while its endpoint is blocked. `was_received` means that an attempt since the
-    last re-drive got a 2xx that did not count as an ack. `awaits_ack` means that the explicit ack is still expected.
+    Attributes:
+        awaits_ack: Whether the endpoint returned a 2xx and its explicit ack is still expected.
+        was_received: Whether the endpoint returned a 2xx that did not count as an ack. A re-drive resets this.
+        held_reason: Why sending to the endpoint is blocked, or None if it is not.
+        held_until: When that block ends.
     """
 
     id: UUID
@@ -64,11 +67,16 @@ class PastGeneration:
 
 @dataclass(frozen=True, slots=True)
 class ReceiptView:
-    """A receipt with its envelope and deliveries, but no payload. Lists include only the first deliveries.
+    """A receipt with its event's metadata and its deliveries, but no payload.
 
-    `expected` counts all deliveries, and `discarded` counts discarded dead letters. `unrouted_at` is when an event that
-    matched no rule entered the dead-letter queue, and `routed_at` is when it was routed again. `past` holds the state
-    of each delivery before each of its re-drives.
+    In a list of receipts, `deliveries` may be truncated.
+
+    Attributes:
+        expected: The total number of deliveries.
+        discarded: The number of discarded dead letters.
+        unrouted_at: When the event was dead-lettered for matching no routing rule.
+        routed_at: When a re-drive later routed the event.
+        past: The state of each delivery before each of its re-drives.
     """
 
     id: UUID
@@ -101,7 +109,7 @@ class ReceiptView:
 
 @dataclass(frozen=True, slots=True)
 class AttemptView:
-    """An attempt or a deferral of a delivery."""
+    """An attempt to send a delivery, or a record that a limit postponed it (a deferral)."""
 
     attempt: int
     generation: int

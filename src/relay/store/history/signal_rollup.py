@@ -1,4 +1,4 @@
-"""Aggregate per-minute health signal data into each day's normal range, and delete old data.
+"""Aggregate per-minute health measurements into daily baselines, and delete old measurements.
 
 A day's totals are recomputed until they include all the data recorded for that day, so a crash or a clock change cannot
 skew them.

@@ -1,7 +1,7 @@
-"""Record and read the three health signals: commit latency, oldest open receipt and dead-letter inflow.
+"""Record and read the three health signals: commit latency, age of the oldest open receipt and new dead letters.
 
-A dead letter is counted once, in the transaction that creates it, even if it is re-driven later. The cost of a read
-depends on the tenant's number of endpoints, not its deliveries. Daily rollups are in `signal_rollup`.
+A dead letter is counted when it is created, and stays counted if it is re-driven later. The cost of a read grows with
+the tenant's number of endpoints, not its number of deliveries. Daily rollups are in `signal_rollup`.
 """
 
 from __future__ import annotations
@@ -28,8 +28,10 @@ COMMIT_MINUTES = 5
 """Number of minutes over which the p99 commit latency is computed. The commit latency alert uses the same period."""
 
 MAX_CONSUMERS = 100
+"""Maximum number of endpoints in each list in a `SignalsSnapshot`."""
+
 MAX_CONSUMERS_FROM_YESTERDAY = 20
-"""Maximum number of endpoints in each list, and of extra endpoints listed only for yesterday's dead letters."""
+"""Maximum number of additional endpoints that are listed because they had dead letters yesterday."""
 
 MAX_COUNTED = 10_000
 """Delivery counts stop at this number to bound the cost of a read."""
@@ -205,7 +207,7 @@ async def _commit(connection: Connection) -> tuple[Signal, int]:
 
 
 async def _inflow(connection: Connection, tenant: str) -> tuple[list[DeadLetterInflow], int]:
-    """Return the dead-letter inflow per endpoint, and the number of endpoints omitted.
+    """Return each endpoint's recent dead-letter counts, and the number of endpoints left out to keep the list short.
 
     Endpoints with the most dead letters come first, followed by some that had dead letters yesterday.
     """
@@ -242,7 +244,10 @@ def _endpoint_refs(pairs: Sequence[tuple[str, str]]) -> list[EndpointRef]:
 def _consumer_inflow(
     consumer: str, reasons: Mapping[DeadReason, int], past: Sequence[tuple[float, float]], days: int
 ) -> DeadLetterInflow:
-    """Summarize an endpoint's new dead letters and their normal range. Days missing from `past` count as zero."""
+    """Summarize an endpoint's recent dead letters, with the range that is normal for it based on earlier days.
+
+    `past` holds one (low, high) pair per day. It is padded with zeros to cover `days` days.
+    """
     letters = sum(reasons.values())
     normal = signals.normal_range([*past, *([(0.0, 0.0)] * (days - len(past)))])
     return DeadLetterInflow(consumer, letters, reasons, normal, signals.dead_letter_verdict(letters, reasons))

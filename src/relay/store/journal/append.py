@@ -1,7 +1,7 @@
 """Append events with their receipts, idempotency keys and deliveries in one transaction and one round trip.
 
-A batch is atomic: when `append` returns, every appended event and all of its deliveries are on this server's disk.
-Events that the quorum does not confirm in time can be voided (canceled) afterward.
+A batch is atomic: when `append` returns, every appended event and all of its deliveries are on the primary's disk.
+Events that do not reach enough standbys in time can be canceled afterward with `Journal.void`.
 """
 
 from __future__ import annotations
@@ -25,8 +25,8 @@ from relay.store.db.database import Database
 class IdempotencyKey:
     """A sender's idempotency key and the response to replay for it.
 
-    The append assigns the journal position, so the response is `response_head + str(position) + response_tail`.
-    `signed` means that the request has a signature that could be replayed.
+    The response contains the event's journal position, which is not known until the event is stored. It is therefore
+    kept in two parts and assembled as `response_head + str(position) + response_tail`.
     """
 
     key: str
@@ -34,6 +34,7 @@ class IdempotencyKey:
     response_head: bytes
     response_tail: bytes
     signed: bool = False
+    """Whether the request has a signature, which could be replayed."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,7 +49,7 @@ class NewEvent:
 
 @dataclass(frozen=True, slots=True)
 class Versions:
-    """The versions of a gateway's cached configuration. The append rejects outdated versions."""
+    """The version numbers of a gateway's cached rules, credentials and schemas. Appending fails if any is outdated."""
 
     rules: int
     credentials: int
@@ -67,11 +68,14 @@ class AppendResult(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Appended:
-    """The details of one event's append.
+    """The result of appending one event to the journal.
 
-    For a replayed or revived event, `response` is the original response and `earlier` is the original receipt id.
-    `lsn_before` is a WAL position before the commit, and `timeline` is the server's timeline. For a conflict, both are
-    0 and `position` is None.
+    Attributes:
+        position: The event's journal position, or None for an idempotency key conflict.
+        response: If the request is a retry, the response to the original request.
+        earlier: If the request is a retry, the original receipt id.
+        lsn_before: A WAL position before the commit, or 0 for a conflict.
+        timeline: The server's PostgreSQL timeline, or 0 for a conflict.
     """
 
     result: AppendResult
@@ -83,14 +87,14 @@ class Appended:
 
 
 class VoidResult(StrEnum):
-    """The result of trying to void (cancel) an event that the quorum did not confirm in time."""
+    """The result of trying to cancel an event that did not reach enough standbys in time."""
 
     VOID = "void"
     """The event was not sent and never will be."""
     CONFIRMED = "confirmed"
-    """The event reached the quorum after all."""
+    """The event reached enough standbys after all, so it is kept."""
     UNKNOWN = "unknown"
-    """The event may have reached the quorum and been sent, so it is kept."""
+    """The event may have reached enough standbys and been sent, so it is kept."""
 
 
 class StaleSnapshot(Exception):
@@ -100,8 +104,7 @@ class StaleSnapshot(Exception):
 class Journal:
     """Write access to the journal.
 
-    Idempotency keys are kept for `key_retention_seconds`. In a batch with a signed request, they are kept at least as
-    long as the signature can be replayed.
+    Idempotency keys are kept for `key_retention_seconds`.
     """
 
     def __init__(self, database: Database, *, key_retention_seconds: float) -> None:
@@ -109,14 +112,16 @@ class Journal:
         self._key_retention_seconds = key_retention_seconds
 
     async def append(self, versions: Versions, group: Sequence[NewEvent]) -> list[Appended]:
-        """Append a batch and return one result per event, in order.
+        """Append a batch of events and return one result per event, in order.
 
-        No two events may have the same tenant, source and key. Raise `StaleSnapshot` if `versions` is outdated. After
-        `StoreBusy` or `WriteRejected`, nothing was stored. If the database did not respond (`StoreUnavailable`), the
-        events may or may not be stored.
+        The batch must not repeat an idempotency key for the same tenant and source.
+
+        Nothing was stored if this raises `StaleSnapshot` (`versions` is outdated), `StoreBusy` or `WriteRejected`.
+        After a plain `StoreUnavailable`, the outcome is unknown.
         """
         seconds = self._key_retention_seconds
         if any(event.key is not None and event.key.signed for event in group):
+            # Keep the batch's idempotency keys for at least as long as a signed request can be replayed.
             seconds = max(seconds, REPLAY_RETENTION_SECONDS)
         arguments = _arguments(versions, seconds, group)
         async with self._database.connection() as connection:
@@ -144,12 +149,18 @@ class Journal:
         names: Sequence[str],
         standby_setting: str | None,
     ) -> dict[UUID, VoidResult]:
-        """Void (cancel) events that the quorum did not confirm in time, and return the result for each receipt.
+        """Cancel events that did not reach enough standbys in time, and return the result for each receipt.
 
-        The events were committed on `timeline`, after the WAL position `lsn_before`. `names` lists the standbys, and
-        `standbys` is the number that must confirm a commit. If that many have flushed the events by now and
-        `synchronous_standby_names` still equals `standby_setting`, the events are confirmed instead. If this raises
-        `StoreUnavailable`, the events may still have been voided.
+        Events that have been replicated by now are confirmed instead. If this raises `StoreUnavailable`, the events may
+        still have been canceled.
+
+        Args:
+            lsn_before: A WAL position before the events were committed.
+            timeline: The PostgreSQL timeline on which they were committed.
+            standbys: The number of standbys that must have the events.
+            names: The names of the standbys.
+            standby_setting: The expected value of `synchronous_standby_names`. Events are confirmed only if it still
+                has this value.
         """
         async with self._database.connection() as connection:
             rows = await connection.fetch(

@@ -18,7 +18,7 @@ from relay.store.db.database import Database
 from relay.store.journal.append import Versions
 
 PAGE_SIZE = 2_000
-"""Rules per query. A page takes a few milliseconds on the server and on the event loop."""
+"""Number of routing rules loaded per query. Each query takes a few milliseconds on the server and on the event loop."""
 
 _FIRST = UUID(int=0)
 
@@ -27,8 +27,8 @@ _FIRST = UUID(int=0)
 class RoutingSnapshot:
     """The routing configuration and its version numbers.
 
-    `partitions` maps tenants to journal partitions. `mark` is a unique id for this version of the rules, and
-    distinguishes it from another version with the same number. `mark` is None until the rules first change.
+    `partitions` maps tenants to journal partitions. `mark` is a UUID that identifies this version of the rules even if
+    its version number is reused. It is None until the rules first change.
     """
 
     versions: Versions

@@ -152,7 +152,10 @@ class SchemaStore:
         )
 
     async def check_before_rejecting(self, tenant: str, source: str, key: str | None) -> tuple[int, bool]:
-        """Return the current catalog version and whether the source has already used this idempotency key."""
+        """Return the current schema catalog version, and whether the source has already used this idempotency key.
+
+        Call this before rejecting an event, because the cached schemas may be outdated or the request may be a retry.
+        """
         async with self._database.connection() as connection:
             row = await connection.fetchrow(statements.text("check_before_rejecting"), tenant, source, key)
         assert row is not None, "the first migration creates the versions row"

@@ -1,8 +1,7 @@
 """Follow the journal by position and report the status of its events.
 
-Positions are consecutive and in commit order, and no new event can appear before a position that was already returned.
-A reader can therefore resume from its last position, through any process, without gaps or duplicates. An event is
-reported only after it reaches the quorum. Voided (canceled) events are never reported.
+Positions are consecutive and in commit order, so a reader can resume from its last position, in any process, without
+gaps or duplicates. An event is reported only after it reaches enough standbys. Canceled events are never reported.
 """
 
 from __future__ import annotations
@@ -57,10 +56,10 @@ class JournalEntry:
 
 @dataclass(frozen=True, slots=True)
 class TailPage:
-    """The result of one poll.
+    """The result of polling the journal once for new events.
 
-    `position` is the cursor for the next poll. `arrivals` holds the newest events in order, and `total` counts all new
-    events in the scanned range.
+    `position` is the cursor for the next poll. `total` counts the new events found, and `arrivals` holds the most
+    recent of them, oldest first.
     """
 
     position: JournalPosition
@@ -79,7 +78,10 @@ class JournalTail:
     async def follow(
         self, tenant: str, after: int, *, from_day: date, limit: int = MAX_EVENTS, consumer: str | None = None
     ) -> TailPage | None:
-        """Return the events after position `after`, from `from_day` on. Return None if they are not replicated yet."""
+        """Return the events after journal position `after`, or None if they are not replicated yet.
+
+        Only daily partitions from `from_day` onward are searched.
+        """
         timeline = self._barrier.timeline
         async with self._database.connection() as connection:
             rows = await connection.fetch(
@@ -90,7 +92,10 @@ class JournalTail:
         return await self._confirmed(_tail_page(rows), after, timeline)
 
     async def at(self, tenant: str, numbers: Collection[int], *, from_day: date) -> list[JournalEntry]:
-        """Return the tenant's events at journal positions that `follow` returned, searching from `from_day` on."""
+        """Return the tenant's events at the journal positions in `numbers`, which must have come from `follow`.
+
+        Only daily partitions from `from_day` onward are searched.
+        """
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("events_at"), tenant, list(numbers), from_day)
         return [_entry(row) for row in rows]

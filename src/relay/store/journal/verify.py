@@ -65,7 +65,7 @@ class PositionScan:
 
 @dataclass(frozen=True, slots=True)
 class StrayScan:
-    """The violations found in rows whose position or id is outside the ranges that the main checks scan."""
+    """The violations for misplaced events, which are stored at an unassigned position or under the wrong day."""
 
     faults: tuple[Violation, ...]
 
@@ -104,9 +104,10 @@ class JournalVerifier:
     async def extent(self) -> JournalExtent:
         """Return the journal's current size.
 
-        The positions that a partition has already assigned are final, so a missing one will never appear later. This
-        holds because an append locks the partition's position counter until it commits or rolls back.
+        The result covers only committed appends, so a position that is missing within it is a real gap.
         """
+        # An append locks its partition's position counter until it commits or rolls back, so every position below the
+        # counter is final.
         row = await self._row("measure_extent")
         heads = dict(zip(row["partitions"], row["next_numbers"], strict=True))
         return JournalExtent(heads, row["last_id"], max(sum(heads.values()) - len(heads) - row["pruned"], 0))
@@ -150,7 +151,9 @@ class JournalVerifier:
         return min(found, default=None)
 
     async def events_of_other_days(self, day: date) -> StrayScan:
-        """Find events stored under `day` whose ids belong to another day."""
+        """Find events that are stored in the partition for `day` although the timestamp in their id is from another
+        day.
+        """
         rows = await self._rows("events_of_other_days", day, ids.first_of(day), ids.last_of(day), MAX_STRAYS)
         return StrayScan(tuple(_fault(ViolationKind.WRONG_DAY, row["receipt_id"]) for row in rows))
 

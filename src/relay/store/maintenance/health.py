@@ -32,13 +32,15 @@ _REPORTING_LOCK = 0x52454C42
 REPORTING_INTERVAL_SECONDS = 5.0
 
 MEASUREMENT_TIMEOUT_SECONDS = 30.0
-"""Timeout for each query that measures the queue. It overrides the pool's timeout because large queues count slowly."""
+"""Timeout for each query that measures the queue. It overrides the pool's timeout because counting a large queue is
+slow.
+"""
 
 REPORTER_IDLE_TIMEOUT_SECONDS = REPORTING_INTERVAL_SECONDS + MEASUREMENT_TIMEOUT_SECONDS + 5.0
 """Idle timeout of the database session that holds the lock for reporting queue metrics.
 
-The timeout is long enough that two processes never report at once. By the time it expires, a disconnected process has
-given up, and a stalled process is not serving metrics.
+It exceeds one reporting interval plus one query timeout, so the lock cannot pass to a second process while the first is
+still reporting.
 """
 
 PRESENT_SECONDS = 30.0
@@ -79,7 +81,7 @@ class DeliveryDeadlines:
 DEFAULT_DEADLINES = DeliveryDeadlines()
 
 _PROBE_KILOBYTES = 1000
-"""Amount of data written to check for free disk space. It is more than PostgreSQL allocates to extend a table."""
+"""Amount of test data written to detect a full disk. It exceeds what PostgreSQL allocates at once to extend a table."""
 
 
 LAG_SCAN_SIZE = 20_000
@@ -99,7 +101,7 @@ class LagSample:
 
 
 class QueueReporter:
-    """Queue measurements on the connection that holds the reporting lock."""
+    """Measures the delivery queue for metrics, using the connection that holds the lock for reporting them."""
 
     def __init__(
         self,
@@ -275,7 +277,7 @@ class HealthStore:
 
     @asynccontextmanager
     async def reporting(self) -> AsyncIterator[QueueReporter | None]:
-        """Hold the reporting lock for the block. Yield None if another process holds it.
+        """Hold the lock for reporting queue metrics until the block ends. Yield None if another process holds it.
 
         Raise `StoreUnavailable` if the database becomes unavailable.
         """

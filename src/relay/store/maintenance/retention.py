@@ -1,7 +1,8 @@
 """Delete expired idempotency keys, attempts, events and related rows.
 
-Expiry is checked under the row lock, so a key that was reused in the meantime is kept. Each step is one transaction, so
-the next run continues after a crash. Every journal position either exists or is recorded as pruned.
+Each step is one transaction, so the next run can continue after a crash. Expiry is checked under a row lock, so an
+idempotency key that was just reused is kept. The journal positions of deleted events are recorded, which distinguishes
+them from lost events.
 """
 
 from __future__ import annotations
@@ -17,7 +18,8 @@ from relay.store.db import statements
 from relay.store.db.database import Database, set_lock_timeout
 
 STEP_TIMEOUT_SECONDS = 30.0
-"""Timeout for one step. Pruning a whole day, which can hold millions of events, uses the pool's timeout instead."""
+"""Timeout for one deletion step. Pruning a daily partition, which can hold millions of events, uses the pool's timeout.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,7 +39,7 @@ DEFAULT_RETENTION = RetentionPeriods()
 
 
 class PruneResult(StrEnum):
-    """The result of pruning one day of the journal."""
+    """The result of deleting the expired events in one daily partition of the journal."""
 
     DROPPED = "dropped"
     THINNED = "thinned"
@@ -45,13 +47,13 @@ class PruneResult(StrEnum):
     KEPT = "kept"
     """Nothing was deleted, because too many of the day's events must still be kept."""
     ELSEWHERE = "elsewhere"
-    """Another process is pruning this day."""
+    """Another process is pruning this daily partition."""
     ABSENT = "absent"
 
 
 @dataclass(frozen=True, slots=True)
 class PrunedDay:
-    """The result of pruning a day, with the numbers of deleted and kept events."""
+    """The result of pruning a daily partition of the journal, with the numbers of deleted and kept events."""
 
     day: date
     result: PruneResult
@@ -146,14 +148,18 @@ class Retention:
         return changed
 
     async def days_to_prune(self, days: float) -> list[date]:
-        """Return the journal days that ended at least `days` ago and are due for pruning, oldest first."""
+        """Return the dates of the daily journal partitions that are due for pruning, oldest first.
+
+        Only days that ended at least `days` days ago are included.
+        """
         async with self._database.connection(self._step_seconds) as connection:
             return [row["day"] for row in await connection.fetch(statements.text("days_to_prune"), days)]
 
     async def prune_day(self, day: date, days: float) -> PrunedDay:
-        """Delete a day's events whose receipts closed at least `days` ago.
+        """Delete the events in the partition for `day` whose receipts closed at least `days` days ago.
 
-        Keep events that have pending or dead deliveries, were canceled recently, or still have an idempotency key.
+        Keep events that have pending or dead-lettered deliveries, were canceled recently, or still have an idempotency
+        key.
         """
         async with self._database.transaction() as connection:
             await set_lock_timeout(connection)
@@ -164,12 +170,12 @@ class Retention:
         return PrunedDay(day, PruneResult(row["result"]), row["gone"], row["kept"])
 
     async def days_to_sweep(self) -> list[UnsweptDay]:
-        """Return the days whose events were pruned but whose receipts and deliveries may remain, oldest first."""
+        """Return the days whose events were deleted but whose receipts and deliveries may remain, oldest first."""
         async with self._database.connection(self._step_seconds) as connection:
             return [UnsweptDay(*row) for row in await connection.fetch(statements.text("days_to_sweep"))]
 
     async def sweep(self, old: UnsweptDay, *, after: UUID | None, batch: int) -> SweepResult:
-        """Delete about `batch` receipts and deliveries of pruned events, starting after `after`."""
+        """Delete about `batch` receipts and deliveries whose events were already deleted, from the cursor `after`."""
         first, last = ids.first_of(old.day), ids.last_of(old.day)
         async with self._database.transaction(self._step_seconds) as connection:
             await set_lock_timeout(connection)

@@ -1,6 +1,6 @@
 """Record explicit acknowledgments and handle those that never arrive.
 
-An ack counts once, however late or often it arrives. When several acks for a receipt arrive together, only one of them
+Acks are idempotent, and late ones are still accepted. When several acks for a receipt arrive together, only one of them
 is reported as having closed the receipt.
 """
 

@@ -23,24 +23,26 @@ LEADER_IDLE_TIMEOUT_SECONDS = 5.0
 """PostgreSQL ends the session that holds the publishing lock after it has been idle for this long."""
 
 MAX_ENDPOINTS, MAX_OPEN_ENDPOINTS = 512, 64
-"""A scan for ready deliveries stops after `MAX_ENDPOINTS` endpoints, or after `MAX_OPEN_ENDPOINTS` that are responsive
-and not blocked. Both values must match the `find_ready` statement.
+"""Limits on one scan for ready deliveries. Both values must match the `find_ready` SQL statement.
+
+The scan stops after `MAX_ENDPOINTS` endpoints in total, or after `MAX_OPEN_ENDPOINTS` responsive, unblocked endpoints.
 """
 
 MAX_PER_ENDPOINT = 2_000
 """Maximum number of deliveries per endpoint in one scan, regardless of the number of dispatchers."""
 
 ReadyDelivery = tuple[UUID, datetime | None]
-"""A delivery id and the time of its last claim. The time lets the publisher notice that a delivery is due again."""
+"""A delivery id and the time it was last claimed. A changed time means that the delivery must be published again."""
 
 
 @dataclass(frozen=True, slots=True)
 class ReadyQueue:
-    """An endpoint's claimable deliveries, earliest due first. `rows` is empty if the endpoint is blocked, for example
-    by a circuit breaker.
+    """An endpoint's claimable deliveries, earliest due first.
 
-    `block_marker` is an opaque value that changes each time the endpoint is blocked. `is_suspect` means that the
-    endpoint did not respond to its last request or has not responded recently.
+    Attributes:
+        block_marker: An opaque value that changes each time the endpoint becomes blocked.
+        rows: The deliveries. Empty if the endpoint is blocked, for example by a circuit breaker.
+        is_suspect: Whether the endpoint did not respond to its last request or has not responded recently.
     """
 
     endpoint_id: UUID
@@ -53,8 +55,8 @@ class ReadyQueue:
 class ReadyScan:
     """The result of one scan for ready deliveries, which started at the cursor `after`.
 
-    `resume_after` is the next cursor, or `FIRST_ENDPOINT` if the scan reached the end. `is_unmarked` means that the
-    scan found a blocked endpoint whose block is not recorded in the database yet.
+    `resume_after` is the next cursor, or `FIRST_ENDPOINT` if the scan reached the end. `is_unmarked` means that a limit
+    is blocking one of the endpoints, but the database has no record of that yet.
     """
 
     after: UUID
@@ -64,7 +66,7 @@ class ReadyScan:
 
 
 class PublisherSession:
-    """Queries on the session that holds the publishing lock."""
+    """Queries for ready deliveries, run on the database session of the dispatcher that publishes to the broker."""
 
     def __init__(self, connection: Connection, limits: QueueLimits) -> None:
         self._connection = connection
@@ -73,7 +75,7 @@ class PublisherSession:
     async def scan(self, *, after: UUID, max_per_endpoint: int) -> ReadyScan:
         """Return the claimable deliveries of the endpoints that follow the cursor `after`.
 
-        Each endpoint returns at most `max_per_endpoint` deliveries per running dispatcher.
+        The limit for each endpoint is `max_per_endpoint` times the number of running dispatchers.
         """
         rows = await self._connection.fetch(
             statements.text("find_ready"),
@@ -122,9 +124,10 @@ class PublisherElection:
 
     @asynccontextmanager
     async def leading(self) -> AsyncIterator[PublisherSession | None]:
-        """Hold the publishing lock for the block. Yield None if another process holds it.
+        """Try to become the dispatcher that publishes to the broker, until the block ends.
 
-        Raise `StoreUnavailable` if the database becomes unavailable or ends the session.
+        Yield None if another process is the publisher. Raise `StoreUnavailable` if the database becomes unavailable or
+        ends the session.
         """
         async with self._database.dedicated_connection() as connection:
             held = await connection.fetchval(

@@ -1,7 +1,7 @@
 """Claim due deliveries, record their outcomes and recover expired leases.
 
-Every write after a claim compares the lease token that the claim issued. Callers decide what to send and how to
-classify responses.
+A claim issues a lease token, and every later write checks that the token is still current. Callers decide what to send
+and how to classify responses.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ from relay.store.db.database import Connection, Database
 from relay.store.replication.quorum import ReplicationStatus, XidEpoch, read_replication_status
 
 NO_XID_EPOCH = XidEpoch(timeline=-1, session=-1)
-"""A placeholder for claims that returned no deliveries. It matches no real database session."""
+"""The `XidEpoch` of a claim that returned no deliveries. It matches no real database session."""
 
 _WRITTEN_BY, _EVENT_AGE = 22, 23  # Column indexes, which are faster than names.
 
@@ -41,14 +41,14 @@ _LEASE_EXPIRED = (
 UNBOUNDED = 1_000_000
 
 PROBE_GRACE_SECONDS = 5.0
-"""Extra time after a circuit breaker's trial request times out, before another trial request is allowed."""
+"""How long to wait after a circuit breaker's trial request times out before allowing another one."""
 
 _PAIRS = msgspec.json.Decoder(tuple[tuple[str, str], ...])
 
 
 @dataclass(frozen=True, slots=True)
 class Claim:
-    """The result of one claim.
+    """The result of one attempt to lease a batch of due deliveries.
 
     Attributes:
         resume_after: The cursor for the next claim, or `FIRST_ENDPOINT` if this one visited every endpoint.
@@ -57,12 +57,12 @@ class Claim:
             again may find more deliveries.
         newly_blocked: (endpoint name, reason) pairs for endpoints that a limit has just started to block.
         suspect: Endpoints that did not respond to their last request or have not responded recently.
-        deferrals: The number of deferrals that this claim recorded.
+        deferrals: The number of deliveries that this claim recorded as postponed by a limit.
         written_by: The low 32 bits of the transaction id that queued each delivery, or None if the event is gone.
         event_ages: The seconds since each delivery's event was appended.
         before_xid: An upper bound on the transaction ids in `written_by`.
         numbering: The timeline and session within which those transaction ids can be compared.
-        left_over: Announced deliveries that were not claimed but can be retried, mapped to their endpoints.
+        left_over: Deliveries from the broker that are still due but were not claimed, mapped to their endpoints.
     """
 
     deliveries: tuple[ClaimedDelivery, ...]
@@ -83,10 +83,13 @@ class Claim:
 class Allowance:
     """Limits on how many more deliveries this process may claim for each endpoint.
 
-    For each endpoint in `endpoints`, `windows` gives its concurrency limit and `busy` gives its number of deliveries in
-    flight. The process may claim the difference. `others` is the limit for endpoints that are not listed. `suspect` is
-    a combined limit for all unresponsive endpoints. `stuck` lists the endpoints that have been at their concurrency
-    limit long enough for a deferral to be recorded.
+    Attributes:
+        endpoints: The endpoints that have their own limit. `busy` and `windows` are in the same order.
+        busy: The number of deliveries in flight to each endpoint.
+        windows: Each endpoint's concurrency limit. The process may claim this number minus `busy`.
+        others: The limit for each endpoint that is not in `endpoints`.
+        suspect: The combined limit for all unresponsive endpoints.
+        stuck: Endpoints that have been at their concurrency limit long enough to record the delay as a deferral.
     """
 
     endpoints: Sequence[UUID] = ()
@@ -128,10 +131,12 @@ class BreakerTransition:
 class RecordResult:
     """The result of recording a batch of attempts.
 
-    `lost` holds the (delivery, token) pairs whose lease was lost, and `acked_concurrently` holds the pairs that an
-    explicit ack had already completed. `closed` maps closed receipts to their outcomes. `blocked` holds the endpoints
-    that were disabled, blocked by a circuit breaker, or paused after a 429. A pause also covers endpoints with the same
-    credential.
+    Attributes:
+        lost: The (delivery id, lease token) pairs whose lease was no longer held.
+        closed: The outcome of each receipt that the batch closed.
+        acked_concurrently: The (delivery id, lease token) pairs that an explicit ack had already completed.
+        blocked: Endpoints that were disabled, blocked by a circuit breaker, or paused after a 429. A 429 pauses all
+            endpoints that use the same credential.
     """
 
     lost: frozenset[tuple[UUID, UUID]]
@@ -142,7 +147,11 @@ class RecordResult:
 
 
 class Queue:
-    """The delivery queue. The `claims` pool may commit asynchronously, but the `records` pool must not."""
+    """The delivery queue.
+
+    It uses two connection pools. `claims` leases deliveries and may commit asynchronously. `records` stores their
+    outcomes and must wait for the disk.
+    """
 
     def __init__(self, claims: Database, records: Database, limits: QueueLimits = DEFAULT_LIMITS) -> None:
         self._claims = claims
@@ -162,15 +171,16 @@ class Queue:
     ) -> Claim:
         """Lease up to `batch` (at least 1) due deliveries, visiting endpoints round-robin from `after`.
 
-        The endpoint's own limits and `allowance` cap the number claimed for each endpoint.
-
-        With `narrow`, the scan skips rows that were claimed before, so it stays fast when vacuum cannot remove them.
-        However, it can miss deliveries that were committed late. It also reaches fewer endpoints with pending
-        deliveries when many other endpoints are idle.
-
-        If `announced` is given, only those deliveries can be claimed. The same limits apply, and the batch is divided
-        among endpoints in the same way.
+        Args:
+            allowance: This process's limits per endpoint, which apply in addition to each endpoint's own limits.
+            narrow: Scan only the recent part of each endpoint's queue. This stays fast when vacuum cannot remove old
+                rows, but can miss deliveries.
+            announced: Delivery ids received from the broker. If given, only these can be claimed, under the same
+                limits.
         """
+        # A `narrow` scan starts where the previous claim stopped, so it misses a delivery that is due before that point
+        # but was committed after that claim. It also visits idle endpoints, so it reaches fewer endpoints with pending
+        # deliveries when many are idle.
         async with self._claims.connection() as connection:
             session = connection.get_server_pid()
             rows = await connection.fetch(
@@ -196,9 +206,8 @@ class Queue:
     async def record(self, attempts: Sequence[AttemptRecord]) -> RecordResult:
         """Store attempts and update their deliveries, receipts and endpoint states in one transaction.
 
-        Recording is idempotent: repeating an attempt changes nothing and reports its original effect. An attempt whose
-        lease was lost is stored and reported in `lost`. An attempt can also disable its endpoint, or temporarily pause
-        sending to every endpoint that has the same credential.
+        Recording the same attempt again changes nothing and returns the same result. An attempt is stored even if its
+        lease was lost.
         """
         policy = self._limits.breaker
         async with self._records.connection() as connection:
@@ -267,10 +276,10 @@ class Queue:
     async def reap(self, *, batch: int, record_attempts: bool = True) -> int:
         """Requeue up to `batch` deliveries whose lease has expired, and return the count.
 
-        Each attempt is stored as a lease expiry. If the database rejects those rows (`WriteRejected`), pass
-        `record_attempts=False` to count the attempts without storing them. A late result from the original worker is
-        stored as a separate row.
+        Each expiry is stored as a failed attempt. If the database rejects those rows (`WriteRejected`), call this again
+        with `record_attempts=False`, which only increments the attempt counts.
         """
+        # If the original worker reports a result later, that result is stored as a separate attempt row.
         result = SendResult(error_class=ErrorClass.LEASE_EXPIRED)
         async with self._records.connection() as connection:
             rows = await connection.fetch(
@@ -295,21 +304,21 @@ class Queue:
     async def seconds_to_next_due(self, allowance: Allowance = FULL_ALLOWANCE) -> float | None:
         """Return the seconds until a delivery can be claimed: negative if one is due, and None if none is scheduled.
 
-        After an empty claim, the caller can sleep for this long. The result includes delays that end at a known time,
-        such as a rate limit or a circuit breaker's cooldown. An endpoint with a circuit breaker probe in flight is
-        rechecked soon. Endpoints with no free concurrency slot in `allowance` are ignored, because it is not known when
-        a slot will be free.
-
-        Only the first 512 endpoints with pending deliveries are checked, because checking them all would add up to 80
-        ms to every call. A retry for any other endpoint can be late by `RELAY_POLL_SECS` plus two scans of all
-        endpoints, at 10 ms per 512 endpoints. With the default poll interval and 10,000 such endpoints, that is at most
-        1.4 s.
+        The caller can sleep for this long after an empty claim. The result accounts for rate limits and circuit
+        breakers, but ignores endpoints that have no free concurrency slot in `allowance`.
         """
         async with self._claims.connection() as connection:
             return await read_next_due(connection, self._limits, allowance)
 
 
 async def read_next_due(connection: Connection, limits: QueueLimits, allowance: Allowance) -> float | None:
+    # An endpoint with no free concurrency slot is ignored, because it is not known when a slot will be free. An
+    # endpoint whose circuit breaker has a trial request in flight is rechecked soon.
+    #
+    # The query checks only the first 512 endpoints with pending deliveries, because checking them all would add up to
+    # 80 ms to every call. A retry for any other endpoint can be late by `RELAY_POLL_SECS` plus two scans of all
+    # endpoints, at 10 ms per 512 endpoints. With the default poll interval and 10,000 endpoints with pending
+    # deliveries, the delay is at most 1.4 s.
     seconds: float | None = await connection.fetchval(
         statements.text("next_due"),
         allowance.endpoints,

@@ -1,15 +1,9 @@
-"""Wait until earlier commits have reached the quorum. All waiting callers share one check.
+"""Wait until earlier commits have been replicated to enough standbys (the quorum). Concurrent callers share one check.
 
-Standbys usually receive a commit almost immediately, so their progress is polled briefly first. If they lag, this
-module makes an empty synchronous commit, called a barrier. PostgreSQL does not complete that commit until the standbys
-have flushed it.
+The check first polls the standbys briefly, because they usually catch up almost immediately. If they lag, it makes an
+empty synchronous commit, called a barrier, which PostgreSQL completes only when the standbys have flushed it.
 
-A completed barrier does not prove that the caller's commit was replicated. `confirmed` also reads the standbys' flush
-positions, and returns True only if they include the caller's commit. The positions must be on the same timeline as that
-commit, so a newly promoted server cannot confirm it.
-
-While the quorum is unavailable, barriers are also used to detect when it returns. They hold no locks. Each is canceled
-and sent again after `BARRIER_TIMEOUT_SECONDS`, in case the connection was silently lost.
+While the quorum is unavailable, repeated barriers detect when it returns. A barrier holds no locks.
 """
 
 from __future__ import annotations
@@ -32,10 +26,15 @@ logger = logging.getLogger(__name__)
 APPLICATION_NAME = "relay gateway barrier"
 
 BARRIER_TIMEOUT_SECONDS = 5.0
-"""Time limit for one barrier, which is an empty synchronous commit that waits for the standbys."""
+"""Time limit for an empty synchronous commit that waits for the standbys.
+
+After this time, the commit is canceled and sent again, in case the connection was silently lost.
+"""
 
 FORGOTTEN_FACTOR = 2
-"""A synchronous commit that has waited this many times its timeout is assumed to belong to a killed process."""
+"""A multiple of `BARRIER_TIMEOUT_SECONDS`. A commit that has waited that long for standbys is canceled, because the
+process that sent it has probably been killed.
+"""
 
 POLL_SECONDS = 0.1
 """How long to poll the standbys' progress before making a synchronous commit to wait for them."""
@@ -79,10 +78,10 @@ class _Waiter(NamedTuple):
 
 
 class Barrier:
-    """Waits for the quorum to confirm commits, with one check shared by all callers in the process. Use it inside
-    `async with barrier.running():`.
+    """Waits until commits have reached enough standbys. Use it inside `async with barrier.running():`.
 
-    `quorum` counts servers including the primary, so a quorum of 1 never waits. `seconds` is each caller's timeout.
+    `quorum` is the number of servers that must have a commit, including the primary, so a quorum of 1 never waits.
+    `seconds` is each caller's timeout. Concurrent callers share one check.
     """
 
     def __init__(
@@ -118,12 +117,12 @@ class Barrier:
         return self._quorum - 1
 
     async def confirmed(self, timeline: int | None = None, *, now: bool = False) -> bool:
-        """Wait until everything committed before this call has reached the quorum. Return whether it did so in time.
+        """Wait until everything committed before this call has reached enough standbys. Return False if it did not.
 
-        Pass the server's timeline at the time of the commit as `timeline`, so that a commit lost in a failover is never
-        confirmed. You can use `self.timeline` if you read it before the commit. Set `now` to make a new commit that
-        checks whether the standbys are still responding. Otherwise, data that they flushed earlier is confirmed even if
-        they have since failed.
+        Args:
+            timeline: The PostgreSQL timeline of the commit, such as `self.timeline` read before committing. It prevents
+                a commit that was lost in a failover from being confirmed.
+            now: Also require that the standbys are still responding, by making a new synchronous commit.
         """
         if self._quorum == 1:
             return True
@@ -182,7 +181,11 @@ class Barrier:
                 self._settle(waiters, confirmed=False)
 
     async def _wait_for_work(self) -> None:
-        """Wait until a caller needs a replication check. While the quorum is unavailable, pause only briefly."""
+        """Wait until the next replication check is due.
+
+        Normally, that is when a caller asks for one. While too few standbys are available, checks also run
+        periodically.
+        """
         if self.missing is None:
             await self._wakeup.wait()
         elif not self._waiting:
@@ -194,6 +197,8 @@ class Barrier:
             if polled is not None:
                 return polled
             lsn = await self._commit_barrier(connection)
+            # A completed barrier does not prove that the callers' commits were replicated, so also read the standbys'
+            # flush positions.
             return await read_replication_status(connection, lsn, check_session=True)
 
     async def _poll_standbys(self, connection: Connection) -> ReplicationStatus | None:
@@ -225,6 +230,7 @@ class Barrier:
         self._update_state(status)
         if status.confirms(self._quorum):
             self._mark_quorum_regained()
+            # Confirm only commits from the current timeline. A newly promoted server may lack earlier ones.
             self._settle([each for each in waiters if each.timeline in (None, self.timeline)], confirmed=True)
             self._settle(waiters, confirmed=False)
         elif status.configuration_problem(self._quorum) is not None:
@@ -262,7 +268,7 @@ class Barrier:
         self._missing_since = self.missing = None
 
     async def _cancel_barriers(self) -> None:
-        """Cancel this process's abandoned wait for the standbys, and any such waits left by killed processes."""
+        """Cancel this process's abandoned synchronous commit, and any left waiting by killed processes."""
         pid, self._barrier_pid = self._barrier_pid, None
         if pid is None:
             return

@@ -1,7 +1,7 @@
 """Read which standbys have flushed the WAL, and whether the server is configured for the quorum.
 
-Data is confirmed if it was on disk on the primary and on the required number of standbys at the time of the query. Only
-standbys in `synchronous_standby_names` count. To wait for a confirmation, use the `barrier` module.
+Data has reached the quorum when it is on disk on the primary and on the required number of standbys. Only standbys in
+`synchronous_standby_names` count. This module reads the current state, and the `barrier` module waits for it to change.
 """
 
 from __future__ import annotations
@@ -26,10 +26,10 @@ _XID_MODULUS = 1 << 32
 
 
 class XidEpoch(NamedTuple):
-    """The PostgreSQL timeline and session within which transaction ids can be compared.
+    """The PostgreSQL timeline and session in which transaction ids were read.
 
-    Ids can be reused after a failover, or after a crash that lost unflushed transactions. Either failure also ends the
-    session that read the ids.
+    Only ids from the same timeline and session can be compared, because PostgreSQL can reuse ids after a failover or a
+    crash. Both of those end the session.
     """
 
     timeline: int
@@ -49,12 +49,12 @@ class ReplicatedSnapshot:
     running: frozenset[int] = frozenset()
 
     def covers(self, numbering: XidEpoch, before_xid: int, written_by: int) -> bool:
-        """Return whether a committed transaction has reached the quorum.
+        """Return whether a committed transaction is visible in this snapshot, and has therefore reached the quorum.
 
-        `written_by` is the low 32 bits of the transaction's id. The full id is taken to be the highest id below
-        `before_xid` that has those bits. A very old transaction can therefore be mistaken for a newer one, which only
-        delays its confirmation.
+        `written_by` is the low 32 bits of the transaction's id, and `before_xid` is an upper bound on its full id.
         """
+        # Assume that the full id is the highest one below `before_xid` with these low bits. A very old transaction can
+        # be mistaken for a newer one, which only delays its confirmation.
         newest = before_xid - 1
         xid = newest - (newest - written_by) % _XID_MODULUS
         has_ended = xid < self.xid or (xid < self.end and xid not in self.running)
@@ -65,10 +65,11 @@ class ReplicatedSnapshot:
 class ReplicationStatus:
     """The replication state at one point in time.
 
-    `streaming` counts the standbys in `synchronous_standby_names` that are connected, and `standbys` counts those that
-    have flushed the WAL up to `lsn`. `releasing` is like `standbys`, but counts only those that are currently
-    synchronous. `horizon` identifies the transactions that had committed. It is valid only if `lsn` was the end of the
-    flushed WAL.
+    Attributes:
+        standbys: The number of standbys in `synchronous_standby_names` that have flushed the WAL up to `lsn`.
+        streaming: The number of standbys in `synchronous_standby_names` that are connected.
+        releasing: The number of currently synchronous standbys that have flushed the WAL up to `lsn`.
+        horizon: A snapshot of the committed transactions. It is valid only if `lsn` was the primary's flush position.
     """
 
     lsn: Lsn
@@ -98,18 +99,19 @@ class ReplicationStatus:
     def describe_missing(self, quorum: int) -> str:
         """Explain why the quorum is not confirmed."""
         return self.configuration_problem(quorum) or (
-            f"{self.standbys} of the standbys ({', '.join(self.listed.names)}) have the journal on disk, but "
-            f"RELAY_JOURNAL_QUORUM={quorum} requires {quorum - 1}: check that they are running and not lagging"
+            f"{self.standbys} of the standbys ({', '.join(self.listed.names)}) have the latest writes on "
+            f"disk, but RELAY_JOURNAL_QUORUM={quorum} requires {quorum - 1}: check that the standbys are "
+            "running and not lagging"
         )
 
 
 async def read_replication_status(
     connection: Connection, lsn: Lsn | None = None, *, check_session: bool = False
 ) -> ReplicationStatus:
-    """Read the replication state at `lsn`, which defaults to the primary's flush position.
+    """Read which standbys have flushed the WAL up to `lsn`, which defaults to the primary's flush position.
 
-    Set `check_session` if this session's commits must wait for standbys, so that its `synchronous_commit` is checked
-    too. Raise `CannotWrite` on a standby.
+    Set `check_session` to also check that this session's `synchronous_commit` setting waits for standbys. Raise
+    `CannotWrite` on a standby.
     """
     row = await connection.fetchrow(statements.text("read_replication_status"), lsn, check_session)
     assert row is not None, "the query always returns one row"
@@ -157,7 +159,7 @@ def _status(row: asyncpg.Record, session: int) -> ReplicationStatus:
 
 
 def _horizon(numbering: XidEpoch, snapshot: str) -> ReplicatedSnapshot:
-    """Parse a snapshot in the form `xmin:xmax:running,running`."""
+    """Parse a PostgreSQL snapshot string of the form `xmin:xmax:xip_list`."""
     first, end, running = snapshot.split(":")
     return ReplicatedSnapshot(
         numbering, int(first), int(end), frozenset(map(int, running.split(","))) if running else frozenset()
