@@ -47,10 +47,10 @@ def uuid7(unix_ms: int, entropy: bytes) -> UUID:
 
 
 def delivery_id(receipt: UUID, entropy: bytes) -> UUID:
-    """Build a delivery ID from a receipt ID and four random bytes.
+    """Build a delivery ID from the first 96 bits of its receipt's ID and four random bytes.
 
-    It shares the receipt's first 96 bits. A receipt's deliveries therefore form one primary key range (see
-    `delivery_range`) and need no secondary index.
+    The shared prefix lets a primary key range scan find all deliveries of a receipt (see `delivery_range`), without a
+    secondary index.
     """
     return UUID(int=(receipt.int >> 32) << 32 | int.from_bytes(entropy, "big"))
 
@@ -76,7 +76,7 @@ def delivery_range(receipt: UUID) -> tuple[UUID, UUID]:
 def first_at(timestamp: datetime) -> UUID:
     """Return the lowest ID that can be generated at or after `timestamp`, for searching by time.
 
-    IDs have millisecond precision and start in 1970.
+    The time in an ID has millisecond precision and cannot be earlier than 1970.
     """
     ms = -((EPOCH - timestamp) // timedelta(milliseconds=1))
     return UUID(int=max(ms, 0) << 80)
@@ -87,9 +87,10 @@ def unix_ms(uuid: UUID) -> int:
 
 
 def day_of(uuid: UUID) -> date:
-    """Return the UTC day on which a version 7 UUID was generated. A receipt's event is stored under this day.
+    """Return the UTC date in a version 7 UUID, or `date.max` if its timestamp is out of range.
 
-    A UUID that Relay did not generate may have an out-of-range timestamp, in which case the result is `date.max`.
+    For a receipt ID, this date identifies the daily partition that holds the event. Only a UUID that Relay did not
+    generate can be out of range.
     """
     return date.fromordinal(min(_EPOCH_DAY + unix_ms(uuid) // _DAY_MS, _LAST_DAY))
 

@@ -1,7 +1,6 @@
-"""Check whether a PostgreSQL primary's replication settings can guarantee a quorum.
+"""Check whether PostgreSQL's replication settings guarantee that each commit reaches enough servers (the quorum).
 
-The settings are sufficient only if every confirmed commit is on the disks of enough machines, whichever standbys
-respond first.
+The guarantee must hold no matter which standbys respond first, and a commit counts only once it is flushed to disk.
 """
 
 from __future__ import annotations
@@ -74,9 +73,9 @@ class ReplicationSettings:
 
 
 def quorum_problem(settings: ReplicationSettings, quorum: int) -> str | None:
-    """Return why the server cannot guarantee the quorum and how to fix it, or None if it can.
+    """Return a message if the settings cannot guarantee that commits reach `quorum` servers, or None if they can.
 
-    `quorum` includes the primary.
+    `quorum` includes the primary. The message says what is wrong and how to fix it.
     """
     standbys = parse_standby_names(settings.standby_names)
     needed = quorum - 1

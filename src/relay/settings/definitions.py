@@ -41,17 +41,16 @@ class Origin(StrEnum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class SettingDefinition:
-    """The definition of one setting.
-
-    `default` is written as it would be in the environment. If `default` is None, `unset` describes the behavior without
-    a value. `private_default`, if set, replaces `default` while private endpoints are allowed.
-    """
+    """The definition of one setting."""
 
     field: str
     name: str
     kind: SettingType[Any]
+    # The default, written as it would be in the environment.
     default: str | None = None
+    # If set, this replaces `default` when `RELAY_ALLOW_PRIVATE_ENDPOINTS` is true.
     private_default: str | None = None
+    # For a setting without a default, a description of the behavior when it has no value.
     unset: str = ""
     about: str
 
@@ -83,7 +82,7 @@ class Settings:
         "9",
         (
             "Maximum database connections per process. The total for all workers must fit within the server's "
-            "`max_connections`. The embedded server is sized automatically."
+            "`max_connections`. The embedded PostgreSQL server sets that limit automatically."
         ),
     )
     api_pooler_url: Secret | None = optional(
@@ -92,7 +91,9 @@ class Settings:
         "URL of a transaction-mode pooler (PgBouncer) for the same database. Only the gateway's API calls use it.",
     )
     data_dir: Path = setting(
-        parsers.PATH, ".relay", "Directory for the embedded server and its key. Created if missing."
+        parsers.PATH,
+        ".relay",
+        ("Directory for the embedded PostgreSQL server's data and the generated encryption key. Created if missing."),
     )
     secret_keys: tuple[Secret, ...] | None = optional(
         parsers.SECRET_KEYS,
@@ -154,7 +155,9 @@ class Settings:
         "Number of database servers, including the primary, that must have an event before Relay returns 202.",
     )
     journal_timeout_ms: int = setting(
-        parsers.integer(50, 60_000), "250", "How long to wait for the quorum before returning 503."
+        parsers.integer(50, 60_000),
+        "250",
+        "How long to wait for an event to reach the required number of database servers before returning 503.",
     )
     ready_late_secs: float = setting(
         parsers.decimal(1, DAY), "60", "How long the oldest due delivery may wait to be sent before `/readyz` fails."
@@ -195,7 +198,10 @@ class Settings:
     read_timeout_secs: float = setting(
         parsers.decimal(0.05, 600),
         "5",
-        "Maximum time without data from an endpoint. An endpoint's own `timeout_seconds` applies if it is longer.",
+        (
+            "Maximum time without data from an endpoint. If the endpoint's own `timeout_seconds` is longer, it is "
+            "used instead."
+        ),
     )
     total_timeout_secs: float = setting(
         parsers.decimal(0.05, 600), "10", "Timeout for a whole attempt, unless the endpoint sets its own."
@@ -258,7 +264,10 @@ class Settings:
     receipt_deadline_secs: float = setting(
         parsers.decimal(1, 7 * DAY),
         "300",
-        "How long to wait for an explicit ack after a 2xx before sending the delivery again.",
+        (
+            "How long to wait for an endpoint's explicit acknowledgment after it returns 2xx, before sending the "
+            "delivery again."
+        ),
     )
     secret_overlap_secs: float = setting(
         parsers.decimal(0, 90 * DAY),
@@ -270,8 +279,8 @@ class Settings:
         parsers.decimal(0.1, 15),
         "5",
         (
-            "Interval between dispatcher heartbeats. Gateways compare their clock with the database's at the "
-            "same interval. `/readyz` treats a dispatcher as missing after 30 s."
+            "Interval between dispatcher heartbeats, and between a gateway's checks for clock skew against "
+            "the database. `/readyz` treats a dispatcher as missing after 30 s without a heartbeat."
         ),
     )
     retain_delivered_days: int = setting(
@@ -300,8 +309,8 @@ class Settings:
         parsers.decimal(1, 3600),
         "15",
         (
-            "Time after which an unclaimed due delivery is published to the broker again. A dispatcher also "
-            "polls the database after this long without a broker message."
+            "Time after which a due delivery that no dispatcher has picked up is published to the broker "
+            "again. A dispatcher also polls the database if it receives no broker message for this long."
         ),
     )
     telegram_url: str = setting(
@@ -326,7 +335,7 @@ class Settings:
     metric_consumers: int = setting(
         parsers.integer(1, 100_000),
         "1000",
-        "Maximum endpoints with their own metric series. The rest share the label `other`.",
+        "Maximum number of endpoints with their own metric series. The rest share the label `other`.",
     )
     otlp_endpoint: str | None = optional(
         parsers.BASE_URL,

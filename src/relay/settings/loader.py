@@ -232,7 +232,7 @@ def read(
 def check_database(settings: Settings) -> None:
     """Raise `SettingsError` if an external database is configured without encryption keys.
 
-    Each machine would otherwise generate its own key and be unable to read the others' secrets.
+    Without configured keys, each machine would generate its own and could not decrypt secrets stored by the others.
     """
     if settings.database_url is not None and settings.secret_keys is None:
         detail = "is required with DATABASE_URL: generate a key with `relay secret-key`"
@@ -249,8 +249,8 @@ def security_warnings(settings: Settings) -> tuple[str, ...]:
         )
     if wide := _overly_broad(settings.trusted_proxies):
         warnings.append(
-            f"RELAY_TRUSTED_PROXIES includes {wide}: any client in that range can claim any certificate; list "
-            "only your proxies' addresses"
+            f"RELAY_TRUSTED_PROXIES includes {wide}: any client in that range can impersonate the holder of "
+            "any client certificate; list only your proxies' addresses"
         )
     return tuple(warnings)
 

@@ -36,16 +36,15 @@ _PASSWORD = re.compile(r"(?s)^([^:/?#]+://[^:/?#]*:).*(?=@)")
 
 @dataclass(frozen=True, slots=True)
 class SettingType(Generic[T]):
-    """A type of setting, with its parser and formatter.
+    """A type of setting, with its parser and formatter."""
 
-    `expected` completes the sentence "must be ...". A `secret` value is displayed only through `show`. Error messages
-    quote an invalid value only if `quotable` is true, because some values may contain a secret by mistake.
-    """
-
+    # A description of the valid values, which completes the sentence "must be ...".
     expected: str
     parse: Callable[[str], T]
     show: Callable[[T], str] = str
+    # If true, the value is displayed only through `show`, which masks it.
     secret: bool = False
+    # Whether error messages may quote an invalid value. False for values that may contain a secret by mistake.
     quotable: bool = True
 
 
@@ -251,13 +250,13 @@ _SESSIONS = frozenset({"any", "primary", "standby", "prefer-standby", "read-writ
 
 
 def _database_url(text: str) -> Secret:
-    """Validate a PostgreSQL URL with one or more hosts, given in the authority or as query parameters.
+    """Validate a PostgreSQL URL, which may list several hosts.
 
-    Any URL that the database driver would reject is rejected here first, because the driver's errors can quote part of
-    a password. A URL with no database name and an @ in its query is also rejected. It usually comes from a password
-    that contains an unencoded question mark.
+    This rejects every URL that the database driver would reject, because the driver's own error messages can reveal
+    part of the password.
     """
     authority = parse_authority(text)
+    # An @ in the query of a URL without a database name usually means that the password contains an unencoded "?".
     if authority is not None and authority.remainder.startswith("?") and "@" in authority.remainder:
         raise ValueError
     hosts = "" if authority is None else authority.hosts
@@ -266,6 +265,7 @@ def _database_url(text: str) -> Secret:
     query = parse_qs(parts.query, strict_parsing=True, errors="strict") if parts.query else {}
     parameters = {name: values[-1] for name, values in query.items()}
     ports = [port for port in parameters.get("port", "").split(",") if port]
+    # The hosts are either in the URL's authority or in its `host` query parameter.
     names = hosts or parameters.get("host", "")
     for host in names.split(",") if names else []:
         _database_host(unquote(host, errors="strict"))
@@ -305,11 +305,9 @@ DATABASE_URL: SettingType[Secret] = SettingType(
 
 
 def _broker_url(text: str) -> Secret:
-    """Validate the scheme and hosts of a broker URL. The broker package validates its path and options.
-
-    An @ after the hosts means that a password was not percent-encoded.
-    """
+    """Validate the scheme and hosts of a Redis URL. The `broker` package validates its path and options."""
     authority = parse_authority(text)
+    # An @ after the hosts means that a password was not percent-encoded.
     if authority is None or "@" in authority.remainder:
         raise ValueError
     if "," not in authority.hosts:

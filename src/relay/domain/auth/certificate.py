@@ -1,8 +1,7 @@
 """Match the names in a client certificate against a source's `certificate_subject`.
 
-Names are compared exactly, except that hostnames are case-insensitive. Names that start with `sha256:` are ignored, so
-that a certificate cannot claim another certificate's fingerprint. The HTTP server parses and verifies the certificate
-itself.
+Names are compared exactly, except that hostnames are case-insensitive. This module does not parse or verify
+certificates; the HTTP server does.
 """
 
 from __future__ import annotations
@@ -56,15 +55,15 @@ def fingerprint_subject(sha256: bytes) -> str:
 
 
 def certificate_subjects(alt_names: SubjectAltNames | None, common_names: Sequence[str]) -> tuple[str, ...]:
-    """Return a certificate's usable names, normalized and deduplicated, not including its fingerprint.
+    """Return the normalized, distinct names by which a certificate can identify a source.
 
-    The subject alternative names are used if the certificate has that extension. Otherwise the common name is used,
-    provided there is only one. Wildcards, invalid hostnames and names with a trailing dot are skipped. A name that is
-    not printable (one containing NUL, for example) suggests spoofing, so no names are returned at all.
+    These are its subject alternative names or, if it lacks that extension, its common name. Invalid names are skipped.
     """
     if alt_names is None:
+        # A certificate with several common names is ambiguous, so none of them is used.
         return tuple(_valid_subjects(common_names)) if len(common_names) == 1 else ()
     all_names = (*alt_names.host_names, *alt_names.uris, *alt_names.emails)
+    # An unprintable name (one containing NUL, for example) suggests spoofing, so none of the names is trusted.
     if not all(map(_is_printable, all_names)):
         return ()
     hosts = filter(_is_host_name, alt_names.host_names)
@@ -74,9 +73,11 @@ def certificate_subjects(alt_names: SubjectAltNames | None, common_names: Sequen
 def _valid_subjects(names: Iterable[str]) -> Iterable[str]:
     for name in names:
         try:
+            # This rejects wildcards and names with a trailing dot, among others.
             subject = normalize_subject(name)
         except InvalidSubject:
             continue
+        # Ignore names that start with `sha256:`, so that a certificate cannot claim another one's fingerprint.
         if not subject.startswith(FINGERPRINT_PREFIX):
             yield subject
 

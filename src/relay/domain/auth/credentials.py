@@ -21,7 +21,7 @@ from uuid import UUID
 from relay.domain.auth.secret import Secret
 
 SECRET_ENTROPY_BYTES = 32
-"""Random bytes in a bearer secret. This many cannot be guessed, so an unsalted SHA-256 is safe to store."""
+"""Number of random bytes in a bearer secret. A secret this long cannot be guessed, so its hash needs no salt."""
 
 KEY_PREFIX = "rlk_"
 
@@ -29,8 +29,9 @@ KEY_ACTOR_PREFIX = "key:"
 """Prefix that distinguishes an API key's name from a source's name in events and the audit log."""
 
 OPERATOR_SOURCE_PREFIX = "operator:"
-"""Prefix of the source name when an operator key sends events to another tenant. The prefix distinguishes the operator
-key from that tenant's own key of the same name.
+"""Prefix of the source name recorded when an operator's API key sends an event on behalf of another tenant.
+
+Without the prefix, the operator's key could be confused with a key of the same name in that tenant.
 """
 
 
@@ -86,18 +87,18 @@ class SourceAuth:
     certificate_subject: str | None
 
     def needs_new_secret(self, before: SourceAuth) -> bool:
-        """Return whether bearer or HMAC authentication was added since `before`.
+        """Return whether the source needs a new secret because bearer or HMAC authentication was added since `before`.
 
-        The two methods store the secret in different forms, so adding either one requires a new secret.
+        The two methods store the secret in different forms, so the stored secret cannot be reused for the added method.
         """
         return bool({Proof.BEARER, Proof.HMAC} & (set(self.auth) - set(before.auth)))
 
 
 @dataclass(frozen=True, slots=True)
 class SourceSecret:
-    """A source's secret. The hash verifies bearer tokens, and the ID identifies the signing key.
+    """A source's secret. `sha256` verifies bearer tokens, and `secret_id` identifies the key for HMAC signatures.
 
-    `until` is the expiry time on the process's monotonic clock, in seconds. It is None for the current secret.
+    `until` is when a rotated-out secret expires, in seconds on the monotonic clock. It is None for the current secret.
     """
 
     sha256: bytes | None
@@ -124,17 +125,15 @@ class Source:
 
     @property
     def accepts_own_bearer_secret(self) -> bool:
-        """Whether the source's own secret is accepted as a bearer token.
-
-        If the source also requires a signature, its secret is accepted only until an API key is created for the source.
-        From then on the key is the bearer token, and the signing secret is never transmitted.
-        """
+        """Whether the source's own secret is accepted as a bearer token."""
+        # If the source also signs its requests, its secret works as a bearer token only until the source gets an API
+        # key. From then on, the API key is the bearer token, so the signing secret is never transmitted.
         return Proof.BEARER in self.auth and not (Proof.HMAC in self.auth and self.keyed)
 
 
 @dataclass(frozen=True, slots=True)
 class Key:
-    """An API key. Its events are recorded as sent by `source`, or by the key itself if `source` is None."""
+    """An API key. Events sent with the key are attributed to `source`, or to the key itself if `source` is None."""
 
     tenant: str
     name: str

@@ -23,8 +23,8 @@ WINDOW_SECONDS = 300
 """Maximum difference between a request's timestamp and the server's clock, in either direction."""
 
 REPLAY_RETENTION_SECONDS = 900
-"""How long a signed request is remembered to detect replays. This is longer than its timestamp stays valid, even with
-some clock skew.
+"""How long a signed request is remembered to detect replays. This must outlast the validity of the request's timestamp,
+with a margin for clock skew.
 """
 
 _MAX_SIGNATURES = 8
@@ -51,7 +51,7 @@ class RequestSignature:
         return sum(hmac.compare_digest(expected, code) for code in self.macs) > 0
 
     def digest(self, body: bytes) -> bytes:
-        """Hash the timestamp and body, to recognize a replayed request whichever secret signed it."""
+        """Return a hash of the timestamp and body for detecting replays. The hash does not depend on the secret."""
         return hashlib.sha256(f"{self.timestamp}.".encode() + hashlib.sha256(body).digest()).digest()
 
 
@@ -87,8 +87,8 @@ def fingerprint(path: str, idempotency_key: str | None, event_type: str | None) 
 
 
 def derived_idempotency_key(digest: bytes, index: int | None = None) -> str:
-    """Return an idempotency key for a signed request that has none. `index` is the event's position in a batch.
+    """Derive an idempotency key for a signed request that has none. `index` is the event's position in a batch.
 
-    The key contains a space, so it cannot collide with a key that a sender chose.
+    The result contains a space. Senders' own keys cannot contain spaces, so the two never collide.
     """
     return f"signed {digest.hex()}" if index is None else f"signed {digest.hex()} {index}"

@@ -1,7 +1,7 @@
-"""Records of delivery attempts, for the store and for telemetry.
+"""Records of delivery attempts, for the database and for telemetry.
 
-Each record carries the lease token and time of the claim that it belongs to. Writing a record twice is therefore safe,
-and a late record cannot change a delivery that another dispatcher has since claimed.
+A stored record identifies the claim under which the attempt was made, by its lease token and time. Writing a record
+twice is therefore safe, and a stale record cannot change a delivery that another dispatcher has since claimed.
 """
 
 from __future__ import annotations
@@ -18,12 +18,7 @@ MAX_SUMMARY_LENGTH = 200
 
 
 class AttemptRecord(NamedTuple):
-    """The stored record of a finished delivery attempt.
-
-    `move` is the delivery's status transition: ACK, RECEIVE, RETRY (with `delay_seconds`) or DEAD_LETTER (with
-    `dead_reason`). `reason` briefly explains a failure to the user. `snippet` is the start of the response body.
-    `endpoint_feedback` is None if the attempt revealed nothing about the endpoint's health.
-    """
+    """The stored record of a finished delivery attempt."""
 
     delivery_id: UUID
     lease_token: UUID
@@ -33,34 +28,25 @@ class AttemptRecord(NamedTuple):
     attempt: int
     generation: int
     outcome_class: OutcomeClass
+    # The delivery's status transition: ACK, RECEIVE, RETRY (with `delay_seconds`) or DEAD_LETTER (with `dead_reason`).
     move: DeliveryTransition
     delay_seconds: float
     dead_reason: DeadReason | None
+    # A brief explanation of a failure, for the user.
     reason: str | None
     status_code: int | None
     error_class: ErrorClass | None
+    # The start of the response body.
     snippet: str
     phases: PhaseTimings
     display_url: str
+    # None if the attempt revealed nothing about the endpoint's health.
     endpoint_feedback: EndpointFeedback | None = None
 
 
+# This is a named tuple for speed.
 class AttemptTelemetry(NamedTuple):
-    """Telemetry for one recorded attempt. This is a named tuple for speed.
-
-    These durations use the dispatcher's clock:
-
-    - `claim_seconds`: the claim query that returned the delivery.
-    - `gate_seconds`: from the claim until sending began, including the quorum check and any wait for a send slot.
-    - `send_seconds`: from then until the attempt ended.
-    - `persist_seconds`: from then until the outcome was recorded.
-
-    `total_seconds` is the time since the event was accepted, by the database's clock. `delivery_seconds` is the same
-    value if this attempt was acknowledged, and None otherwise.
-
-    `forwarded` holds the event's trace context. `trace_entropy` holds the random bytes used for the request's span ID,
-    and is empty if no request was made. `display_url` has no credentials.
-    """
+    """The timings and outcome of one delivery attempt, for logs, metrics and traces."""
 
     delivery_id: UUID
     receipt_id: UUID
@@ -74,14 +60,24 @@ class AttemptTelemetry(NamedTuple):
     verdict: Verdict
     status_code: int | None
     error_class: ErrorClass | None
+    # The duration of the query that claimed the delivery. This field, `gate_seconds`, `send_seconds` and
+    # `persist_seconds` use the dispatcher's clock.
     claim_seconds: float
+    # The time from the claim until sending began, including the replication check and any wait for a concurrency slot.
     gate_seconds: float
+    # The time from the start of sending until the attempt ended.
     send_seconds: float
+    # The time from the end of the attempt until its outcome was recorded.
     persist_seconds: float
+    # The time since the event was accepted, by the database's clock.
     total_seconds: float
+    # Equal to `total_seconds` if this attempt was acknowledged, and None otherwise.
     delivery_seconds: float | None
+    # The headers that carry the event's trace context.
     forwarded: tuple[tuple[str, str], ...]
+    # The random bytes used for the request's span ID. Empty if no request was made.
     trace_entropy: bytes
+    # The URL without credentials.
     display_url: str
 
 

@@ -2,10 +2,6 @@
 
 A delay is always finite and non-negative. It never exceeds the policy's maximum plus jitter, unless the endpoint asks
 for more with `Retry-After`.
-
-If every attempt fails immediately, `DEFAULT` makes attempts at 0, 2, 6, 14, 30, 62, 126, 254, 510, 810, 1110 and 1410
-s. Jitter can push the twelfth to 1692 s, which is still inside the 1800 s window. Fewer attempts may fit if they time
-out or if the endpoint is blocked in between.
 """
 
 from __future__ import annotations
@@ -19,34 +15,36 @@ _MAX_DOUBLINGS = 1023
 
 @dataclass(frozen=True, slots=True)
 class RetryPolicy:
-    """The retry policy for a delivery. Its limits start over when the delivery is re-driven.
-
-    Times are in seconds. `window_seconds` is how long after the first attempt retries may be scheduled. `jitter` is a
-    fraction of the delay (0.2 means up to 20% either way). `schedule` replaces doubling with fixed delays, starting
-    before the second attempt. The schedule's last delay repeats if more attempts remain.
-    """
+    """The retry policy for a delivery. The attempt count and the time window restart when the delivery is re-driven."""
 
     max_attempts: int
     base_seconds: float
     max_seconds: float
+    # How long after the first attempt retries may be scheduled.
     window_seconds: float
+    # The random variation as a fraction of the delay: 0.2 means up to 20% shorter or longer.
     jitter: float
+    # Fixed delays in seconds between attempts, used instead of doubling. The last delay repeats if attempts remain.
     schedule: tuple[float, ...] = ()
 
     def with_overrides(self, overrides: Mapping[str, object]) -> RetryPolicy:
         """Return this policy with an endpoint's validated overrides applied.
 
         The overrides are either `{"preset": "patient"}` or any of `max_attempts`, `base_seconds`, `max_seconds` and
-        `window_seconds`. If `max_seconds` is not given, it is raised to at least `base_seconds`.
+        `window_seconds`.
         """
         if "preset" in overrides:
             return PRESETS[str(overrides["preset"])]
         policy = replace(self, **overrides)  # type: ignore[arg-type] # validated when the endpoint was saved
         if "max_seconds" in overrides or policy.base_seconds <= policy.max_seconds:
             return policy
+        # The inherited maximum is below the new base delay, so raise it to match.
         return replace(policy, max_seconds=policy.base_seconds)
 
 
+# If every attempt fails immediately, this policy makes attempts at 0, 2, 6, 14, 30, 62, 126, 254, 510, 810, 1110 and
+# 1410 s. Jitter can push the twelfth to 1692 s, which is still inside the 1800 s window. Fewer attempts may fit if they
+# time out or if the endpoint is blocked in between.
 DEFAULT = RetryPolicy(max_attempts=12, base_seconds=2.0, max_seconds=300.0, window_seconds=1800.0, jitter=0.2)
 
 _MINUTE, _HOUR, _DAY = 60.0, 3600.0, 86_400.0
@@ -74,43 +72,39 @@ min, which is still within `window_seconds`.
 """
 
 
+# These settings allow 57 attempts in one day, or up to 70 if jitter shortens the delays.
 CHAT_RETRY_OVERRIDES: Mapping[str, object] = {"max_attempts": 75, "max_seconds": 1800.0, "window_seconds": _DAY}
-"""The retry settings of chat endpoints, which a platform may throttle for hours. These settings allow 57 attempts in
-one day, or up to 70 if jitter shortens the delays.
-"""
+"""The retry settings for chat endpoints (Telegram and Discord), which can be rate limited for hours."""
 
 PRESETS = {"patient": PATIENT}
 
 
 def delay(policy: RetryPolicy, failed_attempt: int, draw: float) -> float:
-    """Return the seconds to wait after attempt `failed_attempt` (from 1). `draw` is a random number in [0, 1)."""
+    """Return the seconds to wait after a failed attempt (the first is 1). `draw` is a random number in [0, 1)."""
     return _base_delay(policy, failed_attempt) * (1 + policy.jitter * (2 * draw - 1))
 
 
 def next_retry_delay(
     policy: RetryPolicy, *, failed_attempt: int, age: float, draw: float, retry_after: float = 0.0, soon: bool = False
 ) -> float | None:
-    """Return the seconds until the next attempt, or None if the delivery has run out of retries.
+    """Return the seconds until the next attempt, or None if the delivery has run out of attempts or time.
 
-    `age` is the time in seconds from the start of the first attempt to the end of the failed one. `retry_after` is the
-    delay that the endpoint requested, already capped. If `soon` is true, the first retry's delay is used. This is
-    meant for failures that the endpoint did not cause.
-
-    1. No attempt is made beyond `max_attempts`.
-    2. No attempt is scheduled if the policy's own delay would end after `window_seconds`.
-    3. A scheduled attempt is always made, however long a circuit breaker, rate limit, pause or 429 delays it. If it is
-       delayed past the window, rule 2 makes it the last.
-    4. A `Retry-After` longer than the policy's delay is honored, even past the window. Rule 2 again makes that attempt
-       the last. Jitter only lengthens this delay.
-
-    For example, under `DEFAULT`, a failure at age 1600 with a delay of 300 s is not retried, because 1900 > 1800.
-    A failure at age 62 schedules an attempt at 126. If the circuit breaker stays open until 2400, that attempt is made
-    at 2400 and is the last. An endpoint that responds to the first attempt with `Retry-After: 3600` gets one more
-    attempt, an hour later.
+    - `age`: seconds from the start of the first attempt to the end of the failed one.
+    - `retry_after`: the delay that the endpoint requested. The caller must cap it.
+    - `soon`: skip the backoff and use the first retry's delay, because the endpoint did not cause the failure.
     """
     planned = delay(policy, 1 if soon else failed_attempt, draw)
+    # A retry is scheduled only if the policy's own delay ends within the window. For example, under `DEFAULT`, a
+    # failure at age 1600 s with a delay of 300 s is not retried, because 1900 s is past the 1800 s window.
+    #
+    # Once scheduled, an attempt is always made, however long a circuit breaker, rate limit, pause or 429 delays it. For
+    # example, a failure at 62 s schedules an attempt at 126 s. If the circuit breaker stays open until 2400 s, the
+    # attempt is made then. It is the last one, because the window has ended.
     if failed_attempt >= policy.max_attempts or age + planned > policy.window_seconds:
         return None
+    # A longer `Retry-After` is honored even past the window, and jitter only lengthens it. For example, under
+    # `DEFAULT`, an endpoint that responds to the first attempt with `Retry-After: 3600` gets one last attempt an hour
+    # later.
     return max(planned, retry_after * (1 + policy.jitter * draw))
 
 

@@ -1,11 +1,11 @@
 """The per-endpoint circuit breaker.
 
-The state lives in the database, where SQL statements implement the logic. Times are seconds on the database's
-clock.
+The state lives in the database, where SQL statements implement the logic. Times are seconds on the database's clock.
 
-- After a cooldown, exactly one trial request (the probe) is allowed. If the probe expires, one more is allowed.
+- After a cooldown, one trial request (the probe) is allowed. If its outcome is not recorded in time, another is
+  allowed.
 - While the breaker is half-open, only the probe's outcome changes its state.
-- A send that started before the breaker opened is ignored.
+- The outcome of a request that started before the breaker opened is ignored.
 """
 
 from __future__ import annotations

@@ -47,7 +47,7 @@ class InvalidHeaders(ValueError):
 
 
 def is_reserved(name: str) -> bool:
-    """Return whether Relay, a signature profile or HTTP itself sets this header. Case is ignored."""
+    """Return whether a header name is reserved for Relay, for signatures or for HTTP itself. Case is ignored."""
     lowered = name.lower()
     return lowered in RESERVED or lowered.startswith(RESERVED_PREFIXES)
 
@@ -95,10 +95,10 @@ def encode_header_value(text: str) -> str:
 
 
 def encode_header_id(text: str) -> str:
-    """Percent-encode every character of an ID except visible ASCII, so that spaces survive in a header.
+    """Percent-encode an ID for use as a header value. Spaces and all other characters except visible ASCII are encoded.
 
-    Percent signs are not encoded, so an ID that already contained `%XY` looks like an encoded ID. The receipt has the
-    exact text.
+    Percent signs are left as they are, so decoding the header does not always restore the ID. The event's receipt has
+    the original ID.
     """
     if text.isascii() and text.isprintable() and " " not in text:
         return text

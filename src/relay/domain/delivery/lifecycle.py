@@ -17,7 +17,8 @@ from relay.domain.events.envelope import JournalPosition
 class DeliveryStatus(StrEnum):
     """A delivery's status.
 
-    A delivery is `void` if too few database servers confirmed its event. A void delivery is never shown or sent.
+    `void` means canceled, because the event was not replicated to enough database servers. Such a delivery is never
+    shown or sent.
     """
 
     PENDING = "pending"
@@ -54,24 +55,24 @@ class DeadReason(StrEnum):
     ENDPOINT_REMOVED = "endpoint_removed"
 
 
+# This is a named tuple for speed.
 class ClaimedDelivery(NamedTuple):
-    """A claimed delivery with the envelope fields needed to send it. This is a named tuple for speed.
-
-    `attempt` is the attempt number, starting at 1, and is never reset. `generation` increases with each re-drive.
-    `generation_attempt` counts only the attempts since the last re-drive, and is the count that retry policies limit.
-    `generation_age` is the time in seconds from the first of those attempts to `claimed_at`, by the database's clock.
-    `sign_with_previous` is true while the endpoint's previous signing secret is still valid.
-    """
+    """A delivery that a dispatcher has claimed from the queue, with the event data needed to send it."""
 
     id: UUID
     lease_token: UUID
     receipt_id: UUID
     endpoint_id: UUID
     endpoint_revision: int
+    # True while the endpoint's previous signing secret is still valid.
     sign_with_previous: bool
+    # The attempt number, which starts at 1 and is never reset.
     attempt: int
+    # A counter that increases with each re-drive.
     generation: int
+    # The attempt number since the last re-drive. A retry policy's `max_attempts` applies to this number.
     generation_attempt: int
+    # Seconds from the first attempt since the last re-drive until `claimed_at`, by the database's clock.
     generation_age: float
     claimed_at: datetime
     event_id: str

@@ -94,9 +94,9 @@ class HandBackReason(StrEnum):
     GATE = "gate"
     """Sending to the endpoint was suspended after the delivery was claimed."""
     QUORUM = "quorum"
-    """Too few database servers confirmed the delivery's event in time."""
+    """The delivery's event was not replicated to enough database servers in time."""
     LEASE = "lease"
-    """The lease could expire before the request times out."""
+    """The dispatcher's lease on the delivery has too little time left to cover the request's timeout."""
     DRAINING = "draining"
     """The process is shutting down."""
 
@@ -161,7 +161,7 @@ class EndpointFeedback:
 
 @dataclass(frozen=True, slots=True)
 class Decision:
-    """The effect of an attempt on its delivery (`verdict`) and, if there is any, on its endpoint."""
+    """The effect of an attempt on its delivery (`verdict`) and on its endpoint (`endpoint_feedback`, if any)."""
 
     outcome_class: OutcomeClass
     reason: OutcomeReason
@@ -256,11 +256,12 @@ def decide(
     draw: float,
     now: datetime,
 ) -> Decision:
-    """Decide what happens to a delivery after an attempt.
+    """Decide whether a delivery is complete, retried or dead-lettered after an attempt.
 
-    `generation_attempt` and `generation_age` are described in `ClaimedDelivery`. `draw` is a random number in [0, 1)
-    for jitter. `now` is used only to interpret a date in `Retry-After`. See `backoff.next_retry_delay` for when retries
-    run out.
+    - `generation_attempt`: the attempt's number, which restarts at 1 after a re-drive.
+    - `generation_age`: seconds from attempt 1 until this attempt was claimed.
+    - `draw`: a random number in [0, 1) for jitter.
+    - `now`: the current time, used only to interpret a date in `Retry-After`.
     """
     classification = classify_result(result)
     if classification is _ACCEPTED:

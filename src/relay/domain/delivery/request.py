@@ -1,4 +1,4 @@
-"""The outgoing request and its result, as passed between transports, the sender and the classifier.
+"""An outgoing HTTP request and the result of sending it.
 
 Fields that are displayed or stored never contain credentials.
 """
@@ -35,7 +35,7 @@ class ErrorClass(StrEnum):
 
 
 class PlatformStatus(StrEnum):
-    """A chat platform's result, in cases where the HTTP status alone would be misleading."""
+    """The result according to a Telegram or Discord response body, where the HTTP status alone would be misleading."""
 
     GONE = "gone"
     """The token, chat or webhook is no longer valid."""
@@ -47,49 +47,47 @@ class PlatformStatus(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class OutboundRequest:
-    """A POST request that is ready to send.
-
-    `url` may contain a credential, so show `display_url` instead. `timeout_seconds` limits the whole attempt, including
-    DNS resolution. `silence_seconds` extends the sender's read timeout for an endpoint that has its own timeout, and is
-    0 otherwise.
-    """
+    """A POST request that is ready to send. `url` may contain a credential, so show `display_url` instead."""
 
     url: str = field(repr=False)
     display_url: str
     headers: tuple[tuple[str, str], ...] = field(repr=False)
     body: bytes = field(repr=False)
+    # The time limit for the whole attempt, including DNS resolution.
     timeout_seconds: float
+    # The endpoint's own timeout, or 0 if it has none. It replaces the default read timeout if it is longer.
     silence_seconds: float = 0.0
 
 
+# This is a named tuple for speed.
 class PhaseTimings(NamedTuple):
-    """The duration of each phase of an attempt in milliseconds, or None for phases that it did not reach.
+    """The duration of each phase of an attempt in milliseconds, or None for phases that it did not reach."""
 
-    `wait_ms` runs from the claim to the start of the request. `connect_ms` covers DNS, TCP and TLS, and is 0 on a
-    reused connection. `send_ms` ends when the request is written and `first_byte_ms` when the response starts.
-    `total_ms` covers everything after the wait. This is a tuple for speed.
-    """
-
+    # From claiming the delivery until the request starts.
     wait_ms: float = 0.0
+    # DNS, TCP and TLS combined. This is 0 on a reused connection.
     connect_ms: float | None = None
+    # This phase ends when the request has been written.
     send_ms: float | None = None
+    # This phase ends when the response starts.
     first_byte_ms: float | None = None
+    # The whole attempt, excluding `wait_ms`.
     total_ms: float = 0.0
 
 
+# This is a named tuple for speed.
 class SendResult(NamedTuple):
-    """The result of sending one request. This is a tuple for speed.
+    """The result of sending one request: a response, an error, or both if the response body was cut off."""
 
-    `status_code` is set once the response headers arrive. If the body is then cut off, `error_class` is set too.
-    `headers` holds the response headers in order with lowercase names, and is empty for 2xx. `snippet` is the first 4
-    KiB of the body at most. `detail` is a one-line description without credentials. A chat transport may set
-    `platform_status`, which overrides the status code.
-    """
-
+    # Set once the response headers arrive. If the body is then cut off, `error_class` is set too.
     status_code: int | None = None
     error_class: ErrorClass | None = None
+    # The response headers in order, with lowercase names. Empty for a 2xx response.
     headers: tuple[tuple[str, str], ...] = ()
+    # At most the first 4 KiB of the response body.
     snippet: bytes = b""
+    # A one-line description without credentials.
     detail: str = ""
     phases: PhaseTimings = PhaseTimings()
+    # A chat transport may set this from the response body. It overrides `status_code`.
     platform_status: PlatformStatus | None = None

@@ -10,7 +10,7 @@ from datetime import UTC, datetime
 
 _SECONDS = re.compile(r"0*([0-9]+)")
 _MAX_DIGITS = 10
-"""Maximum digits in a number of seconds. Longer numbers exceed three centuries, so they are clamped."""
+"""Maximum number of digits in a delay in seconds. A longer number is over three centuries, so it is clamped."""
 
 _TIME = r"(?P<hour>[0-9]{2}):(?P<minute>[0-9]{2}):(?P<second>[0-9]{2})"
 _ZONE = r"(?: (?:GMT|UTC|UT|Z|[+-]0000))?"
@@ -22,7 +22,7 @@ _DATE_FORMATS = tuple(
         rf"[a-z]{{3}} (?P<month>[a-z]{{3}}) (?P<day>[ 0-9][0-9]) {_TIME} (?P<year>[0-9]{{4}}){_ZONE}",
     )
 )
-"""IMF-fixdate, the obsolete RFC 850 format and asctime. A date without a zone is in UTC."""
+"""The three HTTP date formats: IMF-fixdate, RFC 850 and asctime. A date without a time zone is in UTC."""
 
 _MONTHS = ("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec")
 

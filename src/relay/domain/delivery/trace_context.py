@@ -22,7 +22,7 @@ _RANDOM = 0b10
 
 @dataclass(frozen=True, slots=True)
 class TraceParent:
-    """A valid `traceparent`, with lowercase hexadecimal IDs and the known flags (1 is sampled, 2 is random)."""
+    """A valid `traceparent` header, with lowercase hexadecimal IDs. Only the sampled and random flags are kept."""
 
     trace_id: str
     parent_id: str
@@ -37,9 +37,9 @@ class TraceParent:
 
 
 def parse_traceparent(text: str) -> TraceParent | None:
-    """Parse a `traceparent` header. If this returns None, ignore both it and any `tracestate`.
+    """Parse a `traceparent` header, or return None if it is invalid. In that case, ignore `tracestate` as well.
 
-    For later versions, only the first 55 characters are read, as the standard requires.
+    For versions above 00, only the first 55 characters are read, as the W3C standard requires.
     """
     match = _FIELD.fullmatch(text)
     if match is None:
@@ -84,16 +84,16 @@ class PublishSpan(NamedTuple):
 
 
 class RequestTrace(NamedTuple):
-    """The trace data of an ingest request.
-
-    `caller` is the client's span, `server` is the span for handling the request, and `producer` is the span that its
-    events propagate. `published` is None if nothing was stored.
-    """
+    """The tracing data of an ingest request."""
 
     scheme: str
     path: str
     status: int
+    # The client's span.
     caller: TraceParent | None
+    # Relay's span for handling the request.
     server: TraceParent
+    # The span whose context is stored with the events and propagated to their deliveries.
     producer: TraceParent
+    # None if no event was stored.
     published: PublishSpan | None

@@ -55,23 +55,21 @@ _OWN_ADDRESS = EgressRejection(
 
 @dataclass(frozen=True, slots=True)
 class EgressPolicy:
-    """The destinations that an installation allows. The defaults are safe for production.
+    """The URLs and IP addresses to which Relay may send requests. The defaults are safe for production.
 
-    - `allow_private` is for development. It allows loopback, private, carrier-grade NAT and link-local addresses, as
-      well as Relay's own addresses.
-    - `allowed_ports` is None to allow any port.
-    - `allow_cidrs` allows specific non-public ranges. A metadata service must be listed as a single address.
-    - `own_addresses` lists Relay's own addresses, which are rejected even if `allow_cidrs` includes them.
-    - `own_loopback_ports` are the ports that stay blocked if `allow_cidrs` includes loopback.
-
-    IPv4-mapped addresses are checked as IPv4, so write them as IPv4 in `allow_cidrs` and `own_addresses`.
+    IPv4-mapped IPv6 addresses are checked as IPv4, so write them as IPv4 in `allow_cidrs` and `own_addresses`.
     """
 
+    # For development only. Allows loopback, private, carrier-grade NAT and link-local addresses, and Relay's own.
     allow_private: bool = False
     require_https: bool = True
+    # None allows any port.
     allowed_ports: frozenset[int] | None = frozenset({443})
+    # Non-public ranges to allow. A cloud metadata service is allowed only if it is listed as a single address.
     allow_cidrs: tuple[Network, ...] = ()
+    # Relay's own addresses, which are rejected even if `allow_cidrs` includes them.
     own_addresses: frozenset[Address] = frozenset()
+    # Relay's own ports, which stay blocked on loopback even if `allow_cidrs` includes loopback.
     own_loopback_ports: frozenset[int] = frozenset()
 
 
@@ -88,9 +86,10 @@ def check_url(policy: EgressPolicy, url: str) -> ParsedUrl | EgressRejection:
 
 
 def check_address(policy: EgressPolicy, ip: str | bytes, port: int | None = None) -> EgressRejection | None:
-    """Check an IP address, given as text or as 4 or 16 bytes in network order. Return None if it is allowed.
+    """Check an IP address (text or packed bytes) against the policy. Return the rejection, or None if it is allowed.
 
-    Without `port`, Relay's own loopback ports are not detected, so check again with the port before connecting.
+    Pass `port` when you check just before connecting. Without it, a connection to one of Relay's own ports on loopback
+    is not detected.
     """
     address = parse_ip_address(ip)
     if address is None:

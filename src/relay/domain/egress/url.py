@@ -1,8 +1,8 @@
 """Parse endpoint URLs strictly and normalize them.
 
-This module, libcurl and anything that displays a URL must all see the same host. The grammar is therefore narrow: a URL
-is rejected if two known parsers could disagree about its host, port or path. A normalized URL is visible ASCII and
-parses to the same value again.
+This module, libcurl and anything that displays a URL must all see the same host. A URL is therefore rejected if two
+known parsers could disagree about its host, port or path. A normalized URL contains only visible ASCII, and normalizing
+it again does not change it.
 """
 
 from __future__ import annotations
@@ -76,7 +76,8 @@ def _parse(text: str) -> ParsedUrl:
     scheme = parts["scheme"].lower()
     if scheme not in DEFAULT_PORTS:
         raise _Rejected(
-            EgressRejectionReason.SCHEME, "the URL must start with https://, or with http:// if that is allowed"
+            EgressRejectionReason.SCHEME,
+            "the URL must start with https:// (or http://, if this installation allows plain HTTP)",
         )
     if "@" in parts["authority"]:
         raise _Rejected(
@@ -141,7 +142,10 @@ def _parse_port(text: str) -> int:
 def _parse_ipv6(text: str) -> Address:
     address = parse_ip_address(text) if ":" in text else None
     if address is None:
-        raise _Rejected(EgressRejectionReason.HOST, "brackets must contain an IPv6 address without a zone")
+        raise _Rejected(
+            EgressRejectionReason.HOST,
+            "the brackets in the URL must contain an IPv6 address without a zone ID (such as %eth0)",
+        )
     return address
 
 
@@ -172,8 +176,10 @@ def _check_hostname(name: str) -> str:
     if not _NAME.fullmatch(name):
         raise _Rejected(
             EgressRejectionReason.HOST,
-            "the hostname must consist of letters, digits and inner hyphens separated by single dots, without "
-            "a trailing dot",
+            (
+                "the hostname must be labels of letters, digits and hyphens separated by single dots; it must not "
+                "end with a dot, and no label may start or end with a hyphen"
+            ),
         )
     return name
 

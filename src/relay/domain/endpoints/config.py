@@ -52,15 +52,11 @@ class EndpointState(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Destination:
-    """The endpoint data that a dispatcher needs in order to send.
-
-    `revision` increases with every change, so a destination can be cached until a claim reports a newer revision. After
-    the secret is replaced, requests are also signed with `previous_secret` until it expires. `timeout_seconds` is None
-    to use the installation's total timeout.
-    """
+    """The endpoint configuration and secrets that a dispatcher needs to send a request."""
 
     endpoint_id: UUID
     tenant: str
+    # Increases with every change to the endpoint. A cached copy is valid until a claimed delivery has a newer revision.
     revision: int
     name: str
     url: str
@@ -68,9 +64,11 @@ class Destination:
     signature: SignatureProfile
     ack: AckMode
     secret: Secret
+    # After a secret rotation, requests are also signed with the old secret until it expires.
     previous_secret: Secret | None
     headers: tuple[tuple[str, str], ...]
     retry: RetryPolicy
+    # None means that the installation's total timeout applies.
     timeout_seconds: float | None
 
 
@@ -168,19 +166,18 @@ OPTIONS = declared_options(EndpointConfig)
 
 @dataclass(frozen=True, slots=True)
 class Endpoint:
-    """An endpoint as shown to its tenant, without secrets.
-
-    `closed_by` is the `DeferralReason` that currently blocks deliveries, if any, and `opens_at` is when that block
-    expires. `revision` increases with every change to the configuration, state or secret.
-    """
+    """An endpoint as shown to its tenant, without secrets."""
 
     id: UUID
     tenant: str
+    # Increases with every change to the configuration, state or secret.
     revision: int
     config: EndpointConfig
     state: EndpointState
     state_reason: str | None
+    # The `DeferralReason` that currently blocks deliveries, if any.
     closed_by: str | None
+    # When the block in `closed_by` expires.
     opens_at: datetime | None
     previous_secret_expires_at: datetime | None
     created_at: datetime

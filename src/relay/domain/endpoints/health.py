@@ -1,6 +1,6 @@
 """Summarize an endpoint's recent attempts: success rate, latency and failure causes.
 
-Deferrals are not attempts, so they do not affect the success rate.
+A deferral (a postponed send) is not an attempt, so it does not affect the success rate.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ TIME_BUCKETS = 30
 
 
 class RecentAttempt(NamedTuple):
-    """An attempt or deferral of a delivery to the endpoint."""
+    """A recent delivery attempt to an endpoint, or a record that a delivery was postponed."""
 
     at: datetime
     outcome_class: OutcomeClass
@@ -76,9 +76,10 @@ class AttemptStats:
 
 
 def window_start(attempts: Sequence[RecentAttempt], *, now: datetime, window_seconds: float, limit: int) -> datetime:
-    """Return the start of the period that `attempts` (newest first) covers completely.
+    """Return the start of the time window for which `attempts` (newest first) is complete.
 
-    The period starts `window_seconds` before `now`, or later if the list was truncated at `limit`.
+    This is normally `window_seconds` before `now`. If the list was truncated at `limit` entries, the window starts
+    later, because older attempts are missing.
     """
     bound = now - timedelta(seconds=window_seconds)
     return max(bound, attempts[limit - 1].at) if len(attempts) >= limit else bound

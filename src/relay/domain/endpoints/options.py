@@ -25,15 +25,16 @@ class Option:
     minimum: float | None = None
     maximum: float | None = None
     default_setting: str = ""
-    """The name of the setting that supplies the option's default, for help text. If this is not empty, an endpoint that
-    is created with null for the option gets that default.
+    """The setting that supplies the option's default, as shown in help text, or an empty string if there is none.
+
+    If there is such a setting, passing null for the option when creating an endpoint selects that default.
     """
     section: Literal["limits", "retries", "requests"] = "requests"
     """The part of the console's form that contains the field."""
     api_note: str = ""
     """A sentence that follows the description in the API reference."""
     api_before: str = "state"
-    """The API model field before which this option is listed. If there is no such field, the option comes last."""
+    """The field that follows this option in the API schema. If no field has that name, the option comes last."""
 
     # `declared_options` copies these from the annotated field.
     name: str = ""

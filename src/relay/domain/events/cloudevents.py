@@ -57,10 +57,10 @@ class CloudEvent:
 
     @property
     def key(self) -> str:
-        """The event's idempotency key, which is unique to its source and ID.
+        """The idempotency key derived from the CloudEvent's `source` and `id`.
 
-        It is `cloudevent-` followed by the hexadecimal SHA-256 of the source, a space and the ID. A source cannot
-        contain a space, so different pairs never produce the same input.
+        The key is `cloudevent-` followed by the hexadecimal SHA-256 of `<source> <id>`. The space is an unambiguous
+        separator, because a source cannot contain one.
         """
         return f"cloudevent-{hashlib.sha256(f'{self.source} {self.id}'.encode()).hexdigest()}"
 
@@ -112,7 +112,7 @@ def is_uri_reference(text: str) -> bool:
 def _check_name(name: str) -> None:
     if not _NAME.fullmatch(name) or name == "data":
         raise InvalidCloudEvent(
-            f"{name[:64]!a} is not a valid attribute name: use only a-z and 0-9, and not the name data"
+            f"{name[:64]!a} is not a valid attribute name: use only a-z and 0-9; the name 'data' is reserved"
         )
 
 

@@ -21,7 +21,10 @@ _POSITION = re.compile(r"p([0-9]{2}):([1-9][0-9]{0,18})")
 
 @dataclass(frozen=True, slots=True)
 class JournalPosition:
-    """A journal position: a partition (0–15) and a gapless sequence number (from 1) assigned at commit."""
+    """An event's position in the journal: a partition (0–15) and a gapless sequence number that starts at 1.
+
+    The position is assigned at commit.
+    """
 
     partition: int
     number: int
@@ -38,14 +41,9 @@ class JournalPosition:
         return cls(int(match[1]), int(match[2]))
 
 
+# This is a named tuple for speed.
 class Envelope(NamedTuple):
-    """An event and its metadata, before the journal assigns it a position. This is a named tuple for speed.
-
-    `received_at` is when the request arrived, in UTC by the gateway's clock. `checked_us` is the time in microseconds
-    from arrival until validation finished, and `assigned_us` is the time until a receipt ID was assigned. `forwarded`
-    holds the headers that are passed on to each attempt (`traceparent`, `tracestate`, `ce-*`), with lowercase names.
-    `hops` counts the Relay installations that the event has already passed through.
-    """
+    """An incoming event and its metadata, before it is written to the journal."""
 
     receipt_id: UUID
     event_id: str
@@ -53,11 +51,16 @@ class Envelope(NamedTuple):
     schema: str | None
     tenant: str
     source: str
+    # When the request arrived, in UTC by the gateway's clock.
     received_at: datetime
     content_type: str
     payload: bytes
     payload_sha256: bytes
+    # The headers that are passed on to each attempt (`traceparent`, `tracestate`, `ce-*`), with lowercase names.
     forwarded: tuple[tuple[str, str], ...] = ()
+    # The number of Relay installations that the event has already passed through.
     hops: int = 0
+    # Microseconds from arrival until validation finished.
     checked_us: int = 0
+    # Microseconds from arrival until a receipt ID was assigned.
     assigned_us: int = 0

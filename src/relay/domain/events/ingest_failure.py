@@ -1,7 +1,7 @@
 """Server-side reasons for not accepting an event.
 
-Each value is the error code of a 5xx response, so metrics can be compared with what senders saw. Client errors are in
-`RejectReason`.
+Each value is also the error code in the 5xx response, so that metric labels match the errors that senders receive.
+Client errors are in `RejectReason`.
 """
 
 from __future__ import annotations

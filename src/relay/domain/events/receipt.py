@@ -25,7 +25,7 @@ class ReceiptOutcome(StrEnum):
 
 
 class Boundary(StrEnum):
-    """A stage in an event's life: B1 gateway, B2 journal, B3 dispatcher, B4 receipt."""
+    """The processing stage of a timeline entry: B1 gateway, B2 journal, B3 dispatcher or B4 receipt."""
 
     B1 = "B1"
     B2 = "B2"
@@ -34,17 +34,15 @@ class Boundary(StrEnum):
 
 
 class TimelineWhat(StrEnum):
-    """The type of a timeline entry. The values up to `routed` are listed in the order in which they occur.
-
-    `confirmed` is when the required number of journal copies have the event. With one copy, this is the commit.
-    `accepted` is when Relay becomes responsible for delivery. It has the same time as `confirmed`, whether or not the
-    202 reaches the sender. An event that was never confirmed has neither entry.
-    """
+    """The type of an entry in a receipt's timeline. The steps from `checked` to `routed` always occur in this order."""
 
     CHECKED = "checked"
     RECEIPT_ASSIGNED = "receipt_assigned"
     COMMITTED = "committed"
+    # The required number of database servers have stored the event. If only one is required, this is the commit.
     CONFIRMED = "confirmed"
+    # Relay became responsible for delivery. This has the same time as `confirmed`, whether or not the 202 reached the
+    # sender. An event that was never confirmed has neither entry.
     ACCEPTED = "accepted"
     ROUTED = "routed"
     ACKED = "acked"
@@ -96,16 +94,16 @@ def after(received_at: datetime, microseconds: int) -> datetime:
 
 
 def timeline(received_at: datetime, moments: Iterable[TimelineEvent]) -> tuple[TimelineEntry, ...]:
-    """Sort a receipt's history into a timeline.
+    """Sort a receipt's history into a timeline in which times never decrease.
 
-    Steps up to routing are in logical order, and the rest are sorted by time, with ties in their given order.
-    `received_at` comes from the gateway's clock and most other times from PostgreSQL's, so each time is clamped to be
-    no earlier than the previous one.
+    The ingest steps come first, in their fixed order. Later steps are sorted by time, and ties keep their input order.
     """
     ordered = sorted(moments, key=_sort_key)
     entries: list[TimelineEntry] = []
     latest = 0.0
     for moment in ordered:
+        # `received_at` comes from the gateway's clock and most other times from PostgreSQL's. The clocks may disagree,
+        # so clamp each time to be no earlier than the previous one.
         latest = max(latest, (moment.at - received_at) / timedelta(milliseconds=1))
         entries.append(
             TimelineEntry(STAGE_BY_STEP[moment.what], moment.what, latest, moment.consumer, moment.delivery_id)

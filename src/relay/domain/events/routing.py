@@ -60,8 +60,7 @@ class Rule:
 class RuleSet:
     """An immutable, versioned set of routing rules.
 
-    Several rules for one endpoint act as a single rule at the position of the first. Each tenant's lookup table is
-    built when its first event is routed.
+    If an endpoint has several rules, their patterns are merged into its first rule.
     """
 
     __slots__ = ("_tenants", "version")
@@ -97,8 +96,6 @@ class RuleSet:
 
         Each rule in `rules` replaces its endpoint's existing rule, or is appended if there is none. `removed` lists the
         (tenant, endpoint ID) pairs whose rules are deleted.
-
-        Only the affected tenants are rebuilt. Copying the table for the others takes about 2 ms per 100,000 tenants.
         """
         changes: dict[str, dict[UUID, Rule | None]] = {}
         for tenant, endpoint in removed:
@@ -106,6 +103,7 @@ class RuleSet:
         for rule in rules:
             changes.setdefault(rule.tenant, {})[rule.endpoint_id] = rule
         rule_set = RuleSet(version, ())
+        # Only the affected tenants are rebuilt. Copying the table for the others takes about 2 ms per 100,000 tenants.
         rule_set._tenants = dict(self._tenants)  # The new instance is not shared yet.
         for tenant, tenant_rules in changes.items():
             rule_set._tenants.pop(tenant, None)

@@ -38,10 +38,10 @@ class InvalidSchema(ValueError):
 
 @dataclass(frozen=True, slots=True)
 class SchemaCost:
-    """The cost of validating data against a schema.
+    """The estimated cost of validating data against a schema.
 
-    If `is_bounded` is true, each part of the data is visited at most `weight` times. The cost has no bound if the
-    schema is recursive or uses `unevaluatedItems` or `unevaluatedProperties`.
+    If `is_bounded` is true, validation visits each part of the data at most `weight` times. `is_bounded` is false if
+    the schema is recursive or uses `unevaluatedItems` or `unevaluatedProperties`.
     """
 
     weight: int
@@ -49,8 +49,11 @@ class SchemaCost:
 
 
 class _Child(NamedTuple):
-    """A subschema. `in_place` is True if the subschema validates the same value as its parent, and False if it
-    validates a property or item of that value. It is None for an entry of `$defs` or `definitions`.
+    """A subschema of another schema. `in_place` says what the subschema validates:
+
+    - True: the same value as its parent, as in `allOf`.
+    - False: a property or item of that value.
+    - None: nothing unless it is referenced, as in `$defs` or `definitions`.
     """
 
     pointer: str

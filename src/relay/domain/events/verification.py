@@ -46,39 +46,52 @@ class ViolationKind(StrEnum):
 
 
 VIOLATION_DESCRIPTIONS: Mapping[ViolationKind, str] = {
-    ViolationKind.MISSING_POSITION: "a gap in the journal: an assigned position that has no event and was not pruned",
-    ViolationKind.DUPLICATE_POSITION: "a position that is used by more than one event",
-    ViolationKind.STRAY_POSITION: "an event at a position that is below 1, not yet assigned or in an unknown partition",
-    ViolationKind.PRUNED_POSITION: "an event that still exists although its position is recorded as pruned",
+    ViolationKind.MISSING_POSITION: (
+        "a gap in the journal: a sequence number was assigned, but its event is missing and retention did not delete it"
+    ),
+    ViolationKind.DUPLICATE_POSITION: "a journal position that is used by more than one event",
+    ViolationKind.STRAY_POSITION: (
+        "an event with an invalid journal position: its partition is unknown, or its sequence number is below 1 "
+        "or not yet assigned"
+    ),
+    ViolationKind.PRUNED_POSITION: "an event that still exists although it is recorded as deleted by retention",
     ViolationKind.HASH_MISMATCH: "an event whose payload does not match the hash recorded at ingest",
     ViolationKind.WRONG_DAY: (
-        "an event that lookups cannot find, because it is stored under a different day than its receipt ID encodes"
+        "an event that lookups cannot find, because it is stored under a date that differs from the date in "
+        "its receipt ID"
     ),
     ViolationKind.EVENT_WITHOUT_RECEIPT: "an event without a receipt, so its expected number of deliveries is unknown",
-    ViolationKind.RECEIPT_WITHOUT_EVENT: "a receipt whose event is not in the journal although its day was not pruned",
-    ViolationKind.RECEIPT_DIFFERS: "a receipt whose tenant, day, event type or event ID does not match its event",
+    ViolationKind.RECEIPT_WITHOUT_EVENT: (
+        "a receipt whose event is missing, although retention has not deleted any events from that date"
+    ),
+    ViolationKind.RECEIPT_DIFFERS: "a receipt whose tenant, date, event type or event ID does not match its event",
     ViolationKind.MISSING_DELIVERIES: "an event with fewer deliveries than its receipt expects",
     ViolationKind.SURPLUS_DELIVERIES: "an event with more deliveries than its receipt expects",
     ViolationKind.COUNTERS_DIFFER: "a receipt whose acknowledged or discarded count does not match its deliveries",
     ViolationKind.CLOSED_BUT_OWED: "a closed receipt that still has pending or dead-lettered deliveries",
     ViolationKind.OPEN_BUT_SETTLED: "an open receipt whose deliveries are all acknowledged or discarded",
     ViolationKind.WRONG_OUTCOME: "a closed receipt whose outcome does not match its deliveries",
-    ViolationKind.UNEXPLAINED_NO_ROUTE: "an unrouted event without a no_route dead letter, or a routed event with one",
+    ViolationKind.UNEXPLAINED_NO_ROUTE: (
+        "an event that matched no endpoint but has no dead letter with the reason no_route, or that has such a "
+        "dead letter although it matched an endpoint"
+    ),
     ViolationKind.DELIVERY_WITHOUT_RECEIPT: "a delivery that has no receipt and no event",
-    ViolationKind.MISPLACED_DELIVERY: "a delivery that lookups miss because its ID is not derived from its receipt ID",
-    ViolationKind.DELIVERY_DIFFERS: "a delivery whose tenant or day differs from its event's",
+    ViolationKind.MISPLACED_DELIVERY: (
+        "a delivery that lookups cannot find, because its ID is not derived from its receipt ID"
+    ),
+    ViolationKind.DELIVERY_DIFFERS: "a delivery whose tenant or date differs from its event's",
     ViolationKind.DELIVERY_WITHOUT_ENDPOINT: (
         "a delivery to an endpoint that never existed or belongs to another tenant"
     ),
-    ViolationKind.IMPOSSIBLE_STATE: "a delivery in an invalid state, where it may be stuck",
+    ViolationKind.IMPOSSIBLE_STATE: "a delivery that may be stuck because its stored state is invalid",
     ViolationKind.VOID_MISMATCH: (
-        "a delivery and its event that disagree on whether the event is void (not confirmed by the quorum)"
+        "a delivery and its event, only one of which is marked as canceled (void) after a replication failure"
     ),
     ViolationKind.LEFTOVER_RECEIPT: (
-        "a receipt whose day was pruned, but which is still pending or was not deleted within a day"
+        "a receipt whose event was deleted by retention, but which is still pending or was not cleaned up within a day"
     ),
     ViolationKind.LEFTOVER_DELIVERY: (
-        "a delivery whose day was pruned, but which is still pending or was not deleted within a day"
+        "a delivery whose event was deleted by retention, but which is still pending or was not cleaned up within a day"
     ),
     ViolationKind.KEY_WITHOUT_EVENT: "an unexpired idempotency key whose event is missing or belongs to another source",
 }
@@ -89,7 +102,7 @@ class Violation:
     """An integrity violation found at `location`.
 
     `count` is greater than 1 if the violation covers a range of journal positions. `deliveries` is the number of
-    deliveries that it leaves unaccounted for.
+    deliveries that cannot be accounted for because of the violation.
     """
 
     kind: ViolationKind
@@ -100,20 +113,20 @@ class Violation:
 
 @dataclass(frozen=True, slots=True)
 class VerificationCounts:
-    """Totals from a verification.
-
-    `void` counts the events that the quorum did not confirm. Those events and their deliveries are excluded from the
-    other totals. `matched` is the number of deliveries that the receipts expect. `dead` includes `discarded`.
-    `no_route` counts events that matched no endpoint.
-    """
+    """The numbers of events and deliveries that `relay verify` found, by status."""
 
     events: int = 0
+    # Events that were canceled because they were not replicated to enough database servers. These events and their
+    # deliveries are excluded from the other totals.
     void: int = 0
+    # The number of deliveries that the receipts expect.
     matched: int = 0
     delivered: int = 0
     waiting: int = 0
+    # Dead letters, including the discarded ones.
     dead: int = 0
     discarded: int = 0
+    # Events that matched no endpoint.
     no_route: int = 0
 
     def __add__(self, other: VerificationCounts) -> VerificationCounts:
@@ -130,23 +143,22 @@ class VerificationCounts:
 
     @property
     def is_balanced(self) -> bool:
-        """Whether every expected delivery is delivered, waiting or dead."""
+        """Whether the delivered, waiting and dead-lettered deliveries add up to the expected number."""
         return self.matched == self.delivered + self.waiting + self.dead
 
 
 @dataclass(frozen=True, slots=True)
 class PartitionSummary:
-    """A summary of the positions in one journal partition.
-
-    `first` and `last` are None if the partition has no events. `missing` counts the positions that have no event and
-    were not pruned, and `gaps` counts the contiguous ranges that they form. `pruned` counts the pruned positions.
-    """
+    """A summary of the sequence numbers in one journal partition. `first` and `last` are None if it has no events."""
 
     partition: int
     first: int | None = None
     last: int | None = None
+    # The number of contiguous ranges of missing sequence numbers.
     gaps: int = 0
+    # The number of sequence numbers that have no event, excluding events that retention deleted.
     missing: int = 0
+    # The number of sequence numbers whose events retention deleted.
     pruned: int = 0
 
 

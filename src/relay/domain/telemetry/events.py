@@ -113,7 +113,10 @@ class IdempotentReplay:
 
 @dataclass(frozen=True, slots=True)
 class AppendCommitted:
-    """The quorum confirmed a journal append. `seconds` holds each event's time from acceptance to confirmation."""
+    """Events were written to the journal and stored on the required number of database servers.
+
+    `seconds` holds each event's time from acceptance until the servers confirmed the write.
+    """
 
     events: int
     deliveries: int
@@ -122,7 +125,10 @@ class AppendCommitted:
 
 @dataclass(frozen=True, slots=True)
 class QuorumFailed:
-    """A journal write failed because too few database servers confirmed it, or an earlier write, in time."""
+    """A journal write failed because replication to the required number of database servers timed out.
+
+    The write that timed out may be this one or an earlier one.
+    """
 
     events: int
 
@@ -148,9 +154,9 @@ class QuorumRegained:
 
 @dataclass(frozen=True, slots=True)
 class DurabilityKnown:
-    """Relay determined how many database servers must store an event before it returns 202, or that number changed.
+    """Relay determined how many database servers must store each event before it is accepted.
 
-    `confirmed` is the required number, and `of` is the total number of servers.
+    `confirmed` is that number, and `of` is the total number of servers. This is emitted again if the number changes.
     """
 
     confirmed: int
@@ -201,14 +207,14 @@ class LaneFoundClosed:
 
 @dataclass(frozen=True, slots=True)
 class DeferralsRecorded:
-    """Periods during which deliveries were postponed were added to the attempt history as `deferred`."""
+    """Relay added `deferred` entries to the attempt history to record that deliveries were postponed."""
 
     count: int
 
 
 @dataclass(frozen=True, slots=True)
 class DeliveriesHandedBack:
-    """Claimed deliveries were returned to their queues unsent, without using an attempt."""
+    """Claimed deliveries were returned to the queue unsent, which does not count as an attempt."""
 
     count: int
     reason: HandBackReason
@@ -217,7 +223,10 @@ class DeliveriesHandedBack:
 
 @dataclass(frozen=True, slots=True)
 class SendsFailedHere:
-    """Local errors prevented `count` sends since the last report. `consumer` and `detail` describe the last error."""
+    """Errors on this machine, such as running out of file descriptors, prevented `count` sends since the last report.
+
+    `consumer` (the endpoint's name) and `detail` describe the last error.
+    """
 
     count: int
     consumer: str
@@ -260,7 +269,10 @@ class ClockCompared:
 
 @dataclass(frozen=True, slots=True)
 class LeasesLost:
-    """Attempts finished after their leases were lost, so they were recorded but did not change their deliveries."""
+    """Attempts finished after the dispatcher had lost its leases, so their results did not change the deliveries.
+
+    The attempts were still added to the attempt history.
+    """
 
     count: int
     delivery_ids: tuple[UUID, ...] = ()
@@ -268,7 +280,7 @@ class LeasesLost:
 
 @dataclass(frozen=True, slots=True)
 class LeasesReaped:
-    """The reaper requeued deliveries whose leases had expired."""
+    """Deliveries were requeued because their leases expired before a dispatcher recorded a result."""
 
     count: int
 
@@ -277,8 +289,8 @@ class LeasesReaped:
 class DeadLettered:
     """Deliveries were moved to the dead-letter queue.
 
-    `consumer` is empty if no routing rule matched. `delivery_ids` is set only if the IDs are not already logged with an
-    attempt.
+    `consumer` is the endpoint's name, or empty if the event matched no endpoint. `delivery_ids` is empty if the log
+    lines for the failed attempts already contain the IDs.
     """
 
     consumer: str
@@ -297,7 +309,7 @@ class ReceiptsClosed:
 
 @dataclass(frozen=True, slots=True)
 class DeliveriesAcked:
-    """Deliveries were acknowledged explicitly."""
+    """Endpoints acknowledged deliveries by calling the API."""
 
     acks: Sequence[AckTelemetry]
 
@@ -316,7 +328,7 @@ class ReceiptsRedriven:
 class BreakerMoved:
     """An endpoint's circuit breaker changed state.
 
-    `trips` counts how often it opened since it was last closed, and `seconds` is the latest cooldown.
+    `trips` is the number of times that it has opened since it was last closed, and `seconds` is the latest cooldown.
     """
 
     consumer: str
@@ -343,7 +355,7 @@ class EndpointDisabled:
 
 @dataclass(frozen=True, slots=True)
 class BrokerModeChanged:
-    """The dispatcher switched between using the broker (`active`) and polling."""
+    """The dispatcher switched between receiving work from the Redis broker (`active`) and polling the database."""
 
     active: bool
     reason: str
@@ -375,7 +387,8 @@ class LoopStarted:
 class LoopSucceeded:
     """A background loop finished an iteration that processed `handled` rows.
 
-    `whole` is false if an earlier error still prevents part of the loop's work.
+    `whole` is false if the iteration was only a partial success, because an earlier error still blocks some of the
+    work.
     """
 
     loop: Loop
@@ -442,7 +455,7 @@ class ProcessDraining:
 
 @dataclass(frozen=True, slots=True)
 class ProcessStopped:
-    """A process shut down. `abandoned` counts the work that it did not finish in time."""
+    """A process shut down. `abandoned` is the number of operations that were still unfinished at the deadline."""
 
     process: Process
     abandoned: int = 0

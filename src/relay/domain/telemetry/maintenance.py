@@ -28,33 +28,34 @@ snapshot prevents dead rows from being vacuumed.
 def poll_delay(duration: float, *, interval: float, maximum: float, previous_duration: float = math.inf) -> float:
     """Return the seconds to wait after a poll. The wait grows from `interval` to `maximum` as polls get slower.
 
-    The wait is based on the shorter of the last two poll durations, so a single slow poll does not lengthen it. One
-    slow poll usually means that the process or database stalled briefly and now has work to catch up on.
+    `duration` and `previous_duration` are the seconds that this poll and the previous one took.
     """
+    # Use the shorter of the two durations, so that a single slow poll does not lengthen the wait. One slow poll usually
+    # means that the process or database stalled briefly and now has work to catch up on.
     return min(max(interval, IDLE_TO_WORK_RATIO * min(duration, previous_duration)), maximum)
 
 
 @dataclass(frozen=True, slots=True)
 class QueueMeasured:
-    """The queue's depth and age were measured.
-
-    The ages are in seconds, and `oldest_pending_age` is NaN if nothing is pending. `leases_expired` counts in-flight
-    deliveries that are waiting for the reaper. `dead_by_consumer` and `open_breakers` list only the affected endpoints.
-    `unaccounted` comes from the last verification, and is None before the first. `days_ahead` is the number of future
-    daily partitions per table.
-    """
+    """The queue's depth and age were measured."""
 
     pending: int
     in_flight: int
     dead: int
+    # Both ages are in seconds. `oldest_pending_age` is NaN if nothing is pending.
     oldest_pending_age: float
     oldest_open_receipt_age: float
+    # The number of dead letters per endpoint. Endpoints without dead letters are omitted.
     dead_by_consumer: tuple[tuple[str, int], ...]
+    # The names of the endpoints whose circuit breaker is not closed.
     open_breakers: tuple[str, ...]
     default_partition_rows: int
     journal_default_partition_rows: int
+    # In-flight deliveries whose lease has expired and that have not been requeued yet.
     leases_expired: int = 0
+    # Deliveries that the last integrity check could not account for. None if no check has run.
     unaccounted: int | None = None
+    # The number of future daily partitions per table.
     days_ahead: tuple[tuple[DayTable, int], ...] = ()
 
 
@@ -76,9 +77,9 @@ class DaysDropped:
 
 @dataclass(frozen=True, slots=True)
 class EventsPruned:
-    """`count` of a day's events were deleted because their retention period ended.
+    """Retention deleted `count` of the events that were received on `day`.
 
-    `kept` counts the events that remain because they are pending, dead-lettered or too recent.
+    `kept` is the number of that day's events that remain because they are pending, dead-lettered or too recent.
     """
 
     day: str

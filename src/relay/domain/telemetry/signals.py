@@ -42,7 +42,7 @@ BUCKETS = len(BOUNDS) + 1
 
 
 class SignalVerdict(StrEnum):
-    """The current severity of a health signal. `page` means critical."""
+    """The current severity of a health signal. The value `page` (as in paging the on-call engineer) means critical."""
 
     NORMAL = "normal"
     WARN = "warn"
@@ -72,7 +72,7 @@ class Thresholds:
 COMMIT_SECONDS = Thresholds(0.030, 0.050)
 OPEN_SECONDS = Thresholds(300.0, 900.0)
 DEAD_LETTERS = Thresholds(5, 20)
-"""Thresholds for the number of new dead letters of one endpoint in 15 minutes."""
+"""The warning and critical thresholds for the number of new dead letters per endpoint in 15 minutes."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,8 +87,8 @@ class NormalRange:
 def dead_letter_verdict(count: int, reasons: Iterable[DeadReason]) -> SignalVerdict:
     """Return the severity of an endpoint's new dead letters.
 
-    An unrouted event is always critical, because it stays undelivered until a routing rule is added. A delivery that
-    the egress policy blocked is at least a warning.
+    An event that matched no endpoint is always critical, because it stays undelivered until a routing rule is added. A
+    delivery that SSRF protection blocked is at least a warning.
     """
     distinct = set(reasons)
     if DeadReason.NO_ROUTE in distinct:

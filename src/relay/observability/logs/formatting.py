@@ -139,9 +139,8 @@ def configure(
 ) -> LogHandler:
     """Replace the process's logging configuration and send all records to `stream` (stderr by default).
 
-    The default format is text on a terminal and JSON otherwise. `process` identifies this process in JSON output.
-    Servers must not configure logging themselves (pass `log_config=None` to uvicorn). Access logs appear only at
-    `debug`.
+    If `log_format` is None, the format is text on a terminal and JSON otherwise. `process` names this process in JSON
+    output. Pass `log_config=None` to uvicorn so that it does not override this configuration.
     """
     stream = sys.stderr if stream is None else stream
     terminal = stream.isatty()
@@ -155,6 +154,7 @@ def configure(
         logger = logging.getLogger(name)
         logger.handlers[:] = []
         logger.propagate = True
+    # Access logs appear only at the `debug` level.
     logging.getLogger("uvicorn.access").setLevel(logging.NOTSET if level is LogLevel.DEBUG else logging.WARNING)
     for name in _SILENCED_LOGGERS:
         logging.getLogger(name).setLevel(logging.CRITICAL)

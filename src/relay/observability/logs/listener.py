@@ -136,8 +136,8 @@ def log_listener(
 ) -> t.Listener:
     """Return a listener that logs telemetry events, by default to the `relay` logger.
 
-    If `write_entries` is given, the entries for attempts and acknowledgments are passed to it in batches instead.
-    `clock` returns monotonic time in seconds.
+    If `write_entries` is given, entries for delivery attempts and acknowledgments bypass the logger and are passed to
+    that function in batches. `clock` returns monotonic time in seconds.
     """
     return _LogListener(logging.getLogger("relay") if logger is None else logger, write_entries, clock)
 

@@ -226,7 +226,7 @@ class MetricsListener:
         self._add(definitions.LOOP_BLOCKED, 1, (event.loop,))
 
     def _on_loop_started(self, event: t.LoopStarted) -> None:
-        """Count a loop's start as its first success, so that the loop does not appear to be stalled since 1970."""
+        """Set the loop's last-success timestamp when it starts. A timestamp of 0 would make the loop look stalled."""
         if not self._values[self._layout.cell(definitions.LOOP_SUCCESS, (event.loop,))]:
             self._set(definitions.LOOP_SUCCESS, self._clock(), (event.loop,))
 

@@ -32,7 +32,7 @@ class ConsumerLabels:
         return len(self.indexes) >= self._limit
 
     def index(self, consumer: str) -> int:
-        """Return the endpoint's index, assigning one if needed. Endpoints beyond the limit share the index `limit`."""
+        """Return the endpoint's index, assigning one if needed. If all indexes are taken, return `limit`."""
         known = self.indexes.get(consumer)
         if known is not None:
             return known

@@ -51,12 +51,7 @@ class Label:
 
 @dataclass(frozen=True, slots=True)
 class Metric:
-    """A metric definition. `description` is its help text, without a final period.
-
-    `bounds` are a histogram's finite upper bounds. `extra` lists the label values of additional series that `labels`
-    does not generate. `unreported` is the value of a `Merge.REPORT` gauge on dispatchers that are not currently
-    measuring the queue.
-    """
+    """A metric definition. `description` is its help text, without a final period."""
 
     name: str
     kind: MetricType
@@ -64,8 +59,11 @@ class Metric:
     processes: frozenset[Process]
     labels: tuple[Label, ...] = ()
     merge: Merge = Merge.SUM
+    # A histogram's finite upper bounds.
     bounds: tuple[float, ...] = ()
+    # The label values of additional series that `labels` does not generate.
     extra: tuple[tuple[str, ...], ...] = ()
+    # The value of a `Merge.REPORT` gauge on dispatchers that are not currently measuring the queue.
     unreported: float = 0.0
 
     @property
@@ -130,17 +128,22 @@ GATEWAY_REQUEST = _histogram(
     "gateway_request_seconds", _GATEWAY, _REQUEST, "Duration of ingest requests, for all response statuses"
 )
 JOURNAL_COMMIT = _histogram(
-    "journal_commit_seconds", _GATEWAY, _COMMIT, "Time from accepting an event until the quorum confirmed it"
+    "journal_commit_seconds",
+    _GATEWAY,
+    _COMMIT,
+    "Time from accepting an event until the required number of database servers had stored it",
 )
 JOURNAL_QUORUM_FAILURES = _counter(
-    "journal_quorum_failures_total", _GATEWAY, "Journal appends that the quorum did not confirm in time"
+    "journal_quorum_failures_total",
+    _GATEWAY,
+    "Journal writes that were not replicated to the required number of database servers in time",
 )
 JOURNAL_CANNOT_WRITE = _counter(
     "journal_cannot_write_total",
     _GATEWAY,
-    "Journal appends that the database rejected because its disk is full or it is a standby",
+    "Journal writes that the database rejected because its disk is full or it is a standby",
 )
-JOURNAL_BATCH = _gauge("journal_batch_size", _GATEWAY, Merge.LATEST, "Events in the latest journal append")
+JOURNAL_BATCH = _gauge("journal_batch_size", _GATEWAY, Merge.LATEST, "Number of events in the latest journal write")
 IDEMPOTENT_REPLAYS = _counter(
     "idempotent_replays_total", _GATEWAY, "Duplicate requests that received the original request's response"
 )
@@ -186,14 +189,20 @@ DEFERRED = _counter(
 HANDED_BACK = _counter(
     "relay_deliveries_handed_back_total",
     _DISPATCHER,
-    "Claimed deliveries returned to the queue without using an attempt, by reason",
+    (
+        "Deliveries that a dispatcher claimed but returned to the queue unsent, by reason; these do not count as "
+        "attempts"
+    ),
     _enum_label("reason", HandBackReason),
 )
 DELIVERY = _histogram(
     "relay_delivery_seconds",
     _BOTH,
     _DELIVERY,
-    "Time from accepting an event until its delivery was acknowledged; explicit acks are measured by the gateway",
+    (
+        "Time from accepting an event until its delivery was acknowledged; acknowledgments made through the API "
+        "are reported by the gateway"
+    ),
 )
 SEND = _histogram("relay_send_seconds", _DISPATCHER, _SEND, "Duration of outgoing requests")
 IN_FLIGHT = _gauge("relay_in_flight", _DISPATCHER, Merge.SUM, "Outgoing requests in flight")
@@ -214,11 +223,15 @@ LEASES_LOST = _counter(
     "Attempt results that had no effect because the dispatcher no longer held the delivery's lease",
 )
 DEFAULT_PARTITION = _reported_gauge(
-    "relay_attempt_default_partition_rows", "Attempts in the default partition, which should be empty"
+    "relay_attempt_default_partition_rows",
+    "Attempts stored in the table's default partition instead of a daily partition; should be 0",
 )
 JOURNAL_DEFAULT_PARTITION = _reported_gauge(
     "relay_journal_default_partition_rows",
-    "Events in the default partition, which should be empty; check the gateways' clocks if it is not",
+    (
+        "Events stored in the journal's default partition instead of a daily partition; if this is not 0, check "
+        "the gateways' clocks"
+    ),
 )
 PARTITIONS_AHEAD = _reported_gauge(
     "relay_partitions_ahead",
@@ -271,13 +284,16 @@ BROKER_UNKNOWN_DELIVERIES = _counter(
     "Sampled broker messages that refer to a delivery that does not exist in this database",
 )
 UNACCOUNTED = _reported_gauge(
-    "relay_unaccounted_deliveries", "Deliveries that the last verification could not account for"
+    "relay_unaccounted_deliveries", "Deliveries that the last integrity check (relay verify) could not account for"
 )
 DLQ_DEPTH = _reported_gauge("dlq_depth", "Deliveries in the dead-letter queue", *_per_consumer())
 DLQ_INFLOW = Metric(
     "dlq_inflow_total",
     MetricType.COUNTER,
-    "Deliveries moved to the dead-letter queue, by reason; no_route has an empty consumer label",
+    (
+        "Deliveries moved to the dead-letter queue, by reason; the consumer label is empty if the event matched "
+        "no endpoint (no_route)"
+    ),
     _BOTH,
     _per_consumer(_enum_label("reason", (reason for reason in DeadReason if reason is not DeadReason.NO_ROUTE))),
     extra=(("", DeadReason.NO_ROUTE.value),),
@@ -285,8 +301,8 @@ DLQ_INFLOW = Metric(
 RECEIPTS_OPEN_AGE = _reported_gauge(
     "receipts_open_age_seconds",
     (
-        "Age of the oldest open receipt that has a delivery to an active endpoint, counting only deliveries "
-        "within their retry period or ack deadline"
+        "Age of the oldest receipt that is still waiting for a delivery to an active endpoint; deliveries "
+        "past their retry period or acknowledgment deadline are ignored"
     ),
     _enum_label("stat", ("max",)),
 )

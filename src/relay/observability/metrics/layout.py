@@ -36,14 +36,16 @@ def label_combinations(metric: Metric) -> Iterator[Labels]:
 
 @dataclass(frozen=True, slots=True)
 class CellLayout:
-    """The position of each metric series in a worker's array of values (cells), for one process role.
+    """The position of each metric series in a worker's array of values. Each element of the array is called a cell.
 
-    `consumers` is the number of endpoints that get their own row of cells. The cell at `reported_at` holds the time at
-    which this worker last measured the queue, or 0 if this worker does not report queue metrics.
+    Gateways and dispatchers have different layouts.
     """
 
     process: Process
+    # The number of endpoints that get their own row of cells.
     consumers: int
+    # The index of the cell that holds the time at which this worker last measured the queue. The cell holds 0 if this
+    # worker does not report queue metrics.
     reported_at: int
     rows_at: int
     row_cells: int

@@ -48,7 +48,7 @@ def parse_metrics(text: str) -> MetricsSnapshot:
 
 
 def counter_increase(before: Series, after: Series) -> dict[LabelValues, float]:
-    """Return each counter's increase between two scrapes. A new or reset counter counts from zero."""
+    """Return each counter's increase between two scrapes. A new or reset counter is assumed to have started at zero."""
     increases = {}
     for labels, value in after.items():
         previous = before.get(labels, 0.0)

@@ -23,9 +23,8 @@ from relay.observability.metrics.slots import Cells, MetricsSlot, matches_layout
 class Metrics:
     """One worker's metrics, stored in the file that `slot` identifies, or in memory if `slot` is None.
 
-    `consumers` is the number of endpoints that get their own series, and `clock` returns Unix time. Use `listener` and
-    `register_consumers` from a single thread. `exposition` is thread-safe and takes a few milliseconds per thousand
-    endpoints, so run it off the event loop. Raises `OSError` if the file cannot be created.
+    Only `exposition` is thread-safe. `consumers` is the maximum number of endpoints that get their own series, and
+    `clock` returns Unix time. Raises `OSError` if the file cannot be created.
     """
 
     def __init__(
@@ -53,7 +52,8 @@ class Metrics:
     def exposition(self, accept: str = "") -> tuple[str, bytes]:
         """Render the combined metrics of all workers, and return the content type and body.
 
-        The format is Prometheus text 0.0.4, unless the `Accept` header requests OpenMetrics.
+        The format is Prometheus text 0.0.4, unless the `Accept` header requests OpenMetrics. Call this off the event
+        loop, because it takes a few milliseconds per thousand endpoints.
         """
         if self._directory is not None:
             return expose_directory(self._layout, self._directory, accept)

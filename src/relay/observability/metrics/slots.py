@@ -56,9 +56,9 @@ class Cells:
 
 
 def _map(layout: CellLayout, slot: MetricsSlot) -> mmap.mmap:
-    """Map the slot's file, recreating it if it has a different layout.
+    """Memory-map a worker's metrics file, recreating the file if it has a different layout.
 
-    The file is written out in full, so that a full disk raises an error now instead of causing SIGBUS later.
+    A new file is fully allocated, so that a full disk raises an error now instead of causing SIGBUS later.
     """
     size = HEADER_BYTES + layout.size * CELL_BYTES
     if not matches_layout(slot.path, layout):
