@@ -193,7 +193,7 @@ async def test_endpoint_names_are_unique(harness: Harness) -> None:
 
 async def test_generated_name_is_retried_on_conflict(harness: Harness, monkeypatch: pytest.MonkeyPatch) -> None:
     names = iter(["one", "one", "two"])
-    monkeypatch.setattr(validation, "_name_for", lambda *_: next(names))
+    monkeypatch.setattr(validation, "_generate_name", lambda *_: next(names))
     assert [(await harness.create())["name"] for _ in range(2)] == ["one", "two"]
 
 
