@@ -31,7 +31,7 @@ SPARE_CONNECTIONS = 25
 
 
 def dispatcher_connections(settings: Settings) -> int:
-    """Return the maximum number of connections from one machine's dispatchers."""
+    """Return the maximum number of database connections that one machine's dispatchers use."""
     return settings.workers * settings.database_pool
 
 

@@ -372,7 +372,7 @@ async def test_database_and_gateway_clocks_are_separate_checks(shared_dsn: str) 
 
 
 async def test_gateway_without_database_is_one_error() -> None:
-    document = {"database": "it does not dns_response", "queue": "it is not known", "dispatcher": "it is not known"}
+    document = {"database": "no response", "queue": "it is not known", "dispatcher": "it is not known"}
     with json_server({"ready": False, "checks": document}, status=503) as url:
         found = await diagnose_gateway(url, trust_env=False, verify=NO_CA_CONTEXT)
     assert [document["database"] in each.text for each in found.findings if each.level is Level.FAULT] == [True]

@@ -120,4 +120,4 @@ def test_retry_advice_depends_on_key_option(offline: Shell) -> None:
         errors = {only_line(offline.run("send", "a", *given).stderr) for given in ((), ("--key", "a"))}
     assert len(errors) == 2
     for error in errors:
-        assert ("--key" in error, "database_unavailable" in error) == (True, True)
+        assert ("--key" in error, "database_unavailable" in error, "Idempotency-Key" in error) == (True, True, False)

@@ -37,7 +37,6 @@ async def test_every_page_renders_with_its_security_headers(relay: Showcase) -> 
     assert {path for path, _ in NAVIGATION} <= set(found)
 
 
-@pytest.mark.slow
 async def test_the_main_pages_are_accessible_in_the_light_scheme(visitor: Visitor, axe_script: str) -> None:
     _, page = await visitor.open_page(f"/console/receipts/{visitor.relay.receipts['dead']}", {"color_scheme": "light"})
     await assert_accessible(page, axe_script)

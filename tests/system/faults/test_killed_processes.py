@@ -85,7 +85,6 @@ async def test_killed_gateway_loses_no_accepted_event(
     assert positions == list(range(1, count + 1)), "journal positions have a gap"
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("long_timeouts")
 async def test_idle_dispatcher_takes_over_expired_leases(
     installation: Installation,

@@ -348,7 +348,6 @@ def test_lost_passwords_are_reset_on_all_servers(folder: Path) -> None:
 
 REPLICAS_PROGRAM = """
 import sys
-import time
 from pathlib import Path
 from relay.tools.embedded import EmbeddedReplicas
 servers = EmbeddedReplicas(Path(sys.argv[1]), 3, quorum=2)

@@ -112,10 +112,9 @@ def _cli_errors(streams: Streams, *, has_key: bool) -> Iterator[None]:
             streams.document(error.problem)
         if error.problem is None or error.problem["code"] not in _MAY_BE_STORED_CODES:
             raise
-        advice = (
-            "Use the same --key when you retry." if has_key else "Without --key, a retry may create a duplicate event."
-        )
-        raise error.with_message(f"{error}. {advice}") from error
+        message = str(error).replace("Idempotency-Key", "--key")
+        warning = "" if has_key else ". This event had no --key, so a retry may create a duplicate."
+        raise error.with_message(message + warning) from error
 
 
 def _read_payload(file: str | None, streams: Streams) -> bytes:

@@ -105,7 +105,7 @@ class PendingRelease:
 
 
 class Recorder:
-    """The loop that buffers and writes one process's outcomes."""
+    """Buffers the results of delivery attempts and writes them to the database in batches."""
 
     def __init__(
         self,

@@ -1,11 +1,11 @@
-"""Thresholds and baselines for the three health signals: commit latency, open receipt age and dead letters.
-
-Commit latency is kept in a logarithmic histogram. Between `MIN_SECONDS` and `MAX_SECONDS`, a percentile's relative
-error is less than `BUCKET_RATIO - 1`.
+"""Thresholds and baselines for commit latency, the age of the oldest undelivered event, and dead letters.
 
 Each signal has one value per 5-minute interval (15 minutes for dead letters). A day's low and high are the 5th and 95th
 percentiles of those values. The normal range runs from the median daily low to the median daily high over 30 days, so a
 few bad days do not shift it.
+
+Commit latency is kept in a logarithmic histogram. Between `MIN_SECONDS` and `MAX_SECONDS`, a percentile's relative
+error is less than `BUCKET_RATIO - 1`.
 """
 
 from __future__ import annotations

@@ -208,6 +208,7 @@ def _payload_offset(payload: bytes, element: bytes) -> int:
 
 
 def _skip_separators(text: str, offset: int) -> int:
+    # A body can contain millions of spaces, which a Python loop would be too slow to skip.
     return _match_end(_BETWEEN_MEMBERS.match(text, offset), offset)
 
 

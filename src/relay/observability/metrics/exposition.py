@@ -21,7 +21,7 @@ WorkerCells = Sequence[float]
 
 
 class InstanceCollector(Collector):
-    """A snapshot of the metric values of one or more workers. `consumers` lists the endpoint names in index order."""
+    """The metric values of one or more workers. `consumers` holds the endpoint names for the `consumer` label."""
 
     def __init__(self, layout: CellLayout, workers: Sequence[WorkerCells], consumers: Sequence[str]) -> None:
         self._layout = layout

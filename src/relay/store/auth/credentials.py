@@ -424,7 +424,7 @@ async def _write_unique(connection: Connection, statement: str, *arguments: obje
         row = await connection.fetchrow(statements.text(statement), *arguments)
     except asyncpg.UniqueViolationError as error:
         raise NameTaken(error.constraint_name or "") from error
-    assert row is not None, "the statement returns its row"
+    assert row is not None, "expected one row, got none"
     return row
 
 

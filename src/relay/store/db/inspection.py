@@ -64,7 +64,7 @@ class DatabaseInspector:
     async def server(self) -> ServerInfo:
         async with self._database.connection() as connection:
             row = await connection.fetchrow(statements.text("examine_server"))
-        assert row is not None, "the query always returns one row"
+        assert row is not None, "expected one row, got none"
         return ServerInfo(
             version=row["version"],
             major=row["version_number"] // 10_000,

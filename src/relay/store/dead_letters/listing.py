@@ -166,7 +166,7 @@ class DeadLetters:
                 self._max_counted,
                 self._max_per_group,
             )
-        assert unrouted is not None, "an aggregate returns one row"
+        assert unrouted is not None, "expected one row, got none"
         # Events that matched no routing rule have the nil endpoint id, so they sort first.
         if after == FIRST_GROUP and unrouted["count"]:
             rows.insert(0, unrouted)
@@ -338,7 +338,7 @@ def _group(row: asyncpg.Record) -> DeadLetterGroup:
 def _parse_window(
     row: asyncpg.Record | None, unrouted: set[UUID]
 ) -> tuple[DeadLetterCursor | None, Sequence[DeadLetterCursor]]:
-    assert row is not None, "a window scan returns one row"
+    assert row is not None, "expected one row, got none"
     unrouted.update(each for each, is_delivery in zip(row["ids"], row["deliveries"], strict=True) if not is_delivery)
     floor = DeadLetterCursor(row["floor_at"], row["floor_id"]) if row["floor_at"] else None
     return floor, list(starmap(DeadLetterCursor, zip(row["ats"], row["ids"], strict=True)))

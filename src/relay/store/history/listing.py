@@ -123,7 +123,7 @@ def _window_scan(connection: Connection, plan: _ScanPlan, tenant: str, first: UU
         row = await connection.fetchrow(
             statements.text(plan.statement), tenant, before, first, window, limit, *arguments
         )
-        assert row is not None, "a window scan returns one row"
+        assert row is not None, "expected one row, got none"
         return row["floor"], row["found"]
 
     return read

@@ -133,7 +133,7 @@ class SignalStore:
     async def read(self, tenant: str) -> SignalsSnapshot:
         async with self._database.connection() as connection:
             processes = await connection.fetchrow(statements.text("processes_now"), GATEWAY_SESSION, PRESENT_SECONDS)
-            assert processes is not None, "an aggregate returns one row"
+            assert processes is not None, "expected one row, got none"
             commit, commits = await _commit(connection)
             oldest, receipt = await self._oldest_open(connection, tenant)
             inflow, more = await _inflow(connection, tenant)
@@ -192,7 +192,7 @@ async def delete_tenant_signals(connection: Connection, tenant: str) -> None:
 
 async def _depth(connection: Connection, tenant: str) -> QueueDepth:
     row = await connection.fetchrow(statements.text("depth_of_tenant"), tenant, MAX_COUNTED)
-    assert row is not None, "an aggregate returns one row"
+    assert row is not None, "expected one row, got none"
     pending, in_flight, dead = (min(row[name], MAX_COUNTED) for name in ("pending", "in_flight", "dead"))
     return QueueDepth(pending, in_flight, dead)
 
@@ -227,7 +227,7 @@ async def _inflow(connection: Connection, tenant: str) -> tuple[list[DeadLetterI
 
 async def _queue_summary(connection: Connection, tenant: str) -> EndpointQueueSummary:
     row = await connection.fetchrow(statements.text("endpoint_queue_summary"), tenant, MAX_CONSUMERS)
-    assert row is not None, "an aggregate returns one row"
+    assert row is not None, "expected one row, got none"
     gates = {
         limit: BlockedEndpoints(total, _endpoint_refs(first))
         for limit, (total, first) in json.loads(row["blocked"] or "{}").items()
@@ -256,7 +256,7 @@ def _consumer_inflow(
 async def _accepted(connection: Connection, tenant: str, now: datetime) -> float:
     since = ids.first_at(now - timedelta(seconds=ACCEPTED_SECONDS))
     row = await connection.fetchrow(statements.text("accepted_lately"), tenant, since, MAX_ACCEPTED)
-    assert row is not None, "an aggregate returns one row"
+    assert row is not None, "expected one row, got none"
     if row["events"] < MAX_ACCEPTED:
         return float(row["events"]) / ACCEPTED_SECONDS
     # Ids use the gateways' clocks, which may be ahead of the database's.

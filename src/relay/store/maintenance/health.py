@@ -133,7 +133,7 @@ class QueueReporter:
         late = await _max_lag(connection, self._lag_scan_size, timeout)
         dead = await connection.fetch(statements.text("dead_by_consumer"), timeout=timeout)
         breakers = await connection.fetch(statements.text("open_breakers"), timeout=timeout)
-        assert row is not None, "an aggregate returns one row"
+        assert row is not None, "expected one row, got none"
         ages = json.loads(row["oldest_open_ages"] or "{}")
         self._oldest_open = {tenant: max(age, 0.0) for tenant, age in ages.items()}
         return QueueMeasured(
@@ -205,7 +205,7 @@ class HealthStore:
             if not isinstance(error.__cause__, asyncpg.ConfigurationLimitExceededError):
                 raise
             return  # The probe hit `temp_file_limit`, which does not indicate a full disk.
-        assert row is not None, "an aggregate returns one row"
+        assert row is not None, "expected one row, got none"
         if row["read_only"]:
             raise CannotWrite("the database cannot write: it is read-only or a standby")
 
@@ -231,7 +231,7 @@ class HealthStore:
     async def wal_stats(self) -> WalStats:
         async with self._database.connection() as connection:
             row = await connection.fetchrow(statements.text("read_wal_stats"))
-            assert row is not None, "the query always returns one row"
+            assert row is not None, "expected one row, got none"
             return WalStats(row["bytes"], row["transactions"])
 
     async def record_heartbeat(self, process: UUID, kind: str) -> datetime:
@@ -332,7 +332,7 @@ async def _max_lag(connection: Connection, scan_size: int, timeout: float) -> fl
 
 async def _sample_lag(connection: Connection, after: UUID, scan_size: int, timeout: float | None = None) -> LagSample:
     row = await connection.fetchrow(statements.text("measure_lateness"), after, scan_size, timeout=timeout)
-    assert row is not None, "an aggregate returns one row"
+    assert row is not None, "expected one row, got none"
     return LagSample(row["late"], row["last"])
 
 

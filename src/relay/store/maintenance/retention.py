@@ -123,7 +123,7 @@ class Retention:
         async with self._database.transaction(self._step_seconds) as connection:
             await set_lock_timeout(connection)
             row = await connection.fetchrow(statements.text("expire_dead_letters"), days, batch)
-        assert row is not None, "the function returns one row"
+        assert row is not None, "expected one row, got none"
         return ExpiredDeadLetters(row["deliveries"] + row["events"], row["closed"])
 
     async def drop_day_of_attempts(self, days: float) -> date | None:
@@ -166,7 +166,7 @@ class Retention:
             row = await connection.fetchrow(
                 statements.text("prune_journal_day"), day, ids.first_of(day), ids.last_of(day), days
             )
-        assert row is not None, "the function returns one row"
+        assert row is not None, "expected one row, got none"
         return PrunedDay(day, PruneResult(row["result"]), row["gone"], row["kept"])
 
     async def days_to_sweep(self) -> list[UnsweptDay]:
@@ -197,7 +197,7 @@ class Retention:
                 float(periods.attempts_days),
                 float(min(periods.delivered_days, periods.dead_days)),
             )
-        assert row is not None, "an aggregate returns one row"
+        assert row is not None, "expected one row, got none"
         return RetentionBacklog(row["attempts"], row["events"], row["unswept"])
 
     async def _remove(self, statement: str, batch: int) -> int:

@@ -114,7 +114,7 @@ async def read_replication_status(
     `CannotWrite` on a standby.
     """
     row = await connection.fetchrow(statements.text("read_replication_status"), lsn, check_session)
-    assert row is not None, "the query always returns one row"
+    assert row is not None, "expected one row, got none"
     if row["log_to"] is None:
         raise CannotWrite("the database cannot write: it is a standby")
     return _status(row, connection.get_server_pid())

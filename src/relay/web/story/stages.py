@@ -1,4 +1,4 @@
-"""Determine which stages (Accept, Durable, Route, Prove) an event has passed, when, and where it stopped."""
+"""Determine how far an event has progressed from acceptance to acknowledgment, and the time of each stage."""
 
 from __future__ import annotations
 

@@ -88,7 +88,7 @@ def _unused_key_advice(result: ReencryptionResult) -> str | None:
         return None
     names = " and ".join(describe_key(key) for key in result.never_used)
     if result.reencrypted:
-        return f"Never used: {names}. Keep an unused key if you plan to rotate to it."
+        return f"Unused keys: {names}. Keep an unused key if you plan to rotate to it."
     return (
         f"All readable secrets were already encrypted with the first key. Never used: {names}. If you are "
         "rotating keys, check that the new key is listed first."

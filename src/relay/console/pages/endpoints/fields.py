@@ -151,7 +151,7 @@ def change_body(form: Form, endpoint: Mapping[str, Any]) -> tuple[dict[str, Any]
 def _url_error(form: Form) -> dict[str, str]:
     """Return a form error if the URL still contains `MASK`, the placeholder for a hidden credential."""
     url = form.text("url")
-    return {"url": f"Enter the full URL. {MASK} marks a hidden part."} if MASK in url else {}
+    return {"url": f"Replace {MASK} with the real value, which is hidden here."} if MASK in url else {}
 
 
 def _retry(form: Form, before: Mapping[str, str]) -> tuple[dict[str, Any] | None, dict[str, str]]:
