@@ -32,7 +32,7 @@ MAX_PER_ENDPOINT = 2_000
 """Maximum number of deliveries per endpoint in one scan, regardless of the number of dispatchers."""
 
 ReadyDelivery = tuple[UUID, datetime | None]
-"""A delivery id and the time it was last claimed. A changed time means that the delivery must be published again."""
+"""A delivery id and the time of its last claim. A claim uses up the broker message, so a retry needs a new one."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -54,7 +54,7 @@ class ConnectionTimeouts:
     """How long the server waits for a client, in seconds."""
 
     keep_alive: int = 75
-    """Idle time between requests. It exceeds the usual 60 seconds of load balancers, so that they close first."""
+    """Timeout for idle connections. Load balancers usually wait 60 seconds, and should be the ones to close them."""
     head: float = 20.0
     """Time limit for each of these: the TLS handshake, a new connection's first byte, and a request's line and headers.
     """

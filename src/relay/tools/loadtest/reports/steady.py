@@ -49,7 +49,7 @@ def _describe_load(load: LoadSpec) -> str:
     arrivals = "" if load.arrivals == "constant" else f" ({load.arrivals})"
     return (
         f"{load.rate:,.0f} events/s{arrivals} of {sizes} bytes for {load.seconds:.0f} s to {to},"
-        f" {load.auth or 'anonymous'}, {load.gateways} gateway and {load.dispatchers} dispatcher process(es)"
+        f" authentication: {load.auth or 'anonymous'}, gateways: {load.gateways}, dispatchers: {load.dispatchers}"
     )
 
 

@@ -37,7 +37,7 @@ def redact_path(path: str) -> str:
 
 
 class ChatRouter:
-    """The fake Telegram and Discord services of one receiver. `clock` returns Unix seconds."""
+    """Routes requests to the fake Telegram and Discord APIs. `clock` returns Unix seconds."""
 
     def __init__(self, clock: Callable[[], float]) -> None:
         self._clock = clock
