@@ -191,7 +191,7 @@ def main() -> int:
     parser.add_argument("--runs", type=int, help=f"number of runs; defaults to {RUNS}, or {BASELINE_RUNS} with --write")
     options = parser.parse_args()
     try:
-        reports = run_benchmarks(options.executed_statement or (BASELINE_RUNS if options.write else RUNS))
+        reports = run_benchmarks(options.runs or (BASELINE_RUNS if options.write else RUNS))
         if options.write:
             write(record(reports))
             report_line(f"written to {BASELINE.name}")
