@@ -42,12 +42,46 @@ class AckMode(StrEnum):
     EXPLICIT = "explicit"
 
 
+class RetryOn(StrEnum):
+    """Which failed responses are retried: only those that are usually temporary, or all except 410."""
+
+    TRANSIENT = "transient"
+    ANY = "any"
+
+
+class HttpMethod(StrEnum):
+    """The method of the requests to an HTTP endpoint."""
+
+    POST = "POST"
+    PUT = "PUT"
+    PATCH = "PATCH"
+
+
 class EndpointState(StrEnum):
     """Whether the endpoint is `active`, `paused` by a user, or `disabled` after it reported that it is gone."""
 
     ACTIVE = "active"
     PAUSED = "paused"
     DISABLED = "disabled"
+
+
+@dataclass(frozen=True, slots=True)
+class TlsOptions:
+    """An endpoint's private certificate authorities and its client certificate for mutual TLS, all in PEM format."""
+
+    ca: str | None = None
+    client_certificate: str | None = None
+    client_key: Secret | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class OAuth2Options:
+    """The settings for obtaining a bearer token with the OAuth2 client credentials grant."""
+
+    token_url: str
+    client_id: str
+    client_secret: Secret
+    scopes: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,6 +104,12 @@ class Destination:
     retry: RetryPolicy
     # None means that the installation's total timeout applies.
     timeout_seconds: float | None
+    retry_on: RetryOn = RetryOn.TRANSIENT
+    # The statuses that count as success in addition to 2xx.
+    success_statuses: tuple[int, ...] = ()
+    method: HttpMethod = HttpMethod.POST
+    tls: TlsOptions | None = None
+    oauth2: OAuth2Options | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -159,6 +199,11 @@ class EndpointConfig:
         ),
     ] = SignatureProfile.RELAY
     headers: dict[str, str] = field(default_factory=dict)
+    retry_on: RetryOn = RetryOn.TRANSIENT
+    success_statuses: tuple[int, ...] = ()
+    method: HttpMethod = HttpMethod.POST
+    tls: TlsOptions | None = None
+    oauth2: OAuth2Options | None = None
 
 
 OPTIONS = declared_options(EndpointConfig)

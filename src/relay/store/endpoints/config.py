@@ -289,7 +289,7 @@ def _json(config: EndpointConfig) -> str:
 
 
 def _config(row: asyncpg.Record) -> EndpointConfig:
-    values = {field.name: row[field.name] for field in fields(EndpointConfig)}
+    values = {field.name: row[field.name] for field in fields(EndpointConfig) if field.name in row}
     values["retry"] = _RETRY.decode(row["retry"]) if row["retry"] else None
     values["headers"] = _HEADERS.decode(row["headers"])
     return msgspec.convert(values, EndpointConfig)
