@@ -13,9 +13,9 @@ from relay.domain.auth.secret import Secret
 from relay.domain.delivery.headers import is_reserved
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.request import OutboundRequest
+from relay.domain.egress.masking import mask_url
 from relay.domain.endpoints.config import Destination, SignatureProfile
 from relay.domain.endpoints.signing import InvalidSecret
-from relay.transports.http.redaction import display_url
 from relay.transports.http.request import build, prepare
 from tests.transports.samples import BODY, CLAIMED, DESTINATION, ENTROPY, TIMESTAMP
 
@@ -160,7 +160,7 @@ def test_display_url_masks_query_values() -> None:
         "https://example.com/?a=s3cret=s3cret&=s3cret&&b=": "https://example.com/?a=***&=***&***&b=***",
         "https://example.com/?a=s3?cret": "https://example.com/?a=***",
     }
-    assert {url: display_url(url) for url in displayed} == displayed
+    assert {url: mask_url(url) for url in displayed} == displayed
 
 
 def test_reprs_contain_no_credentials() -> None:

@@ -9,6 +9,7 @@ from typing import Any
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeliveryStatus
 from relay.domain.delivery.outcome import DeferralReason
+from relay.domain.egress.masking import mask_echoes, mask_url
 from relay.domain.endpoints.config import EndpointState
 from relay.domain.events import receipt
 from relay.domain.events.receipt import Boundary, TimelineWhat
@@ -182,6 +183,8 @@ def _routing(view: ReceiptView) -> Iterator[receipt.TimelineEvent]:
 
 
 def _attempt(view: AttemptView) -> AttemptShown:
+    # An attempt that an earlier version stored may still contain a token.
+    url = view.display_url
     return AttemptShown(
         attempt=view.attempt,
         generation=view.generation,
@@ -191,11 +194,11 @@ def _attempt(view: AttemptView) -> AttemptShown:
         deferred_for_ms=view.deferred_for_ms,
         status_code=view.status_code,
         error_class=view.error_class,
-        snippet=view.snippet,
+        snippet=view.snippet and mask_echoes(view.snippet, url or ""),
         wait_ms=view.wait_ms,
         connect_ms=view.connect_ms,
         send_ms=view.send_ms,
         first_byte_ms=view.first_byte_ms,
         total_ms=view.total_ms,
-        display_url=view.display_url,
+        display_url=url and mask_url(url),
     )

@@ -15,9 +15,10 @@ from relay.domain.delivery.headers import encode_header_id, encode_header_value
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.request import OutboundRequest, SendResult
 from relay.domain.delivery.trace_context import next_traceparent, parse_traceparent
+from relay.domain.egress.masking import mask_url
 from relay.domain.endpoints.config import Destination
 from relay.domain.endpoints.signing import Headers, Signer, create_signer
-from relay.transports.http.redaction import SIGNATURE, build_redactor, display_url
+from relay.transports.http.redaction import SIGNATURE, build_redactor
 from relay.transports.redaction import Redactor
 
 
@@ -68,7 +69,7 @@ def prepare(
     return HttpDestination(
         revision=destination.revision,
         url=destination.url,
-        display_url=display_url(destination.url),
+        display_url=mask_url(destination.url),
         static_headers=(("User-Agent", user_agent), *destination.headers),
         signer=signer,
         overlap_signer=overlap_signer,

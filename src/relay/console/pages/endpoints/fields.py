@@ -13,9 +13,9 @@ from typing import Any
 from relay.console.requests import Form
 from relay.domain.delivery.backoff import PRESETS
 from relay.domain.delivery.headers import MASK, mask_headers
+from relay.domain.egress.masking import mask_url
 from relay.domain.endpoints.config import OPTIONS
 from relay.domain.endpoints.options import Option, format_value
-from relay.transports.http.redaction import display_url
 from relay.transports.registry import CHAT_TRANSPORTS, DRIVERS, describe_default
 
 RETRY_NUMBERS = ("max_attempts", "base_seconds", "max_seconds", "window_seconds")
@@ -68,7 +68,7 @@ def form_values(endpoint: Mapping[str, Any]) -> dict[str, str]:
     rule = DEFAULT if not retry else str(retry["preset"]) if "preset" in retry else CUSTOM
     return {
         **{name: str(endpoint[name]) for name in ("name", "transport")},
-        "url": display_url(str(endpoint["url"])),
+        "url": mask_url(str(endpoint["url"])),
         **{name: format_value(endpoint[name]) for name in _OPTION_NAMES},
         "event_types": "\n".join(endpoint["event_types"]),
         "retry": rule,
@@ -85,7 +85,7 @@ def submitted_values(form: Form) -> dict[str, str]:
 
 
 def _redact_url(url: str) -> str:
-    redacted = display_url(_URL_CREDENTIALS.sub(MASK, url))
+    redacted = mask_url(_URL_CREDENTIALS.sub(MASK, url))
     return url if redacted == url else redacted.replace(MASK, REENTER)
 
 

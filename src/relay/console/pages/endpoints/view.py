@@ -8,13 +8,13 @@ from urllib.parse import quote, urlencode
 
 from relay.console.pages.events.routes import StatusBadge, receipt_url
 from relay.console.rendering import as_json
+from relay.domain.egress.masking import mask_url
 from relay.domain.endpoints.config import OPTIONS, Transport
 from relay.domain.endpoints.options import format_value
 from relay.services.endpoints.health import BreakerShown, EndpointHealthListed, FailuresShown
 from relay.services.endpoints.models import EndpointShown
 from relay.services.receipts.models import DeliveryListed
 from relay.store.endpoints.health import MAX_COUNTED
-from relay.transports.http.redaction import display_url
 from relay.web.story.limits import describe_limit
 from relay.web.story.signals import format_count
 from relay.web.story.timeline import attempt_result
@@ -92,7 +92,7 @@ def dead_letters_url(consumer: str) -> str:
 def redacted_url(endpoint: EndpointShown) -> str:
     """Return the endpoint's URL without anything that may be a credential."""
     url = endpoint.url
-    return display_url(url) if endpoint.transport == Transport.HTTP else url
+    return mask_url(url) if endpoint.transport == Transport.HTTP else url
 
 
 def endpoint_status(endpoint: EndpointShown) -> StatusBadge:

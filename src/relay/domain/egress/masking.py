@@ -1,0 +1,118 @@
+"""Find and mask the credentials in a URL.
+
+Every query value counts as a credential. A path segment counts as one if it looks randomly generated, or if it is where
+a well-known service puts its token. Words, versions, dates and short ids stay readable, so a token that is made of
+words, or is shorter than 16 characters, may not be recognized.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from urllib.parse import unquote
+
+MASK = "***"
+
+_URL = re.compile(r"(?P<origin>[^/?]*//[^/?]*)?(?P<path>[^?]*)(?P<mark>\??)(?P<query>.*)", re.DOTALL)
+
+# Telegram, Discord, Slack and Zapier put a token after a fixed prefix. Zapier's is too short to look random.
+_SEGMENT = re.compile(
+    r"(?P<prefix>/(?:bot[0-9]+:|webhooks/[0-9]+/|services/T[^/]*/B[^/]*/|hooks/catch/[0-9]+/))?(?P<segment>[^/]+)"
+)
+_UUID = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}", re.IGNORECASE)
+_ALPHANUMERIC = re.compile(r"[A-Za-z0-9]{6,}")
+_HEXADECIMAL = re.compile(r"(?=.*[0-9])[0-9a-f]{8,}", re.IGNORECASE)
+_VERSION = re.compile(r"v[0-9]+(?:alpha|beta)[0-9]*")
+_WORD_OR_NUMBER = re.compile(r"[A-Z]?[a-z]+|[A-Z]+(?![a-z])|[0-9]+")
+_VOWEL = re.compile(r"[aeiouy]", re.IGNORECASE)
+_UNPRONOUNCEABLE = re.compile(r"[^aeiouy0-9]{6}|[jqxz].*[jqxz]", re.IGNORECASE)
+
+_MAX_ID_DIGITS = 11
+_MAX_WORD_LENGTH = 23
+_MAX_FRAGMENTS = 2
+"""How many numbers and one- or two-letter pieces an ordinary name can have. `ordersV2` has two."""
+_LONG = 16
+"""From this length on, text counts as random unless it is clearly made of words."""
+
+
+def mask_url(url: str) -> str:
+    """Replace a URL's credentials with asterisks. The user and password are left alone, because Relay rejects them."""
+    return _replace_credentials(url, lambda _: MASK)
+
+
+def mask_tokens(url: str) -> str:
+    """Like `mask_url`, but keep the query values that do not look random."""
+    path, mark, query = url.partition("?")
+    values = re.sub(r"[^&=]+", lambda part: MASK if looks_random(part[0]) else part[0], query)
+    return mask_url(path) + mark + values
+
+
+def url_credentials(url: str) -> list[str]:
+    """Return the values that `mask_url` hides, as they are written in the URL."""
+    found: list[str] = []
+
+    def collect(value: str) -> str:
+        found.append(value)
+        return value
+
+    _replace_credentials(url, collect)
+    return [value for value in found if value not in ("", MASK)]
+
+
+def mask_echoes(text: str, url: str) -> str:
+    """Replace the credentials of a URL wherever they appear in the text."""
+    for value in url_credentials(url):
+        text = text.replace(value, MASK)
+    return text
+
+
+def looks_random(text: str) -> bool:
+    """Return whether percent-encoded text contains something that looks like a generated token."""
+    decoded = unquote(text)
+    return (
+        bool(_UUID.search(decoded)) or _has_random_case(decoded) or any(map(_is_random, _ALPHANUMERIC.findall(decoded)))
+    )
+
+
+def _has_random_case(text: str) -> bool:
+    """Return whether long text mixes cases more than camelCase does. This also finds tokens that contain hyphens."""
+    upper, lower = sum(map(str.isupper, text)), sum(map(str.islower, text))
+    return len(text) >= _LONG and min(upper, lower) > 0.22 * (upper + lower)
+
+
+def _is_random(text: str) -> bool:
+    if _VERSION.fullmatch(text):
+        return False
+    if text.isdigit():
+        return len(text) > _MAX_ID_DIGITS
+    pieces = _WORD_OR_NUMBER.findall(text)
+    words = [piece for piece in pieces if piece.isalpha() and len(piece) > 2]
+    if _HEXADECIMAL.fullmatch(text) or len(pieces) - len(words) > _MAX_FRAGMENTS:
+        return True
+    if len(text) < _LONG:
+        return len(pieces) > 2 and any(not _VOWEL.search(word) or _UNPRONOUNCEABLE.search(word) for word in words)
+    return (
+        sum(map(str.isdigit, pieces)) > 1
+        or sum(map(len, words)) < 0.75 * len(text)
+        or len(_VOWEL.findall(text)) < 0.25 * sum(map(len, words))
+        or any(len(word) > _MAX_WORD_LENGTH or _UNPRONOUNCEABLE.search(word) for word in words)
+    )
+
+
+def _replace_credentials(url: str, replace: Callable[[str], str]) -> str:
+    def in_segment(match: re.Match[str]) -> str:
+        if match["prefix"] or looks_random(match["segment"]):
+            return (match["prefix"] or "") + replace(match["segment"])
+        return match[0]
+
+    def in_parameter(parameter: str) -> str:
+        name, equals, value = parameter.partition("=")
+        # A bare token can end in base64 padding, which looks like a name with an empty value.
+        if not equals or (not value.strip("=") and looks_random(name)):
+            return replace(parameter)
+        return f"{name}={replace(value)}"
+
+    parts = _URL.fullmatch(url)
+    assert parts is not None, "every part of the pattern is optional"
+    query = "&".join(map(in_parameter, parts["query"].split("&"))) if parts["query"] else ""
+    return (parts["origin"] or "") + _SEGMENT.sub(in_segment, parts["path"]) + parts["mark"] + query

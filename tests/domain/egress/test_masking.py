@@ -1,0 +1,64 @@
+import random
+import string
+
+import pytest
+
+from relay.domain.egress.masking import looks_random, mask_echoes, mask_url, url_credentials
+
+ORIGIN = "https://a1b2c3d4e5.example.com:8443"
+GUID = "3f2b8c1e-7a4d-4e9b-b6c5-0d1e2f3a4b5c"
+MASKED = {
+    "/hooks/k4n8x2q9wz7rb5tm3jd6yc1fhs": "/hooks/***",
+    "/hooks/catch/1234567/bq3xzk/": "/hooks/catch/1234567/***/",
+    f"/webhookb2/{GUID}@{GUID}/IncomingWebhook/0a1b2c3d4e5f60718293a4b5c6d7e8f9/{GUID}": (
+        "/webhookb2/***/IncomingWebhook/***/***"
+    ),
+    "/trigger/order_paid/with/key/dXk3-Zq9_LmT2vBw8RcYp0": "/trigger/order_paid/with/key/***",
+    "/services/T0123/B0456/shortone": "/services/T0123/B0456/***",
+    "/api/webhooks/123456789012345678/anything/slack": "/api/webhooks/123456789012345678/***/slack",
+    "/bot12345:anything/sendMessage": "/bot12345:***/sendMessage",
+    "/in/sk_live_4eC39HqLyjWDarjtT1zdp7dc/orders": "/in/***/orders",
+    "/in/dG9rZW4%2BdG9rZW4x%3D": "/in/***",
+    "/in/48151623421234": "/in/***",
+    "/in;token=9f8e7d6c5b4a": "/***",
+    "/in?key=1&bare&empty=&dG9rZW4xMjM0NTY3OA==": "/in?key=***&***&empty=***&***",
+    "/in?": "/in?",
+}
+ORDINARY = (
+    "/api/v2beta1/customers/1234567/payment_intent_succeeded",
+    "/stripe-webhook-handler-v2/us-east-1/2024-01-15/index.php",
+    "/handleOrderCreatedV2/onPRMerged/oauth2callback/k8s/xmlrpc/healthcheck/sha256sum",
+    "/processincomingwebhooks/Zahlungsbestaetigung/internationalization/customer12345",
+    "/%E6%B3%A8%E6%96%87/my%20hook",
+)
+
+
+@pytest.mark.parametrize(("path", "masked"), [*MASKED.items(), *zip(ORDINARY, ORDINARY, strict=True)])
+def test_only_credentials_are_masked(path, masked):
+    assert mask_url(ORIGIN + path) == ORIGIN + masked
+    assert mask_url(ORIGIN + masked) == ORIGIN + masked
+
+
+def test_hidden_values_are_listed():
+    assert set(url_credentials(f"{ORIGIN}/in/{GUID}?key=a%2Fb&empty=&old=***")) == {GUID, "a%2Fb"}
+
+
+def test_echoed_token_is_masked():
+    assert mask_echoes(f"Cannot POST /in/{GUID}", f"{ORIGIN}/in/{GUID}") == "Cannot POST /in/***"
+
+
+@pytest.mark.parametrize("length", [20, 26, 43])
+@pytest.mark.parametrize(
+    "alphabet",
+    [
+        string.hexdigits[:16],
+        string.ascii_lowercase + string.digits,
+        string.ascii_letters,
+        string.ascii_letters + string.digits + "-_",
+    ],
+    ids=["hex", "base36", "letters", "base64url"],
+)
+def test_generated_tokens_are_recognized(alphabet, length):
+    generator = random.Random(1)
+    tokens = ["".join(generator.choices(alphabet, k=length)) for _ in range(500)]
+    assert len([token for token in tokens if not looks_random(token)]) <= (5 if length == 20 else 0)
