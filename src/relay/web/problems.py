@@ -22,6 +22,12 @@ MEDIA_TYPE = b"application/problem+json"
 MAX_FIELD_ERRORS = 50
 """Maximum field errors in one response, so that a client cannot make it arbitrarily large."""
 
+MAX_DETAIL_CHARACTERS = 3_000
+"""Maximum length of a problem's `detail`. It leaves room for a corrected URL."""
+
+MAX_FIELD_CHARACTERS = 400
+"""Maximum length of any other text in a problem, such as a field error or its pointer."""
+
 
 class ErrorCode(StrEnum):
     """A stable, machine-readable error code."""
@@ -227,6 +233,11 @@ class Problem:
     extra: Mapping[str, object] = field(default_factory=dict)
     headers: Headers = ()
 
+    def __post_init__(self) -> None:
+        # Both can quote the client's input.
+        object.__setattr__(self, "detail", _shorten(self.detail, MAX_DETAIL_CHARACTERS))
+        object.__setattr__(self, "extra", _bound(self.extra))
+
     @property
     def kind(self) -> ErrorKind:
         return ERRORS[self.code]
@@ -255,6 +266,21 @@ class Problem:
         error = _CHALLENGES[self.code]
         scope = f', scope="{self.extra["scope"]}"' if "scope" in self.extra else ""
         return f'Bearer realm="relay"{error}{scope}'.encode()
+
+
+def _shorten(text: str, limit: int) -> str:
+    return text if len(text) <= limit else f"{text[: limit - 3]}..."
+
+
+def _bound(value: object) -> object:
+    """Shorten the strings and lists in a JSON value."""
+    if isinstance(value, str):
+        return _shorten(value, MAX_FIELD_CHARACTERS)
+    if isinstance(value, list):
+        return [_bound(item) for item in value[:MAX_FIELD_ERRORS]]
+    if isinstance(value, dict):
+        return {name: _bound(item) for name, item in value.items()}
+    return value
 
 
 _CHALLENGES = {
