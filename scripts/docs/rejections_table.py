@@ -9,8 +9,7 @@ from relay.domain.egress.policy import ALLOWED_IN_DEVELOPMENT, NEVER_ALLOWED
 from relay.domain.egress.rejection import EgressRejectionReason
 
 _DESCRIPTIONS = {
-    EgressRejectionReason.MALFORMED: "whitespace, control characters, backslashes, unescaped percent signs,"
-    " and `.` or `..` path segments",
+    EgressRejectionReason.MALFORMED: "invisible characters, backslashes, and `.` or `..` path segments",
     EgressRejectionReason.TOO_LONG: "a URL longer than 2,048 characters",
     EgressRejectionReason.SCHEME: "any scheme but `https`; `http` is allowed if `RELAY_REQUIRE_HTTPS` is false",
     EgressRejectionReason.USERINFO: "credentials before an `@`; send them in a header instead",

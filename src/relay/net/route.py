@@ -25,6 +25,7 @@ class AddressPin:
     """The libcurl options that bind a URL to `addresses`, the only addresses it may connect to."""
 
     url: str
+    path: str
     connect_to: list[str]
     resolve: list[str]
     addresses: frozenset[str]
@@ -42,7 +43,7 @@ def pin(target: ParsedUrl, addresses: Sequence[str]) -> AddressPin:
         # Eyeballs (RFC 8305). The `+` prefix lets the cache entry expire.
         via = "-".join(sorted(addresses)).replace(":", "_") + ".pinned.invalid"
         resolve = [f"+{via}:{target.port}:{','.join(map(_in_brackets, addresses))}"]
-    return AddressPin(target.url, [f"::{via}:{target.port}"], resolve, frozenset(addresses))
+    return AddressPin(target.url, target.path, [f"::{via}:{target.port}"], resolve, frozenset(addresses))
 
 
 def _in_brackets(address: str) -> str:

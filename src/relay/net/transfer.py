@@ -124,6 +124,7 @@ class Transfer(Generic[Token]):
         curl.setopt(pycurl.HTTPHEADER, header_lines(request.headers))
         if pin is not self._pin:
             curl.setopt(pycurl.URL, pin.url)
+            curl.setopt(pycurl.REQUEST_TARGET, pin.path)  # libcurl would change the case of percent escapes.
             curl.setopt(pycurl.CONNECT_TO, pin.connect_to)
             self._pin = pin
         self._set_addresses()

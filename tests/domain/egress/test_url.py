@@ -30,6 +30,27 @@ def test_accepted_url_is_normalized() -> None:
     } == NORMALIZED
 
 
+def test_rejection_shows_corrected_url_without_credentials():
+    corrections = {
+        "example.com/hook?a=1": "https://example.com/hook?a=1",
+        "example.com:8443/hook": "https://example.com:8443/hook",
+        "//example.com/hook": "https://example.com/hook",
+        "https:/example.com/hook": "https://example.com/hook",
+        "http//example.com/hook": "http://example.com/hook",
+        "<https://example.com/hook>": "https://example.com/hook",
+        "\u201chttps://example.com/hook\u201d": "https://example.com/hook",
+        "https:\\\\example.com\\hook": "https://example.com/hook",
+        "https:// example.com./ho\nok\u200b": "https://example.com/hook",
+        "https://example.com:0443/a/./b/../é#top": "https://example.com/a/%C3%A9",
+        "https://user:password@example.com/hook": "https://example.com/hook",
+        "example.com/p7w2m9c4xk1vbt6r?v=2&key=9f8e7d6c5b4a": "https://example.com/***?v=2&key=***",
+        "ftp://example.com/": "",
+        "hook": "",
+        "https://127.1/": "",
+    }
+    assert {url: parse_url(url).detail.partition("corrected URL: ")[2] for url in corrections} == corrections
+
+
 def test_parsed_url_has_scheme_host_port_and_path() -> None:
     target = parse_url("HTTPS://[2606:4700::ABCD]:8443/hook?x=1")
     assert isinstance(target, ParsedUrl)

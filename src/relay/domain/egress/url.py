@@ -2,17 +2,21 @@
 
 This module, libcurl and anything that displays a URL must all see the same host. A URL is therefore rejected if two
 known parsers could disagree about its host, port or path. A normalized URL contains only visible ASCII, and normalizing
-it again does not change it.
+it again does not change it. The path and query keep every byte that can be sent as it is, because receivers may have
+signed them.
 """
 
 from __future__ import annotations
 
 import re
 from dataclasses import dataclass
+from urllib.parse import quote
 
 import idna
 
 from relay.domain.egress.addresses import Address, parse_ip_address
+from relay.domain.egress.correction import guess_url
+from relay.domain.egress.masking import mask_tokens
 from relay.domain.egress.rejection import EgressRejection, EgressRejectionReason
 
 MAX_URL_CHARACTERS = 2048
@@ -30,8 +34,7 @@ _LABEL = r"[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?"
 _NAME = re.compile(rf"(?=.{{1,253}}\Z){_LABEL}(?:\.{_LABEL})*")
 _ENDS_IN_NUMBER = re.compile(r"(?:.*\.)?(?:[0-9]+|0x[0-9a-f]*)\.?")
 # RFC 3986, 3.3 and 3.4, plus brackets and pipes, which are common in query strings and which parsers leave alone.
-_PATH_AND_QUERY = re.compile(r"(?:[A-Za-z0-9._~!$&'()*+,;=:@/?\[\]|-]|%[0-9A-Fa-f]{2})*")
-_ESCAPE = re.compile(r"%[0-9a-f]{2}", re.IGNORECASE)
+_NEEDS_ENCODING = re.compile(r"[^A-Za-z0-9._~!$&'()*+,;=:@/?\[\]|%-]|%(?![0-9A-Fa-f]{2})")
 _DOT_SEGMENT = re.compile(r"/(?:\.|%2[Ee]){1,2}(?:/|\Z)")
 
 
@@ -61,17 +64,25 @@ class _Rejected(Exception):
 
 
 def parse_url(text: str) -> ParsedUrl | EgressRejection:
-    """Parse an absolute HTTP or HTTPS URL. Never raises."""
+    """Parse an absolute HTTP or HTTPS URL. A rejection shows the corrected URL if there is one. Never raises."""
     try:
-        return _parse(text)
+        return _parse(text.strip())
     except _Rejected as rejected:
-        return rejected.rejection
+        return EgressRejection(rejected.rejection.reason, rejected.rejection.detail + _suggestion(text))
+
+
+def _suggestion(text: str) -> str:
+    guess = guess_url(text) if len(text) <= MAX_URL_CHARACTERS else None
+    try:
+        return "" if guess is None else f"; corrected URL: {mask_tokens(_parse(guess).url)}"
+    except _Rejected:
+        return ""
 
 
 def _parse(text: str) -> ParsedUrl:
     _check_characters(text)
     parts = _URL.fullmatch(text)
-    if parts is None or not parts["authority"]:
+    if parts is None or not parts["authority"] or " " in parts["authority"]:
         raise _Rejected(EgressRejectionReason.MALFORMED, "the URL must be absolute, such as https://example.com/hook")
     scheme = parts["scheme"].lower()
     if scheme not in DEFAULT_PORTS:
@@ -85,7 +96,8 @@ def _parse(text: str) -> ParsedUrl:
         )
     if parts["fragment"] is not None:
         raise _Rejected(
-            EgressRejectionReason.FRAGMENT, "the URL must not contain a fragment; remove the # and everything after it"
+            EgressRejectionReason.FRAGMENT,
+            "the URL must not contain a fragment; if the receiver needs the # and what follows it, write # as %23",
         )
     host, port, address = _parse_authority(parts["authority"], DEFAULT_PORTS[scheme])
     path = _parse_path(parts["path"] or "/", parts["query"] or "")
@@ -110,10 +122,12 @@ def _check_characters(text: str) -> None:
     _check_length(text)
     # `isprintable` rejects control and format characters, lone surrogates and all whitespace except the space. Parsers
     # disagree about whether to strip, skip or keep these.
-    if not text.isprintable() or " " in text or "\\" in text:
+    if not text.isprintable():
         raise _Rejected(
-            EgressRejectionReason.MALFORMED, "the URL must not contain whitespace, control characters or backslashes"
+            EgressRejectionReason.MALFORMED, "the URL must not contain line breaks, tabs or invisible characters"
         )
+    if "\\" in text.partition("?")[0]:
+        raise _Rejected(EgressRejectionReason.MALFORMED, "the URL must use slashes instead of backslashes")
 
 
 def _parse_authority(text: str, default_port: int) -> tuple[str, int, Address | None]:
@@ -185,11 +199,6 @@ def _check_hostname(name: str) -> str:
 
 
 def _parse_path(path: str, query: str) -> str:
-    if not _PATH_AND_QUERY.fullmatch(path + query):
-        raise _Rejected(
-            EgressRejectionReason.MALFORMED, "special characters in the URL's path and query must be percent-encoded"
-        )
     if _DOT_SEGMENT.search(path):
         raise _Rejected(EgressRejectionReason.MALFORMED, "the path must not contain . or .. segments")
-    # Uppercase the escapes (RFC 3986, 6.2.2.1), as libcurl would.
-    return _ESCAPE.sub(lambda escape: escape[0].upper(), path + query)
+    return _NEEDS_ENCODING.sub(lambda character: quote(character[0]), path + query)
