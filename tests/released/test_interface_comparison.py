@@ -1,7 +1,9 @@
 """Which changes the interface snapshot treats as breaking."""
 
 import copy
+import re
 from collections.abc import Callable
+from itertools import product
 from pathlib import Path
 from typing import Any
 
@@ -9,7 +11,15 @@ import click
 import pytest
 
 from tests.released.interface.command_options import command_facts
-from tests.released.interface.facts import Facts, breaking_changes, json_shape, read_snapshot, to_facts, write_snapshot
+from tests.released.interface.facts import (
+    WIDENED_PATTERNS,
+    Facts,
+    breaking_changes,
+    json_shape,
+    read_snapshot,
+    to_facts,
+    write_snapshot,
+)
 from tests.released.interface.metrics import exposition_facts
 from tests.released.interface.openapi import document_facts
 
@@ -155,3 +165,12 @@ def test_metric_may_gain_a_label_value_but_not_a_label() -> None:
     assert changes('rejects{reason="size"} 3\nrejects{reason="loop"} 0\n') == []
     assert changes('rejects{reason="loop"} 0\n') == ["removed: gateway rejects{reason=size}"]
     assert changes('rejects{reason="size",tenant="a"} 0\n')[0].startswith("changed: gateway rejects labels")
+
+
+@pytest.mark.parametrize(("released", "widened"), WIDENED_PATTERNS.items())
+def test_widened_pattern_accepts_released_values(released: str, widened: str) -> None:
+    texts = ["".join(each) for length in range(5) for each in product("aZ0_/-.*:", repeat=length)]
+
+    assert set(filter(re.compile(released).search, texts)) < set(filter(re.compile(widened).search, texts))
+    assert breaking_changes({"type": {"pattern": released}}, {"type": {"pattern": widened}}) == []
+    assert breaking_changes({"type": {"pattern": widened}}, {"type": {"pattern": released}}) != []

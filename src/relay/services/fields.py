@@ -16,7 +16,7 @@ from pydantic import AfterValidator, BaseModel, BeforeValidator, ConfigDict, Fie
 from pydantic.config import JsonDict
 
 from relay.domain import ids
-from relay.domain.events.routing import check_pattern
+from relay.domain.events.routing import PATTERN_SYNTAX, check_pattern
 from relay.web import paging
 
 T = TypeVar("T")
@@ -29,11 +29,10 @@ EXAMPLE_KEY = "key_019ad4e0aa107c5d8e9f0a1b2c3d4e60"
 EXAMPLE_SOURCE = "src_019ad4e0aa107c5d8e9f0a1b2c3d4e61"
 EXAMPLE_TIME = "2026-11-30T09:05:00.120Z"
 
-TYPE_HELP = "Filter by event type: an exact type, a prefix such as `invoice.*`, or `*` for all types."
+TYPE_HELP = "Filter by event type: an exact type, a pattern such as `invoice.*` or `*.created`, or `*` for all types."
 CONSUMER_HELP = "Filter by endpoint name. The names of removed endpoints also work."
 
 _UUID = "^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$"
-_TYPE_PATTERN = r"^(\*|[A-Za-z0-9_/-]+(\.[A-Za-z0-9_/-]+)*(\.\*)?)$"
 # RFC 3339, section 5.6. An unencoded plus sign in a query string arrives as a space.
 _TIMESTAMP = re.compile(r"(\d{4}-\d\d-\d\d)[Tt ](\d\d:\d\d:\d\d(?:\.\d+)?)(?:[Zz]|([ +-])(\d\d:\d\d))", re.ASCII)
 
@@ -94,7 +93,7 @@ TypePattern = Annotated[
     str,
     Field(strict=True),
     AfterValidator(check_pattern),
-    Field(json_schema_extra={"pattern": _TYPE_PATTERN, "examples": ["invoice.*"]}),
+    Field(json_schema_extra={"pattern": f"^({PATTERN_SYNTAX})$", "examples": ["invoice.*"]}),
 ]
 Consumer = Annotated[
     str, Field(strict=True, min_length=1, max_length=100), AfterValidator(_without_nul), Field(examples=["ledger"])

@@ -11,7 +11,7 @@ from pydantic import BaseModel, Field
 from relay.domain.events.schema import MAX_VERSION, InvalidSchemaName, SchemaName, format_version, parse_schema_name
 from relay.sandbox.pool import AcceptedSchema, ValidationLimitExceeded
 from relay.services.context import Context, command, query
-from relay.services.fields import PageQuery, Timestamp
+from relay.services.fields import TYPE_HELP, PageQuery, Timestamp
 from relay.services.parsing import invalid_field
 from relay.store.db.errors import SchemaLimitReached
 from relay.store.journal.schemas import EventType, ListedSchema
@@ -75,7 +75,7 @@ class EventTypePage(BaseModel):
 class SchemaQuery(PageQuery):
     """A filter for listing schemas."""
 
-    type: str | None = Field(None, description="Filter by event type.")
+    type: str | None = Field(None, description=TYPE_HELP)
 
 
 @dataclass(frozen=True, slots=True)

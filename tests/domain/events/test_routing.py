@@ -1,5 +1,6 @@
 """Event types, subscription patterns and routing."""
 
+from fnmatch import fnmatchcase
 from itertools import product
 from uuid import UUID
 
@@ -41,26 +42,29 @@ def reference_match(pattern: str, event_type: str) -> bool:
     )
 
 
-@pytest.mark.parametrize("text", ["a", "invoice.paid", "A-Z_0/9.x", "-", "a" * 128])
+@pytest.mark.parametrize("text", ["a", "invoice.paid", "A-Z_0/9.x", "-", "a" * 128, "s3:ObjectCreated:Put", "AWS::S3"])
 def test_valid_type_is_unchanged(text: str) -> None:
     assert check_event_type(text) == text
 
 
 @pytest.mark.parametrize(
-    "text", ["", ".", "a.", ".a", "a..b", "a b", "a.*", "*", "é", "a\n", "a" * 129, "٣", "a:b", "a.b\x00"]
+    "text", ["", ".", "a.", ".a", "a..b", "a b", "a.*", "*", "é", "a\n", "a" * 129, "٣", "a;b", "a.b\x00"]
 )
 def test_malformed_type_is_rejected(text: str) -> None:
     with pytest.raises(InvalidEventType):
         check_event_type(text)
 
 
-@pytest.mark.parametrize("text", ["*", "a", "a.*", "invoice.line.*", "a" * 128 + ".*"])
+@pytest.mark.parametrize(
+    "text", ["*", "a", "a.*", "invoice.line.*", "a" * 128 + ".*", "orders/*", "s3:*", "*.paid", "*/a.b"]
+)
 def test_valid_pattern_is_unchanged(text: str) -> None:
     assert check_pattern(text) == text
 
 
 @pytest.mark.parametrize(
-    "text", ["", ".*", "*.*", "*.paid", "a.*.b", "a*", "**", "a.**", "a..*", "a.*.*", "a.*\n", "a" * 129]
+    "text",
+    ["", ".*", "*.*", "*.a.*", "*a", "*.", "/*", "a.*.b", "a*", "**", "a.**", "a..*", "a.*.*", "a.*\n", "a" * 129],
 )
 def test_malformed_pattern_is_rejected(text: str) -> None:
     with pytest.raises(InvalidPattern, match=r"\.\*"):
@@ -119,7 +123,21 @@ def test_patterns_are_distinct_and_scoped_to_tenant() -> None:
 
 
 def test_lookup_count_depends_only_on_type() -> None:
-    assert list(matching_patterns("a.b.c")) == ["a.b.c", "a.b.*", "a.*", "*"]
+    assert list(matching_patterns("a.b/c")) == ["a.b/c", "a.*", "a.b/*", "*.b/c", "*/c", "*"]
+
+
+def test_unused_separators_are_skipped() -> None:
+    assert list(matching_patterns("a.b/c.d", ".", "")) == ["a.b/c.d", "a.b/c.*", "a.*", "*"]
+
+
+@given(st.from_regex(r"[ab/:]{1,3}(\.[ab/:]{1,3}){0,2}", fullmatch=True))
+def test_wildcard_stands_for_one_or_more_characters(event_type: str) -> None:
+    stems = ["a", "b", "a.b", "a:", "/b"]
+    patterns = [form.format(stem) for stem in stems for form in ("{}.*", "{}/*", "{}:*", "*.{}", "*/{}", "*:{}")]
+
+    assert [each for each in patterns if routed(event_type, check_pattern(each))] == [
+        each for each in patterns if fnmatchcase(event_type, each.replace("*", "?*"))
+    ]
 
 
 @settings(max_examples=60)

@@ -17,6 +17,14 @@ Facts = dict[str, Any]
 # A released fact with this value only has to exist.
 ANY = "<any>"
 
+_TYPE = r"[A-Za-z0-9_/:-]+(\.[A-Za-z0-9_/:-]+)*"
+
+# Request patterns that accept more than they did when released. A test checks that each still accepts the old values.
+WIDENED_PATTERNS = {
+    r"^[A-Za-z0-9_/-]+(\.[A-Za-z0-9_/-]+)*$": f"^{_TYPE}$",
+    r"^(\*|[A-Za-z0-9_/-]+(\.[A-Za-z0-9_/-]+)*(\.\*)?)$": rf"^(\*|{_TYPE}([./:]\*)?|\*[./:]{_TYPE})$",
+}
+
 _JSON_TYPES = {dict: "object", list: "array", str: "string", bool: "boolean", int: "number", float: "number"}
 
 
@@ -35,9 +43,15 @@ def breaking_changes(released: Facts, current: Facts) -> list[str]:
     for key, value in sorted(released.items()):
         if key not in current:
             changes.append(f"removed: {key}")
-        elif value != ANY and _encode(current[key]) != _encode(value):
+        elif value != ANY and _encode(current[key]) not in {_encode(value), _encode(_widen(value))}:
             changes.append(f"changed: {key}: was {_encode(value)}, is {_encode(current[key])}")
     return changes
+
+
+def _widen(value: Any) -> Any:
+    if isinstance(value, dict) and value.get("pattern") in WIDENED_PATTERNS:
+        return {**value, "pattern": WIDENED_PATTERNS[value["pattern"]]}
+    return value
 
 
 def json_shape(label: str, document: Any) -> Iterator[Fact]:

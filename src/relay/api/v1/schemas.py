@@ -8,7 +8,7 @@ from fastapi import Body, Path, Query, Request, Response
 from pydantic.config import JsonDict
 
 from relay.api.routing import BODY_ERRORS, LIST_ERRORS, ApiClient, PageParams, Router
-from relay.domain.events.routing import MAX_EVENT_TYPE_LENGTH
+from relay.domain.events.routing import MAX_EVENT_TYPE_LENGTH, TYPE_SYNTAX
 from relay.services import schemas
 from relay.services.schemas import EventTypePage, SchemaPage, SchemaQuery, SchemaShown
 from relay.web.problems import ErrorCode
@@ -18,7 +18,7 @@ router = Router("schemas")
 _MEDIA_TYPE = "application/schema+json"
 _EXAMPLE: JsonDict = {"type": "object", "required": ["invoice"], "properties": {"invoice": {"type": "string"}}}
 _TYPE: JsonDict = {
-    "pattern": r"^[A-Za-z0-9_/-]+(\.[A-Za-z0-9_/-]+)*$",
+    "pattern": f"^{TYPE_SYNTAX}$",
     "maxLength": MAX_EVENT_TYPE_LENGTH,
     "examples": ["invoice.refunded"],
 }

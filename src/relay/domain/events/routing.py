@@ -2,8 +2,9 @@
 
 The result depends only on the tenant, the event type and the rule set. It lists each endpoint once, in rule order.
 
-A pattern is an exact type, a prefix such as `invoice.*` that matches one or more further segments, or `*`. A type with
-n segments matches at most n + 1 patterns, so routing takes that many lookups however many rules there are.
+A pattern is an exact type, a prefix such as `invoice.*`, a suffix such as `*.created`, or `*`. The wildcard stands for
+one or more characters, and a separator (`.`, `/` or `:`) joins it to the rest of the pattern. A type with n separators
+matches at most 2n + 2 patterns, so routing takes at most that many lookups however many rules there are.
 """
 
 from __future__ import annotations
@@ -12,13 +13,19 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from itertools import chain
+from typing import NamedTuple
 from uuid import UUID
 
 ALL = "*"
 MAX_EVENT_TYPE_LENGTH = 128
 
-_TYPE = re.compile(r"[A-Za-z0-9_/-]+(?:\.[A-Za-z0-9_/-]+)*")
-_WILDCARD_SUFFIX = ".*"
+SEPARATORS = "./:"
+
+TYPE_SYNTAX = r"[A-Za-z0-9_/:-]+(\.[A-Za-z0-9_/:-]+)*"
+PATTERN_SYNTAX = rf"\*|{TYPE_SYNTAX}([{SEPARATORS}]\*)?|\*[{SEPARATORS}]{TYPE_SYNTAX}"
+
+_TYPE = re.compile(TYPE_SYNTAX)
+_PATTERN = re.compile(PATTERN_SYNTAX)
 
 
 class InvalidEventType(ValueError):
@@ -33,7 +40,7 @@ def check_event_type(text: str) -> str:
     """Return the event type unchanged, or raise `InvalidEventType`. Types are case-sensitive."""
     if len(text) > MAX_EVENT_TYPE_LENGTH or not _TYPE.fullmatch(text):
         raise InvalidEventType(
-            f"an event type must be 1 to {MAX_EVENT_TYPE_LENGTH} characters from A-Z a-z 0-9 _ - /, in segments "
+            f"an event type must be 1 to {MAX_EVENT_TYPE_LENGTH} characters from A-Z a-z 0-9 _ - / :, in segments "
             "separated by single dots"
         )
     return text
@@ -41,9 +48,12 @@ def check_event_type(text: str) -> str:
 
 def check_pattern(text: str) -> str:
     """Return the pattern unchanged, or raise `InvalidPattern`."""
-    stem = text.removesuffix(_WILDCARD_SUFFIX)
-    if text != ALL and (len(stem) > MAX_EVENT_TYPE_LENGTH or not _TYPE.fullmatch(stem)):
-        raise InvalidPattern("a pattern must be an event type, a prefix followed by .*, or * for all types")
+    max_length = MAX_EVENT_TYPE_LENGTH + (len(".*") if ALL in text else 0)
+    if len(text) > max_length or not _PATTERN.fullmatch(text):
+        raise InvalidPattern(
+            "a pattern must be an event type, a prefix such as invoice.* or orders/*, a suffix such as *.created, "
+            "or * for all types"
+        )
     return text
 
 
@@ -82,14 +92,15 @@ class RuleSet:
     def route(self, tenant: str, event_type: str) -> tuple[Rule, ...]:
         """Return one matching rule per endpoint, or an empty tuple if the event has no route."""
         tenant_rules = self._tenants.get(tenant, _NO_RULES)
-        by_pattern = tenant_rules.positions
-        found = [by_pattern[pattern] for pattern in matching_patterns(event_type) if pattern in by_pattern]
+        by_pattern, prefix_separators, suffix_separators = tenant_rules.index
+        candidates = matching_patterns(event_type, prefix_separators, suffix_separators)
+        found = [by_pattern[pattern] for pattern in candidates if pattern in by_pattern]
         # A single list is already sorted and has no duplicates.
         positions = found[0] if len(found) == 1 else sorted(set(chain.from_iterable(found)))
         return tuple([tenant_rules.rules[position] for position in positions])
 
     def patterns(self, tenant: str) -> Iterable[str]:
-        return self._tenants.get(tenant, _NO_RULES).positions.keys()
+        return self._tenants.get(tenant, _NO_RULES).index.positions.keys()
 
     def with_changes(self, version: int, rules: Iterable[Rule], removed: Iterable[tuple[str, UUID]] = ()) -> RuleSet:
         """Return a copy of the rule set with changes applied.
@@ -112,33 +123,50 @@ class RuleSet:
         return rule_set
 
 
-class _TenantRules:
-    """One tenant's rules, with an index that is built on first use.
+class _Index(NamedTuple):
+    """The positions of the rules that have each pattern, and the separators that the wildcard patterns use.
 
-    The index maps each pattern to positions in `rules`. An endpoint with several rules is represented by the position
-    of its first rule.
+    An endpoint with several rules is represented by the position of its first rule.
     """
 
-    __slots__ = ("_positions", "rules")
+    positions: dict[str, tuple[int, ...]]
+    prefix_separators: str
+    suffix_separators: str
+
+
+class _TenantRules:
+    """One tenant's rules, with an index that is built on first use."""
+
+    __slots__ = ("_index", "rules")
 
     def __init__(self, rules: tuple[Rule, ...]) -> None:
         self.rules = rules
-        self._positions: dict[str, tuple[int, ...]] | None = None
+        self._index: _Index | None = None
 
     @property
-    def positions(self) -> dict[str, tuple[int, ...]]:
-        if self._positions is None:
-            self._positions = _index(self.rules)
-        return self._positions
+    def index(self) -> _Index:
+        if self._index is None:
+            self._index = _build_index(self.rules)
+        return self._index
 
 
-def matching_patterns(event_type: str) -> Iterator[str]:
-    """Yield every pattern that matches the event type, most specific first."""
+def matching_patterns(
+    event_type: str, prefix_separators: str = SEPARATORS, suffix_separators: str = SEPARATORS
+) -> Iterator[str]:
+    """Yield every pattern that matches the event type.
+
+    Pass fewer separators to skip the prefix or suffix patterns that no rule uses.
+    """
     yield event_type
-    end = event_type.rfind(".")
-    while end > 0:
-        yield event_type[:end] + _WILDCARD_SUFFIX
-        end = event_type.rfind(".", 0, end)
+    last = len(event_type) - 1
+    for separator in prefix_separators:
+        position = last
+        while (position := event_type.rfind(separator, 1, position)) > 0:
+            yield event_type[: position + 1] + ALL
+    for separator in suffix_separators:
+        position = last
+        while (position := event_type.rfind(separator, 1, position)) > 0:
+            yield ALL + event_type[position:]
     yield ALL
 
 
@@ -151,14 +179,19 @@ def _apply_changes(rules: Iterable[Rule], changes: Mapping[UUID, Rule | None]) -
     yield from (rule for rule in remaining.values() if rule is not None)
 
 
-def _index(rules: Iterable[Rule]) -> dict[str, tuple[int, ...]]:
+def _build_index(rules: Iterable[Rule]) -> _Index:
     first_position: dict[UUID, int] = {}
     by_pattern: dict[str, set[int]] = {}
     for position, rule in enumerate(rules):
         first = first_position.setdefault(rule.endpoint_id, position)
         for pattern in rule.patterns:
             by_pattern.setdefault(pattern, set()).add(first)
-    return {pattern: tuple(sorted(positions)) for pattern, positions in by_pattern.items()}
+    wildcards = [pattern for pattern in by_pattern if ALL in pattern and pattern != ALL]
+    return _Index(
+        {pattern: tuple(sorted(positions)) for pattern, positions in by_pattern.items()},
+        prefix_separators="".join({pattern[-2] for pattern in wildcards if pattern.endswith(ALL)}),
+        suffix_separators="".join({pattern[1] for pattern in wildcards if pattern.startswith(ALL)}),
+    )
 
 
 _NO_RULES = _TenantRules(())

@@ -155,7 +155,8 @@ class EndpointNew(BaseModel):
     name: Name | None = Field(None, description="Unique within the tenant. Generated from the URL's host if omitted.")
     transport: Transport = Field(Transport.HTTP, description="Inferred from the URL's scheme if omitted.")
     event_types: Patterns = Field(
-        ["*"], description="The event types to subscribe to: exact types, prefixes such as `invoice.*`, or `*` for all."
+        ["*"],
+        description="The types to subscribe to: exact types, patterns such as `invoice.*` and `*.created`, or `*`.",
     )
     retry: RetryRule | None = Field(None, description="The retry policy. Null uses the installation's default.")
     headers: CustomHeaders = Field(

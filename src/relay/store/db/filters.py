@@ -17,6 +17,8 @@ from relay.store.db.database import Connection
 MAX_ENDPOINTS_PER_NAME = 100
 """Maximum number of endpoints, current or removed, that a name filter matches. Each match adds an index scan."""
 
+_TO_LIKE = str.maketrans({ALL: "_%", "_": r"\_", "%": r"\%", "\\": r"\\"})
+
 
 class UnknownConsumer(ValueError):
     """The tenant has no current or removed endpoint with that name."""
@@ -48,17 +50,17 @@ class DeadLetterFilter:
 
 @dataclass(frozen=True, slots=True)
 class TypeMatch:
-    """An event type pattern as an exact type or a prefix. If both are None, all types match."""
+    """An event type pattern as an exact type or a SQL `LIKE` pattern. If both are None, all types match."""
 
     exact: str | None = None
-    prefix: str | None = None
+    like: str | None = None
 
 
 def type_match(pattern: str | None) -> TypeMatch:
     if pattern is None or pattern == ALL:
         return TypeMatch()
-    if pattern.endswith("." + ALL):
-        return TypeMatch(prefix=pattern.removesuffix(ALL))
+    if ALL in pattern:
+        return TypeMatch(like=pattern.translate(_TO_LIKE))
     return TypeMatch(exact=pattern)
 
 

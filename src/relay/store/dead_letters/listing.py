@@ -210,13 +210,13 @@ async def pick(
 
 
 def _routable(tenant: str, rules: RuleSet | None) -> tuple[bool, list[str], list[str]]:
-    """Return the event types that `rules` match, as (matches all types, exact types, type prefixes)."""
+    """Return the event types that `rules` match, as (matches all types, exact types, `LIKE` patterns)."""
     if rules is None:
         return True, [], []
     patterns = [type_match(pattern) for pattern in rules.patterns(tenant)]
     exact = [each.exact for each in patterns if each.exact is not None]
-    prefixes = [each.prefix for each in patterns if each.prefix is not None]
-    return len(exact) + len(prefixes) < len(patterns), exact, prefixes
+    wildcards = [each.like for each in patterns if each.like is not None]
+    return len(exact) + len(wildcards) < len(patterns), exact, wildcards
 
 
 def _pick_statement(
@@ -251,7 +251,7 @@ def _pick_scan(
         after: DeadLetterCursor, window: int, limit: int
     ) -> tuple[DeadLetterCursor | None, Sequence[DeadLetterCursor]]:
         row = await connection.fetchrow(
-            statements.text(name), tenant, *after, window, limit, match.exact, match.prefix, *more
+            statements.text(name), tenant, *after, window, limit, match.exact, match.like, *more
         )
         floor, cursors = _parse_window(row, unrouted)
         if filters.until is None:
@@ -292,7 +292,7 @@ def _list_scan(
         before: DeadLetterCursor, window: int, limit: int
     ) -> tuple[DeadLetterCursor | None, Sequence[DeadLetterCursor]]:
         row = await connection.fetchrow(
-            statements.text(name), tenant, *before, since, window, limit, match.exact, match.prefix, *more
+            statements.text(name), tenant, *before, since, window, limit, match.exact, match.like, *more
         )
         return _parse_window(row, unrouted)
 
@@ -315,7 +315,7 @@ async def _find_for_receipt(
         filters.receipt,
         *ids.delivery_range(filters.receipt or _FIRST),
         match.exact,
-        match.prefix,
+        match.like,
         endpoints,
         filters.reason,
         redrivable is not None,

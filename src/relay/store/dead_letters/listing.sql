@@ -5,7 +5,7 @@
 -- cost, so they read each endpoint once, and read receipts only for a type filter and only until they have enough.
 
 -- name: walk_dead_letters
--- parameters: tenant, before at, before id, since, window, wanted, exact type, type prefix
+-- parameters: tenant, before at, before id, since, window, wanted, exact type, type wildcard
 -- index: deliveries_dead, receipts_unrouted or receipts_unrouted_page, receipts_pkey
 with dead as (
     select d.dead_at as at, d.id, d.receipt_id from deliveries d
@@ -25,7 +25,7 @@ with dead as (
     order by at desc, id desc limit $5
 ), found as materialized (
     select s.at, s.id, s.delivery from seen s
-    where ($7::text is null or s.type = $7) and ($8::text is null or starts_with(s.type, $8))
+    where ($7::text is null or s.type = $7) and ($8::text is null or s.type like $8)
     order by s.at desc, s.id desc limit $6
 )
 select (select s.at from seen s order by s.at desc, s.id desc offset $5::bigint - 1 limit 1) as floor_at,
@@ -35,7 +35,7 @@ select (select s.at from seen s order by s.at desc, s.id desc offset $5::bigint 
        array(select f.delivery from found f order by f.at desc, f.id desc) as deliveries;
 
 -- name: walk_dead_letters_of_reason
--- parameters: tenant, before at, before id, since, window, wanted, exact type, type prefix, reason
+-- parameters: tenant, before at, before id, since, window, wanted, exact type, type wildcard, reason
 -- index: deliveries_dead_reason, receipts_pkey
 with seen as materialized (
     select d.dead_at as at, d.id, r.type
@@ -50,7 +50,7 @@ with seen as materialized (
     cross join lateral (select r0.type from receipts r0 where r0.id = d.receipt_id offset 0) r
 ), found as materialized (
     select s.at, s.id from seen s
-    where ($7::text is null or s.type = $7) and ($8::text is null or starts_with(s.type, $8))
+    where ($7::text is null or s.type = $7) and ($8::text is null or s.type like $8)
     order by s.at desc, s.id desc limit $6
 )
 select (select s.at from seen s order by s.at desc, s.id desc offset $5::bigint - 1 limit 1) as floor_at,
@@ -60,7 +60,7 @@ select (select s.at from seen s order by s.at desc, s.id desc offset $5::bigint 
        array(select true from found f) as deliveries;
 
 -- name: walk_dead_letters_of_consumer
--- parameters: tenant, before at, before id, since, window, wanted, exact type, type prefix, endpoints uuid[], reason
+-- parameters: tenant, before at, before id, since, window, wanted, exact type, type wildcard, endpoints uuid[], reason
 -- index: deliveries_dead_endpoint, receipts_pkey
 with seen as materialized (
     select d.dead_at as at, d.id, d.dead_reason, r.type
@@ -77,7 +77,7 @@ with seen as materialized (
     order by d.dead_at desc, d.id desc limit $5
 ), found as materialized (
     select s.at, s.id from seen s
-    where ($7::text is null or s.type = $7) and ($8::text is null or starts_with(s.type, $8))
+    where ($7::text is null or s.type = $7) and ($8::text is null or s.type like $8)
       and ($10::text is null or s.dead_reason = $10::text::dead_reason)
     order by s.at desc, s.id desc limit $6
 )
@@ -88,7 +88,7 @@ select (select s.at from seen s order by s.at desc, s.id desc offset $5::bigint 
        array(select true from found f) as deliveries;
 
 -- name: walk_unrouted
--- parameters: tenant, before at, before id, since, window, wanted, exact type, type prefix
+-- parameters: tenant, before at, before id, since, window, wanted, exact type, type wildcard
 -- index: receipts_unrouted or receipts_unrouted_page
 with seen as materialized (
     select r.unrouted_at as at, r.id, r.type from receipts r
@@ -97,7 +97,7 @@ with seen as materialized (
     order by r.tenant desc, r.unrouted_at desc, r.id desc limit $5
 ), found as materialized (
     select s.at, s.id from seen s
-    where ($7::text is null or s.type = $7) and ($8::text is null or starts_with(s.type, $8))
+    where ($7::text is null or s.type = $7) and ($8::text is null or s.type like $8)
     order by s.at desc, s.id desc limit $6
 )
 select (select s.at from seen s order by s.at desc, s.id desc offset $5::bigint - 1 limit 1) as floor_at,
@@ -136,8 +136,8 @@ cross join lateral (select * from receipts r0 where r0.id = w.id offset 0) r
 where r.tenant = $1;
 
 -- name: pick_dead_letters
--- parameters: tenant, after at, after id, window, wanted, exact type, type prefix, skip removed endpoints boolean,
---             all types boolean, exact types text[], type prefixes text[]
+-- parameters: tenant, after at, after id, window, wanted, exact type, type wildcard, skip removed endpoints boolean,
+--             all types boolean, exact types text[], type wildcards text[]
 -- index: deliveries_dead, receipts_unrouted or receipts_unrouted_page, receipts_pkey, endpoints_pkey
 -- The last three parameters apply to events that matched no rule.
 with dead as (
@@ -163,13 +163,13 @@ with dead as (
     (select s.at, s.id, true as delivery from (select * from seen s0 order by s0.at, s0.id offset 0) s
     where s.receipt_id is not null and s.endpoint_id not in (select e.id from removed e)
       and (($6::text is null and $7::text is null)
-           or (select coalesce(r.type = $6, starts_with(r.type, $7)) from receipts r where r.id = s.receipt_id))
+           or (select coalesce(r.type = $6, r.type like $7) from receipts r where r.id = s.receipt_id))
     order by s.at, s.id limit $5)
     union all
     select u.at, u.id, false from seen u
-    where u.receipt_id is null and ($6::text is null or u.type = $6) and ($7::text is null or starts_with(u.type, $7))
+    where u.receipt_id is null and ($6::text is null or u.type = $6) and ($7::text is null or u.type like $7)
       and ($9::boolean or u.type = any ($10::text[])
-           or exists (select from unnest($11::text[]) as p (prefix) where starts_with(u.type, p.prefix)))
+           or u.type like any ($11::text[]))
     order by at, id limit $5
 )
 select (select s.at from seen s order by s.at, s.id offset $4::bigint - 1 limit 1) as floor_at,
@@ -179,7 +179,7 @@ select (select s.at from seen s order by s.at, s.id offset $4::bigint - 1 limit 
        array(select f.delivery from found f order by f.at, f.id) as deliveries;
 
 -- name: pick_dead_letters_of_reason
--- parameters: tenant, after at, after id, window, wanted, exact type, type prefix, skip removed endpoints boolean, reason
+-- parameters: tenant, after at, after id, window, wanted, exact type, type wildcard, skip removed endpoints boolean, reason
 -- index: deliveries_dead_reason or deliveries_dead, receipts_pkey, endpoints_pkey
 with seen as materialized (
     select d.dead_at as at, d.id, d.receipt_id, d.endpoint_id from deliveries d
@@ -195,7 +195,7 @@ with seen as materialized (
     select s.at, s.id from (select * from seen s0 order by s0.at, s0.id offset 0) s
     where s.endpoint_id not in (select e.id from removed e)
       and (($6::text is null and $7::text is null)
-           or (select coalesce(r.type = $6, starts_with(r.type, $7)) from receipts r where r.id = s.receipt_id))
+           or (select coalesce(r.type = $6, r.type like $7) from receipts r where r.id = s.receipt_id))
     order by s.at, s.id limit $5
 )
 select (select s.at from seen s order by s.at, s.id offset $4::bigint - 1 limit 1) as floor_at,
@@ -205,7 +205,7 @@ select (select s.at from seen s order by s.at, s.id offset $4::bigint - 1 limit 
        array(select true from found f) as deliveries;
 
 -- name: pick_dead_letters_of_consumer
--- parameters: tenant, after at, after id, window, wanted, exact type, type prefix, skip removed endpoints boolean, endpoints uuid[],
+-- parameters: tenant, after at, after id, window, wanted, exact type, type wildcard, skip removed endpoints boolean, endpoints uuid[],
 --             reason
 -- index: deliveries_dead_endpoint or deliveries_of_endpoint, receipts_pkey
 with seen as materialized (
@@ -224,7 +224,7 @@ with seen as materialized (
     select s.at, s.id from (select * from seen s0 order by s0.at, s0.id offset 0) s
     where ($10::text is null or s.dead_reason = $10::text::dead_reason)
       and (($6::text is null and $7::text is null)
-           or (select coalesce(r.type = $6, starts_with(r.type, $7)) from receipts r where r.id = s.receipt_id))
+           or (select coalesce(r.type = $6, r.type like $7) from receipts r where r.id = s.receipt_id))
     order by s.at, s.id limit $5
 )
 select (select s.at from seen s order by s.at, s.id offset $4::bigint - 1 limit 1) as floor_at,
@@ -234,8 +234,8 @@ select (select s.at from seen s order by s.at, s.id offset $4::bigint - 1 limit 
        array(select true from found f) as deliveries;
 
 -- name: pick_unrouted
--- parameters: tenant, after at, after id, window, wanted, exact type, type prefix, all types boolean, exact types text[],
---             type prefixes text[]
+-- parameters: tenant, after at, after id, window, wanted, exact type, type wildcard, all types boolean, exact types text[],
+--             type wildcards text[]
 -- index: receipts_unrouted or receipts_unrouted_page
 with seen as materialized (
     select r.unrouted_at as at, r.id, r.type from receipts r
@@ -244,9 +244,9 @@ with seen as materialized (
     order by r.tenant, r.unrouted_at, r.id limit $4
 ), found as materialized (
     select u.at, u.id from seen u
-    where ($6::text is null or u.type = $6) and ($7::text is null or starts_with(u.type, $7))
+    where ($6::text is null or u.type = $6) and ($7::text is null or u.type like $7)
       and ($8::boolean or u.type = any ($9::text[])
-           or exists (select from unnest($10::text[]) as p (prefix) where starts_with(u.type, p.prefix)))
+           or u.type like any ($10::text[]))
     order by u.at, u.id limit $5
 )
 select (select s.at from seen s order by s.at, s.id offset $4::bigint - 1 limit 1) as floor_at,
@@ -256,14 +256,14 @@ select (select s.at from seen s order by s.at, s.id offset $4::bigint - 1 limit 
        array(select false from found f) as deliveries;
 
 -- name: find_dead_letters_of_receipt
--- parameters: tenant, receipt, first delivery id, last delivery id, exact type, type prefix, endpoints uuid[], reason,
---             skip removed endpoints boolean, all types boolean, exact types text[], type prefixes text[]
+-- parameters: tenant, receipt, first delivery id, last delivery id, exact type, type wildcard, endpoints uuid[], reason,
+--             skip removed endpoints boolean, all types boolean, exact types text[], type wildcards text[]
 -- index: receipts_pkey or receipts_page, deliveries_pkey
 -- Return all matches, oldest first. The last four parameters are the same as in pick_dead_letters.
 with of_receipt as materialized (
     select r.id, r.type, r.unrouted_at from receipts r
     where r.tenant = $1 and r.id = $2
-      and ($5::text is null or r.type = $5) and ($6::text is null or starts_with(r.type, $6))
+      and ($5::text is null or r.type = $5) and ($6::text is null or r.type like $6)
 ), found as materialized (
     select d.dead_at as at, d.id, true as delivery
     from of_receipt r
@@ -280,7 +280,7 @@ with of_receipt as materialized (
     select r.unrouted_at, r.id, false from of_receipt r
     where r.unrouted_at is not null and $7::uuid[] is null and ($8::text is null or $8 = 'no_route')
       and ($10::boolean or r.type = any ($11::text[])
-           or exists (select from unnest($12::text[]) as p (prefix) where starts_with(r.type, p.prefix)))
+           or r.type like any ($12::text[]))
 )
 select f.at, f.id, f.delivery from found f order by f.at, f.id;
 

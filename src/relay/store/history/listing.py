@@ -93,15 +93,15 @@ def _choose_scan(filters: ReceiptFilter, endpoints: list[UUID] | None) -> _ScanP
     if filters.event_id is not None:
         own = _receipt_of(filters.event_id)
         rest = (filters.event_id, own, endpoints or [], endpoints is None)
-        return _ScanPlan("walk_receipts_of_event", (filters.open, match.exact, match.prefix, *rest))
+        return _ScanPlan("walk_receipts_of_event", (filters.open, match.exact, match.like, *rest))
     if endpoints is not None:
-        arguments = (filters.open, match.exact, match.prefix, endpoints)
+        arguments = (filters.open, match.exact, match.like, endpoints)
         return _ScanPlan("walk_receipts_of_consumer", arguments, over_deliveries=True)
     if match.exact is not None:
         return _ScanPlan("walk_receipts_of_type", (filters.open, match.exact))
     if filters.open:
-        return _ScanPlan("walk_open_receipts", (match.prefix,), over_deliveries=True)
-    return _ScanPlan("walk_receipts", (filters.open, match.exact, match.prefix))
+        return _ScanPlan("walk_open_receipts", (match.like,), over_deliveries=True)
+    return _ScanPlan("walk_receipts", (filters.open, match.exact, match.like))
 
 
 def _receipt_of(event_id: str) -> UUID | None:

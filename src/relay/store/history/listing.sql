@@ -5,7 +5,7 @@
 -- at the end. Row comparisons and ordering by the full key force the planner to use the intended index.
 
 -- name: walk_receipts
--- parameters: tenant, before id, from id, window, wanted, open boolean, exact type, type prefix
+-- parameters: tenant, before id, from id, window, wanted, open boolean, exact type, type wildcard
 -- index: receipts_page
 with seen as materialized (
     select r.id, r.type, r.outcome is null as open, r.void_at from receipts r
@@ -15,7 +15,7 @@ with seen as materialized (
 select (select s.id from seen s order by s.id desc offset $4::bigint - 1 limit 1) as floor,
        array(select s.id from seen s
              where s.void_at is null and ($6::boolean is null or s.open = $6) and ($7::text is null or s.type = $7)
-               and ($8::text is null or starts_with(s.type, $8))
+               and ($8::text is null or s.type like $8)
              order by s.id desc limit $5) as found;
 
 -- name: walk_receipts_of_type
@@ -31,7 +31,7 @@ select (select s.id from seen s order by s.id desc offset $4::bigint - 1 limit 1
              order by s.id desc limit $5) as found;
 
 -- name: walk_receipts_of_event
--- parameters: tenant, before id, from id, window, wanted, open boolean, exact type, type prefix, event_id,
+-- parameters: tenant, before id, from id, window, wanted, open boolean, exact type, type wildcard, event_id,
 --             receipt of that event id, endpoints uuid[], every endpoint boolean
 -- index: receipts_event, receipts_pkey or receipts_page, deliveries_pkey or deliveries_of_endpoint
 -- Relay-generated event ids are not in the index, because they contain their receipt id.
@@ -53,7 +53,7 @@ with named as materialized (
 select (select f.id from floor f) as floor,
        array(select s.id from seen s
              where s.void_at is null and ($6::boolean is null or s.open = $6) and ($7::text is null or s.type = $7)
-               and ($8::text is null or starts_with(s.type, $8))
+               and ($8::text is null or s.type like $8)
                and ($12::boolean or exists (
                    select from deliveries d
                    where d.id between overlay(s.id::text placing '00000000' from 29)::uuid
@@ -62,7 +62,7 @@ select (select f.id from floor f) as floor,
              order by s.id desc limit $5) as found;
 
 -- name: walk_receipts_of_consumer
--- parameters: tenant, before id, from id, window, wanted, open boolean, exact type, type prefix, endpoints uuid[],
+-- parameters: tenant, before id, from id, window, wanted, open boolean, exact type, type wildcard, endpoints uuid[],
 --             last delivery id
 -- index: deliveries_of_endpoint, receipts_pkey
 -- Scan deliveries. A delivery id differs from its receipt id only in the last eight hex digits, so a window that is
@@ -94,11 +94,11 @@ select (select f.id from floor f) as floor,
              cross join lateral (select * from receipts r0 where r0.id = s.receipt_id offset 0) r
              where r.tenant = $1 and r.id < $2::uuid and r.id >= $3::uuid
                and ($6::boolean is null or (r.outcome is null) = $6) and ($7::text is null or r.type = $7)
-               and ($8::text is null or starts_with(r.type, $8))
+               and ($8::text is null or r.type like $8)
              order by r.id desc limit $5) as found;
 
 -- name: walk_open_receipts
--- parameters: tenant, before id, from id, window, wanted, type prefix, last delivery id
+-- parameters: tenant, before id, from id, window, wanted, type wildcard, last delivery id
 -- index: deliveries_owed, receipts_unrouted_page or receipts_unrouted, receipts_pkey
 -- Scan unfinished deliveries, skipping from one receipt to the next, and merge in unrouted events.
 with recursive step as (
@@ -135,7 +135,7 @@ with recursive step as (
 select f.id as floor,
        array(select s.id from seen s
              where s.id < $2::uuid and s.id >= coalesce(f.id, $3::uuid)
-               and ($6::text is null or starts_with(s.type, $6))
+               and ($6::text is null or s.type like $6)
              order by s.id desc limit $5) as found
 from floor f;
 

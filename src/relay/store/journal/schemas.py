@@ -20,6 +20,7 @@ from relay.store.auth.tenants import hold_tenant
 from relay.store.db import statements
 from relay.store.db.database import Database
 from relay.store.db.errors import SchemaLimitReached
+from relay.store.db.filters import type_match
 
 MAX_SCHEMAS = 10_000
 """Maximum number of schemas per tenant, counting each version. Every gateway keeps the list of schemas in memory."""
@@ -113,10 +114,11 @@ class SchemaStore:
     async def page(
         self, tenant: str, *, after: SchemaName, event_type: str | None = None, limit: int
     ) -> list[ListedSchema]:
-        """List the tenant's schemas after `after`, ordered by type and version."""
+        """List the tenant's schemas after `after`, ordered by type and version. `event_type` can be a pattern."""
+        match = type_match(event_type)
         async with self._database.connection() as connection:
             rows = await connection.fetch(
-                statements.text("list_schemas"), tenant, after.type, after.number, event_type, limit
+                statements.text("list_schemas"), tenant, after.type, after.number, match.exact, match.like, limit
             )
         return [
             ListedSchema(SchemaName(row["type"], row["version"]), row["size"], row["sha256"], row["created_at"])

@@ -21,12 +21,13 @@ update versions set schemas = schemas + 1;
 select s.schema, s.created_at from schemas s where s.tenant = $1 and s.type = $2 and s.version = $3;
 
 -- name: list_schemas
--- parameters: tenant, after type, after version, type (null: of every type), limit
+-- parameters: tenant, after type, after version, exact type, type wildcard, limit
 -- index: schemas_pkey
 select s.type, s.version, octet_length(s.schema) as size, sha256(s.schema) as sha256, s.created_at
 from schemas s
 where s.tenant = $1 and (s.type, s.version) > ($2, $3::integer) and ($4::text is null or s.type = $4)
-order by s.type, s.version limit $5;
+  and ($5::text is null or s.type like $5)
+order by s.type, s.version limit $6;
 
 -- name: list_event_types
 -- parameters: tenant, after type, limit
