@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from uuid import UUID
 
 from relay.domain import ids
-from relay.domain.auth.credentials import Proof, Scope, SourceAuth
+from relay.domain.auth.credentials import Proof, Scope, SourceConfig
 from relay.domain.endpoints.signing import SECRET_ENTROPY_BYTES, new_secret
 from relay.domain.runtime import Runtime
 from relay.gateway import IngestAuth
@@ -95,7 +95,7 @@ class CredentialFactory:
             tenant,
             source_id,
             name,
-            SourceAuth(tuple(Proof(proof) for proof in auth), subject),
+            SourceConfig(tuple(Proof(proof) for proof in auth), subject),
             secret=secret,
             secret_id=_new_id(),
             is_operator=True,
@@ -123,7 +123,7 @@ class CredentialFactory:
     ) -> IssuedCredential:
         """Replace a source's authentication methods."""
         secret, requested = new_secret(os.urandom(SECRET_ENTROPY_BYTES)), [Proof(proof) for proof in auth]
-        proof = SourceAuth(tuple(each for each in Proof if each in requested), subject)
+        proof = SourceConfig(tuple(each for each in Proof if each in requested), subject)
         _, is_new = await self.issuer.change_source(
             tenant,
             source.id,

@@ -117,9 +117,10 @@ def create_gateway(
         tuning=limits.tuning,
     )
     deps = IngestDeps(appender, senders, validator, runtime, emit, limits.payload_bytes, limits.traces)
+    batches = BatchHandler(deps, max_body_bytes=limits.batch_bytes)
     routes: dict[str, ASGIApp] = {
-        single.PATH: EventHandler(deps, max_body_bytes=limits.payload_bytes),
-        batch.PATH: BatchHandler(deps, max_body_bytes=limits.batch_bytes),
+        single.PATH: EventHandler(deps, max_body_bytes=limits.payload_bytes, batches=batches),
+        batch.PATH: batches,
     }
     publisher = JournalPublisher(appender, senders, validator, runtime, emit, limits.payload_bytes)
     return Gateway(routes, publisher, route_cache, senders.credential_cache, appender, notifier, runtime)

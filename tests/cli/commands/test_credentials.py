@@ -115,6 +115,13 @@ def test_source_certificate_is_changed_and_removed(admin: Shell) -> None:
     admin.run_json("sources", "remove", "mesh", "--yes")
 
 
+def test_source_type_from_is_set_and_removed(admin: Shell) -> None:
+    made = admin.run_json("sources", "create", "jira", "--auth", "bearer", "--type-from", "body:webhookEvent")
+    assert made["type_from"] == "body:webhookEvent"
+    assert only_line(admin.run("sources", "change", "jira", "--type-from", "event").stderr).startswith("--type-from: ")
+    assert admin.run_json("sources", "change", "jira", "--no-type-from")["type_from"] is None
+
+
 def test_tenant_is_created_with_a_key_and_removed(secured_relay: tuple[Service, str], admin: Shell) -> None:
     made = admin.run_json("tenants", "create", "Acme", "--id", "acct_acme")
     assert (made["id"], made["name"], made["strict_schemas"]) == ("acct_acme", "Acme", False)

@@ -236,6 +236,16 @@ async def test_invalid_source_update_shows_error_in_its_form(
     assert '<details class="confirm" open>' in page.markup
 
 
+async def test_source_type_from_is_set_and_removed(harness: ConsoleHarness, admin: IssuedCredential) -> None:
+    browser = await signed_in(harness, admin)
+    await browser.post(SOURCES, {"name": "shop", "auth": "bearer", "type_from": "header:X-Topic"})
+    assert "header:X-Topic" in (await browser.get(SOURCES)).text
+    change = f"{SOURCES}/{(await ids_of(harness, 'sources'))[-1]}/change"
+    assert (await browser.post(change, {"auth": "bearer", "type_from": "topic"})).status == 422
+    await browser.post(change, {"auth": "bearer", "type_from": ""})
+    assert "header:X-Topic" not in (await browser.get(SOURCES)).markup
+
+
 async def test_mtls_only_source_has_no_secret(harness: ConsoleHarness, operator: IssuedCredential) -> None:
     browser = await signed_in(harness, operator)
     fields = {"name": "edge", "auth": "mtls", "certificate_subject": "edge.example.com"}

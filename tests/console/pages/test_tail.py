@@ -209,9 +209,12 @@ async def test_dead_letter_and_retry_show_their_reason(harness: ConsoleHarness, 
     assert len(page.texts("data-next-attempt")) == 1
 
 
-async def test_filtered_stream_sends_only_matching_events(harness: ConsoleHarness, browser: Browser) -> None:
+@pytest.mark.parametrize("pattern", ["order.*", "*.made"])
+async def test_filtered_stream_sends_only_matching_events(
+    harness: ConsoleHarness, browser: Browser, pattern: str
+) -> None:
     await harness.relay.create(name="ledger", event_types=["invoice.*"])
-    by_type = live_url(await browser.get(f"{PATH}?type=order.*"))
+    by_type = live_url(await browser.get(f"{PATH}?type={pattern}"))
     by_consumer = live_url(await browser.get(f"{PATH}?consumer=ledger"))
     invoice = await harness.relay.post_event("invoice.paid")
     order = await harness.relay.post_event("order.made")

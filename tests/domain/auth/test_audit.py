@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import fields, replace
 
-from relay.domain.auth.audit import FieldChange, config_changes, config_details, source_auth_changes
-from relay.domain.auth.credentials import Proof, SourceAuth
+from relay.domain.auth.audit import FieldChange, config_changes, config_details, source_changes
+from relay.domain.auth.credentials import Proof, SourceConfig
 from relay.domain.endpoints.config import AckMode, EndpointConfig, SignatureProfile, Transport
 
 OLD = EndpointConfig(name="ledger", url="https://example.com/old-token", headers={"X-Api-Key": "old-token"})
@@ -41,12 +41,12 @@ def test_sensitive_values_are_hidden() -> None:
 
 
 def test_changed_source_auth_fields_are_listed() -> None:
-    old = SourceAuth((Proof.MTLS,), "a")
-    assert source_auth_changes(old, old) == ()
-    assert source_auth_changes(old, SourceAuth((Proof.MTLS,), "b")) == (
+    old = SourceConfig((Proof.MTLS,), "a")
+    assert source_changes(old, old) == ()
+    assert source_changes(old, SourceConfig((Proof.MTLS,), "b")) == (
         FieldChange("certificate_subject", False, "a", "b"),
     )
-    both = source_auth_changes(old, SourceAuth((Proof.HMAC,), None))
+    both = source_changes(old, SourceConfig((Proof.HMAC,), None))
     assert both == (
         FieldChange("auth", False, (Proof.MTLS,), (Proof.HMAC,)),
         FieldChange("certificate_subject", False, "a", None),

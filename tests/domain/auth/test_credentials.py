@@ -22,7 +22,7 @@ from relay.domain.auth.credentials import (
     Proof,
     Scope,
     Source,
-    SourceAuth,
+    SourceConfig,
     SourceSecret,
     effective_scopes,
     hash_secret,
@@ -258,4 +258,4 @@ def test_identity_has_tenant_of_its_credential(presented: PresentedCredentials, 
 def test_new_secret_is_needed_if_not_stored_in_required_form(
     before: set[Proof], after: set[Proof], needs_secret: bool
 ) -> None:
-    assert SourceAuth(tuple(after), None).needs_new_secret(SourceAuth(tuple(before), None)) == needs_secret
+    assert SourceConfig(tuple(after), None).needs_new_secret(SourceConfig(tuple(before), None)) == needs_secret

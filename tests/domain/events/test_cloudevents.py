@@ -63,7 +63,7 @@ INVALID: dict[str, dict[str, str]] = {
     "a source beyond ASCII": {"source": "/événements"},
     "a source with two fragments": {"source": "/a#b#c"},
     "a source with a truncated percent escape": {"source": "/a%2"},
-    "a type that Relay does not allow": {"type": "com.example:made"},
+    "a type that Relay does not allow": {"type": "com.example made"},
     "a type with a space": {"type": "made here"},
     "an empty subject": {"subject": ""},
     "a time without an offset": {"time": "2018-04-05T17:31:00"},

@@ -56,17 +56,15 @@ def test_mode_comes_from_content_type_then_headers() -> None:
 @pytest.mark.parametrize(
     "content_type",
     [
-        "application/cloudevents-batch+json",
-        "application/CloudEvents-Batch+json; charset=utf-8",
+        "application/cloudevents-batch+protobuf",
         "application/cloudevents+avro",
         "application/cloudevents",
     ],
 )
-def test_unsupported_format_error_points_to_batch_route(content_type: str) -> None:
+def test_unsupported_format_needs_type_header(content_type: str) -> None:
     with pytest.raises(ProblemError) as raised:
         mode_of(content_type, REQUIRED_HEADERS)
     assert raised.value.problem.code is ErrorCode.CONTENT_TYPE
-    assert "/v1/events/batch" in raised.value.problem.detail
     assert mode_of(content_type, {"relay-event-type": "a"}) is None
 
 
@@ -92,7 +90,7 @@ def test_headers_are_forwarded_unchanged() -> None:
         ({"ce-source": None}, "source"),
         ({"ce-source": "my service"}, "source"),
         ({"ce-type": None}, "type"),
-        ({"ce-type": "com.example:made"}, "type"),
+        ({"ce-type": "com.example made"}, "type"),
         ({"ce-datacontenttype": "text/plain"}, "datacontenttype"),
         ({"ce-subject": ""}, "subject"),
         ({"ce-subject": "%00"}, "subject"),

@@ -214,7 +214,7 @@ async def test_request_headers_apply_to_each_event(harness: Harness) -> None:
         ([("Content-Type", "application/json; charset=test")], b"[]", 415, "content_type", RejectReason.CONTENT_TYPE),
         ([("Content-Type", "application/json; charset=utf-16")], b"[]", 415, "content_type", RejectReason.CONTENT_TYPE),
         (
-            [("Content-Type", "application/cloudevents-batch+json")],
+            [("Content-Type", "application/cloudevents+json")],
             b"[]", 415, "content_type", RejectReason.CONTENT_TYPE,
         ),
         ([JSON, ("Content-Encoding", "gzip")], b"[]", 415, "content_type", RejectReason.CONTENT_TYPE),

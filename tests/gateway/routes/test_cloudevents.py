@@ -154,7 +154,7 @@ async def test_unsupported_format_is_opaque_with_type_header(harness: Harness) -
 @pytest.mark.parametrize(
     ("content_type", "code", "reason"),
     [
-        ("application/cloudevents-batch+json", "content_type", RejectReason.CONTENT_TYPE),
+        ("application/cloudevents-batch+avro", "content_type", RejectReason.CONTENT_TYPE),
         ("application/cloudevents+json; charset=test", "content_type", RejectReason.CONTENT_TYPE),
         ("application/cloudevents+json; charset=utf-16", "content_type", RejectReason.CONTENT_TYPE),
         ("application/json", "malformed", RejectReason.MALFORMED),

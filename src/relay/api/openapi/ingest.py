@@ -61,6 +61,20 @@ _REJECTED: dict[str, Any] = {
     "properties": {"error": REFERENCE},
 }
 
+_CLOUDEVENT_EXAMPLE = {"specversion": "1.0", "id": "4711", "source": "/billing", "type": "invoice.paid"}
+_CLOUDEVENT: dict[str, Any] = {
+    "type": "object",
+    "required": ["specversion", "id", "source", "type"],
+    "properties": {
+        "specversion": {"type": "string", "const": "1.0"},
+        "id": {"type": "string", "minLength": 1, "maxLength": 255},
+        "source": {"type": "string", "format": "uri-reference", "minLength": 1},
+        "type": {"type": "string", "examples": ["invoice.paid"]},
+    },
+    "additionalProperties": True,
+    "examples": [_CLOUDEVENT_EXAMPLE],
+}
+
 SCHEMAS = {"EventAccepted": _ACCEPTED, "EventRefused": _REJECTED}
 
 ACCEPTED = {"$ref": "#/components/schemas/EventAccepted"}
@@ -148,25 +162,15 @@ def _ingest() -> dict[str, Any]:
         "properties": {"type": {"type": "string", "examples": ["invoice.paid"]}},
         "additionalProperties": True,
     }
-    cloudevent = {
-        "type": "object",
-        "required": ["specversion", "id", "source", "type"],
-        "properties": {
-            "specversion": {"type": "string", "const": "1.0"},
-            "id": {"type": "string", "minLength": 1, "maxLength": 255},
-            "source": {"type": "string", "format": "uri-reference", "minLength": 1},
-            "type": {"type": "string", "examples": ["invoice.paid"]},
-        },
-        "additionalProperties": True,
-    }
     return {
         "tags": ["events"],
         "summary": "Post an event",
         "operationId": "post_event",
         "description": (
             "Stores an event durably and returns its receipt. The body is the payload and is delivered unchanged. "
-            "The event type comes from the top-level `type` string or the `Relay-Event-Type` header. CloudEvents "
-            "are accepted in binary mode (`ce-` headers) and structured mode."
+            "The event type comes from the top-level `type` string, the `Relay-Event-Type` header or the source's "
+            "`type_from`. CloudEvents are accepted in binary mode (`ce-` headers) and structured mode. A CloudEvents "
+            "batch is handled as at `/v1/events/batch`, and `OPTIONS` answers the CloudEvents webhook handshake."
         ),
         "parameters": _header_parameters({**_SINGLE_EVENT_HEADERS, **_HEADERS}),
         "requestBody": {
@@ -177,8 +181,8 @@ def _ingest() -> dict[str, Any]:
                     "example": {"type": "invoice.paid", "invoice": "4711", "amount": "129.00"},
                 },
                 "application/cloudevents+json": {
-                    "schema": cloudevent,
-                    "example": {"specversion": "1.0", "id": "4711", "source": "/billing", "type": "invoice.paid"},
+                    "schema": _CLOUDEVENT,
+                    "example": _CLOUDEVENT_EXAMPLE,
                 },
                 "*/*": {"schema": {}, "example": "Any bytes. Set the event type in Relay-Event-Type."},
             },
@@ -233,7 +237,12 @@ def _ingest_batch() -> dict[str, Any]:
         "parameters": _header_parameters(_HEADERS),
         "requestBody": {
             "required": True,
-            "content": {"application/json": {"schema": {"type": "array", "maxItems": 1000, "items": event}}},
+            "content": {
+                "application/json": {"schema": {"type": "array", "maxItems": 1000, "items": event}},
+                "application/cloudevents-batch+json": {
+                    "schema": {"type": "array", "maxItems": 1000, "items": _CLOUDEVENT}
+                },
+            },
         },
         "responses": {
             "202": {

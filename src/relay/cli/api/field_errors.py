@@ -20,6 +20,7 @@ CREDENTIAL_FIELD_OPTIONS: Mapping[str, str] = MappingProxyType(
         "tenant": "--tenant",
         "auth": "--auth",
         "certificate_subject": "--subject",
+        "type_from": "--type-from",
         "id": "--id",
     }
 )

@@ -25,6 +25,11 @@ _SECRET_USAGE = {
 """How a sender uses the secret with each authentication method."""
 
 source_argument = click.argument("source", metavar="ID|NAME")
+type_from_option = click.option(
+    "--type-from",
+    metavar="header:NAME|body:FIELD",
+    help="Where the source's requests carry the event type, such as header:X-GitHub-Event or body:event.type.",
+)
 
 
 @click.group("sources", epilog=example("relay sources list"))
@@ -45,10 +50,16 @@ def list_all(streams: Streams) -> None:
         streams.line("No sources yet. Create one with `relay sources create billing --auth hmac`.")
     else:
         rows = [
-            (each["id"], each["name"], " and ".join(each["auth"]), each["certificate_subject"] or "")
+            (
+                each["id"],
+                each["name"],
+                " and ".join(each["auth"]),
+                each["certificate_subject"] or "",
+                each.get("type_from") or "",
+            )
             for each in sources
         ]
-        show(streams, table(("id", "name", "authentication", "certificate"), rows))
+        show(streams, table(("id", "name", "authentication", "certificate", "type from"), rows))
 
 
 @command.command(
@@ -56,6 +67,7 @@ def list_all(streams: Streams) -> None:
     epilog=example(
         "relay sources create billing --auth hmac",
         "relay sources create warehouse --auth mtls --auth hmac --subject warehouse.example.com",
+        "relay sources create jira --auth bearer --type-from body:webhookEvent",
     ),
 )
 @click.argument("name")
@@ -67,12 +79,15 @@ def list_all(streams: Streams) -> None:
     help="Authentication method. Repeat to require several methods on every request.",
 )
 @click.option("--subject", metavar="NAME", help="For mtls: a name in the client certificate, or sha256:FINGERPRINT.")
+@type_from_option
 @click.option("--tenant", metavar="ID", help="Tenant that owns the source. Defaults to the tenant of RELAY_API_KEY.")
 @json_option
 @click.pass_obj
-def create(streams: Streams, name: str, auth: tuple[str, ...], subject: str | None, tenant: str | None) -> None:
+def create(
+    streams: Streams, name: str, auth: tuple[str, ...], subject: str | None, type_from: str | None, tenant: str | None
+) -> None:
     """Create a source. Its secret is shown only once."""
-    body = {"name": name, "auth": list(auth), "certificate_subject": subject, "tenant": tenant}
+    body = {"name": name, "auth": list(auth), "certificate_subject": subject, "type_from": type_from, "tenant": tenant}
     with connect(read_settings()) as relay, errors_as_options(CREDENTIAL_FIELD_OPTIONS):
         created = relay.call("POST", PATH, body={field: value for field, value in body.items() if value is not None})
     streams.mark_done(f"source {created['id']} was created (run `relay sources rotate {name}` to get a new secret)")
@@ -105,21 +120,38 @@ def _print_secret_usage(streams: Streams, auth: list[str]) -> None:
 )
 @click.option("--subject", metavar="NAME", help="New client certificate name, or sha256:FINGERPRINT.")
 @click.option("--no-certificate", is_flag=True, help="Remove the client certificate. Requires --auth.")
+@type_from_option
+@click.option("--no-type-from", is_flag=True, help="Read the event type from the body's top-level type field again.")
 @json_option
 @click.pass_obj
-def change(streams: Streams, source: str, auth: tuple[str, ...], subject: str | None, no_certificate: bool) -> None:
-    """Change how a source authenticates.
+def change(
+    streams: Streams,
+    source: str,
+    *,
+    auth: tuple[str, ...],
+    subject: str | None,
+    no_certificate: bool,
+    type_from: str | None,
+    no_type_from: bool,
+) -> None:
+    """Change how a source authenticates or where it puts the event type.
 
     The change applies to its next request, even on an open connection. Adding bearer or hmac authentication generates a
     new secret, which is shown only once.
     """
     if subject is not None and no_certificate:
         raise click.UsageError("--subject and --no-certificate cannot be used together.")
+    if type_from is not None and no_type_from:
+        raise click.UsageError("--type-from and --no-type-from cannot be used together.")
     body: dict[str, object] = {"auth": list(auth)} if auth else {}
     if subject is not None or no_certificate:
         body["certificate_subject"] = subject
+    if type_from is not None or no_type_from:
+        body["type_from"] = type_from
     if not body:
-        raise click.UsageError("Nothing to change. Add --auth, --subject or --no-certificate.")
+        raise click.UsageError(
+            "Nothing to change. Add --auth, --subject, --no-certificate, --type-from or --no-type-from."
+        )
     if no_certificate and not auth:
         raise click.UsageError("--no-certificate requires --auth with the remaining authentication methods.")
     with connect(read_settings()) as relay, errors_as_options(CREDENTIAL_FIELD_OPTIONS):

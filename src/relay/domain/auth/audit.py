@@ -10,7 +10,7 @@ from dataclasses import dataclass, fields
 from enum import StrEnum
 from uuid import UUID
 
-from relay.domain.auth.credentials import SourceAuth
+from relay.domain.auth.credentials import SourceConfig
 from relay.domain.endpoints.config import EndpointConfig
 
 LOCAL_ACTOR = "local"
@@ -69,11 +69,11 @@ def config_changes(old: EndpointConfig, new: EndpointConfig) -> tuple[FieldChang
     return tuple(_changes(old, new))
 
 
-def source_auth_changes(old: SourceAuth, new: SourceAuth) -> tuple[FieldChange, ...]:
+def source_changes(old: SourceConfig, new: SourceConfig) -> tuple[FieldChange, ...]:
     return tuple(_changes(old, new))
 
 
-def _changes(old: EndpointConfig | SourceAuth, new: EndpointConfig | SourceAuth) -> Iterator[FieldChange]:
+def _changes(old: EndpointConfig | SourceConfig, new: EndpointConfig | SourceConfig) -> Iterator[FieldChange]:
     for each in fields(old):
         before, after = getattr(old, each.name), getattr(new, each.name)
         if before != after:

@@ -19,6 +19,7 @@ from enum import Enum, StrEnum, auto
 from uuid import UUID
 
 from relay.domain.auth.secret import Secret
+from relay.domain.events.type_from import TypeFrom
 
 SECRET_ENTROPY_BYTES = 32
 """Number of random bytes in a bearer secret. A secret this long cannot be guessed, so its hash needs no salt."""
@@ -80,13 +81,14 @@ def hash_secret(secret: str | bytes) -> bytes:
 
 
 @dataclass(frozen=True, slots=True)
-class SourceAuth:
-    """A source's authentication requirements. `auth` lists the required methods, in the order of the `Proof` enum."""
+class SourceConfig:
+    """A source's settings. `auth` lists the required authentication methods, in the order of the `Proof` enum."""
 
     auth: tuple[Proof, ...]
     certificate_subject: str | None
+    type_from: str | None = None
 
-    def needs_new_secret(self, before: SourceAuth) -> bool:
+    def needs_new_secret(self, before: SourceConfig) -> bool:
         """Return whether the source needs a new secret because bearer or HMAC authentication was added since `before`.
 
         The two methods store the secret in different forms, so the stored secret cannot be reused for the added method.
@@ -122,6 +124,7 @@ class Source:
     certificate_subject: str | None
     secrets: tuple[SourceSecret, ...]
     keyed: bool = False
+    type_from: TypeFrom | None = None
 
     @property
     def accepts_own_bearer_secret(self) -> bool:
@@ -169,6 +172,7 @@ class Identity:
     source: str
     actor: str
     scopes: frozenset[Scope]
+    type_from: TypeFrom | None = None
 
 
 class AuthFailureReason(Enum):
@@ -274,4 +278,4 @@ class CredentialSet:
         if missing:
             return AuthFailure(AuthFailureReason.MISSING, missing)
         actor, scopes = (f"source:{source.name}", {Scope.INGEST}) if key is None else (key.actor, key.scopes)
-        return Identity(source.tenant, source.name, actor, effective_scopes(scopes))
+        return Identity(source.tenant, source.name, actor, effective_scopes(scopes), source.type_from)

@@ -1,4 +1,4 @@
-"""Parse the JSON array of a batch request.
+"""Parse the JSON array of a batch request, in Relay's format or the CloudEvents batch format.
 
 Each payload is a byte-for-byte slice of the request. An invalid element fails only that element.
 """
@@ -12,10 +12,12 @@ from typing import Any, NamedTuple
 
 import msgspec
 
+from relay.domain.events.cloudevents import CloudEvent
 from relay.domain.events.idempotency import MAX_KEY_CHARACTERS, InvalidIdempotencyKey, check_key
 from relay.domain.events.routing import InvalidEventType, check_event_type
+from relay.gateway.parsing.cloudevents import read_structured_event
 from relay.web.json_bodies import allow_lone_surrogates, decode_json, decode_string
-from relay.web.problems import ErrorCode, Problem, reject
+from relay.web.problems import ErrorCode, Problem, ProblemError, reject
 
 MAX_EVENTS = 1_000
 
@@ -43,6 +45,13 @@ class BatchEvent(NamedTuple):
 
     type: str
     event_id: str | None
+    payload: bytes
+
+
+class BatchCloudEvent(NamedTuple):
+    """One event in a CloudEvents batch. `payload` is the whole element."""
+
+    event: CloudEvent
     payload: bytes
 
 
@@ -83,20 +92,45 @@ def parse_batch(body: bytes, max_payload_bytes: int) -> list[BatchEvent | Proble
     Raises `ProblemError` (`malformed`, `payload_too_large`) unless the body is an array of at most `MAX_EVENTS`
     elements.
     """
+    decoded, raw = _read_array(body, _FORMAT_HINT)
+    elements = [_parse_event(each, max_payload_bytes) for each in raw]
+    if decoded is not body:
+        _restore_payloads(elements, raw, body)
+    return elements
+
+
+def parse_cloudevents_batch(body: bytes, max_payload_bytes: int) -> list[BatchCloudEvent | Problem]:
+    """Return a CloudEvent or a problem for each element, in order. Raises the same errors as `parse_batch`."""
+    _, raw = _read_array(body, "Each element must be a CloudEvent.")
+    return [_parse_cloudevent(each, max_payload_bytes) for each in _slices(raw, body)]
+
+
+def _parse_cloudevent(payload: bytes, max_payload_bytes: int) -> BatchCloudEvent | Problem:
+    if len(payload) > max_payload_bytes:
+        return _too_large(max_payload_bytes)
+    try:
+        return BatchCloudEvent(read_structured_event(payload), payload)
+    except ProblemError as error:
+        return error.problem
+
+
+def _too_large(max_payload_bytes: int) -> Problem:
+    detail = f"The payload can be at most {max_payload_bytes} bytes."
+    return Problem(ErrorCode.PAYLOAD_TOO_LARGE, detail, {"limit_bytes": max_payload_bytes})
+
+
+def _read_array(body: bytes, format_hint: str) -> tuple[bytes, list[msgspec.Raw]]:
     try:
         decoded, raw = decode_json(_split, body)
     except msgspec.ValidationError:
-        raise reject(ErrorCode.MALFORMED, f"A batch must be a JSON array. {_FORMAT_HINT}") from None
+        raise reject(ErrorCode.MALFORMED, f"A batch must be a JSON array. {format_hint}") from None
     if len(raw) > MAX_EVENTS:
         raise reject(
             ErrorCode.PAYLOAD_TOO_LARGE,
             f"A batch can have at most {MAX_EVENTS} events. Split it into smaller batches.",
             limit_events=MAX_EVENTS,
         )
-    elements = [_parse_event(each, max_payload_bytes) for each in raw]
-    if decoded is not body:
-        _restore_payloads(elements, raw, body)
-    return elements
+    return decoded, raw
 
 
 @allow_lone_surrogates
@@ -131,8 +165,7 @@ def _parse_event(raw: msgspec.Raw, max_payload_bytes: int) -> BatchEvent | Probl
     if not payload:
         return _NO_PAYLOAD
     if len(payload) > max_payload_bytes:
-        detail = f"The payload can be at most {max_payload_bytes} bytes."
-        return Problem(ErrorCode.PAYLOAD_TOO_LARGE, detail, {"limit_bytes": max_payload_bytes})
+        return _too_large(max_payload_bytes)
     return BatchEvent(members.type, event_id, payload)
 
 

@@ -7,6 +7,7 @@ rewritten.
 
 from __future__ import annotations
 
+import re
 from base64 import b64decode
 from enum import Enum, auto
 from typing import NamedTuple, assert_never
@@ -31,12 +32,14 @@ from relay.web.problems import ErrorCode, ProblemError, reject
 MAX_HEADER_BYTES = 64 * 1024
 """Maximum total size of the `ce-` headers. The specification requires forwarding events of up to 64 KiB."""
 
+STRUCTURED_CONTENT_TYPE = "application/cloudevents+json"
+
 _MEDIA_TYPE_PREFIX = b"application/cloudevents"
-_STRUCTURED = b"application/cloudevents+json"
+_STRUCTURED = STRUCTURED_CONTENT_TYPE.encode()
+_BATCH = re.compile(rb"application/cloudevents-batch\+json[ \t]*(?:;|$)", re.IGNORECASE)
 _UNSUPPORTED_FORMAT = (
-    "The only supported CloudEvents format is application/cloudevents+json. Send each event in binary or "
-    "structured mode, or send several to /v1/events/batch. To deliver this body unchanged, set the "
-    "Relay-Event-Type header."
+    "Unsupported CloudEvents format. Use binary mode, application/cloudevents+json or "
+    "application/cloudevents-batch+json. To deliver this body unchanged, set the Relay-Event-Type header."
 )
 
 _NESTED = (b"{", b"[")
@@ -56,6 +59,11 @@ class ParsedCloudEvent(NamedTuple):
 
     event: CloudEvent
     forwarded: Forwarded
+
+
+def is_cloudevents_batch(headers: Headers) -> bool:
+    """Return whether the request is a CloudEvents batch. `Relay-Event-Type` makes any body one opaque payload."""
+    return _BATCH.match(headers.get(CONTENT_TYPE, b"")) is not None and EVENT_TYPE not in headers
 
 
 def read_mode(headers: Headers) -> ContentMode | None:
@@ -80,7 +88,7 @@ def read_cloudevent(mode: ContentMode, headers: Headers, body: bytes) -> ParsedC
         case ContentMode.BINARY:
             parsed = _read_headers(headers)
         case ContentMode.STRUCTURED:
-            parsed = ParsedCloudEvent(_read_body(body), ())
+            parsed = ParsedCloudEvent(read_structured_event(body), ())
         case _:
             assert_never(mode)
     header_type = headers.get(EVENT_TYPE)
@@ -125,11 +133,12 @@ def _decode_header(name: str, value: bytes) -> tuple[str, str]:
     return decoded, text
 
 
-def _read_body(body: bytes) -> CloudEvent:
+def read_structured_event(body: bytes) -> CloudEvent:
+    """Parse a CloudEvent in the JSON format. Raises `ProblemError` (`malformed`)."""
     try:
         members = decode_json(_decode, body)
     except msgspec.ValidationError:
-        raise _malformed("the body must be a JSON object") from None
+        raise _malformed("the event must be a JSON object") from None
     data, base64 = members.pop("data", None), members.pop("data_base64", None)
     if base64 is not None and bytes(base64) != b"null":
         if data is not None:

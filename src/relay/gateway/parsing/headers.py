@@ -12,6 +12,7 @@ from collections.abc import Iterable, Mapping
 from relay.domain.delivery.trace_context import parse_traceparent
 from relay.domain.events.idempotency import InvalidIdempotencyKey, parse_key
 from relay.domain.events.schema import InvalidSchemaName, SchemaName, parse_schema_name
+from relay.domain.events.type_from import TypeFrom, TypeHeader
 from relay.web.auth import authenticator
 from relay.web.json_bodies import MAX_CONTENT_TYPE_LENGTH, json_content_type_error
 from relay.web.problems import ErrorCode, reject
@@ -26,6 +27,7 @@ IDEMPOTENCY_KEY = b"idempotency-key"
 SCHEMA = b"relay-schema"
 TRACEPARENT = b"traceparent"
 TRACESTATE = b"tracestate"
+WEBHOOK_REQUEST_ORIGIN = b"webhook-request-origin"
 
 CLOUDEVENT_PREFIX = b"ce-"
 
@@ -47,6 +49,7 @@ _INGEST_HEADERS = frozenset(
         SCHEMA,
         TRACEPARENT,
         TRACESTATE,
+        WEBHOOK_REQUEST_ORIGIN,
         *authenticator.HEADERS,
     }
 )
@@ -63,11 +66,12 @@ _MAX_STATE_LENGTH = 512
 _LONG_STATE_MEMBER = 128
 _STATE_MEMBER = re.compile(r"[a-z0-9][a-z0-9_*/@-]{0,255}=[ -+\--<>-~]{0,255}[!-+\--<>-~]")
 
+RawHeaders = Iterable[tuple[bytes, bytes]]
 Headers = Mapping[bytes, bytes]
 Forwarded = tuple[tuple[str, str], ...]
 
 
-def read_headers(raw: Iterable[tuple[bytes, bytes]]) -> Headers:
+def read_headers(raw: RawHeaders) -> Headers:
     """Return the ingest and CloudEvents headers, keyed by lowercase name."""
     found: dict[bytes, bytes] = {}
     for name, value in raw:
@@ -79,9 +83,9 @@ def read_headers(raw: Iterable[tuple[bytes, bytes]]) -> Headers:
     return found
 
 
-def read_content_type(headers: Headers) -> str:
-    """Return the payload's content type, which must be JSON unless the request has a `Relay-Event-Type` header."""
-    if EVENT_TYPE in headers:
+def read_content_type(headers: Headers, type_from: TypeFrom | None = None) -> str:
+    """Return the payload's content type, which must be JSON unless the event type is in a header."""
+    if EVENT_TYPE in headers or isinstance(type_from, TypeHeader):
         return read_any_content_type(headers)
     return read_json_content_type(headers, " To send any other content type, set the Relay-Event-Type header.")
 

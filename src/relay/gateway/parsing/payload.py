@@ -1,6 +1,6 @@
 """Check that a payload is JSON and read its event type.
 
-Only `type` is decoded, so large numbers, duplicate keys, escaped NULs and lone surrogates pass through unchanged. The
+Only the type is decoded, so large numbers, duplicate keys, escaped NULs and lone surrogates pass through unchanged. The
 payload must be RFC 8259 JSON in UTF-8 without a byte order mark.
 """
 
@@ -9,7 +9,8 @@ from __future__ import annotations
 import msgspec
 
 from relay.domain.events.routing import InvalidEventType, check_event_type
-from relay.gateway.parsing.headers import EVENT_TYPE, Headers
+from relay.domain.events.type_from import TypeFrom, TypeHeader
+from relay.gateway.parsing.headers import EVENT_TYPE, Headers, RawHeaders
 from relay.web.json_bodies import allow_lone_surrogates, decode_json, decode_string
 from relay.web.problems import ErrorCode, reject
 
@@ -24,6 +25,9 @@ class _Untyped(msgspec.Struct):
 
 _decode = allow_lone_surrogates(msgspec.json.Decoder(_Typed).decode)
 _decode_untyped = allow_lone_surrogates(msgspec.json.Decoder(_Untyped).decode)
+_decode_container = allow_lone_surrogates(msgspec.json.Decoder(dict[str, msgspec.Raw] | list[msgspec.Raw]).decode)
+
+_ABSENT = msgspec.Raw(b"")
 
 
 def read_event_type(headers: Headers, payload: bytes) -> str:
@@ -38,6 +42,41 @@ def read_event_type(headers: Headers, payload: bytes) -> str:
                 "Relay-Event-Type header."
             ),
         )
+    return _check_type(text)
+
+
+def read_source_type(type_from: TypeFrom, raw_headers: RawHeaders, payload: bytes) -> str:
+    """Return the event type from the header or body field that a source's `type_from` names."""
+    if isinstance(type_from, TypeHeader):
+        wanted = type_from.name.encode()
+        text = b", ".join([value for name, value in raw_headers if name == wanted]).decode("latin-1")
+        place = f"the {type_from.name} header"
+    else:
+        text = _read_field(payload, type_from.path)
+        place = f"a string at `{'.'.join(type_from.path)}` in the JSON body"
+    if not text:
+        raise reject(ErrorCode.TYPE_MISSING, f"The event has no type. Send {place}, or change the source's type_from.")
+    return _check_type(text)
+
+
+def _read_field(payload: bytes, path: tuple[str, ...]) -> str:
+    """Return the JSON string at `path`, or "" if there is none. The last duplicate wins."""
+    value = msgspec.Raw(payload)
+    for step in path:
+        try:
+            container = decode_json(_decode_container, bytes(value))
+        except msgspec.ValidationError:
+            return ""
+        if isinstance(container, dict):
+            value = container.get(step, _ABSENT)
+        else:
+            value = container[int(step)] if step.isdecimal() and int(step) < len(container) else _ABSENT
+        if value is _ABSENT:
+            return ""
+    return decode_string(value) or ""
+
+
+def _check_type(text: str) -> str:
     try:
         return check_event_type(text)
     except InvalidEventType as error:

@@ -7,14 +7,17 @@ been sent alone.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import assert_never
 
 import msgspec
+from starlette.types import Scope
 
 from relay.domain import ids
 from relay.domain.telemetry.events import IdempotentReplay
 from relay.gateway.append.submission import Replayed, Stored, Submission, SubmissionOutcome, Validated
-from relay.gateway.parsing.batch import BatchEvent, parse_batch
+from relay.gateway.parsing.batch import BatchCloudEvent, BatchEvent, parse_batch, parse_cloudevents_batch
+from relay.gateway.parsing.cloudevents import STRUCTURED_CONTENT_TYPE, is_cloudevents_batch
 from relay.gateway.parsing.envelope import PostedEvent, RequestInfo, build_submission
 from relay.gateway.parsing.headers import (
     CLOUDEVENT,
@@ -35,7 +38,7 @@ from relay.gateway.validation import ValidationRequest
 from relay.sandbox.pool import OVERLOADED
 from relay.web.auth.authenticator import Authenticated
 from relay.web.auth.caller import Caller
-from relay.web.auth.certificates import Peer
+from relay.web.auth.certificates import get_peer
 from relay.web.bodies import RequestBody
 from relay.web.problems import ErrorCode, Problem, ProblemError, reject
 from relay.web.responses import JSON, HttpResponse
@@ -46,33 +49,36 @@ VALIDATION_TIMEOUT_SECONDS = 10.0
 """Time limit for validating one batch. Events that are not validated in time fail with `overloaded`."""
 
 _SINGLE_EVENT_HEADERS = {
-    IDEMPOTENCY_KEY: "A batch cannot have an Idempotency-Key header. Give each event an `event_id` instead.",
+    IDEMPOTENCY_KEY: "A batch cannot have an Idempotency-Key header. Give each event its own id instead.",
     EVENT_TYPE: "A batch cannot have a Relay-Event-Type header. Give each event a `type` instead.",
     SCHEMA: "A batch cannot have a Relay-Schema header. Each event is validated against its type's latest schema.",
-    CLOUDEVENT: "A batch cannot have ce- headers. Send each CloudEvent to /v1/events.",
+    CLOUDEVENT: "A batch cannot have ce- headers. Send CloudEvents as application/cloudevents-batch+json.",
 }
 
 
 class BatchHandler(IngestHandler):
-    """The ASGI app for `POST /v1/events/batch`."""
+    """The ASGI app for `POST /v1/events/batch`. It also handles the CloudEvents batches sent to `/v1/events`."""
 
-    async def _accept(
+    async def accept(
         self,
-        peer: Peer | None,
+        scope: Scope,
         headers: Headers,
         request_body: RequestBody,
         arrived: float,
         trace: RequestTracer | None,
     ) -> HttpResponse:
         now = self._runtime.now()
-        authenticated = await self._senders.authenticate(peer, headers, request_body, self._body_reader)
-        _check_headers(headers)
+        authenticated = await self._senders.authenticate(get_peer(scope), headers, request_body, self._body_reader)
+        authenticated = authenticated._replace(caller=replace(authenticated.caller, ignores_type_from=True))
+        is_cloudevents = is_cloudevents_batch(headers)
+        _check_headers(headers, is_cloudevents=is_cloudevents)
         hops = read_hops(headers)
         body = await self._body_reader.read(request_body) if authenticated.body is None else authenticated.body
-        elements = parse_batch(body, self._max_payload_bytes)
+        parse = parse_cloudevents_batch if is_cloudevents else parse_batch
+        elements = parse(body, self._max_payload_bytes)
         del body
         context = read_trace_context(headers) if trace is None else trace.forwarded_context(read_trace_context(headers))
-        posted = _posted_events(authenticated, elements, context)
+        posted = [_posted_event(authenticated, each, index, context) for index, each in enumerate(elements)]
         validated = await self._validate(authenticated.caller, posted)
         request = RequestInfo(authenticated.caller, now, arrived, self._runtime.monotonic(), hops)
         prepared = self._build_submissions(request, posted, validated)
@@ -91,6 +97,8 @@ class BatchHandler(IngestHandler):
             trace.record_publish(
                 request.validated - arrived, self._runtime.monotonic() - arrived, authenticated.caller, stored
             )
+        if is_cloudevents:
+            _raise_server_error(outcomes)
         return self._response(outcomes)
 
     async def _validate(self, caller: Caller, posted: Sequence[PostedEvent | Problem]) -> list[Validated | Problem]:
@@ -150,28 +158,36 @@ class BatchHandler(IngestHandler):
                 assert_never(outcome)
 
 
-def _posted_events(
-    authenticated: Authenticated, elements: Sequence[BatchEvent | Problem], forwarded: Forwarded
-) -> list[PostedEvent | Problem]:
-    return [
-        element
-        if isinstance(element, Problem)
-        else PostedEvent(
-            element.type,
-            element.event_id,
-            effective_key(authenticated, element.event_id, index),
-            "application/json",
-            element.payload,
-            forwarded,
-        )
-        for index, element in enumerate(elements)
-    ]
+def _posted_event(
+    authenticated: Authenticated, element: BatchEvent | BatchCloudEvent | Problem, index: int, forwarded: Forwarded
+) -> PostedEvent | Problem:
+    if isinstance(element, BatchEvent):
+        key = effective_key(authenticated, element.event_id, index)
+        return PostedEvent(element.type, element.event_id, key, "application/json", element.payload, forwarded)
+    if isinstance(element, BatchCloudEvent):
+        event = element.event
+        return PostedEvent(event.type, event.id, event.key, STRUCTURED_CONTENT_TYPE, element.payload, forwarded)
+    return element
 
 
-def _check_headers(headers: Headers) -> None:
+def _raise_server_error(outcomes: Sequence[SubmissionOutcome]) -> None:
+    """Fail the whole request if any event failed with a server error.
+
+    CloudEvents senders decide whether to retry by the status alone. A retry is safe, because every CloudEvent has an
+    idempotency key.
+    """
+    for each in outcomes:
+        if isinstance(each, Problem) and each.kind.status >= 500:
+            raise ProblemError(each)
+
+
+def _check_headers(headers: Headers, *, is_cloudevents: bool) -> None:
     read_json_content_type(headers)
-    if b"cloudevents" in headers[CONTENT_TYPE].lower():
-        raise reject(ErrorCode.CONTENT_TYPE, "A batch must be application/json. Send each CloudEvent to /v1/events.")
+    if not is_cloudevents and b"cloudevents" in headers[CONTENT_TYPE].lower():
+        raise reject(
+            ErrorCode.CONTENT_TYPE,
+            "A batch must be application/json, or application/cloudevents-batch+json without Relay-Event-Type.",
+        )
     for header, message in _SINGLE_EVENT_HEADERS.items():
         if header in headers:
             raise reject(ErrorCode.MALFORMED, message)

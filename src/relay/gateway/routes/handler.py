@@ -6,6 +6,7 @@ Unless the client disconnects, each request gets exactly one response and its du
 from __future__ import annotations
 
 import logging
+import re
 from abc import ABC, abstractmethod
 from dataclasses import dataclass
 
@@ -14,11 +15,16 @@ from starlette.types import Receive, Scope, Send
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, RejectReason, RequestFailed, RequestRefused, RequestServed
 from relay.gateway.append.appender import Appender
-from relay.gateway.parsing.headers import CONTENT_LENGTH, TRANSFER_ENCODING, Headers, read_headers
+from relay.gateway.parsing.headers import (
+    CONTENT_LENGTH,
+    TRANSFER_ENCODING,
+    WEBHOOK_REQUEST_ORIGIN,
+    Headers,
+    read_headers,
+)
 from relay.gateway.routes.senders import IngestAuth
 from relay.gateway.routes.tracing import ENTROPY_BYTES, RequestTracer
 from relay.gateway.validation import PayloadValidator
-from relay.web.auth.certificates import Peer, get_peer
 from relay.web.bodies import BodyReader, Disconnected, RequestBody, send_response
 from relay.web.middleware import INTERNAL_ERROR
 from relay.web.problems import ErrorCode, Problem, ProblemError
@@ -27,6 +33,8 @@ from relay.web.responses import HttpResponse
 NOT_POST = Problem(
     ErrorCode.METHOD_NOT_ALLOWED, "This path accepts only POST requests.", headers=((b"allow", b"POST"),)
 )
+
+_HOSTNAME = re.compile(rb"[A-Za-z0-9._-]{1,253}")
 
 logger = logging.getLogger(__name__)
 
@@ -66,8 +74,12 @@ class IngestHandler(ABC):
             receive, content_length=headers.get(CONTENT_LENGTH), chunked=TRANSFER_ENCODING in headers
         )
         try:
-            accepting = self._accept(get_peer(scope), headers, request_body, arrived, trace) if is_post else None
-            response = NOT_POST.to_response() if accepting is None else await accepting
+            if is_post:
+                response = await self.accept(scope, headers, request_body, arrived, trace)
+            elif scope["method"] == "OPTIONS" and (origin := headers.get(WEBHOOK_REQUEST_ORIGIN)):
+                response = _handshake_response(origin)
+            else:
+                response = NOT_POST.to_response()
         except ProblemError as error:
             self._count_problem(error.problem)
             response = error.problem.to_response()
@@ -82,9 +94,9 @@ class IngestHandler(ABC):
         self._emit(RequestServed(self._runtime.monotonic() - arrived, served))
 
     @abstractmethod
-    async def _accept(
+    async def accept(
         self,
-        peer: Peer | None,
+        scope: Scope,
         headers: Headers,
         request_body: RequestBody,
         arrived: float,
@@ -98,3 +110,13 @@ class IngestHandler(ABC):
             self._emit(RequestRefused(counted_as))
         elif counted_as is not None:
             self._emit(RequestFailed(counted_as))
+
+
+def _handshake_response(origin: bytes) -> HttpResponse:
+    """Grant the CloudEvents webhook handshake (HTTP Webhooks 1.0.2, section 4.2).
+
+    Every origin is allowed, because the handshake grants no access: each event is still authenticated.
+    """
+    allowed = origin if _HOSTNAME.fullmatch(origin) else b"*"
+    headers = ((b"allow", b"POST"), (b"webhook-allowed-origin", allowed), (b"webhook-allowed-rate", b"*"))
+    return HttpResponse(200, b"text/plain", b"", headers)

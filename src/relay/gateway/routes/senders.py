@@ -14,7 +14,7 @@ from relay.gateway.parsing.headers import Headers
 from relay.store.auth.signed_requests import SignedRequests
 from relay.store.db.errors import StoreUnavailable
 from relay.web.auth.authenticator import Authenticated, Authenticator
-from relay.web.auth.caller import Caller, CredentialCache, require_scope
+from relay.web.auth.caller import TYPE_FROM_CHANGED, Caller, CredentialCache, require_scope
 from relay.web.auth.certificates import Peer
 from relay.web.auth.replay_guard import ReplayGuard
 from relay.web.bodies import BodyReader, RequestBody
@@ -60,6 +60,20 @@ class IngestAuth:
             raise ProblemError(DATABASE_UNAVAILABLE) from None
         if rejection is not None:
             raise ProblemError(rejection)
+
+    async def with_changed_type_from(self, caller: Caller) -> Caller | None:
+        """Return the updated caller if its source's `type_from` has changed since it was cached, or else None."""
+        cache = self.credential_cache
+        try:
+            if (await cache.cached()).source(caller.source) is None:
+                return None
+            credentials = await cache.latest()
+        except StoreUnavailable:
+            raise ProblemError(DATABASE_UNAVAILABLE) from None
+        if cache.recheck(credentials, caller) is not TYPE_FROM_CHANGED:
+            return None
+        current = cache.identify(credentials, caller.presented)
+        return current if isinstance(current, Caller) else None
 
     async def check_replay(
         self, authenticated: Authenticated, path: str, key: str | None, event_type: str | None, keys: Sequence[str] = ()

@@ -2,89 +2,139 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
+from datetime import datetime
 from typing import assert_never
 
+from starlette.types import Scope
+
 from relay.domain import ids
+from relay.domain.events.type_from import TypeFrom
 from relay.domain.telemetry.events import IdempotentReplay
 from relay.gateway.append.submission import Replayed, Stored, SubmissionOutcome, Validated
-from relay.gateway.parsing.cloudevents import read_cloudevent, read_cloudevents_content_type, read_mode
+from relay.gateway.parsing.cloudevents import (
+    is_cloudevents_batch,
+    read_cloudevent,
+    read_cloudevents_content_type,
+    read_mode,
+)
 from relay.gateway.parsing.envelope import PostedEvent, RequestInfo, build_submission
 from relay.gateway.parsing.headers import (
+    EVENT_TYPE,
     Headers,
+    RawHeaders,
     read_content_type,
     read_hops,
     read_idempotency_key,
     read_schema,
     read_trace_context,
 )
-from relay.gateway.parsing.payload import read_event_type
-from relay.gateway.routes.handler import IngestHandler
+from relay.gateway.parsing.payload import read_event_type, read_source_type
+from relay.gateway.routes.handler import IngestDeps, IngestHandler
 from relay.gateway.routes.senders import effective_key
 from relay.gateway.routes.tracing import RequestTracer
 from relay.gateway.validation import ValidationRequest
-from relay.web.auth.caller import Caller
-from relay.web.auth.certificates import Peer
+from relay.web.auth.authenticator import Authenticated
+from relay.web.auth.caller import TYPE_FROM_CHANGED, Caller
+from relay.web.auth.certificates import get_peer
 from relay.web.bodies import RequestBody
-from relay.web.problems import Problem, ProblemError
+from relay.web.problems import ErrorCode, Problem, ProblemError
 from relay.web.responses import JSON, HttpResponse
 
 PATH = "/v1/events"
 
+_PARSING_ERRORS = frozenset({ErrorCode.CONTENT_TYPE, ErrorCode.MALFORMED, ErrorCode.TYPE_MISSING})
+
+
+@dataclass(slots=True)
+class _Request:
+    """An authenticated request, with the results of the steps that can run only once."""
+
+    headers: Headers
+    raw_headers: RawHeaders
+    body: RequestBody
+    received_at: datetime
+    arrived: float
+    trace: RequestTracer | None
+    payload: bytes | None
+    is_replay_checked: bool = False
+
 
 class EventHandler(IngestHandler):
-    """The ASGI app for `POST /v1/events`."""
+    """The ASGI app for `POST /v1/events`. It passes CloudEvents batches to `batches`."""
 
-    async def _accept(
+    def __init__(self, deps: IngestDeps, max_body_bytes: int, batches: IngestHandler) -> None:
+        super().__init__(deps, max_body_bytes)
+        self._batches = batches
+
+    async def accept(
         self,
-        peer: Peer | None,
+        scope: Scope,
         headers: Headers,
         request_body: RequestBody,
         arrived: float,
         trace: RequestTracer | None,
     ) -> HttpResponse:
+        if is_cloudevents_batch(headers):
+            return await self._batches.accept(scope, headers, request_body, arrived, trace)
         now = self._runtime.now()
-        authenticated = await self._senders.authenticate(peer, headers, request_body, self._body_reader)
+        authenticated = await self._senders.authenticate(get_peer(scope), headers, request_body, self._body_reader)
+        request = _Request(headers, scope["headers"], request_body, now, arrived, trace, authenticated.body)
+        try:
+            return await self._publish(request, authenticated)
+        except ProblemError as error:
+            # The cached `type_from` may be outdated. If it is, nothing was stored, so parse the request again.
+            if error.problem is not TYPE_FROM_CHANGED and error.problem.code not in _PARSING_ERRORS:
+                raise
+            caller = await self._senders.with_changed_type_from(authenticated.caller)
+            if caller is None:
+                raise
+        return await self._publish(request, authenticated._replace(caller=caller))
+
+    async def _parse(self, request: _Request, type_from: TypeFrom | None) -> tuple[PostedEvent, int]:
+        """Return the request's event and its number of hops."""
+        headers, trace = request.headers, request.trace
         mode = read_mode(headers)
-        content_type = read_content_type(headers) if mode is None else read_cloudevents_content_type(mode, headers)
+        content_type = (
+            read_content_type(headers, type_from) if mode is None else read_cloudevents_content_type(mode, headers)
+        )
         hops = read_hops(headers)
         key = read_idempotency_key(headers)
-        requested_schema = read_schema(headers)
-        payload = await self._body_reader.read(request_body) if authenticated.body is None else authenticated.body
+        schema = read_schema(headers)
+        if request.payload is None:
+            request.payload = await self._body_reader.read(request.body)
+        payload = request.payload
         forwarded = (
             read_trace_context(headers) if trace is None else trace.forwarded_context(read_trace_context(headers))
         )
-        if mode is None:
-            posted = PostedEvent(
-                read_event_type(headers, payload), key, key, content_type, payload, forwarded, requested_schema
-            )
-        else:
+        if mode is not None:
             event, event_headers = read_cloudevent(mode, headers, payload)
             # An explicit Idempotency-Key takes precedence. The event keeps its CloudEvents id.
-            posted = PostedEvent(
-                event.type,
-                event.id,
-                key or event.key,
-                content_type,
-                payload,
-                forwarded + event_headers,
-                requested_schema,
-            )
+            forwarded += event_headers
+            return PostedEvent(event.type, event.id, key or event.key, content_type, payload, forwarded, schema), hops
+        if type_from is None or EVENT_TYPE in headers:
+            event_type = read_event_type(headers, payload)
+        else:
+            event_type = read_source_type(type_from, request.raw_headers, payload)
+        return PostedEvent(event_type, key, key, content_type, payload, forwarded, schema), hops
+
+    async def _publish(self, request: _Request, authenticated: Authenticated) -> HttpResponse:
+        posted, hops = await self._parse(request, authenticated.caller.type_from)
         posted = posted._replace(key=effective_key(authenticated, posted.key))
         validated = await self._validate(authenticated.caller, posted)
-        # This check comes last because it writes to the database.
-        await self._senders.check_replay(
-            authenticated, PATH, posted.key, posted.type, [posted.key] if posted.key else []
-        )
-        request = RequestInfo(authenticated.caller, now, arrived, self._runtime.monotonic(), hops)
-        submission = build_submission(
-            request, posted, validated, self._runtime.entropy(ids.ENTROPY_BYTES), self._runtime
-        )
+        if not request.is_replay_checked:
+            # This check comes last because it writes to the database.
+            await self._senders.check_replay(
+                authenticated, PATH, posted.key, posted.type, [posted.key] if posted.key else []
+            )
+            request.is_replay_checked = True
+        arrived, trace = request.arrived, request.trace
+        info = RequestInfo(authenticated.caller, request.received_at, arrived, self._runtime.monotonic(), hops)
+        submission = build_submission(info, posted, validated, self._runtime.entropy(ids.ENTROPY_BYTES), self._runtime)
         self._appender.submit(submission)
         outcome = await submission.outcome
         if trace is not None and isinstance(outcome, Stored):
-            trace.record_publish(
-                request.validated - arrived, self._runtime.monotonic() - arrived, authenticated.caller, 1
-            )
+            trace.record_publish(info.validated - arrived, self._runtime.monotonic() - arrived, authenticated.caller, 1)
             stored = submission.envelope
             trace.record_event(stored.type, stored.event_id, stored.receipt_id, stored.forwarded)
         return self._response(outcome)

@@ -17,6 +17,7 @@ from relay.domain.auth.source_names import (
     check_source_name,
     check_tenant_id,
 )
+from relay.domain.events.type_from import MAX_TYPE_FROM_LENGTH, check_type_from
 from relay.services.fields import KeyText, SourceText, Text, Timestamp, reject_null, request_config, without_duplicates
 from relay.store.auth.credentials import KeyRow, SourceRow, TenantRow
 from relay.web import timestamps
@@ -34,12 +35,21 @@ TenantId = Annotated[
     Field(json_schema_extra={"pattern": f"^{TENANT_ID}$", "examples": ["acct_acme"]}),
 ]
 Subject = Annotated[Text, Field(min_length=1, max_length=MAX_SUBJECT_LENGTH), AfterValidator(normalize_subject)]
+TypeFromText = Annotated[
+    Text,
+    Field(max_length=MAX_TYPE_FROM_LENGTH, examples=["header:X-GitHub-Event", "body:event.type"]),
+    AfterValidator(check_type_from),
+]
 Scopes = Annotated[list[Scope], Field(min_length=1, max_length=20), AfterValidator(without_duplicates)]
 Auth = Annotated[list[Proof], Field(min_length=1, max_length=20), AfterValidator(without_duplicates)]
 
 _SUBJECT_HELP = (
     "For `mtls`: a name in the client certificate, or `sha256:` followed by the certificate's fingerprint. "
     "Hostnames are case-insensitive."
+)
+_TYPE_FROM_HELP = (
+    "Where the source's requests carry the event type: `header:NAME`, or `body:FIELD` with dots between nested "
+    "fields. Null means the body's top-level `type`."
 )
 _TENANT_HELP = "The owning tenant. Defaults to yours. Any other tenant requires the `operator` scope."
 
@@ -107,11 +117,12 @@ class KeyPage(BaseModel):
 class SourceNew(BaseModel):
     """The parameters for creating a source."""
 
-    model_config = request_config({"name": "billing", "auth": ["hmac"]})
+    model_config = request_config({"name": "billing", "auth": ["hmac"]}, nullable=("type_from",))
 
     name: SourceName = Field(description="Unique across all tenants.")
     auth: Auth = Field(description="The authentication methods. Every request must satisfy all of them.")
     certificate_subject: Subject | None = Field(None, description=_SUBJECT_HELP)
+    type_from: TypeFromText | None = Field(None, description=_TYPE_FROM_HELP)
     tenant: TenantId | None = Field(None, description=_TENANT_HELP)
 
     _not_null = field_validator("certificate_subject", "tenant", mode="before")(reject_null)
@@ -124,10 +135,11 @@ class SourceNew(BaseModel):
 
 
 class SourceChange(BaseModel):
-    """Changes to how a source authenticates. Omitted fields keep their values."""
+    """Changes to a source. Omitted fields keep their values."""
 
     model_config = request_config(
-        {"auth": ["mtls", "hmac"], "certificate_subject": "billing.example.com"}, nullable=("certificate_subject",)
+        {"auth": ["mtls", "hmac"], "certificate_subject": "billing.example.com"},
+        nullable=("certificate_subject", "type_from"),
     )
 
     auth: Auth | None = Field(
@@ -139,6 +151,7 @@ class SourceChange(BaseModel):
     certificate_subject: Subject | None = Field(
         None, description=f"{_SUBJECT_HELP} To remove it, set it to null and remove `mtls` from `auth`."
     )
+    type_from: TypeFromText | None = Field(None, description=_TYPE_FROM_HELP)
 
     _not_null = field_validator("auth", mode="before")(reject_null)
 
@@ -151,6 +164,7 @@ class SourceShown(BaseModel):
     name: str = Field(examples=["billing"])
     auth: list[Proof] = Field(examples=[["hmac"]])
     certificate_subject: str | None = Field(examples=["billing.example.com"])
+    type_from: str | None = Field(examples=["header:X-GitHub-Event"])
     previous_secret_expires_at: Timestamp | None
     created_at: Timestamp
 
@@ -264,6 +278,7 @@ def _source(source: SourceRow) -> dict[str, Any]:
         "name": source.name,
         "auth": list(source.auth),
         "certificate_subject": source.certificate_subject,
+        "type_from": source.type_from,
         "previous_secret_expires_at": timestamps.write_optional(source.previous_secret_expires_at),
         "created_at": timestamps.write(source.created_at),
     }

@@ -6,7 +6,7 @@ from functools import partial
 from uuid import UUID
 
 from relay.domain import ids
-from relay.domain.auth.credentials import Proof, SourceAuth
+from relay.domain.auth.credentials import Proof, SourceConfig
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.signing import SECRET_ENTROPY_BYTES, new_secret
 from relay.services.context import Context, command, query
@@ -37,14 +37,14 @@ _LISTING = paging.Paginator("sources", paging.BY_ID)
 async def create_source(ctx: Context, new: SourceNew) -> SourceCreated:
     tenant = ctx.resolve_tenant(new.tenant, invalid_field)
     secret = _generate_secret(ctx) if Proof.BEARER in new.auth or Proof.HMAC in new.auth else None
-    auth = SourceAuth(tuple(method for method in Proof if method in new.auth), new.certificate_subject)
+    config = SourceConfig(tuple(each for each in Proof if each in new.auth), new.certificate_subject, new.type_from)
 
     async def create(seen: int) -> SourceRow:
         return await ctx.credentials.create_source(
             tenant,
             ctx.new_id(),
             new.name,
-            auth,
+            config,
             secret=secret,
             secret_id=ctx.new_id(),
             is_operator=ctx.is_operator,
@@ -68,7 +68,7 @@ async def list_sources(ctx: Context, params: PageQuery) -> SourcePage:
 
 @command()
 async def change_source(ctx: Context, source_id: UUID, change: SourceChange) -> SourceChanged:
-    secret, update = _generate_secret(ctx), partial(_changed_auth, change)
+    secret, update = _generate_secret(ctx), partial(_changed_config, change)
 
     async def apply(seen: int) -> tuple[SourceRow, bool]:
         return await ctx.credentials.change_source(
@@ -138,8 +138,8 @@ def _taken(error: NameTaken) -> ProblemError:
     return invalid_field(field, "Another source already uses this value. It must be unique across all tenants.")
 
 
-def _changed_auth(change: SourceChange, source: SourceRow) -> SourceAuth:
-    """Return the source's authentication settings after the change.
+def _changed_config(change: SourceChange, source: SourceRow) -> SourceConfig:
+    """Return the source's settings after the change.
 
     Removing `mtls` also removes the certificate subject. Removing only the subject is an error, so that `mtls` is never
     turned off by accident.
@@ -152,4 +152,5 @@ def _changed_auth(change: SourceChange, source: SourceRow) -> SourceAuth:
         subject = change.certificate_subject
     if (Proof.MTLS in auth) != (subject is not None):
         raise invalid_field(None, "Set certificate_subject and include mtls in auth, or remove both.")
-    return SourceAuth(auth, subject)
+    type_from = change.type_from if "type_from" in change.model_fields_set else source.type_from
+    return SourceConfig(auth, subject, type_from)

@@ -17,8 +17,8 @@ from uuid import UUID
 import asyncpg
 
 from relay.domain import ids
-from relay.domain.auth.audit import AuditAction, AuditActor, FieldChange, source_auth_changes
-from relay.domain.auth.credentials import ADMIN_SCOPES, Proof, Scope, SourceAuth, hash_secret
+from relay.domain.auth.audit import AuditAction, AuditActor, FieldChange, source_changes
+from relay.domain.auth.credentials import ADMIN_SCOPES, Proof, Scope, SourceConfig, hash_secret
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.source_names import tenant_partition
 from relay.store.auth import audit
@@ -95,6 +95,7 @@ class SourceRow:
     name: str
     auth: tuple[Proof, ...]
     certificate_subject: str | None
+    type_from: str | None
     previous_secret_expires_at: datetime | None
     created_at: datetime
 
@@ -103,8 +104,8 @@ class SourceRow:
         return Proof.BEARER in self.auth or Proof.HMAC in self.auth
 
     @property
-    def proof(self) -> SourceAuth:
-        return SourceAuth(self.auth, self.certificate_subject)
+    def config(self) -> SourceConfig:
+        return SourceConfig(self.auth, self.certificate_subject, self.type_from)
 
 
 @dataclass(frozen=True, slots=True)
@@ -190,7 +191,7 @@ class CredentialStore:
         tenant: str,
         source_id: UUID,
         name: str,
-        proof: SourceAuth,
+        config: SourceConfig,
         *,
         secret: Secret | None,
         secret_id: UUID,
@@ -205,20 +206,21 @@ class CredentialStore:
         async with self._change_transaction(tenant, credentials_version) as connection:
             if await _is_open(connection):
                 raise AdminKeyRequired
-            await _check_certificate_subject(connection, proof.certificate_subject, is_operator=is_operator)
-            sha256, encrypted_id = await self._store_secret(connection, proof.auth, secret, secret_id)
+            await _check_certificate_subject(connection, config.certificate_subject, is_operator=is_operator)
+            sha256, encrypted_id = await self._store_secret(connection, config.auth, secret, secret_id)
             row = await _write_unique(
                 connection,
                 "insert_source",
                 source_id,
                 tenant,
                 name,
-                [str(each) for each in proof.auth],
-                proof.certificate_subject,
+                [str(each) for each in config.auth],
+                config.certificate_subject,
                 sha256,
                 encrypted_id,
+                config.type_from,
             )
-            details = {"auth": row["auth"], "certificate_subject": proof.certificate_subject}
+            details = {field: row[field] for field in ("auth", "certificate_subject", "type_from")}
             await self._audit(
                 connection, tenant, AuditAction.SOURCE_CREATE, ids.write(ids.SOURCE, source_id), name, details
             )
@@ -234,14 +236,14 @@ class CredentialStore:
         self,
         tenant: str,
         source_id: UUID,
-        decide: Callable[[SourceRow], SourceAuth],
+        decide: Callable[[SourceRow], SourceConfig],
         *,
         secret: Secret,
         secret_id: UUID,
         is_operator: bool,
         credentials_version: int,
     ) -> tuple[SourceRow, bool]:
-        """Change a source's authentication settings to the ones that `decide` returns for it.
+        """Change a source's settings to the ones that `decide` returns for it.
 
         Return the source, and whether the change needed a new secret. In that case, `secret` replaces all earlier
         secrets.
@@ -254,7 +256,7 @@ class CredentialStore:
                 raise NoSuchSource
             source = _source(found)
             desired = decide(source)
-            changes, is_new = source_auth_changes(source.proof, desired), desired.needs_new_secret(source.proof)
+            changes, is_new = source_changes(source.config, desired), desired.needs_new_secret(source.config)
             if not changes:
                 return source, False
             if desired.certificate_subject != source.certificate_subject:
@@ -273,6 +275,7 @@ class CredentialStore:
                 desired.certificate_subject,
                 is_new,
                 *stored,
+                desired.type_from,
             )
             subject = ids.write(ids.SOURCE, source_id)
             await self._audit(

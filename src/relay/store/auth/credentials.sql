@@ -65,17 +65,17 @@ update keys k set revoked_at = now() where k.tenant = $1 and k.source_id = $2 an
 returning k.name;
 
 -- name: insert_source
--- parameters: id, tenant, name, auth, certificate subject, sha256, secret id
+-- parameters: id, tenant, name, auth, certificate subject, sha256, secret id, type from
 -- index: sources_name
-insert into sources as s (id, tenant, name, auth, certificate_subject, secret_sha256, secret_id)
-values ($1, $2, $3, $4, $5, $6, $7)
-returning s.id, s.tenant, s.name, s.auth, s.certificate_subject, s.previous_secret_expires_at, s.created_at;
+insert into sources as s (id, tenant, name, auth, certificate_subject, secret_sha256, secret_id, type_from)
+values ($1, $2, $3, $4, $5, $6, $7, $8)
+returning s.id, s.tenant, s.name, s.auth, s.certificate_subject, s.type_from, s.previous_secret_expires_at, s.created_at;
 
 -- name: list_sources
 -- parameters: tenant, before id, limit
 -- index: sources_page
 -- The anonymous source has no credential and is not listed.
-select s.id, s.tenant, s.name, s.auth, s.certificate_subject, s.previous_secret_expires_at, s.created_at
+select s.id, s.tenant, s.name, s.auth, s.certificate_subject, s.type_from, s.previous_secret_expires_at, s.created_at
 from sources s
 where s.tenant = $1 and s.id < $2 and s.removed_at is null and s.auth <> '{}'
 order by s.id desc limit $3;
@@ -89,7 +89,7 @@ where s.tenant = $1 and s.name = $2 and s.removed_at is null and s.auth <> '{}';
 -- name: get_source
 -- parameters: tenant, id
 -- index: sources_page
-select s.id, s.tenant, s.name, s.auth, s.certificate_subject, s.previous_secret_expires_at, s.created_at
+select s.id, s.tenant, s.name, s.auth, s.certificate_subject, s.type_from, s.previous_secret_expires_at, s.created_at
 from sources s
 where s.tenant = $1 and s.id = $2 and s.removed_at is null and s.auth <> '{}';
 
@@ -101,7 +101,7 @@ update sources s
 set secret_sha256 = $3, secret_id = $4, previous_secret_sha256 = s.secret_sha256, previous_secret_id = s.secret_id,
     previous_secret_expires_at = now() + $5 * interval '1 second'
 where s.tenant = $1 and s.id = $2 and s.removed_at is null
-returning s.id, s.tenant, s.name, s.auth, s.certificate_subject, s.previous_secret_expires_at, s.created_at;
+returning s.id, s.tenant, s.name, s.auth, s.certificate_subject, s.type_from, s.previous_secret_expires_at, s.created_at;
 
 -- name: has_keys_of_source
 -- parameters: tenant, source id
@@ -109,11 +109,11 @@ returning s.id, s.tenant, s.name, s.auth, s.certificate_subject, s.previous_secr
 select exists (select from keys k where k.tenant = $1 and k.source_id = $2 and k.revoked_at is null);
 
 -- name: change_source
--- parameters: tenant, id, auth, certificate subject, has a new secret, sha256, secret id
+-- parameters: tenant, id, auth, certificate subject, has a new secret, sha256, secret id, type from
 -- index: sources_page
 -- A new secret replaces all earlier ones. Otherwise, keep only the stored forms that the new methods need.
 update sources s
-set auth = $3, certificate_subject = $4,
+set auth = $3, certificate_subject = $4, type_from = $8,
     secret_sha256 = case when $5 then $6 when 'bearer' = any ($3::text[]) then s.secret_sha256 end,
     secret_id = case when $5 then $7 when 'hmac' = any ($3::text[]) then s.secret_id end,
     previous_secret_sha256 = case when not $5 and 'bearer' = any ($3::text[]) then s.previous_secret_sha256 end,
@@ -121,7 +121,7 @@ set auth = $3, certificate_subject = $4,
     previous_secret_expires_at =
         case when not $5 and $3::text[] && array['bearer', 'hmac'] then s.previous_secret_expires_at end
 where s.tenant = $1 and s.id = $2 and s.removed_at is null and s.auth <> '{}'
-returning s.id, s.tenant, s.name, s.auth, s.certificate_subject, s.previous_secret_expires_at, s.created_at;
+returning s.id, s.tenant, s.name, s.auth, s.certificate_subject, s.type_from, s.previous_secret_expires_at, s.created_at;
 
 -- name: remove_source
 -- parameters: tenant, id

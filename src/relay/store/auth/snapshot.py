@@ -13,6 +13,7 @@ import msgspec
 from relay.domain.auth.credentials import CredentialSet, Key, Proof, Scope, Source, SourceSecret
 from relay.domain.endpoints.config import SignatureProfile
 from relay.domain.endpoints.signing import Signer, create_signer
+from relay.domain.events.type_from import parse_type_from
 from relay.store.db import statements
 from relay.store.db.database import Database
 from relay.store.encryption.vault import DecryptionFailed, Vault
@@ -24,6 +25,7 @@ class _Source(msgspec.Struct):
     auth: list[Proof]
     subject: str | None
     keyed: bool
+    type_from: str | None
     sha256: str | None
     secret_id: UUID | None
     sealed: str | None
@@ -106,7 +108,8 @@ def _source(row: _Source, requested_at: float) -> Source:
         secrets.append(
             SourceSecret(_bytes(row.previous_sha256), row.previous_secret_id, requested_at + row.previous_for)
         )
-    return Source(row.tenant, row.name, frozenset(row.auth), row.subject, tuple(secrets), row.keyed)
+    type_from = None if row.type_from is None else parse_type_from(row.type_from)
+    return Source(row.tenant, row.name, frozenset(row.auth), row.subject, tuple(secrets), row.keyed, type_from)
 
 
 def _bytes(text: str | None) -> bytes | None:

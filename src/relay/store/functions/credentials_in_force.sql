@@ -14,7 +14,7 @@ create or replace function credentials_in_force() returns jsonb language sql sta
         'sources', (
             select coalesce(jsonb_agg(jsonb_build_object(
                 'tenant', s.tenant, 'name', s.name, 'auth', s.auth, 'subject', s.certificate_subject,
-                'keyed', exists (select from keys k where k.source_id = s.id),
+                'keyed', exists (select from keys k where k.source_id = s.id), 'type_from', s.type_from,
                 'sha256', encode(s.secret_sha256, 'hex'), 'secret_id', s.secret_id,
                 'sealed', encode(c.ciphertext, 'hex'),
                 'previous_for', extract(epoch from s.previous_secret_expires_at - clock_timestamp())::double precision,

@@ -25,6 +25,7 @@ from relay.domain.auth.credentials import (
     effective_scopes,
     hash_secret,
 )
+from relay.domain.events.type_from import TypeFrom
 from relay.store.db.errors import StoreUnavailable
 from relay.web.problems import ErrorCode, Problem, reject
 
@@ -51,6 +52,10 @@ class Caller:
     """The version of the `CredentialSet` that authenticated the request."""
     home: str | None = None
     """The operator's own tenant, if an operator is acting on another tenant."""
+    type_from: TypeFrom | None = None
+    """Where the caller's source puts the event type, if not in the body's `type` field."""
+    ignores_type_from: bool = False
+    """Whether the request stays valid if `type_from` changes, as a batch does."""
 
     @property
     def actors_tenant(self) -> str:
@@ -128,8 +133,8 @@ class CredentialCache:
             return self._anonymous
         result = credentials.authenticate(presented, self._monotonic())
         match result:
-            case Identity(tenant, source, actor, scopes):
-                caller = Caller(tenant, source, actor, scopes, presented, credentials.version)
+            case Identity(tenant, source, actor, scopes, type_from):
+                caller = Caller(tenant, source, actor, scopes, presented, credentials.version, type_from=type_from)
                 bearer = presented.bearer
                 # Cache only API keys, because a source's secret can expire without a version change.
                 is_cacheable = (
@@ -158,10 +163,15 @@ class CredentialCache:
         same = (result.source, result.actor, result.scopes) == (caller.source, caller.actor, caller.scopes)
         if not same or caller.tenant not in credentials.tenants:
             return REVOKED
+        if result.type_from != caller.type_from and not caller.ignores_type_from:
+            return TYPE_FROM_CHANGED
         return None
 
 
 REVOKED = Problem(ErrorCode.CREDENTIAL_INVALID, "The credential is unknown, revoked or expired.")
+TYPE_FROM_CHANGED = Problem(
+    ErrorCode.DATABASE_UNAVAILABLE, "The source's type_from changed during the request. Send the event again."
+)
 MISSING = Problem(
     ErrorCode.CREDENTIAL_MISSING,
     (

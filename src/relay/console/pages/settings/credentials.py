@@ -92,11 +92,11 @@ async def show_sources(visit: PageVisit, errors: dict[str, str] | None = None, e
 
 
 async def create_source(visit: PageVisit) -> Response:
-    body = visit.form.filled("name", "certificate_subject") | {"auth": visit.form.many("auth")}
+    body = visit.form.filled("name", "certificate_subject", "type_from") | {"auth": visit.form.many("auth")}
     try:
         created = await sources.create_source(visit.client, parse_body(SourceNew, body))
     except ProblemError as rejection:
-        return await show_sources(visit, form_errors(rejection, ("name", "auth", "certificate_subject")))
+        return await show_sources(visit, form_errors(rejection, ("name", "auth", "certificate_subject", "type_from")))
     if created.secret is None:
         return visit.redirect_with_notice(SOURCES, "source_made")
     return _secret_page(visit, f"Source {created.name} created", SOURCES, created.secret)
@@ -105,7 +105,7 @@ async def create_source(visit: PageVisit) -> Response:
 async def change_source(visit: PageVisit) -> Response:
     auth = visit.form.many("auth")
     subject = visit.form.text("certificate_subject") or None
-    body: dict[str, object] = {"auth": auth}
+    body: dict[str, object] = {"auth": auth, "type_from": visit.form.text("type_from") or None}
     if subject is not None or Proof.MTLS not in auth:
         body["certificate_subject"] = subject
     source_id = visit.path_id(ids.SOURCE)
@@ -113,7 +113,7 @@ async def change_source(visit: PageVisit) -> Response:
         changed = await sources.change_source(visit.client, source_id, parse_body(SourceChange, body))
     except ProblemError as rejection:
         return await show_sources(
-            visit, form_errors(rejection, ("auth", "certificate_subject")), visit.request.path_params["id"]
+            visit, form_errors(rejection, ("auth", "certificate_subject", "type_from")), visit.request.path_params["id"]
         )
     if changed.secret is None:
         return visit.redirect_with_notice(SOURCES, "source_changed")

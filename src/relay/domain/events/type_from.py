@@ -1,0 +1,74 @@
+"""A source's `type_from` setting, which names the header or body field that holds the event type.
+
+The setting is `header:NAME` or `body:PATH`. A path is field names separated by dots, or a JSON Pointer (RFC 6901).
+"""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+
+MAX_TYPE_FROM_LENGTH = 255
+MAX_PATH_DEPTH = 8
+
+_HEADER_NAME = re.compile(r"[!#$%&'*+.^_`|~0-9A-Za-z-]+")
+_RESERVED_HEADER = re.compile(r"(?:proxy-)?authorization|cookie|(?:relay|ce)-.*", re.IGNORECASE)
+
+
+class InvalidTypeFrom(ValueError):
+    """The `type_from` setting is invalid. The message describes the expected format."""
+
+
+@dataclass(frozen=True, slots=True)
+class TypeHeader:
+    """The header that holds the event type. `name` is in lowercase."""
+
+    name: str
+
+
+@dataclass(frozen=True, slots=True)
+class TypeField:
+    """The JSON field that holds the event type. Each step of `path` is a field name or an array index."""
+
+    path: tuple[str, ...]
+
+
+TypeFrom = TypeHeader | TypeField
+
+
+def parse_type_from(text: str) -> TypeFrom:
+    """Parse a setting such as `header:X-GitHub-Event` or `body:event.type`, or raise `InvalidTypeFrom`."""
+    place, _, name = text.partition(":")
+    if place == "header":
+        return _parse_header(name)
+    if place == "body":
+        return _parse_field(name)
+    raise InvalidTypeFrom("use header:NAME or body:FIELD, such as header:X-GitHub-Event or body:event.type")
+
+
+def check_type_from(text: str) -> str:
+    """Return the setting unchanged, or raise `InvalidTypeFrom`."""
+    parse_type_from(text)
+    return text
+
+
+def _parse_header(name: str) -> TypeHeader:
+    if not _HEADER_NAME.fullmatch(name):
+        raise InvalidTypeFrom("put a header name without spaces after the colon, such as header:X-GitHub-Event")
+    if _RESERVED_HEADER.fullmatch(name):
+        raise InvalidTypeFrom("use another header: credentials, Relay-* and ce-* headers are reserved")
+    return TypeHeader(name.lower())
+
+
+def _parse_field(text: str) -> TypeField:
+    if text.startswith("/"):
+        path = [step.replace("~1", "/").replace("~0", "~") for step in text[1:].split("/")]
+    else:
+        path = text.split(".")
+    if path[0] == "$":
+        raise InvalidTypeFrom("JSONPath is not supported: omit the $, as in body:event.type")
+    if len(path) > MAX_PATH_DEPTH or not all(step and step.isprintable() and step == step.strip() for step in path):
+        raise InvalidTypeFrom(
+            f"put 1 to {MAX_PATH_DEPTH} field names without surrounding spaces after the colon, such as body:event.type"
+        )
+    return TypeField(tuple(path))

@@ -1,0 +1,28 @@
+-- A source can name the header or body field that holds the type of its events.
+alter table sources add column type_from text;
+
+create or replace function credentials_in_force() returns jsonb language sql stable as $$
+    select jsonb_build_object(
+        'tenants', (select coalesce(jsonb_agg(t.id), '[]') from tenants t where t.removed_at is null),
+        'keys', (
+            select coalesce(jsonb_agg(jsonb_build_array(
+                k.tenant, k.name, k.scopes, s.name, encode(k.secret_sha256, 'hex'))), '[]')
+            from keys k left join sources s on s.id = k.source_id
+            where k.revoked_at is null
+        ),
+        'sources', (
+            select coalesce(jsonb_agg(jsonb_build_object(
+                'tenant', s.tenant, 'name', s.name, 'auth', s.auth, 'subject', s.certificate_subject,
+                'keyed', exists (select from keys k where k.source_id = s.id), 'type_from', s.type_from,
+                'sha256', encode(s.secret_sha256, 'hex'), 'secret_id', s.secret_id,
+                'sealed', encode(c.ciphertext, 'hex'),
+                'previous_for', extract(epoch from s.previous_secret_expires_at - clock_timestamp())::double precision,
+                'previous_sha256', encode(s.previous_secret_sha256, 'hex'), 'previous_secret_id', s.previous_secret_id,
+                'previous_sealed', encode(p.ciphertext, 'hex'))), '[]')
+            from sources s
+            left join secrets c on c.id = s.secret_id
+            left join secrets p on p.id = s.previous_secret_id and s.previous_secret_expires_at > clock_timestamp()
+            where s.removed_at is null and s.auth <> '{}'
+        )
+    )
+$$;
