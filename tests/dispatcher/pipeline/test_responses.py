@@ -287,3 +287,16 @@ async def test_rejection_during_endpoint_update_is_retried(
     assert (delivery.status, delivery.endpoint_state) == (DeliveryStatus.DELIVERED, EndpointState.ACTIVE)
     rejected, _ = await harness.receipts.attempts(delivery)
     assert (rejected.status_code, rejected.outcome_class) == (status, OutcomeClass.RETRYABLE)
+
+
+async def test_token_in_path_is_masked_in_attempt_and_echo(harness):
+    path = "/hooks/k4n8x2q9wz7rb5tm3jd6yc1fhs"
+    body = f"Cannot POST {path}".encode()
+    with ScriptedServer(responding(b"HTTP/1.1 404 No\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))) as server:
+        found = (await after_one_attempt(harness, {"chat": server.url(path)}))["chat"]
+        assert server.requests[0].line == f"POST {path} HTTP/1.1"
+        assert (found.attempt.display_url, found.attempt.snippet) == (
+            server.url("/hooks/***"),
+            "Cannot POST /hooks/***",
+        )
+    assert "k4n8x2" not in repr(found)
