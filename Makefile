@@ -96,6 +96,16 @@ test:  ## Run every check and all tests except the slow ones (under 10 minutes)
 test-full: test .tools/wheels  ## Run `make test`, then the long drills, soaks and repeated failovers
 	@$(PYTEST) -m slow
 
+FUZZ_SECONDS ?= 600
+
+$(VENV)/.fuzz: requirements-fuzz.lock $(RUNTIME)
+	@$(BIN)/python $(INSTALL_LOCK) --quiet -r requirements-fuzz.lock
+	@touch $@
+
+.PHONY: fuzz
+fuzz: $(VENV)/.fuzz  ## Fuzz Relay's parsers for ten minutes; FUZZ_SECONDS=60 is shorter
+	@$(BIN)/python -m scripts.fuzz -max_total_time=$(FUZZ_SECONDS)
+
 .PHONY: record-release
 record-release: $(DEV)  ## Record this version's interface and a sample database in tests/released
 	@$(BIN)/python -m scripts.record_release
@@ -250,6 +260,7 @@ lock: $(LOCK_VENV)/bin/pip-compile  ## Regenerate the lock files; UPGRADE=--upgr
 	$(LOCK) $(UPGRADE) --extra dev --constraint requirements.lock --output-file requirements-dev.lock pyproject.toml
 	$(LOCK) $(UPGRADE) --output-file ops/patroni/requirements.lock ops/patroni/requirements.in
 	$(LOCK) $(UPGRADE) --output-file requirements-docs.lock requirements-docs.in
+	$(LOCK) $(UPGRADE) --output-file requirements-fuzz.lock requirements-fuzz.in
 
 $(LOCK_VENV)/bin/pip-compile:
 	$(call make_venv,$(LOCK_VENV))

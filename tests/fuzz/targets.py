@@ -1,0 +1,130 @@
+"""Fuzz targets for the parsers that Relay implements itself.
+
+A target takes arbitrary bytes. It may raise nothing: each parser must return a value or its documented error, and the
+value must satisfy the target's assertions. `SEEDS` has valid inputs from which the fuzzer and the property tests start.
+"""
+
+import json
+from contextlib import suppress
+from datetime import UTC, datetime
+from urllib.parse import urlsplit
+
+from relay.broker.address import InvalidBrokerUrl, parse_broker_url
+from relay.domain.delivery import retry_after
+from relay.domain.delivery.headers import InvalidHeaders, check_custom_headers
+from relay.domain.egress.masking import mask_url
+from relay.domain.egress.url import ParsedUrl, parse_url
+from relay.domain.url_authority import parse_authority
+from relay.gateway.parsing import cloudevents, headers, payload
+from relay.gateway.parsing.batch import BatchEvent, parse_batch
+from relay.net.request import header_lines
+from relay.settings import parsers
+from relay.store.db.address import split_hosts
+from relay.web.problems import ProblemError
+
+MAX_PAYLOAD_BYTES = 1_000
+
+
+def _text(data):
+    return data.decode(errors="surrogateescape")
+
+
+def _request(data):
+    """Split bytes into header pairs and a body, as in an HTTP request without its first line."""
+    head, _, body = data.partition(b"\n\n")
+    lines = (line.partition(b":") for line in head.split(b"\n"))
+    return [(name.lower(), value.strip()) for name, _, value in lines], body
+
+
+def url(data):
+    masked = mask_url(_text(data))
+    assert mask_url(masked) == masked
+    target = parse_url(_text(data))
+    if isinstance(target, ParsedUrl):
+        assert parse_url(target.url) == target
+        assert target.url.isascii()
+        assert urlsplit(target.url).hostname == target.host
+
+
+def batch(data):
+    with suppress(ProblemError):
+        for event in parse_batch(data, MAX_PAYLOAD_BYTES):
+            if isinstance(event, BatchEvent):
+                assert event.payload in data
+                json.loads(event.payload.decode(errors="replace"), parse_int=str)
+
+
+def ingest_headers(data):
+    pairs, body = _request(data)
+    with suppress(ProblemError):
+        found = headers.read_headers(pairs)
+        for read in (
+            headers.read_content_type,
+            headers.read_hops,
+            headers.read_idempotency_key,
+            headers.read_schema,
+            headers.read_trace_context,
+        ):
+            with suppress(ProblemError):
+                read(found)
+        payload.read_event_type(found, body)
+
+
+def custom_headers(data):
+    given = {_text(name): _text(value) for name, value in _request(data)[0]}
+    with suppress(InvalidHeaders):
+        header_lines(check_custom_headers(given))  # Whatever is accepted can be sent.
+
+
+def cloudevent(data):
+    pairs, body = _request(data)
+    with suppress(ProblemError):
+        found = headers.read_headers(pairs)
+        if (mode := cloudevents.read_mode(found)) is not None:
+            cloudevents.read_cloudevent(mode, found, body)
+
+
+def retry_after_header(data):
+    seconds = retry_after.parse(data.decode("latin-1"), datetime(2026, 1, 1, tzinfo=UTC))
+    assert seconds is None or seconds >= 0
+
+
+def connection_string(data):
+    text = _text(data)
+    if (authority := parse_authority(text)) is not None:
+        assert authority.with_hosts(authority.hosts) == text
+    if _is_valid(parsers.DATABASE_URL, text):
+        assert split_hosts(text)
+    if _is_valid(parsers.BROKER_URL, text):
+        with suppress(InvalidBrokerUrl):
+            parse_broker_url(text)
+
+
+def _is_valid(setting_type, text):
+    try:
+        setting_type.parse(text)
+    except ValueError:
+        return False
+    return True
+
+
+SEEDS = {
+    url: [b"https://example.com:8443/a%2fb/k4n8x2q9wz7rb5tm?x=1&y", "http://[::1]/é #".encode(), b"<a.b/../c>"],
+    batch: [b'[{"type": "a.b", "event_id": "1", "payload": {"a": [1.5, "\\u00e9"]}}, {"payload": null, "type": 1}]'],
+    ingest_headers: [
+        (
+            b"content-type: application/json; charset=utf-8\nrelay-hops: 1\nidempotency-key: a\nrelay-schema: a.b/v1\n"
+            b'traceparent: 00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01\ntracestate: a=b\n\n{"type": "a.b"}'
+        )
+    ],
+    custom_headers: [b"Authorization: Bearer a\nX-Empty:\nUser-Agent: a/1"],
+    cloudevent: [
+        b'ce-specversion: 1.0\nce-id: "%41"\nce-source: /a\nce-type: a.b\nce-time: 2026-01-01T00:00:00Z\n\n{}',
+        b'content-type: application/cloudevents+json\n\n{"specversion": "1.0", "id": "1", "source": "/", "type": "a"}',
+    ],
+    retry_after_header: [b"120", b"Sun, 06 Nov 1994 08:49:37 GMT", b"Sunday, 06-Nov-94 08:49:37 GMT"],
+    connection_string: [
+        b"postgresql://a:b%40@one:5432,[::1]:5433/db?sslmode=require&host=a,b&port=1,2",
+        b"rediss+sentinel://a:b@one:26379,two:26379/primary/0?socket_timeout=30",
+    ],
+}
