@@ -19,7 +19,7 @@ _DESCRIPTIONS = {
     EgressRejectionReason.PORT: "a port that is not in `RELAY_ALLOWED_PORTS` or is not a plain number",
     EgressRejectionReason.CREDENTIAL: (
         "a Discord webhook or Telegram bot URL that contains its token, checked when you save the endpoint; see "
-        "[Telegram and Discord](../guides/endpoints.md#telegram-and-discord)"
+        "[Chats](../guides/endpoints.md#telegram-discord-and-slack)"
     ),
     EgressRejectionReason.NO_ADDRESS: "a hostname that resolves to no address",
     EgressRejectionReason.UNREADABLE_ADDRESS: (

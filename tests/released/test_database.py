@@ -13,6 +13,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.released.corrections import corrected_chat_path
 from tests.released.database import data_directory
 from tests.released.database.calls import connect, differences, repeat
 from tests.released.database.receiver import running_receiver
@@ -130,7 +131,7 @@ def test_old_endpoints_and_events_can_be_resumed_redriven_and_acknowledged(faile
 
 def test_the_backlog_is_delivered_and_nothing_else(delivered, recording):
     expected = {(delivery["path"], delivery["id"]) for delivery in recording.checks["deliveries"]}
-    expected |= {(message["path"], None) for message in recording.checks["chat_messages"]}
+    expected |= {(corrected_chat_path(message["path"]), None) for message in recording.checks["chat_messages"]}
 
     assert {(request.path.partition("?")[0], request.headers["Relay-Delivery-Id"]) for request in delivered} == expected
 
@@ -149,7 +150,7 @@ def test_chat_messages_are_sent_with_the_old_tokens(delivered, recording):
     bodies = {request.path.partition("?")[0]: request.body for request in delivered}
     for message in recording.checks["chat_messages"]:
         for text in message["contains"]:
-            assert text.encode() in bodies[message["path"]]
+            assert text.encode() in bodies[corrected_chat_path(message["path"])]
 
 
 @pytest.mark.usefixtures("delivered")

@@ -5,6 +5,7 @@ from pathlib import Path
 import pytest
 
 from tests.released import interface
+from tests.released.corrections import corrected_snapshot
 from tests.released.interface.facts import breaking_changes, read_snapshot
 
 RELEASES = sorted(path for path in Path(__file__).parent.glob("[0-9]*") if path.is_dir())
@@ -27,7 +28,7 @@ def test_nothing_released_is_removed_or_changed() -> None:
     changes = [
         f"{release.name} {surface}: {change}"
         for release in RELEASES
-        for surface, released in read_snapshot(release).items()
+        for surface, released in corrected_snapshot(read_snapshot(release)).items()
         if surface in current
         for change in breaking_changes(released, current[surface])
     ]

@@ -156,7 +156,11 @@ def start_environment(installation: Installation, database: str) -> ExampleEnvir
     """Start a Relay and create the files that the examples use. Closing the installation stops it."""
     testkit = f"{LOOPBACK}:{free_port()}"
     # The testkit receiver stands in for the chat platforms.
-    chats = {"telegram_url": f"http://{testkit}", "discord_url": f"http://{testkit}/api"}
+    chats = {
+        "telegram_url": f"http://{testkit}",
+        "discord_url": f"http://{testkit}/api",
+        "slack_url": f"http://{testkit}",
+    }
     running = installation.up("--dev", testkit_bind=testkit, **chats).started
     home = installation.directory
     for name, content in FILES.items():

@@ -263,14 +263,18 @@ def shared_installation(request: pytest.FixtureRequest, settings: Mapping[str, s
 
 @pytest.fixture(scope="package")
 def chat_platform() -> Iterator[Receiver]:
-    """The receiver that stands in for Telegram and Discord in `running`."""
+    """The receiver that stands in for the chat platforms in `running`."""
     with Receiver() as platform:
         yield platform
 
 
 @pytest.fixture(scope="package")
 def shared_relay(chat_platform: Receiver, request: pytest.FixtureRequest) -> Iterator[Installation]:
-    chats = {"RELAY_TELEGRAM_URL": chat_platform.url(""), "RELAY_DISCORD_URL": chat_platform.url("/api")}
+    chats = {
+        "RELAY_TELEGRAM_URL": chat_platform.url(""),
+        "RELAY_DISCORD_URL": chat_platform.url("/api"),
+        "RELAY_SLACK_URL": chat_platform.url(""),
+    }
     for installation in shared_installation(request, SHARED_SETTINGS | chats):
         gateway, dispatcher = installation.gateway(), installation.dispatcher()
         installation.environment["RELAY_URL"] = gateway.url

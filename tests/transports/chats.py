@@ -1,4 +1,4 @@
-"""Sample Telegram and Discord destinations, with helpers that build messages and read responses."""
+"""Sample chat destinations, with helpers that build messages and read responses."""
 
 from __future__ import annotations
 
@@ -17,7 +17,9 @@ from tests.transports.samples import CLAIMED, DESTINATION, ENTROPY, TIMESTAMP
 BOT_SECRET = "AAHdqTcvCH1vGWJxfSeofSAs0K5PALDsaw"
 BOT = f"110201543:{BOT_SECRET}"
 HOOK = "aB3-_xY0aB3-_xY0aB3-_xY0"
-PLATFORMS = Platforms(telegram="https://telegram.example", discord="https://discord.example/api")
+PLATFORMS = Platforms(
+    telegram="https://telegram.example", discord="https://discord.example/api", slack="https://slack.example"
+)
 
 _CHAT = {"signature": SignatureProfile.NONE, "headers": (), "previous_secret": None}
 TELEGRAM = replace(
@@ -34,6 +36,7 @@ DISCORD = replace(
     secret=Secret(HOOK),
     **_CHAT,  # type: ignore[arg-type] # The mapping holds fields of different types.
 )
+SLACK = replace(DISCORD, transport=Transport.SLACK, url="slack://T1/B2")
 
 
 def prepared(destination: Destination) -> PreparedDestination:

@@ -321,7 +321,15 @@ class Settings:
     discord_url: str = setting(
         parsers.BASE_URL,
         "https://discord.com/api",
-        "Base URL of the Discord API. It must pass the same SSRF checks as endpoint URLs.",
+        (
+            "Base URL of the Discord API. Relay appends /v10 unless it ends in a version. It must pass the same "
+            "SSRF checks as endpoint URLs."
+        ),
+    )
+    slack_url: str = setting(
+        parsers.BASE_URL,
+        "https://hooks.slack.com",
+        "Base URL of Slack's incoming webhooks. It must pass the same SSRF checks as endpoint URLs.",
     )
 
     log_format: LogFormat | None = optional(

@@ -20,6 +20,7 @@ class Platforms:
 
     telegram: str = "https://api.telegram.org"
     discord: str = "https://discord.com/api"
+    slack: str = "https://hooks.slack.com"
 
 
 class ValidUrl(NamedTuple):
@@ -53,6 +54,10 @@ class TransportDriver(Protocol):
     description: str
     defaults: Mapping[str, object]
 
+    def defaults_for(self, url: str) -> Mapping[str, object]:  # noqa: ARG002 - Only some drivers use the URL.
+        """Return the defaults of a new endpoint with this valid URL."""
+        return self.defaults
+
     def option_errors(self, given: Mapping[str, object]) -> Iterable[tuple[str, str]]:
         """Return the field name and an error message for each given option that the transport does not support."""
 
@@ -69,7 +74,7 @@ class TransportDriver(Protocol):
         """
 
     def server_url(self, url: str, platforms: Platforms) -> str:
-        """Return the HTTP URL that an endpoint's requests are sent to. For a chat endpoint, the token is masked."""
+        """Return an HTTP URL on the server that receives an endpoint's requests."""
 
     def prepare(
         self, destination: Destination, *, user_agent: str, timeout_seconds: float, platforms: Platforms, traces: bool

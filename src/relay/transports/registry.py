@@ -6,13 +6,16 @@ from collections.abc import Mapping
 
 from relay.domain.endpoints.config import Destination, Transport
 from relay.domain.endpoints.options import Option, format_value
-from relay.transports.chat.driver import ChatDriver
+from relay.transports.chat.driver import Chat, ChatDriver
 from relay.transports.discord.driver import DiscordDriver
 from relay.transports.http.driver import HttpDriver
 from relay.transports.interface import Platforms, PreparedDestination, TransportDriver
-from relay.transports.telegram.driver import TelegramDriver
+from relay.transports.slack.driver import SlackDriver
+from relay.transports.telegram.driver import GROUP_PACING, TelegramDriver
 
-CHAT_TRANSPORTS: Mapping[Transport, ChatDriver] = {each.name: each for each in (TelegramDriver(), DiscordDriver())}
+CHAT_TRANSPORTS: Mapping[Transport, ChatDriver] = {
+    each.name: each for each in (TelegramDriver(), DiscordDriver(), SlackDriver())
+}
 
 DRIVERS: Mapping[Transport, TransportDriver] = {Transport.HTTP: HttpDriver(CHAT_TRANSPORTS.values()), **CHAT_TRANSPORTS}
 
@@ -22,14 +25,24 @@ def transport_for_url(url: str) -> Transport:
     return next((name for name, chat in CHAT_TRANSPORTS.items() if chat.has_scheme(url)), Transport.HTTP)
 
 
+def is_chat_url(url: str) -> bool:
+    """Return whether this is a valid chat URL. Such a URL contains no credential."""
+    return any(isinstance(chat.parse_url(url), Chat) for chat in CHAT_TRANSPORTS.values())
+
+
 def describe_default(option: Option) -> str:
     """Return a help sentence with an option's default and the transports that override it."""
     overrides: dict[str, list[str]] = {}
-    for name, driver in DRIVERS.items():
-        if option.name in driver.defaults:
-            overrides.setdefault(format_value(driver.defaults[option.name]), []).append(name)
-    others = "".join(f", or {value} for {' and '.join(names)}" for value, names in overrides.items())
+    by_transport = [(str(name), driver.defaults) for name, driver in DRIVERS.items()]
+    for name, defaults in (*by_transport, ("telegram groups", GROUP_PACING)):
+        if option.name in defaults:
+            overrides.setdefault(format_value(defaults[option.name]), []).append(name)
+    others = "".join(f", or {value} for {_join(names)}" for value, names in overrides.items())
     return f"Default: {option.default_setting or format_value(option.default) or 'not set'}{others}."
+
+
+def _join(names: list[str]) -> str:
+    return names[0] if len(names) == 1 else f"{', '.join(names[:-1])} and {names[-1]}"
 
 
 def prepare(

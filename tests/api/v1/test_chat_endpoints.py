@@ -20,7 +20,12 @@ from tests.support.asgi import Reply, call
 BOT = "110201543:AAHdqTcvCH1vGWJxfSeofSAs0K5PALDsaw"
 NEW_BOT = "110201543:BBBdqTcvCH1vGWJxfSeofSAs0K5PALDsaw"
 HOOK = "aB3-_xY0aB3-_xY0aB3-_xY0"
-CHATS = [("telegram://-1001234567890", BOT), ("telegram://@relay_news", BOT), ("discord://4711", HOOK)]
+CHATS = [
+    ("telegram://-1001234567890", BOT),
+    ("telegram://@relay_news", BOT),
+    ("discord://4711?thread_id=8", HOOK),
+    ("slack://T024BE7LD/B07QX2K9Z4M", HOOK),
+]
 TELEGRAM = {"url": "telegram://42", "secret": BOT}
 DISCORD = {"url": "discord://4711", "secret": HOOK}
 
@@ -64,6 +69,17 @@ async def test_chat_endpoint_has_overridable_slow_defaults(harness: Harness) -> 
     assert {name: created[name] for name in requested} == requested
 
 
+async def test_new_telegram_group_is_paced_at_20_messages_per_minute(harness):
+    for url in ("telegram://-1001?thread_id=7", "telegram://@relay_news"):
+        created = await harness.create(url=url, secret=BOT)
+        assert int(created["burst"] + 60 * created["rate_per_second"]) == 20
+    assert (await harness.create(url="telegram://-1001", secret=BOT, rate_per_second=5))["rate_per_second"] == 5
+
+
+async def test_slack_webhook_url_is_an_http_endpoint(harness):
+    assert (await harness.create(url=f"https://hooks.slack.com/services/T1/B2/{HOOK}"))["transport"] == "http"
+
+
 async def test_chat_token_is_returned_only_on_creation(harness: Harness) -> None:
     """The database also holds the token only in encrypted form."""
     for fields in (TELEGRAM, DISCORD):
@@ -85,6 +101,8 @@ async def test_chat_token_is_returned_only_on_creation(harness: Harness) -> None
 async def test_chat_endpoint_rejects_http_only_options(harness: Harness, fields: dict[str, object]) -> None:
     requested = {**fields, "signature": "stripe", "headers": {"X-Key": "1"}, "ack": "explicit"}
     assert pointers(await harness.send("POST", ENDPOINTS, requested)) == ["/signature", "/headers", "/ack"]
+    requested = {**fields, "method": "PUT", "success_statuses": [302]}
+    assert pointers(await harness.send("POST", ENDPOINTS, requested)) == ["/method", "/success_statuses"]
     created = await harness.create(**fields, signature="none", headers={}, ack="response")
     change = {"signature": "relay", "headers": {"X-Key": "1"}}
     rejected = await harness.send("PATCH", f"{ENDPOINTS}/{created['id']}", change)

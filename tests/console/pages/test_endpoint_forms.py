@@ -320,7 +320,9 @@ async def test_misplaced_credential_is_not_echoed(browser: Browser, fields: dict
     assert (page.status, "sesame" in page.markup) == (422, False)
 
 
-@pytest.mark.parametrize("url", ["telegram://@channel", "telegram://-100123", "https://ledger.example:8443/a@b"])
+@pytest.mark.parametrize(
+    "url", ["telegram://@channel", "telegram://-100123?thread_id=7", "slack://T1/B2", "https://ledger.example:8443/a@b"]
+)
 async def test_url_without_credential_is_echoed_unchanged(browser: Browser, url: str) -> None:
     await browser.get(NEW)
     assert form_fields(await browser.post(NEW, {"name": "ledger", "url": url, "burst": "none"}))["url"] == url

@@ -1,4 +1,4 @@
-"""Delivery to chat endpoints, using a real database, real sockets and rate-limited fakes of both platforms."""
+"""Delivery to chat endpoints, using a real database, real sockets and rate-limited fakes of the platforms."""
 
 from __future__ import annotations
 
@@ -40,13 +40,13 @@ GROUP = "telegram://-1001234567890"
 TELEGRAM, DISCORD = (GROUP, BOT), ("discord://4711", HOOK)
 BOTH = pytest.mark.parametrize(("url", "secret"), [TELEGRAM, DISCORD])
 ONE_THEN_BOTH = pytest.mark.parametrize(("url", "secret"), slow_after(1, [TELEGRAM, DISCORD]))
-CONTROL = {GROUP: "/telegram/-1001234567890", "discord://4711": "/discord/4711"}
+CONTROL = {GROUP: "/telegram/-1001234567890", "discord://4711": "/discord/4711", "slack://T1/B2": "/slack/B2"}
 STRICT = EgressPolicy(require_https=False, allowed_ports=None)
 
 
 def platforms(receiver: Receiver) -> Platforms:
     """Return platform URLs that point at the receiver's fakes."""
-    return Platforms(telegram=receiver.url(""), discord=receiver.url("/api"))
+    return Platforms(telegram=receiver.url(""), discord=receiver.url("/api"), slack=receiver.url(""))
 
 
 # Without `verify=False`, httpx loads the CA bundle for each request, even over plain HTTP.
@@ -88,7 +88,7 @@ async def test_event_becomes_message_and_closes_receipt(
     assert attempt.status_code == 200
     assert attempt.display_url in (
         receiver.url("/bot***/sendMessage"),
-        receiver.url("/api/webhooks/4711/***?wait=true"),
+        receiver.url("/api/v10/webhooks/4711/***?wait=true"),
     )
 
 
@@ -109,6 +109,8 @@ async def test_platform_accepts_message_for_any_payload(
 GONE = [
     (DISCORD, "unknown_webhook", "404: Unknown Webhook (10015)"),
     (TELEGRAM, "unauthorized", "401: Unauthorized"),
+    (TELEGRAM, "topic_closed", "400: Bad Request: TOPIC_CLOSED"),
+    (("slack://T1/B2", HOOK), "no_service", "404: no_service"),
     (TELEGRAM, "not_found", "404: Not Found"),
     (TELEGRAM, "chat_not_found", "400: Bad Request: chat not found"),
     (TELEGRAM, "not_ok", "400: Bad Request: chat not found"),
@@ -250,6 +252,38 @@ async def test_429_holds_only_endpoints_with_same_token(
         await harness.until(lambda: closed(harness) == 2)
 
 
+async def test_discord_global_limit_holds_every_discord_endpoint(harness, receiver):
+    limited = await harness.chat("discord://4711", secret=HOOK)
+    sibling = await harness.chat("discord://4712", secret=f"{HOOK}x")
+    telegram = await harness.chat(GROUP, secret=BOT)
+    configure_chat(receiver, "/discord/4711?error=global_limit&retry_after=600&times=1")
+    async with harness.dispatching(platforms=platforms(receiver)):
+        await harness.event(limited)
+        await harness.until(lambda: bool(harness.emitted(LaneHeld)))
+        receipt = await harness.event(sibling, telegram)
+        await harness.until(lambda: attempts(harness) == 2)
+        deliveries = {each.endpoint_id: each for each in (await harness.receipt(receipt)).deliveries}
+        assert (deliveries[sibling].attempts, deliveries[sibling].held_reason) == (0, "retry_after")
+        assert deliveries[telegram].status is DeliveryStatus.DELIVERED
+        await harness.advance_time(800)
+        await harness.until(lambda: closed(harness) == 2)
+
+
+async def test_message_reaches_its_thread_and_notifies_nobody(harness, receiver):
+    chats = {
+        "/telegram": ("telegram://-1001", BOT, "7"),
+        "/discord": ("discord://4711", HOOK, "8"),
+        "/slack": ("slack://T1/B2", HOOK, "1712345678.000100"),
+    }
+    endpoints = [await harness.chat(f"{url}?thread_id={thread}", secret=token) for url, token, thread in chats.values()]
+    async with harness.dispatching(platforms=platforms(receiver)):
+        await harness.event(*endpoints, payload=b'{"to":"@alice <@123> <!channel>"}')
+        await harness.until(lambda: closed(harness) == 1)
+    for path, (_, _, thread) in chats.items():
+        (message,) = chat_messages(receiver, path)
+        assert (message["thread_id"], message["pings"], "@alice" in message["text"]) == (thread, [], True)
+
+
 async def test_rotated_token_is_not_held_with_old_one(harness: DispatchHarness, receiver: Receiver) -> None:
     held, moved = [await harness.chat(url, secret=BOT, max_in_flight=1) for url in (GROUP, "telegram://-1002")]
     await harness.endpoints.rotate_secret(
@@ -323,7 +357,7 @@ async def test_every_discord_request_disables_mentions(harness: DispatchHarness,
         await until_attempts(harness, 3)
         await harness.event(endpoint, payload=pings[:-1] + b"," + b" " * 9000 + b'"more":"' + b"@here " * 999 + b'"}')
         await until_attempts(harness, 4)
-    sent = [arrival.body or b"" for arrival in receiver.received("/api/webhooks/4711/***")]
+    sent = [arrival.body or b"" for arrival in receiver.received("/api/v10/webhooks/4711/***")]
     assert len(sent) == 4
     assert all(b'"allowed_mentions":{"parse":[]}' in body for body in sent)
     assert all(b"@everyone" in body for body in sent)

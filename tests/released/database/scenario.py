@@ -74,7 +74,7 @@ class Scenario:
         self._expect_outcome(alert, "delivered")
         self.checks["chat_messages"] += [
             {"path": f"/bot{TELEGRAM_TOKEN}/sendMessage", "contains": ["-1001", "pending-chat-message"]},
-            {"path": f"/api/webhooks/4711/{DISCORD_TOKEN}", "contains": ["pending-chat-message"]},
+            {"path": f"/api/v10/webhooks/4711/{DISCORD_TOKEN}", "contains": ["pending-chat-message"]},
         ]
 
     def call(self, method, path, body=None, headers=None):

@@ -1,4 +1,4 @@
-"""Set up and use chat endpoints through the CLI. The testkit receiver stands in for Telegram and Discord."""
+"""Set up and use chat endpoints through the CLI. The testkit receiver stands in for the platforms."""
 
 from __future__ import annotations
 
@@ -112,6 +112,13 @@ async def test_event_is_delivered_to_telegram_and_discord(harness: ChatHarness) 
     formatted = '{\n  "disk": "full",\n  "percent": 100.0\n}'
     assert [each["text"] for each in harness.messages("/telegram/-1001")] == [f"alert.raised\n\n{formatted}"]
     assert [each["text"] for each in harness.messages("/discord/4711")] == [f"alert.raised\n```json\n{formatted}\n```"]
+
+
+async def test_event_is_delivered_to_slack(harness):
+    endpoint = harness.add("slack://T1/B2", WEBHOOK_TOKEN, "--name", "deploys", "--type", "deploy.*")
+    assert (endpoint["transport"], endpoint["rate_per_second"]) == ("slack", 1)
+    await harness.receipt(harness.send("deploy.done", {})["receipt_id"], "delivered")
+    assert [each["text"] for each in harness.messages("/slack/B2")] == ["deploy.done\n\n{}"]
 
 
 async def test_mentions_never_notify_anyone(harness: ChatHarness) -> None:

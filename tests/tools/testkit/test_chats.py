@@ -1,4 +1,4 @@
-"""Tests that the fake Telegram and Discord APIs return the real services' errors and do not store tokens."""
+"""Tests that the fake chat APIs return the real services' errors and do not store tokens."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import Any
 import httpx
 import pytest
 
-from relay.tools.testkit.chat import discord, telegram
+from relay.tools.testkit.chat import discord, slack, telegram
 
 TOKEN = "110201543:AAHdqTcvCH1vGWJxfSeofSAs0K5PALDsaw"
 HOOK = "aB3-_xY0aB3-_xY0"
@@ -29,7 +29,7 @@ def send_telegram(client: httpx.Client, text: object, chat: object = 42, token: 
 def send_discord(
     client: httpx.Client, message: Mapping[str, object] = TEXT, webhook: str = "4711", *, wait: bool = True
 ) -> httpx.Response:
-    path = f"/api/webhooks/{webhook}/{HOOK}"
+    path = f"/api/v10/webhooks/{webhook}/{HOOK}"
     return client.post(path, params={"wait": "true"} if wait else {}, json=message)
 
 
@@ -192,10 +192,10 @@ def test_mentions_ping_unless_disallowed(client: httpx.Client) -> None:
     text = "@everyone @here <@&12> <@34> <@!56>"
     send_discord(client, {"content": text})
     no_mentions: dict[str, list[str]] = {"parse": []}
-    for allowed in ({}, no_mentions, {"parse": ["users"]}):
+    for allowed in ({}, no_mentions, {"parse": ["everyone", "roles"]}):
         send_discord(client, {"content": text, "allowed_mentions": allowed})
     pings = [each["pings"] for each in messages(client, "/discord")]
-    assert pings == [["@everyone", "@here", "<@&12>", "<@34>", "<@!56>"], [], [], ["<@34>", "<@!56>"]]
+    assert pings == [["<@34>", "<@!56>"], [], [], ["@everyone", "@here", "<@&12>"]]
 
 
 @pytest.mark.parametrize(
@@ -239,10 +239,49 @@ def test_recorded_requests_have_tokens_redacted(client: httpx.Client) -> None:
     assert [(each["path"], each["query"], each["status"]) for each in received] == [
         ("/bot***/sendMessage", "", 200),
         ("/bot***/sendMessage", "", 401),
-        ("/api/webhooks/4711/***", "wait=true", 200),
+        ("/api/v10/webhooks/4711/***", "wait=true", 200),
     ]
 
 
 def test_index_page_lists_all_chat_errors(client: httpx.Client) -> None:
     page = client.get("/").text
-    assert not [name for name in (*telegram.ERRORS, *discord.ERRORS) if name not in page]
+    assert not [name for name in (*telegram.ERRORS, *discord.ERRORS, *slack.ERRORS) if name not in page]
+
+
+@pytest.mark.parametrize(("version", "body", "header"), [("", 1900, "1900"), ("/v6", 1900, "1900"), ("/v10", 1.9, "2")])
+def test_discord_delay_unit_depends_on_api_version(client, version, body, header):
+    client.post("/discord/4711?error=rate_limited&retry_after=1.9")
+    response = client.post(f"/api{version}/webhooks/4711/{HOOK}", json=TEXT)
+    assert (response.json()["retry_after"], response.headers["retry-after"]) == (body, header)
+
+
+def test_discord_global_limit_spans_webhooks(client):
+    client.post("/discord/global?limit=2&seconds=1")
+    responses = [send_discord(client, webhook=webhook) for webhook in "123"]
+    assert [response.status_code for response in responses] == [200, 200, 429]
+    assert (responses[-1].json()["global"], responses[-1].headers["x-ratelimit-scope"]) == (True, "global")
+
+
+def test_telegram_mention_pings_unless_in_code(client):
+    def send(offset, length):
+        entities = [{"type": "pre", "offset": offset, "length": length}]
+        body = {"chat_id": 42, "text": f"{ROCKET} @alice @robert a@example.com", "entities": entities}
+        return client.post(f"/bot{TOKEN}/sendMessage", json=body).status_code
+
+    assert [send(3, 6), send(3, 600)] == [200, 400]
+    assert [each["pings"] for each in messages(client, "/telegram")] == [["@robert"]]
+
+
+def test_slack_stores_messages_and_returns_plain_text(client):
+    def send(**request):
+        response = client.post(f"/services/T1/B2/{HOOK}", **request)
+        return response.status_code, response.text
+
+    assert send(json={"text": "<!here> &lt;!channel&gt;"}) == (200, "ok")
+    assert [send(json={}), send(content=b"{")] == [(400, "no_text"), (400, "invalid_payload")]
+    client.post("/slack/B2?error=channel_is_archived&times=1")
+    assert send(json={"text": "x"}) == (410, "channel_is_archived")
+    client.post("/slack/B2?limit=1")
+    assert client.post(f"/services/T1/B2/{HOOK}", json={"text": "x"}).headers["retry-after"] == "2"
+    assert [each["pings"] for each in messages(client, "/slack/B2")] == [["<!here>"]]
+    assert HOOK not in client.get("/received").text

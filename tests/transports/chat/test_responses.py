@@ -16,7 +16,7 @@ from relay.domain.endpoints.config import Destination
 from relay.domain.endpoints.signing import InvalidSecret
 from relay.transports.discord import driver as discord
 from relay.transports.telegram import driver as telegram
-from tests.transports.chats import BOT, BOT_SECRET, DISCORD, HOOK, TELEGRAM, event, prepared, read_response
+from tests.transports.chats import BOT, BOT_SECRET, DISCORD, HOOK, SLACK, TELEGRAM, event, prepared, read_response
 from tests.transports.samples import CLAIMED, ENTROPY, TIMESTAMP
 
 SENT = {"ok": True, "result": {"message_id": 7, "text": "x" * 6000}}
@@ -119,7 +119,13 @@ def test_longer_retry_after_wins() -> None:
         (400, "Bad Request: need administrator rights in the channel chat", "gone"),
         (400, "Bad Request: message is too long", "rejected"),
         (400, "Bad Request: message text is empty", "rejected"),
-        (400, "Bad Request: message thread not found", "rejected"),
+        (400, "Bad Request: message thread not found", "gone"),
+        (400, "Bad Request: TOPIC_CLOSED", "gone"),
+        (400, "Bad Request: TOPIC_DELETED", "gone"),
+        (400, "Bad Request: CHAT_RESTRICTED", "gone"),
+        (400, "Bad Request: CHAT_WRITE_FORBIDDEN", "gone"),
+        (400, "Bad Request: CHAT_SEND_PLAIN_FORBIDDEN", "gone"),
+        (400, "Logged out", "gone"),
         (400, "Bad Request: can't parse entities: …", "rejected"),
         (401, "Unauthorized", "gone"),
         (403, "Forbidden: bot was blocked by the user", "gone"),
@@ -140,6 +146,8 @@ def test_telegram_errors_keep_their_description(status: int, description: str, e
         (400, 50035, "Invalid Form Body", "rejected"),
         (400, 50006, "Cannot send an empty message", "rejected"),
         (400, 220001, "Webhooks posted to forum channels must have a thread_name or thread_id", "gone"),
+        (400, 10003, "Unknown Channel", "gone"),
+        (400, 160005, "Thread is locked", "gone"),
         (401, 50027, "Invalid Webhook Token", "gone"),
         (403, 50013, "Missing Permissions", "gone"),
         (404, 10015, "Unknown Webhook", "gone"),
@@ -210,13 +218,13 @@ def test_token_appears_only_in_request_url(destination: Destination, secret: str
 
 def test_display_urls_mask_tokens() -> None:
     assert prepared(TELEGRAM).display_url == "https://telegram.example/bot***/sendMessage"
-    assert prepared(DISCORD).display_url == "https://discord.example/api/webhooks/4711/***?wait=true"
+    assert prepared(DISCORD).display_url == "https://discord.example/api/v10/webhooks/4711/***?wait=true"
 
 
 def test_message_has_only_content_type_and_user_agent_headers() -> None:
-    for destination in (TELEGRAM, DISCORD):
+    for destination, user_agent in ((TELEGRAM, "Relay/1.2.3"), (DISCORD, "DiscordBot (https://relay.invalid, 1.2.3)")):
         request = prepared(destination).request(event("x"), timestamp=TIMESTAMP, entropy=ENTROPY)
-        assert request.headers == (("Content-Type", "application/json"), ("User-Agent", "Relay/1.2.3"))
+        assert request.headers == (("Content-Type", "application/json"), ("User-Agent", user_agent))
 
 
 def test_channel_is_addressed_by_name() -> None:
@@ -261,7 +269,7 @@ def test_malformed_url_or_token_is_rejected(destination: Destination) -> None:
     ).map(lambda body: json.dumps(body).encode()),
 )
 def test_any_response_can_be_classified(status: int, body: bytes) -> None:
-    for destination in (TELEGRAM, DISCORD):
+    for destination in (TELEGRAM, DISCORD, SLACK):
         result = read_response(destination, status, body)
         assert classify_result(result).outcome_class is not OutcomeClass.DEFERRED
         assert result.detail.isprintable()

@@ -176,6 +176,7 @@ def test_telegram_markup_is_sent_verbatim() -> None:
         "chat_id": -1001234567890,
         "text": f"invoice.paid\n\n{MARKUP}",
         "link_preview_options": {"is_disabled": True},
+        "entities": [{"type": "pre", "offset": 14, "length": len(MARKUP)}],
     }
     long = message_text(TELEGRAM, event("\\" * 5000))
     assert long == "invoice.paid\n\n" + "\\" * (4096 - 15) + ELLIPSIS

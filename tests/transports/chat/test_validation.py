@@ -11,7 +11,7 @@ from relay.domain.egress.rejection import EgressRejection, EgressRejectionReason
 from relay.domain.egress.url import ParsedUrl, parse_url
 from relay.domain.endpoints.config import SignatureProfile, Transport
 from relay.domain.endpoints.signing import InvalidSecret
-from relay.transports.chat.driver import MAX_TOKEN_LENGTH
+from relay.transports.chat.driver import MAX_TOKEN_LENGTH, Chat
 from relay.transports.interface import Platforms
 from relay.transports.registry import CHAT_TRANSPORTS, DRIVERS, transport_for_url
 
@@ -59,7 +59,7 @@ INVALID_CHATS = [
 
 @pytest.mark.parametrize(("transport", "url", "chat_id"), CHATS)
 def test_chat_url_is_parsed(transport: Transport, url: str, chat_id: str) -> None:
-    assert CHAT_TRANSPORTS[transport].parse_url(url) == chat_id
+    assert CHAT_TRANSPORTS[transport].parse_url(url) == Chat(chat_id)
 
 
 @pytest.mark.parametrize(("transport", "url", "reason"), INVALID_CHATS)
@@ -75,9 +75,11 @@ def test_invalid_chat_url_is_rejected_with_expected_format(
 @example(TELEGRAM, "-1001234567890")
 @example(TELEGRAM, "@relay_news")
 @example(DISCORD, "4711")
+@example(Transport.SLACK, "T1/B2")
 def test_canonical_chat_url_round_trips(transport: Transport, chat_id: str) -> None:
     chat = CHAT_TRANSPORTS[transport].parse_url(f"{transport}://{chat_id}")
-    assert isinstance(chat, EgressRejection) or CHAT_TRANSPORTS[transport].parse_url(f"{transport}://{chat}") == chat
+    if isinstance(chat, Chat):
+        assert CHAT_TRANSPORTS[transport].parse_url(f"{transport}://{chat.id}") == Chat(chat.id)
 
 
 def test_scheme_selects_transport_and_defaults_to_http() -> None:

@@ -36,7 +36,7 @@ def egress_policy(settings: Settings) -> EgressPolicy:
 
 
 def chat_platforms(settings: Settings) -> Platforms:
-    return Platforms(telegram=settings.telegram_url, discord=settings.discord_url)
+    return Platforms(telegram=settings.telegram_url, discord=settings.discord_url, slack=settings.slack_url)
 
 
 def _own_addresses(*binds: BindAddress) -> Iterator[Address]:

@@ -66,6 +66,7 @@ def list_all(streams: Streams) -> None:
         "relay endpoints add https://example.com/hooks --name ledger --event-type 'invoice.*' --rate 50",
         "relay endpoints add telegram://-1001234567890 --secret-file bot-token.txt",
         "relay endpoints add discord://1234567890123456789 --secret-file -",
+        "relay endpoints add slack://T0123/B0456 --secret-file webhook-token.txt",
     ),
 )
 @click.argument("url")
@@ -78,7 +79,8 @@ def list_all(streams: Streams) -> None:
 def add(streams: Streams, /, url: str, **given: Any) -> None:  # noqa: ANN401 - the types depend on the flags
     """Add an endpoint at URL. The generated signing secret is shown only once.
 
-    URL starts with https://. For a chat, use telegram:// with a chat ID or @channel, or discord:// with a webhook ID.
+    URL starts with https://. For a chat, use telegram:// with a chat ID or @channel, discord:// with a webhook ID, or
+    slack:// with the two IDs in the webhook URL. Add ?thread_id=ID to post in a thread or forum topic.
     """
     body = read_body({**given, "url": url}, streams)
     with connect(read_settings()) as relay, errors_as_options(FIELD_FLAGS):

@@ -74,7 +74,7 @@ min, which is still within `window_seconds`.
 
 # These settings allow 57 attempts in one day, or up to 70 if jitter shortens the delays.
 CHAT_RETRY_OVERRIDES: Mapping[str, object] = {"max_attempts": 75, "max_seconds": 1800.0, "window_seconds": _DAY}
-"""The retry settings for chat endpoints (Telegram and Discord), which can be rate limited for hours."""
+"""The retry settings for chat endpoints, which can be rate limited for hours."""
 
 PRESETS = {"patient": PATIENT}
 

@@ -157,6 +157,8 @@ class EndpointFeedback:
     responded: bool
     hold_seconds: float = 0.0
     disable: bool = False
+    # The hold applies to every endpoint of the same transport, in all tenants.
+    is_global_hold: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -215,6 +217,7 @@ _BY_ERROR = {
 _BY_PLATFORM_STATUS = {
     PlatformStatus.GONE: _GONE,
     PlatformStatus.THROTTLED: _THROTTLED,
+    PlatformStatus.THROTTLED_GLOBALLY: _THROTTLED,
     PlatformStatus.UNPROVEN: _ODD_STATUS,
 }
 
@@ -286,6 +289,8 @@ def decide(
     )
     hold_seconds = _hold_seconds(requested_delay, retry) if classification is _THROTTLED else 0.0
     endpoint_feedback = _feedback(classification, hold_seconds=hold_seconds)
+    if result.platform_status is PlatformStatus.THROTTLED_GLOBALLY:
+        endpoint_feedback = EndpointFeedback(responded=True, hold_seconds=hold_seconds, is_global_hold=True)
     return Decision(classification.outcome_class, classification.reason, verdict, endpoint_feedback)
 
 

@@ -35,11 +35,13 @@ class ErrorClass(StrEnum):
 
 
 class PlatformStatus(StrEnum):
-    """The result according to a Telegram or Discord response body, where the HTTP status alone would be misleading."""
+    """The result according to a chat platform's response body, where the HTTP status alone would be misleading."""
 
     GONE = "gone"
     """The token, chat or webhook is no longer valid."""
     THROTTLED = "throttled"
+    """The platform is rate limiting the requests that use this endpoint's token."""
+    THROTTLED_GLOBALLY = "throttled_globally"
     """The platform is rate limiting all of Relay's requests."""
     UNPROVEN = "unproven"
     """The status indicates success, but the body does not confirm that the message was posted."""

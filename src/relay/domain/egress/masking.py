@@ -15,6 +15,9 @@ MASK = "***"
 
 _URL = re.compile(r"(?P<origin>[^/?]*//[^/?]*)?(?P<path>[^?]*)(?P<mark>\??)(?P<query>.*)", re.DOTALL)
 
+# A valid chat URL contains only IDs. Its token is the endpoint's secret.
+_CHAT_URL = re.compile(r"(?:(?:telegram|discord)://[-@]?\w+|slack://\w+/B[A-Z0-9]+)(?:\?thread_id=[0-9.]+)?")
+
 # Telegram, Discord, Slack and Zapier put a token after a fixed prefix. Zapier's is too short to look random.
 _SEGMENT = re.compile(
     r"(?P<prefix>/(?:bot[0-9]+:|webhooks/[0-9]+/|services/T[^/]*/B[^/]*/|hooks/catch/[0-9]+/))?(?P<segment>[^/]+)"
@@ -112,6 +115,8 @@ def _replace_credentials(url: str, replace: Callable[[str], str]) -> str:
             return replace(parameter)
         return f"{name}={replace(value)}"
 
+    if _CHAT_URL.fullmatch(url):
+        return url
     parts = _URL.fullmatch(url)
     assert parts is not None, "every part of the pattern is optional"
     query = "&".join(map(in_parameter, parts["query"].split("&"))) if parts["query"] else ""

@@ -23,6 +23,7 @@ class Transport(StrEnum):
     HTTP = "http"
     TELEGRAM = "telegram"
     DISCORD = "discord"
+    SLACK = "slack"
 
 
 class SignatureProfile(StrEnum):

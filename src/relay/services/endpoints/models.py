@@ -149,7 +149,8 @@ class EndpointNew(BaseModel):
     url: Text = Field(
         description=(
             "Where to send events. The URL must use HTTPS unless the installation allows HTTP. For a chat "
-            "endpoint, use `telegram://` with a chat id or @channel, or `discord://` with a webhook id."
+            "endpoint, use `telegram://` with a chat id or @channel, `discord://` with a webhook id, or `slack://` "
+            "with the two ids in the webhook URL. Add `?thread_id=` to post in a thread or forum topic."
         )
     )
     name: Name | None = Field(None, description="Unique within the tenant. Generated from the URL's host if omitted.")

@@ -34,7 +34,7 @@ def read_new(deps: ServiceDeps, body: EndpointNew) -> EndpointConfig:
     if errors := [*_limit_errors(deps, given), *_transport_errors(transport, given)]:
         raise invalid(errors)
     url, name_prefix = _validate_url(deps, transport, body.url)
-    values: dict[str, Any] = {**DRIVERS[transport].defaults, **given}
+    values: dict[str, Any] = {**DRIVERS[transport].defaults_for(url), **given}
     values |= {
         "name": body.name or _generate_name(deps, name_prefix),
         "url": url,

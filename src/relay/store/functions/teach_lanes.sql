@@ -1,8 +1,9 @@
 -- Apply a batch of attempts to their endpoints' circuit breakers, holds and status. Called by record_outcomes.
 --
 -- Only the attempts in `p_held` and `p_held_tokens` count, in the given order. A finite `o_hold` blocks the endpoint,
--- and all endpoints with the same credential, for that many seconds. An infinite one disables the endpoint. A success
--- refreshes `answered_at` at most once a minute, to limit writes.
+-- and all endpoints with the same credential, for that many seconds. If its reason is 'global', it blocks all
+-- endpoints of the same chat transport. An infinite hold disables the endpoint. A success refreshes `answered_at` at
+-- most once a minute, to limit writes.
 --
 -- Return one row per breaker transition, and one row with a null `breaker` per endpoint that was held or disabled.
 create or replace function teach_lanes(
@@ -18,11 +19,28 @@ declare
     learned endpoint_state;
     notice record;
     disabled record;
+    global_ids uuid[];
+    global_seconds double precision[];
 begin
+    if 'global' = any (o_hold_reason) then
+        -- Only chat endpoints have a credential, so its index skips the HTTP endpoints.
+        select array_agg(b.id), array_agg(g.seconds) into global_ids, global_seconds
+        from (
+            select a.transport, max(o.hold) as seconds
+            from unnest(o_delivery, o_token, o_endpoint, o_hold, o_hold_reason)
+                as o (delivery, token, endpoint, hold, reason)
+            join unnest(p_held, p_held_tokens) as h (id, token) on h.id = o.delivery and h.token = o.token
+            join endpoints a on a.id = o.endpoint
+            where o.hold < 'infinity' and o.reason = 'global'
+            group by a.transport
+        ) g
+        join endpoints b on b.transport = g.transport and b.credential is not null and b.removed_at is null;
+    end if;
+
     -- Also lock the endpoints that share a credential with a held one.
     select array_agg(l.endpoint_id) into locked from (
         select s.endpoint_id from endpoint_state s
-        where s.endpoint_id = any (p_lanes || array(
+        where s.endpoint_id = any (p_lanes || global_ids || array(
             select b.id
             from (select distinct o.endpoint from unnest(o_endpoint, o_hold) as o (endpoint, hold)
                   where o.hold < 'infinity') h
@@ -79,8 +97,10 @@ begin
             from unnest(o_delivery, o_token, o_endpoint, o_hold, o_hold_reason)
                 as o (delivery, token, endpoint, hold, reason)
             join unnest(p_held, p_held_tokens) as h (id, token) on h.id = o.delivery and h.token = o.token
-            where o.hold < 'infinity'
+            where o.hold < 'infinity' and o.reason is distinct from 'global'
             group by o.endpoint
+            union all
+            select g.id, g.seconds, 'retry_after' from unnest(global_ids, global_seconds) as g (id, seconds)
         ), reached as (
             select b.id, max(w.seconds) as seconds, min(w.reason) as reason
             from wished w

@@ -451,4 +451,6 @@ def _hold_reason(attempt: AttemptRecord) -> str | None:
     if attempt.endpoint_feedback.disable:
         response = "410 Gone" if attempt.status_code == 410 else attempt.reason
         return f"the endpoint returned {response or 'a permanent error'}"
+    if attempt.endpoint_feedback.is_global_hold:
+        return "global"  # `teach_lanes` holds the whole transport, and stores the reason as `retry_after`.
     return DeferralReason.RETRY_AFTER if attempt.endpoint_feedback.hold_seconds else None

@@ -1,8 +1,8 @@
 """Validation, defaults and requests that are common to chat endpoints.
 
-A chat URL identifies only the chat, as in `telegram://-1001234567890`. The token is the endpoint's secret, and the
-platform's base URL is a setting. The chat ID and the token are inserted into a request path, so only forms that need no
-escaping are accepted. The token is sent only in the request URL.
+A chat URL identifies only the chat and an optional thread, as in `telegram://-1001234567890?thread_id=7`. The token is
+the endpoint's secret, and the platform's base URL is a setting. The IDs and the token are inserted into a request URL,
+so only forms that need no escaping are accepted. The token is sent only in the request URL.
 """
 
 # ruff: noqa: ARG002 - all drivers share the same method signatures
@@ -14,6 +14,7 @@ from abc import abstractmethod
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from hashlib import sha256
+from typing import NamedTuple
 from urllib.parse import unquote
 
 import msgspec
@@ -25,7 +26,7 @@ from relay.domain.delivery.request import OutboundRequest, SendResult
 from relay.domain.egress.policy import EgressPolicy, check_url
 from relay.domain.egress.rejection import EgressRejection, EgressRejectionReason
 from relay.domain.egress.url import ParsedUrl, parse_url
-from relay.domain.endpoints.config import AckMode, Destination, SignatureProfile, Transport
+from relay.domain.endpoints.config import AckMode, Destination, HttpMethod, SignatureProfile, Transport
 from relay.domain.endpoints.signing import InvalidSecret
 from relay.transports.interface import Platforms, PreparedDestination, TransportDriver, ValidUrl
 from relay.transports.redaction import STARS, Redactor
@@ -48,6 +49,13 @@ CHAT_DEFAULTS: Mapping[str, object] = {
 _SCHEME = re.compile(r"([A-Za-z][A-Za-z0-9+.-]*)://")
 
 
+class Chat(NamedTuple):
+    """The parts of a chat URL: the chat or webhook, and the thread or forum topic in it."""
+
+    id: str
+    thread_id: str | None = None
+
+
 class ChatDriver(TransportDriver):
     """The base class of chat transports."""
 
@@ -56,6 +64,10 @@ class ChatDriver(TransportDriver):
     """The platform's public base URLs. URLs on their subdomains are also treated as belonging to the platform."""
     url_help: str
     """The error message for an invalid chat URL."""
+    thread_parameter: str
+    """The platform's own name for `thread_id`, which a chat URL may use instead."""
+    thread_help: str
+    """A description of a valid thread ID, for error messages."""
     token_format: re.Pattern[str]
     """The pattern of a valid token. Its capture group `secret` is the part that must not be shown."""
     credential_help: str
@@ -70,31 +82,51 @@ class ChatDriver(TransportDriver):
     def is_chat_id(self, text: str) -> bool: ...
 
     @abstractmethod
-    def exposed_token_error(self, path: str) -> str | None:
+    def is_thread_id(self, text: str) -> bool: ...
+
+    @abstractmethod
+    def exposed_token_error(self, path: str, query: str) -> str | None:
         """Return an error message if a path below the base URL contains a token. The message must omit the token."""
 
     @abstractmethod
-    def request_path(self, chat_id: str, token: str) -> str:
+    def request_path(self, chat: Chat, token: str) -> str:
         """Return the path below the base URL that messages are posted to."""
 
     @abstractmethod
-    def message(self, chat_id: str, claimed: ClaimedDelivery) -> object:
+    def message(self, chat: Chat, claimed: ClaimedDelivery) -> object:
         """Return the JSON body of a delivery."""
 
     @abstractmethod
-    def interpret(self, result: SendResult) -> SendResult:
+    def interpret(self, result: SendResult, base_url: str) -> SendResult:
         """Add the error details, retry delay and status from the platform's response body to the result."""
+
+    def base_url(self, platforms: Platforms) -> str:
+        """Return the URL that request paths are appended to."""
+        url: str = getattr(platforms, self.name)
+        return url
+
+    def user_agent(self, default: str) -> str:
+        """Return the `User-Agent` header, given Relay's usual `Relay/<version>`."""
+        return default
 
     def has_scheme(self, url: str) -> bool:
         scheme = _SCHEME.match(url)
         return scheme is not None and scheme[1].lower() == self.name
 
-    def parse_url(self, url: str) -> str | EgressRejection:
-        """Return the chat ID in an endpoint's URL. Never raises."""
+    def parse_url(self, url: str) -> Chat | EgressRejection:
+        """Return the chat and thread in an endpoint's URL. Never raises."""
         if not self.has_scheme(url):
             return EgressRejection(EgressRejectionReason.SCHEME, self.url_help)
-        chat_id = url.partition("://")[2]
-        return chat_id if self.is_chat_id(chat_id) else EgressRejection(EgressRejectionReason.HOST, self.url_help)
+        chat_id, has_query, query = url.partition("://")[2].partition("?")
+        if not self.is_chat_id(chat_id):
+            return EgressRejection(EgressRejectionReason.HOST, self.url_help)
+        if not has_query:
+            return Chat(chat_id)
+        name, _, thread_id = query.partition("=")
+        if name in ("thread_id", self.thread_parameter) and self.is_thread_id(thread_id):
+            return Chat(chat_id, thread_id)
+        detail = f"use {self.name}://{chat_id}, or add ?thread_id= followed by {self.thread_help}"
+        return EgressRejection(EgressRejectionReason.HOST, detail)
 
     def parse_token(self, text: str) -> str:
         """Return the secret part of a token, or raise `InvalidSecret` with a message that omits the token."""
@@ -105,11 +137,12 @@ class ChatDriver(TransportDriver):
 
     def reject_token_in_url(self, target: ParsedUrl, platforms: Platforms) -> EgressRejection | None:
         """Reject an HTTP URL that points to this platform and contains a token."""
-        path = unquote(target.path.partition("?")[0])
+        path, _, query = target.path.partition("?")
+        path = unquote(path)
         for base in map(parse_url, (*self.public_urls, getattr(platforms, self.name))):
             if isinstance(base, ParsedUrl) and (target.host == base.host or target.host.endswith(f".{base.host}")):
                 prefix = base.path.rstrip("/")
-                if path.startswith(prefix) and (error := self.exposed_token_error(path.removeprefix(prefix))):
+                if path.startswith(prefix) and (error := self.exposed_token_error(path.removeprefix(prefix), query)):
                     return EgressRejection(EgressRejectionReason.CREDENTIAL, error)
         return None
 
@@ -120,17 +153,23 @@ class ChatDriver(TransportDriver):
             yield "headers", f"Custom headers are not supported for {self.name}. Omit `headers`."
         if given.get("ack", AckMode.RESPONSE) is not AckMode.RESPONSE:
             yield "ack", f"Explicit acknowledgments are not supported for {self.name}. Set `ack` to `response`."
+        if given.get("method", HttpMethod.POST) is not HttpMethod.POST:
+            yield "method", f"Messages to {self.name} are always sent with POST. Omit `method`."
+        for option in ("success_statuses", "tls", "oauth2"):
+            if given.get(option):
+                yield option, f"This option is not supported for {self.name}. Omit `{option}`."
 
     def validate_url(self, url: str, policy: EgressPolicy, platforms: Platforms) -> ValidUrl | EgressRejection:
-        chat_id = self.parse_url(url)
-        if isinstance(chat_id, EgressRejection):
-            return chat_id
-        target = check_url(policy, self._request_url(platforms, chat_id, STARS))
+        chat = self.parse_url(url)
+        if isinstance(chat, EgressRejection):
+            return chat
+        target = check_url(policy, self._request_url(platforms, chat, STARS))
         if isinstance(target, EgressRejection):
             return EgressRejection(
                 target.reason, f"RELAY_{self.name.upper()}_URL points to a blocked address: {target.detail}"
             )
-        return ValidUrl(f"{self.name}://{chat_id}", self.name)
+        query = "" if chat.thread_id is None else f"?thread_id={chat.thread_id}"
+        return ValidUrl(f"{self.name}://{chat.id}{query}", self.name)
 
     def validate_secret(self, text: str | None, signature: SignatureProfile) -> Secret:
         token = text or ""
@@ -142,30 +181,30 @@ class ChatDriver(TransportDriver):
         return sha256(f"{self.name}:{secret.expose()}".encode()).digest()
 
     def server_url(self, url: str, platforms: Platforms) -> str:
-        chat_id = self.parse_url(url)
-        return url if isinstance(chat_id, EgressRejection) else self._request_url(platforms, chat_id, STARS)
+        return self.base_url(platforms)
 
     def prepare(
         self, destination: Destination, *, user_agent: str, timeout_seconds: float, platforms: Platforms, traces: bool
     ) -> PreparedDestination:
         token = destination.secret.expose()
         redactor = Redactor([self.parse_token(token)])
-        chat_id = self.parse_url(destination.url)
-        if isinstance(chat_id, EgressRejection):
-            raise ValueError(chat_id.detail)  # noqa: TRY004 - the URL's value is wrong, not its type
+        chat = self.parse_url(destination.url)
+        if isinstance(chat, EgressRejection):
+            raise ValueError(chat.detail)  # noqa: TRY004 - the URL's value is wrong, not its type
         return ChatDestination(
             driver=self,
-            chat_id=chat_id,
-            url=self._request_url(platforms, chat_id, token),
-            display_url=self._request_url(platforms, chat_id, STARS),
+            chat=chat,
+            base_url=self.base_url(platforms),
+            url=self._request_url(platforms, chat, token),
+            display_url=self._request_url(platforms, chat, STARS),
             redactor=redactor,
-            headers=(("Content-Type", "application/json"), ("User-Agent", user_agent)),
+            headers=(("Content-Type", "application/json"), ("User-Agent", self.user_agent(user_agent))),
             timeout_seconds=timeout_seconds if destination.timeout_seconds is None else destination.timeout_seconds,
             silence_seconds=destination.timeout_seconds or 0.0,
         )
 
-    def _request_url(self, platforms: Platforms, chat_id: str, token: str) -> str:
-        return f"{getattr(platforms, self.name)}{self.request_path(chat_id, token)}"
+    def _request_url(self, platforms: Platforms, chat: Chat, token: str) -> str:
+        return self.base_url(platforms) + self.request_path(chat, token)
 
 
 @dataclass(frozen=True, slots=True)
@@ -173,7 +212,8 @@ class ChatDestination:
     """A chat endpoint, with the parts of its requests that are the same for every delivery."""
 
     driver: ChatDriver
-    chat_id: str
+    chat: Chat
+    base_url: str
     url: str = field(repr=False)
     display_url: str
     redactor: Redactor = field(repr=False)
@@ -186,10 +226,12 @@ class ChatDestination:
             url=self.url,
             display_url=self.display_url,
             headers=self.headers,
-            body=msgspec.json.encode(self.driver.message(self.chat_id, claimed)),
+            body=msgspec.json.encode(self.driver.message(self.chat, claimed)),
             timeout_seconds=self.timeout_seconds,
             silence_seconds=self.silence_seconds,
         )
 
     def read(self, result: SendResult) -> SendResult:
-        return result if result.status_code is None else self.redactor.redact(self.driver.interpret(result))
+        if result.status_code is None:
+            return result
+        return self.redactor.redact(self.driver.interpret(result, self.base_url))

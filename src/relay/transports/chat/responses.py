@@ -11,7 +11,7 @@ from relay.domain.delivery.request import PlatformStatus, SendResult
 
 _MAX_DETAIL_LENGTH = 300
 
-_MAX_RETRY_AFTER_SECONDS = 1e9
+MAX_RETRY_AFTER_SECONDS = 1e9
 """Maximum retry delay accepted from a platform's response body. A lower cap is applied when the retry is scheduled."""
 
 _decode = msgspec.json.Decoder(dict[str, object]).decode
@@ -29,7 +29,7 @@ def with_retry_after(result: SendResult, requested: object) -> SendResult:
     """Add a `Retry-After` header of `requested` seconds (rounded up), unless an equal or longer one is present."""
     if isinstance(requested, bool) or not isinstance(requested, int | float) or not requested > 0:
         return result
-    seconds = math.ceil(min(requested, _MAX_RETRY_AFTER_SECONDS))
+    seconds = math.ceil(min(requested, MAX_RETRY_AFTER_SECONDS))
     for name, value in result.headers:
         if name == "retry-after" and value.isascii() and value.isdigit() and int(value[:12]) >= seconds:
             return result

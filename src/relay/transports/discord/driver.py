@@ -5,13 +5,23 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Mapping
+from urllib.parse import parse_qsl
 
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.request import PlatformStatus, SendResult
 from relay.domain.endpoints.config import Transport
-from relay.transports.chat.driver import CHAT_DEFAULTS, ChatDriver
-from relay.transports.chat.responses import json_body, with_detail, with_retry_after
+from relay.transports.chat.driver import CHAT_DEFAULTS, Chat, ChatDriver
+from relay.transports.chat.responses import MAX_RETRY_AFTER_SECONDS, json_body, with_detail, with_retry_after
 from relay.transports.chat.text import LengthUnit, render_payload, truncate
+from relay.transports.interface import Platforms
+
+_API_VERSION = "v10"
+_MILLISECOND_VERSIONS = ("/v6", "/v7")
+_VERSIONED = re.compile(r".+://.+/v[0-9]+")
+
+_CLIENT_URL = "https://relay.invalid"
+"""The client's home page for the `User-Agent` header. Relay has none, so this uses a reserved domain."""
 
 _MAX_CONTENT_LENGTH = 2000
 _SUPPRESS_EMBEDS = 1 << 2
@@ -33,32 +43,59 @@ _GONE = {
     404: "the webhook does not exist: update the endpoint's URL and token, then resume it",
 }
 
-_FORUM_CODES = frozenset({220001, 220003})
-"""Discord's error codes for a channel that accepts only threads, not plain messages."""
-_FORUM = "the webhook's channel does not accept plain messages: use a text channel's webhook, then resume the endpoint"
+_FORUM = "the webhook's channel is a forum: add ?thread_id= and a post's ID to the endpoint's URL, then resume it"
+_NO_THREAD = "the thread is locked, archived or deleted: reopen it or update the endpoint's URL, then resume it"
+_GONE_BY_CODE = {10003: _NO_THREAD, 50083: _NO_THREAD, 160005: _NO_THREAD, 220001: _FORUM, 220003: _FORUM}
+"""Discord's error codes that affect every message, whatever the HTTP status."""
 
 
-def _interpret(result: SendResult) -> SendResult:
+def _interpret(result: SendResult, base_url: str) -> SendResult:
     """Add the error message and retry delay from Discord's response to the result, and classify known errors."""
-    status = result.status_code
+    status = result.status_code or 0
     if status in (200, 204):
         return result
-    if status is not None and 200 <= status < 300:
+    if 200 <= status < 300:
         return with_detail(
             result, "", status=PlatformStatus.UNPROVEN, advice="expected a 200 or 204 response from Discord"
         )
     body = json_body(result)
     code, message = body.get("code"), body.get("message")
-    if isinstance(code, int) and code and isinstance(message, str):
+    code = code if isinstance(code, int) else 0
+    if code and isinstance(message, str):
         message = f"{message} ({code})"
-    result = with_retry_after(result, body.get("retry_after"))
+    result = _with_delay(result, body.get("retry_after"), base_url)
+    if status == 429 and _is_global_limit(result, body):
+        advice = "Discord is rate limiting this server, so all Discord endpoints wait"
+        return with_detail(result, message, status=PlatformStatus.THROTTLED_GLOBALLY, advice=advice)
     if status == 403 and (code == _BLOCKED_CODE or _is_html(result)):
+        # A firewall rule can return an HTML page for one payload, which must not stop other tenants' endpoints.
+        scope = PlatformStatus.THROTTLED_GLOBALLY if code == _BLOCKED_CODE else PlatformStatus.THROTTLED
         advice = "Discord is blocking requests from this server; the webhook itself is not the cause"
-        return with_detail(
-            with_retry_after(result, _BLOCKED_SECONDS), message, status=PlatformStatus.THROTTLED, advice=advice
-        )
-    advice = _FORUM if status == 400 and code in _FORUM_CODES else _GONE.get(status or 0, "")
+        return with_detail(with_retry_after(result, _BLOCKED_SECONDS), message, status=scope, advice=advice)
+    advice = _GONE_BY_CODE.get(code) or _GONE.get(status, "")
     return with_detail(result, message, status=PlatformStatus.GONE if advice else None, advice=advice)
+
+
+def _with_delay(result: SendResult, retry_after: object, base_url: str) -> SendResult:
+    """Apply the body's `retry_after`. Before API version 8, both it and `Retry-After` are in milliseconds."""
+    if base_url.endswith(_MILLISECOND_VERSIONS) and isinstance(retry_after, int | float):
+        result = result._replace(headers=tuple(each for each in result.headers if each[0] != "retry-after"))
+        retry_after = min(max(retry_after, 0), MAX_RETRY_AFTER_SECONDS) / 1000
+    return with_retry_after(result, retry_after)
+
+
+def _is_global_limit(result: SendResult, body: Mapping[str, object]) -> bool:
+    """Return whether a 429 applies to this server's IP address instead of one webhook.
+
+    Discord's CDN reports a temporary ban with an HTML page, or with a JSON message that has no `global` field.
+    """
+    headers = {(name, value.lower()) for name, value in result.headers}
+    return (
+        body.get("global") is True
+        or not headers.isdisjoint({("x-ratelimit-global", "true"), ("x-ratelimit-scope", "global")})
+        or _is_html(result)
+        or "global rate limit" in str(body.get("message"))
+    )
 
 
 def _is_html(result: SendResult) -> bool:
@@ -74,6 +111,8 @@ class DiscordDriver(ChatDriver):
     defaults = CHAT_DEFAULTS
     public_urls = ("https://discord.com/api", "https://discordapp.com/api")
     url_help = "use discord:// followed by the webhook ID, such as discord://1234567890123456789"
+    thread_parameter = "thread_id"
+    thread_help = "the ID of a thread or forum post"
     token_format = re.compile(r"(?P<secret>[A-Za-z0-9_-]+)")
     credential_help = (
         "the secret of a Discord endpoint must be the webhook token, which is the last part of the webhook "
@@ -85,18 +124,32 @@ class DiscordDriver(ChatDriver):
     def is_chat_id(self, text: str) -> bool:
         return _SNOWFLAKE.fullmatch(text) is not None and int(text) < 2**64
 
-    def exposed_token_error(self, path: str) -> str | None:
+    def is_thread_id(self, text: str) -> bool:
+        return self.is_chat_id(text)
+
+    def base_url(self, platforms: Platforms) -> str:
+        # Without a version, Discord uses the deprecated version 6.
+        return platforms.discord if _VERSIONED.fullmatch(platforms.discord) else f"{platforms.discord}/{_API_VERSION}"
+
+    def user_agent(self, default: str) -> str:
+        # Discord requires this form, and may block requests that have another.
+        return f"DiscordBot ({_CLIENT_URL}, {default.rpartition('/')[2]})"
+
+    def exposed_token_error(self, path: str, query: str) -> str | None:
         match = _TOKEN_PATH.match(path)
         if match is None:
             return None
         url = f"discord://{match['id'] if self.is_chat_id(match['id']) else 'ID'}"
+        if self.is_thread_id(thread_id := dict(parse_qsl(query)).get("thread_id", "")):
+            url += f"?thread_id={thread_id}"
         return f"this Discord URL exposes the token: use {url}, and pass the token as `secret` (--secret-file)"
 
-    def request_path(self, chat_id: str, token: str) -> str:
+    def request_path(self, chat: Chat, token: str) -> str:
+        thread = "" if chat.thread_id is None else f"&thread_id={chat.thread_id}"
         # Without `wait=true`, Discord returns 204 even for a message that it drops.
-        return f"/webhooks/{chat_id}/{token}?wait=true"
+        return f"/webhooks/{chat.id}/{token}?wait=true{thread}"
 
-    def message(self, chat_id: str, claimed: ClaimedDelivery) -> object:
+    def message(self, chat: Chat, claimed: ClaimedDelivery) -> object:
         # An empty `allowed_mentions` prevents an event's text from pinging anyone.
         return {"content": _content(claimed), "allowed_mentions": {"parse": []}, "flags": _SUPPRESS_EMBEDS}
 

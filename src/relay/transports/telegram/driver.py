@@ -5,18 +5,23 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Mapping
 
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.request import PlatformStatus, SendResult
 from relay.domain.endpoints.config import Transport
-from relay.transports.chat.driver import CHAT_DEFAULTS, ChatDriver
+from relay.transports.chat.driver import CHAT_DEFAULTS, Chat, ChatDriver
 from relay.transports.chat.responses import json_body, with_detail, with_retry_after
-from relay.transports.chat.text import LengthUnit, render_payload, truncate
+from relay.transports.chat.text import LengthUnit, render_payload, text_length, truncate
+
+GROUP_PACING: Mapping[str, object] = {"rate_per_second": 0.33, "burst": 1}
+"""The defaults for a group, which allows 20 messages per minute. A larger burst would exceed that."""
 
 _MAX_TEXT_LENGTH = 4096
 """Maximum message length in UTF-16 units. Telegram documents this unit, although its servers count code points."""
 
 _NUMBER = re.compile(r"-?[1-9][0-9]{0,19}")
+_TOPIC = re.compile(r"[1-9][0-9]{0,9}")
 _CHANNEL = re.compile(r"@[A-Za-z][A-Za-z0-9_]{3,31}")
 _TOKEN_PATH = re.compile(r"/+(?:file/+)?bot[^/]+")
 _USE_CHAT_URL = "use telegram:// followed by the chat ID or a channel's @name"
@@ -31,17 +36,35 @@ _GONE = {
     404: _UNAUTHORIZED,
 }
 
-_CHAT_IS_GONE = re.compile(
-    r"chat not found|user not found|peer_id_invalid|group chat was deactivated"
-    r"|(?:not enough|have no) rights to send|need administrator rights|chat_write_forbidden",
-    re.IGNORECASE,
-)
-"""Matches the 400 error descriptions that mean the bot cannot post in the chat at all, whatever the message."""
-
 _NO_SUCH_CHAT = (
     "the bot cannot post in this chat: correct the endpoint's URL or add the bot to the chat (as an administrator in a"
     " channel), then resume the endpoint and re-drive its dead letters"
 )
+_NO_SUCH_TOPIC = (
+    "the forum topic is closed or does not exist: reopen it or correct thread_id in the endpoint's URL, then resume the"
+    " endpoint and re-drive its dead letters"
+)
+_LOGGED_OUT = (
+    "the bot is logged out of this Bot API server: correct RELAY_TELEGRAM_URL or wait ten minutes after the logout,"
+    " then resume the endpoint and re-drive its dead letters"
+)
+
+_GONE_BY_DESCRIPTION = (
+    (
+        re.compile(r"topic_(?:closed|deleted|id_invalid)|(?:thread|topic) not found|topic must be specified"),
+        _NO_SUCH_TOPIC,
+    ),
+    (re.compile(r"logged out"), _LOGGED_OUT),
+    (
+        re.compile(
+            r"(?:chat|user) not found|(?:peer_id|chat_id|chat|channel)_invalid|chat was (?:deactivated|upgraded)"
+            r"|(?:not enough|have no) rights to send|need administrator rights|chat_(?:\w+_)?forbidden"
+            r"|chat_(?:restricted|admin_required)|channel_private|user_(?:banned_in_channel|is_blocked|deactivated)"
+        ),
+        _NO_SUCH_CHAT,
+    ),
+)
+"""Patterns for the lowercase descriptions of 400 errors that affect every message, each with its advice."""
 
 
 def _interpret(result: SendResult) -> SendResult:
@@ -67,8 +90,8 @@ def _interpret(result: SendResult) -> SendResult:
             f"the group moved to telegram://{moved_to}: update the endpoint's URL, resume the endpoint, then "
             "re-drive its dead letters"
         )
-    elif status == 400 and isinstance(message, str) and _CHAT_IS_GONE.search(message):
-        advice = _NO_SUCH_CHAT
+    elif status == 400 and isinstance(message, str):
+        advice = next((advice for pattern, advice in _GONE_BY_DESCRIPTION if pattern.search(message.lower())), "")
     else:
         advice = _GONE.get(status or 0, "")
     return with_detail(result, message, status=PlatformStatus.GONE if advice else None, advice=advice)
@@ -82,18 +105,30 @@ class TelegramDriver(ChatDriver):
     defaults = CHAT_DEFAULTS
     public_urls = ("https://api.telegram.org",)
     url_help = f"{_USE_CHAT_URL}, such as telegram://-1001234567890"
+    thread_parameter = "message_thread_id"
+    thread_help = "the number of a forum topic"
     token_format = re.compile(r"[0-9]+:(?P<secret>[A-Za-z0-9_-]+)")
     credential_help = (
         "the secret of a Telegram endpoint must be the bot token from BotFather: digits, a colon, then "
         "letters, digits, _ and -"
     )
     log_redaction = (":", re.compile(r"(?P<kept>:(?<=[0-9]{5}:))[A-Za-z0-9_-]{25,}"))
-    interpret = staticmethod(_interpret)
+
+    def interpret(self, result: SendResult, base_url: str) -> SendResult:
+        return _interpret(result)
 
     def is_chat_id(self, text: str) -> bool:
         return bool(_CHANNEL.fullmatch(text) or (_NUMBER.fullmatch(text) and -(2**63) <= int(text) < 2**63))
 
-    def exposed_token_error(self, path: str) -> str | None:
+    def is_thread_id(self, text: str) -> bool:
+        return _TOPIC.fullmatch(text) is not None and int(text) < 2**31
+
+    def defaults_for(self, url: str) -> Mapping[str, object]:
+        # Only a user has a positive ID. A channel's ID looks like a group's, so it gets the same pacing.
+        is_group = url.partition("://")[2].startswith(("-", "@"))
+        return {**self.defaults, **GROUP_PACING} if is_group else self.defaults
+
+    def exposed_token_error(self, path: str, query: str) -> str | None:
         if not _TOKEN_PATH.match(path):
             return None
         return (
@@ -101,16 +136,22 @@ class TelegramDriver(ChatDriver):
             " (--secret-file)"
         )
 
-    def request_path(self, chat_id: str, token: str) -> str:
+    def request_path(self, chat: Chat, token: str) -> str:
         return f"/bot{token}/sendMessage"
 
-    def message(self, chat_id: str, claimed: ClaimedDelivery) -> object:
+    def message(self, chat: Chat, claimed: ClaimedDelivery) -> object:
         # Without `parse_mode`, Telegram shows the text exactly as written.
         payload = render_payload(claimed.payload, claimed.content_type)
-        return {
-            "chat_id": chat_id if chat_id[0] == "@" else int(chat_id),
-            "text": truncate(
-                f"{claimed.type}\n\n{payload.text}", _MAX_TEXT_LENGTH, LengthUnit.UTF16, is_whole=payload.is_whole
-            ),
+        heading = f"{claimed.type}\n\n"
+        text = truncate(heading + payload.text, _MAX_TEXT_LENGTH, LengthUnit.UTF16, is_whole=payload.is_whole)
+        message: dict[str, object] = {
+            "chat_id": chat.id if chat.id[0] == "@" else int(chat.id),
+            "text": text,
             "link_preview_options": {"is_disabled": True},
         }
+        # Telegram finds mentions and bot commands even in plain text, but not in a code block.
+        if length := text_length(text[len(heading) :], LengthUnit.UTF16):
+            message["entities"] = [{"type": "pre", "offset": text_length(heading, LengthUnit.UTF16), "length": length}]
+        if chat.thread_id is not None:
+            message["message_thread_id"] = int(chat.thread_id)
+        return message

@@ -27,8 +27,8 @@ def command(streams: Streams) -> None:
     The first path segment selects the mode, such as /ok, /verify or /slow?ms=200. `GET /` lists the modes, and `GET
     /received` lists the requests received.
 
-    It also simulates the Telegram Bot API and Discord webhooks. Set RELAY_TELEGRAM_URL to its address, and
-    RELAY_DISCORD_URL to its address followed by /api.
+    It also simulates the Telegram Bot API and the webhooks of Discord and Slack. Set RELAY_TELEGRAM_URL and
+    RELAY_SLACK_URL to its address, and RELAY_DISCORD_URL to its address followed by /api.
     """
     settings = read_settings()
     configure_logging(settings)

@@ -156,7 +156,7 @@ async def rotate(visit: PageVisit) -> Response:
 def show_secret(
     visit: PageVisit, endpoint: EndpointShown, title: str, secret: str, *, until: str | None = None
 ) -> Response:
-    """Render the page that shows a new signing secret. A Telegram or Discord endpoint's token is never shown."""
+    """Render the page that shows a new signing secret. A chat endpoint's token is never shown."""
     return visit.page(
         "endpoints/secret.html",
         title=title,

@@ -16,7 +16,7 @@ from relay.domain.delivery.headers import MASK, mask_headers
 from relay.domain.egress.masking import mask_url
 from relay.domain.endpoints.config import OPTIONS
 from relay.domain.endpoints.options import Option, format_value
-from relay.transports.registry import CHAT_TRANSPORTS, DRIVERS, describe_default
+from relay.transports.registry import CHAT_TRANSPORTS, DRIVERS, describe_default, is_chat_url
 
 RETRY_NUMBERS = ("max_attempts", "base_seconds", "max_seconds", "window_seconds")
 _OPTION_NAMES = tuple(option.name for option in OPTIONS)
@@ -85,6 +85,8 @@ def submitted_values(form: Form) -> dict[str, str]:
 
 
 def _redact_url(url: str) -> str:
+    if is_chat_url(url):
+        return url
     redacted = mask_url(_URL_CREDENTIALS.sub(MASK, url))
     return url if redacted == url else redacted.replace(MASK, REENTER)
 

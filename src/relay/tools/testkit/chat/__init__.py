@@ -1,1 +1,1 @@
-"""Fake Telegram and Discord APIs."""
+"""Fake Telegram, Discord and Slack APIs."""

@@ -1,7 +1,8 @@
-"""A fake of Discord's `POST /api/webhooks/<id>/<token>`, with its documented errors and limits.
+"""A fake of Discord's `POST /api/v10/webhooks/<id>/<token>`, with its documented errors and limits.
 
 Any well-formed token is accepted. Mentions that would notify someone are recorded in the message's `pings`. Like
-Discord, the fake reports a discarded message as an error only if the request sets `wait=true`.
+Discord, the fake reports a discarded message as an error only if the request sets `wait=true`, and treats a path
+without a version as version 6.
 """
 
 from __future__ import annotations
@@ -9,6 +10,7 @@ from __future__ import annotations
 import math
 import re
 from collections.abc import Mapping
+from dataclasses import dataclass, field
 
 import msgspec
 
@@ -27,6 +29,10 @@ ERRORS: Mapping[str, tuple[int, int, str]] = {
     "invalid_form": (400, 50035, "Invalid Form Body"),
     "not_kept": (400, 240000, "Message blocked by harmful links filter"),
     "rate_limited": (429, 0, "You are being rate limited."),
+    "global_limit": (429, 0, "You are being rate limited."),
+    "unknown_thread": (400, 10003, "Unknown Channel"),
+    "thread_locked": (403, 160005, "Thread is locked"),
+    "thread_required": (400, 220001, "Webhooks posted to forum channels must have a thread_name or thread_id"),
     "server_error": (500, 0, "500: Internal Server Error"),
     "bad_gateway": (502, 0, "502: Bad Gateway"),
 }
@@ -34,9 +40,17 @@ ERRORS: Mapping[str, tuple[int, int, str]] = {
 WEBHOOK_LIMIT = RateLimit(5, 2.0)
 """The rate limit per webhook. Discord does not document it, so this is the observed value."""
 
+GLOBAL = "global"
+"""The name that stands for all webhooks together in the control routes."""
+
+GLOBAL_LIMIT = RateLimit(50, 1.0)
+
+VERSIONS = range(6, 11)
+DEFAULT_VERSION = 6
+
 _TOKEN = re.compile(r"[A-Za-z0-9_-]+")
 _SNOWFLAKE = re.compile(r"[0-9]{1,20}")
-_VERSION = re.compile(r"v[0-9]+")
+_VERSION = re.compile(r"v[0-9]{1,3}")
 _PINGS = {
     "everyone": re.compile(r"@(?:everyone|here)"),
     "roles": re.compile(r"<@&[0-9]+>"),
@@ -44,38 +58,58 @@ _PINGS = {
 }
 
 
+@dataclass(frozen=True, slots=True)
+class WebhookCall:
+    """The parts of an Execute Webhook URL."""
+
+    version: int
+    webhook: str
+    token: str = field(repr=False)
+    wait: bool
+    thread_id: str | None
+
+
 def make_service() -> FakeChatService:
-    return FakeChatService(tuple(ERRORS), lambda _: WEBHOOK_LIMIT)
+    return FakeChatService(tuple(ERRORS), lambda name: GLOBAL_LIMIT if name == GLOBAL else WEBHOOK_LIMIT)
 
 
-def parse_webhook_path(segments: tuple[str, ...]) -> tuple[str, str] | None:
-    """Return the id and token from `[/api[/v10]]/webhooks/<id>/<token>`, or None for any other path."""
+def parse_call(segments: tuple[str, ...], options: Mapping[str, str]) -> WebhookCall | None:
+    """Parse `[/api][/v10]/webhooks/<id>/<token>` and its query, or return None for any other path."""
     if segments[:1] == ("api",):
-        segments = segments[2:] if len(segments) > 1 and _VERSION.fullmatch(segments[1]) else segments[1:]
+        segments = segments[1:]
+    version = DEFAULT_VERSION
+    if segments and _VERSION.fullmatch(segments[0]):
+        version, segments = int(segments[0][1:]), segments[1:]
     if len(segments) != 3 or segments[0] != "webhooks":
         return None
-    return segments[1], segments[2]
+    wait = options.get("wait", "").lower() in ("true", "1")
+    return WebhookCall(version, segments[1], segments[2], wait, options.get("thread_id"))
 
 
-def respond(
-    service: FakeChatService, webhook: str, token: str, *, wait: bool, body: bytes, now: float
-) -> PlainResponse:
+def respond(service: FakeChatService, call: WebhookCall, *, body: bytes, now: float) -> PlainResponse:
     """Handle an Execute Webhook request."""
-    if not _SNOWFLAKE.fullmatch(webhook):
-        return _invalid("webhook_id", "NUMBER_TYPE_COERCE", "Value is not snowflake.")
-    if not _TOKEN.fullmatch(token):
-        return _error("invalid_token")
-    script = service.next_scripted_error(webhook)
+    if rejection := _validate_url(call):
+        return rejection
+    script = service.next_scripted_error(call.webhook)
     if script is not None:
-        return _scripted(script, wait=wait)
-    seconds = service.rate_limit_delay(webhook, now)
-    if seconds:
-        return _rate_limited(seconds, header=True)
+        return _scripted(script, call)
+    for name in (GLOBAL, call.webhook):
+        if seconds := service.rate_limit_delay(name, now):
+            return _rate_limited(seconds, call.version, is_global=name == GLOBAL, header=True)
     try:
         payload = msgspec.json.decode(body, type=dict[str, object])
     except msgspec.DecodeError:
         return json_response(400, {"message": "The request body contains invalid JSON.", "code": 50109})
-    return _validate(payload) or _store(service, webhook, payload, wait=wait, now=now)
+    return _validate(payload) or _store(service, call, payload, now)
+
+
+def _validate_url(call: WebhookCall) -> PlainResponse | None:
+    if call.version not in VERSIONS:
+        return json_response(400, {"message": "Invalid API version", "code": 50041})
+    for name, value in (("webhook_id", call.webhook), ("thread_id", call.thread_id)):
+        if value is not None and not _SNOWFLAKE.fullmatch(value):
+            return _invalid(name, "NUMBER_TYPE_COERCE", "Value is not snowflake.")
+    return None if _TOKEN.fullmatch(call.token) else _error("invalid_token")
 
 
 def _validate(payload: Mapping[str, object]) -> PlainResponse | None:
@@ -96,35 +130,40 @@ def _validate(payload: Mapping[str, object]) -> PlainResponse | None:
     return None
 
 
-def _store(
-    service: FakeChatService, webhook: str, payload: Mapping[str, object], *, wait: bool, now: float
-) -> PlainResponse:
+def _store(service: FakeChatService, call: WebhookCall, payload: Mapping[str, object], now: float) -> PlainResponse:
     content = str(payload.get("content") or "")
-    number = service.store(Message(webhook, content, _pings(content, payload.get("allowed_mentions")), now))
-    if not wait:
+    pings = _pings(content, payload.get("allowed_mentions"))
+    number = service.store(Message(call.webhook, content, pings, now, call.thread_id))
+    if not call.wait:
         return PlainResponse(204, ())
-    return json_response(200, {"id": str(number), "type": 0, "content": content, "webhook_id": webhook})
+    return json_response(200, {"id": str(number), "type": 0, "content": content, "webhook_id": call.webhook})
 
 
 def _pings(content: str, allowed: object) -> tuple[str, ...]:
-    """Return the mentions that would notify someone."""
-    parse = allowed.get("parse", []) if isinstance(allowed, dict) else list(_PINGS)
+    """Return the mentions that would notify someone. By default, a webhook notifies only users."""
+    parse = allowed.get("parse", []) if isinstance(allowed, dict) else ["users"]
     return tuple(found for kind, pattern in _PINGS.items() if kind in parse for found in pattern.findall(content))
 
 
-def _scripted(script: ScriptedError, *, wait: bool) -> PlainResponse:
-    if script.error == "rate_limited":
-        return _rate_limited(script.retry_after, header=script.header)
-    if script.error == "not_kept" and not wait:
+def _scripted(script: ScriptedError, call: WebhookCall) -> PlainResponse:
+    if script.error in ("rate_limited", "global_limit"):
+        is_global = script.error == "global_limit"
+        return _rate_limited(script.retry_after, call.version, is_global=is_global, header=script.header)
+    if script.error == "not_kept" and not call.wait:
         return PlainResponse(204, ())
     return _error(script.error)
 
 
-def _rate_limited(seconds: float, *, header: bool) -> PlainResponse:
-    """Return a 429 whose retry delay is in fractional seconds in the body, and in whole seconds in `Retry-After`."""
+def _rate_limited(seconds: float, version: int, *, is_global: bool, header: bool) -> PlainResponse:
+    """Return a 429. Its delay is in seconds, rounded up in `Retry-After`, or in milliseconds before version 8."""
     status, _, description = ERRORS["rate_limited"]
-    document = {"message": description, "retry_after": round(seconds, 3), "global": False}
-    headers = ((b"retry-after", b"%d" % math.ceil(seconds)), (b"x-ratelimit-scope", b"user"))
+    delay = round(seconds, 3) if version >= 8 else round(seconds * 1000)
+    headers = [
+        (b"retry-after", b"%d" % math.ceil(delay)),
+        (b"x-ratelimit-scope", b"global" if is_global else b"user"),
+        (b"x-ratelimit-global", b"true") if is_global else (b"x-ratelimit-remaining", b"0"),
+    ]
+    document = {"message": description, "retry_after": delay, "global": is_global}
     return json_response(status, document, *(headers if header else ()))
 
 
@@ -133,7 +172,7 @@ def _error(name: str) -> PlainResponse:
     return json_response(status, {"message": description, "code": code})
 
 
-def _invalid(field: str, code: str, description: str) -> PlainResponse:
-    errors = {field: {"_errors": [{"code": code, "message": description}]}}
+def _invalid(name: str, code: str, description: str) -> PlainResponse:
+    errors = {name: {"_errors": [{"code": code, "message": description}]}}
     status, number, message = ERRORS["invalid_form"]
     return json_response(status, {"message": message, "code": number, "errors": errors})

@@ -1,6 +1,6 @@
 """State shared by the fake chat services: messages, rate limits and scripted errors.
 
-The state is limited in size and never includes tokens. `telegram` and `discord` implement the wire formats.
+The state is limited in size and never includes tokens. Each platform's module implements its wire format.
 """
 
 from __future__ import annotations
@@ -56,6 +56,7 @@ class Message:
     text: str
     pings: tuple[str, ...]
     at: float
+    thread_id: str | None = None
 
 
 @dataclass(slots=True)
@@ -155,7 +156,7 @@ def control(
         return json_response(200, {"data": [asdict(each) for each in service.messages(chat_id)]})
     if method == "POST":
         if chat_id is None:
-            raise InvalidOption("Specify the chat: /telegram/{chat} or /discord/{webhook}.")
+            raise InvalidOption("Specify the chat: /telegram/{chat}, /discord/{webhook} or /slack/{webhook}.")
         service.configure(chat_id, options)
         return PlainResponse(204, ())
     if method == "DELETE":

@@ -1,7 +1,7 @@
 """A fake of Telegram's `POST /bot<token>/sendMessage`, with its documented errors and limits.
 
 Any well-formed token is accepted. Text is limited to 4,096 UTF-16 code units, which is the stricter of Telegram's
-documented and observed limits.
+documented and observed limits. Each `@name` outside a `code` or `pre` entity is recorded in the message's `pings`.
 
 An error's HTTP status matches the `error_code` in its body. The exception is the simulated `not_ok` error, which has
 status 200.
@@ -27,6 +27,10 @@ ERRORS: Mapping[str, tuple[int, str]] = {
     "blocked": (403, "Forbidden: bot was blocked by the user"),
     "kicked": (403, "Forbidden: bot was kicked from the supergroup chat"),
     "chat_not_found": (400, "Bad Request: chat not found"),
+    "chat_restricted": (400, "Bad Request: CHAT_RESTRICTED"),
+    "topic_closed": (400, "Bad Request: TOPIC_CLOSED"),
+    "thread_not_found": (400, "Bad Request: message thread not found"),
+    "logged_out": (400, "Logged out"),
     "cannot_parse": (400, "Bad Request: can't parse entities: Can't find end of the entity starting at byte offset 7"),
     "migrated": (400, "Bad Request: group chat was upgraded to a supergroup chat"),
     "too_many": (429, "Too Many Requests: retry after {}"),
@@ -40,6 +44,15 @@ GROUP_LIMIT = RateLimit(20, 60.0)
 
 _BOT = re.compile(r"bot[0-9]+:[A-Za-z0-9_-]+")
 _PRIVATE = re.compile(r"[0-9]+")
+_MENTION = re.compile(r"(?<!\w)@[A-Za-z0-9_]{3,32}(?!\w)")
+
+
+class _Entity(msgspec.Struct):
+    """A formatted part of a message. `offset` and `length` are in UTF-16 code units."""
+
+    type: str
+    offset: int
+    length: int
 
 
 def _default_limit(chat: str) -> RateLimit:
@@ -69,19 +82,38 @@ def respond(service: FakeChatService, segments: tuple[str, ...], body: bytes, no
     if script is not None:
         return _scripted(script)
     wait = service.rate_limit_delay(chat, now)
-    return _too_many(wait, header=True) if wait else _send(service, chat, payload.get("text"), now)
+    return _too_many(wait, header=True) if wait else _send(service, chat, payload, now)
 
 
-def _send(service: FakeChatService, chat: str, text: object, now: float) -> PlainResponse:
+def _send(service: FakeChatService, chat: str, payload: Mapping[str, object], now: float) -> PlainResponse:
+    text, thread = payload.get("text"), payload.get("message_thread_id")
     if not isinstance(text, str) or not text.strip():
         return _error(400, "Bad Request: message text is empty")
     if len(text.encode()) > MAX_TEXT_BYTES:
         return _error(400, "Bad Request: text is too long")
-    if len(text.encode("utf-16-le")) // 2 > MAX_TEXT_LENGTH:
+    if _utf16_length(text) > MAX_TEXT_LENGTH:
         return _error(400, "Bad Request: message is too long")
-    number = service.store(Message(chat, text, (), now))
+    try:
+        entities = msgspec.convert(payload.get("entities") or [], list[_Entity])
+    except msgspec.ValidationError:
+        return _error(400, "Bad Request: can't parse MessageEntity")
+    size = _utf16_length(text)
+    if not all(0 <= each.offset <= each.offset + each.length <= size for each in entities):
+        return _error(400, "Bad Request: entity ends after the end of the text")
+    number = service.store(Message(chat, text, _pings(text, entities), now, None if thread is None else str(thread)))
     message = {"message_id": number, "date": int(now), "chat": {"id": chat, "type": "supergroup"}, "text": text}
     return json_response(200, {"ok": True, "result": message})
+
+
+def _pings(text: str, entities: list[_Entity]) -> tuple[str, ...]:
+    """Return the mentions that would notify someone."""
+    code = [range(each.offset, each.offset + each.length) for each in entities if each.type in ("code", "pre")]
+    mentions = [(found[0], _utf16_length(text[: found.start()])) for found in _MENTION.finditer(text)]
+    return tuple(name for name, offset in mentions if not any(offset in span for span in code))
+
+
+def _utf16_length(text: str) -> int:
+    return len(text.encode("utf-16-le")) // 2
 
 
 def _scripted(script: ScriptedError) -> PlainResponse:

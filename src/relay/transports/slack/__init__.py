@@ -1,0 +1,1 @@
+"""The `slack` transport: messages through a Slack incoming webhook."""
