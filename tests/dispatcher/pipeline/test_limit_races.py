@@ -62,7 +62,8 @@ def disruptions(
         limit,
         lambda: harness.events(5, *rng.sample(endpoints, 3)),
         lambda: harness.execute(
-            "update deliveries set lease_until = now() where status = 'in_flight' and random() < 0.2"
+            "update deliveries set lease_until = now() where id in"
+            " (select id from deliveries where status = 'in_flight' and random() < 0.2 for update skip locked)"
         ),
         lambda: harness.queue.reap(batch=100),
         lambda: harness.execute("update endpoint_state set probe_until = now() where breaker = 'half_open'"),
