@@ -114,6 +114,12 @@ def test_paused_delivery_suggests_resume() -> None:
     assert "`relay endpoints resume ledger`" in explanation(PAUSED)
 
 
+def test_delivery_to_disabled_endpoint_is_never_called_paused() -> None:
+    shown = " ".join(lines(receipt(delivery(waiting_for="paused", endpoint_state="disabled"))))
+    assert "disabled" in shown
+    assert "paused" not in shown
+
+
 def test_disabled_endpoint_is_distinguished_from_paused() -> None:
     endpoint = {"state": "disabled", "state_reason": "it returned 410"}
     story = ReceiptView(PAUSED, RECEIVED, {}, {"ep_1": endpoint})

@@ -56,9 +56,11 @@ async def advance_time(world: Harness, seconds: float) -> None:
     await world.sql(
         "update endpoint_state set tokens_at = tokens_at - $1::interval, held_until = held_until - $1,"
         " opened_at = opened_at - $1, cooldown_until = cooldown_until - $1, probe_until = probe_until - $1,"
-        " found_closed_at = found_closed_at - $1",
+        " found_closed_at = found_closed_at - $1, past_blocks = ("
+        "  select array_agg((b.reason, b.since - $1, b.until - $1)::blocked_period) from unnest(past_blocks) b)",
         back,
     )
+    await world.sql("update endpoints set updated_at = updated_at - $1::interval", back)
     await world.sql("update deliveries set due_at = due_at - $1::interval, claimed_at = claimed_at - $1", back)
 
 
@@ -455,9 +457,7 @@ async def test_deferral_records_reason_and_duration_without_using_attempt(
     assert await deferrals(frozen) == []
     await advance_time(frozen, reopen + 1.0)
     claimed = (await frozen.claim()).deliveries
-    ((reported, length),) = await deferrals(frozen)
-    assert reported == reason
-    assert length == 10_000
+    assert await deferrals(frozen) == [(reason, 9_000)] * len(claimed)
     assert {each.attempt for each in claimed} == {1}
     assert await frozen.value("select attempt from delivery_attempts") == 0
 
@@ -469,8 +469,7 @@ async def test_pause_is_recorded_as_deferral_on_resume(frozen: Harness) -> None:
     await advance_time(frozen, 5.0)
     await frozen.endpoints.set_state(TENANT, endpoint, EndpointState.ACTIVE)
     await frozen.claim()
-    ((reason, length),) = await deferrals(frozen)
-    assert (reason, length // 1000) == ("paused", 5)
+    assert await deferrals(frozen) == [("paused", 5_000)] * 3
 
 
 async def test_consecutive_limits_each_record_deferral(frozen: Harness) -> None:
@@ -483,10 +482,100 @@ async def test_consecutive_limits_each_record_deferral(frozen: Harness) -> None:
     await frozen.claim()
     await advance_time(frozen, 4.0)
     await frozen.claim()
-    assert [(reason, length // 1000) for reason, length in await deferrals(frozen)] == [
-        ("paused", 5),
-        ("retry_after", 4),
+    assert await deferrals(frozen) == [("paused", 5_000)] * 3 + [("retry_after", 3_000)] * 3
+
+
+async def waits_of(world: Harness, claimed: ClaimedDelivery) -> list[tuple[str, int]]:
+    """Return one delivery's deferrals as (reason, milliseconds), sorted by reason."""
+    rows = await world.sql(
+        "select reason, deferred_for_ms from delivery_attempts"
+        " where outcome_class = 'deferred' and delivery_id = $1 order by reason",
+        claimed.id,
+    )
+    return [tuple(row) for row in rows]
+
+
+async def hold_for(world: Harness, seconds: float) -> None:
+    """Block the only endpoint as a 429 does, and let a claim notice."""
+    await world.sql(
+        "update endpoint_state set held_until = now() + $1 * interval '1 s', held_reason = 'retry_after'", seconds
+    )
+    assert (await world.claim()).deliveries == ()
+
+
+async def test_every_delivery_splits_its_wait_between_breaker_and_rate_limit(frozen: Harness) -> None:
+    await add_endpoint_with_backlog(frozen, rate=0.5, burst=1, backlog=3)
+    await frozen.sql("update endpoint_state set breaker = 'open', cooldown_until = now() + interval '8 s'")
+    await frozen.claim()
+    waits = []
+    for seconds in (8.0, 2.0, 2.0):
+        await advance_time(frozen, seconds)
+        claimed = await frozen.claim_one()
+        await frozen.record(attempt(claimed, feedback=RESPONDED))
+        waits.append(await waits_of(frozen, claimed))
+    assert waits == [
+        [("breaker", 8_000)],
+        [("breaker", 8_000), ("rate_limit", 2_000)],
+        [("breaker", 8_000), ("rate_limit", 4_000)],
     ]
+
+
+async def test_overlapping_limits_count_once(frozen: Harness) -> None:
+    await add_endpoint_with_backlog(frozen, rate=0.1, burst=1, backlog=2)
+    await frozen.claim_one()
+    await hold_for(frozen, 3.0)
+    await advance_time(frozen, 60.0)
+    assert await waits_of(frozen, await frozen.claim_one()) == [("rate_limit", 7_000), ("retry_after", 3_000)]
+
+
+async def test_deferral_starts_when_delivery_is_due(frozen: Harness) -> None:
+    endpoint = await add_endpoint_with_backlog(frozen, backlog=1)
+    await hold_for(frozen, 9.0)
+    await advance_time(frozen, 7.0)
+    await frozen.enqueue(1, endpoint)
+    await advance_time(frozen, 2.0)
+    await frozen.claim()
+    assert sorted(await deferrals(frozen)) == [("retry_after", 2_000), ("retry_after", 9_000)]
+
+
+@pytest.mark.parametrize(("holds", "counted"), [(3, 3), (30, 24)])
+async def test_repeated_limit_is_summed_within_a_bounded_history(frozen: Harness, holds: int, counted: int) -> None:
+    await add_endpoint_with_backlog(frozen, backlog=holds)
+    for _ in range(holds):
+        await hold_for(frozen, 2.0)
+        await advance_time(frozen, 5.0)
+        (claimed,) = (await frozen.claim(batch=1)).deliveries
+    assert await waits_of(frozen, claimed) == [("retry_after", counted * 2_000)]
+
+
+async def test_released_delivery_does_not_repeat_its_deferral(frozen: Harness) -> None:
+    await add_endpoint_with_backlog(frozen, backlog=1)
+    await hold_for(frozen, 2.0)
+    await advance_time(frozen, 2.0)
+    claimed = await frozen.claim_one()
+    await frozen.queue.release([(claimed.id, claimed.lease_token)])
+    await advance_time(frozen, 1.0)
+    assert await waits_of(frozen, await frozen.claim_one()) == [("retry_after", 2_000)]
+
+
+async def test_blocks_are_forgotten_when_backlog_is_gone(frozen: Harness) -> None:
+    endpoint = await add_endpoint_with_backlog(frozen, backlog=1)
+    await hold_for(frozen, 2.0)
+    await advance_time(frozen, 3.0)
+    await frozen.claim_one()
+    await frozen.enqueue(1, endpoint)
+    assert await waits_of(frozen, await frozen.claim_one()) == []
+    assert await frozen.value("select past_blocks from endpoint_state") is None
+
+
+async def test_limits_that_ended_days_ago_are_dated_within_the_last_day(frozen: Harness) -> None:
+    await add_endpoint_with_backlog(frozen, rate=0.1, burst=1, backlog=2)
+    await frozen.claim_one()
+    await hold_for(frozen, 3.0)
+    await advance_time(frozen, 40 * 86_400.0)
+    await frozen.claim_one()
+    assert await deferrals(frozen) == [("retry_after", 3_000), ("rate_limit", 7_000)]
+    assert await frozen.value("select min(at) > now() - interval '1 day' from delivery_attempts")
 
 
 async def test_delivery_added_after_unblocking_has_no_deferral(harness: Harness) -> None:
@@ -510,8 +599,7 @@ async def test_concurrency_deferral_is_recorded_only_when_stuck(frozen: Harness)
     assert [limit for _, limit in claim.newly_blocked] == [DeferralReason.ENDPOINT_CONCURRENCY]
     await advance_time(frozen, 2.0)
     await frozen.claim()
-    ((reason, length),) = await deferrals(frozen)
-    assert (reason, length // 1000) == ("endpoint_concurrency", 2)
+    assert await deferrals(frozen) == [("endpoint_concurrency", 2_000)] * 3
 
 
 @own_database

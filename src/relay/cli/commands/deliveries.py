@@ -20,6 +20,7 @@ from relay.cli.output.endpoints import endpoint_path
 from relay.cli.output.receipts import status
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import escaped_text, key_values, show, table
+from relay.web.story.limits import deferral_reason, wait_reason
 
 DELIVERY_ID = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", re.IGNORECASE)
 STATUSES = ("pending", "in_flight", "delivered", "dead")
@@ -73,7 +74,7 @@ def _table(deliveries: Sequence[Mapping[str, Any]]) -> RenderableType:
             each["receipt_id"],
             status(each),
             each["attempts"],
-            each["waiting_for"],
+            wait_reason(each),
             each["next_attempt_at"],
             each["reason"],
             each["last_error"],
@@ -87,10 +88,11 @@ def _show(delivery: dict[str, Any], streams: Streams) -> None:
     if streams.json:
         streams.document(delivery)
         return
-    fields = {name: value for name, value in delivery.items() if name != "attempts" and value is not None}
+    shown = {**delivery, "status": status(delivery), "waiting_for": wait_reason(delivery)}
+    fields = {name: value for name, value in shown.items() if name != "attempts" and value is not None}
     show(
         streams,
-        key_values({**fields, "status": status(delivery)}.items()),
+        key_values(fields.items()),
         escaped_text(""),
         *_attempts_table(delivery["attempts"]),
     )
@@ -111,7 +113,7 @@ def _attempt_row(attempt: Mapping[str, Any]) -> tuple[object, ...]:
 
     A deferral has no attempt number, and its row shows the time waited instead of a request duration.
     """
-    reason = f": {attempt['reason']}" if attempt["reason"] else ""
+    reason = f": {deferral_reason(attempt['reason'])}" if attempt["reason"] else ""
     is_deferral = attempt["outcome_class"] == "deferred"
     duration_ms, deferred_ms = attempt["total_ms"], attempt["deferred_for_ms"]
     return (

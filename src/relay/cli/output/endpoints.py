@@ -31,6 +31,9 @@ def endpoint_path(relay: ApiClient, endpoint: str) -> str:
 
 
 def state_text(endpoint: Endpoint) -> Text:
+    """Return an endpoint's colored state. The API calls an endpoint `active` while its circuit breaker is open."""
+    if endpoint.get("closed_by") == "breaker":
+        return escaped_text("circuit breaker open", "red")
     return escaped_text(endpoint["state"], _STATES.get(endpoint["state"], ""))
 
 

@@ -19,6 +19,7 @@ from relay.observability.metrics import definitions
 from relay.observability.metrics.definitions import Metric
 from relay.observability.metrics.parser import MetricsSnapshot, Series, counter_increase, quantile
 from relay.web.story.durations import format_duration
+from relay.web.story.limits import deferral_reason
 
 WINDOW_SECONDS = 20.0
 """Rates and quantiles cover this many recent seconds, or the last two samples if those are further apart."""
@@ -231,7 +232,7 @@ def _seconds(seconds: float | None) -> str | None:
 def _deferred(rates: Mapping[str, float] | None) -> str | None:
     if rates is None:
         return None
-    return ", ".join(f"{name} {rate:,.1f}/s" for name, rate in rates.items() if rate) or "nothing"
+    return ", ".join(f"{deferral_reason(name)} {rate:,.1f}/s" for name, rate in rates.items() if rate) or "nothing"
 
 
 def _format_consumers(consumers: Sequence[str] | None) -> str | None:

@@ -12,7 +12,7 @@ from rich.console import RenderableType
 from rich.text import Text
 
 from relay.cli.output.tables import escaped_text, table
-from relay.web.story.limits import PAUSED
+from relay.web.story.limits import PAUSED, wait_reason
 
 Receipt = Mapping[str, Any]
 
@@ -60,7 +60,7 @@ def _undelivered(receipt: Receipt) -> str:
 
 
 def _kind(delivery: Mapping[str, Any]) -> str:
-    if reason := delivery["waiting_for"]:
+    if reason := wait_reason(delivery):
         return f"waiting: {reason}"
     return "due" if delivery["status"] == "pending" else str(status(delivery).plain).replace("_", " ")
 

@@ -21,6 +21,7 @@ from relay.cli.output.receipts import headline, status
 from relay.cli.output.tables import escaped_text
 from relay.web.story.durations import TICKS, format_duration, milliseconds_between, parse_timestamp
 from relay.web.story.explanation import explain
+from relay.web.story.limits import wait_reason
 from relay.web.story.stages import StageStatus, stages, timeline_deliveries
 from relay.web.story.timeline import Interval, Milestone, Step, steps, waits
 
@@ -250,7 +251,7 @@ def _summarize_rest(receipt: Json, deliveries: Sequence[Json], width: int) -> It
     shown = {each["id"] for each in deliveries}
     rest = [each for each in receipt["deliveries"] if each["id"] not in shown]
     if rest:
-        kinds = Counter((each["status"], each["waiting_for"]) for each in rest)
+        kinds = Counter((each["status"], wait_reason(each)) for each in rest)
         text = ", ".join(
             f"{count} {kind}" + (f" ({reason})" if reason else "") for (kind, reason), count in kinds.items()
         )

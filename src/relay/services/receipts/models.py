@@ -193,8 +193,9 @@ class AckShown(BaseModel):
 class AttemptShown(BaseModel):
     """A delivery attempt, or a deferral (`deferred`): a period in which a limit kept the delivery from being sent.
 
-    A deferral is listed once it ends, with the number of the previous attempt. For an attempt, `at` is when the request
-    was sent, and `wait_ms` is how long it waited between leaving the queue and being sent.
+    When a delivery leaves the queue, it gets one deferral for each limit that it waited for, with the number of the
+    previous attempt. For an attempt, `at` is when the request was sent, and `wait_ms` is how long it waited
+    between leaving the queue and being sent.
     """
 
     attempt: int = Field(examples=[1])

@@ -90,8 +90,8 @@ cross join lateral (
 -- name: blocking_limits
 -- parameters: tenant, receipts uuid[]
 -- index: deliveries_pkey
--- Return the limits that block each receipt, as in a delivery's `waiting_for`. Sample up to 100 pending deliveries per
--- receipt, and check each endpoint once.
+-- Return the limits that block each receipt, as in a delivery's `waiting_for`, except that a disabled endpoint gives
+-- `disabled`. Sample up to 100 pending deliveries per receipt, and check each endpoint once.
 with endpoint_queue as materialized (
     select d.endpoint_id, (array_agg(d.id))[1] as delivery, array_agg(w.id) as receipts, array_agg(d.due_at) as dues
     from unnest($2::uuid[]) as w (id)
@@ -108,7 +108,7 @@ with endpoint_queue as materialized (
 select distinct w.receipt_id, g.blocked_by
 from endpoint_queue l
 cross join lateral (
-    select case when s.endpoint_status = 'active' then s.held_reason else 'paused' end as blocked_by,
+    select case when s.endpoint_status = 'active' then s.held_reason else s.endpoint_status end as blocked_by,
            case when s.endpoint_status = 'active' then s.held_until end as until
     from shown_deliveries s where s.id = l.delivery offset 0
 ) g

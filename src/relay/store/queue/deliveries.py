@@ -57,7 +57,7 @@ class Claim:
             again may find more deliveries.
         newly_blocked: (endpoint name, reason) pairs for endpoints that a limit has just started to block.
         suspect: Endpoints that did not respond to their last request or have not responded recently.
-        deferrals: The number of deliveries that this claim recorded as postponed by a limit.
+        deferrals: The number of `deferred` attempts that this claim recorded: one per delivery and limit.
         written_by: The low 32 bits of the transaction id that queued each delivery, or None if the event is gone.
         event_ages: The seconds since each delivery's event was appended.
         before_xid: An upper bound on the transaction ids in `written_by`.

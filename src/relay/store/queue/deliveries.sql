@@ -21,8 +21,9 @@
 -- to `suspect_limit` in total.
 --
 -- A blocked endpoint with due deliveries is marked once with the limit that blocks it, and listed in `blocked_names`.
--- When it is unblocked, or another limit takes over, its first waiting delivery gets a `deferred` attempt. The
--- concurrency limit applies per process, so it is marked only for endpoints listed as stuck.
+-- The concurrency limit applies per process, so it is marked only for endpoints listed as stuck. When the endpoint is
+-- unblocked, or another limit takes over, the period is added to its `past_blocks`. A claimed delivery gets one
+-- `deferred` attempt for each limit that it waited for. An endpoint that was not blocked skips all of this.
 --
 -- A `narrow` claim visits every endpoint, with or without a backlog, and scans its queue only from `looked_from`. This
 -- skips previously claimed rows but can miss rows that were committed late. Likewise, looking up the state from
@@ -120,17 +121,20 @@ with recursive announced as materialized (
 ), locked as materialized (
     -- Read the endpoint's state again under the lock.
     select l.endpoint_id, l.claimed_second, l.visits, l.open, l.suspect, l.capacity as slots, l.blocked_by,
-           s.found_closed_at, s.found_closed_reason, s.available, s.probing, s.probe_seconds, s.opens_at, s.looked_from,
+           s.past_blocks, s.available, s.probing, s.probe_seconds, s.looked_from,
            l.marked and l.blocked_by is distinct from s.found_closed_reason as marked,
            case when not l.open or s.blocked_by is not null then 0
                 when s.probing then 1
                 else least(l.capacity, floor(s.available + 1e-9)) end::integer as capacity
     from endpoint_queue l
     cross join lateral (
-        select s0.found_closed_at, s0.found_closed_reason, available_tokens(e, s0, now()) as available,
+        select s0.found_closed_reason, available_tokens(e, s0, now()) as available,
                case when $14 and s0.looked_from is not null then s0.looked_from else '-infinity' end as looked_from,
                closed_by(e, s0, $11, now()) as blocked_by, $11 and s0.breaker <> 'closed' as probing,
-               opens_at(e, s0, $11) as opens_at, coalesce(e.timeout_seconds, $12) + $13 as probe_seconds
+               coalesce(e.timeout_seconds, $12) + $13 as probe_seconds,
+               case when s0.found_closed_at is not null or s0.tokens < 1 or s0.past_blocks is not null then
+                   blocks_until(e, s0, first_due(e.id, case when $14 then s0.looked_from end), now())
+               end as past_blocks
         from endpoint_state s0
         join endpoints e on e.id = s0.endpoint_id
         where s0.endpoint_id = l.endpoint_id and s0.claimed_second >= l.claimed_second
@@ -192,6 +196,7 @@ with recursive announced as materialized (
         looked_from = case when t.rows > 0 and $15::uuid[] is null then greatest(t.all_before, g.looked_from)
                            else s.looked_from end,
         claimed_second = claimed_second(s.claimed_second, now()),
+        past_blocks = g.past_blocks,
         found_closed_at = case when g.marked then now() end,
         found_closed_reason = case when g.marked then g.blocked_by end
     from locked g left join taken t on t.endpoint_id = g.endpoint_id
@@ -200,28 +205,22 @@ with recursive announced as materialized (
 ), deferred as (
     insert into delivery_attempts
         (delivery_id, at, lease_token, attempt, generation, outcome_class, reason, deferred_for_ms)
-    select w.id, now(), '00000000-0000-0000-0000-000000000000', w.attempts, w.generation, 'deferred', w.blocked_by,
-           least(extract(epoch from now() - w.since) * 1000, 2147483647)::integer
-    from (
-        (select distinct on (c.endpoint_id) c.id, case when g.found_closed_reason = 'rate_limit' then c.due_at
-                                                    else greatest(g.found_closed_at, c.due_at) end as since,
-                c.attempts - 1 as attempts, c.generation, g.found_closed_reason as blocked_by,
-                -- A delivery that became due after the block ended was not deferred.
-                case when g.found_closed_reason = 'endpoint_concurrency' then now() else g.opens_at end as until
-         from locked g join claimed c on c.endpoint_id = g.endpoint_id
-         where g.found_closed_at is not null
-         order by c.endpoint_id, c.due_at)
-        union all
-        select h.id, greatest(g.found_closed_at, h.due_at), h.attempts, h.generation, g.found_closed_reason, now()
-        from locked g
-        cross join lateral (
-            select d.id, d.due_at, d.attempts, d.generation from deliveries d
-            where d.status = 'pending' and d.endpoint_id = g.endpoint_id and d.due_at >= g.looked_from
-            order by d.due_at limit 1
-        ) h
-        where g.marked and g.found_closed_at is not null
+    -- A row is dated when its limit last ended, but within the last day, because older partitions may have been dropped.
+    select c.id, greatest(w.until, now() - interval '23 hours' + w.ordinal * interval '1 microsecond'),
+           '00000000-0000-0000-0000-000000000000', c.attempts - 1, c.generation, 'deferred', w.reason,
+           least(extract(epoch from w.waited) * 1000, 2147483647)::integer
+    from locked g
+    join claimed c on c.endpoint_id = g.endpoint_id
+    cross join lateral (
+        select b.reason, max(b.ordinal) as ordinal, max(b.until) as until,
+               sum(b.until - greatest(b.since, d.since)) as waited
+        -- This reads the row as it was before the claim. A released delivery's earlier wait is already recorded.
+        from (select greatest(d0.due_at, d0.claimed_at) as since from deliveries d0 where d0.id = c.id offset 0) d
+        cross join unnest(g.past_blocks) with ordinality as b (reason, since, until, ordinal)
+        where b.until > d.since
+        group by b.reason
     ) w
-    where w.since < w.until
+    where g.past_blocks is not null and w.waited >= interval '1 millisecond'
     on conflict do nothing
     returning delivery_id
 ), newly_blocked as (

@@ -11,7 +11,7 @@ from datetime import datetime
 from typing import Any, Protocol
 
 from relay.web.story.durations import format_duration, format_timestamp, milliseconds_between, parse_timestamp
-from relay.web.story.limits import PAUSED, describe_limit
+from relay.web.story.limits import PAUSED, describe_limit, wait_reason
 from relay.web.story.stages import has_no_endpoint, is_outstanding
 
 Json = Mapping[str, Any]
@@ -91,7 +91,7 @@ def _count_by_status(missing: Sequence[Json]) -> str:
 def _status(delivery: Json) -> str:
     if delivery["status"] == "dead":
         return "dead"
-    return f"waiting: {delivery['waiting_for']}" if delivery["waiting_for"] else "in progress"
+    return f"waiting: {wait_reason(delivery)}" if delivery["waiting_for"] else "in progress"
 
 
 def _cause(receipt: Json, delivery: Json, endpoints: Mapping[str, Json], now: datetime, advice: Advice) -> str:
@@ -114,7 +114,9 @@ def _cause(receipt: Json, delivery: Json, endpoints: Mapping[str, Json], now: da
             )
         case "pending", "paused":
             endpoint = endpoints.get(delivery["endpoint_id"], {})
-            state = f"disabled ({endpoint['state_reason']})" if endpoint.get("state") == "disabled" else "paused"
+            state = wait_reason(delivery)
+            if endpoint.get("state") == "disabled":
+                state = f"disabled ({endpoint['state_reason']})"
             return f"the endpoint is {state}. To continue, use {advice.resume(delivery)}"
         case "pending", "retry":
             return f"{failed or 'its last attempt failed'}; {next_attempt(delivery, now)}"

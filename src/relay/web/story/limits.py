@@ -8,12 +8,25 @@ from typing import Any
 PAUSED = "paused"
 """The `waiting_for` value of a delivery whose endpoint is paused or disabled."""
 
+DISABLED = "disabled"
+
 LIMIT_DESCRIPTIONS = {
     "breaker": "the circuit breaker is open after repeated failures",
     "rate_limit": "the rate limit (rate_per_second and burst) is reached",
     "retry_after": "the endpoint asked Relay to slow down",
     "endpoint_concurrency": "the concurrency limit (max_in_flight) is reached",
 }
+
+
+def wait_reason(delivery: Mapping[str, Any]) -> str | None:
+    """Return a delivery's `waiting_for` for display. Unlike the API's value, it is `disabled` if the endpoint is."""
+    reason: str | None = delivery.get("waiting_for")
+    return DISABLED if reason == PAUSED and delivery.get("endpoint_state") == DISABLED else reason
+
+
+def deferral_reason(reason: str) -> str:
+    """Return the reason for a past wait for display. The API reports `paused` for disabled endpoints too."""
+    return "paused or disabled" if reason == PAUSED else reason
 
 
 def describe_limit(limit: str) -> str:
@@ -25,7 +38,7 @@ def blocked_note(endpoint: Mapping[str, Any], resume: str) -> str | None:
     name = endpoint["name"]
     if endpoint["state"] == PAUSED:
         return f"{name} is paused. To continue its deliveries, use {resume}"
-    if endpoint["state"] == "disabled":
+    if endpoint["state"] == DISABLED:
         return f"{name} is disabled ({endpoint['state_reason']}). Fix the cause, then use {resume}"
     limit = endpoint["closed_by"]
     if limit is None:

@@ -13,6 +13,7 @@ from typing import Any
 
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.web.story.durations import format_duration, milliseconds_between, parse_timestamp
+from relay.web.story.limits import PAUSED, deferral_reason, wait_reason
 
 Json = Mapping[str, Any]
 
@@ -177,7 +178,7 @@ def _attempts(attempts: Iterable[Json], received_at: datetime) -> Iterator[tuple
         at = milliseconds_between(received_at, parse_timestamp(each["at"]))
         if each["outcome_class"] == "deferred":
             waited = float(each["deferred_for_ms"] or 0)
-            text = (f"waited {format_duration(waited)}: {each['reason']}",)
+            text = (f"waited {format_duration(waited)}: {deferral_reason(each['reason'])}",)
             yield each["generation"], Step(at - waited, at, Interval.BLOCKED, None, Interval.IN_PROGRESS, text, each)
         else:
             mark = Milestone.RECEIVED if each["outcome_class"] == "success" else Milestone.FAILED
@@ -217,10 +218,10 @@ def _current_wait(delivery: Json, last: Step, received_at: datetime, now: dateti
         yield Step(last.end, here, line, Milestone.NOW, Interval.NOTHING, (text,))
     elif delivery["status"] == "pending":
         line = {"retry": Interval.BACKOFF, None: Interval.IN_PROGRESS}.get(delivery["waiting_for"], Interval.BLOCKED)
-        why = delivery["waiting_for"] or "due"
+        why = wait_reason(delivery) or "due"
         at = delivery["next_attempt_at"]
         if at is None:
-            text = "on hold until resumed" if why == "paused" else "next attempt once unblocked"
+            text = "on hold until resumed" if delivery["waiting_for"] == PAUSED else "next attempt once unblocked"
             yield Step(last.end, here, line, Milestone.NOW, Interval.NOTHING, (f"waiting: {why}", text))
         else:
             due = max(milliseconds_between(received_at, parse_timestamp(at)), last.end)

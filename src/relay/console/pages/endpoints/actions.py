@@ -17,6 +17,7 @@ from relay.console.lists import form_errors
 from relay.console.pages.endpoints.snippets import snippets
 from relay.console.pages.endpoints.view import PATH, endpoint_url, format_capped
 from relay.console.pages.events.routes import receipt_url
+from relay.console.rendering import as_json
 from relay.console.requests import PageVisit, page_endpoint
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
@@ -36,6 +37,7 @@ from relay.services.receipts.service import get_receipt
 from relay.transports.registry import CHAT_TRANSPORTS
 from relay.web.auth.caller import require_scope
 from relay.web.problems import ErrorCode, ProblemError, reject
+from relay.web.story.limits import wait_reason
 
 _STALE_FORM = (
     "The secret was not rotated because the endpoint changed after you opened this page. Review it and try again."
@@ -205,7 +207,7 @@ async def _test_result(visit: PageVisit, receipt_id: str, endpoint_id: str) -> d
         "receipt_id": receipt_id,
         "status": delivery.status,
         "attempts": delivery.attempts,
-        "waiting_for": delivery.waiting_for,
+        "waiting_for": wait_reason(as_json(delivery)),
         "last_error": delivery.last_error,
         "should_poll": delivery.status in {"pending", "in_flight"} and not delivery.last_error,
     }

@@ -15,7 +15,7 @@ from relay.services.endpoints.health import BreakerShown, EndpointHealthListed, 
 from relay.services.endpoints.models import EndpointShown
 from relay.services.receipts.models import DeliveryListed
 from relay.store.endpoints.health import MAX_COUNTED
-from relay.web.story.limits import describe_limit
+from relay.web.story.limits import describe_limit, wait_reason
 from relay.web.story.signals import format_count
 from relay.web.story.timeline import attempt_result
 
@@ -25,7 +25,7 @@ PATH = "/console/endpoints"
 NO_VALUE = "\N{EN DASH}"
 
 _BLOCKED_STATES: Mapping[str, StatusBadge] = {
-    "breaker": StatusBadge("✗ active, circuit breaker open", "bad"),
+    "breaker": StatusBadge("✗ circuit breaker open", "bad"),
     "retry_after": StatusBadge("… active, delayed by Retry-After", "warn"),
     "rate_limit": StatusBadge("… active, rate limited", "wait"),
     "endpoint_concurrency": StatusBadge("… active, at concurrency limit", "wait"),
@@ -178,7 +178,7 @@ def delivery_row(delivery: DeliveryListed) -> DeliveryRow:
     at, time_label = delivery.acked_at, "acked"
     if at is None and delivery.status in {"pending", "in_flight"}:
         at, time_label = delivery.next_attempt_at, "due"
-    waiting_for = delivery.waiting_for
+    waiting_for = wait_reason(as_json(delivery))
     summary = delivery.last_error or delivery.reason or ""
     return DeliveryRow(
         receipt_id=delivery.receipt_id,

@@ -10,6 +10,7 @@ from starlette.responses import RedirectResponse, Response
 from starlette.routing import Route
 
 from relay.console.lists import FROM, ListRequest, PageLinks, filter_errors
+from relay.console.rendering import as_json
 from relay.console.requests import PageVisit, if_found, page_endpoint
 from relay.domain import ids
 from relay.services.context import Client
@@ -18,7 +19,7 @@ from relay.services.receipts.models import ReceiptShown
 from relay.services.receipts.service import ReceiptQuery, get_delivery, get_receipt, list_receipts
 from relay.store.journal.tail import EventStatus
 from relay.web.problems import ErrorCode, ProblemError
-from relay.web.story.limits import LIMIT_DESCRIPTIONS, PAUSED
+from relay.web.story.limits import DISABLED, LIMIT_DESCRIPTIONS, PAUSED, wait_reason
 
 PATH = "/console/events"
 FIELDS = ("state", "type", "event_id", "consumer", "since", "until")
@@ -59,6 +60,7 @@ OUTCOMES: Mapping[str, StatusBadge] = {
 _IN_PROGRESS = StatusBadge("… open: in progress", "wait")
 
 _WAITING_STATES: Mapping[str, StatusBadge] = {
+    DISABLED: StatusBadge("✗ open: endpoint disabled", "bad"),
     PAUSED: StatusBadge("‖ open: paused", "warn"),
     **{limit: StatusBadge(f"… open: waiting for {limit}", "warn") for limit in LIMIT_DESCRIPTIONS},
     "retry": StatusBadge("… open: waiting for retry", "warn"),
@@ -69,7 +71,7 @@ _WAITING_STATES: Mapping[str, StatusBadge] = {
 
 def receipt_status(receipt: ReceiptShown) -> StatusBadge:
     dead = sum(each.status == "dead" and each.discarded_at is None for each in receipt.deliveries)
-    waiting_for = {each.waiting_for for each in receipt.deliveries if each.status in {"pending", "in_flight"}}
+    waiting_for = {wait_reason(as_json(each)) for each in receipt.deliveries if each.status in {"pending", "in_flight"}}
     return _status(receipt.outcome, receipt.reason, dead, waiting_for)
 
 

@@ -22,7 +22,7 @@ from relay.services.signals.service import (
     OldestOpenShown,
     SignalsShown,
 )
-from relay.web.story.limits import PAUSED, describe_limit
+from relay.web.story.limits import DISABLED, PAUSED, describe_limit
 from relay.web.story.signals import (
     COMMIT,
     NO_ROUTE,
@@ -56,7 +56,6 @@ MAX_NAMES = 12
 
 MAX_ALERTS = 5
 
-DISABLED = "disabled"
 
 _Signal = CommitShown | OldestOpenShown | InflowShown
 

@@ -30,7 +30,7 @@ from relay.services.receipts.models import AckGiven, DeliveryShown, ReceiptShown
 from relay.services.receipts.service import acknowledge, get_receipt
 from relay.store.dead_letters.idempotency import RequestKey
 from relay.web.auth.caller import require_scope
-from relay.web.story.limits import describe_limit
+from relay.web.story.limits import describe_limit, wait_reason
 from relay.web.story.stages import has_no_endpoint, is_dead
 
 MAX_LISTED = 50
@@ -95,7 +95,7 @@ def _redrive_effect(delivery: DeliveryShown, limit: str | None) -> str:
     if delivery.status == "dead":
         before = "previously discarded" if delivery.discarded_at else f"dead letter: {delivery.reason}"
         return f"{before}; {now}"
-    return f"waiting for {delivery.waiting_for or 'a dispatcher'}; {now}"
+    return f"waiting for {wait_reason(as_json(delivery)) or 'a dispatcher'}; {now}"
 
 
 def _redrive_skip_reason(delivery: DeliveryShown, consumer: str | None) -> str:

@@ -22,7 +22,7 @@ from relay.services.receipts.models import AttemptShown, DeliveryShown, ReceiptS
 from relay.web import timestamps
 from relay.web.story.durations import format_duration, milliseconds_between, parse_timestamp
 from relay.web.story.explanation import due_time, explain
-from relay.web.story.limits import PAUSED, describe_limit
+from relay.web.story.limits import DISABLED, PAUSED, deferral_reason, describe_limit, wait_reason
 from relay.web.story.stages import has_no_endpoint, is_dead, is_outstanding
 from relay.web.story.timeline import attempt_result, steps
 
@@ -250,7 +250,7 @@ def can_redrive(delivery: DeliveryShown) -> bool:
 
 def status_text(delivery: DeliveryShown, acked: str | None) -> str:
     """Return a short status. `acked` is the formatted time from the request to the acknowledgment."""
-    match delivery.status, delivery.waiting_for:
+    match delivery.status, wait_reason(as_json(delivery)):
         case "delivered", _:
             return "acked" if acked is None else f"acked {acked}"
         case "dead", _:
@@ -285,7 +285,7 @@ def _is_stopped(receipt: ReceiptShown) -> bool:
 
 
 def _consumer(delivery: DeliveryShown, acked: str | None, url: str) -> ConsumerRow:
-    waits = delivery.waiting_for
+    waits = wait_reason(as_json(delivery))
     dead = f"{delivery.reason} at {delivery.boundary}" if delivery.status == "dead" else ""
     is_done = delivery.status == "delivered"
     return ConsumerRow(
@@ -309,7 +309,9 @@ def _consumer(delivery: DeliveryShown, acked: str | None, url: str) -> ConsumerR
 def _describe_wait(reason: str | None) -> str:
     if reason is None or reason in ("retry", "ack"):
         return str(reason or "")
-    return f"{reason}: {'the endpoint is paused or disabled' if reason == PAUSED else describe_limit(reason)}"
+    if reason in (PAUSED, DISABLED):
+        return f"{reason}: on hold until you resume the endpoint"
+    return f"{reason}: {describe_limit(reason)}"
 
 
 def _filter_links(receipt: ReceiptShown, selection: Selection, url: str) -> Iterator[FilterLink]:
@@ -379,7 +381,7 @@ def _attempt(attempt: AttemptShown, received_at: datetime, longest: float) -> At
     is_wait = attempt.outcome_class == "deferred"
     summary = attempt_result(as_json(attempt))
     if is_wait:
-        summary = f"{attempt.reason} for {format_duration(float(attempt.deferred_for_ms or 0))}"
+        summary = f"{deferral_reason(str(attempt.reason))} for {format_duration(float(attempt.deferred_for_ms or 0))}"
     return AttemptRow(
         number=attempt.attempt,
         redrives=attempt.generation,

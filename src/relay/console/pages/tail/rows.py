@@ -10,7 +10,7 @@ from relay.domain import ids
 from relay.domain.events.envelope import JournalPosition
 from relay.services.receipts.models import ReceiptShown
 from relay.store.journal.tail import EventStatus, JournalEntry
-from relay.web.story.limits import PAUSED
+from relay.web.story.limits import DISABLED, PAUSED
 
 _MAX_ERROR_CHARACTERS = 160
 
@@ -68,6 +68,8 @@ def event_status(status: EventStatus, limits: frozenset[str]) -> StatusBadge:
         return StatusBadge("✗ no matching endpoint", "bad")
     if status.dead:
         return StatusBadge(f"✗ {status.dead} dead letter{'s' if status.dead > 1 else ''}", "bad")
+    if DISABLED in limits:
+        return StatusBadge("✗ endpoint disabled", "bad")
     if limits:
         return StatusBadge("‖ paused" if PAUSED in limits else f"… waiting for {min(limits)}", "warn")
     if status.retrying:
