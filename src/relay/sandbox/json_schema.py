@@ -1,8 +1,8 @@
 """Compile JSON Schemas and validate payloads in the calling process.
 
-Schemas use draft 2020-12. Remote references are never fetched, regular expressions run in linear time, and `format` is
-only an annotation (JSON Schema Validation 2020-12, section 7.2.1). Numbers are compared exactly. A parsed payload is
-discarded after validation and never serialized again.
+A schema follows the rules of the dialect that it declares, or 2020-12 if it declares none. Remote references are never
+fetched, regular expressions run in linear time, and `format` is only an annotation (JSON Schema Validation 2020-12,
+section 7.2.1). Numbers are compared exactly. A parsed payload is discarded after validation and never serialized again.
 """
 
 from __future__ import annotations
@@ -14,14 +14,21 @@ from itertools import islice
 from typing import NoReturn, Protocol
 
 import msgspec
-from jsonschema_rs import Draft202012Validator, RegexOptions, ValidationError
+from jsonschema_rs import Draft7Validator, Draft201909Validator, Draft202012Validator, RegexOptions, ValidationError
 
+from relay.domain.events.schema_dialects import DEFAULT_DIALECT, Dialect, dialect_of
 from relay.web.json_bodies import allow_lone_surrogates, check_utf8, replace_lone_surrogates
 from relay.web.problems import MAX_FIELD_ERRORS, FieldError, ProblemError, pointer
 
 MAX_PATTERN_BYTES = 1024 * 1024
 
 _MAX_DETAIL_LENGTH = 300
+
+_VALIDATORS = {
+    Dialect.DRAFT_07: Draft7Validator,
+    Dialect.DRAFT_2019_09: Draft201909Validator,
+    Dialect.DRAFT_2020_12: Draft202012Validator,
+}
 
 _HUGE = Decimal("1E+999999999999999999")
 """A stand-in for JSON numbers that overflow `Decimal`. It is so large that they validate as their true value would."""
@@ -90,8 +97,8 @@ def validation_errors(compiled: CompiledSchema, value: object) -> list[FieldErro
     return [FieldError(pointer(*error.instance_path), _truncate(error.message)) for error in errors]
 
 
-def _validator(schema: object, *, mask: str | None) -> Draft202012Validator:
-    return Draft202012Validator(
+def _validator(schema: object, *, mask: str | None) -> CompiledSchema:
+    return _VALIDATORS[dialect_of(schema) or DEFAULT_DIALECT](
         schema,  # type: ignore[arg-type] # the library checks that it is a schema
         retriever=_reject_remote_ref,
         pattern_options=RegexOptions(size_limit=MAX_PATTERN_BYTES, dfa_size_limit=MAX_PATTERN_BYTES),

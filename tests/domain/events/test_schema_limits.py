@@ -13,7 +13,6 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from relay.domain.events.schema_limits import (
-    DIALECT,
     MAX_JSON_DEPTH,
     MAX_SCHEMA_DEPTH,
     MAX_WEIGHT,
@@ -21,6 +20,8 @@ from relay.domain.events.schema_limits import (
     SchemaCost,
     analyze_schema,
 )
+
+DIALECT = "https://json-schema.org/draft/2020-12/schema"
 
 TREE = {"type": "object", "properties": {"children": {"type": "array", "items": {"$ref": "#"}}}}
 
@@ -75,7 +76,7 @@ def test_supported_dialect_may_be_named(schema: object) -> None:
     analyze_schema(schema)
 
 
-@pytest.mark.parametrize("named", ["http://evil.example.test/meta", "http://json-schema.org/draft-07/schema#", 1])
+@pytest.mark.parametrize("named", ["http://evil.example.test/meta", "http://json-schema.org/draft-04/schema#", 1])
 def test_other_dialects_are_rejected(named: object) -> None:
     assert rejection({"$schema": named}).pointer == "/$schema"
 
@@ -149,8 +150,8 @@ def test_reference_may_target_boolean_schema() -> None:
     assert analyze_schema({"$defs": {"all": True}, "items": {"$ref": "#/$defs/all"}}).is_bounded
 
 
-def test_nested_id_is_rejected() -> None:
-    assert rejection({"$defs": {"a": {"$id": "https://example.com/a"}}}).pointer == "/$defs/a/$id"
+def test_only_a_nested_id_keyword_makes_the_cost_unbounded() -> None:
+    assert not analyze_schema({"$defs": {"a": {"$id": "https://example.com/a"}}}).is_bounded
     assert analyze_schema({"properties": {"$id": {"type": "string"}}}).is_bounded
 
 

@@ -52,8 +52,8 @@ async def put_schema(
     """Create a schema version. Versions are immutable. If the version already exists, the response is 200 for identical
     content and a `schema_exists` error otherwise.
 
-    Schemas use JSON Schema 2020-12. Events are validated against the newest version for their event type, unless the
-    sender selects another version with `Relay-Schema`.
+    Schemas use JSON Schema 2020-12, unless `$schema` declares 2019-09 or draft-07. Events are validated against the
+    newest version for their event type, unless the sender selects another version with `Relay-Schema`.
     """
     saved = await schemas.put_schema(client, event_type, version, await request.body())
     response.status_code = 201 if saved.is_new else 200

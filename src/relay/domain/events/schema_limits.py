@@ -14,9 +14,9 @@ import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import NamedTuple
-from urllib.parse import unquote
+from urllib.parse import unquote, urljoin, urlsplit
 
-DIALECT = "https://json-schema.org/draft/2020-12/schema"
+from relay.domain.events.schema_dialects import DEFAULT_DIALECT, Dialect, dialect_of
 
 MAX_JSON_DEPTH = 64
 
@@ -41,7 +41,9 @@ class SchemaCost:
     """The estimated cost of validating data against a schema.
 
     If `is_bounded` is true, validation visits each part of the data at most `weight` times. `is_bounded` is false if
-    the schema is recursive or uses `unevaluatedItems` or `unevaluatedProperties`.
+    the schema is recursive or uses `unevaluatedItems` or `unevaluatedProperties`. It is also false if the schema embeds
+    a resource with its own `$id` or repeats an anchor, because the target of a reference can then depend on the path
+    that validation took, or on how the compiler normalizes URIs.
     """
 
     weight: int
@@ -61,18 +63,29 @@ class _Child(NamedTuple):
     in_place: bool | None
 
 
+class _Resource(NamedTuple):
+    """The root schema, or a subschema with its own `$id`. References inside it are relative to `uri`."""
+
+    root: dict[str, object]
+    uri: str
+    dialect: Dialect
+    anchors: dict[str, object]
+
+
 class _Cost(NamedTuple):
     weight: int
     depth: int
     is_bounded: bool
 
 
+# These tables cover all dialects. Counting a keyword that a dialect ignores can only overestimate the cost.
 _SINGLE_KEYWORDS: Mapping[str, bool] = {
     "not": True,
     "if": True,
     "then": True,
     "else": True,
     "items": False,
+    "additionalItems": False,
     "contains": False,
     "additionalProperties": False,
     "propertyNames": False,
@@ -80,16 +93,28 @@ _SINGLE_KEYWORDS: Mapping[str, bool] = {
     "unevaluatedProperties": False,
     "contentSchema": False,
 }
-_ARRAY_KEYWORDS: Mapping[str, bool] = {"allOf": True, "anyOf": True, "oneOf": True, "prefixItems": False}
+_ARRAY_KEYWORDS: Mapping[str, bool] = {
+    "allOf": True,
+    "anyOf": True,
+    "oneOf": True,
+    "prefixItems": False,
+    "items": False,
+}
 _OBJECT_KEYWORDS: Mapping[str, bool | None] = {
     "dependentSchemas": True,
+    "dependencies": True,  # The compiler enforces this draft-07 keyword in every dialect.
     "properties": False,
     "patternProperties": False,
     "$defs": None,
     "definitions": None,
 }
 _SUBSCHEMA_KEYWORDS = frozenset({*_SINGLE_KEYWORDS, *_ARRAY_KEYWORDS, *_OBJECT_KEYWORDS})
-_REFERENCES = ("$ref", "$dynamicRef")
+_REFERENCES = {
+    Dialect.DRAFT_07: ("$ref",),
+    Dialect.DRAFT_2019_09: ("$ref", "$recursiveRef"),
+    Dialect.DRAFT_2020_12: ("$ref", "$dynamicRef"),
+}
+_DEFAULT_URI = "json-schema://root/"
 _UNEVALUATED = frozenset({"unevaluatedItems", "unevaluatedProperties"})
 
 _LEAF = _Cost(1, 0, is_bounded=True)
@@ -116,9 +141,10 @@ class _Analysis:
 
     def __init__(self, root: dict[str, object]) -> None:
         self._root = root
-        self._base = str(root.get("$id", "")).removesuffix("#")
         self._pointers: dict[int, str] = {}
-        self._anchors: dict[str, object] = {}
+        self._resource_of: dict[int, _Resource] = {}
+        self._resources: dict[str, _Resource] = {}
+        self._has_static_references = True
         self._costs: dict[int, _Cost] = {}
         self._open: set[int] = set()
 
@@ -128,23 +154,43 @@ class _Analysis:
         for pointer, schema in _walk("", self._root):
             self._weigh(pointer, schema, 0)
         cost = self._costs[id(self._root)]
-        return SchemaCost(cost.weight, cost.is_bounded)
+        return SchemaCost(cost.weight, cost.is_bounded and self._has_static_references)
 
     def _index_subschemas(self) -> None:
-        """Record the JSON Pointer of every subschema, and the subschema that each anchor names."""
-        stack: list[tuple[str, object]] = [("", self._root)]
+        """Record the JSON Pointer and the resource of every subschema, and the subschema that each anchor names."""
+        stack: list[tuple[str, object, _Resource | None]] = [("", self._root, None)]
         while stack:
-            pointer, schema = stack.pop()
+            pointer, schema, parent = stack.pop()
             if not isinstance(schema, dict):
                 continue
             self._pointers[id(schema)] = pointer
-            _check_dialect(pointer, schema)
-            if pointer and "$id" in schema:
-                raise InvalidSchema(f"{pointer}/$id", "only the root schema may have an $id")
-            for keyword in ("$anchor", "$dynamicAnchor"):
-                if isinstance(name := schema.get(keyword), str):
-                    self._anchors[name] = schema
-            stack += [(child.pointer, child.schema) for child in _children(pointer, schema)]
+            resource = self._resource_of[id(schema)] = self._enter(pointer, schema, parent)
+            for name in _anchor_names(schema, resource.dialect):
+                if resource.anchors.setdefault(name, schema) is not schema:
+                    self._has_static_references = False
+            stack += [(child.pointer, child.schema, resource) for child in _children(pointer, schema)]
+
+    def _enter(self, pointer: str, schema: dict[str, object], parent: _Resource | None) -> _Resource:
+        """Return the resource that a schema belongs to: a new one if it has an `$id`, or else its parent's."""
+        dialect = dialect_of(schema, parent.dialect if parent else DEFAULT_DIALECT)
+        if dialect is None:
+            raise InvalidSchema(
+                f"{pointer}/$schema",
+                "only JSON Schema 2020-12, 2019-09 and draft-07 are supported; declare one of them",
+            )
+        identifier = _identifier(schema, dialect)
+        if parent is not None and identifier is None:
+            if dialect is not parent.dialect:
+                raise InvalidSchema(f"{pointer}/$schema", "a subschema needs its own $id to declare another dialect")
+            return parent
+        uri = _join(f"{pointer}/$id", parent.uri if parent else _DEFAULT_URI, (identifier or "").partition("#")[0])
+        resource = _Resource(schema, uri, dialect, {})
+        # Tools that inline references copy a resource together with its $id.
+        if self._resources.setdefault(uri, resource).root != schema:
+            raise InvalidSchema(f"{pointer}/$id", "a different schema has the same $id; give each one its own")
+        if parent is not None:
+            self._has_static_references = False
+        return resource
 
     def _reject_cycles(self) -> None:
         """Raise `InvalidSchema` if a cycle of references would validate the same value forever."""
@@ -177,23 +223,25 @@ class _Analysis:
     def _applied(self, pointer: str, schema: dict[str, object]) -> Iterator[_Child]:
         """Yield the direct subschemas and `$ref` targets that validation uses. Entries of `$defs` are skipped."""
         yield from (child for child in _children(pointer, schema) if child.in_place is not None)
-        for keyword in _REFERENCES:
+        resource = self._resource_of[id(schema)]
+        for keyword in _REFERENCES[resource.dialect]:
             if keyword in schema:
                 location = f"{pointer}/{keyword}"
-                yield _Child(location, self._resolve(location, schema[keyword]), in_place=True)
+                yield _Child(location, self._resolve(location, schema[keyword], resource), in_place=True)
 
-    def _resolve(self, pointer: str, reference: object) -> object:
+    def _resolve(self, pointer: str, reference: object, source: _Resource) -> object:
         if not isinstance(reference, str):
             raise InvalidSchema(pointer, "a reference must be a string")
-        base, _, fragment = reference.partition("#")
-        if base not in ("", self._base):
+        address, _, fragment = reference.partition("#")
+        resource = self._resources.get(_join(pointer, source.uri, address)) if address else source
+        if resource is None:
             raise InvalidSchema(pointer, "external references are not supported: move the referenced schema into $defs")
         fragment = unquote(fragment)
         target: object
         if fragment and not fragment.startswith("/"):
-            target = self._anchors.get(fragment)
+            target = resource.anchors.get(fragment)
         else:
-            target = self._root
+            target = resource.root
             for part in fragment.split("/")[1:]:
                 target = _step(target, part.replace("~1", "/").replace("~0", "~"))
         if isinstance(target, bool) or id(target) in self._pointers:
@@ -241,10 +289,34 @@ def _check_depth(schema: dict[str, object]) -> None:
         stack += [(each, depth + 1) for each in _json_children(value) if isinstance(each, dict | list)]
 
 
-def _check_dialect(pointer: str, schema: dict[str, object]) -> None:
-    named = schema.get("$schema", DIALECT)
-    if named not in (DIALECT, DIALECT + "#"):
-        raise InvalidSchema(f"{pointer}/$schema", f"only {DIALECT} is supported; use it or omit $schema")
+def _identifier(schema: dict[str, object], dialect: Dialect) -> str | None:
+    """Return the schema's `$id` if it starts a new resource."""
+    identifier = schema.get("$id")
+    if not isinstance(identifier, str):
+        return None
+    # In draft-07, an $id such as "#address" is an anchor, and an $id beside $ref is ignored.
+    if dialect is Dialect.DRAFT_07 and (identifier.startswith("#") or "$ref" in schema):
+        return None
+    return identifier
+
+
+def _anchor_names(schema: dict[str, object], dialect: Dialect) -> list[str]:
+    if dialect is Dialect.DRAFT_07:
+        identifier = schema.get("$id")
+        return [identifier[1:]] if isinstance(identifier, str) and identifier.startswith("#") else []
+    return [name for name in (schema.get("$anchor"), schema.get("$dynamicAnchor")) if isinstance(name, str)]
+
+
+def _join(pointer: str, base: str, address: str) -> str:
+    """Resolve a URI reference that has no fragment (RFC 3986, section 5)."""
+    scheme, _, rest = base.partition(":")
+    try:
+        if urlsplit(address).scheme:
+            return address
+        # urljoin() ignores a base whose scheme it does not know.
+        return scheme + urljoin(f"http:{rest}", address).removeprefix("http")
+    except ValueError:
+        raise InvalidSchema(pointer, "the value is not a valid URI") from None
 
 
 def _json_children(value: object) -> Iterator[object]:
@@ -258,11 +330,11 @@ def _children(pointer: str, schema: dict[str, object]) -> Iterator[_Child]:
     """Yield the direct subschemas, skipping keywords whose values have the wrong type."""
     for keyword, value in schema.items():
         location = f"{pointer}/{keyword}"
-        if keyword in _SINGLE_KEYWORDS:
-            yield _Child(location, value, _SINGLE_KEYWORDS[keyword])
-        elif keyword in _ARRAY_KEYWORDS and isinstance(value, list):
+        if keyword in _ARRAY_KEYWORDS and isinstance(value, list):
             for number, each in enumerate(value):
                 yield _Child(f"{location}/{number}", each, _ARRAY_KEYWORDS[keyword])
+        elif keyword in _SINGLE_KEYWORDS:
+            yield _Child(location, value, _SINGLE_KEYWORDS[keyword])
         elif keyword in _OBJECT_KEYWORDS and isinstance(value, dict):
             for name, each in value.items():
                 yield _Child(
@@ -294,6 +366,8 @@ def _own_weight(schema: dict[str, object]) -> int:
             weight += sum(map(_pattern_weight, value))
         elif keyword == "pattern" and isinstance(value, str):
             weight += _pattern_weight(value)
+        elif keyword == "dependencies" and isinstance(value, dict):
+            weight += sum(len(names) for names in value.values() if isinstance(names, list))
         elif keyword not in _SUBSCHEMA_KEYWORDS:
             weight += _count_values(value)
     return weight
