@@ -91,8 +91,8 @@ class AuditQuery(PageQuery):
     subject: FilterText | None = Field(
         None, description="Filter by the affected resource, such as an endpoint id or `invoice.paid/v3`."
     )
-    since: TimestampInput | None = Field(None, description="Only entries at or after this time (RFC 3339).")
-    until: TimestampInput | None = Field(None, description="Only entries before this time (RFC 3339).")
+    since: TimestampInput | None = Field(None, description="Only entries at or after this RFC 3339 time or UTC date.")
+    until: TimestampInput | None = Field(None, description="Only entries before this RFC 3339 time or UTC date.")
     tenant: FilterText | None = Field(
         None,
         description="Filter by a current or removed tenant, or use `*` for all tenants. For operators only.",

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 from typing import Annotated, Any, Generic, TypeVar
 
-from pydantic import AfterValidator, BaseModel, BeforeValidator, ConfigDict, Field
+from pydantic import AfterValidator, BaseModel, BeforeValidator, ConfigDict, Field, WithJsonSchema
 from pydantic.config import JsonDict
 
 from relay.domain import ids
@@ -34,7 +34,7 @@ CONSUMER_HELP = "Filter by endpoint name. The names of removed endpoints also wo
 
 _UUID = "^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$"
 # RFC 3339, section 5.6. An unencoded plus sign in a query string arrives as a space.
-_TIMESTAMP = re.compile(r"(\d{4}-\d\d-\d\d)[Tt ](\d\d:\d\d:\d\d(?:\.\d+)?)(?:[Zz]|([ +-])(\d\d:\d\d))", re.ASCII)
+_TIMESTAMP = re.compile(r"(\d{4}-\d\d-\d\d)(?:[Tt ](\d\d:\d\d:\d\d(?:\.\d+)?)(?:[Zz]|([ +-])(\d\d:\d\d)))?", re.ASCII)
 
 
 def id_schema(example: str) -> JsonDict:
@@ -44,14 +44,14 @@ def id_schema(example: str) -> JsonDict:
 
 
 def parse_timestamp(text: object) -> datetime:
-    """Parse an RFC 3339 timestamp, truncated to microseconds. Raise `ValueError` if it is invalid."""
+    """Parse an RFC 3339 timestamp, truncated to microseconds, or a date as midnight UTC. May raise `ValueError`."""
     found = _TIMESTAMP.fullmatch(text) if isinstance(text, str) else None
     if found is None:
-        raise ValueError(f"Use a timestamp such as {EXAMPLE_TIME}, with Z or an offset such as +01:00")
+        raise ValueError(f"Use a date such as 2026-11-30, or a timestamp with Z or an offset such as {EXAMPLE_TIME}")
     day, time, sign, offset = found.groups()
     zone = f"{'-' if sign == '-' else '+'}{offset or '00:00'}"
     try:
-        return datetime.fromisoformat(f"{day}T{time[:15]}{zone}").astimezone(UTC)
+        return datetime.fromisoformat(f"{day}T{(time or '00:00')[:15]}{zone}").astimezone(UTC)
     except (ValueError, OverflowError):
         raise ValueError("Use a valid date and time between the years 1 and 9999") from None
 
@@ -87,7 +87,9 @@ Timestamp = Annotated[str, Field(json_schema_extra={"format": "date-time", "exam
 TimestampInput = Annotated[
     datetime,
     BeforeValidator(parse_timestamp),
-    Field(json_schema_extra={"format": "date-time", "examples": [EXAMPLE_TIME]}),
+    WithJsonSchema(
+        {"type": "string", "anyOf": [{"format": "date-time"}, {"format": "date"}], "examples": [EXAMPLE_TIME]}
+    ),
 ]
 TypePattern = Annotated[
     str,

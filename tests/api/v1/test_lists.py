@@ -227,7 +227,7 @@ BAD_FILTERS = {
     f"{RECEIPTS}?event_id=": "event_id 1",
     f"{RECEIPTS}?since=yesterday": "since",
     f"{RECEIPTS}?since=1764493500": "since",
-    f"{RECEIPTS}?since=2026-11-30": "since",
+    f"{RECEIPTS}?since=2026-11-31": "since",
     f"{RECEIPTS}?since=2026-11-30T09:05:00": "since",
     f"{RECEIPTS}?until=2026-13-30T09:05:00Z": "until",
     f"{RECEIPTS}?until=0001-01-01T00:00:00%2B23:00": "until",
@@ -290,6 +290,14 @@ async def test_cursor_is_bound_to_its_list_and_filter(harness: Harness) -> None:
             assert (reply.status if reply.status == 200 else reply.code) == (200 if other == path else "bad_cursor")
 
 
+async def test_plain_date_is_a_time_filter(harness: Harness) -> None:
+    await harness.create()
+    await harness.post_batch(1)
+    assert len(await harness.pages(f"{RECEIPTS}?since=2020-01-01")) == 1
+    for path in (RECEIPTS, "/v1/audit", "/v1/dead-letters"):
+        assert await harness.pages(f"{path}?until=2020-01-01") == []
+
+
 async def test_equivalent_timestamps_share_a_cursor(harness: Harness) -> None:
     await harness.create()
     await harness.post_batch(2)
@@ -301,6 +309,7 @@ async def test_equivalent_timestamps_share_a_cursor(harness: Harness) -> None:
 @pytest.mark.parametrize(
     ("text", "timestamp"),
     [
+        ("2026-11-30", datetime(2026, 11, 30, tzinfo=UTC)),
         ("2026-11-30T09:05:00Z", datetime(2026, 11, 30, 9, 5, tzinfo=UTC)),
         ("2026-11-30T09:05:00.123456789Z", datetime(2026, 11, 30, 9, 5, 0, 123456, tzinfo=UTC)),
         ("2026-11-30T09:05:00.1Z", datetime(2026, 11, 30, 9, 5, 0, 100_000, tzinfo=UTC)),

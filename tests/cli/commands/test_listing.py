@@ -38,6 +38,8 @@ def test_receipts_are_filtered_and_listed_newest_first(relay: Service, shell: Sh
     assert found("--type", "listed.*") == [other, second, first]
     assert found("--type", "listed.*", "--state", "open") == [other]
     assert found("--consumer", "listed", "--since", "1h") == [second, first]
+    assert found("--consumer", "listed", "--since", "2020-01-01") == [second, first]
+    assert found("--consumer", "listed", "--until", "2020-01-01") == []
     assert found("--event-id", "listed-2") == [second]
     assert found("--type", "listed.*", "--until", "2020-01-01T00:00:00+01:00") == []
 

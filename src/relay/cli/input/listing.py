@@ -17,6 +17,7 @@ F = TypeVar("F", bound=Callable[..., Any])
 
 DEFAULT_LIMIT = 50
 
+_DATE = re.compile(r"\d{4}-\d\d-\d\d")
 _AGO = re.compile(r"(\d{1,6})([smhdw])")
 _UNITS = {"s": "seconds", "m": "minutes", "h": "hours", "d": "days", "w": "weeks"}
 
@@ -58,7 +59,7 @@ def fetch_list(
 
 
 class TimestampType(click.ParamType[str]):
-    """An RFC 3339 timestamp with a time zone, or an age such as `90s`, `15m`, `2h`, `3d` or `1w`."""
+    """A date (midnight UTC), an RFC 3339 timestamp with a time zone, or an age such as `90s`, `2h` or `1w`."""
 
     name = "instant"
 
@@ -66,11 +67,13 @@ class TimestampType(click.ParamType[str]):
         try:
             timestamp = _parse_time(value)
         except (ValueError, OverflowError):
-            self.fail(f"{value!r} is not a valid time. Use 2026-11-30T12:00:00Z, or an age such as 15m.", param, ctx)
+            self.fail(f"{value!r} is not a valid time. Use {TIME_FORMATS}.", param, ctx)
         return timestamp.isoformat().replace("+00:00", "Z")
 
 
 def _parse_time(text: str) -> datetime:
+    if _DATE.fullmatch(text):
+        return datetime.fromisoformat(text).replace(tzinfo=UTC)
     ago = _AGO.fullmatch(text)
     timestamp = datetime.now(UTC) - timedelta(**{_UNITS[ago[2]]: int(ago[1])}) if ago else datetime.fromisoformat(text)
     if timestamp.tzinfo is None:
@@ -79,4 +82,4 @@ def _parse_time(text: str) -> datetime:
 
 
 TIMESTAMP = TimestampType()
-TIME_FORMATS = "2026-11-30T12:00:00Z, or an age such as 15m, 2h or 3d"
+TIME_FORMATS = "a UTC date such as 2026-11-30, a time such as 2026-11-30T12:00:00Z, or an age such as 15m, 2h or 3d"

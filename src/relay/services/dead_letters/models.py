@@ -26,8 +26,8 @@ from relay.services.fields import (
     request_config,
 )
 
-_SINCE_HELP = "Only dead letters created at or after this time (RFC 3339)."
-_UNTIL_HELP = "Only dead letters created before this time (RFC 3339)."
+_SINCE_HELP = "Only dead letters created at or after this RFC 3339 time or UTC date."
+_UNTIL_HELP = "Only dead letters created before this RFC 3339 time or UTC date."
 _RECEIPT_HELP = "Filter by receipt."
 
 DEFAULT_LIMIT = 1_000

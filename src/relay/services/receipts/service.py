@@ -43,8 +43,12 @@ class ReceiptQuery(PageQuery):
     type: TypePattern | None = Field(None, description=TYPE_HELP)
     event_id: EventId | None = Field(None, description="Filter by event id, whether you or Relay assigned it.")
     consumer: Consumer | None = Field(None, description=CONSUMER_HELP)
-    since: TimestampInput | None = Field(None, description="Only events received at or after this time (RFC 3339).")
-    until: TimestampInput | None = Field(None, description="Only events received before this time (RFC 3339).")
+    since: TimestampInput | None = Field(
+        None, description="Only events received at or after this RFC 3339 time or UTC date."
+    )
+    until: TimestampInput | None = Field(
+        None, description="Only events received before this RFC 3339 time or UTC date."
+    )
     deliveries: int = Field(
         MAX_DELIVERIES, ge=0, le=MAX_DELIVERIES, description="Maximum number of deliveries to include per receipt."
     )
