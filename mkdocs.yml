@@ -24,6 +24,7 @@ nav:
   - concepts.md
   - Guides:
       - guides/publishing.md
+      - guides/files.md
       - guides/endpoints.md
       - guides/receiving.md
       - guides/retries.md

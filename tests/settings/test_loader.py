@@ -312,7 +312,7 @@ def test_unusable_secret_file_is_an_error(tmp_path: Path) -> None:
     file = tmp_path / "url"
     environ = {"DATABASE_URL_FILE": str(file)}
     errors = {errors_of(environ)["DATABASE_URL_FILE"]}
-    for content in (b" \n", b"\xff\xfe"):
+    for content in (b" \n", b"caf\xe9"):
         file.write_bytes(content)
         errors.add(errors_of(environ)["DATABASE_URL_FILE"])
     assert [str(file) in error for error in errors] == [True] * 3

@@ -15,8 +15,10 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from relay.domain.auth.secret import Secret
+from relay.domain.files.text import InvalidFile
 from relay.process.errors import CannotRun
 from relay.settings import BindAddress, Settings, check_database
+from relay.settings.files import read_lines
 from relay.store.auth.credentials import CredentialStore
 from relay.store.db.database import CommitMode, Database
 from relay.store.db.errors import (
@@ -209,10 +211,12 @@ def read_keys(directory: Path) -> tuple[Secret, ...] | None:
     """Return the keys in the data directory, newest first, or None if there is no key file. May raise `CannotRun`."""
     path = directory / KEY_FILE
     try:
-        lines = path.read_text(encoding="ascii").split()
+        lines = read_lines(path).split()
     except FileNotFoundError:
         return None
-    except (OSError, UnicodeDecodeError) as error:
+    except InvalidFile as error:
+        raise CannotRun(error.describe(str(path))) from error
+    except OSError as error:
         raise CannotRun(f"Cannot read {path}: {one_line(error)}. Run Relay as the file's owner.") from error
     if not lines:
         raise CannotRun(f"{path} is empty. Restore it from a backup, or delete it if you never created an endpoint.")

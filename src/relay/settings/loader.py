@@ -19,8 +19,10 @@ from pathlib import Path
 from types import MappingProxyType
 from typing import Any
 
+from relay.domain.files.text import InvalidFile
 from relay.settings import parsers
 from relay.settings.definitions import DAY, Origin, SettingDefinition, Settings, env_var_name, setting_definitions
+from relay.settings.files import read_lines
 
 LEASE_MARGIN_SECS = 5.0
 """Minimum time by which a lease must outlast the longest attempt."""
@@ -196,7 +198,7 @@ def read(
     *,
     command_defaults: Mapping[str, str] = MappingProxyType({}),
     command_line: Mapping[str, str] = MappingProxyType({}),
-    read_text: Callable[[Path], str] = Path.read_text,
+    read_text: Callable[[Path], str] = read_lines,
 ) -> Settings:
     """Load all settings, or raise `SettingsError` with every problem.
 
@@ -285,8 +287,8 @@ def _read_secret_files(
             problems.append(
                 SettingProblem(name, f"names a file that cannot be read: {environ[name]}: {error.strerror}")
             )
-        except ValueError:
-            problems.append(SettingProblem(name, f"names a file that is not text: {environ[name]}"))
+        except InvalidFile as error:
+            problems.append(SettingProblem(name, f"names a file that is not text: {error.describe(environ[name])}"))
         else:
             if row.name not in found:
                 problems.append(SettingProblem(name, f"names an empty file: {environ[name]}"))

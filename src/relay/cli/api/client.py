@@ -10,8 +10,9 @@ import json
 import os
 import ssl
 from collections.abc import Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from ipaddress import ip_address
+from pathlib import Path
 from types import MappingProxyType
 from typing import Any
 from urllib.parse import urlencode, urlsplit
@@ -21,6 +22,7 @@ import httpx
 from relay import __version__
 from relay.cli.errors import WRONG_USAGE, CommandFailed
 from relay.settings import Settings
+from relay.settings.files import normalized_pem
 
 TIMEOUT = httpx.Timeout(30.0, connect=5.0)
 
@@ -164,10 +166,11 @@ def tls_verification(url: str) -> ssl.SSLContext | bool:
     if not (file or directory):
         return True
     try:
-        return ssl.create_default_context(cafile=file or None, capath=directory or None)
+        with normalized_pem(Path(file)) if file else nullcontext() as bundle:
+            return ssl.create_default_context(cafile=bundle, capath=directory or None)
     except OSError as error:
         variable = "SSL_CERT_FILE" if file else "SSL_CERT_DIR"
-        reason = error.strerror or type(error).__name__
+        reason = error.strerror or str(error)
         raise CommandFailed(
             f"Cannot read {variable} ({reason}). Set it to a PEM certificate file.", WRONG_USAGE
         ) from error

@@ -20,9 +20,9 @@ from relay.cli.input.endpoint_options import (
     changed_headers,
     endpoint_options,
     read_body,
-    read_secret,
     secret_option,
 )
+from relay.cli.input.files import read_secret
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
 from relay.cli.input.stdin import confirm, require_terminal_unless

@@ -1,24 +1,24 @@
 """`relay schemas`: manage event schemas.
 
-The gateway validates schemas. This command uploads and shows them byte for byte.
+The gateway validates schemas. This command converts them to UTF-8 and changes nothing else.
 """
 
 from __future__ import annotations
 
-from pathlib import Path
 from urllib.parse import quote
 
 import click
 
 from relay.cli.api.client import ApiClient, connect
+from relay.cli.input.files import read_file
 from relay.cli.input.listing import fetch_list, limit_options
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
-from relay.cli.input.stdin import read_stdin
 from relay.cli.output.blocked import best_effort
 from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import show, table
+from relay.domain.files.json_text import decode_json
 
 PATH = "/v1/schemas"
 
@@ -61,16 +61,13 @@ def list_all(streams: Streams, limit: int | None, event_type: str | None) -> Non
 @json_option
 @click.pass_obj
 def put(streams: Streams, name: str, file: str) -> None:
-    """Upload a JSON Schema (2020-12) as version N of the schema for TYPE.
+    """Upload a JSON Schema (2020-12, 2019-09 or draft-07) as version N of the schema for TYPE.
 
     Versions are immutable: uploading the same bytes again has no effect, and different content is rejected. New events
     of this type are validated against the highest version.
     """
     path = _path(name)
-    try:
-        text = read_stdin(streams) if file == "-" else Path(file).read_bytes()
-    except OSError as error:
-        raise click.UsageError(f"Cannot read {'stdin' if file == '-' else file}: {error.strerror}.") from error
+    text = read_file(file, decode_json, streams)
     headers = {"content-type": "application/json"}
     with connect(read_settings()) as relay:
         response = relay.send("PUT", path, content=text, headers=headers)

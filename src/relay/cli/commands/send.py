@@ -1,23 +1,21 @@
-"""`relay send`: send an event. The payload is posted byte for byte."""
+"""`relay send`: send an event."""
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterator
 from contextlib import contextmanager
-from pathlib import Path
 
 import click
 
 from relay.cli.api.client import ApiError, connect
 from relay.cli.input.batch import send_batch
+from relay.cli.input.files import read_file
 from relay.cli.input.options import example, json_option
+from relay.cli.input.payload import read_payload
 from relay.cli.input.settings import read_settings
-from relay.cli.input.stdin import is_redirected, read_stdin
 from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
-
-EMPTY_PAYLOAD = b"{}"
+from relay.domain.files.json_text import decode_batch
 
 _MAY_BE_STORED_CODES = ("database_unavailable", "journal_quorum")
 """The error codes that Relay can return even though it stored the event."""
@@ -36,7 +34,7 @@ _MAY_BE_STORED_CODES = ("database_unavailable", "journal_quorum")
 @click.argument("file", metavar="[FILE|-]", required=False, type=click.Path(allow_dash=True))
 @click.option("--key", metavar="KEY", help="Idempotency key. A second event with the same key is not stored again.")
 @click.option(
-    "--content-type", metavar="TYPE", help="Content type. Defaults to application/json if the payload is JSON."
+    "--content-type", metavar="TYPE", help="Send the exact bytes with this content type, without checking them."
 )
 @click.option(
     "--schema",
@@ -47,7 +45,7 @@ _MAY_BE_STORED_CODES = ("database_unavailable", "journal_quorum")
     "--batch",
     type=click.Path(allow_dash=True),
     metavar="FILE|-",
-    help='Send a JSON array or JSON lines of {"type", "event_id"?, "payload"} objects. Omit TYPE.',
+    help='Send a JSON array or a sequence of {"type", "event_id"?, "payload"} objects. Omit TYPE.',
 )
 @json_option
 @click.pass_obj
@@ -63,7 +61,10 @@ def command(
     """Send an event of TYPE with the contents of FILE as its payload.
 
     Reads stdin if FILE is `-` or if input is piped or redirected. Without any input, the payload is an empty JSON
-    object. The payload can be any bytes and is delivered unchanged.
+    object.
+
+    JSON is sent as application/json, in UTF-8 without a byte order mark. Other input is sent unchanged as
+    application/octet-stream. Broken JSON is an error in a .json file, and a warning elsewhere.
 
     With --batch, sends many events in as few requests as possible, and exits with 1 if any event is rejected.
     """
@@ -73,21 +74,21 @@ def command(
                 "Each event in a batch has its own type and event_id. Omit TYPE and the other options."
             )
         with connect(read_settings()) as relay:
-            send_batch(relay, _read_payload(batch, streams), streams)
+            send_batch(relay, read_file(batch, decode_batch, streams), streams)
         return
     if event_type is None:
         raise click.UsageError("Missing argument 'TYPE'.")
-    payload = _read_payload(file, streams)
+    payload = read_payload(file, content_type, streams)
     headers = {
         "relay-event-type": _header_value(event_type, "TYPE"),
-        "content-type": _header_value(content_type, "--content-type") if content_type else _guess_content_type(payload),
+        "content-type": _header_value(payload.content_type, "--content-type"),
     }
     if key is not None:
         headers["idempotency-key"] = _header_value(key, "--key")
     if schema is not None:
         headers["relay-schema"] = _header_value(schema if "/" in schema else f"{event_type}/{schema}", "--schema")
     with connect(read_settings()) as relay, _cli_errors(streams, has_key=key is not None):
-        response = relay.send("POST", "/v1/events", content=payload, headers=headers)
+        response = relay.send("POST", "/v1/events", content=payload.body, headers=headers)
     receipt = response.json()
     streams.mark_done(f"the event was accepted as {receipt['receipt_id']}")
     if streams.json:
@@ -117,26 +118,8 @@ def _cli_errors(streams: Streams, *, has_key: bool) -> Iterator[None]:
         raise error.with_message(message + warning) from error
 
 
-def _read_payload(file: str | None, streams: Streams) -> bytes:
-    try:
-        if file is None:
-            return (read_stdin(streams) if is_redirected() else b"") or EMPTY_PAYLOAD
-        return read_stdin(streams) if file == "-" else Path(file).read_bytes()
-    except OSError as error:
-        name = "stdin" if file in (None, "-") else file
-        raise click.UsageError(f"Cannot read {name}: {error.strerror}.") from error
-
-
 def _header_value(text: str, option: str) -> str:
     """Return `text`, or raise `click.UsageError` if it cannot be sent as an HTTP header value."""
     if not (text.isascii() and text.isprintable()):
         raise click.UsageError(f"{option} must contain only printable ASCII characters.")
     return text
-
-
-def _guess_content_type(payload: bytes) -> str:
-    try:
-        json.loads(payload)
-    except (ValueError, RecursionError):
-        return "application/octet-stream"
-    return "application/json"

@@ -1,16 +1,9 @@
-"""Send many events from a JSON array or a JSON lines file, split across requests.
-
-Each event is sent byte for byte. The command fails unless every event is accepted.
-"""
+"""Send many events, split across requests. The command fails unless every event is accepted."""
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterator, Sequence
 from typing import Any
-
-import click
-import msgspec
 
 from relay.cli.api.client import ApiClient
 from relay.cli.errors import CommandFailed
@@ -26,14 +19,11 @@ MAX_BYTES = 8 * 1024 * 1024
 
 _HEADERS = {"content-type": "application/json"}
 _MAX_ERRORS_SHOWN = 20
-_WHITESPACE = b" \t\r\n"
-
-_array = msgspec.json.Decoder(list[msgspec.Raw])
 
 
-def send_batch(relay: ApiClient, text: bytes, streams: Streams) -> None:
-    """Send the events in order. Raise `UsageError` for invalid JSON, or `CommandFailed` if an event is not accepted."""
-    requests = list(_requests(_split_events(text)))
+def send_batch(relay: ApiClient, batch: Sequence[bytes], streams: Streams) -> None:
+    """Send the events in order. Raise `CommandFailed` if an event is not accepted."""
+    requests = list(_requests(batch))
     total = sum(len(events) for events in requests)
     results: list[dict[str, Any]] = []
     with ProgressBar(streams, "sent", total, threshold=MAX_EVENTS) as progress:
@@ -49,25 +39,6 @@ def send_batch(relay: ApiClient, text: bytes, streams: Streams) -> None:
                 raise CommandFailed(message) from error
             progress.update(len(results))
     _print_results(results, streams)
-
-
-def _split_events(text: bytes) -> Sequence[bytes]:
-    """Return the raw bytes of each event. Raise `UsageError` for invalid JSON."""
-    if text.lstrip(_WHITESPACE).startswith(b"["):
-        try:
-            return [bytes(event) for event in _array.decode(text)]
-        except (msgspec.DecodeError, RecursionError) as error:
-            raise click.UsageError(f"The file is not a valid JSON array: {error}.") from error
-    events = []
-    for number, line in enumerate(text.split(b"\n"), start=1):
-        event = line.strip(_WHITESPACE)
-        if event:
-            try:
-                json.loads(event)  # One invalid line would make the whole request invalid.
-            except (ValueError, RecursionError) as error:
-                raise click.UsageError(f"Line {number} is not valid JSON ({error}). Nothing was sent.") from error
-            events.append(event)
-    return events
 
 
 def _requests(events: Sequence[bytes], *, max_bytes: int = MAX_BYTES) -> Iterator[list[bytes]]:

@@ -8,13 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
 from enum import Enum
-from pathlib import Path
 from typing import Any, TypeVar
 
 import click
 
+from relay.cli.input.files import read_secret
 from relay.cli.input.options import parse_pairs
-from relay.cli.input.stdin import read_stdin
 from relay.cli.output.streams import Streams
 from relay.domain.delivery.backoff import PRESETS
 from relay.domain.endpoints.config import OPTIONS
@@ -123,17 +122,6 @@ def read_body(given: Mapping[str, Any], streams: Streams) -> dict[str, Any]:
         "secret": read_secret(given["secret_file"], streams) if given.get("secret_file") else None,
     }
     return {name: value for name, value in body.items() if value is not None}
-
-
-def read_secret(file: str, streams: Streams) -> str:
-    """Read a file, or stdin for `-`, without the trailing newline. Raise `click.UsageError` on failure."""
-    try:
-        text = (read_stdin(streams) if file == "-" else Path(file).read_bytes()).decode()
-    except OSError as error:
-        raise click.UsageError(f"Cannot read {file}: {error.strerror}.") from error
-    except UnicodeDecodeError as error:
-        raise click.UsageError(f"{file} is not UTF-8 text.") from error
-    return text.rstrip("\r\n")
 
 
 def changed_headers(current: Mapping[str, str], given: Mapping[str, str], removed: Iterable[str]) -> dict[str, str]:

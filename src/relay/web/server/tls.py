@@ -12,6 +12,7 @@ from pathlib import Path
 
 from relay.process.errors import CannotRun
 from relay.settings import Settings
+from relay.settings.files import normalized_pem
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,7 +28,8 @@ class TlsConfig:
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.options |= ssl.OP_NO_RENEGOTIATION  # Renegotiation would let a client change its identity.
         try:
-            context.load_cert_chain(self.certificate, self.key)
+            with normalized_pem(self.certificate) as certificate, normalized_pem(self.key) as key:
+                context.load_cert_chain(certificate, key)
         except OSError as error:  # ssl.SSLError is a subclass of OSError.
             raise CannotRun(
                 f"Cannot load the certificate {self.certificate} with the key {self.key}: {_describe_error(error)}. "
@@ -68,7 +70,8 @@ def _describe_error(error: OSError) -> str:
 def _request_client_certificates(context: ssl.SSLContext, client_ca: Path) -> None:
     """Request an optional client certificate signed by these CAs. Raises `CannotRun`."""
     try:
-        context.load_verify_locations(client_ca)
+        with normalized_pem(client_ca) as bundle:
+            context.load_verify_locations(bundle)
     except OSError as error:
         raise _client_ca_error(client_ca, f"cannot be loaded: {error}") from error
     if not context.cert_store_stats()["x509"]:

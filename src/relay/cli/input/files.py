@@ -1,0 +1,43 @@
+"""Read the file that an argument names, or stdin for `-`. Every command reads its files through this module."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from pathlib import Path
+from typing import TypeVar
+
+import click
+
+from relay.cli.input.stdin import read_stdin
+from relay.cli.output.streams import Streams
+from relay.domain.files.text import InvalidFile, decode_pem, decode_secret
+
+T = TypeVar("T")
+
+
+def display_name(file: str) -> str:
+    return "stdin" if file == "-" else file
+
+
+def read_bytes(file: str, streams: Streams) -> bytes:
+    """Return the exact bytes. Raise `click.UsageError` if they cannot be read."""
+    try:
+        return read_stdin(streams) if file == "-" else Path(file).read_bytes()
+    except OSError as error:
+        raise click.UsageError(f"Cannot read {display_name(file)}: {error.strerror}.") from error
+
+
+def read_file(file: str, decode: Callable[[bytes], T], streams: Streams) -> T:
+    """Read a file with a decoder from `relay.domain.files`. Raise `click.UsageError` with the cause and the line."""
+    try:
+        return decode(read_bytes(file, streams))
+    except InvalidFile as error:
+        raise click.UsageError(error.describe(display_name(file))) from error
+
+
+def read_secret(file: str, streams: Streams) -> str:
+    return read_file(file, decode_secret, streams)
+
+
+def read_pem(file: str, streams: Streams) -> str:
+    return read_file(file, decode_pem, streams)

@@ -1,0 +1,35 @@
+"""Read the files that settings name, with the same decoders as the files that commands read."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+from relay.domain.files.text import InvalidFile, decode_lines, decode_pem
+
+
+def read_lines(path: Path) -> str:
+    """Return the file's non-blank lines. May raise `OSError` or `InvalidFile`."""
+    return decode_lines(path.read_bytes())
+
+
+class InvalidPem(OSError):
+    """A file is not valid PEM. Like `ssl.SSLError`, it is an `OSError`, so callers handle both in one place."""
+
+
+@contextmanager
+def normalized_pem(path: Path) -> Iterator[str]:
+    """Yield the path of a copy of a PEM file that OpenSSL can read. May raise `OSError`.
+
+    The copy exists only in memory, because the file may hold a private key.
+    """
+    try:
+        text = decode_pem(path.read_bytes())
+    except InvalidFile as error:
+        raise InvalidPem(error.describe(str(path)).removesuffix(".")) from error
+    with os.fdopen(os.memfd_create("pem"), "w", encoding="ascii") as copy:
+        copy.write(text)
+        copy.flush()
+        yield f"/proc/self/fd/{copy.fileno()}"

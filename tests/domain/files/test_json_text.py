@@ -1,0 +1,111 @@
+"""JSON files keep their exact text in any encoding, and mistakes are reported with their cause and position."""
+
+import json
+from contextlib import suppress
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from relay.domain.files.json_text import decode_batch, decode_json, looks_like_json
+from relay.domain.files.text import InvalidFile, decode_pem, decode_secret
+from tests.support.saved_files import ENCODINGS
+
+EVENT = '{"to": "René 🎉", "n": 1.10, "n": 1e400, "half": "\\ud83d", "long": %s}' % ("9" * 5000)
+
+
+def rejection(decode, text):
+    with pytest.raises(InvalidFile) as caught:
+        decode(text.encode())
+    return caught.value
+
+
+@pytest.mark.parametrize("encode", ENCODINGS.values(), ids=ENCODINGS)
+def test_only_the_encoding_changes(encode):
+    assert decode_json(encode(f"\n{EVENT}\r\n")) == f"\n{EVENT}\r\n".encode()
+    assert decode_batch(encode(f"{EVENT}\r\n{EVENT}")) == [EVENT.encode()] * 2
+    assert looks_like_json(encode(EVENT))
+
+
+@pytest.mark.parametrize(
+    "layout", ["A\rA\r", "\n A \n\n\tA", "AA", "[A,A]", "[\r\n A ,\r\n A\r\n]", "[A]\n[]\n[A]", "A\n\ufeffA"]
+)
+def test_batch_layouts_give_the_same_events(layout):
+    event = '{\n  "payload": ["]", {}]\n}'
+    assert decode_batch(layout.replace("A", event).encode()) == [event.encode()] * 2
+
+
+@pytest.mark.parametrize(
+    ("text", "line", "column", "cause"),
+    [
+        ('{"a": "NaN \\" NaN",\r\n "b": NaN}', 2, 7, "NaN"),
+        ("[1,\r-Infinity]", 2, 1, "-Infinity"),
+        ('{"a": 1,\n}', 1, 8, "trailing comma"),
+        ("[1, ]", 1, 3, "trailing comma"),
+        ('{\n// note\n"a": 1}', 2, 1, "comments"),
+        ("{'a': 1}", 1, 2, "double quotes"),
+        ('{"a": \u201cb\u201d}', 1, 7, "double quotes"),
+        ("{a: 1}", 1, 2, "double quotes"),
+        ('{"a": True}', 1, 7, "True"),
+        ('{\u00a0"a": 1}', 1, 2, "U+00A0"),
+        ('{"a": "C:\\Users"}', 1, 10, "backslash"),
+        ('{"a": "b\tc"}', 1, 9, "\\u0009"),
+        ('{"a": "b\n}', 1, 9, "not closed"),
+        ('{"a": "b', 1, 7, "truncated"),
+        ('{"a": 1\n\n', 1, 8, "truncated"),
+        ('{"a": 1\n "b": 2}', 2, 2, "comma"),
+        pytest.param("[" * 100_000, 1, 1, "nested", id="deep"),
+    ],
+)
+@pytest.mark.parametrize("decode", [decode_json, decode_batch])
+def test_mistake_is_named_and_located(decode, text, line, column, cause):
+    error = rejection(decode, text)
+    assert (error.line, error.column) == (line, column)
+    assert cause in error.detail
+
+
+@pytest.mark.parametrize(("text", "line"), [(" \n", None), ("{}\n{}", 2), ("{}\n\n;", 3)])
+def test_json_file_must_have_exactly_one_value(text, line):
+    assert rejection(decode_json, text).line == line
+
+
+def test_batch_error_names_the_line_of_an_unclosed_event():
+    error = rejection(decode_batch, '{}\n{"a": 1\n{}\n')
+    assert (error.line, "line 2" in error.detail) == (3, True)
+
+
+def test_batch_with_commas_needs_an_array():
+    assert "array" in rejection(decode_batch, "{},\n{}").detail
+
+
+@pytest.mark.parametrize("data", [b"{'a': 1}", b"{a: 1}", b"// note\n{}", b"[1, 2,]", b"[NaN]", b'[{"a": "\xe9', b"{"])
+def test_broken_json_looks_like_json(data):
+    assert looks_like_json(data)
+
+
+@pytest.mark.parametrize(
+    "data", [b"", b"[INFO] up", b"[2026-11-30] up", b"[1] up", b"{{name}}", b"{\\rtf1", b"\x89PNG"]
+)
+def test_other_formats_do_not_look_like_json(data):
+    assert not looks_like_json(data)
+
+
+VALUES = st.recursive(
+    st.none() | st.integers() | st.text(),
+    lambda inner: st.lists(inner, max_size=3) | st.dictionaries(st.text(), inner, max_size=3),
+    max_leaves=5,
+)
+
+
+@given(st.lists(VALUES, max_size=3), st.sampled_from([None, 2]), st.sampled_from(list(ENCODINGS)))
+def test_batch_round_trips(payloads, indent, encoding):
+    events = [json.dumps({"payload": each}, indent=indent, ensure_ascii=False) for each in payloads]
+    for text in ("\r\n".join(events), f"[{','.join(events)}]"):
+        assert decode_batch(ENCODINGS[encoding](text)) == [each.encode() for each in events]
+
+
+@given(st.binary() | st.text('{}[]",:\\ \r\n1aN-\ufeff').map(str.encode))
+def test_any_input_is_decoded_or_rejected(data):
+    for decode in (decode_json, decode_batch, decode_secret, decode_pem, looks_like_json):
+        with suppress(InvalidFile):
+            decode(data)
