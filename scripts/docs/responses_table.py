@@ -25,9 +25,9 @@ _ACTIONS = {
     OutcomeReason.TLS: "retried",
     OutcomeReason.BROKEN_OFF: "retried",
     OutcomeReason.TIMED_OUT: "retried",
-    OutcomeReason.CUT_SHORT: "retried soon; Relay canceled the attempt or lost the process that made it",
+    OutcomeReason.CUT_SHORT: "retried; Relay canceled the attempt or lost the process that made it",
     OutcomeReason.REFUSED: "dead-lettered as `refused`; the egress policy does not allow the address",
-    OutcomeReason.LOCAL: "requeued without using an attempt, because no request was sent",
+    OutcomeReason.LOCAL: "retried as an [internal failure](#internal-failures); no request was sent",
 }
 
 

@@ -11,7 +11,6 @@ from uuid import UUID
 import pytest
 
 from relay.dispatcher import ClaimConfig, EndpointCache
-from relay.dispatcher.pipeline import executor
 from relay.dispatcher.pipeline.executor import Executor
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryStatus
 from relay.domain.delivery.outcome import HandBackReason, OutcomeClass, OutcomeReason, Retry
@@ -42,7 +41,7 @@ from relay.store.queue.wakeups import WakeupSender
 from relay.transports.http.request import HttpDestination
 from tests.store.harness import single_connection
 from tests.support.deliveries import new_id
-from tests.support.dispatching import DEADLINE, RETRY, TENANT, TUNING, DispatchHarness
+from tests.support.dispatching import DEADLINE, TENANT, TUNING, DispatchHarness
 from tests.support.failing_inserts import reject_attempt_inserts
 from tests.support.faulty_proxy import FaultyProxy
 from tests.support.manual_receiver import ManualReceiver
@@ -81,7 +80,7 @@ async def test_shutdown_counts_unanswered_request_as_attempt(harness: DispatchHa
     assert (delivery.status, delivery.attempts) == (DeliveryStatus.PENDING, 1)
     assert (attempt.outcome_class, attempt.error_class) == (OutcomeClass.RETRYABLE, ErrorClass.CUT_SHORT)
     ((recorded,),) = [each.attempts for each in harness.emitted(AttemptsRecorded)]
-    assert recorded.verdict == Retry(RETRY.base_seconds, OutcomeReason.CUT_SHORT)
+    assert recorded.verdict == Retry(1.0, OutcomeReason.CUT_SHORT)
 
 
 async def test_shutdown_releases_delivery_that_never_connected(harness: DispatchHarness) -> None:
@@ -193,10 +192,10 @@ async def test_local_failure_costs_no_attempt_and_is_logged_once(
         receipt = await harness.event(endpoint)
         for times in (1, 2):
             await harness.until(lambda times=times: len(harness.emitted(DeliveriesHandedBack)) >= times)
-            await harness.advance_time(executor.LOCAL_DELAY_SECONDS)
+            await harness.advance_time(30)
         await harness.until(lambda: len(harness.emitted(DeliveriesHandedBack)) >= 3)
         monkeypatch.undo()
-        await harness.advance_time(executor.LOCAL_DELAY_SECONDS)
+        await harness.advance_time(30)
         await harness.until(lambda: bool(harness.emitted(ReceiptsClosed)))
     assert {each.reason for each in harness.emitted(DeliveriesHandedBack)} == {HandBackReason.LOCAL}
     recorded = [replace(each, delivery_id=None) for each in harness.emitted(SendsFailedHere)]
@@ -249,7 +248,7 @@ async def test_bug_in_result_handling_frees_slots_and_spares_others(
     endpoint = await harness.endpoint(receiver.url("/ok"))
     async with harness.dispatching():
         await harness.events(10, endpoint)
-        await harness.until(lambda: sum(each.count for each in harness.emitted(ReceiptsClosed)) == 9)
+        await harness.until(lambda: sum(each.count for each in harness.emitted(ReceiptsClosed)) == 10)
         await harness.until(lambda: harness.emitted(InFlightChanged)[-1].count == 0)
     assert [str(bug.error) for bug in harness.emitted(DeliveryMetBug)] == ["a bug"]
 
@@ -312,13 +311,12 @@ async def test_bug_in_request_building_releases_only_that_delivery(
     endpoint = await harness.endpoint(receiver.url("/ok"))
     async with harness.dispatching():
         await harness.events(10, endpoint)
-        await harness.until(lambda: sum(each.count for each in harness.emitted(ReceiptsClosed)) == 9)
-        await harness.until(lambda: bool(harness.emitted(DeliveriesHandedBack)))
+        await harness.until(lambda: sum(each.count for each in harness.emitted(ReceiptsClosed)) == 10)
     assert [str(bug.error) for bug in harness.emitted(DeliveryMetBug)] == ["a bug"]
     assert harness.emitted(ProcessStopped)[0].abandoned == 0
-    waiting = await harness.receipts.delivery(TENANT, broken[0])
-    assert waiting is not None
-    assert (waiting.status, waiting.attempts) == (DeliveryStatus.PENDING, 0)
+    retried = await harness.receipts.delivery(TENANT, broken[0])
+    assert retried is not None
+    assert (retried.status, retried.attempts) == (DeliveryStatus.DELIVERED, 1)
 
 
 async def test_leases_are_released_when_endpoint_lookup_fails(

@@ -192,7 +192,7 @@ async def test_bugs_in_result_handling_leak_no_slots(
     endpoint = await harness.endpoint(receiver.url("/ok"), max_in_flight=SLOTS)
     async with harness.dispatching(replace(TUNING, concurrency=SLOTS)):
         await harness.events(BUGS + EVENTS, endpoint)
-        await harness.until(lambda: closed(harness) == EVENTS)
+        await harness.until(lambda: closed(harness) == BUGS + EVENTS)
     assert len(harness.emitted(DeliveryMetBug)) == BUGS > SLOTS
 
 

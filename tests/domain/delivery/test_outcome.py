@@ -181,22 +181,16 @@ def test_local_error_does_not_use_an_attempt() -> None:
 
 
 @pytest.mark.parametrize("error", sorted(INTERRUPTIONS))
-@pytest.mark.parametrize("attempt", [1, 5, 11])
-def test_interrupted_attempt_is_retried_after_base_delay(error: ErrorClass, attempt: int) -> None:
+@pytest.mark.parametrize("attempt", [1, 5, 12])
+def test_interrupted_attempt_is_retried_soon(error: ErrorClass, attempt: int) -> None:
     decision = decide_for(error=error, attempt=attempt, age=1700.0)
 
     assert decision.outcome_class is OutcomeClass.RETRYABLE
-    assert decision.verdict == Retry(DEFAULT.base_seconds, OutcomeReason.CUT_SHORT)
+    assert decision.verdict == Retry(1.0, OutcomeReason.CUT_SHORT)
 
 
 def test_interrupted_attempt_gives_no_feedback() -> None:
     assert decide_for(error=ErrorClass.CUT_SHORT).endpoint_feedback is None
-
-
-def test_interrupted_last_attempt_exhausts_delivery() -> None:
-    verdict = decide_for(error=ErrorClass.CUT_SHORT, attempt=12).verdict
-
-    assert verdict == MoveToDeadLetters(DeadReason.EXHAUSTED, OutcomeReason.CUT_SHORT)
 
 
 @pytest.mark.parametrize("status", [408, 429, 500, 503])

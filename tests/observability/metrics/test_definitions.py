@@ -113,7 +113,10 @@ def test_every_metric_has_help_text() -> None:
         (definitions.RECEIPTS_CLOSED, "delivered delivered_after_redrive closed_incomplete expired"),
         (definitions.JOURNAL_DURABILITY, "confirmed of"),
         (definitions.RECEIPTS_OPEN_AGE, "max"),
-        (definitions.DLQ_INFLOW, "exhausted permanent_failure refused too_large endpoint_removed"),
+        (
+            definitions.DLQ_INFLOW,
+            "exhausted permanent_failure refused too_large endpoint_removed event_missing internal_error",
+        ),
     ],
     ids=lambda value: value.name if isinstance(value, Metric) else "",
 )

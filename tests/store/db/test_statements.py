@@ -27,6 +27,7 @@ UNFENCED_WRITES = {
     "ack_deliveries": "applies regardless of the lease: it ends the lease and keeps the token",
     "reconcile": "changes only received deliveries, which have no lease",
     "redrive_deliveries": "skips leased deliveries",
+    "queue_behind_live": "changes only deliveries that its transaction queued",
     "insert_routed_deliveries": "creates deliveries for unrouted events",
     "discard_deliveries": "changes only dead deliveries",
     "expire_dead_letters": "changes only dead deliveries",

@@ -27,7 +27,16 @@ F = TypeVar("F", bound=Callable[..., Any])
 
 PATH = "/v1/dead-letters"
 
-REASONS = ("exhausted", "permanent_failure", "refused", "no_route", "too_large", "endpoint_removed")
+REASONS = (
+    "exhausted",
+    "permanent_failure",
+    "refused",
+    "no_route",
+    "too_large",
+    "endpoint_removed",
+    "event_missing",
+    "internal_error",
+)
 
 BATCH_SIZE = 1_000
 """The number of dead letters to re-drive or discard per API call. One call takes about a second."""

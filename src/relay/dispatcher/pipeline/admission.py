@@ -9,11 +9,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from relay.dispatcher.pipeline.endpoint_cache import CachedEndpoint, EndpointCache
-from relay.dispatcher.pipeline.executor import LOCAL_DELAY_SECONDS, Executor
+from relay.dispatcher.pipeline.executor import Executor
 from relay.dispatcher.pipeline.in_flight import InFlightDelivery
 from relay.dispatcher.pipeline.quorum_check import QuorumCheck
 from relay.dispatcher.pipeline.recorder import Recorder
-from relay.domain.delivery.lifecycle import ClaimedDelivery
+from relay.domain.delivery.internal_failure import EVENT_MISSING
+from relay.domain.delivery.lifecycle import ClaimedDelivery, DeadReason
 from relay.domain.delivery.outcome import HandBackReason
 from relay.domain.runtime import Runtime
 from relay.store.queue.deliveries import Claim
@@ -21,8 +22,8 @@ from relay.store.queue.deliveries import Claim
 UNCONFIRMED_DELAY_SECONDS = 0.5
 """Seconds before retrying a delivery whose event is not replicated to enough servers yet."""
 
-UNUSABLE_DELAY_SECONDS = 30.0
-"""Seconds before retrying a delivery whose endpoint cannot be loaded, such as after a decryption failure."""
+UNAVAILABLE_DELAY_SECONDS = 1.0
+"""Seconds before retrying deliveries that could not be checked because a database query failed."""
 
 
 class Admission:
@@ -60,13 +61,12 @@ class Admission:
             sendable = await self._quorum_check.sendable(claim, requested_at)
             endpoints = await self._endpoint_cache.get_many(sendable)
         except Exception:
-            self._release(claim.deliveries, HandBackReason.LOCAL, LOCAL_DELAY_SECONDS)
+            self._release(claim.deliveries, HandBackReason.LOCAL, UNAVAILABLE_DELAY_SECONDS)
             raise
         except BaseException:
             self.release_claim(claim)
             raise
         admitted: list[InFlightDelivery] = []
-        unusable: list[ClaimedDelivery] = []
         for delivery in sendable:
             endpoint = endpoints[delivery.endpoint_id]
             if isinstance(endpoint, CachedEndpoint):
@@ -80,12 +80,16 @@ class Admission:
                     )
                 )
             else:
-                unusable.append(delivery)
+                self._executor.failures.add(delivery, endpoint, endpoint.reason, endpoint.error)
         self._executor.in_flight.admit(admitted, claimed_at)
         self._executor.in_flight.queues.mark_suspect(claim.suspect)
         self._release(_unconfirmed(claim, sendable), HandBackReason.QUORUM, UNCONFIRMED_DELAY_SECONDS)
-        self._release(unusable, HandBackReason.LOCAL, UNUSABLE_DELAY_SECONDS)
         self._executor.send_ready()
+
+    def dead_letter_missing(self, claim: Claim) -> None:
+        """Dead-letter the claimed deliveries whose event is not in the journal."""
+        if claim.missing_events:
+            self._recorder.dead_letter_unsent(claim.missing_events, DeadReason.EVENT_MISSING, EVENT_MISSING)
 
     async def refresh_quorum(self) -> None:
         await self._quorum_check.refresh()
@@ -93,6 +97,7 @@ class Admission:
     def release_claim(self, claim: Claim) -> None:
         """Release all deliveries in a claim without sending them, because the process is stopping."""
         self._release(claim.deliveries, HandBackReason.DRAINING, 0.0)
+        self.dead_letter_missing(claim)
 
     def _release(self, deliveries: Sequence[ClaimedDelivery], reason: HandBackReason, delay_seconds: float) -> None:
         leases = [(delivery.id, delivery.lease_token) for delivery in deliveries]

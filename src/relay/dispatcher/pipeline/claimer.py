@@ -106,6 +106,7 @@ class Claimer:
         """Claim one batch of deliveries and start sending them. `announced` limits it to ids read from the broker."""
         requested_at = self._runtime.monotonic()
         claim = await self._shielded_claim(announced)
+        self._admission.dead_letter_missing(claim)
         if announced is None:
             self._after = claim.resume_after
             self._update_scan_mode(claim, requested_at)
@@ -146,7 +147,7 @@ class Claimer:
 
         An endpoint that another dispatcher had locked does not count as visited.
         """
-        if claim.deliveries or claim.contended:
+        if claim.deliveries or claim.missing_events or claim.contended:
             self._empty_rounds = 0
             return False
         if claim.resume_after != FIRST_ENDPOINT:

@@ -10,9 +10,11 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from uuid import UUID
 
-from relay.domain.delivery.backoff import RetryPolicy
+from relay.domain.delivery.backoff import DEFAULT, RetryPolicy
+from relay.domain.delivery.internal_failure import describe_exception
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.endpoints.config import AckMode, Destination
+from relay.store.encryption.vault import DecryptionFailed
 from relay.store.endpoints.config import Destinations
 from relay.transports.interface import PreparedDestination
 
@@ -35,10 +37,15 @@ class CachedEndpoint:
 
 @dataclass(frozen=True, slots=True)
 class UnusableEndpoint:
-    """An endpoint that cannot be used now, for example because its secret cannot be decrypted."""
+    """An endpoint that cannot be used now, for example because its secret cannot be decrypted.
 
-    endpoint_id: UUID
+    `error` is set if the cause is an unexpected exception.
+    """
+
+    consumer: str
+    retry: RetryPolicy
     reason: str
+    error: Exception | None = None
 
 
 Prepare = Callable[[Destination], PreparedDestination]
@@ -70,22 +77,29 @@ class EndpointCache:
 
     async def _load(self, endpoints: list[UUID]) -> dict[UUID, UnusableEndpoint]:
         found = await self._destinations.read(endpoints)
-        unusable = {}
+        errors: dict[UUID, Exception | None] = {}
         for endpoint in endpoints:
             entry = self._build_entry(endpoint, found.get(endpoint))
-            if isinstance(entry, UnusableEndpoint):
-                unusable[endpoint] = entry
-            else:
+            if isinstance(entry, CachedEndpoint):
                 self._cache[endpoint] = entry
-        return unusable
+            else:
+                errors[endpoint] = entry
+        policies = await self._destinations.retry_policies(list(errors)) if errors else {}
+        return {each: _unusable(*policies.get(each, (str(each), DEFAULT)), error) for each, error in errors.items()}
 
-    def _build_entry(self, endpoint: UUID, found: Destination | Exception | None) -> CachedEndpoint | UnusableEndpoint:
-        if found is None:
-            return UnusableEndpoint(endpoint, "the endpoint is not in the database")
-        if isinstance(found, Exception):
-            return UnusableEndpoint(endpoint, str(found))
+    def _build_entry(self, endpoint: UUID, found: Destination | Exception | None) -> CachedEndpoint | Exception | None:
+        if not isinstance(found, Destination):
+            return found
         try:
             prepared = self._prepare(found)
-        except ValueError as error:
-            return UnusableEndpoint(endpoint, str(error))
+        except Exception as error:  # noqa: BLE001 - one endpoint's error must not block the others
+            return error
         return CachedEndpoint(endpoint, found.tenant, found.revision, found.name, found.ack, found.retry, prepared)
+
+
+def _unusable(consumer: str, retry: RetryPolicy, error: Exception | None) -> UnusableEndpoint:
+    if error is None:
+        return UnusableEndpoint(consumer, retry, "the endpoint is not in the database")
+    if isinstance(error, DecryptionFailed):
+        return UnusableEndpoint(consumer, retry, str(error))
+    return UnusableEndpoint(consumer, retry, describe_exception(error, "loading the endpoint"), error)

@@ -10,8 +10,10 @@ from collections.abc import Sequence
 from datetime import datetime, timedelta
 
 from relay.dispatcher.pipeline.in_flight import InFlightDeliveries, InFlightDelivery
+from relay.dispatcher.pipeline.internal_failures import InternalFailures
 from relay.dispatcher.pipeline.recorder import Recorder
 from relay.dispatcher.pipeline.wakeup import Wakeup
+from relay.domain.delivery.internal_failure import describe_exception
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import (
     Decision,
@@ -23,20 +25,11 @@ from relay.domain.delivery.outcome import (
     OutcomeReason,
     decide,
 )
-from relay.domain.delivery.request import OutboundRequest, PhaseTimings, SendResult
+from relay.domain.delivery.request import ErrorClass, OutboundRequest, PhaseTimings, SendResult
 from relay.domain.delivery.trace_context import TRACE_ENTROPY_BYTES
 from relay.domain.runtime import Runtime
-from relay.domain.telemetry.events import DeliveryMetBug, InFlightChanged, Listener, SendsFailedHere
+from relay.domain.telemetry.events import DeliveryMetBug, InFlightChanged, Listener
 from relay.net import HttpSender
-
-LOCAL_DELAY_SECONDS = 1.0
-"""Seconds before retrying a delivery that could not be sent because of an error on this machine."""
-
-LOG_INTERVAL_SECONDS = 10.0
-"""Minimum interval between log lines about local send failures, which can recur every second for each delivery."""
-
-ABORTED_DELAY_SECONDS = 30.0
-"""Seconds before retrying a delivery after an unexpected exception. It is long because a bug is likely to recur."""
 
 CompletedSend = tuple[InFlightDelivery, SendResult]
 
@@ -62,8 +55,7 @@ class Executor:
         self._max_payload_bytes = max_payload_bytes
         self._runtime = runtime
         self._emit = emit
-        self._local_failures = 0
-        self._logged_at: float | None = None
+        self.failures = InternalFailures(recorder=recorder, runtime=runtime, emit=emit)
         self.sender: HttpSender[InFlightDelivery] | None = None
 
     def send_ready(self) -> None:
@@ -111,8 +103,8 @@ class Executor:
     def _abort(self, delivery: InFlightDelivery, error: Exception) -> None:
         """Release the delivery's slots and lease after an unexpected exception, and log the exception."""
         self.in_flight.finish(delivery)
-        self._recorder.release([delivery.lease], HandBackReason.LOCAL, ABORTED_DELAY_SECONDS)
-        self._emit(DeliveryMetBug(delivery.claimed.id, delivery.endpoint.consumer, error))
+        cause = describe_exception(error, "preparing the request")
+        self.failures.add(delivery.claimed, delivery.endpoint, cause, error)
 
     def on_results(self, results: Sequence[CompletedSend]) -> None:
         """Classify the results, pass them to the recorder, and send the deliveries that were waiting for slots."""
@@ -124,28 +116,39 @@ class Executor:
             try:
                 self._handle_result(delivery, result, _database_time(delivery, now))
             except Exception as error:  # noqa: BLE001 - one delivery's bug must not block the others
-                self._emit(DeliveryMetBug(delivery.claimed.id, delivery.endpoint.consumer, error))
+                self._discard_result(delivery, error, _database_time(delivery, now))
         self._emit(InFlightChanged(self.in_flight.sending))
         self.send_ready()
         if self.in_flight.capacity >= self._wakeup_capacity:
             self._wakeup.notify()
 
+    def _discard_result(self, delivery: InFlightDelivery, error: Exception, now: datetime) -> None:
+        """Record the attempt as cut short after an unexpected exception. If that also fails, the lease expires."""
+        self._emit(DeliveryMetBug(delivery.claimed.id, delivery.endpoint.consumer, error))
+        detail = describe_exception(error, "handling the response")
+        try:
+            self._record(delivery, SendResult(error_class=ErrorClass.CUT_SHORT, detail=detail), now)
+        except Exception as second:  # noqa: BLE001 - one delivery's bug must not block the others
+            self._emit(DeliveryMetBug(delivery.claimed.id, delivery.endpoint.consumer, second))
+
     def _handle_result(self, delivery: InFlightDelivery, result: SendResult, now: datetime) -> None:
+        self._record(delivery, delivery.endpoint.prepared.read(result), now)
+
+    def _record(self, delivery: InFlightDelivery, result: SendResult, now: datetime) -> None:
         claimed, endpoint = delivery.claimed, delivery.endpoint
         assert delivery.started_at is not None, "received a result for a delivery that was never started"
-        result = endpoint.prepared.read(result)
         decision = decide(
             result,
             ack=endpoint.ack,
             retry=endpoint.retry,
             generation_attempt=claimed.generation_attempt,
             generation_age=claimed.generation_age,
+            internal_failures=claimed.internal_failures,
             draw=self._runtime.draw(),
             now=now,
         )
         if isinstance(decision.verdict, HandBack):
-            self._recorder.release([delivery.lease], decision.verdict.reason, LOCAL_DELAY_SECONDS)
-            self._log_local_failure(delivery, result.detail)
+            self.failures.add(claimed, endpoint, result.detail)
             return
         self._recorder.add(delivery, result, decision, wait_ms=(delivery.started_at - delivery.claimed_at) * 1000)
         self._update_limits(delivery, decision.endpoint_feedback, is_complete=result.error_class is None)
@@ -165,15 +168,6 @@ class Executor:
             queues.on_failure(delivery.queue, now)
         if feedback.disable or feedback.hold_seconds:
             queues.pause(delivery.claimed.endpoint_id)
-
-    def _log_local_failure(self, delivery: InFlightDelivery, detail: str) -> None:
-        """Log the first local send failure immediately, and later ones periodically."""
-        self._local_failures += 1
-        now = self._runtime.monotonic()
-        if self._logged_at is None or now - self._logged_at >= LOG_INTERVAL_SECONDS:
-            self._logged_at = now
-            self._emit(SendsFailedHere(self._local_failures, delivery.endpoint.consumer, detail, delivery.claimed.id))
-            self._local_failures = 0
 
     def _reject_unsendable(self, delivery: InFlightDelivery, now: float) -> bool:
         """Release or dead-letter the delivery if it must not be sent, and return True in that case."""

@@ -47,7 +47,7 @@ class QuorumCheck:
         fresh = {
             each.id: age
             for each, written_by, age in zip(claim.deliveries, claim.written_by, claim.event_ages, strict=True)
-            if written_by is not None and not self._confirmed.covers(claim.numbering, claim.before_xid, written_by)
+            if not self._confirmed.covers(claim.numbering, claim.before_xid, written_by)
         }
         if not fresh:
             return claim.deliveries

@@ -48,6 +48,7 @@ from relay.domain.telemetry.events import (
     LoopSucceeded,
     ReceiptsClosed,
     RetriesScheduled,
+    TelemetryEvent,
     attempts_recorded,
 )
 from relay.store.db.errors import WriteRejected
@@ -94,14 +95,24 @@ class PendingOutcome(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class PendingRelease:
-    """The leases of unsent deliveries, waiting to be released in the database."""
+    """The leases of unsent deliveries, waiting to be released in the database.
+
+    `error` describes an internal failure. If `dead_reason` is also set, the deliveries are dead-lettered.
+    """
 
     leases: tuple[tuple[UUID, UUID], ...]
     reason: HandBackReason
     delay_seconds: float
+    error: str | None = None
+    dead_reason: DeadReason | None = None
 
     def can_merge(self, other: PendingRelease) -> bool:
-        return (self.reason, self.delay_seconds) == (other.reason, other.delay_seconds)
+        return (self.reason, self.delay_seconds, self.error, self.dead_reason) == (
+            other.reason,
+            other.delay_seconds,
+            other.error,
+            other.dead_reason,
+        )
 
 
 class Recorder:
@@ -143,6 +154,16 @@ class Recorder:
         self._releases.append(PendingRelease(tuple(leases), reason, delay_seconds))
         self._signal_work()
 
+    def release_failed(self, lease: tuple[UUID, UUID], delay_seconds: float, error: str) -> None:
+        """Buffer a lease for release after an internal failure, which `error` describes."""
+        self._releases.append(PendingRelease((lease,), HandBackReason.LOCAL, delay_seconds, _storable(error)))
+        self._signal_work()
+
+    def dead_letter_unsent(self, leases: Sequence[tuple[UUID, UUID]], reason: DeadReason, error: str) -> None:
+        """Buffer the leases of deliveries to dead-letter without an attempt."""
+        self._releases.append(PendingRelease(tuple(leases), HandBackReason.LOCAL, 0.0, _storable(error), reason))
+        self._signal_work()
+
     async def run(self) -> None:
         """Write outcomes until canceled. Raises `StoreUnavailable`, in which case unwritten outcomes stay buffered."""
         while True:
@@ -175,12 +196,21 @@ class Recorder:
             first = self._releases[0]
             mergeable = [each for each in self._releases if each.can_merge(first)]
             leases = [lease for each in mergeable for lease in each.leases]
-            await self._queue.release(leases, delay_seconds=first.delay_seconds)
+            events = await self._write_release(first, leases)
             # More releases may have been added during the write.
             written = set(map(id, mergeable))
             self._releases = [each for each in self._releases if id(each) not in written]
-            self._emit(DeliveriesHandedBack(len(leases), first.reason, tuple([delivery for delivery, _ in leases])))
+            for event in events:
+                self._emit(event)
             self._wakeup.notify_after(first.delay_seconds)
+
+    async def _write_release(self, release: PendingRelease, leases: list[tuple[UUID, UUID]]) -> list[TelemetryEvent]:
+        """Apply `release` to all of `leases`, and return the telemetry events to emit."""
+        if release.dead_reason is not None and release.error is not None:
+            counts = await self._queue.dead_letter_unsent(leases, release.dead_reason, release.error)
+            return [DeadLettered(consumer, release.dead_reason, count) for consumer, count in counts.items()]
+        await self._queue.release(leases, delay_seconds=release.delay_seconds, error=release.error)
+        return [DeliveriesHandedBack(len(leases), release.reason, tuple([delivery for delivery, _ in leases]))]
 
     async def _write_outcomes(self) -> None:
         batch = self._outcomes[:BATCH]
@@ -409,4 +439,8 @@ def _failure_reason(result: SendResult, decision: Decision) -> str:
     if isinstance(decision.verdict, MoveToDeadLetters) and decision.reason is OutcomeReason.REJECTED:
         summary = response_summary(result.snippet)
         detail += f": {summary}" if summary else ""
-    return (status + detail).replace("\x00", "")[:MAX_DETAIL_LENGTH]
+    return _storable(status + detail)
+
+
+def _storable(error: str) -> str:
+    return error.replace("\x00", "")[:MAX_DETAIL_LENGTH]

@@ -85,15 +85,14 @@ def delay(policy: RetryPolicy, failed_attempt: int, draw: float) -> float:
 
 
 def next_retry_delay(
-    policy: RetryPolicy, *, failed_attempt: int, age: float, draw: float, retry_after: float = 0.0, soon: bool = False
+    policy: RetryPolicy, *, failed_attempt: int, age: float, draw: float, retry_after: float = 0.0
 ) -> float | None:
     """Return the seconds until the next attempt, or None if the delivery has run out of attempts or time.
 
     - `age`: seconds from the start of the first attempt to the end of the failed one.
     - `retry_after`: the delay that the endpoint requested. The caller must cap it.
-    - `soon`: skip the backoff and use the first retry's delay, because the endpoint did not cause the failure.
     """
-    planned = delay(policy, 1 if soon else failed_attempt, draw)
+    planned = delay(policy, failed_attempt, draw)
     # A retry is scheduled only if the policy's own delay ends within the window. For example, under `DEFAULT`, a
     # failure at age 1600 s with a delay of 300 s is not retried, because 1900 s is past the 1800 s window.
     #

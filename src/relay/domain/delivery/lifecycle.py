@@ -53,6 +53,8 @@ class DeadReason(StrEnum):
     NO_ROUTE = "no_route"
     TOO_LARGE = "too_large"
     ENDPOINT_REMOVED = "endpoint_removed"
+    EVENT_MISSING = "event_missing"
+    INTERNAL_ERROR = "internal_error"
 
 
 # This is a named tuple for speed.
@@ -84,3 +86,5 @@ class ClaimedDelivery(NamedTuple):
     payload_sha256: bytes
     forwarded: tuple[tuple[str, str], ...]
     hops: int
+    # The number of consecutive earlier tries that failed inside Relay.
+    internal_failures: int = 0

@@ -16,7 +16,7 @@ Every result matches exactly one row:
 | no status: TLS, certificate | retryable | tls | no | retried |
 | no status: reset, not HTTP | retryable | broken_off | no | retried |
 | no status: a timeout | retryable | timed_out | no | retried |
-| no status: aborted by Relay, possibly sent | retryable | cut_short | unknown | retried soon |
+| no status: aborted by Relay, possibly sent | retryable | cut_short | unknown | retried as an internal failure |
 | blocked by the egress policy | permanent | refused | unknown | dead letter `refused` |
 | local error, nothing sent | deferred | local | unknown | handed back without using an attempt |
 | a chat platform: gone | permanent | gone | yes | dead letter `permanent_failure`, and the endpoint is disabled |
@@ -25,8 +25,8 @@ Every result matches exactly one row:
 
 The last three rows come from the response body, as interpreted by a chat transport, and override the status. A status
 counts once the headers have arrived, so a 200 followed by a reset is a success. A 504 counts as no response, because
-the circuit breaker tracks the endpoint and not its proxy. A request that Relay aborted uses an attempt, because it may
-have been sent, but it is retried after the shortest delay.
+the circuit breaker tracks the endpoint and not its proxy. A request that Relay aborted is recorded as an attempt,
+because it may have been sent, but it does not count toward the attempt limit.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ from dataclasses import dataclass
 from datetime import datetime
 from enum import StrEnum
 
-from relay.domain.delivery import backoff, retry_after
+from relay.domain.delivery import backoff, internal_failure, retry_after
 from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.request import ErrorClass, PlatformStatus, SendResult
@@ -258,6 +258,7 @@ def decide(
     generation_age: float,
     draw: float,
     now: datetime,
+    internal_failures: int = 0,
 ) -> Decision:
     """Decide whether a delivery is complete, retried or dead-lettered after an attempt.
 
@@ -265,12 +266,15 @@ def decide(
     - `generation_age`: seconds from attempt 1 until this attempt was claimed.
     - `draw`: a random number in [0, 1) for jitter.
     - `now`: the current time, used only to interpret a date in `Retry-After`.
+    - `internal_failures`: the number of consecutive earlier tries that failed inside Relay.
     """
     classification = classify_result(result)
     if classification is _ACCEPTED:
         return _ACKED if ack is AckMode.RESPONSE else _RECEIVED
     if classification is _LOCAL:
         return Decision(classification.outcome_class, classification.reason, HandBack(HandBackReason.LOCAL), None)
+    if classification is _CUT_SHORT:
+        return _interrupted(internal_failure.next_delay(retry, internal_failures))
     if classification.outcome_class is OutcomeClass.PERMANENT:
         return _permanent_failure(classification)
     requested_delay = _requested_delay(result, now)
@@ -280,7 +284,6 @@ def decide(
         age=generation_age + (result.phases.wait_ms + result.phases.total_ms) / 1000,
         draw=draw,
         retry_after=requested_delay,
-        soon=classification is _CUT_SHORT,
     )
     verdict = (
         MoveToDeadLetters(DeadReason.EXHAUSTED, classification.reason)
@@ -292,6 +295,12 @@ def decide(
     if result.platform_status is PlatformStatus.THROTTLED_GLOBALLY:
         endpoint_feedback = EndpointFeedback(responded=True, hold_seconds=hold_seconds, is_global_hold=True)
     return Decision(classification.outcome_class, classification.reason, verdict, endpoint_feedback)
+
+
+def _interrupted(delay: float | None) -> Decision:
+    reason = OutcomeReason.CUT_SHORT
+    verdict = MoveToDeadLetters(DeadReason.INTERNAL_ERROR, reason) if delay is None else Retry(delay, reason)
+    return Decision(OutcomeClass.RETRYABLE, reason, verdict, None)
 
 
 def _permanent_failure(classification: Classification) -> Decision:

@@ -238,7 +238,7 @@ class SendsFailedHere:
 class DeliveryMetBug:
     """An unexpected exception interrupted a delivery.
 
-    The delivery is requeued immediately or when its lease expires.
+    The delivery is requeued, or dead-lettered if it has failed for too long.
     """
 
     delivery_id: UUID

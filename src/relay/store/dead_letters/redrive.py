@@ -168,7 +168,7 @@ class RedriveTransaction:
     async def delivery(self, delivery: UUID) -> DeliveryView | None:
         """Re-drive a delivery, even a successful one. Return its new state, or None if it does not exist.
 
-        Raise `NotRedrivable` if it is in flight or its endpoint was removed.
+        Raise `NotRedrivable` if it is in flight, its endpoint was removed or its event is missing.
         """
         locked = await self._connection.fetchrow(statements.text("lock_delivery"), self._tenant, delivery)
         if locked is None:
@@ -177,6 +177,8 @@ class RedriveTransaction:
             raise NotRedrivable("the delivery is being sent right now; wait for the attempt to finish")
         if locked["removed"]:
             raise NotRedrivable("the delivery's endpoint was removed")
+        if not locked["has_event"]:
+            raise NotRedrivable("the event is missing from the journal; restore it first, or discard the delivery")
         await self._redrive([delivery], "any")
         row = await self._connection.fetchrow(statements.text("get_delivery"), self._tenant, delivery)
         assert row is not None, "the row is locked"
@@ -269,10 +271,21 @@ class RedriveTransaction:
         locked = await self._lock({*(row["receipt_id"] for row in rows), *picked.unrouted})
         await self._reopen(rows)
         routed, has_more = await self._create_deliveries([row for row in locked if row["unrouted"]], rules)
+        await self._queue_behind_live(
+            {row["id"]: row["endpoint_id"] for row in rows} | {each.id: each.endpoint_id for each in routed}
+        )
         # Events that were left for later come before `picked.next`, so keep the old cursor.
         next_cursor = after if has_more else picked.next
         count = len(rows) + len({each.receipt_id for each in routed})
         return BulkResult(count, has_more or picked.next is not None, next_cursor)
+
+    async def _queue_behind_live(self, endpoint_by_delivery: Mapping[UUID, UUID]) -> None:
+        """Make the deliveries of a bulk re-drive yield to the other deliveries of their endpoints."""
+        endpoints = list(set(endpoint_by_delivery.values()))
+        await self._connection.execute(statements.text("lock_endpoint_states"), self._tenant, endpoints)
+        await self._connection.execute(
+            statements.text("queue_behind_live"), self._tenant, endpoints, list(endpoint_by_delivery)
+        )
 
     async def _redrive(self, deliveries: Sequence[UUID], which: str) -> tuple[RedrivenDelivery, ...]:
         rows = await self._connection.fetch(

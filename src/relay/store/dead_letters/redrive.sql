@@ -1,5 +1,5 @@
--- Re-drives and discards. Locks are always taken in the same order: deliveries by id, then receipts by id. Leased
--- deliveries are skipped, so these statements need no lease token.
+-- Re-drives and discards. Locks are always taken in the same order: deliveries, receipts, then endpoint states, each
+-- by id. Leased deliveries are skipped, so these statements need no lease token.
 
 -- name: find_receipt
 -- parameters: tenant, receipt
@@ -20,10 +20,12 @@ order by d.id;
 -- name: lock_delivery
 -- parameters: tenant, delivery
 -- index: deliveries_pkey, endpoints_pkey, journal_pkey
-select d.status::text as status, d.lease_token is not null as leased, e.removed_at is not null as removed
+select d.status::text as status, d.lease_token is not null as leased, e.removed_at is not null as removed, j.has_event
 from deliveries d join endpoints e on e.id = d.endpoint_id
-where d.tenant = $1 and d.id = $2 and d.status <> 'void'
-  and exists (select from journal j where j.day = d.journal_day and j.receipt_id = d.receipt_id)
+cross join lateral (
+    select exists (select from journal j0 where j0.day = d.journal_day and j0.receipt_id = d.receipt_id) as has_event
+) j
+where d.tenant = $1 and d.id = $2 and d.status <> 'void' and (j.has_event or d.dead_reason = 'event_missing')
 order by d.id for no key update of d;
 
 -- name: redrive_deliveries
@@ -51,7 +53,7 @@ with held as materialized (
     update deliveries d
     set status = 'pending', due_at = now(), generation = d.generation + 1, generation_attempts = 0,
         generation_started_at = null, redriven_at = now(), received_at = null, acked_at = null, dead_reason = null,
-        dead_at = null, discarded_at = null
+        dead_at = null, discarded_at = null, internal_failures = 0
     from held h where d.id = h.id
     returning d.id, d.receipt_id, d.endpoint_id, d.generation, h.acked_at, h.dead_at, h.discarded
 ), ended as (
@@ -61,6 +63,47 @@ with held as materialized (
 select m.id, m.receipt_id, m.endpoint_id, e.name as consumer, m.generation, m.acked_at is not null as acked, m.discarded
 from moved m join endpoints e on e.id = m.endpoint_id
 order by m.id;
+
+-- name: lock_endpoint_states
+-- parameters: tenant, endpoints uuid[]
+-- index: endpoint_state_pkey
+select from endpoint_state s
+where s.endpoint_id = any ($2::uuid[]) and (select e.tenant = $1 from endpoints e where e.id = s.endpoint_id)
+order by s.endpoint_id for no key update;
+
+-- name: queue_behind_live
+-- parameters: tenant, endpoints uuid[], deliveries uuid[]
+-- index: endpoint_state_pkey, deliveries_pending, deliveries_pkey
+-- Put deliveries that this transaction queued into their endpoint's re-drive range: see functions/claim_order.sql.
+-- Requires lock_endpoint_states.
+--
+-- If an earlier re-drive is still pending, its range grows by one microsecond and the deliveries become due in that
+-- microsecond. Live events that arrived between the two re-drives thus stay outside the range.
+with placed as materialized (
+    select s.endpoint_id, case when b.is_pending then s.redrive_from else now() end as redrive_from,
+           case when b.is_pending then s.redrive_before else now() end as due_at
+    from unnest($2::uuid[]) as e (id)
+    cross join lateral state_of(e.id) s
+    left join lateral (
+        select true as is_pending from deliveries d
+        where d.status = 'pending' and d.endpoint_id = s.endpoint_id
+          and d.due_at >= s.redrive_from and d.due_at < s.redrive_before
+        order by d.due_at limit 1
+    ) b on true
+), extended as (
+    update endpoint_state s
+    set redrive_from = p.redrive_from, redrive_before = p.due_at + interval '1 microsecond',
+        looked_from = case when s.looked_from > p.due_at then p.due_at else s.looked_from end
+    from placed p where s.endpoint_id = p.endpoint_id
+), held as materialized (
+    select d.id from deliveries d
+    where d.tenant = $1 and d.id = any ($3::uuid[])
+      and (d.endpoint_id, d.due_at) not in (select p.endpoint_id, p.due_at from placed p)
+    order by d.id for no key update
+)
+update deliveries d
+set due_at = (select p.due_at from placed p where p.endpoint_id = d.endpoint_id)
+where d.id = any (array(select h.id from held h));
 
 -- name: discard_deliveries
 -- parameters: tenant, deliveries uuid[], dead before timestamptz or null

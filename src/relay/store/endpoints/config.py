@@ -215,6 +215,15 @@ class Destinations:
             rows = await connection.fetch(statements.text("destinations"), list(endpoint_ids))
         return {row["id"]: self._destination_or_error(row) for row in rows}
 
+    async def retry_policies(self, endpoint_ids: Sequence[UUID]) -> dict[UUID, tuple[str, RetryPolicy]]:
+        """Return each endpoint's name and retry policy, which are readable even if its secrets are not."""
+        async with self._database.connection() as connection:
+            rows = await connection.fetch(statements.text("destinations"), list(endpoint_ids))
+        return {
+            row["id"]: (row["name"], self._default_retry.with_overrides(_RETRY.decode(row["retry"] or "{}")))
+            for row in rows
+        }
+
     async def exceeding_max_timeout(self) -> list[str]:
         """Return the names of up to ten endpoints whose timeout exceeds the maximum and is therefore capped."""
         async with self._database.connection() as connection:

@@ -62,9 +62,15 @@ begin
             acked_at = case when o.move = 'ack' then now() end,
             dead_at = case when o.move = 'bury' then now() end,
             dead_reason = o.dead_reason::dead_reason,
-            last_error = case when o.move in ('ack', 'receive') then d.last_error else o.reason end
-        from unnest(o_delivery, o_token, o_move, o_delay, o_dead_reason, o_reason)
-            as o (delivery, token, move, delay, dead_reason, reason)
+            last_error = case when o.move in ('ack', 'receive') then d.last_error else o.reason end,
+            generation_attempts = d.generation_attempts - c.is_cut_short::integer,
+            internal_failures = case when c.is_cut_short then d.internal_failures + 1 else 0 end
+        from unnest(o_delivery, o_token, o_move, o_delay, o_dead_reason, o_reason, o_status_code, o_error_class)
+            as o (delivery, token, move, delay, dead_reason, reason, status_code, error_class)
+        -- An attempt that Relay itself aborted does not count toward the endpoint's attempt limit.
+        cross join lateral (
+            select o.status_code is null and o.error_class is not distinct from 'cut_short' as is_cut_short
+        ) c
         where d.id = o.delivery and d.id = any (held) and d.lease_token = o.token
         returning d.receipt_id, o.move
     )

@@ -37,7 +37,7 @@ ReadyDelivery = tuple[UUID, datetime | None]
 
 @dataclass(frozen=True, slots=True)
 class ReadyQueue:
-    """An endpoint's claimable deliveries, earliest due first.
+    """An endpoint's claimable deliveries, in the order in which to claim them.
 
     Attributes:
         block_marker: An opaque value that changes each time the endpoint becomes blocked.

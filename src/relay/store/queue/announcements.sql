@@ -14,7 +14,7 @@ select case when pg_try_advisory_lock($1) then set_config('idle_session_timeout'
 -- Scan the endpoints with pending deliveries after the given one, up to 512 in total and 64 that are unblocked and
 -- responsive. Nothing is locked.
 --
--- Return each unblocked endpoint's earliest due deliveries. An unresponsive (`suspect`) endpoint returns one. Other
+-- Return each unblocked endpoint's next deliveries in claim order. An unresponsive (`suspect`) endpoint returns one. Other
 -- endpoints are limited by their rate limit tokens and by twice their concurrency limit per running dispatcher.
 -- `block_marker` changes whenever the endpoint has been blocked, however briefly. `is_unmarked` flags a block that no
 -- claim has recorded yet.
@@ -53,12 +53,19 @@ with recursive dispatchers as materialized (
 select l.endpoint_id, l.capacity, l.suspect, l.is_unmarked, l.block_marker, r.deliveries, r.claims
 from endpoint_queue l
 cross join lateral (
-    select array_agg(q.id order by q.due_at, q.id) as deliveries,
-           array_agg(q.claimed_at order by q.due_at, q.id) as claims
+    select array_agg(q.id order by q.step, q.due_at, q.id) as deliveries,
+           array_agg(q.claimed_at order by q.step, q.due_at, q.id) as claims
     from (
-        select d.id, d.due_at, d.claimed_at from deliveries d
-        where d.status = 'pending' and d.endpoint_id = l.endpoint_id and d.due_at <= now()
-        order by d.due_at limit l.capacity
+        select o.step, n.id, n.due_at, n.claimed_at
+        from state_of(l.endpoint_id) s
+        cross join lateral claim_order(s.redrive_from, s.redrive_before, s.redrive_turn, l.capacity) o
+        cross join lateral (
+            select d.id, d.due_at, d.claimed_at from deliveries d
+            where d.status = 'pending' and d.endpoint_id = l.endpoint_id and d.due_at <= now()
+              and d.due_at >= o.due_from and d.due_at < o.due_before
+            order by d.due_at offset o.skip limit o.take
+        ) n
+        limit l.capacity
     ) q
 ) r
 where l.visits > 0

@@ -17,7 +17,7 @@ import msgspec
 
 from relay.domain.delivery.attempt import AttemptRecord
 from relay.domain.delivery.circuit_breaker import BreakerPolicy, BreakerState, cooldown
-from relay.domain.delivery.lifecycle import ClaimedDelivery
+from relay.domain.delivery.lifecycle import ClaimedDelivery, DeadReason
 from relay.domain.delivery.outcome import DeferralReason, classify
 from relay.domain.delivery.request import ErrorClass, SendResult
 from relay.domain.events.envelope import JournalPosition
@@ -29,7 +29,7 @@ from relay.store.replication.quorum import ReplicationStatus, XidEpoch, read_rep
 NO_XID_EPOCH = XidEpoch(timeline=-1, session=-1)
 """The `XidEpoch` of a claim that returned no deliveries. It matches no real database session."""
 
-_WRITTEN_BY, _EVENT_AGE = 22, 23  # Column indexes, which are faster than names.
+_EVENT_ID, _WRITTEN_BY, _EVENT_AGE = 12, 23, 24  # Column indexes, which are faster than names.
 
 FIRST_ENDPOINT = UUID(int=0)
 
@@ -58,7 +58,9 @@ class Claim:
         newly_blocked: (endpoint name, reason) pairs for endpoints that a limit has just started to block.
         suspect: Endpoints that did not respond to their last request or have not responded recently.
         deferrals: The number of `deferred` attempts that this claim recorded: one per delivery and limit.
-        written_by: The low 32 bits of the transaction id that queued each delivery, or None if the event is gone.
+        missing_events: The (delivery id, lease token) pairs of claimed deliveries whose event is not in the journal.
+            They are not in `deliveries`.
+        written_by: The low 32 bits of the transaction id that queued each delivery.
         event_ages: The seconds since each delivery's event was appended.
         before_xid: An upper bound on the transaction ids in `written_by`.
         numbering: The timeline and session within which those transaction ids can be compared.
@@ -72,7 +74,8 @@ class Claim:
     newly_blocked: tuple[tuple[str, DeferralReason], ...] = ()
     suspect: frozenset[UUID] = frozenset()
     deferrals: int = 0
-    written_by: tuple[int | None, ...] = ()
+    missing_events: tuple[tuple[UUID, UUID], ...] = ()
+    written_by: tuple[int, ...] = ()
     event_ages: tuple[float, ...] = ()
     before_xid: int = 0
     numbering: XidEpoch = NO_XID_EPOCH
@@ -240,19 +243,35 @@ class Queue:
             rows = await connection.fetch(statements.text("changed_since"), list(revisions), list(revisions.values()))
         return {row[0] for row in rows}
 
-    async def release(self, leases: Sequence[tuple[UUID, UUID]], *, delay_seconds: float = 0.0) -> int:
+    async def release(
+        self, leases: Sequence[tuple[UUID, UUID]], *, delay_seconds: float = 0.0, error: str | None = None
+    ) -> int:
         """Release the leases of deliveries that were not sent, without counting an attempt.
 
-        `leases` holds (delivery id, lease token) pairs. Return the number of leases that were still valid.
+        `leases` holds (delivery id, lease token) pairs. `error` describes an internal failure, which is counted and
+        stored as the last error. Return the number of leases that were still valid.
         """
+        return len(await self._release(leases, delay_seconds, error, None))
+
+    async def dead_letter_unsent(
+        self, leases: Sequence[tuple[UUID, UUID]], reason: DeadReason, error: str
+    ) -> Mapping[str, int]:
+        """Dead-letter claimed deliveries without counting an attempt. Return the counts by endpoint name."""
+        return Counter(await self._release(leases, 0.0, error, reason))
+
+    async def _release(
+        self, leases: Sequence[tuple[UUID, UUID]], delay_seconds: float, error: str | None, reason: DeadReason | None
+    ) -> list[str]:
         async with self._records.connection() as connection:
             rows = await connection.fetch(
                 statements.text("release_leases"),
                 [delivery for delivery, _ in leases],
                 [token for _, token in leases],
                 delay_seconds,
+                error,
+                reason,
             )
-        return len(rows)
+        return [row["consumer"] for row in rows]
 
     async def still_held(self, leases: Sequence[tuple[UUID, UUID]]) -> set[UUID]:
         """Return the ids of the deliveries whose leases are still valid, after waiting for concurrent updates."""
@@ -347,8 +366,12 @@ def _claim(rows: Sequence[asyncpg.Record], token: UUID, session: int) -> Claim:
     )
     if first["id"] is None:
         return claim
+    missing_events = tuple([(row["id"], token) for row in rows if row[_EVENT_ID] is None])
+    if missing_events:
+        rows = [row for row in rows if row[_EVENT_ID] is not None]
     return replace(
         claim,
+        missing_events=missing_events,
         deliveries=tuple([_claimed(row, token) for row in rows]),
         written_by=tuple([row[_WRITTEN_BY] for row in rows]),
         event_ages=tuple([row[_EVENT_AGE] for row in rows]),
@@ -381,6 +404,7 @@ def _claimed(row: asyncpg.Record, token: UUID) -> ClaimedDelivery:
         sha256,
         forwarded,
         hops,
+        internal_failures,
         *_,
     ) = row
     # Positional access is four times faster than access by name, and this runs for every delivery.
@@ -405,6 +429,7 @@ def _claimed(row: asyncpg.Record, token: UUID) -> ClaimedDelivery:
         sha256,
         _PAIRS.decode(forwarded) if forwarded else (),
         hops,
+        internal_failures,
     )
 
 

@@ -7,8 +7,8 @@
 --             probe_grace_seconds double precision, narrow boolean, announced uuid[]
 -- index: deliveries_pending, deliveries_pkey
 -- Lease due deliveries under the given token, visiting endpoints round-robin from the given one. At most 512 endpoints
--- are visited, of which at most 64 are unblocked. Each gets an equal share of the batch, in due order. Blocked
--- endpoints are skipped.
+-- are visited, of which at most 64 are unblocked. Each gets an equal share of the batch, in due order, except that
+-- bulk re-drives yield to other deliveries (see functions/claim_order.sql). Blocked endpoints are skipped.
 --
 -- The result always has at least one row, with null delivery columns if nothing was due. `last_endpoint` is the next
 -- cursor, or null if every endpoint was visited. If the batch fills early, the cursor resumes at the first endpoint
@@ -122,6 +122,7 @@ with recursive announced as materialized (
     -- Read the endpoint's state again under the lock.
     select l.endpoint_id, l.claimed_second, l.visits, l.open, l.suspect, l.capacity as slots, l.blocked_by,
            s.past_blocks, s.available, s.probing, s.probe_seconds, s.looked_from,
+           s.redrive_from, s.redrive_before, s.redrive_turn,
            l.marked and l.blocked_by is distinct from s.found_closed_reason as marked,
            case when not l.open or s.blocked_by is not null then 0
                 when s.probing then 1
@@ -130,6 +131,7 @@ with recursive announced as materialized (
     cross join lateral (
         select s0.found_closed_reason, available_tokens(e, s0, now()) as available,
                case when $14 and s0.looked_from is not null then s0.looked_from else '-infinity' end as looked_from,
+               s0.redrive_from, s0.redrive_before, s0.redrive_turn,
                closed_by(e, s0, $11, now()) as blocked_by, $11 and s0.breaker <> 'closed' as probing,
                coalesce(e.timeout_seconds, $12) + $13 as probe_seconds,
                case when s0.found_closed_at is not null or s0.tokens < 1 or s0.past_blocks is not null then
@@ -147,18 +149,29 @@ with recursive announced as materialized (
     cross join locked g
     cross join lateral (
         select q.id, q.due_at from (
-            select p.id, p.due_at from deliveries p
-            where p.status = 'pending' and p.endpoint_id = g.endpoint_id and p.due_at <= now()
-              and p.due_at >= g.looked_from
-            order by p.due_at limit least(g.capacity, s.share)
-            for no key update skip locked
+            select n.id, n.due_at
+            from claim_order(g.redrive_from, g.redrive_before, g.redrive_turn, least(g.capacity, s.share)) r
+            cross join lateral (
+                select p.id, p.due_at from deliveries p
+                where p.status = 'pending' and p.endpoint_id = g.endpoint_id and p.due_at <= now()
+                  and p.due_at >= greatest(g.looked_from, r.due_from) and p.due_at < r.due_before
+                order by p.due_at offset r.skip limit r.take
+                for no key update skip locked
+            ) n
+            limit least(g.capacity, s.share)
         ) q
         where $15::uuid[] is null
         union all
         select q.id, q.due_at from (
             select p.id, p.due_at from announced a join deliveries p on p.id = a.id
             where a.endpoint_id = g.endpoint_id and p.status = 'pending' and p.due_at <= now()
-            order by a.due_at limit least(g.capacity, s.share)
+            order by case when g.redrive_from is not null then (
+                         select min(r.step)
+                         from claim_order(g.redrive_from, g.redrive_before, g.redrive_turn,
+                                          least(g.capacity, s.share)) r
+                         where r.take > 0 and a.due_at >= r.due_from and a.due_at < r.due_before
+                     ) end, a.due_at
+            limit least(g.capacity, s.share)
             for no key update of p skip locked
         ) q
     ) d
@@ -183,7 +196,7 @@ with recursive announced as materialized (
     where d.id = any (array(select p.id from picked p)) and d.status::text = 'pending'
     returning d.id, d.receipt_id, d.endpoint_id, d.journal_day, d.attempts, d.generation, d.generation_attempts,
               extract(epoch from now() - d.generation_started_at)::double precision as generation_age, d.claimed_at,
-              d.owed_by, d.due_at
+              d.owed_by, d.due_at, d.internal_failures
 ), updated_state as (
     update endpoint_state s
     set tokens = case when t.rows > 0 then g.available - t.rows else s.tokens end,
@@ -193,8 +206,12 @@ with recursive announced as materialized (
         probe_until = case when t.rows > 0 and g.probing then now() + g.probe_seconds * interval '1 second'
                            else s.probe_until end,
         full_at = case when t.rows is null then s.full_at when t.rows >= g.slots then now() end,
-        looked_from = case when t.rows > 0 and $15::uuid[] is null then greatest(t.all_before, g.looked_from)
-                           else s.looked_from end,
+        looked_from = case when t.rows is null or $15::uuid[] is not null then s.looked_from
+                           when g.redrive_from is null then greatest(t.all_before, g.looked_from)
+                           -- Deliveries were not taken in due order, so stop at the earliest one that was pending.
+                           else greatest(least(t.all_before, first_due(g.endpoint_id, g.looked_from)), g.looked_from)
+                      end,
+        redrive_turn = (s.redrive_turn + coalesce(t.rows, 0)) % 10,
         claimed_second = claimed_second(s.claimed_second, now()),
         past_blocks = g.past_blocks,
         found_closed_at = case when g.marked then now() end,
@@ -215,7 +232,8 @@ with recursive announced as materialized (
         select b.reason, max(b.ordinal) as ordinal, max(b.until) as until,
                sum(b.until - greatest(b.since, d.since)) as waited
         -- This reads the row as it was before the claim. A released delivery's earlier wait is already recorded.
-        from (select greatest(d0.due_at, d0.claimed_at) as since from deliveries d0 where d0.id = c.id offset 0) d
+        from (select greatest(d0.due_at, d0.claimed_at, d0.redriven_at) as since
+              from deliveries d0 where d0.id = c.id offset 0) d
         cross join unnest(g.past_blocks) with ordinality as b (reason, since, until, ordinal)
         where b.until > d.since
         group by b.reason
@@ -240,7 +258,7 @@ select coalesce((select f.endpoint_id from filled f), case when not s.ended then
        coalesce(e.previous_secret_expires_at > now(), false) as sign_with_previous,
        c.attempts, c.generation, c.generation_attempts, c.generation_age, c.claimed_at,
        j.event_id, j.type, j.received_at, j.partition, j.number, j.content_type, j.payload, j.payload_sha256,
-       j.forwarded, j.hops, coalesce(c.owed_by::xid, j.written_by) as written_by,
+       j.forwarded, j.hops, c.internal_failures, coalesce(c.owed_by::xid, j.written_by) as written_by,
        extract(epoch from now() - j.committed_at)::double precision as event_age, s.timeline, s.before_xid,
        s.opens > (select count(*) from locked g where g.open) as contended,
        (select t.names from newly_blocked t) as blocked_names,
@@ -280,12 +298,14 @@ select e.id from unnest($1::uuid[], $2::bigint[]) as k (id, revision)
 join endpoints e on e.id = k.id and e.revision > k.revision and e.status <> 'disabled';
 
 -- name: release_leases
--- parameters: deliveries uuid[], tokens uuid[], delay_seconds double precision
+-- parameters: deliveries uuid[], tokens uuid[], delay_seconds double precision, error text, dead reason text
 -- index: deliveries_pkey, endpoint_state_pkey
 -- fenced
 -- Release unsent deliveries and undo their attempt counts. Refund each claim's rate limit tokens, minus the refill
 -- since the claim, as in tests/support/models/token_bucket.py. If one was a probe, the next delivery can probe
 -- immediately.
+--
+-- With an `error`, count an internal failure. With a `dead reason`, dead-letter the deliveries instead of requeuing them.
 with held as materialized (
     select d.id, d.endpoint_id, d.claimed_at, d.due_at, o.token
     from unnest($1::uuid[], $2::uuid[]) as o (delivery, token)
@@ -316,14 +336,18 @@ with held as materialized (
     from endpoint_queue l where s.endpoint_id = l.endpoint_id
 )
 update deliveries d
-set status = 'pending', lease_token = null, lease_until = null,
+set status = case when $5::text is null then 'pending' else 'dead' end::delivery_status,
+    lease_token = null, lease_until = null,
+    dead_reason = $5::text::dead_reason, dead_at = case when $5::text is not null then now() end,
+    last_error = coalesce($4::text, d.last_error),
+    internal_failures = d.internal_failures + ($4::text is not null)::integer,
     attempts = d.attempts - 1, generation_attempts = d.generation_attempts - 1,
     generation_started_at = case when d.generation_attempts > 1 then d.generation_started_at end,
     due_at = case when $3::double precision > 0 then now() + $3::double precision * interval '1 second'
                   else d.due_at end
 from unnest($1::uuid[], $2::uuid[]) as o (delivery, token)
 where d.id = o.delivery and d.lease_token = o.token and d.id in (select h.id from held h)
-returning d.id;
+returning (select e.name from endpoints e where e.id = d.endpoint_id) as consumer;
 
 -- name: lock_held
 -- parameters: deliveries uuid[], tokens uuid[]

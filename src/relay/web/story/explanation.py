@@ -10,6 +10,7 @@ from collections.abc import Mapping, Sequence
 from datetime import datetime
 from typing import Any, Protocol
 
+from relay.domain.delivery.lifecycle import DeadReason
 from relay.web.story.durations import format_duration, format_timestamp, milliseconds_between, parse_timestamp
 from relay.web.story.limits import PAUSED, describe_limit, wait_reason
 from relay.web.story.stages import has_no_endpoint, is_outstanding
@@ -105,6 +106,11 @@ def _cause(receipt: Json, delivery: Json, endpoints: Mapping[str, Json], now: da
                 "the endpoint was removed, so the delivery cannot be re-driven. To discard it, use "
                 f"{advice.discard(delivery)}"
             )
+        case "dead", _ if delivery["reason"] == DeadReason.INTERNAL_ERROR:
+            return (
+                f'Relay kept failing with "{error}", so the delivery became a dead letter ({delivery["reason"]}). '
+                f"Fix the cause, then use {advice.redrive(receipt, delivery['consumer'])}"
+            )
         case "dead", _:
             last = f" after {failed}" if failed else ""
             return (
@@ -120,6 +126,8 @@ def _cause(receipt: Json, delivery: Json, endpoints: Mapping[str, Json], now: da
             return f"the endpoint is {state}. To continue, use {advice.resume(delivery)}"
         case "pending", "retry":
             return f"{failed or 'its last attempt failed'}; {next_attempt(delivery, now)}"
+        case "pending", None if error and not delivery["attempts"]:
+            return f'Relay could not send it ("{_truncate(error)}"); {next_attempt(delivery, now)}'
         case "pending", None:
             return f"the delivery is queued; {next_attempt(delivery, now)}"
         case "pending", limit:

@@ -32,6 +32,8 @@ REASONS: Mapping[str, str] = {
     DeadReason.NO_ROUTE: "no endpoint was subscribed to the event type",
     DeadReason.TOO_LARGE: "the payload is too large to send",
     DeadReason.ENDPOINT_REMOVED: "the endpoint was removed before delivery",
+    DeadReason.EVENT_MISSING: "the event is missing from the journal",
+    DeadReason.INTERNAL_ERROR: "a lasting error in Relay or on its host prevented delivery",
 }
 
 _GROUPS = "groups"

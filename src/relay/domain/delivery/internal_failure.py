@@ -1,0 +1,31 @@
+"""Decide how long to retry a delivery that fails inside Relay, and not at its endpoint.
+
+An internal failure uses none of the endpoint's attempts. The delivery is retried with its own backoff until the delays
+add up to the endpoint's retry window. The delays are counted instead of the elapsed time, so that a pause, a rate limit
+or downtime between two failures does not bring the delivery closer to the dead-letter queue.
+"""
+
+from __future__ import annotations
+
+from relay.domain.delivery.backoff import RetryPolicy
+
+DELAYS = (1.0, 2.0, 4.0, 8.0, 15.0, 30.0)
+"""Seconds to wait after each consecutive internal failure. The last delay repeats."""
+
+MIN_WINDOW_SECONDS = 30.0
+"""Internal failures are retried for at least this long, even if the endpoint's retry window is shorter."""
+
+EVENT_MISSING = "the event is missing from the journal; its row was deleted, or its partition was detached or dropped"
+
+
+def next_delay(policy: RetryPolicy, earlier_failures: int) -> float | None:
+    """Return the seconds to wait after an internal failure, or None if the delivery must be dead-lettered."""
+    waited = sum(DELAYS[:earlier_failures]) + DELAYS[-1] * max(earlier_failures - len(DELAYS), 0)
+    if waited >= max(policy.window_seconds, MIN_WINDOW_SECONDS):
+        return None
+    return DELAYS[min(earlier_failures, len(DELAYS) - 1)]
+
+
+def describe_exception(error: Exception, action: str) -> str:
+    """Describe an unexpected exception without its message, which may contain a credential."""
+    return f"Relay raised {type(error).__name__} while {action}; see the dispatcher's logs"
