@@ -43,10 +43,10 @@ def test_event_is_sent_as_utf8(relay, shell, save, encoding):
 @pytest.mark.parametrize(
     "command", [("send", "saved.event"), ("send", "--batch"), ("schemas", "put", "saved.event/v1")]
 )
-def test_broken_json_file_is_a_usage_error(offline, save, command, cause):
+def test_broken_json_file_is_rejected(offline, save, command, cause):
     data, position = BROKEN[cause]
     done = offline.run(*command, save(data))
-    assert done.returncode == 2
+    assert done.returncode == (1 if "schemas" in command else 2)
     assert (f"input.json, {position}" in only_line(done.stderr), cause in only_line(done.stderr)) == (True, True)
 
 
@@ -88,6 +88,11 @@ def test_draft_07_schema_is_enforced(shell, save):
     shell.run_json("schemas", "put", "saved.draft/v1", save(json.dumps(schema).encode()))
     shell.run_json("send", "saved.draft", stdin=b'[{"invoice": 77}, {}]')
     assert "schema_violation" in only_line(shell.run("send", "saved.draft", stdin=b"[{}]").stderr)
+
+
+def test_empty_secret_file_is_reported(offline, save):
+    done = offline.run("endpoints", "add", "https://example.com", "--secret-file", save(b"\r\n", "secret.txt"))
+    assert b"secret.txt" in done.stderr
 
 
 def test_secret_and_header_files_are_decoded(offline, save):

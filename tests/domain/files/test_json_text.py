@@ -45,6 +45,7 @@ def test_batch_layouts_give_the_same_events(layout):
         ('{\n// note\n"a": 1}', 2, 1, "comments"),
         ("{'a': 1}", 1, 2, "double quotes"),
         ('{"a": \u201cb\u201d}', 1, 7, "double quotes"),
+        ("```json\n{}\n```", 1, 1, "Markdown"),
         ("{a: 1}", 1, 2, "double quotes"),
         ('{"a": True}', 1, 7, "True"),
         ('{\u00a0"a": 1}', 1, 2, "U+00A0"),
@@ -78,7 +79,7 @@ def test_batch_with_commas_needs_an_array():
     assert "array" in rejection(decode_batch, "{},\n{}").detail
 
 
-@pytest.mark.parametrize("data", [b"{'a': 1}", b"{a: 1}", b"// note\n{}", b"[1, 2,]", b"[NaN]", b'[{"a": "\xe9', b"{"])
+@pytest.mark.parametrize("data", [b"{'a': 1}", b"{a: 1}", b"// note\n{}", b"[1, 2,]", b"[NaN]", b"```json\n{}", b'[{"a": "\xe9', b"{"])
 def test_broken_json_looks_like_json(data):
     assert looks_like_json(data)
 

@@ -10,7 +10,8 @@ from urllib.parse import quote
 import click
 
 from relay.cli.api.client import ApiClient, connect
-from relay.cli.input.files import read_file
+from relay.cli.errors import CommandFailed
+from relay.cli.input.files import display_name, read_bytes
 from relay.cli.input.listing import fetch_list, limit_options
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
@@ -19,6 +20,7 @@ from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import show, table
 from relay.domain.files.json_text import decode_json
+from relay.domain.files.text import InvalidFile
 
 PATH = "/v1/schemas"
 
@@ -67,7 +69,11 @@ def put(streams: Streams, name: str, file: str) -> None:
     of this type are validated against the highest version.
     """
     path = _path(name)
-    text = read_file(file, decode_json, streams)
+    try:
+        text = decode_json(read_bytes(file, streams))
+    except InvalidFile as error:
+        # Every invalid schema exits with 1, whether this command or the API finds the mistake.
+        raise CommandFailed(error.describe(display_name(file))) from error
     headers = {"content-type": "application/json"}
     with connect(read_settings()) as relay:
         response = relay.send("PUT", path, content=text, headers=headers)

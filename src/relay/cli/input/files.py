@@ -36,7 +36,10 @@ def read_file(file: str, decode: Callable[[bytes], T], streams: Streams) -> T:
 
 
 def read_secret(file: str, streams: Streams) -> str:
-    return read_file(file, decode_secret, streams)
+    secret = read_file(file, decode_secret, streams)
+    if not secret:
+        streams.note(f"Warning: {display_name(file)} is empty.")
+    return secret
 
 
 def read_pem(file: str, streams: Streams) -> str:

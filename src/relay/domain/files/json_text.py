@@ -22,7 +22,7 @@ _STRING_OR_CONSTANT = re.compile(r'"(?:[^"\\]|\\.)*+"|(NaN|-?Infinity)')
 _QUOTES = "'\u2018\u2019\u201c\u201d\u201e"
 _JSON_START = re.compile(
     rf"""
-    (?: \s | //[^\r\n]* | /\*.*?\*/ )*+
+    (?: \s | //[^\r\n]* | /\*.*?\*/ | ```(?:json)? )*+
     (?: \[ [\s\[]*+ (?: [{{"{_QUOTES}] | (?: -?[0-9.]++ | true | false | null ) \s*+ , | NaN | -?Infinity )
       | \{{ \s*+ (?: ["{_QUOTES}}}] | /[/*] | \w++ \s*+ : | \Z ) )
     """,
@@ -33,6 +33,7 @@ _START_BYTES = 4096
 _MISTAKES = (
     (re.compile(r"NaN|-?Infinity"), "JSON does not allow {}. Use null or a string."),
     (re.compile(r"(?:True|False|None|undefined)\b"), "JSON does not allow {}. Use true, false or null."),
+    (re.compile("```"), "the JSON is inside a Markdown code fence. Remove the lines with {}."),
     (re.compile(r"//|/\*|#"), "JSON does not allow comments. Remove this one."),
     (re.compile(f"[{_QUOTES}]"), 'JSON strings need straight double quotes ("), not {}.'),
 )
