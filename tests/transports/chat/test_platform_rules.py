@@ -117,6 +117,10 @@ def test_telegram_topic_is_sent_as_a_number():
     assert message(replace(TELEGRAM, url="telegram://-1001?thread_id=7"), event("x"))["message_thread_id"] == 7
 
 
+def test_telegram_general_topic_is_omitted():
+    assert "message_thread_id" not in message(replace(TELEGRAM, url="telegram://-1001?thread_id=1"), event("x"))
+
+
 def test_slack_message_has_no_markup_mentions_or_previews():
     assert message(SLACK, event("<!channel> & <@U1> *x*")) == {
         "text": "invoice.paid\n\n&lt;!channel&gt; &amp; &lt;@U1&gt; *x*",

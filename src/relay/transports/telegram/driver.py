@@ -20,6 +20,9 @@ GROUP_PACING: Mapping[str, object] = {"rate_per_second": 0.33, "burst": 1}
 _MAX_TEXT_LENGTH = 4096
 """Maximum message length in UTF-16 units. Telegram documents this unit, although its servers count code points."""
 
+_GENERAL_TOPIC = "1"
+"""Links to a forum's General topic contain this number, but the Bot API accepts only an omitted topic for it."""
+
 _NUMBER = re.compile(r"-?[1-9][0-9]{0,19}")
 _TOPIC = re.compile(r"[1-9][0-9]{0,9}")
 _CHANNEL = re.compile(r"@[A-Za-z][A-Za-z0-9_]{3,31}")
@@ -152,6 +155,6 @@ class TelegramDriver(ChatDriver):
         # Telegram finds mentions and bot commands even in plain text, but not in a code block.
         if length := text_length(text[len(heading) :], LengthUnit.UTF16):
             message["entities"] = [{"type": "pre", "offset": text_length(heading, LengthUnit.UTF16), "length": length}]
-        if chat.thread_id is not None:
+        if chat.thread_id is not None and chat.thread_id != _GENERAL_TOPIC:
             message["message_thread_id"] = int(chat.thread_id)
         return message
