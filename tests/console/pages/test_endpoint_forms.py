@@ -93,12 +93,13 @@ async def test_empty_fields_get_the_defaults_shown_in_hints(harness: ConsoleHarn
     created = await only_endpoint(harness)
     assert (created["rate_per_second"], created["burst"], created["event_types"]) == (10.0, 20, ["*"])
     assert (created["retry"], created["timeout_seconds"], created["signature"]) == (None, None, "relay")
-    await browser.post(NEW, {"name": "chat", "url": "telegram://-1001", "secret": f"1:{'a' * 35}"})
+    await browser.post(NEW, {"name": "chat", "url": "telegram://42", "secret": f"1:{'a' * 35}"})
     chat = (await harness.relay.get("/v1/endpoints")).json()["data"][0]
     assert (chat["rate_per_second"], chat["burst"], chat["max_in_flight"], chat["signature"]) == (2.0, 3, 1, "none")
-    for field, defaults in {"rate_per_second": ["10", "2"], "burst": ["20", "3"], "max_in_flight": ["32", "1"]}.items():
+    hinted = {"rate_per_second": ["10", "2", "1", "0.33"], "burst": ["20", "3", "1"], "max_in_flight": ["32", "1"]}
+    for field, defaults in hinted.items():
         (hint,) = form.texts(f'id="{field}-hint"')
-        assert re.findall(r"\d+", hint) == defaults
+        assert re.findall(r"\d+(?:\.\d+)?", hint) == defaults
 
 
 async def test_secret_is_shown_only_on_creation(harness: ConsoleHarness, browser: Browser) -> None:

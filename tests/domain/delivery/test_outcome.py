@@ -126,8 +126,17 @@ def test_platform_status_overrides_http_status(status: int) -> None:
     assert reasons == {
         PlatformStatus.GONE: "gone",
         PlatformStatus.THROTTLED: "throttled",
+        PlatformStatus.THROTTLED_GLOBALLY: "throttled",
         PlatformStatus.UNPROVEN: "odd_status",
     }
+
+
+def test_global_throttling_asks_for_a_global_hold():
+    result = SendResult(429, headers=(("retry-after", "9"),), platform_status=PlatformStatus.THROTTLED_GLOBALLY)
+    decision = decide(
+        result, ack=AckMode.RESPONSE, retry=DEFAULT, generation_attempt=1, generation_age=0, draw=0.5, now=NOW
+    )
+    assert decision.endpoint_feedback == EndpointFeedback(responded=True, hold_seconds=9, is_global_hold=True)
 
 
 def test_2xx_acks_in_response_mode() -> None:
