@@ -63,8 +63,8 @@ def url_credentials(url: str) -> list[str]:
 
 
 def mask_echoes(text: str, url: str) -> str:
-    """Replace the credentials of a URL wherever they appear in the text."""
-    for value in url_credentials(url):
+    """Replace the tokens in a URL's path wherever they appear in the text."""
+    for value in url_credentials(url.partition("?")[0]):
         text = text.replace(value, MASK)
     return text
 

@@ -9,7 +9,7 @@ from typing import Any
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeliveryStatus
 from relay.domain.delivery.outcome import DeferralReason
-from relay.domain.egress.masking import mask_echoes, mask_url
+from relay.domain.egress.masking import mask_echoes, mask_tokens
 from relay.domain.endpoints.config import EndpointState
 from relay.domain.events import receipt
 from relay.domain.events.receipt import Boundary, TimelineWhat
@@ -200,5 +200,5 @@ def _attempt(view: AttemptView) -> AttemptShown:
         send_ms=view.send_ms,
         first_byte_ms=view.first_byte_ms,
         total_ms=view.total_ms,
-        display_url=url and mask_url(url),
+        display_url=url and mask_tokens(url),
     )
