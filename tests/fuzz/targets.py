@@ -14,9 +14,12 @@ from relay.domain.delivery import retry_after
 from relay.domain.delivery.headers import InvalidHeaders, check_custom_headers
 from relay.domain.egress.masking import mask_url
 from relay.domain.egress.url import ParsedUrl, parse_url
+from relay.domain.events.type_from import InvalidTypeFrom, parse_type_from
+from relay.domain.files.json_text import decode_batch, decode_json, looks_like_json
+from relay.domain.files.text import InvalidFile, decode_lines, decode_pem, decode_secret
 from relay.domain.url_authority import parse_authority
 from relay.gateway.parsing import cloudevents, headers, payload
-from relay.gateway.parsing.batch import BatchEvent, parse_batch
+from relay.gateway.parsing.batch import BatchEvent, parse_batch, parse_cloudevents_batch
 from relay.net.request import header_lines
 from relay.settings import parsers
 from relay.store.db.address import split_hosts
@@ -52,6 +55,29 @@ def batch(data):
             if isinstance(event, BatchEvent):
                 assert event.payload in data
                 json.loads(event.payload.decode(errors="replace"), parse_int=str)
+
+
+def cloudevents_batch(data):
+    with suppress(ProblemError):
+        parse_cloudevents_batch(data, MAX_PAYLOAD_BYTES)
+
+
+def source_type(data):
+    setting, _, rest = data.partition(b"\n")
+    with suppress(InvalidTypeFrom, ProblemError):
+        payload.read_source_type(parse_type_from(_text(setting)), *_request(rest))
+
+
+def input_file(data):
+    looks_like_json(data)
+    for decode in (decode_lines, decode_pem, decode_secret):
+        with suppress(InvalidFile):
+            decode(data)
+    with suppress(InvalidFile):
+        json.loads(decode_json(data).decode(), parse_int=str)
+    with suppress(InvalidFile):
+        for event in decode_batch(data):
+            json.loads(event.decode(), parse_int=str)
 
 
 def ingest_headers(data):
@@ -111,6 +137,13 @@ def _is_valid(setting_type, text):
 SEEDS = {
     url: [b"https://example.com:8443/a%2fb/k4n8x2q9wz7rb5tm?x=1&y", "http://[::1]/é #".encode(), b"<a.b/../c>"],
     batch: [b'[{"type": "a.b", "event_id": "1", "payload": {"a": [1.5, "\\u00e9"]}}, {"payload": null, "type": 1}]'],
+    cloudevents_batch: [b'[{"specversion": "1.0", "id": "1", "source": "/", "type": "a", "data": {}}]'],
+    source_type: [b'body:/a/0/b\n\n\n{"a": [{"b": "x.y"}]}', b"header:X-Event\nx-event: push\n\n{}"],
+    input_file: [
+        b'\xef\xbb\xbf{"type": "a", "payload": [1, "b"]}\r\n\r\n{"type": "c", "payload": NaN,}\x1a',
+        '[{"type": "é", "payload": {}}]'.encode("utf-16"),
+        b"note\r\n-----BEGIN CERTIFICATE-----\r\nQUJD\r\n-----END CERTIFICATE-----\r\n",
+    ],
     ingest_headers: [
         (
             b"content-type: application/json; charset=utf-8\nrelay-hops: 1\nidempotency-key: a\nrelay-schema: a.b/v1\n"
