@@ -36,7 +36,8 @@ copy (select * from tenants where id = :'tenant') to stdout;
 \echo 'copy secrets from stdin;'
 copy (
     select * from secrets where id in (
-        select unnest(array[secret_id, previous_secret_id]) from endpoints where tenant = :'tenant' and removed_at is null
+        select unnest(array[secret_id, previous_secret_id, config_secret_id]) from endpoints
+        where tenant = :'tenant' and removed_at is null
         union all
         select unnest(array[secret_id, previous_secret_id]) from sources where tenant = :'tenant' and removed_at is null
     )

@@ -31,6 +31,7 @@ from relay.app.installation import (
     unused_standbys_warning,
 )
 from relay.app.wiring.clock_skew import monitor_clock_skew
+from relay.app.wiring.credential_conversion import convert_credentials
 from relay.app.wiring.egress import chat_platforms, egress_policy
 from relay.app.wiring.key_warnings import log_key_warnings
 from relay.app.wiring.metrics import open_metrics
@@ -139,7 +140,8 @@ async def run_gateway(work: WorkerContext) -> None:
                 HealthStore(pools.checks), runtime, interval_seconds=work.settings.heartbeat_secs, emit=emit
             )
             telemetry = telemetry_tasks(work.log_writer, spans, stats, runtime, emit)
-            async with telemetry, clocks, barrier.running(), validator_pool() as validators:
+            conversion = convert_credentials(pools.api, vault, runtime)
+            async with telemetry, clocks, conversion, barrier.running(), validator_pool() as validators:
                 authenticator = _authenticator(work, pools, vault, runtime)
                 rules = IngestRules(
                     EndpointStore(pools.appends, vault), SchemaStore(pools.appends), SchemaStore(pools.api), validators

@@ -117,11 +117,11 @@ def filter_errors(rejection: ProblemError, names: Iterable[str]) -> dict[str, st
     return {**({"": parts[0]} if parts[0] else {}), **errors}
 
 
-def form_errors(rejection: ProblemError, fields: Collection[str], *, nested: str = "") -> dict[str, str]:
+def form_errors(rejection: ProblemError, fields: Collection[str], *, nested: Collection[str] = ()) -> dict[str, str]:
     """Convert a service's rejection into form errors, keyed by field name. General errors have the key "".
 
-    Re-raise `rejection` if the user's input did not cause it. `nested` is a JSON Pointer prefix, such as `/retry/`, to
-    remove so that the members of a nested object match their form fields.
+    Re-raise `rejection` if the user's input did not cause it. `nested` lists JSON Pointer prefixes, such as `/retry/`,
+    to remove so that the members of a nested object match their form fields.
     """
     problem = rejection.problem
     if problem.kind.status not in {400, 409, 413, 422}:
@@ -130,7 +130,8 @@ def form_errors(rejection: ProblemError, fields: Collection[str], *, nested: str
     errors: dict[str, str] = {}
     for error in listed:
         pointer, message = error["pointer"], error["detail"]
-        candidates = (each.lstrip("/").split("/")[0] for each in (pointer.removeprefix(nested), pointer))
+        inner = [pointer.removeprefix(prefix) for prefix in nested if pointer.startswith(prefix)]
+        candidates = (each.lstrip("/").split("/")[0] for each in (*inner, pointer))
         name = next((each for each in candidates if each in fields), "")
         if pointer and not name:
             message = f"{pointer}: {message}"

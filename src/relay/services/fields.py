@@ -64,7 +64,7 @@ def without_duplicates(values: list[T]) -> list[T]:
     return list(dict.fromkeys(values))
 
 
-def _without_nul(text: str) -> str:
+def without_nul(text: str) -> str:
     if "\0" in text:
         raise ValueError("Input must not contain a NUL character")
     return text
@@ -98,13 +98,13 @@ TypePattern = Annotated[
     Field(json_schema_extra={"pattern": f"^({PATTERN_SYNTAX})$", "examples": ["invoice.*"]}),
 ]
 Consumer = Annotated[
-    str, Field(strict=True, min_length=1, max_length=100), AfterValidator(_without_nul), Field(examples=["ledger"])
+    str, Field(strict=True, min_length=1, max_length=100), AfterValidator(without_nul), Field(examples=["ledger"])
 ]
-EventId = Annotated[str, Field(min_length=1, max_length=255), AfterValidator(_without_nul)]
+EventId = Annotated[str, Field(min_length=1, max_length=255), AfterValidator(without_nul)]
 ReceiptInput = Annotated[
     str, Field(strict=True), AfterValidator(_check_receipt_id), Field(json_schema_extra=id_schema(EXAMPLE_RECEIPT))
 ]
-FilterText = Annotated[str, Field(min_length=1, max_length=300), AfterValidator(_without_nul)]
+FilterText = Annotated[str, Field(min_length=1, max_length=300), AfterValidator(without_nul)]
 
 
 def reject_null(value: object) -> object:

@@ -215,9 +215,9 @@ async def test_chat_token_rotation_takes_effect_immediately(
     assert (loaded.secret.expose(), loaded.previous_secret) == (token, None)
 
 
-async def test_signing_secret_cannot_be_supplied_on_rotation(harness: Harness) -> None:
+async def test_invalid_signing_secret_is_rejected_on_rotation(harness: Harness) -> None:
     path = f"{ENDPOINTS}/{(await harness.create())['id']}/rotate-secret"
-    assert pointers(await harness.send("POST", path, {"secret": "sixteen letters!"})) == ["/secret"]
+    assert pointers(await harness.send("POST", path, {"secret": "too short"})) == ["/secret"]
     assert pointers(await harness.send("POST", path, {"secret": None})) == ["/secret"]
     null = await call(harness.app, "POST", path, headers=[JSON], body=b"null")
     assert (null.status, null.code) == (422, "invalid")

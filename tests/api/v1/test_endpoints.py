@@ -30,6 +30,11 @@ CHANGES: list[tuple[str, Any]] = [
     ("signature", "standard"),
     ("headers", {"X-Team": "billing", "Accept-Language": "de"}),
     ("timeout_seconds", 55),
+    ("retry_on", "any"),
+    ("success_statuses", [302, 409]),
+    ("method", "PUT"),
+    ("description", "The ledger.\nAsk billing."),
+    ("metadata", {"team": "billing"}),
 ]
 
 
@@ -63,6 +68,13 @@ async def test_endpoint_needs_only_url(harness: Harness) -> None:
         "signature": "relay",
         "headers": {},
         "timeout_seconds": None,
+        "retry_on": "transient",
+        "success_statuses": [],
+        "method": "POST",
+        "description": None,
+        "metadata": {},
+        "tls": None,
+        "oauth2": None,
         "state": "active",
         "state_reason": None,
         "closed_by": None,

@@ -8,7 +8,9 @@ from typing import Any
 
 import pytest
 
+from tests.api.v1.test_endpoints import destination
 from tests.console.harness import Browser, ConsoleHarness, Page
+from tests.support.certificates import ClientCA
 
 PATH = "/console/endpoints"
 NEW = f"{PATH}/new"
@@ -291,15 +293,14 @@ async def test_changed_url_token_must_be_entered_again_after_error(
         page = await browser.post(path, form_fields(page) | {"burst": "3"})
         assert (page.status, 'id="url-error"' in page.markup) == (422, True)
     await browser.post(path, form_fields(page) | {"url": url.format("newsesame")})
-    assert [row["url"] for row in await harness.relay.sql("select url from endpoints")] == [url.format("newsesame")]
+    assert (await only_endpoint(harness))["url"] == url.format("newsesame")
 
 
 async def test_unchanged_url_token_survives_validation_error(harness: ConsoleHarness, browser: Browser) -> None:
     endpoint = await harness.relay.create(url=URL + "?token=sesame")
     page = await edit(browser, endpoint, burst="none")
     page = await browser.post(f"{PATH}/{endpoint['id']}/edit", form_fields(page) | {"burst": "3"})
-    (row,) = await harness.relay.sql("select url from endpoints")
-    assert (page.status, row["url"]) == (303, URL + "?token=sesame")
+    assert (page.status, (await only_endpoint(harness))["url"]) == (303, URL + "?token=sesame")
 
 
 @pytest.mark.parametrize(
@@ -335,3 +336,30 @@ async def test_floats_round_trip_through_edit_form(harness: ConsoleHarness, brow
     assert (await edit(browser, endpoint)).status == 303
     current = await get_endpoint(harness, endpoint)
     assert (current["retry"], current["rate_per_second"]) == ({"base_seconds": seconds}, seconds)
+
+
+async def test_tls_and_oauth2_secrets_are_saved_kept_and_never_displayed(harness, browser, tmp_path):
+    client = ClientCA(tmp_path).issue("relay.example.com")
+    key = client.key.read_text()
+    endpoint = await harness.relay.create()
+    values = {
+        "client_certificate": key + client.certificate.read_text(),
+        "client_key": key,
+        "token_url": "https://auth.example.com/token?code=sesame",
+        "client_id": "relay",
+        "client_secret": "open sesame",
+        "success_statuses": "302, 409",
+        "metadata": "team=billing",
+    }
+    rejected = await edit(browser, endpoint, **values | {"token_url": "https://127.0.0.1/token?code=sesame"})
+    assert 'id="token_url-error"' in rejected.markup
+    assert (await edit(browser, endpoint, **values)).status == 303
+    assert (await edit(browser, endpoint, scopes="read write")).status == 303
+
+    pages = [rejected, *[await browser.get(f"{PATH}/{endpoint['id']}{suffix}") for suffix in ("", "/edit")]]
+    assert not any(secret in page.markup for page in pages for secret in ("sesame", key.splitlines()[2]))
+    loaded = await destination(harness.relay, endpoint)
+    assert (loaded.tls.client_key.expose(), loaded.success_statuses) == (key, (302, 409))
+    assert (loaded.oauth2.token_url, loaded.oauth2.client_secret.expose()) == (values["token_url"], "open sesame")
+    assert loaded.oauth2.scopes == ("read", "write")
+    assert (await only_endpoint(harness))["metadata"] == {"team": "billing"}

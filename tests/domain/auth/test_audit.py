@@ -6,10 +6,27 @@ from dataclasses import fields, replace
 
 from relay.domain.auth.audit import FieldChange, config_changes, config_details, source_changes
 from relay.domain.auth.credentials import Proof, SourceConfig
-from relay.domain.endpoints.config import AckMode, EndpointConfig, SignatureProfile, Transport
+from relay.domain.auth.secret import Secret
+from relay.domain.endpoints.config import (
+    AckMode,
+    EndpointConfig,
+    HttpMethod,
+    OAuth2Options,
+    RetryOn,
+    SignatureProfile,
+    TlsOptions,
+    Transport,
+)
 
 OLD = EndpointConfig(name="ledger", url="https://example.com/old-token", headers={"X-Api-Key": "old-token"})
 NEW = EndpointConfig(
+    retry_on=RetryOn.ANY,
+    success_statuses=(302,),
+    method=HttpMethod.PUT,
+    description="The ledger",
+    metadata={"team": "billing"},
+    tls=TlsOptions("ca", "certificate", Secret("key")),
+    oauth2=OAuth2Options("https://example.com/token?x=1", "relay", Secret("secret"), ("write",)),
     name="books",
     url="https://example.com/new-token",
     transport=Transport.TELEGRAM,
@@ -35,7 +52,7 @@ def test_unchanged_fields_are_omitted() -> None:
 
 
 def test_sensitive_values_are_hidden() -> None:
-    assert [each.field for each in config_changes(OLD, NEW) if each.hidden] == ["url", "headers"]
+    assert [each.field for each in config_changes(OLD, NEW) if each.hidden] == ["url", "headers", "tls", "oauth2"]
     assert "token" not in repr(config_changes(OLD, NEW))
     assert "token" not in repr(config_details(NEW))
 

@@ -16,7 +16,7 @@ from relay.store.db.database import Database
 from relay.store.db.errors import KeysRetired
 from relay.store.encryption.keys import EncryptionKeyMismatch, MissingKeys, check_keys, register_keys, registered_keys
 from relay.store.encryption.reencryption import FIRST, Reencryption, SecretCounts, SecretUser
-from relay.store.encryption.vault import Vault, new_key
+from relay.store.encryption.vault import DecryptionFailed, Vault, new_key
 from tests.store.harness import TENANT, UNLIMITED, Harness, new_id
 from tests.store.reuse import reuse_database
 
@@ -222,3 +222,20 @@ async def test_unused_lost_key_is_given_up_automatically(old_harness: Harness, d
 async def test_other_installations_keys_are_rejected(old_harness: Harness, database: Database) -> None:
     with pytest.raises(EncryptionKeyMismatch, match="RELAY_SECRET_KEYS"):
         await reencrypt(database, Vault([LOST]))
+
+
+async def test_receiver_credentials_are_reencrypted(old_harness, database):
+    endpoint = await old_harness.add_endpoint(replace(UNLIMITED, name="ledger", headers={"X-Key": "value"}))
+    await reencrypt(database)
+    loaded = await Harness.for_database(database, vault=NEW_VAULT).destinations.read([endpoint])
+    assert loaded[endpoint].headers == (("X-Key", "value"),)
+
+
+async def test_unreadable_receiver_credentials_are_listed_and_hold_deliveries(old_harness, database):
+    endpoint = await add_endpoint_with_keys(database, OLD, name="ledger")
+    lost = Harness.for_database(database, vault=Vault([LOST]))
+    await lost.endpoints.update(TENANT, endpoint, lambda config: replace(config, headers={"X-Key": "value"}))
+    await old_harness.endpoints.update(TENANT, endpoint, lambda config: replace(config, burst=3))
+
+    assert isinstance((await old_harness.destinations.read([endpoint]))[endpoint], DecryptionFailed)
+    assert (await reencrypt(database)).unreadable == (SecretUser("endpoint", endpoint, TENANT, "ledger", False, True),)

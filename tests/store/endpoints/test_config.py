@@ -10,7 +10,16 @@ from uuid import UUID
 import pytest
 
 from relay.domain.auth.secret import Secret
-from relay.domain.endpoints.config import AckMode, EndpointConfig, EndpointState, SignatureProfile
+from relay.domain.endpoints.config import (
+    AckMode,
+    EndpointConfig,
+    EndpointState,
+    HttpMethod,
+    OAuth2Options,
+    RetryOn,
+    SignatureProfile,
+    TlsOptions,
+)
 from relay.store.db.errors import NameTaken, WriteRejected
 from tests.store.harness import TENANT, Harness, new_id
 from tests.store.reuse import reuse_database
@@ -30,6 +39,13 @@ FULL = EndpointConfig(
     ack=AckMode.EXPLICIT,
     signature=SignatureProfile.STRIPE,
     headers={"X-Team": 'päy"ments', "X-Empty": ""},
+    retry_on=RetryOn.ANY,
+    success_statuses=(302,),
+    method=HttpMethod.PUT,
+    description="The ledger",
+    metadata={"team": "billing"},
+    tls=TlsOptions("ca", "certificate", Secret("key")),
+    oauth2=OAuth2Options("https://example.com/token?x=1", "relay", Secret("secret"), ("write",)),
 )
 
 

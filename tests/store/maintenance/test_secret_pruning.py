@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from datetime import timedelta
 from uuid import UUID
 
@@ -13,7 +14,7 @@ from relay.domain.endpoints.config import Destination
 from relay.store.db.database import Database
 from relay.store.encryption.reencryption import Reencryption, SecretCounts
 from relay.store.maintenance.retention import Retention
-from tests.store.harness import TENANT, Harness, attempt, new_id, single_connection
+from tests.store.harness import TENANT, UNLIMITED, Harness, attempt, new_id, single_connection
 from tests.store.reuse import own_database, reuse_database
 from tests.store.verification import run_verification
 from tests.support.credentials import CredentialFactory
@@ -190,4 +191,18 @@ async def test_secrets_are_pruned_in_batches(harness: Harness, retention: Retent
     assert await retention.prune_secrets(grace_seconds=GRACE, batch=2) == 4
     assert await harness.count_rows("secrets") == 3
     await prune_all(retention, batch=2)
+    assert await harness.count_rows("secrets") == 0
+
+
+async def test_receiver_credentials_are_kept_until_replaced_or_removed(harness, retention):
+    endpoint = await harness.add_endpoint(replace(UNLIMITED, headers={"X-Key": "old"}))
+    await harness.endpoints.update(TENANT, endpoint, lambda config: replace(config, headers={"X-Key": "new"}))
+    await advance_hours(harness, 2)
+    await prune_all(retention)
+    assert await harness.count_rows("secrets") == 2
+    assert (await harness.destinations.read([endpoint]))[endpoint].headers == (("X-Key", "new"),)
+
+    await harness.endpoints.remove(TENANT, endpoint)
+    await advance_hours(harness, 2)
+    await prune_all(retention)
     assert await harness.count_rows("secrets") == 0

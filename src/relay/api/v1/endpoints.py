@@ -192,6 +192,8 @@ async def rotate_secret(
 ) -> SecretRotated:
     """Rotate an endpoint's secret. Requests are signed with both secrets until the old one expires.
 
+    Send `secret` to use your own. Sending the current secret changes nothing, so you can safely repeat the request.
+
     For a chat endpoint, send the new token. It replaces the old token immediately.
     """
     return _with_etag(response, await service.rotate_secret(client, endpoint_id, body, revisions))

@@ -107,7 +107,7 @@ def add(streams: Streams, /, url: str, **given: Any) -> None:  # noqa: ANN401 - 
     "--reset",
     multiple=True,
     type=click.Choice(list(RESETTABLE)),
-    help="Reset an option to the installation's default. Can be repeated.",
+    help="Reset an option to its default. Can be repeated.",
 )
 @json_option
 @click.pass_obj
@@ -119,22 +119,27 @@ def change(
     reset: tuple[str, ...],
     **given: Any,  # noqa: ANN401 - the types depend on the flags
 ) -> None:
-    """Change an endpoint. Omitted options keep their values. Event types and the retry policy are replaced entirely.
+    """Change an endpoint. Omitted options keep their values.
+
+    Event types, success statuses, metadata, scopes and the retry policy are replaced entirely.
 
     To change the secret, use `relay endpoints rotate-secret`.
     """
     body = read_body(given, streams)
-    for choice, field in RESETTABLE.items():
+    for choice, (field, default) in RESETTABLE.items():
         if choice in reset:
             if field in body:
                 raise click.UsageError(f"Use either --reset {choice} or a new value, not both.")
-            body[field] = None
+            body[field] = default
     if not body and not removed:
         raise click.UsageError("Nothing to change. Pass at least one option, such as --rate 50.")
     with connect(read_settings()) as relay, errors_as_options(FIELD_FLAGS):
         path = endpoint_path(relay, endpoint)
         if removed or "headers" in body:
             body["headers"] = _merge_headers(relay.call("GET", path), body.get("headers", {}), removed)
+        for group in ("tls", "oauth2"):
+            if body.get(group):
+                body[group] = {**(relay.call("GET", path)[group] or {}), **body[group]}
         changed = relay.call("PATCH", path, body=body)
     streams.mark_done("the endpoint was updated")
     show_endpoint(changed, streams)
@@ -217,11 +222,11 @@ def test(streams: Streams, endpoint: str) -> None:
 )
 @endpoint_argument
 @click.option("--force", is_flag=True, help="Rotate even if this expires an older secret early.")
-@secret_option("The new bot or webhook token. Only for chat endpoints.")
+@secret_option("File with your own new secret. For a chat endpoint, the new bot or webhook token.")
 @json_option
 @click.pass_obj
 def rotate_secret(streams: Streams, endpoint: str, force: bool, secret_file: str | None) -> None:
-    """Generate a new signing secret and show it once.
+    """Generate a new signing secret and show it once, or set your own with --secret-file.
 
     During an overlap period, requests are signed with both the old and the new secret. Rotating again during that
     period expires the oldest secret immediately, which breaks receivers that still use it. The command then asks for
@@ -233,12 +238,13 @@ def rotate_secret(streams: Streams, endpoint: str, force: bool, secret_file: str
     body = None if token is None else {"secret": token}
     with connect(read_settings()) as relay, errors_as_options(FIELD_FLAGS):
         path = endpoint_path(relay, endpoint)
+        current = relay.call("GET", path)
         if not force:
-            check_overlap(relay.call("GET", path), "signs")
+            check_overlap(current, "signs")
         rotated = relay.call("POST", f"{path}/rotate-secret", body=body)
     streams.mark_done(
         "the token was replaced"
-        if body
+        if current["transport"] != "http"
         else (
             "the secret was rotated (requests are also signed with the old one until "
             f"{rotated['previous_secret_expires_at']}; to rotate again before then, run `relay endpoints "

@@ -35,12 +35,31 @@ FIELD_FLAGS = {
     "headers": "--header",
     "retry": "--retry",
     "secret": "--secret-file",
+    "success_statuses": "--success-status",
+    "metadata": "--metadata",
+    "tls/ca": "--tls-ca",
+    "tls/client_certificate": "--tls-client-certificate",
+    "tls/client_key": "--tls-client-key",
+    "tls": "--tls-*",
+    "oauth2/token_url": "--oauth2-token-url",
+    "oauth2/client_id": "--oauth2-client-id",
+    "oauth2/client_secret": "--oauth2-client-secret-file",
+    "oauth2/scopes": "--oauth2-scope",
     **{option.name: option.flag for option in OPTIONS},
 }
 """The flag for each field of the request body."""
 
-RESETTABLE = {"retry": "retry", **{each.flag.removeprefix("--"): each.name for each in OPTIONS if each.nullable}}
-"""Maps each `--reset` choice to the request field that it sets to null."""
+RESETTABLE: Mapping[str, tuple[str, object]] = {
+    "retry": ("retry", None),
+    **{each.flag.removeprefix("--"): (each.name, None) for each in OPTIONS if each.nullable},
+    "success-statuses": ("success_statuses", []),
+    "metadata": ("metadata", {}),
+    "tls": ("tls", None),
+    "oauth2": ("oauth2", None),
+}
+"""Maps each `--reset` choice to a request field and the value that resets it."""
+
+_TLS_FIELDS = ("ca", "client_certificate", "client_key")
 
 
 def endpoint_options(*, defaults: bool) -> Callable[[F], F]:
@@ -95,6 +114,26 @@ def endpoint_options(*, defaults: bool) -> Callable[[F], F]:
                 "settings come from RELAY_RETRY_*."
             ),
         ),
+        click.option(
+            "--success-status",
+            "success_statuses",
+            multiple=True,
+            type=int,
+            metavar="STATUS",
+            help="A status that counts as success in addition to 2xx. Can be repeated.",
+        ),
+        click.option(
+            "--metadata", multiple=True, metavar="NAME=VALUE", help="A value for your own use. Can be repeated."
+        ),
+        _file_option("--tls-ca", "PEM file with the certificate authorities to trust for this endpoint."),
+        _file_option("--tls-client-certificate", "PEM file with the client certificate for mutual TLS."),
+        _file_option("--tls-client-key", "PEM file with the client certificate's private key."),
+        click.option("--oauth2-token-url", metavar="URL", help="The token endpoint for OAuth2 client credentials."),
+        click.option("--oauth2-client-id", metavar="ID", help="The OAuth2 client ID."),
+        _file_option("--oauth2-client-secret-file", "File with the OAuth2 client secret."),
+        click.option(
+            "--oauth2-scope", "oauth2_scopes", multiple=True, metavar="SCOPE", help="An OAuth2 scope. Can be repeated."
+        ),
     ]
 
     def decorate(command: F) -> F:
@@ -106,7 +145,11 @@ def endpoint_options(*, defaults: bool) -> Callable[[F], F]:
 
 
 def secret_option(help_text: str) -> Callable[[F], F]:
-    return click.option("--secret-file", type=click.Path(allow_dash=True), metavar="FILE|-", help=help_text)
+    return _file_option("--secret-file", help_text)
+
+
+def _file_option(flag: str, help_text: str) -> Callable[[F], F]:
+    return click.option(flag, type=click.Path(allow_dash=True), metavar="FILE|-", help=help_text)
 
 
 def read_body(given: Mapping[str, Any], streams: Streams) -> dict[str, Any]:
@@ -119,6 +162,10 @@ def read_body(given: Mapping[str, Any], streams: Streams) -> dict[str, Any]:
         **{option.name: given[option.name] for option in OPTIONS},
         "headers": headers or None,
         "retry": _retry(given["preset"], given["retry"]) or None,
+        "success_statuses": list(given["success_statuses"]) or None,
+        "metadata": parse_pairs(given["metadata"], "=", "NAME=VALUE") or None,
+        "tls": {name: read_secret(file, streams) for name in _TLS_FIELDS if (file := given[f"tls_{name}"])} or None,
+        "oauth2": _oauth2(given, streams) or None,
         "secret": read_secret(given["secret_file"], streams) if given.get("secret_file") else None,
     }
     return {name: value for name, value in body.items() if value is not None}
@@ -135,10 +182,22 @@ def changed_headers(current: Mapping[str, str], given: Mapping[str, str], remove
 
 def _headers(given: Mapping[str, Any], streams: Streams) -> dict[str, str]:
     files = parse_pairs(given["header_files"], "=", "NAME=FILE")
-    if [*files.values(), given.get("secret_file")].count("-") > 1:
+    others = ("secret_file", "oauth2_client_secret_file", *(f"tls_{name}" for name in _TLS_FIELDS))
+    if [*files.values(), *map(given.get, others)].count("-") > 1:
         raise click.UsageError("Only one value can be read from stdin. Pass the other values in files.")
     read = {name: read_secret(file, streams) for name, file in files.items()}
     return {**parse_pairs(given["headers"], ":", "NAME:VALUE"), **read}
+
+
+def _oauth2(given: Mapping[str, Any], streams: Streams) -> dict[str, Any]:
+    file = given["oauth2_client_secret_file"]
+    values = {
+        "token_url": given["oauth2_token_url"],
+        "client_id": given["oauth2_client_id"],
+        "client_secret": read_secret(file, streams) if file else None,
+        "scopes": list(given["oauth2_scopes"]) or None,
+    }
+    return {name: value for name, value in values.items() if value is not None}
 
 
 def _retry(preset: str | None, numbers: Iterable[str]) -> dict[str, Any]:

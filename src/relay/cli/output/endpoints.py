@@ -42,6 +42,8 @@ def show_endpoint(endpoint: Endpoint, streams: Streams) -> None:
         streams.document(endpoint)
         return
     values = {name: _format_value(value) for name, value in endpoint.items()}
+    if tls := endpoint.get("tls"):
+        values["tls"] = f"{', '.join(name for name, value in tls.items() if value)} (--json shows the certificates)"
     show(
         streams,
         key_values(

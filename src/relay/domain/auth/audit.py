@@ -61,7 +61,7 @@ class FieldChange:
     new: object = None
 
 
-_SENSITIVE_FIELDS = frozenset({"url", "headers"})
+_SENSITIVE_FIELDS = frozenset({"url", "headers", "tls", "oauth2"})
 """Fields whose values are omitted from the audit log, because they may contain the receiver's credentials."""
 
 

@@ -9,6 +9,8 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 
+from relay.domain.egress.masking import looks_random
+
 MAX_HEADERS = 32
 MAX_BYTES = 8192
 """Maximum total size of custom headers on the wire, counting `name: value` and the line ending."""
@@ -66,8 +68,13 @@ def check_custom_headers(headers: Mapping[str, str]) -> tuple[tuple[str, str], .
 
 
 def mask_headers(headers: Mapping[str, str]) -> dict[str, str]:
-    """Mask the values of headers whose names suggest a credential."""
-    return {name: MASK if value and _CREDENTIAL.search(name) else value for name, value in headers.items()}
+    """Mask the values that look like a credential, or whose header name suggests one."""
+    return {name: MASK if value and _is_credential(name, value) else value for name, value in headers.items()}
+
+
+def _is_credential(name: str, value: str) -> bool:
+    has_scheme = value.lower().startswith(("basic ", "bearer "))
+    return bool(_CREDENTIAL.search(name)) or has_scheme or any(map(looks_random, value.split()))
 
 
 def unmask_headers(requested: Mapping[str, str], current: Mapping[str, str]) -> dict[str, str]:
@@ -76,7 +83,9 @@ def unmask_headers(requested: Mapping[str, str], current: Mapping[str, str]) -> 
     Raises `InvalidHeaders` if a masked header has no stored value.
     """
     values = {name.lower(): value for name, value in current.items()}
-    masked = {name for name in requested if requested[name] == MASK and _CREDENTIAL.search(name)}
+    masked = {
+        name for name in requested if requested[name] == MASK and _is_credential(name, values.get(name.lower(), ""))
+    }
     errors = tuple(
         f"{name} is set to the placeholder {MASK}, but Relay has no stored value for it; send the real value"
         for name in requested

@@ -200,9 +200,33 @@ class EndpointConfig:
         ),
     ] = SignatureProfile.RELAY
     headers: dict[str, str] = field(default_factory=dict)
-    retry_on: RetryOn = RetryOn.TRANSIENT
+    retry_on: Annotated[
+        RetryOn,
+        Option(
+            flag="--retry-on",
+            label="Retry on",
+            description=(
+                "Which failed responses are retried: those that are usually temporary (`transient`), or all except "
+                "410 (`any`)."
+            ),
+            section="retries",
+        ),
+    ] = RetryOn.TRANSIENT
     success_statuses: tuple[int, ...] = ()
-    method: HttpMethod = HttpMethod.POST
+    method: Annotated[
+        HttpMethod, Option(flag="--method", label="Method", description="The HTTP method of each request.")
+    ] = HttpMethod.POST
+    description: Annotated[
+        str | None,
+        Option(
+            flag="--description",
+            label="Description",
+            description="A note for your team. Relay does not send it.",
+            maximum=1000,
+            section="general",
+        ),
+    ] = None
+    metadata: dict[str, str] = field(default_factory=dict)
     tls: TlsOptions | None = None
     oauth2: OAuth2Options | None = None
 
@@ -212,7 +236,7 @@ OPTIONS = declared_options(EndpointConfig)
 
 @dataclass(frozen=True, slots=True)
 class Endpoint:
-    """An endpoint as shown to its tenant, without secrets."""
+    """An endpoint without its signing secrets. `config` includes the receiver's credentials, so mask it for display."""
 
     id: UUID
     tenant: str

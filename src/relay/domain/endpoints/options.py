@@ -24,12 +24,13 @@ class Option:
     description: str
     minimum: float | None = None
     maximum: float | None = None
+    """The largest number, or the maximum length of a text."""
     default_setting: str = ""
     """The setting that supplies the option's default, as shown in help text, or an empty string if there is none.
 
     If there is such a setting, passing null for the option when creating an endpoint selects that default.
     """
-    section: Literal["limits", "retries", "requests"] = "requests"
+    section: Literal["general", "limits", "retries", "requests"] = "requests"
     """The part of the console's form that contains the field."""
     api_note: str = ""
     """A sentence that follows the description in the API reference."""

@@ -24,16 +24,27 @@ from pydantic import (
 
 from relay.domain.delivery.headers import check_custom_headers, mask_headers
 from relay.domain.endpoints.config import OPTIONS, Endpoint, EndpointConfig, EndpointState, Transport
+from relay.domain.endpoints.credentials import masked_url
 from relay.domain.endpoints.options import Option
 from relay.domain.events.routing import check_pattern
 from relay.domain.ids import ENDPOINT, write
-from relay.services.fields import EndpointText, M, Text, Timestamp, reject_null, request_config, without_duplicates
+from relay.services.endpoints.auth_models import OAuth2Given, OAuth2Shown, TlsGiven, TlsShown
+from relay.services.fields import (
+    EndpointText,
+    M,
+    Text,
+    Timestamp,
+    reject_null,
+    request_config,
+    without_duplicates,
+    without_nul,
+)
 from relay.web import timestamps
 
 MAX_NAME_LENGTH = 100
 MAX_PATTERNS = 100
 _DAY = 86_400.0
-_NULLABLE = ("retry", *(option.name for option in OPTIONS if option.nullable))
+_NULLABLE = ("retry", "tls", "oauth2", *(option.name for option in OPTIONS if option.nullable))
 
 CLOSED_BY_HELP = (
     "Why deliveries to the endpoint are currently blocked, such as `breaker` (the circuit breaker) or "
@@ -65,11 +76,24 @@ Patterns = Annotated[
     AfterValidator(without_duplicates),
 ]
 CustomHeaders = Annotated[dict[Text, Text], AfterValidator(_check_headers)]
+Statuses = Annotated[
+    list[Annotated[int, Field(strict=True, ge=200, le=599)]], Field(max_length=400), AfterValidator(without_duplicates)
+]
+Metadata = Annotated[
+    dict[
+        Annotated[Text, Field(min_length=1, max_length=100), AfterValidator(without_nul)],
+        Annotated[Text, Field(max_length=1000), AfterValidator(without_nul)],
+    ],
+    Field(max_length=50),
+]
 
 
 def _validated_type(option: Option) -> Any:  # noqa: ANN401 - a type built at run time
     if issubclass(option.value_type, Enum):
         return option.value_type
+    if option.value_type is str:
+        length = None if option.maximum is None else int(option.maximum)
+        return Annotated[Text, Field(max_length=length), AfterValidator(without_nul)]
     return Annotated[option.value_type, Field(strict=True, ge=option.minimum, le=option.maximum)]
 
 
@@ -163,6 +187,12 @@ class EndpointNew(BaseModel):
     headers: CustomHeaders = Field(
         {}, description="Additional request headers, such as Authorization. Not supported for chat endpoints."
     )
+    success_statuses: Statuses = Field(
+        [], description="Statuses that count as success in addition to 2xx. Not supported for chat endpoints."
+    )
+    metadata: Metadata = Field({}, description="Your own names and values. Relay does not send or encrypt them.")
+    tls: TlsGiven | None = Field(None, description="A private CA or mutual TLS. Not supported for chat endpoints.")
+    oauth2: OAuth2Given | None = Field(None, description="OAuth2 client credentials. Not supported for chat endpoints.")
     secret: SecretStr | None = Field(
         None,
         description=(
@@ -174,7 +204,9 @@ class EndpointNew(BaseModel):
 
 @_with_options(_change_field)
 class EndpointChange(BaseModel):
-    """Changes to an endpoint. Omitted fields keep their values. Only `retry` and `timeout_seconds` accept null."""
+    """Changes to an endpoint. Omitted fields keep their values, and so do masked values that you send back. Null resets
+    `retry`, `timeout_seconds`, `description`, `tls` or `oauth2`.
+    """
 
     model_config = request_config(
         {"event_types": ["invoice.*", "refund.*"], "retry": {"preset": "patient"}},
@@ -186,6 +218,10 @@ class EndpointChange(BaseModel):
     event_types: Patterns | None = None
     retry: RetryRule | None = None
     headers: CustomHeaders | None = None
+    success_statuses: Statuses | None = None
+    metadata: Metadata | None = None
+    tls: TlsGiven | None = None
+    oauth2: OAuth2Given | None = None
 
     @field_validator("*", mode="before")
     @classmethod
@@ -199,13 +235,20 @@ class EndpointShown(BaseModel, _OptionTypes):
 
     id: EndpointText
     name: str = Field(examples=["ledger"])
-    url: str = Field(examples=["https://ledger.example.com/hooks/relay"])
+    url: str = Field(
+        description="Possible credentials appear as `***` unless your key has the `admin` scope.",
+        examples=["https://ledger.example.com/hooks/relay"],
+    )
     transport: Transport
     event_types: list[str] = Field(examples=[["invoice.*"]])  # type: ignore[assignment]  # JSON has no tuples
     retry: dict[str, Any] | None
     headers: dict[str, str] = Field(
         description="Values that may be credentials appear as `***`. Sending `***` back keeps the stored value."
     )
+    success_statuses: list[int]  # type: ignore[assignment]  # JSON has no tuples
+    metadata: dict[str, str]
+    tls: TlsShown | None  # type: ignore[assignment]  # the key is masked
+    oauth2: OAuth2Shown | None  # type: ignore[assignment]  # the secret is masked
     state: EndpointState
     state_reason: str | None
     closed_by: str | None = Field(description=CLOSED_BY_HELP)
@@ -215,8 +258,8 @@ class EndpointShown(BaseModel, _OptionTypes):
     updated_at: Timestamp
 
     @classmethod
-    def of(cls, endpoint: Endpoint) -> EndpointShown:
-        return cls(**_fields(endpoint))
+    def of(cls, endpoint: Endpoint, *, full_url: bool) -> EndpointShown:
+        return cls(**_fields(endpoint, full_url=full_url))
 
 
 class EndpointCreated(EndpointShown):
@@ -226,11 +269,11 @@ class EndpointCreated(EndpointShown):
 
 
 class SecretGiven(BaseModel):
-    """The new token for a chat endpoint. For other endpoints, Relay generates the secret."""
+    """The new secret. If you omit it, Relay generates one. A chat endpoint requires its new token."""
 
     model_config = request_config({})
 
-    secret: SecretStr | None = Field(None, description="The new bot or webhook token.")
+    secret: SecretStr | None = Field(None, description="Your own signing secret, or a chat's bot or webhook token.")
 
     _not_null = field_validator("secret", mode="before")(reject_null)
 
@@ -253,19 +296,23 @@ class EndpointPage(BaseModel):
 
 
 def created_endpoint(endpoint: Endpoint, secret: str) -> EndpointCreated:
-    return EndpointCreated(**_fields(endpoint), secret=secret)
+    return EndpointCreated(**_fields(endpoint, full_url=True), secret=secret)
 
 
-def _fields(endpoint: Endpoint) -> dict[str, Any]:
+def _fields(endpoint: Endpoint, *, full_url: bool) -> dict[str, Any]:
     config = endpoint.config
     return {
         "id": write(ENDPOINT, endpoint.id),
         "name": config.name,
-        "url": config.url,
+        "url": config.url if full_url else masked_url(config),
         "transport": config.transport,
         "event_types": list(config.event_types),
         "retry": config.retry,
         "headers": mask_headers(config.headers),
+        "success_statuses": list(config.success_statuses),
+        "metadata": config.metadata,
+        "tls": TlsShown.of(config.tls) if config.tls else None,
+        "oauth2": OAuth2Shown.of(config.oauth2) if config.oauth2 else None,
         **{option.name: getattr(config, option.name) for option in OPTIONS},
         "state": endpoint.state,
         "state_reason": endpoint.state_reason,

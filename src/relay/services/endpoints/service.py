@@ -17,6 +17,8 @@ from uuid import UUID
 from pydantic import Field
 
 from relay.domain import ids
+from relay.domain.auth.credentials import Scope
+from relay.domain.auth.secret import Secret
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryStatus
 from relay.domain.endpoints.config import Destination, Endpoint, EndpointState, Transport
 from relay.domain.endpoints.signing import SECRET_ENTROPY_BYTES, new_secret
@@ -38,19 +40,21 @@ from relay.services.fields import PageQuery
 from relay.services.parsing import invalid_field, not_found
 from relay.services.receipts.models import DeliveryPage, Status
 from relay.services.receipts.views import list_delivery
-from relay.store.db.errors import EndpointChanged, NameTaken, StoreUnavailable
+from relay.store.db.errors import CredentialsUnreadable, EndpointChanged, NameTaken, StoreUnavailable
 from relay.store.endpoints.config import NEWEST
 from relay.web import paging, timestamps
-from relay.web.problems import ErrorCode, Problem, ProblemError
+from relay.web.problems import ErrorCode, FieldError, Problem, ProblemError, invalid, pointer
 
 T = TypeVar("T")
 
 logger = logging.getLogger(__name__)
 
 _NAME_ATTEMPTS = 5
+_CHANGE_ATTEMPTS = 5
 _DEAD_LETTER_BATCH = 500
 
 _NAME_TAKEN = "Another endpoint already has this name."
+_UNREADABLE = "No encryption key can decrypt the stored value. Send the real value in the same request."
 _STALE = Problem(
     ErrorCode.PRECONDITION_FAILED,
     "If-Match does not match the endpoint's current ETag. Fetch the endpoint again and send its ETag, with the quotes.",
@@ -96,12 +100,12 @@ async def create_endpoint(ctx: Context, new: EndpointNew) -> Versioned[EndpointC
 @query()
 async def list_endpoints(ctx: Context, params: EndpointQuery) -> EndpointPage:
     endpoints, cursor = await load_endpoint_page(ctx, params)
-    return EndpointPage(data=[EndpointShown.of(endpoint) for endpoint in endpoints], next_cursor=cursor)
+    return EndpointPage(data=[_shown(ctx, endpoint) for endpoint in endpoints], next_cursor=cursor)
 
 
 @query()
 async def get_endpoint(ctx: Context, endpoint_id: UUID) -> Versioned[EndpointShown]:
-    return _versioned(await load_endpoint(ctx, endpoint_id))
+    return _versioned(ctx, await load_endpoint(ctx, endpoint_id))
 
 
 @query()
@@ -122,28 +126,34 @@ async def change_endpoint(
     ctx: Context, endpoint_id: UUID, change: EndpointChange, revisions: frozenset[int] | None = None
 ) -> Versioned[EndpointShown]:
     validation.check_change(ctx.deps, change)
-    endpoint = await load_endpoint(ctx, endpoint_id)
+    try:
+        changed = await _retry_if_changed(partial(_change, ctx, endpoint_id, change, revisions), revisions)
+    except NameTaken:
+        raise invalid_field("name", _NAME_TAKEN) from None
+    except CredentialsUnreadable as error:
+        raise invalid([FieldError(pointer(field), _UNREADABLE) for field in error.fields]) from None
+    return _versioned(ctx, changed)
+
+
+async def _change(
+    ctx: Context, endpoint_id: UUID, change: EndpointChange, revisions: frozenset[int] | None
+) -> Endpoint | None:
+    endpoint = await _load_revision(ctx, endpoint_id, None if change.model_fields_set else revisions)
+    if not change.model_fields_set:
+        return endpoint
     update = validation.read_change(ctx.deps, endpoint.config.transport, change)
     signature = validation.given_fields(change).get("signature")
     if signature is not None and endpoint.config.transport is Transport.HTTP:
-        # The secret cannot become invalid after this check, because rotated secrets work with every profile.
         destination = (await ctx.deps.destinations.read([endpoint_id]))[endpoint_id]
         if not isinstance(destination, Destination):
             raise destination
         validation.check_profile(signature, filter(None, (destination.secret, destination.previous_secret)))
-    if not change.model_fields_set:
-        if revisions is not None and endpoint.revision not in revisions:
-            raise ProblemError(_STALE)
-        return _versioned(endpoint)
-    try:
-        changed = await ctx.endpoints.update(ctx.tenant, endpoint_id, update, revisions=revisions)
-    except EndpointChanged:
-        raise ProblemError(_STALE) from None
-    except NameTaken:
-        raise invalid_field("name", _NAME_TAKEN) from None
+        # A concurrent rotation could add a secret that does not fit the profile.
+        revisions = frozenset({destination.revision}) if revisions is None else revisions
+    changed = await ctx.endpoints.update(ctx.tenant, endpoint_id, update, revisions=revisions)
     # Wake the dispatchers, because a higher rate or concurrency limit may unblock waiting deliveries.
     ctx.deps.wake()
-    return _versioned(changed)
+    return changed
 
 
 @command()
@@ -159,29 +169,21 @@ async def remove_endpoint(ctx: Context, endpoint_id: UUID) -> Callable[[], Await
 
 @command()
 async def pause_endpoint(ctx: Context, endpoint_id: UUID) -> Versioned[EndpointShown]:
-    return _versioned(await ctx.endpoints.set_state(ctx.tenant, endpoint_id, EndpointState.PAUSED))
+    return _versioned(ctx, await ctx.endpoints.set_state(ctx.tenant, endpoint_id, EndpointState.PAUSED))
 
 
 @command()
 async def resume_endpoint(ctx: Context, endpoint_id: UUID) -> Versioned[EndpointShown]:
     resumed = await ctx.endpoints.set_state(ctx.tenant, endpoint_id, EndpointState.ACTIVE)
     ctx.deps.wake()
-    return _versioned(resumed)
+    return _versioned(ctx, resumed)
 
 
 @command()
 async def rotate_secret(
     ctx: Context, endpoint_id: UUID, given: SecretGiven, revisions: frozenset[int] | None = None
 ) -> Versioned[SecretRotated]:
-    token = validation.read_rotation(await load_endpoint(ctx, endpoint_id), given)
-    secret = token or new_secret(ctx.deps.runtime.entropy(SECRET_ENTROPY_BYTES))
-    overlap = 0.0 if token else ctx.deps.secret_overlap_seconds
-    try:
-        endpoint = await ctx.endpoints.rotate_secret(
-            ctx.tenant, endpoint_id, secret_id=ctx.new_id(), secret=secret, overlap_seconds=overlap, revisions=revisions
-        )
-    except EndpointChanged:
-        raise ProblemError(_STALE) from None
+    endpoint, secret = await _retry_if_changed(partial(_rotate, ctx, endpoint_id, given, revisions), revisions)
     if endpoint is None:
         raise not_found("endpoint")
     expires_at = timestamps.write_optional(endpoint.previous_secret_expires_at)
@@ -189,6 +191,42 @@ async def rotate_secret(
         id=ids.write(ids.ENDPOINT, endpoint.id), secret=secret.expose(), previous_secret_expires_at=expires_at
     )
     return Versioned(rotated, endpoint.revision)
+
+
+async def _rotate(
+    ctx: Context, endpoint_id: UUID, given: SecretGiven, revisions: frozenset[int] | None
+) -> tuple[Endpoint | None, Secret]:
+    endpoint = await _load_revision(ctx, endpoint_id, revisions)
+    supplied = validation.read_rotation(endpoint, given)
+    signs = endpoint.config.transport is Transport.HTTP
+    if supplied and signs:
+        current = (await ctx.deps.destinations.read([endpoint_id])).get(endpoint_id)
+        if isinstance(current, Destination) and current.secret == supplied:
+            # A repeated request must not end the overlap of the secret that the receiver still uses.
+            return endpoint, supplied
+        # A concurrent change could select a profile that the secret does not fit.
+        revisions = frozenset({endpoint.revision})
+    secret = supplied or new_secret(ctx.deps.runtime.entropy(SECRET_ENTROPY_BYTES))
+    overlap = ctx.deps.secret_overlap_seconds if signs else 0.0
+    rotated = await ctx.endpoints.rotate_secret(
+        ctx.tenant, endpoint_id, secret_id=ctx.new_id(), secret=secret, overlap_seconds=overlap, revisions=revisions
+    )
+    return rotated, secret
+
+
+async def _retry_if_changed(attempt: Callable[[], Awaitable[T]], revisions: frozenset[int] | None) -> T:
+    """Repeat a write that conflicted with a concurrent change, unless the caller asked for specific revisions."""
+    for _ in range(_CHANGE_ATTEMPTS if revisions is None else 1):
+        with suppress(EndpointChanged):
+            return await attempt()
+    raise ProblemError(_STALE)
+
+
+async def _load_revision(ctx: Context, endpoint_id: UUID, revisions: frozenset[int] | None) -> Endpoint:
+    endpoint = await load_endpoint(ctx, endpoint_id)
+    if revisions is not None and endpoint.revision not in revisions:
+        raise EndpointChanged
+    return endpoint
 
 
 async def load_endpoint(ctx: Context, endpoint_id: UUID) -> Endpoint:
@@ -215,7 +253,11 @@ async def _dead_letter_removed(deps: ServiceDeps) -> None:
         logger.warning("burial_left_to_dispatcher", extra={"fields": {"detail": str(error)}})
 
 
-def _versioned(endpoint: Endpoint | None) -> Versioned[EndpointShown]:
+def _shown(ctx: Context, endpoint: Endpoint) -> EndpointShown:
+    return EndpointShown.of(endpoint, full_url=Scope.ADMIN in ctx.caller.scopes)
+
+
+def _versioned(ctx: Context, endpoint: Endpoint | None) -> Versioned[EndpointShown]:
     if endpoint is None:
         raise not_found("endpoint")
-    return Versioned(EndpointShown.of(endpoint), endpoint.revision)
+    return Versioned(_shown(ctx, endpoint), endpoint.revision)

@@ -15,17 +15,27 @@ from pydantic import SecretStr
 
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.backoff import RetryPolicy
-from relay.domain.delivery.headers import InvalidHeaders, check_custom_headers, unmask_headers
+from relay.domain.delivery.headers import MASK, InvalidHeaders, check_custom_headers, unmask_headers
 from relay.domain.egress.rejection import EgressRejection
-from relay.domain.endpoints.config import Endpoint, EndpointConfig, SignatureProfile, Transport
+from relay.domain.endpoints.config import Endpoint, EndpointConfig, HttpMethod, RetryOn, SignatureProfile, Transport
 from relay.domain.endpoints.signing import InvalidSecret, check_secret
 from relay.services.deps import ServiceDeps
+from relay.services.endpoints.credentials import check_authorization, read_oauth2, read_tls, restore_url
 from relay.services.endpoints.models import MAX_NAME_LENGTH, EndpointChange, EndpointNew, SecretGiven
 from relay.services.parsing import invalid_field
 from relay.store.endpoints.config import ConfigChange
 from relay.transports.interface import ValidUrl
 from relay.transports.registry import CHAT_TRANSPORTS, DRIVERS, transport_for_url
 from relay.web.problems import ErrorCode, FieldError, invalid, pointer, reject
+
+_HTTP_ONLY_DEFAULTS: Mapping[str, object] = {
+    "retry_on": RetryOn.TRANSIENT,
+    "success_statuses": (),
+    "method": HttpMethod.POST,
+    "tls": None,
+    "oauth2": None,
+}
+"""The options that a chat endpoint must leave at these values."""
 
 
 def read_new(deps: ServiceDeps, body: EndpointNew) -> EndpointConfig:
@@ -41,16 +51,18 @@ def read_new(deps: ServiceDeps, body: EndpointNew) -> EndpointConfig:
         "transport": transport,
         "max_in_flight": values.get("max_in_flight") or deps.limits.in_flight,
         "headers": _restored(body.headers, {}),
+        "tls": read_tls(body.tls, None),
+        "oauth2": read_oauth2(body.oauth2, None, deps.egress),
     }
-    return EndpointConfig(**values)
+    config = EndpointConfig(**values)
+    check_authorization(config)
+    return config
 
 
 def given_fields(body: EndpointNew | EndpointChange) -> dict[str, Any]:
     """Return the `EndpointConfig` fields that a request sets."""
     given = body.model_dump(exclude_unset=True, exclude={"secret"})
-    if "event_types" in given:
-        given["event_types"] = tuple(given["event_types"])
-    return given
+    return {name: tuple(value) if isinstance(value, list) else value for name, value in given.items()}
 
 
 def read_secret(body: EndpointNew) -> Secret | None:
@@ -60,14 +72,8 @@ def read_secret(body: EndpointNew) -> Secret | None:
 
 
 def read_rotation(endpoint: Endpoint, given: SecretGiven) -> Secret | None:
-    """Return a chat endpoint's new token, or None if Relay should generate the new secret."""
-    config = endpoint.config
-    if config.transport in CHAT_TRANSPORTS:
-        return _validate_secret(config.transport, given.secret, config.signature)
-    if given.secret is not None:
-        detail = "Omit `secret`: Relay generates it. Only chat endpoints accept a token."
-        raise invalid_field("secret", detail)
-    return None
+    """Return the secret or chat token that the client supplied, or None if Relay should generate the new secret."""
+    return _validate_secret(endpoint.config.transport, given.secret, endpoint.config.signature)
 
 
 def check_change(deps: ServiceDeps, body: EndpointChange) -> None:
@@ -81,15 +87,30 @@ def read_change(deps: ServiceDeps, transport: Transport, body: EndpointChange) -
     changed = given_fields(body)
     if errors := _transport_errors(transport, changed):
         raise invalid(errors)
-    if body.url is not None:
+    if body.url is not None and not _is_masked(transport, body.url):
         changed["url"] = _validate_url(deps, transport, body.url).url
-    return partial(_changed, changed=changed)
+    return partial(_changed, deps=deps, body=body, changed=changed)
 
 
-def _changed(newest: EndpointConfig, changed: Mapping[str, Any]) -> EndpointConfig:
-    if "headers" in changed:
-        changed = {**changed, "headers": _restored(changed["headers"], newest.headers)}
-    return replace(newest, **changed)
+def _changed(
+    newest: EndpointConfig, deps: ServiceDeps, body: EndpointChange, changed: Mapping[str, Any]
+) -> EndpointConfig:
+    values = dict(changed)
+    if body.url is not None and _is_masked(newest.transport, body.url):
+        values["url"] = restore_url(body.url, newest.url, "url")
+    if "headers" in values:
+        values["headers"] = _restored(values["headers"], newest.headers)
+    if "tls" in values:
+        values["tls"] = read_tls(body.tls, newest.tls)
+    if "oauth2" in values:
+        values["oauth2"] = read_oauth2(body.oauth2, newest.oauth2, deps.egress)
+    config = replace(newest, **values)
+    check_authorization(config)
+    return config
+
+
+def _is_masked(transport: Transport, url: str) -> bool:
+    return transport is Transport.HTTP and MASK in url
 
 
 def _restored(headers: Mapping[str, str], known: Mapping[str, str]) -> dict[str, str]:
@@ -104,7 +125,12 @@ def _requested_transport(body: EndpointNew) -> Transport:
 
 
 def _transport_errors(transport: Transport, given: Mapping[str, object]) -> list[FieldError]:
-    return [FieldError(pointer(name), detail) for name, detail in DRIVERS[transport].option_errors(given)]
+    errors = dict(DRIVERS[transport].option_errors(given))
+    if transport in CHAT_TRANSPORTS:
+        for name, default in _HTTP_ONLY_DEFAULTS.items():
+            if given.get(name, default) != default:
+                errors[name] = f"This option is not supported for {transport}. Omit `{name}`."
+    return [FieldError(pointer(name), detail) for name, detail in errors.items()]
 
 
 def _validate_url(deps: ServiceDeps, transport: Transport, url: str) -> ValidUrl:

@@ -85,6 +85,14 @@ class NoSuchTenant(Exception):
     """No tenant has that id. Nothing was changed."""
 
 
+class CredentialsUnreadable(Exception):
+    """A change would keep endpoint credentials that no key can decrypt. `fields` names the fields that hold them."""
+
+    def __init__(self, fields: list[str]) -> None:
+        super().__init__(f"no key can decrypt {', '.join(fields)}")
+        self.fields = fields
+
+
 class EndpointChanged(Exception):
     """The endpoint was modified concurrently: its current revision is not one that the caller expected."""
 

@@ -96,10 +96,11 @@ async def registered_keys(database: Database, vault: Vault) -> dict[bytes, bool]
     return {key_id: found[key_id] for key_id in vault.key_ids if key_id in found}
 
 
-async def store_secret(connection: Connection, vault: Vault, secret_id: UUID, secret: Secret) -> None:
+async def store_secret(connection: Connection, vault: Vault, secret_id: UUID | None, secret: Secret) -> UUID:
     """Encrypt a secret with the newest key that is not retired, and store it in the caller's transaction.
 
-    Raise `KeysRetired` if all keys are retired.
+    Return the secret's ID, which the database generates if `secret_id` is None. Raise `KeysRetired` if all keys are
+    retired.
     """
     held = await connection.fetch(statements.text("hold_key_marks"), list(vault.key_ids))
     retired = {row["key_id"] for row in held if row["is_retired"]}
@@ -108,7 +109,9 @@ async def store_secret(connection: Connection, vault: Vault, secret_id: UUID, se
         raise KeysRetired(
             "this process's encryption keys are retired: restart it with the newest key in RELAY_SECRET_KEYS"
         )
-    await connection.execute(statements.text("insert_secret"), secret_id, vault.encrypt(secret, key_id), key_id)
+    ciphertext = vault.encrypt(secret, key_id)
+    stored_id: UUID = await connection.fetchval(statements.text("insert_secret"), secret_id, ciphertext, key_id)
+    return stored_id
 
 
 async def has_encrypted_data(database: Database) -> bool:

@@ -90,26 +90,29 @@ returning s.id;
 -- name: users_of_secrets
 -- parameters: ids
 -- index:
--- Return the endpoints and sources that sign with these secrets. A previous secret counts during its overlap, unless
+-- Return the endpoints and sources that use these secrets. A previous secret counts during its overlap, unless
 -- its key was retired as lost. It cannot be recovered then, and the current secret signs alone.
 with given_up as materialized (
     select s.id from secrets s join key_marks m on m.key_id = s.key_id
     where s.id = any ($1::uuid[]) and m.retired_at is not null
 )
-select 'endpoint' as kind, e.id, e.tenant, e.name, false as is_previous
+select 'endpoint' as kind, e.id, e.tenant, e.name, false as is_previous, false as is_config
 from endpoints e where e.removed_at is null and e.secret_id = any ($1::uuid[])
 union all
-select 'endpoint', e.id, e.tenant, e.name, true
+select 'endpoint', e.id, e.tenant, e.name, true, false
 from endpoints e where e.removed_at is null and e.previous_secret_id = any ($1::uuid[]) and e.previous_secret_expires_at > now()
     and e.previous_secret_id not in (select g.id from given_up g)
 union all
-select 'source', s.id, s.tenant, s.name, false
+select 'endpoint', e.id, e.tenant, e.name, false, true
+from endpoints e where e.removed_at is null and e.config_secret_id = any ($1::uuid[])
+union all
+select 'source', s.id, s.tenant, s.name, false, false
 from sources s where s.removed_at is null and s.secret_id = any ($1::uuid[])
 union all
-select 'source', s.id, s.tenant, s.name, true
+select 'source', s.id, s.tenant, s.name, true, false
 from sources s where s.removed_at is null and s.previous_secret_id = any ($1::uuid[]) and s.previous_secret_expires_at > now()
     and s.previous_secret_id not in (select g.id from given_up g)
-order by kind, tenant, name, is_previous;
+order by kind, tenant, name, is_previous, is_config;
 
 -- name: secrets_under_unknown_keys
 -- parameters: key ids

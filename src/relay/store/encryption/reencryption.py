@@ -34,13 +34,17 @@ class ReencryptionBatch:
 
 @dataclass(frozen=True, slots=True)
 class SecretUser:
-    """An endpoint or source that signs with a secret. `is_previous` marks a rotated secret that is still valid."""
+    """An endpoint or source that uses a secret.
+
+    `is_previous` marks a rotated secret that is still valid, and `is_config` a receiver's credentials.
+    """
 
     kind: str
     id: UUID
     tenant: str
     name: str
     is_previous: bool
+    is_config: bool = False
 
 
 @dataclass(frozen=True, slots=True)

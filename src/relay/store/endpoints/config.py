@@ -3,39 +3,41 @@
 A change that affects routing increments the rules version in the same transaction. Once the change is confirmed,
 gateways cannot append events using the old rules.
 
+The receiver's credentials are stored as one encrypted document, and the endpoint's row holds only their masked forms.
+
 The delivery queue, not this module, writes circuit breaker state, pauses after a 429 and automatic disabling.
 """
 
 from __future__ import annotations
 
+import builtins
 import math
 from collections.abc import Callable, Collection, Mapping, Sequence
-from dataclasses import fields
+from contextlib import suppress
 from uuid import UUID
 
 import asyncpg
-import msgspec
 
 from relay.domain import ids
 from relay.domain.auth.audit import AuditAction, AuditActor, FieldChange, config_changes, config_details
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.backoff import RetryPolicy
-from relay.domain.endpoints.config import (
-    AckMode,
-    Destination,
-    Endpoint,
-    EndpointConfig,
-    EndpointState,
-    SignatureProfile,
-    Transport,
+from relay.domain.endpoints.config import Destination, Endpoint, EndpointConfig, EndpointState, Transport
+from relay.domain.endpoints.credentials import (
+    NO_CREDENTIALS,
+    ReceiverCredentials,
+    masked_fields,
+    restore_credentials,
+    split_credentials,
 )
 from relay.store.auth import audit
 from relay.store.auth.tenants import hold_tenant
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database
-from relay.store.db.errors import EndpointChanged, NameTaken
+from relay.store.db.errors import CredentialsUnreadable, EndpointChanged, NameTaken
 from relay.store.encryption.keys import store_secret
 from relay.store.encryption.vault import DecryptionFailed, Vault
+from relay.store.endpoints.rows import config_json, decrypt_credentials, read_config, store_credentials
 from relay.store.journal import routing_rules
 from relay.store.journal.routing_rules import RoutingSnapshot
 from relay.transports.registry import DRIVERS
@@ -65,17 +67,26 @@ class EndpointStore:
             await hold_tenant(connection, tenant)
             await store_secret(connection, self._vault, secret_id, secret)
             credential = DRIVERS[config.transport].token_fingerprint(secret)
+            masked, credentials = split_credentials(config)
+            credentials_id = await store_credentials(connection, self._vault, credentials)
             row = await _write_unique(
-                connection, "insert_endpoint", endpoint_id, tenant, _json(config), secret_id, credential
+                connection,
+                "insert_endpoint",
+                endpoint_id,
+                tenant,
+                config_json(masked),
+                secret_id,
+                credential,
+                credentials_id,
             )
             await connection.execute(statements.text("bump_rules"), endpoint_id)
             await self._audit(connection, row, AuditAction.ENDPOINT_CREATE, details=config_details(config))
-        return _endpoint(row)
+        return _endpoint(row, config)
 
     async def get(self, tenant: str, endpoint_id: UUID) -> Endpoint | None:
         async with self._database.connection() as connection:
             row = await connection.fetchrow(statements.text("get_endpoint"), tenant, endpoint_id)
-        return _endpoint(row) if row else None
+            return await self._read_one(connection, row) if row else None
 
     async def list(
         self, tenant: str, *, state: EndpointState | None = None, before: UUID = NEWEST, limit: int
@@ -83,7 +94,7 @@ class EndpointStore:
         """List the tenant's endpoints older than `before`, newest first."""
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("list_endpoints"), tenant, before, limit, state)
-        return [_endpoint(row) for row in rows]
+            return await self._read(connection, rows)
 
     async def update(
         self, tenant: str, endpoint_id: UUID, change: ConfigChange, *, revisions: Collection[int] | None = None
@@ -91,7 +102,7 @@ class EndpointStore:
         """Apply `change` to the current configuration under a row lock. Return None if the endpoint does not exist.
 
         Raise `EndpointChanged` if `revisions` is given and does not contain the current revision. Can also raise
-        `NameTaken` or any error from `change`.
+        `NameTaken`, `CredentialsUnreadable` or any error from `change`.
         """
         async with self._database.transaction() as connection:
             await connection.execute(statements.text("lock_endpoint_state"), tenant, endpoint_id)
@@ -99,16 +110,29 @@ class EndpointStore:
             if row is None:
                 return None
             _require_revision(row, revisions)
-            old = _config(row)
+            stored = await self._credentials(connection, [row])
+            old = _config(row, stored)
             config = change(old)
-            if config.url != row["url"]:
+            masked, credentials = split_credentials(config)
+            credentials_id = row["config_secret_id"]
+            is_readable = credentials_id is None or credentials_id in stored
+            is_changed = credentials != split_credentials(old)[1]
+            if not is_readable and (lost := masked_fields(config)):
+                # Storing the placeholders would send them to the receiver.
+                if is_changed:
+                    raise CredentialsUnreadable(lost)
+            elif is_changed or not is_readable or not row["is_masked"]:
+                credentials_id = await store_credentials(connection, self._vault, credentials)
+            if config.url != old.url:
                 await connection.execute(statements.text("reset_endpoint_state"), tenant, endpoint_id)
-            row = await _write_unique(connection, "update_endpoint", tenant, endpoint_id, _json(config))
+            row = await _write_unique(
+                connection, "update_endpoint", tenant, endpoint_id, config_json(masked), credentials_id
+            )
             await connection.execute(statements.text("bump_rules"), endpoint_id)
             changes = config_changes(old, config)
             if changes:
                 await self._audit(connection, row, AuditAction.ENDPOINT_CHANGE, changes=changes)
-        return _endpoint(row)
+        return _endpoint(row, config)
 
     async def remove(self, tenant: str, endpoint_id: UUID) -> bool:
         """Remove an endpoint and return whether it existed. A background task later dead-letters its pending
@@ -137,12 +161,12 @@ class EndpointStore:
                 return None
             if state is EndpointState.PAUSED and row["status"] != EndpointState.ACTIVE:
                 # The endpoint is already paused or disabled, so keep the original reason.
-                return _endpoint(row)
+                return await self._read_one(connection, row)
             row = await connection.fetchrow(statements.text("set_endpoint_status"), tenant, endpoint_id, state, reason)
             assert row is not None, "the row is locked"
             resumed = state is EndpointState.ACTIVE
             await self._audit(connection, row, AuditAction.ENDPOINT_RESUME if resumed else AuditAction.ENDPOINT_PAUSE)
-        return _endpoint(row)
+            return await self._read_one(connection, row)
 
     async def rotate_secret(
         self,
@@ -171,11 +195,33 @@ class EndpointStore:
             )
             assert row is not None, "the row is locked"
             await self._audit(connection, row, AuditAction.ENDPOINT_ROTATE)
-        return _endpoint(row)
+            return await self._read_one(connection, row)
 
     async def snapshot(self, known: RoutingSnapshot | None = None) -> RoutingSnapshot:
         """Return the current routing rules and their versions."""
         return await routing_rules.snapshot(self._database, known)
+
+    async def _read_one(self, connection: Connection, row: asyncpg.Record) -> Endpoint:
+        return (await self._read(connection, [row]))[0]
+
+    async def _read(self, connection: Connection, rows: Sequence[asyncpg.Record]) -> builtins.list[Endpoint]:
+        stored = await self._credentials(connection, rows)
+        return [_endpoint(row, _config(row, stored)) for row in rows]
+
+    async def _credentials(
+        self, connection: Connection, rows: Sequence[asyncpg.Record]
+    ) -> dict[UUID, ReceiverCredentials]:
+        """Return the endpoints' credentials by secret ID.
+
+        Credentials whose key is lost are omitted, so that the endpoint can still be shown and repaired. A join could
+        not replace this query: a statement that waited for a row lock does not see secrets inserted in the meantime.
+        """
+        secret_ids = [row["config_secret_id"] for row in rows if row["config_secret_id"]]
+        found = {}
+        for secret in await connection.fetch(statements.text("get_secrets"), secret_ids) if secret_ids else ():
+            with suppress(DecryptionFailed):
+                found[secret["id"]] = decrypt_credentials(self._vault, secret["ciphertext"])
+        return found
 
     async def _audit(
         self,
@@ -237,25 +283,33 @@ class Destinations:
             return error
 
     def _destination(self, row: asyncpg.Record) -> Destination:
-        retry, timeout = row["retry"], row["timeout_seconds"]
+        config = read_config(row)
+        if row["config_ciphertext"]:
+            config = restore_credentials(config, decrypt_credentials(self._vault, row["config_ciphertext"]))
+        timeout = config.timeout_seconds
         return Destination(
             endpoint_id=row["id"],
             tenant=row["tenant"],
             revision=row["revision"],
-            name=row["name"],
-            url=row["url"],
-            transport=Transport(row["transport"]),
-            signature=SignatureProfile(row["signature"]),
-            ack=AckMode(row["ack"]),
+            name=config.name,
+            url=config.url,
+            transport=config.transport,
+            signature=config.signature,
+            ack=config.ack,
             secret=self._decrypt(row["secret_id"], row["ciphertext"]),
             previous_secret=(
                 self._decrypt_previous(row["previous_secret_id"], row["previous_ciphertext"])
-                if row["previous_secret_id"]
+                if row["previous_ciphertext"]
                 else None
             ),
-            headers=tuple(_HEADERS.decode(row["headers"]).items()),
-            retry=self._default_retry.with_overrides(_RETRY.decode(retry)) if retry else self._default_retry,
+            headers=tuple(config.headers.items()),
+            retry=self._default_retry.with_overrides(config.retry) if config.retry else self._default_retry,
             timeout_seconds=None if timeout is None else min(timeout, self._max_timeout_seconds),
+            retry_on=config.retry_on,
+            success_statuses=config.success_statuses,
+            method=config.method,
+            tls=config.tls,
+            oauth2=config.oauth2,
         )
 
     def _decrypt_previous(self, secret_id: UUID, ciphertext: bytes) -> Secret | None:
@@ -275,8 +329,6 @@ class Destinations:
 
 
 _SECRET_CACHE_SIZE = 50_000
-_HEADERS = msgspec.json.Decoder(dict[str, str])
-_RETRY = msgspec.json.Decoder(dict[str, object])
 
 
 async def _write_unique(connection: Connection, statement: str, *arguments: object) -> asyncpg.Record:
@@ -293,23 +345,16 @@ def _require_revision(locked: asyncpg.Record, revisions: Collection[int] | None)
         raise EndpointChanged
 
 
-def _json(config: EndpointConfig) -> str:
-    return msgspec.json.encode(config).decode()
+def _config(row: asyncpg.Record, stored: Mapping[UUID, ReceiverCredentials]) -> EndpointConfig:
+    return restore_credentials(read_config(row), stored.get(row["config_secret_id"], NO_CREDENTIALS))
 
 
-def _config(row: asyncpg.Record) -> EndpointConfig:
-    values = {field.name: row[field.name] for field in fields(EndpointConfig) if field.name in row}
-    values["retry"] = _RETRY.decode(row["retry"]) if row["retry"] else None
-    values["headers"] = _HEADERS.decode(row["headers"])
-    return msgspec.convert(values, EndpointConfig)
-
-
-def _endpoint(row: asyncpg.Record) -> Endpoint:
+def _endpoint(row: asyncpg.Record, config: EndpointConfig) -> Endpoint:
     return Endpoint(
         id=row["id"],
         tenant=row["tenant"],
         revision=row["revision"],
-        config=_config(row),
+        config=config,
         state=EndpointState(row["status"]),
         state_reason=row["status_reason"],
         closed_by=row["lane_closed_by"],

@@ -1,13 +1,15 @@
 -- Endpoint configuration and secrets. Every statement that serves a user filters by tenant.
 
 -- name: insert_endpoint
--- parameters: id, tenant, config as JSON, secret id, credential
+-- parameters: id, tenant, masked config as JSON, secret id, credential, config secret id
 -- index: endpoints_name
 with made as (
     insert into endpoints (id, tenant, secret_id, credential, name, url, transport, event_types, rate_per_second, burst,
-                           max_in_flight, timeout_seconds, retry, ack, signature, headers)
+                           max_in_flight, timeout_seconds, retry, ack, signature, headers, retry_on, success_statuses, method,
+                           description, metadata, tls, oauth2, config_secret_id, is_masked)
     select $1, $2, $4, $5, c.name, c.url, c.transport, c.event_types, c.rate_per_second, c.burst,
-           c.max_in_flight, c.timeout_seconds, c.retry, c.ack, c.signature, c.headers
+           c.max_in_flight, c.timeout_seconds, c.retry, c.ack, c.signature, c.headers, c.retry_on, c.success_statuses,
+           c.method, c.description, c.metadata, c.tls, c.oauth2, $6, true
     from jsonb_populate_record(null::endpoints, $3::text::jsonb) c
     returning *
 ), state as (
@@ -16,9 +18,14 @@ with made as (
 select m.*, null::text as lane_closed_by, null::timestamptz as lane_opens_at from made m;
 
 -- name: insert_secret
--- parameters: id, ciphertext, key id
+-- parameters: id or null, ciphertext, key id
 -- index: secrets_pkey
-insert into secrets (id, ciphertext, key_id) values ($1, $2, $3);
+insert into secrets (id, ciphertext, key_id) values (coalesce($1::uuid, gen_random_uuid()), $2, $3) returning id;
+
+-- name: get_secrets
+-- parameters: ids uuid[]
+-- index: secrets_pkey
+select s.id, s.ciphertext from secrets s where s.id = any ($1::uuid[]);
 
 -- name: bump_rules
 -- parameters: endpoint id
@@ -52,12 +59,14 @@ where e.tenant = $1 and e.id < $2 and e.removed_at is null and ($4::text is null
 order by e.id desc limit $3;
 
 -- name: update_endpoint
--- parameters: tenant, id, config as JSON
+-- parameters: tenant, id, masked config as JSON, config secret id
 -- index: endpoints_page
 update endpoints e
 set name = c.name, url = c.url, event_types = c.event_types, rate_per_second = c.rate_per_second, burst = c.burst,
     max_in_flight = c.max_in_flight, timeout_seconds = c.timeout_seconds, retry = c.retry, ack = c.ack,
-    signature = c.signature, headers = c.headers, revision = e.revision + 1, updated_at = now()
+    signature = c.signature, headers = c.headers, retry_on = c.retry_on, success_statuses = c.success_statuses,
+    method = c.method, description = c.description, metadata = c.metadata, tls = c.tls, oauth2 = c.oauth2,
+    config_secret_id = $4, is_masked = true, revision = e.revision + 1, updated_at = now()
 from jsonb_populate_record(null::endpoints, $3::text::jsonb) c
 where e.tenant = $1 and e.id = $2 and e.removed_at is null
 returning e.*, e.lane_closed_by, e.lane_opens_at;
@@ -125,12 +134,11 @@ returning e.id, e.tenant, e.name;
 -- index: endpoints_pkey
 -- Load endpoints of any tenant for the dispatcher. An expired previous secret is omitted, because its encryption key
 -- may no longer exist.
-select e.id, e.tenant, e.revision, e.name, e.url, e.transport::text as transport, e.signature::text as signature,
-       e.ack::text as ack, e.headers, e.retry, e.timeout_seconds, e.secret_id, s.ciphertext,
-       p.id as previous_secret_id, p.ciphertext as previous_ciphertext
+select e.*, s.ciphertext, p.ciphertext as previous_ciphertext, c.ciphertext as config_ciphertext
 from endpoints e
 join secrets s on s.id = e.secret_id
 left join secrets p on p.id = e.previous_secret_id and e.previous_secret_expires_at > now()
+left join secrets c on c.id = e.config_secret_id
 where e.id = any ($1::uuid[]);
 
 -- name: list_rules

@@ -100,7 +100,7 @@ select (select count(*) from partitions_of('delivery_attempts') p
 -- name: detach_endpoint_secrets
 -- parameters: batch integer, grace seconds
 -- index: deliveries_of_endpoint
--- Detach expired previous secrets, and both secrets of a removed endpoint with no backlog. If a revived event later
+-- Detach expired previous secrets, and all secrets of a removed endpoint with no backlog. If a revived event later
 -- adds a delivery for that endpoint, the reaper dead-letters it without sending.
 with over as materialized (
     select e.id, r.removed from endpoints e
@@ -111,13 +111,14 @@ with over as materialized (
         offset 0
     ) r
     where e.previous_secret_expires_at < now() - $2::double precision * interval '1 second'
-       or (e.secret_id is not null and r.removed)
+       or ((e.secret_id is not null or e.config_secret_id is not null) and r.removed)
     limit $1
     for no key update of e skip locked
 )
 update endpoints e
 set previous_secret_id = null, previous_secret_expires_at = null,
-    secret_id = case when not o.removed then e.secret_id end
+    secret_id = case when not o.removed then e.secret_id end,
+    config_secret_id = case when not o.removed then e.config_secret_id end
 from over o where e.id = o.id
 returning e.id;
 
@@ -141,7 +142,7 @@ returning s.id;
 
 -- name: forget_secrets
 -- parameters: batch integer, grace seconds
--- index: secrets_pkey, endpoints_secret, endpoints_previous_secret, sources_secret_id, sources_previous_secret
+-- index: secrets_pkey, endpoints_secret, endpoints_previous_secret, endpoints_config_secret, sources_secret_id, sources_previous_secret
 -- Delete unreferenced secrets. A secret is inserted in the same transaction as its reference and is never referenced
 -- again later. Foreign keys guard against mistakes.
 with unneeded as materialized (
@@ -149,6 +150,7 @@ with unneeded as materialized (
     where s.created_at < now() - $2::double precision * interval '1 second'
       and not exists (select from endpoints e where e.secret_id = s.id)
       and not exists (select from endpoints e where e.previous_secret_id = s.id)
+      and not exists (select from endpoints e where e.config_secret_id = s.id)
       and not exists (select from sources c where c.secret_id = s.id)
       and not exists (select from sources c where c.previous_secret_id = s.id)
     limit $1

@@ -104,7 +104,7 @@ def _document(result: ReencryptionResult) -> dict[str, Any]:
                 "id": ids.write(_KINDS[each.kind], each.id),
                 "tenant": each.tenant,
                 "name": each.name,
-                "secret": "previous" if each.is_previous else "current",
+                "secret": _secret_name(each),
             }
             for each in result.unreadable
         ],
@@ -115,6 +115,12 @@ def _document(result: ReencryptionResult) -> dict[str, Any]:
             {"position": key.position, "fingerprint": key.fingerprint, "state": _state(key)} for key in result.keys
         ],
     }
+
+
+def _secret_name(user: SecretUser) -> str:
+    if user.is_config:
+        return "credentials"
+    return "previous" if user.is_previous else "current"
 
 
 def _state(key: StoredKey) -> str:
@@ -129,17 +135,20 @@ def _unreadable_message(result: ReencryptionResult) -> str:
     users = [printable(_describe_user(each)) for each in result.unreadable[:_MAX_LISTED]]
     more = ", …" if len(result.unreadable) > _MAX_LISTED else ""
     summary = f"No key can decrypt {_count_secrets(len(result.unreadable))} ({', '.join(users)}{more})"
+    commands = "`relay endpoints rotate-secret` or `relay sources rotate`"
+    if any(each.is_config for each in result.unreadable):
+        commands += ", and enter the receivers' credentials again with `relay endpoints change`"
     if not result.lost:
-        return f"{summary}. Replace each with `relay endpoints rotate-secret` or `relay sources rotate`."
+        return f"{summary}. Replace each with {commands}."
     return (
         f"{summary}. Add the key that encrypted them to RELAY_SECRET_KEYS. If it is lost, run `relay keys "
-        "reencrypt --give-up`, then replace each secret with `relay endpoints rotate-secret` or `relay "
-        "sources rotate`."
+        f"reencrypt --give-up`, then replace each secret with {commands}."
     )
 
 
 def _describe_user(user: SecretUser) -> str:
-    return f"{user.kind} {user.name} of {user.tenant}{', previous secret' if user.is_previous else ''}"
+    which = ", receiver's credentials" if user.is_config else ", previous secret" if user.is_previous else ""
+    return f"{user.kind} {user.name} of {user.tenant}{which}"
 
 
 def _count_secrets(secrets: int) -> str:

@@ -122,7 +122,7 @@ def _rotation_effects(endpoint: EndpointShown) -> Iterator[str]:
     if is_chat(endpoint):
         yield "The new token replaces the old one, starting with the next message."
         return
-    yield "Relay generates a new secret and shows it once, on the next page."
+    yield "Unless you enter your own, Relay generates a new secret. It is shown once, on the next page."
     if endpoint.signature == "github":
         yield (
             "The old secret stops working immediately, because the github signature format allows only one "
@@ -269,7 +269,8 @@ def _confirm(
         back=current_endpoint_url(visit),
         confirmation=confirmation,
         seen=seen,
-        asks_token=action == "rotate" and is_chat(endpoint),
+        asks_secret=action == "rotate",
+        is_chat=is_chat(endpoint),
         test_result=test_result,
         errors=errors or {},
     )

@@ -10,6 +10,7 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from relay.console.pages.endpoints import advanced_fields
 from relay.console.requests import Form
 from relay.domain.delivery.backoff import PRESETS
 from relay.domain.delivery.headers import MASK, mask_headers
@@ -20,7 +21,18 @@ from relay.transports.registry import CHAT_TRANSPORTS, DRIVERS, describe_default
 
 RETRY_NUMBERS = ("max_attempts", "base_seconds", "max_seconds", "window_seconds")
 _OPTION_NAMES = tuple(option.name for option in OPTIONS)
-FIELDS = ("name", "url", "transport", *_OPTION_NAMES, "event_types", "retry", *RETRY_NUMBERS, "headers", "secret")
+FIELDS = (
+    "name",
+    "url",
+    "transport",
+    *_OPTION_NAMES,
+    "event_types",
+    "retry",
+    *RETRY_NUMBERS,
+    "headers",
+    "secret",
+    *advanced_fields.FIELDS,
+)
 
 DEFAULT, CUSTOM = "", "own"
 """The options in the form's retry policy menu: use the server's default policy, or the values entered in the form."""
@@ -69,7 +81,9 @@ def form_values(endpoint: Mapping[str, Any]) -> dict[str, str]:
     return {
         **{name: str(endpoint[name]) for name in ("name", "transport")},
         "url": mask_url(str(endpoint["url"])),
-        **{name: format_value(endpoint[name]) for name in _OPTION_NAMES},
+        # An input holds one line, so a description's line breaks appear as spaces.
+        **{name: " ".join(format_value(endpoint[name]).split()) for name in _OPTION_NAMES},
+        **advanced_fields.form_values(endpoint),
         "event_types": "\n".join(endpoint["event_types"]),
         "retry": rule,
         **{name: format_value(retry.get(name)) for name in RETRY_NUMBERS},
@@ -80,7 +94,8 @@ def form_values(endpoint: Mapping[str, Any]) -> dict[str, str]:
 
 def submitted_values(form: Form) -> dict[str, str]:
     """Return the submitted values for redisplay, without credentials."""
-    values = {name: form.text(name) for name in FIELDS}
+    values = {name: form.text(name) for name in FIELDS} | advanced_fields.cleared_secrets(form)
+    values["token_url"] = _redact_url(values["token_url"])
     return {**values, "url": _redact_url(values["url"]), "headers": "\n".join(_without_credentials(form)), "secret": ""}
 
 
@@ -122,7 +137,9 @@ def new_body(form: Form) -> tuple[dict[str, Any], dict[str, str]]:
     retry, retry_errors = _retry(form, {})
     if retry is not None:
         body["retry"] = retry
-    errors |= retry_errors | _url_error(form)
+    advanced, advanced_errors = advanced_fields.edited_body(form, {})
+    body |= advanced
+    errors |= retry_errors | advanced_errors | _url_error(form)
     if not form.text("name"):
         # Names are unique, so requiring one prevents a double submission from creating two endpoints.
         errors["name"] = "Enter a name. It identifies the endpoint in lists and metrics."
@@ -147,7 +164,8 @@ def change_body(form: Form, endpoint: Mapping[str, Any]) -> tuple[dict[str, Any]
     if form.text("url") != before["url"]:
         body["url"] = form.text("url")
         errors |= _url_error(form)
-    return body, errors | retry_errors
+    advanced, advanced_errors = advanced_fields.edited_body(form, before)
+    return body | advanced, errors | retry_errors | advanced_errors
 
 
 def _url_error(form: Form) -> dict[str, str]:

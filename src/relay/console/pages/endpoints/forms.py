@@ -25,6 +25,7 @@ from relay.console.rendering import as_json
 from relay.console.requests import Form, PageVisit, page_endpoint
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
+from relay.services.endpoints.credentials import TOKEN_URL_PREFIX
 from relay.services.endpoints.models import EndpointChange, EndpointNew, EndpointShown
 from relay.services.endpoints.service import change_endpoint, create_endpoint
 from relay.services.parsing import parse_body
@@ -79,8 +80,10 @@ async def change(visit: PageVisit) -> Response:
 
 def _errors_by_field(rejection: ProblemError) -> dict[str, str]:
     if rejection.problem.code is ErrorCode.URL_REFUSED:
-        return {"url": rejection.problem.detail}  # This error has no JSON Pointer to name its field.
-    return form_errors(rejection, FIELDS, nested="/retry/")
+        # This error has no JSON Pointer to name its field.
+        detail = rejection.problem.detail
+        return {"token_url" if detail.startswith(TOKEN_URL_PREFIX) else "url": detail.removeprefix(TOKEN_URL_PREFIX)}
+    return form_errors(rejection, (*FIELDS, "tls", "oauth2"), nested=("/retry/", "/tls/", "/oauth2/"))
 
 
 def _form(

@@ -10,7 +10,7 @@ from relay.console.pages.events.routes import StatusBadge, receipt_url
 from relay.console.rendering import as_json
 from relay.domain.egress.masking import mask_url
 from relay.domain.endpoints.config import OPTIONS, Transport
-from relay.domain.endpoints.options import format_value
+from relay.domain.endpoints.options import Option, format_value
 from relay.services.endpoints.health import BreakerShown, EndpointHealthListed, FailuresShown
 from relay.services.endpoints.models import EndpointShown
 from relay.services.receipts.models import DeliveryListed
@@ -194,14 +194,25 @@ def delivery_row(delivery: DeliveryListed) -> DeliveryRow:
 def configuration_rows(endpoint: EndpointShown) -> Sequence[tuple[str, str]]:
     """Return the label and value of each setting, in the order of the form."""
     headers = "; ".join(f"{name}: {value}" for name, value in endpoint.headers.items())
+    tls, oauth2 = endpoint.tls, endpoint.oauth2
     return [
         ("URL", redacted_url(endpoint)),
         ("Transport", endpoint.transport),
         ("Event types", ", ".join(endpoint.event_types)),
-        *((option.label, format_value(getattr(endpoint, option.name)) or "default") for option in OPTIONS),
+        *((option.label, format_value(getattr(endpoint, option.name)) or _unset(option)) for option in OPTIONS),
         ("Retry", describe_retry(endpoint.retry)),
+        ("Success statuses", ", ".join(["2xx", *map(str, endpoint.success_statuses)])),
         ("Headers", headers or "none"),
+        ("Private CA", "set" if tls and tls.ca else "none"),
+        ("Client certificate", "set" if tls and tls.client_certificate else "none"),
+        ("OAuth2", f"{oauth2.client_id} at {oauth2.token_url}" if oauth2 else "none"),
+        *([("OAuth2 scopes", " ".join(oauth2.scopes))] if oauth2 and oauth2.scopes else []),
+        ("Metadata", "; ".join(f"{name}={value}" for name, value in endpoint.metadata.items()) or "none"),
     ]
+
+
+def _unset(option: Option) -> str:
+    return "default" if option.default_setting else "none"
 
 
 def describe_retry(rule: Mapping[str, object] | None) -> str:

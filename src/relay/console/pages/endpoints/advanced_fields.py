@@ -1,0 +1,58 @@
+"""Convert the success statuses, metadata, TLS and OAuth2 settings of an endpoint to and from form values."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from relay.console.requests import Form
+from relay.domain.delivery.headers import MASK
+
+_TLS = ("ca", "client_certificate", "client_key")
+_OAUTH2 = ("token_url", "client_id", "client_secret", "scopes")
+_GROUPS = {"success_statuses": ("success_statuses",), "metadata": ("metadata",), "tls": _TLS, "oauth2": _OAUTH2}
+"""The form fields that make up each field of the request body."""
+
+FIELDS = tuple(name for names in _GROUPS.values() for name in names)
+
+
+def form_values(endpoint: Mapping[str, Any]) -> dict[str, str]:
+    tls, oauth2 = endpoint["tls"] or {}, endpoint["oauth2"] or {}
+    return {
+        "success_statuses": ", ".join(map(str, endpoint["success_statuses"])),
+        "metadata": "\n".join(f"{name}={value}" for name, value in endpoint["metadata"].items()),
+        **{name: tls.get(name) or "" for name in _TLS},
+        **{name: oauth2.get(name, "") for name in _OAUTH2},
+        "scopes": " ".join(oauth2.get("scopes", ())),
+    }
+
+
+def cleared_secrets(form: Form) -> dict[str, str]:
+    """Return an empty value for each submitted field that holds a secret and must not be displayed again."""
+    secrets = [name for name in ("client_key", "client_secret") if form.text(name) != MASK]
+    return dict.fromkeys([*secrets, *(name for name in _TLS if "PRIVATE KEY" in form.text(name))], "")
+
+
+def edited_body(form: Form, before: Mapping[str, str]) -> tuple[dict[str, Any], dict[str, str]]:
+    """Return the request fields whose form values differ from `before`, and any errors by field."""
+    pairs = [line.partition("=") for line in form.text("metadata").splitlines() if line.strip()]
+    oauth2 = form.filled(*_OAUTH2)
+    values = {
+        "success_statuses": [_status(word) for word in form.text("success_statuses").replace(",", " ").split()],
+        "metadata": {name.strip(): value.strip() for name, _, value in pairs},
+        "tls": form.filled(*_TLS) or None,
+        "oauth2": {**oauth2, "scopes": form.text("scopes").split()} if oauth2 else None,
+    }
+    # Browsers submit line breaks as CRLF, so compare lines.
+    body = {
+        field: values[field]
+        for field, names in _GROUPS.items()
+        if any(form.text(name).splitlines() != before.get(name, "").strip().splitlines() for name in names)
+    }
+    is_malformed = "metadata" in body and not all(equals for _, equals, _ in pairs)
+    return body, {"metadata": "Write each line as name=value."} if is_malformed else {}
+
+
+def _status(word: str) -> int | str:
+    """Parse a status code. Other text is returned unchanged, so that validation reports it."""
+    return int(word) if word.isdecimal() and len(word) <= len("999") else word

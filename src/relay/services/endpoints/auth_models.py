@@ -1,0 +1,109 @@
+"""Request and response models for an endpoint's `tls` and `oauth2` options.
+
+A response can be sent back unchanged in an update, because a masked value keeps the stored one.
+"""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+from pydantic import AfterValidator, BaseModel, ConfigDict, Field, SecretStr, model_validator
+
+from relay.domain.delivery.headers import MASK
+from relay.domain.egress.masking import mask_url
+from relay.domain.endpoints.config import OAuth2Options, TlsOptions
+from relay.services.endpoints.pem import normalize_certificates, normalize_private_key
+from relay.services.fields import Text, without_duplicates
+
+MAX_PEM_LENGTH = 32_768
+
+
+def _check_key(key: SecretStr) -> SecretStr:
+    text = key.get_secret_value()
+    return key if text == MASK else SecretStr(normalize_private_key(text))
+
+
+def _check_printable(text: str) -> str:
+    if not text.isprintable():
+        raise ValueError("Use one line of printable characters")
+    return text
+
+
+def _check_secret(secret: SecretStr) -> SecretStr:
+    _check_printable(secret.get_secret_value())
+    return secret
+
+
+def _check_scope(scope: str) -> str:
+    # RFC 6749, section 3.3.
+    if not (scope.isascii() and scope.isprintable()) or any(each in scope for each in ' "\\'):
+        raise ValueError("Use visible ASCII without spaces, quotes or backslashes, and list each scope separately")
+    return scope
+
+
+Certificates = Annotated[Text, Field(max_length=MAX_PEM_LENGTH), AfterValidator(normalize_certificates)]
+PrivateKey = Annotated[SecretStr, Field(max_length=MAX_PEM_LENGTH), AfterValidator(_check_key)]
+OAuth2Scope = Annotated[Text, Field(min_length=1, max_length=500), AfterValidator(_check_scope)]
+
+
+class TlsGiven(BaseModel):
+    """Private certificate authorities, a client certificate for mutual TLS, or both. All values are in PEM format."""
+
+    model_config = ConfigDict(extra="forbid")
+
+    ca: Certificates | None = Field(None, description="The certificate authorities to trust for this endpoint.")
+    client_certificate: Certificates | None = Field(
+        None, description="The client certificate, followed by any intermediate certificates."
+    )
+    client_key: PrivateKey | None = Field(
+        None, description="The certificate's private key, without a passphrase. `***` keeps the stored key."
+    )
+
+    @model_validator(mode="after")
+    def _complete(self) -> TlsGiven:
+        if (self.client_certificate is None) != (self.client_key is None):
+            raise ValueError("Set client_certificate and client_key together")
+        if self.ca is None and self.client_certificate is None:
+            raise ValueError("Set ca or a client certificate, or use null for neither")
+        return self
+
+
+class OAuth2Given(BaseModel):
+    """The settings for obtaining a bearer token with the OAuth2 client credentials grant."""
+
+    model_config = ConfigDict(extra="forbid")
+
+    token_url: Text = Field(description="The token endpoint. It must meet the same rules as the endpoint's URL.")
+    client_id: Annotated[Text, Field(min_length=1, max_length=1000), AfterValidator(_check_printable)]
+    client_secret: Annotated[SecretStr, Field(min_length=1, max_length=4096), AfterValidator(_check_secret)] = Field(
+        description="The client secret. `***` keeps the stored secret."
+    )
+    scopes: Annotated[list[OAuth2Scope], Field(max_length=50), AfterValidator(without_duplicates)] = Field(
+        [], description="The scopes to request."
+    )
+
+
+class TlsShown(BaseModel):
+    """An endpoint's TLS settings. The private key appears as `***`."""
+
+    ca: str | None
+    client_certificate: str | None
+    client_key: str | None = Field(examples=[MASK])
+
+    @classmethod
+    def of(cls, tls: TlsOptions) -> TlsShown:
+        return cls(ca=tls.ca, client_certificate=tls.client_certificate, client_key=MASK if tls.client_key else None)
+
+
+class OAuth2Shown(BaseModel):
+    """An endpoint's OAuth2 settings. The client secret and any credential in the token URL appear as `***`."""
+
+    token_url: str = Field(examples=["https://auth.example.com/oauth/token"])
+    client_id: str = Field(examples=["relay"])
+    client_secret: str = Field(examples=[MASK])
+    scopes: list[str]
+
+    @classmethod
+    def of(cls, oauth2: OAuth2Options) -> OAuth2Shown:
+        token_url, scopes = mask_url(oauth2.token_url), list(oauth2.scopes)
+        return cls(token_url=token_url, client_id=oauth2.client_id, client_secret=MASK, scopes=scopes)

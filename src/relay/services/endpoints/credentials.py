@@ -1,0 +1,71 @@
+"""Validate the receiver's credentials in a request, and replace masked values with the stored ones.
+
+The functions here raise `ProblemError` for invalid input.
+"""
+
+from __future__ import annotations
+
+from pydantic import SecretStr
+
+from relay.domain.auth.secret import Secret
+from relay.domain.delivery.headers import MASK
+from relay.domain.egress.masking import mask_url
+from relay.domain.egress.policy import EgressPolicy, check_url
+from relay.domain.egress.rejection import EgressRejection
+from relay.domain.endpoints.config import EndpointConfig, OAuth2Options, TlsOptions
+from relay.domain.endpoints.credentials import MASKED_SECRET
+from relay.services.endpoints.auth_models import OAuth2Given, TlsGiven
+from relay.services.endpoints.pem import is_key_pair
+from relay.web.problems import ErrorCode, FieldError, ProblemError, invalid, pointer, reject
+
+TOKEN_URL_PREFIX = "oauth2.token_url: "  # noqa: S105 - the start of an error message
+
+
+def restore_url(given: str, stored: str | None, *field: str) -> str:
+    """Return the stored URL if `given` is its masked form. A masked URL that was edited is rejected."""
+    if stored is None or given not in (stored, mask_url(stored)):
+        raise _error(field, f"The URL contains {MASK} but is not the stored URL in masked form. Send it in full.")
+    return stored
+
+
+def read_tls(given: TlsGiven | None, stored: TlsOptions | None) -> TlsOptions | None:
+    if given is None:
+        return None
+    if given.client_certificate is None or given.client_key is None:
+        return TlsOptions(given.ca)
+    key = _restore_secret(given.client_key, stored.client_key if stored else None, "tls", "client_key")
+    if not is_key_pair(given.client_certificate, key.expose()):
+        detail = "The key does not match the client certificate. In a chain, put the client's own certificate first."
+        raise _error(("tls", "client_key"), detail)
+    return TlsOptions(given.ca, given.client_certificate, key)
+
+
+def read_oauth2(given: OAuth2Given | None, stored: OAuth2Options | None, policy: EgressPolicy) -> OAuth2Options | None:
+    if given is None:
+        return None
+    secret = _restore_secret(given.client_secret, stored.client_secret if stored else None, "oauth2", "client_secret")
+    url = given.token_url
+    if MASK in url:
+        url = restore_url(url, stored.token_url if stored else None, "oauth2", "token_url")
+    target = check_url(policy, url)
+    if isinstance(target, EgressRejection):
+        raise reject(ErrorCode.URL_REFUSED, TOKEN_URL_PREFIX + target.detail, reason=str(target.reason))
+    return OAuth2Options(target.url, given.client_id, secret, tuple(given.scopes))
+
+
+def check_authorization(config: EndpointConfig) -> None:
+    if config.oauth2 and any(name.lower() == "authorization" for name in config.headers):
+        raise _error(("headers",), "OAuth2 sets the Authorization header. Remove either the header or `oauth2`.")
+
+
+def _restore_secret(given: SecretStr, stored: Secret | None, *field: str) -> Secret:
+    if given.get_secret_value() != MASK:
+        return Secret(given.get_secret_value())
+    # A stored value is masked if its encryption key is lost.
+    if stored is None or stored == MASKED_SECRET:
+        raise _error(field, f"Relay has no stored value for the placeholder {MASK}. Send the real value.")
+    return stored
+
+
+def _error(field: tuple[str, ...], detail: str) -> ProblemError:
+    return invalid([FieldError(pointer(*field), detail)])

@@ -1,0 +1,40 @@
+"""Encrypt the credentials of endpoints that an older version stored in plain text.
+
+An older process would send the masked values to the receiver, so nothing is converted while one is connected.
+"""
+
+from __future__ import annotations
+
+from enum import Enum
+
+from relay.domain.endpoints.credentials import split_credentials
+from relay.store.db import statements
+from relay.store.db.database import Database
+from relay.store.encryption.vault import Vault
+from relay.store.endpoints.rows import config_json, read_config, store_credentials
+
+BATCH_SIZE = 200
+
+
+class ConversionStep(Enum):
+    """The result of an attempt to convert a batch of endpoints."""
+
+    FINISHED = "finished"
+    CONVERTED = "converted"
+    POSTPONED = "postponed"
+
+
+async def convert_batch(database: Database, vault: Vault, *, limit: int = BATCH_SIZE) -> ConversionStep:
+    """Convert up to `limit` endpoints without changing their revisions. Can raise `StoreUnavailable`."""
+    async with database.transaction() as connection:
+        if not await connection.fetchval(statements.text("has_unmasked_endpoints")):
+            return ConversionStep.FINISHED
+        if await connection.fetchval(statements.text("has_sessions_without_masking")):
+            return ConversionStep.POSTPONED
+        rows = await connection.fetch(statements.text("lock_unmasked_endpoints"), limit)
+        updates = []
+        for row in rows:
+            masked, credentials = split_credentials(read_config(row))
+            updates.append((row["id"], config_json(masked), await store_credentials(connection, vault, credentials)))
+        await connection.executemany(statements.text("mask_endpoint"), updates)
+    return ConversionStep.CONVERTED if rows else ConversionStep.POSTPONED

@@ -1,0 +1,51 @@
+"""Convert between an endpoint's configuration, its row and its encrypted credentials."""
+
+from __future__ import annotations
+
+from dataclasses import fields
+from uuid import UUID
+
+import asyncpg
+import msgspec
+
+from relay.domain.auth.secret import Secret
+from relay.domain.endpoints.config import EndpointConfig
+from relay.domain.endpoints.credentials import NO_CREDENTIALS, ReceiverCredentials
+from relay.store.db.database import Connection
+from relay.store.encryption.keys import store_secret
+from relay.store.encryption.vault import Vault
+
+_COLUMNS = tuple(field.name for field in fields(EndpointConfig))
+_JSON_COLUMNS = ("retry", "headers", "metadata", "tls", "oauth2")
+
+
+def _to_secret(expected: type, value: object) -> object:
+    return Secret(str(value)) if expected is Secret else value
+
+
+_CREDENTIALS = msgspec.json.Decoder(ReceiverCredentials, dec_hook=_to_secret)
+
+
+def read_config(row: asyncpg.Record) -> EndpointConfig:
+    """Return the configuration in a row's columns, without decrypting its credentials."""
+    values = {name: row[name] for name in _COLUMNS}
+    values |= {name: msgspec.json.decode(row[name]) for name in _JSON_COLUMNS if row[name] is not None}
+    return msgspec.convert(values, EndpointConfig, dec_hook=_to_secret)
+
+
+def config_json(masked: EndpointConfig) -> str:
+    """Return the columns of a row as JSON. A `Secret` is written as `***`."""
+    return msgspec.json.encode(masked, enc_hook=str).decode()
+
+
+def decrypt_credentials(vault: Vault, ciphertext: bytes) -> ReceiverCredentials:
+    """Decrypt an endpoint's credentials. Raise `DecryptionFailed` if their key is missing."""
+    return _CREDENTIALS.decode(vault.decrypt(ciphertext).expose())
+
+
+async def store_credentials(connection: Connection, vault: Vault, credentials: ReceiverCredentials) -> UUID | None:
+    """Encrypt and store the credentials, and return the new secret's ID. Return None if there are no credentials."""
+    if credentials == NO_CREDENTIALS:
+        return None
+    document = msgspec.json.encode(credentials, enc_hook=Secret.expose).decode()
+    return await store_secret(connection, vault, None, Secret(document))

@@ -1,0 +1,58 @@
+"""Test the delivery and authentication options of `relay endpoints` against a running Relay."""
+
+import mmap
+from pathlib import Path
+
+import httpx
+
+from tests.support.certificates import ClientCA
+from tests.support.installation import NO_CA_CONTEXT
+
+PATH_TOKEN, QUERY_TOKEN, HEADER, CLIENT_SECRET, OWN_SECRET = (f"q7Zk{n}XfP2mWv9RtB4nLc8YdH" for n in range(5))
+DESCRIPTION = "a description that is stored in plain text"
+
+
+def found_in_files(directory, values):
+    """Return the values that occur in any file under the directory."""
+    found = set()
+    for path in directory.rglob("*"):
+        if path.is_file() and path.stat().st_size:
+            with path.open("rb") as file, mmap.mmap(file.fileno(), 0, prot=mmap.PROT_READ) as content:
+                found.update(value for value in values if content.find(value.encode()) >= 0)
+    return found
+
+
+def test_options_are_saved_and_credentials_are_neither_shown_nor_stored_in_plain_text(relay, shell, tmp_path):
+    authority = ClientCA(tmp_path)
+    client = authority.issue("relay.example.com")
+    receiver = relay.started["receiver"]
+    planted = [HEADER, CLIENT_SECRET, OWN_SECRET, client.key.read_text().splitlines()[2]]
+    added = shell.run_json(
+        *("endpoints", "add", f"{receiver}/ok/{PATH_TOKEN}?key={QUERY_TOKEN}", "--name", "erp", "--type", "erp.only"),
+        *("--method", "PUT", "--retry-on", "any", "--success-status", "302", "--header", f"X-Code:{HEADER}"),
+        *("--description", DESCRIPTION, "--metadata", "team=billing", "--tls-ca", str(authority.path)),
+        *("--tls-client-certificate", str(client.certificate), "--tls-client-key", str(client.key)),
+        *("--oauth2-token-url", f"{receiver}/token", "--oauth2-client-id", "relay"),
+        *("--oauth2-client-secret-file", "-"),
+        stdin=CLIENT_SECRET.encode(),
+    )
+    changed = shell.run_json("endpoints", "change", "erp", "--oauth2-scope", "write", "--reset", "metadata")
+    rotated = shell.run_json("endpoints", "rotate-secret", "erp", "--secret-file", "-", stdin=OWN_SECRET.encode())
+
+    assert (added["method"], added["retry_on"], added["success_statuses"]) == ("PUT", "any", [302])
+    assert (added["metadata"], changed["metadata"]) == ({"team": "billing"}, {})
+    assert (changed["oauth2"], changed["tls"]) == ({**added["oauth2"], "scopes": ["write"]}, added["tls"])
+
+    commands = (("endpoints", "show", "erp"), ("endpoints", "list"), ("audit",))
+    printed = str([added, changed, rotated, *(shell.run_json(*command) for command in commands)])
+    assert [value for value in planted if value in printed] == []
+
+    planted += [PATH_TOKEN, QUERY_TOKEN]
+    for page in ("", f"/{added['id']}", f"/{added['id']}/edit"):
+        response = httpx.get(f"{relay.url}/console/endpoints{page}", trust_env=False, verify=NO_CA_CONTEXT)
+        assert "erp" in response.raise_for_status().text
+        assert [value for value in planted if value in response.text] == []
+
+    # Every committed row is in the WAL. Finding the description proves that the search reads it.
+    assert found_in_files(Path(relay.environment["RELAY_DATA_DIR"]), [*planted, DESCRIPTION]) == {DESCRIPTION}
+    shell.run_json("endpoints", "remove", "erp", "--yes")
