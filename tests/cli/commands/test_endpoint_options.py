@@ -1,7 +1,6 @@
 """Test the delivery and authentication options of `relay endpoints` against a running Relay."""
 
 import mmap
-from pathlib import Path
 
 import httpx
 
@@ -54,5 +53,5 @@ def test_options_are_saved_and_credentials_are_neither_shown_nor_stored_in_plain
         assert [value for value in planted if value in response.text] == []
 
     # Every committed row is in the WAL. Finding the description proves that the search reads it.
-    assert found_in_files(Path(relay.environment["RELAY_DATA_DIR"]), [*planted, DESCRIPTION]) == {DESCRIPTION}
+    assert found_in_files(relay.log.parent, [*planted, DESCRIPTION]) == {DESCRIPTION}
     shell.run_json("endpoints", "remove", "erp", "--yes")
