@@ -144,7 +144,7 @@ async def test_token_url_is_checked_against_the_ssrf_policy(harness):
 
 
 async def test_chat_endpoint_rejects_http_options(harness, tls):
-    options = {"retry_on": "any", "success_statuses": [302], "method": "PUT", "tls": tls, "oauth2": OAUTH2}
+    options = {"retry_on": "any", "method": "PUT", "success_statuses": [302], "tls": tls, "oauth2": OAUTH2}
     chat = {"url": "telegram://-1001", "secret": "1:any-token"}
     endpoint = await harness.create(**chat, description="Alerts", metadata={"team": "ops"})
     created = await harness.send("POST", ENDPOINTS, {**chat, **options})

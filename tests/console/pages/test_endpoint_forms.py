@@ -236,8 +236,7 @@ async def test_every_editable_field_can_be_changed(harness: ConsoleHarness, brow
     }
     current = await get_endpoint(harness, endpoint)
     assert {name: current[name] for name in expected} == expected
-    (row,) = await harness.relay.sql("select headers from endpoints")
-    assert "sesame" in row["headers"]
+    assert "sesame" in dict((await destination(harness.relay, endpoint)).headers)["X-Key"]
 
 
 async def test_edit_form_redacts_credentials(harness: ConsoleHarness, browser: Browser) -> None:

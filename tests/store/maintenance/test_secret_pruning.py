@@ -195,7 +195,7 @@ async def test_secrets_are_pruned_in_batches(harness: Harness, retention: Retent
 
 
 async def test_receiver_credentials_are_kept_until_replaced_or_removed(harness, retention):
-    endpoint = await harness.add_endpoint(replace(UNLIMITED, headers={"X-Key": "old"}))
+    endpoint = await harness.add_endpoint(replace(UNLIMITED, name="ledger", headers={"X-Key": "old"}))
     await harness.endpoints.update(TENANT, endpoint, lambda config: replace(config, headers={"X-Key": "new"}))
     await advance_hours(harness, 2)
     await prune_all(retention)

@@ -12,7 +12,7 @@ from typing import Any, TypeVar
 
 import click
 
-from relay.cli.input.files import read_secret
+from relay.cli.input.files import read_pem, read_secret
 from relay.cli.input.options import parse_pairs
 from relay.cli.output.streams import Streams
 from relay.domain.delivery.backoff import PRESETS
@@ -164,7 +164,7 @@ def read_body(given: Mapping[str, Any], streams: Streams) -> dict[str, Any]:
         "retry": _retry(given["preset"], given["retry"]) or None,
         "success_statuses": list(given["success_statuses"]) or None,
         "metadata": parse_pairs(given["metadata"], "=", "NAME=VALUE") or None,
-        "tls": {name: read_secret(file, streams) for name in _TLS_FIELDS if (file := given[f"tls_{name}"])} or None,
+        "tls": {name: read_pem(file, streams) for name in _TLS_FIELDS if (file := given[f"tls_{name}"])} or None,
         "oauth2": _oauth2(given, streams) or None,
         "secret": read_secret(given["secret_file"], streams) if given.get("secret_file") else None,
     }

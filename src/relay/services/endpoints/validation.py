@@ -17,7 +17,7 @@ from relay.domain.auth.secret import Secret
 from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.delivery.headers import MASK, InvalidHeaders, check_custom_headers, unmask_headers
 from relay.domain.egress.rejection import EgressRejection
-from relay.domain.endpoints.config import Endpoint, EndpointConfig, HttpMethod, RetryOn, SignatureProfile, Transport
+from relay.domain.endpoints.config import Endpoint, EndpointConfig, SignatureProfile, Transport
 from relay.domain.endpoints.signing import InvalidSecret, check_secret
 from relay.services.deps import ServiceDeps
 from relay.services.endpoints.credentials import check_authorization, read_oauth2, read_tls, restore_url
@@ -25,17 +25,8 @@ from relay.services.endpoints.models import MAX_NAME_LENGTH, EndpointChange, End
 from relay.services.parsing import invalid_field
 from relay.store.endpoints.config import ConfigChange
 from relay.transports.interface import ValidUrl
-from relay.transports.registry import CHAT_TRANSPORTS, DRIVERS, transport_for_url
+from relay.transports.registry import DRIVERS, transport_for_url
 from relay.web.problems import ErrorCode, FieldError, invalid, pointer, reject
-
-_HTTP_ONLY_DEFAULTS: Mapping[str, object] = {
-    "retry_on": RetryOn.TRANSIENT,
-    "success_statuses": (),
-    "method": HttpMethod.POST,
-    "tls": None,
-    "oauth2": None,
-}
-"""The options that a chat endpoint must leave at these values."""
 
 
 def read_new(deps: ServiceDeps, body: EndpointNew) -> EndpointConfig:
@@ -125,12 +116,7 @@ def _requested_transport(body: EndpointNew) -> Transport:
 
 
 def _transport_errors(transport: Transport, given: Mapping[str, object]) -> list[FieldError]:
-    errors = dict(DRIVERS[transport].option_errors(given))
-    if transport in CHAT_TRANSPORTS:
-        for name, default in _HTTP_ONLY_DEFAULTS.items():
-            if given.get(name, default) != default:
-                errors[name] = f"This option is not supported for {transport}. Omit `{name}`."
-    return [FieldError(pointer(name), detail) for name, detail in errors.items()]
+    return [FieldError(pointer(name), detail) for name, detail in DRIVERS[transport].option_errors(given)]
 
 
 def _validate_url(deps: ServiceDeps, transport: Transport, url: str) -> ValidUrl:

@@ -26,7 +26,7 @@ from relay.domain.delivery.request import OutboundRequest, SendResult
 from relay.domain.egress.policy import EgressPolicy, check_url
 from relay.domain.egress.rejection import EgressRejection, EgressRejectionReason
 from relay.domain.egress.url import ParsedUrl, parse_url
-from relay.domain.endpoints.config import AckMode, Destination, HttpMethod, SignatureProfile, Transport
+from relay.domain.endpoints.config import AckMode, Destination, HttpMethod, RetryOn, SignatureProfile, Transport
 from relay.domain.endpoints.signing import InvalidSecret
 from relay.transports.interface import Platforms, PreparedDestination, TransportDriver, ValidUrl
 from relay.transports.redaction import STARS, Redactor
@@ -153,6 +153,8 @@ class ChatDriver(TransportDriver):
             yield "headers", f"Custom headers are not supported for {self.name}. Omit `headers`."
         if given.get("ack", AckMode.RESPONSE) is not AckMode.RESPONSE:
             yield "ack", f"Explicit acknowledgments are not supported for {self.name}. Set `ack` to `response`."
+        if given.get("retry_on", RetryOn.TRANSIENT) is not RetryOn.TRANSIENT:
+            yield "retry_on", f"Relay retries messages to {self.name} by that platform's rules. Omit `retry_on`."
         if given.get("method", HttpMethod.POST) is not HttpMethod.POST:
             yield "method", f"Messages to {self.name} are always sent with POST. Omit `method`."
         for option in ("success_statuses", "tls", "oauth2"):
