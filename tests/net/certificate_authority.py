@@ -4,6 +4,7 @@ import datetime as dt
 import ssl
 import tempfile
 from dataclasses import dataclass
+from ipaddress import ip_address
 from pathlib import Path
 
 from cryptography import x509
@@ -11,6 +12,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import NameOID
 
+LOOPBACK = "127.0.0.1"
 _DAY = dt.timedelta(days=1)
 
 
@@ -21,6 +23,16 @@ class Identity:
     key: ec.EllipticCurvePrivateKey
     certificate: x509.Certificate
 
+    @property
+    def certificate_pem(self) -> str:
+        return self.certificate.public_bytes(serialization.Encoding.PEM).decode()
+
+    @property
+    def key_pem(self) -> str:
+        return self.key.private_bytes(
+            serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
+        ).decode()
+
     def context(self, *chain: "Identity", protocols: tuple[str, ...] = ("http/1.1",)) -> ssl.SSLContext:
         """Return a server context that presents this certificate, followed by `chain`."""
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -28,11 +40,7 @@ class Identity:
         with tempfile.NamedTemporaryFile(suffix=".pem") as file:
             for each in (self, *chain):
                 file.write(each.certificate.public_bytes(serialization.Encoding.PEM))
-            file.write(
-                self.key.private_bytes(
-                    serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
-                )
-            )
+            file.write(self.key_pem.encode())
             file.flush()
             context.load_cert_chain(file.name)
         return context
@@ -51,6 +59,13 @@ class CertificateAuthority:
 
     def issue(self, *names: str, expired: bool = False) -> Identity:
         return self._sign(names[0], self, names=names, expired=expired)
+
+    def server_context(self, clients: ssl.VerifyMode = ssl.CERT_NONE) -> ssl.SSLContext:
+        """Return a context for a server on 127.0.0.1 that accepts this authority's client certificates."""
+        context = self.issue(LOOPBACK).context()
+        context.verify_mode = clients
+        context.load_verify_locations(cadata=self.identity.certificate_pem)
+        return context
 
     def self_signed(self, name: str) -> Identity:
         """Return a self-signed certificate for the hostname."""
@@ -80,6 +95,9 @@ class CertificateAuthority:
         )
         if names:
             builder = builder.add_extension(
-                x509.SubjectAlternativeName([x509.DNSName(n) for n in names]), critical=False
+                x509.SubjectAlternativeName(
+                    [x509.IPAddress(ip_address(n)) if n == LOOPBACK else x509.DNSName(n) for n in names]
+                ),
+                critical=False,
             )
         return Identity(key, builder.sign(issuer.identity.key if issuer else key, hashes.SHA256()))

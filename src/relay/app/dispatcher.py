@@ -20,7 +20,7 @@ from relay.app.connections import check_connections, dispatcher_connections
 from relay.app.installation import Installation, check_quorum, check_ready, find_installation
 from relay.app.wiring.broker import broker_address
 from relay.app.wiring.dispatcher_http import dispatcher_http
-from relay.app.wiring.egress import chat_platforms, egress_policy, log_sender_bug
+from relay.app.wiring.egress import chat_platforms, egress_policy, egress_proxy, log_sender_bug, private_cas
 from relay.app.wiring.key_warnings import log_key_warnings
 from relay.app.wiring.metrics import open_metrics
 from relay.app.wiring.retention import retention_windows
@@ -34,9 +34,8 @@ from relay.dispatcher import (
     DispatcherConfig,
     DispatcherStores,
     EndpointCache,
-    InFlightDelivery,
 )
-from relay.dispatcher.dispatcher import OnResults
+from relay.dispatcher.pipeline.delivery_sender import OnResults, Requester
 from relay.domain import ids
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.broadcast import Broadcast
@@ -230,7 +229,10 @@ def queue_limits(settings: Settings) -> QueueLimits:
 
 
 def send_limits(settings: Settings) -> SendLimits:
+    """Return the sender's configuration. Raises `CannotRun` if RELAY_CA_FILE is unusable."""
     return SendLimits(
+        private_cas=private_cas(settings),
+        proxy=egress_proxy(settings),
         connect_seconds=settings.connect_timeout_secs,
         silence_seconds=settings.read_timeout_secs,
         response_cap_bytes=settings.response_cap_bytes,
@@ -241,7 +243,7 @@ def send_limits(settings: Settings) -> SendLimits:
     )
 
 
-def _sender(settings: Settings, runtime: Runtime, on_results: OnResults) -> HttpSender[InFlightDelivery]:
+def _sender(settings: Settings, runtime: Runtime, on_results: OnResults) -> HttpSender[Requester]:
     return HttpSender(
         policy=egress_policy(settings),
         limits=send_limits(settings),

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import Callable, Coroutine, Sequence
+from collections.abc import Coroutine, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 from uuid import UUID
@@ -25,9 +25,10 @@ from relay.dispatcher.maintenance.reaper import Reaper
 from relay.dispatcher.maintenance.stats_rollup import ROLLUP_INTERVAL_SECONDS, StatsRollup
 from relay.dispatcher.pipeline.admission import Admission
 from relay.dispatcher.pipeline.claimer import ClaimConfig, Claimer
+from relay.dispatcher.pipeline.delivery_sender import CompletedSend, DeliverySender, SenderFactory
 from relay.dispatcher.pipeline.endpoint_cache import EndpointCache
-from relay.dispatcher.pipeline.executor import CompletedSend, Executor
-from relay.dispatcher.pipeline.in_flight import InFlightDeliveries, InFlightDelivery
+from relay.dispatcher.pipeline.executor import Executor
+from relay.dispatcher.pipeline.in_flight import InFlightDeliveries
 from relay.dispatcher.pipeline.quorum_check import QuorumCheck
 from relay.dispatcher.pipeline.recorder import QUIET_SECONDS, Recorder
 from relay.dispatcher.pipeline.wakeup import Wakeup
@@ -43,7 +44,6 @@ from relay.domain.telemetry.events import (
     ProcessStarted,
     ProcessStopped,
 )
-from relay.net import HttpSender
 from relay.store.history.signal_rollup import SignalRollup
 from relay.store.history.signals import SignalStore
 from relay.store.maintenance.health import DEFAULT_DEADLINES, DeliveryDeadlines, HealthStore
@@ -114,10 +114,6 @@ class _BrokerLoops:
     publisher: BrokerPublisher
 
 
-OnResults = Callable[[Sequence[CompletedSend]], None]
-SenderFactory = Callable[[OnResults], HttpSender[InFlightDelivery]]
-
-
 class Dispatcher:
     """A worker that claims, sends and records deliveries until it is stopped.
 
@@ -163,7 +159,7 @@ class Dispatcher:
             runtime=runtime,
             emit=emit,
         )
-        self._sender = make_sender(self._on_results)
+        self._sender = DeliverySender(make_sender, on_results=self._on_results, clock=runtime.monotonic, emit=emit)
         self._executor.sender = self._sender
         admission = self._build_admission(endpoint_cache)
         self._claimer = Claimer(

@@ -6,6 +6,12 @@ Relay never falls back to unverified connections.
 
 from __future__ import annotations
 
+import os
+import re
+import ssl
+from codecs import BOM_UTF16_BE, BOM_UTF16_LE
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 import certifi
@@ -17,6 +23,8 @@ SYSTEM_BUNDLES = (
     Path("/etc/ssl/ca-bundle.pem"),
     Path("/etc/ssl/cert.pem"),
 )
+
+_CERTIFICATE = re.compile(r"-----BEGIN CERTIFICATE-----([^-]*)-----END CERTIFICATE-----")
 
 
 class CaBundleNotFound(Exception):
@@ -30,3 +38,34 @@ def find(configured: Path | None) -> Path:
         if candidate.is_file():
             return candidate
     raise CaBundleNotFound(f"no CA bundle found at {', '.join(map(str, candidates))}")
+
+
+def read_certificates(path: Path) -> str:
+    """Return a file's PEM certificates without any surrounding text. Raises `OSError` or `ValueError`."""
+    data = path.read_bytes()
+    text = data.decode("utf-16" if data.startswith((BOM_UTF16_LE, BOM_UTF16_BE)) else "ascii", "replace")
+    bodies = ["\n".join(body.split()) for body in _CERTIFICATE.findall(text)]
+    if not bodies:
+        raise ValueError("contains no PEM certificate")
+    if len(bodies) != text.count("-----BEGIN CERTIFICATE-----"):
+        raise ValueError("contains an incomplete certificate")
+    pem = "".join(f"-----BEGIN CERTIFICATE-----\n{body}\n-----END CERTIFICATE-----\n" for body in bodies)
+    try:
+        ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(cadata=pem)
+    except (ssl.SSLError, TypeError) as error:  # `TypeError` means that the text is not ASCII.
+        raise ValueError("contains an invalid certificate") from error
+    return pem
+
+
+def extend(bundle: Path, certificates: str) -> bytes:
+    """Return the bundle's contents followed by more PEM certificates."""
+    return bundle.read_bytes() + b"\n" + certificates.encode()
+
+
+@contextmanager
+def memory_file(content: bytes) -> Iterator[Path]:
+    """Yield the path of a file that exists only in this process's memory, for libraries that need a path."""
+    with os.fdopen(os.memfd_create("relay-pem"), "wb") as file:
+        file.write(content)
+        file.flush()
+        yield Path(f"/proc/self/fd/{file.fileno()}")

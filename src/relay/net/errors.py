@@ -103,6 +103,9 @@ STALE_CONNECTION_CODES = frozenset(
 )
 """libcurl error codes that indicate a reused connection was already closed or had unexpected data on it."""
 
+TLS_OPTION_CODES = frozenset({pycurl.E_SSL_CERTPROBLEM, pycurl.E_SSL_CACERT_BADFILE, pycurl.E_BAD_FUNCTION_ARGUMENT})
+"""libcurl error codes for a CA, client certificate or key that it cannot load."""
+
 URL_REASONS = frozenset(
     {
         EgressRejectionReason.MALFORMED,
@@ -128,6 +131,12 @@ def error_class(code: int, system_error: int, text: str) -> ErrorClass:
         # Neither TCP nor TLS failed. libcurl also uses this code for malformed chunks and oversized headers.
         return ErrorClass.PROTOCOL
     return CLASSES.get(code, ErrorClass.PROTOCOL)
+
+
+def is_endpoint_tls_error(code: int, text: str) -> bool:
+    """Return whether an endpoint's own TLS options are unusable, or the server rejected its client certificate."""
+    # In TLS 1.3 the rejection is an alert that arrives after the handshake, so libcurl reports it as a failed read.
+    return code in TLS_OPTION_CODES or (code == pycurl.E_RECV_ERROR and " alert " in text)
 
 
 def rejection_class(reason: EgressRejectionReason) -> ErrorClass:

@@ -5,6 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from relay.net.proxy import ProxyAddress
+
 
 @dataclass(frozen=True, slots=True)
 class ResolverLimits:
@@ -26,7 +28,7 @@ class ResolverLimits:
 
 @dataclass(frozen=True, slots=True)
 class SendLimits:
-    """One sender's timeouts and size limits. The total timeout is not here, because each request has its own."""
+    """One sender's timeouts, size limits, trusted CAs and proxy. Each request has its own total timeout."""
 
     connect_seconds: float = 3.0
     """The connect timeout, which covers DNS, TCP and TLS."""
@@ -50,6 +52,10 @@ class SendLimits:
     """A connection that has been open for this long is not reused."""
     ca_file: Path | None = None
     """A PEM file to use instead of the system's CA bundle."""
+    private_cas: str = ""
+    """PEM certificates to trust in addition to the CA bundle."""
+    proxy: ProxyAddress | None = None
+    """The proxy that every request is tunneled through."""
     resolver: ResolverLimits = field(default_factory=ResolverLimits)
     sweep_seconds: float = 0.5
     """Interval between checks for read timeouts and oversized responses."""

@@ -10,11 +10,13 @@ from __future__ import annotations
 from collections import OrderedDict
 from collections.abc import Sequence
 from dataclasses import dataclass
+from ipaddress import ip_address
 from math import inf
 from typing import Any
 
 from relay.domain.egress.policy import EgressPolicy, EgressRejection, ParsedUrl, check_url
 from relay.net.connection_limiter import Origin
+from relay.net.proxy import ProxyAddress
 from relay.net.resolver import Resolution
 
 MAX_CACHED_ROUTES = 16_384
@@ -36,14 +38,18 @@ def pin(target: ParsedUrl, addresses: Sequence[str]) -> AddressPin:
 
     Set the `resolve` option again before each request, because the DNS cache entry that it creates expires.
     """
-    if len(addresses) == 1:
-        via, resolve = _in_brackets(addresses[0]), []
-    else:
-        # Add the addresses to libcurl's DNS cache under a synthetic hostname, so that libcurl tries them with Happy
-        # Eyeballs (RFC 8305). The `+` prefix lets the cache entry expire.
-        via = "-".join(sorted(addresses)).replace(":", "_") + ".pinned.invalid"
-        resolve = [f"+{via}:{target.port}:{','.join(map(_in_brackets, addresses))}"]
+    via, resolve = _pinned_host(addresses, target.port)
     return AddressPin(target.url, target.path, [f"::{via}:{target.port}"], resolve, frozenset(addresses))
+
+
+def _pinned_host(addresses: Sequence[str], port: int) -> tuple[str, list[str]]:
+    """Return a host that stands for the addresses, and the `resolve` option that defines it."""
+    if len(addresses) == 1:
+        return _in_brackets(addresses[0]), []
+    # Add the addresses to libcurl's DNS cache under a synthetic hostname, so that libcurl tries them with Happy
+    # Eyeballs (RFC 8305). The `+` prefix lets the cache entry expire.
+    via = "-".join(sorted(addresses)).replace(":", "_") + ".pinned.invalid"
+    return via, [f"+{via}:{port}:{','.join(map(_in_brackets, addresses))}"]
 
 
 def _in_brackets(address: str) -> str:
@@ -56,13 +62,14 @@ class UrlRoute:
     `pin` has the addresses to connect to. It is None until the hostname is resolved, and is valid until `fresh_until`.
     """
 
-    __slots__ = ("fresh_until", "origin", "pin", "target")
+    __slots__ = ("_tunnel_failures", "fresh_until", "origin", "pin", "target")
 
     def __init__(self, target: ParsedUrl, origin: Origin[Any]) -> None:
         self.target = target
         self.origin = origin
         self.pin: AddressPin | None = None
         self.fresh_until = 0.0
+        self._tunnel_failures = 0
         if target.address is not None:
             self.pin = pin(target, [str(target.address)])
             self.fresh_until = inf
@@ -70,6 +77,37 @@ class UrlRoute:
     def update(self, resolution: Resolution) -> None:
         if self.pin is None or self.pin.addresses != frozenset(resolution.addresses):
             self.pin = pin(self.target, resolution.addresses)
+        self.fresh_until = resolution.fresh_until
+
+    def tunnel_address(self) -> str:
+        """Return the address to request from a proxy. CONNECT takes only one, so IPv4 is tried first."""
+        assert self.pin is not None, "the route must be resolved before a transfer uses it"
+        addresses = sorted(self.pin.addresses, key=lambda address: (":" in address, address))
+        return addresses[self._tunnel_failures % len(addresses)]
+
+    def note_tunnel_failure(self, address: str) -> None:
+        """Move on to the next address, unless a concurrent failure has already done so."""
+        if address == self.tunnel_address():
+            self._tunnel_failures += 1
+
+
+class ProxyRoute:
+    """The egress proxy's addresses. `pin` is None until its hostname is resolved, and is valid until `fresh_until`."""
+
+    def __init__(self, address: ProxyAddress) -> None:
+        self.address = address
+        self.pin: AddressPin | None = None
+        self.fresh_until = 0.0
+        try:
+            literal = ip_address(address.host)
+        except ValueError:
+            return  # It is a hostname.
+        self.update(Resolution(inf, (str(literal),)))
+
+    def update(self, resolution: Resolution) -> None:
+        via, resolve = _pinned_host(resolution.addresses, self.address.port)
+        url = f"http://{via}:{self.address.port}"
+        self.pin = AddressPin(url, "", [], resolve, frozenset(resolution.addresses))
         self.fresh_until = resolution.fresh_until
 
 

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Sequence
+from contextlib import ExitStack
 from functools import partial
 from math import inf
 from typing import Generic, TypeVar
@@ -23,9 +24,10 @@ from relay.net import ca_bundle, errors, progress
 from relay.net.connection_limiter import ConnectionLimiter
 from relay.net.limits import SendLimits
 from relay.net.multi import FinishedTransfer, MultiHandle, OnError
+from relay.net.proxy import allow_any_address
 from relay.net.request import UnsendableRequest
-from relay.net.resolver import Resolution, Resolver
-from relay.net.route import UrlRouteCache
+from relay.net.resolver import AddressCheck, Resolution, Resolver
+from relay.net.route import ProxyRoute, UrlRouteCache
 from relay.net.transfer import Transfer, TransferContext
 
 Token = TypeVar("Token")
@@ -42,6 +44,7 @@ WALL_CLOCK_TIMEOUTS = frozenset({ErrorClass.DNS_TIMEOUT, ErrorClass.CONNECT_TIME
 """The timeouts that can expire because this process stalled, even if the endpoint is fast."""
 
 OnResults = Callable[[list[tuple[Token, SendResult]]], None]
+_AfterLookup = Callable[[Transfer[Token], Resolution], None]
 
 
 class HttpSender(Generic[Token]):
@@ -66,6 +69,7 @@ class HttpSender(Generic[Token]):
         self._on_results = on_results
         self._on_error = on_error or self._report_to_loop
         self._routes = UrlRouteCache(policy)
+        self._proxy = None if limits.proxy is None else ProxyRoute(limits.proxy)
         self._live: dict[pycurl.Curl, Transfer[Token]] = {}
         self._free: list[Transfer[Token]] = []
         self._all: list[Transfer[Token]] = []
@@ -82,29 +86,37 @@ class HttpSender(Generic[Token]):
     async def start(self) -> None:
         """Prepare for `submit`. Raises `CaBundleNotFound`, leaving nothing open, if there is no CA bundle."""
         bundle = ca_bundle.find(self._limits.ca_file)
-        loop = self._loop = asyncio.get_running_loop()
-        self._multi = MultiHandle(
-            loop,
-            connections=self._limits.connections,
-            busy_seconds=self._limits.busy_seconds,
-            clock=self._clock,
-            on_finished=self._on_finished,
-            on_busy=self._check_busy_sockets,
-            on_error=self._on_error,
-        )
-        try:
-            self._resolver = Resolver(
-                loop,
-                limits=self._limits.resolver,
-                check_addresses=partial(check_addresses, self._policy),
+        self._loop = asyncio.get_running_loop()
+        with ExitStack() as resources:
+            if self._limits.private_cas:
+                # libcurl parses a CA file once, but parses CAs from a buffer again for every connection.
+                extended = ca_bundle.extend(bundle, self._limits.private_cas)
+                bundle = resources.enter_context(ca_bundle.memory_file(extended))
+            self._multi = MultiHandle(
+                self._loop,
+                connections=self._limits.connections,
+                busy_seconds=self._limits.busy_seconds,
                 clock=self._clock,
+                on_finished=self._on_finished,
+                on_busy=self._check_busy_sockets,
                 on_error=self._on_error,
             )
-        except BaseException:
-            self._multi.close()
-            raise
-        self._context = TransferContext(self._policy, self._limits, bundle, self._multi.forget_idle, self._on_error)
+            resources.callback(self._multi.close)
+            self._resolver = self._open_resolver(resources, partial(check_addresses, self._policy))
+            if self._proxy is not None:
+                self._proxy_resolver = self._open_resolver(resources, allow_any_address)
+            self._resources = resources.pop_all()
+        self._context = TransferContext(
+            self._policy, self._limits, bundle, self._multi.forget_idle, self._on_error, self._proxy
+        )
         self._open = True
+
+    def _open_resolver(self, resources: ExitStack, check: AddressCheck) -> Resolver:
+        resolver = Resolver(
+            self._loop, limits=self._limits.resolver, check_addresses=check, clock=self._clock, on_error=self._on_error
+        )
+        resources.callback(resolver.close)
+        return resolver
 
     async def close(self, timeout: float) -> None:
         """Wait up to `timeout` seconds for requests in flight, abort the rest, and release all resources.
@@ -133,8 +145,7 @@ class HttpSender(Generic[Token]):
     def _release_resources(self) -> None:
         if self._sweep_timer is not None:
             self._sweep_timer.cancel()
-        self._resolver.close()
-        self._multi.close()
+        self._resources.close()
         for transfer in self._all:
             transfer.curl.close()
 
@@ -211,24 +222,43 @@ class HttpSender(Generic[Token]):
         return transfer
 
     def _proceed(self, transfer: Transfer[Token], now: float) -> None:
-        if transfer.route.fresh_until > now:
+        if self._proxy is not None and self._proxy.fresh_until <= now:
+            self._look_up_proxy(self._proxy, transfer, now)
+        elif transfer.route.fresh_until > now:
             self._launch(transfer, now)
         else:
             self._look_up(transfer, now)
 
+    def _look_up_proxy(self, proxy: ProxyRoute, transfer: Transfer[Token], now: float) -> None:
+        self._resolve(self._proxy_resolver, proxy.address.host, transfer, partial(self._proxy_resolved, proxy), now)
+
+    def _proxy_resolved(self, proxy: ProxyRoute, transfer: Transfer[Token], resolution: Resolution) -> None:
+        if resolution.addresses:
+            proxy.update(resolution)
+            self._proceed(transfer, self._clock())
+        else:
+            detail = f"cannot resolve the egress proxy: {resolution.detail}"
+            self._abort(transfer, ErrorClass.LOCAL, detail, self._clock())
+
     def _look_up(self, transfer: Transfer[Token], now: float) -> None:
-        hostname = transfer.route.target.host
-        resolution = self._resolver.cached(hostname)
+        self._resolve(self._resolver, transfer.route.target.host, transfer, self._resolved, now)
+
+    def _resolve(
+        self, resolver: Resolver, hostname: str, transfer: Transfer[Token], then: _AfterLookup[Token], now: float
+    ) -> None:
+        resolution = resolver.cached(hostname)
         if resolution is not None:
-            self._resolved(transfer, resolution)
+            then(transfer, resolution)
             return
         remaining = min(self._limits.connect_seconds, transfer.deadline - now)
-        self._resolver.resolve(hostname, partial(self._resolved_later, transfer, transfer.generation), remaining)
+        resolver.resolve(hostname, partial(self._resolved_later, transfer, transfer.generation, then), remaining)
 
-    def _resolved_later(self, transfer: Transfer[Token], generation: int, resolution: Resolution) -> None:
+    def _resolved_later(
+        self, transfer: Transfer[Token], generation: int, then: _AfterLookup[Token], resolution: Resolution
+    ) -> None:
         if transfer.generation != generation:
             return  # The request has finished, and its transfer may have been reused.
-        self._guarded(transfer, lambda waiting, _: self._resolved(waiting, resolution), self._clock())
+        self._guarded(transfer, lambda waiting, _: then(waiting, resolution), self._clock())
         self._multi.run()
 
     def _resolved(self, transfer: Transfer[Token], resolution: Resolution) -> None:

@@ -2,8 +2,9 @@
 
 This module sets libcurl's options, implements its callbacks and builds the result. Callbacks never raise. libcurl may
 connect only to addresses that Relay has resolved (pinned), and each is checked against the egress policy again just
-before connecting. Between requests, a transfer keeps only the URL and its addresses, in case the next request uses them
-too.
+before connecting. With a proxy, libcurl connects to the proxy and requests a tunnel to one pinned address.
+
+Between requests, a transfer keeps only the URL and its addresses, in case the next request uses them too.
 """
 
 from __future__ import annotations
@@ -18,15 +19,19 @@ import pycurl
 
 from relay.domain.delivery.request import ErrorClass, OutboundRequest, PhaseTimings, SendResult
 from relay.domain.egress.policy import EgressPolicy, EgressRejection, EgressRejectionReason, check_address
-from relay.net import errors, progress, response
+from relay.net import errors, options, progress, response
 from relay.net.limits import SendLimits
 from relay.net.multi import OnError
+from relay.net.proxy import authority, tunnel_failure
 from relay.net.request import header_lines
-from relay.net.route import AddressPin, UrlRoute
+from relay.net.route import AddressPin, ProxyRoute, UrlRoute
 
 Token = TypeVar("Token")
 
 SWITCHING_PROTOCOLS = 101
+
+SUPPRESS_CONNECT_HEADERS = 265
+"""The libcurl option that hides a proxy's response from the header callback. pycurl has no constant for it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,6 +43,7 @@ class TransferContext:
     ca_bundle: Path
     before_open: Callable[[], None]
     on_error: OnError
+    proxy: ProxyRoute | None = None
 
 
 class _AutoClosingSocket(socket.socket):
@@ -65,9 +71,11 @@ class Transfer(Generic[Token]):
         "_local_error",
         "_lost_pin",
         "_pin",
+        "_proxy_pin",
         "_rejection",
         "_snippet",
         "_total_ms",
+        "_tunnel_address",
         "active_since",
         "connecting_since",
         "curl",
@@ -96,6 +104,8 @@ class Transfer(Generic[Token]):
         self._snippet = b""
         self._body_seen = 0
         self._pin: AddressPin | None = None
+        self._proxy_pin: AddressPin | None = None
+        self._tunnel_address = ""
         self._connect_ms = self._total_ms = -1
         self.opened_connection = self._is_retry = self._lost_pin = False
         self._rejection: EgressRejection | None = None
@@ -127,9 +137,19 @@ class Transfer(Generic[Token]):
             curl.setopt(pycurl.REQUEST_TARGET, pin.path)  # libcurl would change the case of percent escapes.
             curl.setopt(pycurl.CONNECT_TO, pin.connect_to)
             self._pin = pin
+        if self._context.proxy is not None:
+            self._set_tunnel(self._context.proxy)
+        if request.options is not None:
+            options.apply(curl, request.options, self._context.ca_bundle)
         self._set_addresses()
         curl.setopt(pycurl.POSTFIELDS, request.body)
         self._set_times(now - self.submitted_at, now - self.connecting_since)
+
+    def _set_tunnel(self, proxy: ProxyRoute) -> None:
+        assert proxy.pin is not None, "the proxy must be resolved before a transfer uses it"
+        self._proxy_pin, self._tunnel_address = proxy.pin, self.route.tunnel_address()
+        self.curl.setopt(pycurl.PROXY, proxy.pin.url)
+        self.curl.setopt(pycurl.CONNECT_TO, [f"::{authority(self._tunnel_address, self.route.target.port)}"])
 
     def failed_on_stale_connection(self, code: int) -> bool:
         """Return whether the request failed on a dead keep-alive connection and should be retried on a new one."""
@@ -151,9 +171,10 @@ class Transfer(Generic[Token]):
 
     def _set_addresses(self) -> None:
         """Give libcurl the IP addresses that it may connect to."""
-        assert self._pin is not None, "the transfer must be prepared before it is retried"
-        if self._pin.resolve:
-            self.curl.setopt(pycurl.RESOLVE, self._pin.resolve)
+        pin = self._proxy_pin or self._pin
+        assert pin is not None, "the transfer must be prepared before it is retried"
+        if pin.resolve:
+            self.curl.setopt(pycurl.RESOLVE, pin.resolve)
 
     @property
     def is_connected(self) -> bool:
@@ -203,6 +224,8 @@ class Transfer(Generic[Token]):
         """Discard the request, including libcurl's copies, because its headers may contain credentials."""
         self.curl.unsetopt(pycurl.HTTPHEADER)
         self.curl.setopt(pycurl.POSTFIELDS, b"")
+        if self.request.options is not None:
+            options.reset(self.curl)
         if self._is_retry:
             self._is_retry = False
             self.curl.setopt(pycurl.FRESH_CONNECT, 0)
@@ -224,7 +247,7 @@ class Transfer(Generic[Token]):
 
     def _set_options(self) -> None:
         curl, limits = self.curl, self._context.limits
-        options: tuple[tuple[int, int | str], ...] = (
+        defaults: tuple[tuple[int, int | str], ...] = (
             (pycurl.NOSIGNAL, 1),
             (pycurl.POST, 1),
             # Request exactly this URL: no redirects, and no proxy or .netrc from the environment.
@@ -253,8 +276,14 @@ class Transfer(Generic[Token]):
             # Do not wait for another request's connection to learn whether it supports multiplexing.
             (pycurl.PIPEWAIT, 0),
         )
-        for option, value in options:
+        for option, value in defaults:
             curl.setopt(option, value)
+        if self._context.proxy is not None:
+            curl.setopt(pycurl.NOPROXY, "")
+            curl.setopt(pycurl.HTTPPROXYTUNNEL, 1)
+            curl.setopt(SUPPRESS_CONNECT_HEADERS, 1)
+            if (authorization := self._context.proxy.address.authorization) is not None:
+                curl.setopt(pycurl.PROXYHEADER, [f"Proxy-Authorization: {authorization.expose()}"])
         curl.unsetopt(pycurl.CAPATH)
         curl.setopt(pycurl.USERAGENT, "")  # Suppress pycurl's default.
         # `list.append` runs no Python code per header line. libcurl limits the size of the headers.
@@ -280,15 +309,18 @@ class Transfer(Generic[Token]):
         """Keep the start of the body. Past the size limit, return 0, which makes libcurl drop the connection."""
         self._body_seen += len(data)
         limits = self._context.limits
-        if len(self._snippet) < limits.snippet_bytes:
-            self._snippet = (self._snippet + data)[: limits.snippet_bytes]
+        requested = self.request.options
+        keep = limits.snippet_bytes if requested is None else requested.snippet_bytes or limits.snippet_bytes
+        if len(self._snippet) < keep:
+            self._snippet = (self._snippet + data)[:keep]
         return None if self._body_seen <= limits.response_cap_bytes else 0
 
     def _on_resolve(self) -> int:
         """Stop libcurl from doing its own DNS lookup. Return 1 (abort) for a hostname, or 0 (continue) for an IP
         address.
         """
-        self._lost_pin = self._pin is None or bool(self._pin.resolve)
+        pin = self._proxy_pin or self._pin
+        self._lost_pin = pin is None or bool(pin.resolve)
         return int(self._lost_pin)
 
     def _open_socket(self, _purpose: int, address: pycurl.CurlSockAddr) -> socket.socket | int:
@@ -309,10 +341,13 @@ class Transfer(Generic[Token]):
         return pycurl.SOCKET_BAD
 
     def _check_address(self, ip: str, port: int) -> EgressRejection | None:
-        if self._pin is None or ip not in self._pin.addresses:
+        pin = self._proxy_pin or self._pin
+        if pin is None or ip not in pin.addresses:
             return EgressRejection(
                 EgressRejectionReason.UNREADABLE_ADDRESS, "the connection address differs from the validated address"
             )
+        if self._proxy_pin is not None:
+            return check_address(self._context.policy, self._tunnel_address, self.route.target.port)
         return check_address(self._context.policy, ip, port)
 
     # Building the result.
@@ -341,7 +376,7 @@ class Transfer(Generic[Token]):
 
     def _may_have_sent_bytes(self) -> bool:
         """Return whether any byte of the request may have been sent. If unsure, return True."""
-        if self.may_have_sent or self.active_since is None:
+        if self.may_have_sent or self.active_since is None or self._lacks_tunnel():
             return self.may_have_sent
         # libcurl's count of sent bytes can lag: it writes as soon as the connection is ready and updates the count
         # afterward, and over TLS it counts only complete blocks. So any established connection counts as sent. The
@@ -371,7 +406,7 @@ class Transfer(Generic[Token]):
     def _connected_after(self) -> int | None:
         """Return the microseconds until the connection was ready, including TLS, or None if it never was."""
         getinfo = self.curl.getinfo
-        if self._lost_pin:
+        if self._lost_pin or (self._proxy_pin is not None and self._lacks_tunnel()):
             return None
         if not self.opened_connection:
             pretransfer: int = getinfo(pycurl.PRETRANSFER_TIME_T)
@@ -380,6 +415,23 @@ class Transfer(Generic[Token]):
         # When a transfer fails, libcurl fills in its other missing timings but leaves these two at zero.
         ready: int = getinfo(pycurl.APPCONNECT_TIME_T if over_tls else pycurl.CONNECT_TIME_T)
         return ready or None
+
+    def _lacks_tunnel(self) -> bool:
+        """Return whether this transfer needed a new tunnel and the proxy has not opened it."""
+        if self._proxy_pin is None or not self.opened_connection:
+            return False
+        status: int = self.curl.getinfo(pycurl.HTTP_CONNECTCODE)
+        return status // 100 != 2
+
+    def _classify_tunnel_error(self, text: str) -> tuple[ErrorClass, str]:
+        """Distinguish a proxy that is down, which is a local error, from a target that the proxy cannot reach."""
+        status = self.curl.getinfo(pycurl.HTTP_CONNECTCODE)
+        if not status and not self.curl.getinfo(pycurl.REQUEST_SIZE):
+            return ErrorClass.LOCAL, f"cannot connect to the egress proxy: {errors.clean_message(text)}"
+        self.route.note_tunnel_failure(self._tunnel_address)
+        if status:
+            return tunnel_failure(status)
+        return ErrorClass.CONNECT_FAILED, f"the egress proxy did not open a tunnel: {errors.clean_message(text)}"
 
     def _classify_error(self, code: int, text: str, now: float) -> tuple[ErrorClass, str]:
         """Return a failure's error class and message. Local causes take precedence over libcurl's error."""
@@ -398,6 +450,11 @@ class Transfer(Generic[Token]):
                 ErrorClass.LOCAL,
                 "Relay's cached IP address for the hostname expired before the connection was opened",
             )
+        if self._lacks_tunnel():
+            return self._classify_tunnel_error(text)
+        requested = self.request.options
+        if requested is not None and requested.tls is not None and errors.is_endpoint_tls_error(code, text):
+            return ErrorClass.TLS_FAILED, errors.clean_message(text)
         if code == pycurl.E_OPERATION_TIMEDOUT and self._is_connect_timeout(now):
             return ErrorClass.CONNECT_TIMEOUT, errors.clean_message(text)
         error = errors.error_class(code, system_error, text)

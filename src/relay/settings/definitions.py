@@ -185,6 +185,19 @@ class Settings:
             "it on its own (/32 or /128)."
         ),
     )
+    egress_proxy: Secret | None = optional(
+        parsers.PROXY_URL,
+        "direct connections",
+        (
+            "HTTP proxy through which all deliveries and OAuth2 token requests are tunneled with CONNECT. SSRF "
+            "protection applies to the targets, but not to the proxy's own address."
+        ),
+    )
+    ca_file: Path | None = optional(
+        parsers.PATH,
+        "only the system's certificate authorities",
+        "Certificate authorities (PEM) that are trusted for outgoing requests, in addition to the system's.",
+    )
 
     claim_batch: int = setting(
         parsers.integer(1, 5000),

@@ -245,6 +245,21 @@ def mask(url: str) -> str:
     return _SECRET_PARAMETER.sub(rf"\1{MASK}", _PASSWORD.sub(rf"\1{MASK}", url))
 
 
+def _proxy_url(text: str) -> Secret:
+    parts = urlsplit(_url(text, ("http",)))
+    if parts.path not in ("", "/") or parts.query or parts.port == 0:
+        raise ValueError
+    return Secret(text)
+
+
+PROXY_URL: SettingType[Secret] = SettingType(
+    "a URL of the form http://[user:password@]host[:port], with special characters in its password percent-encoded",
+    _proxy_url,
+    lambda value: mask(value.expose()),
+    secret=True,
+)
+
+
 _SSL_MODES = frozenset({"disable", "allow", "prefer", "require", "verify-ca", "verify-full"})
 _SESSIONS = frozenset({"any", "primary", "standby", "prefer-standby", "read-write", "read-only"})
 

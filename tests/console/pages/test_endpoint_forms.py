@@ -310,7 +310,7 @@ async def test_unchanged_url_token_survives_validation_error(harness: ConsoleHar
         {"url": "telegram://123:sesame"},
         {"url": "Telegram://123:sesame"},
         {"url": "discord://4711/sesame"},
-        {"headers": "Cookie: sid=sesame"},
+        {"headers": "Proxy-Authorization: sesame"},
         {"headers": "Authorization Bearer sesame"},
         {"headers": "X-Key=sesame"},
     ],

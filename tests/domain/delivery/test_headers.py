@@ -16,6 +16,7 @@ from relay.domain.delivery.headers import (
     encode_header_value,
     is_reserved,
     mask_headers,
+    signature_collisions,
     unmask_headers,
 )
 from relay.domain.endpoints import signing
@@ -23,10 +24,9 @@ from relay.domain.endpoints.config import SignatureProfile
 
 RESERVED_EXAMPLES = """
     Host Connection Keep-Alive TE Trailer Transfer-Encoding Upgrade Proxy-Connection Proxy-Authorization HTTP2-Settings
-    Content-Length Content-Type Content-Encoding Content-Digest Content-Anything Expect Accept-Encoding Cookie
-    User-Agent traceparent tracestate Relay-Delivery-Id Relay-Signature Relay-Timestamp Relay-Hops Relay-Anything
-    ce-id ce-type webhook-id webhook-timestamp webhook-signature Stripe-Signature X-Hub-Signature X-Hub-Signature-256
-    X-GitHub-Event X-GitHub-Delivery
+    Content-Length Content-Encoding Content-Digest Expect
+    traceparent tracestate Relay-Delivery-Id Relay-Signature Relay-Timestamp Relay-Hops Relay-Anything
+    ce-id ce-type
 """
 
 
@@ -38,12 +38,19 @@ def test_reserved_header_is_rejected_case_insensitively() -> None:
         assert list(rejected.value.reserved) == names
 
 
-def test_signature_headers_are_reserved() -> None:
+def test_signature_headers_collide_only_with_their_own_profile() -> None:
     secret = signing.new_secret(bytes(signing.SECRET_ENTROPY_BYTES))
     signers = [signing.create_signer(profile, (secret,)) for profile in SignatureProfile]
     names = {name for signer in signers for name, _ in signer.headers(0, UUID(int=1), "invoice.paid", b"")}
     assert len(names) == 9
-    assert [name for name in names if not is_reserved(name)] == []
+    for signer in signers:
+        own = {name for name, _ in signer.headers(0, UUID(int=1), "invoice.paid", b"")}
+        assert set(signature_collisions(names, signer.profile)) == own
+
+
+def test_headers_that_collide_with_nothing_are_allowed():
+    names = "User-Agent Content-Type Content-Language Cookie Accept-Encoding Webhook-Source X-GitHub-Hook-ID"
+    assert [name for name in names.split() if is_reserved(name)] == []
 
 
 def test_custom_headers_keep_order_and_spelling() -> None:

@@ -10,7 +10,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from relay.domain.auth.secret import Secret
-from relay.domain.delivery.headers import is_reserved
+from relay.domain.delivery.headers import is_reserved, signature_collisions
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.request import OutboundRequest
 from relay.domain.egress.masking import mask_url
@@ -69,12 +69,16 @@ def test_only_relay_profile_has_relay_signature_headers() -> None:
         assert headers["Relay-Delivery-Id"] == str(CLAIMED.id)
 
 
-def test_all_generated_headers_are_reserved() -> None:
+def test_generated_headers_are_reserved_or_replaceable() -> None:
     forwarded = (("traceparent", TRACEPARENT), ("tracestate", "a=b"), ("ce-id", "1"))
     custom = dict(DESTINATION.headers)
     for profile in SignatureProfile:
         headers = _headers(CLAIMED._replace(forwarded=forwarded), replace(DESTINATION, signature=profile))
-        assert [name for name in headers if name not in custom and not is_reserved(name)] == []
+        taken = {*custom, *signature_collisions(headers, profile)}
+        assert [name for name in headers if name not in taken and not is_reserved(name)] == [
+            "Content-Type",
+            "User-Agent",
+        ]
 
 
 def test_previous_secret_signs_only_when_claim_requests_it() -> None:

@@ -1,4 +1,4 @@
-"""Build the egress policy and the chat platforms' URLs from the settings.
+"""Build the egress policy, the proxy, the private CAs and the chat platforms' URLs from the settings.
 
 The gateway validates URLs when an endpoint is saved, and the dispatcher validates URLs and addresses before each send.
 Both use this module, so the same settings give the same results.
@@ -13,6 +13,9 @@ from ipaddress import IPv4Address, IPv6Address, ip_address
 from pathlib import Path
 
 from relay.domain.egress.policy import Address, EgressPolicy
+from relay.net import ca_bundle
+from relay.net.proxy import ProxyAddress
+from relay.process.errors import CannotRun
 from relay.settings import BindAddress, Settings
 from relay.transports.interface import Platforms
 
@@ -37,6 +40,24 @@ def egress_policy(settings: Settings) -> EgressPolicy:
 
 def chat_platforms(settings: Settings) -> Platforms:
     return Platforms(telegram=settings.telegram_url, discord=settings.discord_url, slack=settings.slack_url)
+
+
+def egress_proxy(settings: Settings) -> ProxyAddress | None:
+    return None if settings.egress_proxy is None else ProxyAddress.from_url(settings.egress_proxy)
+
+
+def private_cas(settings: Settings) -> str:
+    """Return the certificates in RELAY_CA_FILE as PEM, or "" if it is unset. Raises `CannotRun` if it is unusable."""
+    if settings.ca_file is None:
+        return ""
+    try:
+        return ca_bundle.read_certificates(settings.ca_file)
+    except OSError as error:
+        raise CannotRun(f"Cannot read RELAY_CA_FILE ({settings.ca_file}): {error.strerror}.") from error
+    except ValueError as error:
+        raise CannotRun(
+            f"RELAY_CA_FILE ({settings.ca_file}) {error}. Set it to a file with CA certificates in PEM format."
+        ) from error
 
 
 def _own_addresses(*binds: BindAddress) -> Iterator[Address]:

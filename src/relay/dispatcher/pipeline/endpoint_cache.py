@@ -10,9 +10,11 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from uuid import UUID
 
+from relay.dispatcher.pipeline.token_cache import TokenCache
 from relay.domain.delivery.backoff import DEFAULT, RetryPolicy
 from relay.domain.delivery.internal_failure import describe_exception
 from relay.domain.delivery.lifecycle import ClaimedDelivery
+from relay.domain.delivery.outcome import DEFAULT_STATUS_RULES, StatusRules
 from relay.domain.endpoints.config import AckMode, Destination
 from relay.store.encryption.vault import DecryptionFailed
 from relay.store.endpoints.config import Destinations
@@ -33,6 +35,9 @@ class CachedEndpoint:
     ack: AckMode
     retry: RetryPolicy
     prepared: PreparedDestination
+    status_rules: StatusRules = DEFAULT_STATUS_RULES
+    # None unless the endpoint uses OAuth2.
+    tokens: TokenCache | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,7 +99,27 @@ class EndpointCache:
             prepared = self._prepare(found)
         except Exception as error:  # noqa: BLE001 - one endpoint's error must not block the others
             return error
-        return CachedEndpoint(endpoint, found.tenant, found.revision, found.name, found.ack, found.retry, prepared)
+        return CachedEndpoint(
+            endpoint,
+            found.tenant,
+            found.revision,
+            found.name,
+            found.ack,
+            found.retry,
+            prepared,
+            StatusRules(found.retry_on, found.success_statuses),
+            self._token_cache(found),
+        )
+
+    def _token_cache(self, destination: Destination) -> TokenCache | None:
+        """Return the endpoint's token cache. The token is kept unless the OAuth2 or TLS options changed."""
+        if destination.oauth2 is None:
+            return None
+        previous = self._cache.get(destination.endpoint_id)
+        tokens = None if previous is None else previous.tokens
+        if tokens is not None and (tokens.options, tokens.tls) == (destination.oauth2, destination.tls):
+            return tokens
+        return TokenCache(destination.oauth2, destination.tls)
 
 
 def _unusable(consumer: str, retry: RetryPolicy, error: Exception | None) -> UnusableEndpoint:

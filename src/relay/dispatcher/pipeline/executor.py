@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 
+from relay.dispatcher.pipeline.delivery_sender import CompletedSend, DeliverySender
 from relay.dispatcher.pipeline.in_flight import InFlightDeliveries, InFlightDelivery
 from relay.dispatcher.pipeline.internal_failures import InternalFailures
 from relay.dispatcher.pipeline.recorder import Recorder
@@ -29,9 +30,6 @@ from relay.domain.delivery.request import ErrorClass, OutboundRequest, PhaseTimi
 from relay.domain.delivery.trace_context import TRACE_ENTROPY_BYTES
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import DeliveryMetBug, InFlightChanged, Listener
-from relay.net import HttpSender
-
-CompletedSend = tuple[InFlightDelivery, SendResult]
 
 
 class Executor:
@@ -56,7 +54,7 @@ class Executor:
         self._runtime = runtime
         self._emit = emit
         self.failures = InternalFailures(recorder=recorder, runtime=runtime, emit=emit)
-        self.sender: HttpSender[InFlightDelivery] | None = None
+        self.sender: DeliverySender | None = None
 
     def send_ready(self) -> None:
         """Submit waiting deliveries to the sender, up to the process's concurrency limit."""
@@ -146,6 +144,7 @@ class Executor:
             internal_failures=claimed.internal_failures,
             draw=self._runtime.draw(),
             now=now,
+            rules=endpoint.status_rules,
         )
         if isinstance(decision.verdict, HandBack):
             self.failures.add(claimed, endpoint, result.detail)

@@ -1,13 +1,16 @@
 """Validate custom headers and encode sender-supplied text for outgoing requests.
 
-Custom headers are validated when an endpoint is saved, so they cannot fail at send time. They can never override a
-header set by Relay, a signature profile or HTTP itself. Accepted values contain no line breaks, NUL or non-ASCII bytes.
+Custom headers are validated when an endpoint is saved, so they cannot fail at send time. They can replace
+`User-Agent` and `Content-Type`, but no other header set by Relay, the endpoint's signature profile or HTTP itself.
+Accepted values contain no line breaks, NUL or non-ASCII bytes.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
+
+from relay.domain.endpoints.config import SignatureProfile
 
 from relay.domain.egress.masking import looks_random
 
@@ -18,15 +21,22 @@ MAX_BYTES = 8192
 RESERVED = frozenset({
     # Connection and framing headers (RFC 9110, 7.6.1, plus legacy ones).
     "connection", "host", "http2-settings", "keep-alive", "te", "trailer", "transfer-encoding", "upgrade",
-    # Relay does not use compressed responses, 100 Continue or cookies.
-    "accept-encoding", "cookie", "expect", "user-agent",
+    # These describe the body, which Relay sends unchanged and without waiting for 100 Continue.
+    "content-digest", "content-encoding", "content-length", "expect",
     # Propagated from the event.
     "traceparent", "tracestate",
-    # Set by signature profiles.
-    "stripe-signature", "x-hub-signature", "x-hub-signature-256",
 })  # fmt: skip
 
-RESERVED_PREFIXES = ("ce-", "content-", "proxy-", "relay-", "webhook-", "x-github-")
+RESERVED_PREFIXES = ("ce-", "proxy-", "relay-")
+
+SIGNATURE_HEADERS: Mapping[SignatureProfile, frozenset[str]] = {
+    SignatureProfile.RELAY: frozenset({"relay-signature", "relay-timestamp"}),
+    SignatureProfile.STANDARD: frozenset({"webhook-id", "webhook-signature", "webhook-timestamp"}),
+    SignatureProfile.STRIPE: frozenset({"stripe-signature"}),
+    SignatureProfile.GITHUB: frozenset({"x-github-delivery", "x-github-event", "x-hub-signature-256"}),
+    SignatureProfile.NONE: frozenset(),
+}
+"""The headers that each signature profile sets. They are reserved only on endpoints that use the profile."""
 
 MASK = "***"
 """Placeholder for a header value that may be a credential. Sending it back in an update keeps the stored value."""
@@ -49,9 +59,14 @@ class InvalidHeaders(ValueError):
 
 
 def is_reserved(name: str) -> bool:
-    """Return whether a header name is reserved for Relay, for signatures or for HTTP itself. Case is ignored."""
+    """Return whether a header name is reserved on every endpoint, for Relay or for HTTP itself. Case is ignored."""
     lowered = name.lower()
     return lowered in RESERVED or lowered.startswith(RESERVED_PREFIXES)
+
+
+def signature_collisions(names: Iterable[str], profile: SignatureProfile) -> list[str]:
+    """Return the header names that the signature profile also sets."""
+    return [name for name in names if name.lower() in SIGNATURE_HEADERS[profile]]
 
 
 def check_custom_headers(headers: Mapping[str, str]) -> tuple[tuple[str, str], ...]:

@@ -13,6 +13,7 @@ Every result matches exactly one row:
 | other 400–499 | permanent | rejected | yes | dead letter `permanent_failure` |
 | any other status | retryable | odd_status | yes | retried |
 | no status: DNS, connection | retryable | unreachable | no | retried |
+| no status: no OAuth2 token | retryable | unreachable | no | retried |
 | no status: TLS, certificate | retryable | tls | no | retried |
 | no status: reset, not HTTP | retryable | broken_off | no | retried |
 | no status: a timeout | retryable | timed_out | no | retried |
@@ -27,11 +28,14 @@ The last three rows come from the response body, as interpreted by a chat transp
 counts once the headers have arrived, so a 200 followed by a reset is a success. A 504 counts as no response, because
 the circuit breaker tracks the endpoint and not its proxy. A request that Relay aborted is recorded as an attempt,
 because it may have been sent, but it does not count toward the attempt limit.
+
+Two endpoint options change the table. A status in `success_statuses` is `accepted`. With `retry_on` set to `any`, the
+`redirected` and `rejected` rows are retryable.
 """
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime
 from enum import StrEnum
 
@@ -39,7 +43,7 @@ from relay.domain.delivery import backoff, internal_failure, retry_after
 from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.request import ErrorClass, PlatformStatus, SendResult
-from relay.domain.endpoints.config import AckMode
+from relay.domain.endpoints.config import AckMode, RetryOn
 
 RETRY_AFTER_CAP_SECONDS = 3600.0
 
@@ -99,6 +103,17 @@ class HandBackReason(StrEnum):
     """The dispatcher's lease on the delivery has too little time left to cover the request's timeout."""
     DRAINING = "draining"
     """The process is shutting down."""
+
+
+@dataclass(frozen=True, slots=True)
+class StatusRules:
+    """An endpoint's changes to how statuses are classified."""
+
+    retry_on: RetryOn = RetryOn.TRANSIENT
+    success_statuses: tuple[int, ...] = ()
+
+
+DEFAULT_STATUS_RULES = StatusRules()
 
 
 @dataclass(frozen=True, slots=True)
@@ -207,6 +222,7 @@ _BY_ERROR = {
     ErrorClass.PROTOCOL: _BROKEN_OFF,
     ErrorClass.SILENCE_TIMEOUT: _TIMED_OUT,
     ErrorClass.TOTAL_TIMEOUT: _TIMED_OUT,
+    ErrorClass.OAUTH2_FAILED: _UNREACHABLE,
     ErrorClass.REFUSED_URL: _REFUSED,
     ErrorClass.REFUSED_ADDRESS: _REFUSED,
     ErrorClass.CUT_SHORT: _CUT_SHORT,
@@ -249,7 +265,7 @@ def retry_after_config_change(decision: Decision) -> Decision:
     return Decision(OutcomeClass.RETRYABLE, decision.reason, Retry(0.0, decision.reason), _RESPONDED)
 
 
-def decide(
+def decide(  # noqa: PLR0913 - grouping the arguments would create an object for every attempt
     result: SendResult,
     *,
     ack: AckMode,
@@ -259,6 +275,7 @@ def decide(
     draw: float,
     now: datetime,
     internal_failures: int = 0,
+    rules: StatusRules = DEFAULT_STATUS_RULES,
 ) -> Decision:
     """Decide whether a delivery is complete, retried or dead-lettered after an attempt.
 
@@ -269,12 +286,14 @@ def decide(
     - `internal_failures`: the number of consecutive earlier tries that failed inside Relay.
     """
     classification = classify_result(result)
-    if classification is _ACCEPTED:
+    if classification is _ACCEPTED or result.status_code in rules.success_statuses:
         return _ACKED if ack is AckMode.RESPONSE else _RECEIVED
     if classification is _LOCAL:
         return Decision(classification.outcome_class, classification.reason, HandBack(HandBackReason.LOCAL), None)
     if classification is _CUT_SHORT:
         return _interrupted(internal_failure.next_delay(retry, internal_failures))
+    if rules.retry_on is RetryOn.ANY and classification in (_REDIRECTED, _REJECTED):
+        classification = replace(classification, outcome_class=OutcomeClass.RETRYABLE)
     if classification.outcome_class is OutcomeClass.PERMANENT:
         return _permanent_failure(classification)
     requested_delay = _requested_delay(result, now)

@@ -9,6 +9,8 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import NamedTuple
 
+from relay.domain.endpoints.config import HttpMethod, TlsOptions
+
 
 class ErrorClass(StrEnum):
     """The reason why a response was missing or incomplete. It is stored with the attempt."""
@@ -24,6 +26,8 @@ class ErrorClass(StrEnum):
     PROTOCOL = "protocol"
     SILENCE_TIMEOUT = "silence_timeout"
     TOTAL_TIMEOUT = "total_timeout"
+    OAUTH2_FAILED = "oauth2_failed"
+    """The OAuth2 token server responded without a usable token. Nothing was sent to the endpoint."""
     REFUSED_URL = "refused_url"
     REFUSED_ADDRESS = "refused_address"
     CUT_SHORT = "cut_short"
@@ -48,8 +52,21 @@ class PlatformStatus(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
+class RequestOptions:
+    """The ways in which a request can differ from a POST with the installation's TLS settings."""
+
+    method: HttpMethod = HttpMethod.POST
+    tls: TlsOptions | None = None
+    # Whether `tls.ca` is added to the installation's certificate authorities instead of replacing them. Adding is much
+    # slower, because libcurl then parses every certificate again for each new connection.
+    keep_default_cas: bool = False
+    # How much of the response body to keep, or 0 for the sender's default.
+    snippet_bytes: int = 0
+
+
+@dataclass(frozen=True, slots=True)
 class OutboundRequest:
-    """A POST request that is ready to send. `url` may contain a credential, so show `display_url` instead."""
+    """A request that is ready to send. `url` may contain a credential, so show `display_url` instead."""
 
     url: str = field(repr=False)
     display_url: str
@@ -59,6 +76,7 @@ class OutboundRequest:
     timeout_seconds: float
     # The endpoint's own timeout, or 0 if it has none. It replaces the default read timeout if it is longer.
     silence_seconds: float = 0.0
+    options: RequestOptions | None = None
 
 
 # This is a named tuple for speed.
@@ -86,7 +104,7 @@ class SendResult(NamedTuple):
     error_class: ErrorClass | None = None
     # The response headers in order, with lowercase names. Empty for a 2xx response.
     headers: tuple[tuple[str, str], ...] = ()
-    # At most the first 4 KiB of the response body.
+    # The start of the response body: at most 4 KiB, unless the request asked for more.
     snippet: bytes = b""
     # A one-line description without credentials.
     detail: str = ""

@@ -13,12 +13,13 @@ from datetime import UTC, datetime
 from relay.domain import ids
 from relay.domain.delivery.headers import encode_header_id, encode_header_value
 from relay.domain.delivery.lifecycle import ClaimedDelivery
-from relay.domain.delivery.request import OutboundRequest, SendResult
+from relay.domain.delivery.request import OutboundRequest, RequestOptions, SendResult
 from relay.domain.delivery.trace_context import next_traceparent, parse_traceparent
 from relay.domain.egress.masking import mask_url
-from relay.domain.endpoints.config import Destination
+from relay.domain.endpoints.config import Destination, HttpMethod
 from relay.domain.endpoints.signing import Headers, Signer, create_signer
 from relay.transports.http.redaction import SIGNATURE, build_redactor
+from relay.transports.http.redirects import describe_redirect
 from relay.transports.redaction import Redactor
 
 
@@ -40,12 +41,17 @@ class HttpDestination:
     silence_seconds: float
     redactor: Redactor = field(repr=False)
     traces: bool = False
+    # A custom `Content-Type` header, which replaces the event's.
+    content_type: str | None = None
+    options: RequestOptions | None = None
 
     def request(self, claimed: ClaimedDelivery, *, timestamp: int, entropy: bytes) -> OutboundRequest:
         return build(claimed, self, timestamp=timestamp, entropy=entropy)
 
     def read(self, result: SendResult) -> SendResult:
-        """Redact any credentials and signatures that the receiver echoed."""
+        """Note where a redirect points, and redact any credentials and signatures that the receiver echoed."""
+        if result.headers:
+            result = describe_redirect(result)
         result = self.redactor.redact(result)
         snippet = result.snippet
         if b"v1" not in snippet and b"sha256=" not in snippet:
@@ -66,17 +72,22 @@ def prepare(
     overlap_signer = signer
     if destination.previous_secret is not None:
         overlap_signer = create_signer(destination.signature, (*secrets, destination.previous_secret))
+    headers = {"user-agent": ("User-Agent", user_agent)} | {each[0].lower(): each for each in destination.headers}
+    content_type = headers.pop("content-type", None)
+    is_plain = destination.method is HttpMethod.POST and destination.tls is None
     return HttpDestination(
         revision=destination.revision,
         url=destination.url,
         display_url=mask_url(destination.url),
-        static_headers=(("User-Agent", user_agent), *destination.headers),
+        static_headers=tuple(headers.values()),
         signer=signer,
         overlap_signer=overlap_signer,
         timeout_seconds=timeout_seconds if destination.timeout_seconds is None else destination.timeout_seconds,
         silence_seconds=destination.timeout_seconds or 0.0,
         redactor=build_redactor(destination),
         traces=traces,
+        content_type=None if content_type is None else content_type[1],
+        options=None if is_plain else RequestOptions(destination.method, destination.tls),
     )
 
 
@@ -88,7 +99,7 @@ def build(claimed: ClaimedDelivery, prepared: HttpDestination, *, timestamp: int
         url=prepared.url,
         display_url=prepared.display_url,
         headers=(
-            ("Content-Type", encode_header_value(claimed.content_type)),
+            ("Content-Type", prepared.content_type or encode_header_value(claimed.content_type)),
             *signer.headers(timestamp, claimed.id, claimed.type, claimed.payload),
             ("Relay-Delivery-Id", str(claimed.id)),
             ("Relay-Receipt-Id", ids.write(ids.RECEIPT, claimed.receipt_id)),
@@ -106,6 +117,7 @@ def build(claimed: ClaimedDelivery, prepared: HttpDestination, *, timestamp: int
         body=claimed.payload,
         timeout_seconds=prepared.timeout_seconds,
         silence_seconds=prepared.silence_seconds,
+        options=prepared.options,
     )
 
 
