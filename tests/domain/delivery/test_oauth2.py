@@ -22,7 +22,7 @@ def test_credentials_are_in_exactly_one_place():
 
 
 @pytest.mark.parametrize(
-    ("expires_in", "seconds"), [(600, 570), ("600", 570), (10.0, 9), (0, 0), (None, 3570), (-1, 3570), (True, 3570)]
+    ("expires_in", "seconds"), [(600, 570), ("900", 870), (10.0, 9), (0, 0), (None, 3570), (-1, 3570), (True, 3570)]
 )
 def test_token_is_renewed_before_it_expires(expires_in, seconds):
     token = parse_token_response(200, json.dumps({"access_token": "abc", "expires_in": expires_in}).encode())
