@@ -26,6 +26,7 @@ nav:
       - guides/publishing.md
       - guides/files.md
       - guides/endpoints.md
+      - guides/receiver-authentication.md
       - guides/receiving.md
       - guides/retries.md
       - guides/authentication.md

@@ -86,12 +86,20 @@ async def test_failures_of_the_proxy_itself_are_local():
             assert "of-the-proxy" not in repr(result)
 
 
-@pytest.mark.parametrize("script", [tunneling(), Peer.wait_for_close], ids=["502", "no response"])
-async def test_target_that_the_proxy_cannot_reach_is_a_connection_failure(script):
+@pytest.mark.parametrize(
+    ("script", "error"),
+    [
+        (tunneling(), ErrorClass.CONNECT_FAILED),
+        (Peer.read_head, ErrorClass.CONNECT_FAILED),
+        (Peer.wait_for_close, ErrorClass.CONNECT_TIMEOUT),
+    ],
+    ids=["502", "closed", "no response"],
+)
+async def test_target_that_the_proxy_cannot_reach_is_a_connection_failure(script, error):
     with ScriptedServer(script) as proxy:
         async with sending(limits=through(proxy.port, userinfo=USERINFO, connect_seconds=0.5)) as harness:
             result = await harness.post(proxy.url())
-    assert (result.status_code, result.error_class, result.snippet) == (None, ErrorClass.CONNECT_FAILED, b""), result
+    assert (result.status_code, result.error_class, result.snippet) == (None, error, b""), result
 
 
 async def test_next_request_tries_the_next_address_after_a_failed_tunnel():

@@ -1,14 +1,17 @@
-"""Check an endpoint's DNS, connectivity and TLS certificate without sending any HTTP.
+"""Check an endpoint's DNS, connectivity and TLS certificate without sending it any HTTP.
 
-The probe uses the same egress policy, resolver and CA bundle as the sender, and connects only to allowed addresses.
+The probe uses the same egress policy, resolver, CAs and proxy as the sender, and reaches only allowed addresses.
 """
 
 from __future__ import annotations
 
 import asyncio
+import re
 import ssl
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
+from contextlib import suppress
 from functools import partial
+from ipaddress import ip_address
 
 from relay.domain.egress.policy import (
     EgressPolicy,
@@ -18,12 +21,20 @@ from relay.domain.egress.policy import (
     check_addresses,
     check_url,
 )
-from relay.net.ca_bundle import find
+from relay.domain.endpoints.config import TlsOptions
+from relay.net.ca_bundle import find, memory_file
 from relay.net.limits import SendLimits
 from relay.net.multi import OnError
+from relay.net.proxy import ProxyAddress, allow_any_address, authority, tunnel_failure
 from relay.net.resolver import Resolution, Resolver
 
 CLOSE_TIMEOUT_SECONDS = 0.5
+
+_STATUS_LINE = re.compile(rb"HTTP/1\.[01] ([0-9]{3})")
+
+
+class _Unreachable(Exception):
+    """A DNS lookup or the proxy failed. The message is shown to the user."""
 
 
 class ConnectivityProbe:
@@ -37,50 +48,74 @@ class ConnectivityProbe:
     ) -> None:
         self._policy = policy
         self._limits = limits
-        self._tls = ssl.create_default_context(cafile=str(find(limits.ca_file)))
-        self._resolver = Resolver(
-            asyncio.get_running_loop(),
-            limits=limits.resolver,
-            check_addresses=partial(check_addresses, policy),
-            clock=clock,
-            on_error=on_error,
-        )
+        self._bundle = find(limits.ca_file)
+        self._default_context = self._trusting(None)
+        resolver = partial(Resolver, asyncio.get_running_loop(), limits=limits.resolver, clock=clock, on_error=on_error)
+        self._resolver = resolver(check_addresses=partial(check_addresses, policy))
+        self._proxy_resolver = None if limits.proxy is None else resolver(check_addresses=allow_any_address)
 
-    async def check(self, url: str) -> str | None:
-        """Return why the URL is unreachable, or None if it is reachable."""
+    async def check(self, url: str, tls: TlsOptions | None = None) -> str | None:
+        """Return why the URL is unreachable with an endpoint's TLS options, or None if it is reachable."""
         target = check_url(self._policy, url)
         if isinstance(target, EgressRejection):
             return target.detail
         try:
+            context = self._context(tls)
+        except ssl.SSLError as error:
+            return f"cannot load the endpoint's TLS options: {error.reason or error}"
+        try:
             async with asyncio.timeout(self._limits.connect_seconds):
-                if target.address is not None:
-                    return await self._connect(target, str(target.address))
-                result = await self._resolve(target.host)
-                if result.rejection is not None:
-                    return result.rejection.detail
-                if result.error is not None:
-                    return result.detail or str(result.error)
-                return await self._connect(target, *result.addresses)
+                return await self._connect(target, context, await self._resolve(self._resolver, target.host))
+        except _Unreachable as error:
+            return str(error)
         except TimeoutError:
             return f"connection timed out after {self._limits.connect_seconds:g} s"
 
     def close(self) -> None:
         self._resolver.close()
+        if self._proxy_resolver is not None:
+            self._proxy_resolver.close()
 
-    async def _resolve(self, hostname: str) -> Resolution:
-        cached = self._resolver.cached(hostname)
-        if cached is not None:
-            return cached
-        future: asyncio.Future[Resolution] = asyncio.get_running_loop().create_future()
+    def _trusting(self, endpoint_ca: str | None) -> ssl.SSLContext:
+        if endpoint_ca is None:
+            context = ssl.create_default_context(cafile=str(self._bundle), cadata=self._limits.private_cas or None)
+        else:
+            with memory_file(endpoint_ca.encode()) as path:
+                context = ssl.create_default_context(cafile=str(path))
+        # Verify as libcurl does, so that the probe accepts the same private CAs as the sender.
+        context.verify_flags = ssl.VERIFY_X509_TRUSTED_FIRST | ssl.VERIFY_X509_PARTIAL_CHAIN
+        return context
 
-        def on_result(result: Resolution) -> None:
-            if not future.done():
-                future.set_result(result)
+    def _context(self, tls: TlsOptions | None) -> ssl.SSLContext:
+        if tls is None:
+            return self._default_context
+        context = self._trusting(tls.ca)
+        if tls.client_certificate is not None and tls.client_key is not None:
+            with memory_file(f"{tls.client_certificate}\n{tls.client_key.expose()}".encode()) as path:
+                context.load_cert_chain(path)
+        return context
 
-        self._resolver.resolve(hostname, on_result, self._limits.connect_seconds)
-        return await future
+    async def _resolve(self, resolver: Resolver, host: str) -> tuple[str, ...]:
+        """Return the allowed addresses of a hostname or IP address, or raise `_Unreachable`."""
+        with suppress(ValueError):  # The host is a hostname.
+            return (str(ip_address(host)),)
+        result = resolver.cached(host)
+        if result is None:
+            future: asyncio.Future[Resolution] = asyncio.get_running_loop().create_future()
 
-    async def _connect(self, target: ParsedUrl, *addresses: str) -> str | None:
+            def on_result(resolution: Resolution) -> None:
+                if not future.done():
+                    future.set_result(resolution)
+
+            resolver.resolve(host, on_result, self._limits.connect_seconds)
+            result = await future
+        if result.rejection is not None:
+            raise _Unreachable(result.rejection.detail)
+        if result.error is not None:
+            raise _Unreachable(result.detail or str(result.error))
+        return result.addresses
+
+    async def _connect(self, target: ParsedUrl, context: ssl.SSLContext, addresses: Iterable[str]) -> str | None:
         """Try each address in turn. Return None after the first connection, or the last error message if all fail."""
         problem = "no address to connect to"
         for address in addresses:
@@ -88,12 +123,9 @@ class ConnectivityProbe:
             if rejection is not None:
                 return rejection.detail
             try:
-                _, writer = await asyncio.open_connection(
-                    address,
-                    target.port,
-                    ssl=self._tls if target.scheme == "https" else None,
-                    server_hostname=target.host if target.scheme == "https" else None,
-                )
+                await self._handshake(target, context, address)
+            except _Unreachable as error:
+                problem = str(error)
             except ssl.SSLCertVerificationError as error:
                 problem = f"certificate verification failed: {error.verify_message}"
             except ssl.SSLError as error:
@@ -101,9 +133,52 @@ class ConnectivityProbe:
             except OSError as error:
                 problem = f"cannot connect to port {target.port}: {error.strerror or error}"
             else:
-                await _close_connection(writer)
                 return None
         return problem
+
+    async def _handshake(self, target: ParsedUrl, context: ssl.SSLContext, address: str) -> None:
+        proxy = self._limits.proxy
+        reader, writer = await (
+            asyncio.open_connection(address, target.port) if proxy is None else self._connect_to_proxy(proxy)
+        )
+        try:
+            if proxy is not None:
+                await _open_tunnel(reader, writer, proxy, authority(address, target.port))
+            if target.scheme == "https":
+                await writer.start_tls(context, server_hostname=target.host)
+        except BaseException:
+            writer.transport.abort()
+            raise
+        await _close_connection(writer)
+
+    async def _connect_to_proxy(self, proxy: ProxyAddress) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
+        assert self._proxy_resolver is not None, "a probe with a proxy has a resolver for it"
+        try:
+            addresses = await self._resolve(self._proxy_resolver, proxy.host)
+        except _Unreachable as error:
+            raise _Unreachable(f"cannot resolve the egress proxy: {error}") from error
+        problem: object = None
+        for address in addresses:
+            try:
+                return await asyncio.open_connection(address, proxy.port)
+            except OSError as error:
+                problem = error.strerror or error
+        raise _Unreachable(f"cannot connect to the egress proxy: {problem}")
+
+
+async def _open_tunnel(
+    reader: asyncio.StreamReader, writer: asyncio.StreamWriter, proxy: ProxyAddress, target: str
+) -> None:
+    credentials = "" if proxy.authorization is None else f"Proxy-Authorization: {proxy.authorization.expose()}\r\n"
+    writer.write(f"CONNECT {target} HTTP/1.1\r\nHost: {target}\r\n{credentials}\r\n".encode())
+    try:
+        match = _STATUS_LINE.match(await reader.readuntil(b"\r\n\r\n"))
+    except (asyncio.IncompleteReadError, asyncio.LimitOverrunError):
+        match = None
+    if match is None:
+        raise _Unreachable("the egress proxy did not send a valid response to CONNECT")
+    if not match[1].startswith(b"2"):
+        raise _Unreachable(tunnel_failure(int(match[1]))[1])
 
 
 async def _close_connection(writer: asyncio.StreamWriter) -> None:

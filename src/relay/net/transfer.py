@@ -423,15 +423,16 @@ class Transfer(Generic[Token]):
         status: int = self.curl.getinfo(pycurl.HTTP_CONNECTCODE)
         return status // 100 != 2
 
-    def _classify_tunnel_error(self, text: str) -> tuple[ErrorClass, str]:
+    def _classify_tunnel_error(self, code: int, text: str) -> tuple[ErrorClass, str]:
         """Distinguish a proxy that is down, which is a local error, from a target that the proxy cannot reach."""
         status = self.curl.getinfo(pycurl.HTTP_CONNECTCODE)
-        if not status and not self.curl.getinfo(pycurl.REQUEST_SIZE):
+        if not status and not self.curl.getinfo(pycurl.CONNECT_TIME_T):
             return ErrorClass.LOCAL, f"cannot connect to the egress proxy: {errors.clean_message(text)}"
         self.route.note_tunnel_failure(self._tunnel_address)
         if status:
             return tunnel_failure(status)
-        return ErrorClass.CONNECT_FAILED, f"the egress proxy did not open a tunnel: {errors.clean_message(text)}"
+        error = ErrorClass.CONNECT_TIMEOUT if code == pycurl.E_OPERATION_TIMEDOUT else ErrorClass.CONNECT_FAILED
+        return error, f"the egress proxy did not open a tunnel: {errors.clean_message(text)}"
 
     def _classify_error(self, code: int, text: str, now: float) -> tuple[ErrorClass, str]:
         """Return a failure's error class and message. Local causes take precedence over libcurl's error."""
@@ -451,7 +452,7 @@ class Transfer(Generic[Token]):
                 "Relay's cached IP address for the hostname expired before the connection was opened",
             )
         if self._lacks_tunnel():
-            return self._classify_tunnel_error(text)
+            return self._classify_tunnel_error(code, text)
         requested = self.request.options
         if requested is not None and requested.tls is not None and errors.is_endpoint_tls_error(code, text):
             return ErrorClass.TLS_FAILED, errors.clean_message(text)

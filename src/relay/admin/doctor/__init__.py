@@ -17,9 +17,12 @@ from relay.admin.doctor.findings import CHECK_TIMEOUT_SECONDS, Finding, Findings
 from relay.admin.doctor.gateway import GatewayDiagnosis, diagnose_gateway
 from relay.admin.doctor.receivers import diagnose_receivers
 from relay.admin.doctor.threads import DaemonThreadExecutor
+from relay.app.installation import find_installation
 from relay.app.wiring.retention import retention_windows
+from relay.process.errors import CannotRun
 from relay.settings import Settings
 from relay.store.db.database import Database
+from relay.store.encryption.vault import Vault
 
 __all__ = ["Finding", "Findings", "Level", "failure", "run_checks"]
 
@@ -45,7 +48,8 @@ async def run_checks(
         return (await gateway).is_relay
 
     async def diagnose_contents(database: Database) -> Findings:
-        receivers = await diagnose_receivers(database, settings, endpoint, is_relay_running)
+        vault = await asyncio.to_thread(_find_vault, settings)
+        receivers = await diagnose_receivers(database, settings, endpoint, is_relay_running, vault=vault)
         if endpoint is not None:
             return receivers
         foreign = await diagnose_shared_stream(settings, database)
@@ -55,6 +59,7 @@ async def run_checks(
     groups = await asyncio.gather(
         _in_thread("settings", lambda: machine.diagnose_settings(settings)),
         _in_thread("authorities", machine.diagnose_ca_bundle),
+        _in_thread("authorities", lambda: machine.diagnose_ca_file(settings)),
         _in_thread("certificate", lambda: machine.diagnose_certificate(settings)),
         _in_thread("disk", lambda: machine.diagnose_disk(settings)),
         _in_thread("ports", lambda: machine.diagnose_port(settings.bind, "RELAY_BIND", scheme=scheme)),
@@ -65,6 +70,13 @@ async def run_checks(
         diagnose_database(settings, is_remote, diagnose_contents),
     )
     return tuple(finding for findings in groups for finding in findings)
+
+
+def _find_vault(settings: Settings) -> Vault | None:
+    try:
+        return find_installation(settings).vault()
+    except CannotRun:
+        return None  # The `keys` check reports this.
 
 
 async def _diagnose_gateway(settings: Settings, *, trust_env: bool, verify: ssl.SSLContext | bool) -> GatewayDiagnosis:

@@ -12,6 +12,7 @@ import httpx
 
 from relay.admin.doctor.findings import Finding, Findings, failure, ok, warning
 from relay.app.wiring.broker import broker_address
+from relay.app.wiring.egress import private_cas
 from relay.net import CaBundleNotFound
 from relay.net.ca_bundle import find
 from relay.process.errors import CannotRun
@@ -52,6 +53,14 @@ def diagnose_ca_bundle() -> Findings:
     if not count:
         return (failure("authorities", f"{bundle} contains no certificates. Install the ca-certificates package."),)
     return (ok("authorities", f"{count} in {bundle}"),)
+
+
+def diagnose_ca_file(settings: Settings) -> Findings:
+    try:
+        count = private_cas(settings).count("BEGIN CERTIFICATE")
+    except CannotRun as error:
+        return (failure("authorities", str(error)),)
+    return (ok("authorities", f"{count} in {settings.ca_file}"),) if count else ()
 
 
 def diagnose_certificate(settings: Settings) -> Findings:

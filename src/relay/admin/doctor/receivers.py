@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import replace
 from uuid import UUID
 
@@ -16,12 +16,16 @@ from relay.domain import ids
 from relay.domain.egress.policy import check_url
 from relay.domain.egress.rejection import EgressRejection
 from relay.domain.egress.url import parse_url
+from relay.domain.endpoints.config import Destination, TlsOptions
 from relay.net import CaBundleNotFound
 from relay.net.probe import ConnectivityProbe
+from relay.process.errors import CannotRun
 from relay.settings import Origin, Settings
 from relay.store.db.database import Database
 from relay.store.db.errors import StoreUnavailable
 from relay.store.db.inspection import DatabaseInspector, EndpointAddress
+from relay.store.encryption.vault import Vault
+from relay.store.endpoints.config import Destinations
 from relay.transports.interface import Platforms
 from relay.transports.registry import DRIVERS
 
@@ -51,14 +55,19 @@ async def diagnose_receivers(
     is_relay_running: Callable[[], Awaitable[bool]] = _not_running,
     *,
     within: float = PROBE_TIMEOUT_SECONDS,
+    vault: Vault | None = None,
 ) -> Findings:
-    """Check that all active endpoints are reachable, or only the endpoint with the given name or ID."""
+    """Check that all active endpoints are reachable, or only the endpoint with the given name or ID.
+
+    `vault` decrypts the endpoints' TLS options. Without it, they are probed with the installation's CAs.
+    """
     inspector = DatabaseInspector(database)
     try:
         if endpoint is None:
             found = await inspector.endpoints(MAX_ENDPOINTS + 1)
         else:
             found = await inspector.find_endpoints(endpoint, _parse_id(endpoint))
+        tls = {} if vault is None else await _tls_options(database, vault, settings, found)
     except StoreUnavailable as error:
         return (failure("endpoints", one_line(error)),)
     if not found:
@@ -71,13 +80,21 @@ async def diagnose_receivers(
         if _has_default_egress(settings) and await is_relay_running()
         else ()
     )
-    probed = await _probe_all(tuple(each for each in selected if each not in rejected), settings, within)
+    probed = await _probe_all(tuple(each for each in selected if each not in rejected), tls, settings, within)
     findings = [*_egress_mismatch(rejected), *probed]
     if len(found) > MAX_ENDPOINTS:
         findings.append(
             warning("endpoints", f"Only {MAX_ENDPOINTS} endpoints were checked. Use --endpoint to check another.")
         )
     return tuple(findings)
+
+
+async def _tls_options(
+    database: Database, vault: Vault, settings: Settings, endpoints: tuple[EndpointAddress, ...]
+) -> dict[UUID, TlsOptions]:
+    """Return the TLS options by endpoint. Those that cannot be decrypted are left to the `keys` check."""
+    loaded = await Destinations(database, vault, default_retry=settings.retry).read([each.id for each in endpoints])
+    return {key: each.tls for key, each in loaded.items() if isinstance(each, Destination) and each.tls is not None}
 
 
 def _has_default_egress(settings: Settings) -> bool:
@@ -118,22 +135,27 @@ def _parse_id(text: str) -> UUID | None:
         return None
 
 
-async def _probe_all(endpoints: tuple[EndpointAddress, ...], settings: Settings, within: float) -> Findings:
-    limits = send_limits(settings)
+async def _probe_all(
+    endpoints: tuple[EndpointAddress, ...], tls: Mapping[UUID, TlsOptions], settings: Settings, within: float
+) -> Findings:
     try:
+        limits = send_limits(settings)
         probe = ConnectivityProbe(
             policy=await asyncio.to_thread(egress_policy, settings),
             limits=replace(limits, connect_seconds=min(limits.connect_seconds, within)),
             clock=time.monotonic,
             on_error=log_sender_bug,
         )
-    except CaBundleNotFound:
+    except (CaBundleNotFound, CannotRun):
         return ()  # The `authorities` check reports this.
     try:
         platforms = chat_platforms(settings)
         return tuple(
             await asyncio.gather(
-                *(_probe_endpoint(probe, each.name, _request_url(each, platforms)) for each in endpoints)
+                *(
+                    _probe_endpoint(probe, each.name, _request_url(each, platforms), tls.get(each.id))
+                    for each in endpoints
+                )
             )
         )
     finally:
@@ -144,8 +166,8 @@ def _request_url(endpoint: EndpointAddress, platforms: Platforms) -> str:
     return DRIVERS[endpoint.transport].server_url(endpoint.url, platforms)
 
 
-async def _probe_endpoint(probe: ConnectivityProbe, name: str, url: str) -> Finding:
-    error = await probe.check(url)
+async def _probe_endpoint(probe: ConnectivityProbe, name: str, url: str, tls: TlsOptions | None) -> Finding:
+    error = await probe.check(url, tls)
     check = f"endpoint {name}"
     if error is None:
         return ok(check, f"{_host_and_port(url)} is reachable")

@@ -33,6 +33,7 @@ class ServerInfo:
 class EndpointAddress:
     """An endpoint to check for reachability. For a chat endpoint, such as Telegram, `url` identifies the chat."""
 
+    id: UUID
     name: str
     url: str
     transport: Transport
@@ -95,13 +96,13 @@ class DatabaseInspector:
         """Return up to `limit` active endpoints across all tenants. Requires a migrated database."""
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("endpoints_to_reach"), limit)
-        return tuple(EndpointAddress(row["name"], row["url"], Transport(row["transport"])) for row in rows)
+        return tuple(EndpointAddress(row["id"], row["name"], row["url"], Transport(row["transport"])) for row in rows)
 
     async def find_endpoints(self, name: str, endpoint: UUID | None) -> tuple[EndpointAddress, ...]:
         """Find endpoints by id or name across all tenants. Requires a migrated database."""
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("endpoints_called"), name, endpoint)
-        return tuple(EndpointAddress(row["name"], row["url"], Transport(row["transport"])) for row in rows)
+        return tuple(EndpointAddress(row["id"], row["name"], row["url"], Transport(row["transport"])) for row in rows)
 
     async def disabled(self, limit: int) -> tuple[tuple[str, str], ...]:
         """Return the name and reason of up to `limit` disabled endpoints. Requires a migrated database."""
