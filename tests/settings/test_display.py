@@ -7,6 +7,7 @@ SECRETS = {
     "DATABASE_URL": "postgresql://relay:hunter2@db/relay",
     "RELAY_SECRET_KEYS": "hunter2" * 6 + "A=," + "hunter2" * 6 + "B=",
     "RELAY_BROKER_URL": "redis://:hunter2@cache",
+    "RELAY_EGRESS_PROXY": "http://relay:hunter2@proxy:3128",
     "RELAY_API_KEY": "hunter2",
     "RELAY_TESTKIT_SECRET": "whsec_hunter2",
 }
@@ -45,6 +46,7 @@ def test_secrets_are_masked() -> None:
         "DATABASE_URL": "postgresql://relay:***@db/relay",
         "RELAY_SECRET_KEYS": "***,***",
         "RELAY_BROKER_URL": "redis://:***@cache",
+        "RELAY_EGRESS_PROXY": "http://relay:***@proxy:3128",
         "RELAY_API_KEY": "***",
         "RELAY_TESTKIT_SECRET": "***",
     }

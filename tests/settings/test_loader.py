@@ -379,3 +379,19 @@ def test_unencoded_password_is_rejected_without_echo(name: str, url: str, specia
 def test_broker_requires_larger_connection_pool() -> None:
     assert read({"RELAY_DATABASE_POOL": "6"}).database_pool == 6
     assert set(errors_of({"RELAY_DATABASE_POOL": "6", "RELAY_BROKER_URL": "redis://cache"})) == {"RELAY_DATABASE_POOL"}
+
+
+@pytest.mark.parametrize(
+    "url",
+    [
+        "https://u:hunter2@proxy",
+        "u:hunter2@proxy:3128",
+        "http://u:1/hunter2@proxy",
+        "http://u:1?hunter2@proxy",
+        "http://p:0",
+    ],
+)
+def test_invalid_proxy_url_is_rejected_without_showing_it(url):
+    errors = errors_of({"RELAY_EGRESS_PROXY": url})
+    assert set(errors) == {"RELAY_EGRESS_PROXY"}
+    assert "hunter2" not in repr(errors)

@@ -31,6 +31,7 @@ TRANSPORT_FAILURES = {
     ErrorClass.DNS_TIMEOUT: OutcomeReason.TIMED_OUT,
     ErrorClass.CONNECT_REFUSED: OutcomeReason.UNREACHABLE,
     ErrorClass.CONNECT_FAILED: OutcomeReason.UNREACHABLE,
+    ErrorClass.OAUTH2_FAILED: OutcomeReason.UNREACHABLE,
     ErrorClass.CONNECT_TIMEOUT: OutcomeReason.TIMED_OUT,
     ErrorClass.TLS_FAILED: OutcomeReason.TLS,
     ErrorClass.TLS_CERTIFICATE: OutcomeReason.TLS,
