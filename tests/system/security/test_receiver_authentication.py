@@ -83,7 +83,7 @@ async def test_authenticated_receivers_behind_a_proxy(installation):
     assert found["nobody"]["error_class"] == "tls_failed"
     assert [each.values("authorization") for each in receiver.requests] == [[f"Bearer {TOKEN}"]] * 2
     assert "is reachable" in doctor
-    everything = repr((found, doctor, gateway.lines, dispatcher.lines, collector.bodies))
+    everything = repr((found, doctor, gateway.log.read_text(), dispatcher.log.read_text(), collector.bodies))
     assert [each for each in (TOKEN, CLIENT_SECRET, PROXY_PASSWORD, PROXY_CREDENTIALS) if each in everything] == []
 
 
