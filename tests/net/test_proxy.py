@@ -59,11 +59,15 @@ async def test_tunnel_goes_to_the_pinned_address_and_is_reused(secure):
 
 
 async def test_forbidden_target_never_reaches_the_proxy():
-    with ScriptedServer(tunneling()) as proxy, ScriptedDns(zone) as dns:
+    with (
+        ScriptedServer(tunneling()) as proxy,
+        ScriptedServer(responding(OK), host="127.0.0.2") as forbidden,
+        ScriptedDns(zone) as dns,
+    ):
         async with sending(policy=ONE_ADDRESS, limits=through(proxy.port), dns=dns.address) as harness:
             for host in ("forbidden.test", "127.0.0.2"):
-                assert (await harness.post(proxy.url(host=host))).error_class is ErrorClass.REFUSED_ADDRESS
-    assert proxy.connections == 0
+                assert (await harness.post(forbidden.url(host=host))).error_class is ErrorClass.REFUSED_ADDRESS
+    assert (proxy.connections, forbidden.connections) == (0, 0)
 
 
 async def test_failures_of_the_proxy_itself_are_local():
@@ -71,6 +75,7 @@ async def test_failures_of_the_proxy_itself_are_local():
         socket.socket() as unused,
         never_accepting() as hanging,
         ScriptedServer(tunneling(authorization="other")) as proxy,
+        ScriptedServer(lambda peer: peer.read_head() and peer.respond(401)) as like_tinyproxy,
         ScriptedDns(zone) as dns,
     ):
         unused.bind(("127.0.0.1", 0))
@@ -79,6 +84,7 @@ async def test_failures_of_the_proxy_itself_are_local():
             through(urlsplit(hanging).port, userinfo=USERINFO, connect_seconds=0.2),
             through(proxy.port, "missing.test", USERINFO),
             through(proxy.port, userinfo=USERINFO),
+            through(like_tinyproxy.port, userinfo=USERINFO),
         ):
             async with sending(limits=limits, dns=dns.address) as harness:
                 result = await harness.post(proxy.url())
@@ -103,12 +109,13 @@ async def test_target_that_the_proxy_cannot_reach_is_a_connection_failure(script
 
 
 async def test_next_request_tries_the_next_address_after_a_failed_tunnel():
-    with ScriptedServer(tunneling()) as proxy, ScriptedDns(zone) as dns:
+    with (
+        ScriptedServer(tunneling()) as proxy,
+        ScriptedServer(tunneling(), host="127.0.0.2", port=proxy.port) as second,
+        ScriptedDns(zone) as dns,
+    ):
         async with sending(limits=through(proxy.port, "two.test"), dns=dns.address) as harness:
             for _ in range(3):
                 await harness.post(proxy.url(host="two.test"))
-    assert [each.line.split()[1].partition(":")[0] for each in proxy.requests] == [
-        "127.0.0.1",
-        "127.0.0.2",
-        "127.0.0.1",
-    ]
+    targets = sorted(each.line.split()[1] for each in proxy.requests + second.requests)
+    assert targets == [f"127.0.0.1:{proxy.port}"] * 2 + [f"127.0.0.2:{proxy.port}"]

@@ -15,7 +15,8 @@ from relay.domain.auth.secret import Secret
 from relay.domain.delivery.request import ErrorClass
 
 DEFAULT_PORT = 80
-AUTHENTICATION_REQUIRED = 407
+CREDENTIALS_REJECTED = frozenset({401, 407})
+"""The standard status is 407, but Tinyproxy returns 401 for a wrong password."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,6 +51,9 @@ def tunnel_failure(status: int) -> tuple[ErrorClass, str]:
 
     Wrong credentials affect every endpoint, so they are a local error. Any other status concerns this target.
     """
-    if status == AUTHENTICATION_REQUIRED:
-        return ErrorClass.LOCAL, "the egress proxy returned 407; check the user and password in RELAY_EGRESS_PROXY"
+    if status in CREDENTIALS_REJECTED:
+        return (
+            ErrorClass.LOCAL,
+            f"the egress proxy returned {status}; check the user and password in RELAY_EGRESS_PROXY",
+        )
     return ErrorClass.CONNECT_FAILED, f"the egress proxy returned {status} instead of connecting to the endpoint"
