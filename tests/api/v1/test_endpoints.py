@@ -143,6 +143,18 @@ async def test_masked_header_keeps_its_stored_value(harness: Harness) -> None:
     assert dict((await destination(harness, endpoint)).headers) == kept
 
 
+async def test_custom_header_cannot_collide_with_the_signature_profile(harness: Harness) -> None:
+    headers = {"User-Agent": "Acme/2", "x-github-EVENT": "push"}
+    path = f"{ENDPOINTS}/{(await harness.create(headers=headers))['id']}"
+    for reply in (
+        await harness.send("POST", ENDPOINTS, {"url": URL, "headers": headers, "signature": "github"}),
+        await harness.send("PATCH", path, {"signature": "github"}),
+    ):
+        assert (reply.status, reply.json()["errors"][0]["pointer"]) == (422, "/headers")
+    assert (await harness.send("PATCH", path, {"signature": "github", "headers": {}})).status == 200
+    assert (await harness.send("PATCH", path, {"headers": headers})).status == 422
+
+
 async def test_mask_without_stored_value_is_rejected(harness: Harness) -> None:
     endpoint = await harness.create(headers={"X-Team": "billing"})
     requested = {"headers": {"Authorization": "***"}}

@@ -10,9 +10,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping
 
-from relay.domain.endpoints.config import SignatureProfile
-
 from relay.domain.egress.masking import looks_random
+from relay.domain.endpoints.config import SignatureProfile
 
 MAX_HEADERS = 32
 MAX_BYTES = 8192

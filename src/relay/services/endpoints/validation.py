@@ -15,7 +15,13 @@ from pydantic import SecretStr
 
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.backoff import RetryPolicy
-from relay.domain.delivery.headers import MASK, InvalidHeaders, check_custom_headers, unmask_headers
+from relay.domain.delivery.headers import (
+    MASK,
+    InvalidHeaders,
+    check_custom_headers,
+    signature_collisions,
+    unmask_headers,
+)
 from relay.domain.egress.rejection import EgressRejection
 from relay.domain.endpoints.config import Endpoint, EndpointConfig, SignatureProfile, Transport
 from relay.domain.endpoints.signing import InvalidSecret, check_secret
@@ -47,6 +53,7 @@ def read_new(deps: ServiceDeps, body: EndpointNew) -> EndpointConfig:
     }
     config = EndpointConfig(**values)
     check_authorization(config)
+    _check_signature_headers(config)
     return config
 
 
@@ -97,11 +104,21 @@ def _changed(
         values["oauth2"] = read_oauth2(body.oauth2, newest.oauth2, deps.egress)
     config = replace(newest, **values)
     check_authorization(config)
+    _check_signature_headers(config)
     return config
 
 
 def _is_masked(transport: Transport, url: str) -> bool:
     return transport is Transport.HTTP and MASK in url
+
+
+def _check_signature_headers(config: EndpointConfig) -> None:
+    if names := signature_collisions(config.headers, config.signature):
+        detail = (
+            f"The signature profile {config.signature} sets {', '.join(names)}. Remove the custom header, or choose "
+            "another profile."
+        )
+        raise invalid_field("headers", detail)
 
 
 def _restored(headers: Mapping[str, str], known: Mapping[str, str]) -> dict[str, str]:
