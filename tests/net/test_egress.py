@@ -103,7 +103,7 @@ def _inject_route(sender: HttpSender[int], url: str, route: UrlRoute, *, dialed:
     """Insert a route that the sender's own checks would never produce."""
     assert route.pin is not None
     pinned = pin(route.target, [dialed])
-    route.pin = type(pinned)(pinned.url, pinned.connect_to, pinned.resolve, frozenset({checked}))
+    route.pin = type(pinned)(pinned.url, pinned.path, pinned.connect_to, pinned.resolve, frozenset({checked}))
     sender._routes._cache[url] = route
 
 
