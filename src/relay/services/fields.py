@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 from typing import Annotated, Any, Generic, TypeVar
 
-from pydantic import AfterValidator, BaseModel, BeforeValidator, ConfigDict, Field, WithJsonSchema
+from pydantic import AfterValidator, BaseModel, BeforeValidator, ConfigDict, Field
 from pydantic.config import JsonDict
 
 from relay.domain import ids
@@ -87,9 +87,8 @@ Timestamp = Annotated[str, Field(json_schema_extra={"format": "date-time", "exam
 TimestampInput = Annotated[
     datetime,
     BeforeValidator(parse_timestamp),
-    WithJsonSchema(
-        {"type": "string", "anyOf": [{"format": "date-time"}, {"format": "date"}], "examples": [EXAMPLE_TIME]}
-    ),
+    # The format omits plain dates, so that generated clients keep a timestamp type for these fields.
+    Field(json_schema_extra={"format": "date-time", "examples": [EXAMPLE_TIME]}),
 ]
 TypePattern = Annotated[
     str,

@@ -2,7 +2,14 @@
 
 import pytest
 
-from relay.domain.files.text import InvalidFile, decode_lines, decode_pem, decode_secret, decode_text
+from relay.domain.files.text import (
+    InvalidFile,
+    decode_lines,
+    decode_pem,
+    decode_secret,
+    decode_text,
+    has_byte_order_mark,
+)
 from tests.support.saved_files import ENCODINGS
 
 PEM = "-----BEGIN CERTIFICATE-----\nTUlJQg+/\nQQ==\n-----END CERTIFICATE-----\n"
@@ -30,6 +37,11 @@ def test_encoding_and_layout_do_not_change_the_value(layout):
         assert decode_secret(encode(layout("Bearer s3cret\n"))) == "Bearer s3cret"
         assert decode_lines(encode(layout("new-key\nold-key\n"))) == "new-key\nold-key"
         assert decode_pem(encode(layout(PEM * 2))) == PEM * 2
+
+
+def test_byte_order_marks_are_recognized():
+    for name, encode in ENCODINGS.items():
+        assert has_byte_order_mark(encode("1")) == name.endswith("BOM")
 
 
 def test_blank_file_is_an_empty_secret():
