@@ -9,12 +9,13 @@ from __future__ import annotations
 import os
 import re
 import ssl
-from codecs import BOM_UTF16_BE, BOM_UTF16_LE
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
 import certifi
+
+from relay.domain.files.text import InvalidFile, decode_pem
 
 SYSTEM_BUNDLES = (
     Path("/etc/ssl/certs/ca-certificates.crt"),
@@ -24,7 +25,7 @@ SYSTEM_BUNDLES = (
     Path("/etc/ssl/cert.pem"),
 )
 
-_CERTIFICATE = re.compile(r"-----BEGIN CERTIFICATE-----([^-]*)-----END CERTIFICATE-----")
+_CERTIFICATE = re.compile(r"-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----\n")
 
 
 class CaBundleNotFound(Exception):
@@ -42,17 +43,15 @@ def find(configured: Path | None) -> Path:
 
 def read_certificates(path: Path) -> str:
     """Return a file's PEM certificates without any surrounding text. Raises `OSError` or `ValueError`."""
-    data = path.read_bytes()
-    text = data.decode("utf-16" if data.startswith((BOM_UTF16_LE, BOM_UTF16_BE)) else "ascii", "replace")
-    bodies = ["\n".join(body.split()) for body in _CERTIFICATE.findall(text)]
-    if not bodies:
+    try:
+        pem = "".join(_CERTIFICATE.findall(decode_pem(path.read_bytes())))
+    except InvalidFile as error:
+        raise ValueError(f"is not a certificate bundle: {error.describe(path.name).removesuffix('.')}") from error
+    if not pem:
         raise ValueError("contains no PEM certificate")
-    if len(bodies) != text.count("-----BEGIN CERTIFICATE-----"):
-        raise ValueError("contains an incomplete certificate")
-    pem = "".join(f"-----BEGIN CERTIFICATE-----\n{body}\n-----END CERTIFICATE-----\n" for body in bodies)
     try:
         ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(cadata=pem)
-    except (ssl.SSLError, TypeError) as error:  # `TypeError` means that the text is not ASCII.
+    except ssl.SSLError as error:
         raise ValueError("contains an invalid certificate") from error
     return pem
 
