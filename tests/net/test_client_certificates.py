@@ -78,6 +78,13 @@ async def test_private_cas_are_added_to_the_bundle(tmp_path):
                 assert (await harness.send(to(server))).status_code == 200
 
 
+async def test_self_signed_certificate_can_be_its_own_ca():
+    identity = CA.self_signed("127.0.0.1")
+    with ScriptedServer(responding(OK), tls=identity.context()) as server:
+        async with sending() as harness:
+            assert (await harness.send(to(server, tls=TlsOptions(identity.certificate_pem)))).status_code == 200
+
+
 async def test_unusable_tls_options_use_an_attempt():
     alice = client("alice")
     with ScriptedServer(responding(OK), tls=CA.server_context()) as server:

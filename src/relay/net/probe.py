@@ -60,7 +60,8 @@ class ConnectivityProbe:
         if isinstance(target, EgressRejection):
             return target.detail
         try:
-            context = self._context(tls)
+            # Loading a CA bundle is slow enough to make concurrent checks time out.
+            context = self._default_context if tls is None else await asyncio.to_thread(self._context, tls)
         except ssl.SSLError as error:
             return f"cannot load the endpoint's TLS options: {error.reason or error}"
         try:
@@ -86,9 +87,7 @@ class ConnectivityProbe:
         context.verify_flags = ssl.VERIFY_X509_TRUSTED_FIRST | ssl.VERIFY_X509_PARTIAL_CHAIN
         return context
 
-    def _context(self, tls: TlsOptions | None) -> ssl.SSLContext:
-        if tls is None:
-            return self._default_context
+    def _context(self, tls: TlsOptions) -> ssl.SSLContext:
         context = self._trusting(tls.ca)
         if tls.client_certificate is not None and tls.client_key is not None:
             with memory_file(f"{tls.client_certificate}\n{tls.client_key.expose()}".encode()) as path:
