@@ -157,6 +157,7 @@ SEEDS = {
     ],
     retry_after_header: [b"120", b"Sun, 06 Nov 1994 08:49:37 GMT", b"Sunday, 06-Nov-94 08:49:37 GMT"],
     connection_string: [
+        b"postgresql:///db?host=a,b&user=\xff",
         b"postgresql://a:b%40@one:5432,[::1]:5433/db?sslmode=require&host=a,b&port=1,2",
         b"rediss+sentinel://a:b@one:26379,two:26379/primary/0?socket_timeout=30",
     ],

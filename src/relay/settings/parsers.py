@@ -212,7 +212,8 @@ _URL_REQUIREMENTS = (
 
 def _split_url(text: str, schemes: tuple[str, ...]) -> SplitResult:
     """Split a URL, or raise `ValueError` if its scheme is not in `schemes` or it has an unencoded `@`."""
-    if re.search(r"[\s\x00-\x1f\x7f\\]", text):
+    # Surrogates stand for bytes of the environment that are not UTF-8.
+    if re.search(r"[\s\x00-\x1f\x7f\\\ud800-\udfff]", text):
         raise ValueError
     parts = urlsplit(text)
     if parts.scheme not in schemes or parts.netloc.count("@") > 1 or "@" in parts.path or parts.fragment:
