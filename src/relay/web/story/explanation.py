@@ -95,29 +95,30 @@ def _status(delivery: Json) -> str:
     return f"waiting: {wait_reason(delivery)}" if delivery["waiting_for"] else "in progress"
 
 
+def _dead_letter_cause(receipt: Json, delivery: Json, failed: str, advice: Advice) -> str:
+    if has_no_endpoint(delivery):
+        return (
+            "the endpoint was removed, so the delivery cannot be re-driven. To discard it, use "
+            f"{advice.discard(delivery)}"
+        )
+    reason, redrive = delivery["reason"], advice.redrive(receipt, delivery["consumer"])
+    if reason == DeadReason.INTERNAL_ERROR:
+        return (
+            f'Relay kept failing with "{delivery["last_error"]}", so the delivery became a dead letter ({reason}). '
+            f"Fix the cause, then use {redrive}"
+        )
+    last = f" after {failed}" if failed else ""
+    return f"the delivery became a dead letter at stage {delivery['boundary']} ({reason}){last}. To retry it, use {redrive}"
+
+
 def _cause(receipt: Json, delivery: Json, endpoints: Mapping[str, Json], now: datetime, advice: Advice) -> str:
     error = delivery["last_error"]
     failed = (
         f'attempt {delivery["attempts"]} failed with "{_truncate(error)}"' if error and delivery["attempts"] else ""
     )
     match delivery["status"], delivery["waiting_for"]:
-        case "dead", _ if has_no_endpoint(delivery):
-            return (
-                "the endpoint was removed, so the delivery cannot be re-driven. To discard it, use "
-                f"{advice.discard(delivery)}"
-            )
-        case "dead", _ if delivery["reason"] == DeadReason.INTERNAL_ERROR:
-            return (
-                f'Relay kept failing with "{error}", so the delivery became a dead letter ({delivery["reason"]}). '
-                f"Fix the cause, then use {advice.redrive(receipt, delivery['consumer'])}"
-            )
         case "dead", _:
-            last = f" after {failed}" if failed else ""
-            return (
-                f"the delivery became a dead letter at stage {delivery['boundary']} "
-                f"({delivery['reason']}){last}. To retry it, use "
-                f"{advice.redrive(receipt, delivery['consumer'])}"
-            )
+            return _dead_letter_cause(receipt, delivery, failed, advice)
         case "pending", "paused":
             endpoint = endpoints.get(delivery["endpoint_id"], {})
             state = wait_reason(delivery)
