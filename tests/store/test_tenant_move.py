@@ -31,9 +31,9 @@ async def target_dsn(database_server: Server) -> AsyncIterator[str]:
 
 
 @pytest.fixture
-async def target(target_dsn: str) -> AsyncIterator[Harness]:
+async def target(target_dsn: str, harness: Harness) -> AsyncIterator[Harness]:
     pool = await Database.connect(target_dsn, name="relay-tests", size=2)
-    yield Harness.for_database(pool)
+    yield Harness.for_database(pool, vault=harness.vault)
     await pool.close()
 
 

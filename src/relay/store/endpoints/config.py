@@ -266,7 +266,7 @@ class Destinations:
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("destinations"), list(endpoint_ids))
         return {
-            row["id"]: (row["name"], self._default_retry.with_overrides(_RETRY.decode(row["retry"] or "{}")))
+            row["id"]: (row["name"], self._default_retry.with_overrides(read_config(row).retry or {}))
             for row in rows
         }
 
