@@ -12,6 +12,7 @@ from urllib.parse import urlsplit
 from relay.broker.address import InvalidBrokerUrl, parse_broker_url
 from relay.domain.delivery import retry_after
 from relay.domain.delivery.headers import InvalidHeaders, check_custom_headers
+from relay.domain.delivery.oauth2 import TokenError, parse_token_response
 from relay.domain.egress.masking import mask_url
 from relay.domain.egress.url import ParsedUrl, parse_url
 from relay.domain.events.type_from import InvalidTypeFrom, parse_type_from
@@ -23,6 +24,7 @@ from relay.gateway.parsing.batch import BatchEvent, parse_batch, parse_cloudeven
 from relay.net.request import header_lines
 from relay.settings import parsers
 from relay.store.db.address import split_hosts
+from relay.transports.http.redirects import mask_location
 from relay.web.problems import ProblemError
 
 MAX_PAYLOAD_BYTES = 1_000
@@ -42,6 +44,7 @@ def _request(data):
 def url(data):
     masked = mask_url(_text(data))
     assert mask_url(masked) == masked
+    assert mask_location(data.decode("latin-1")).isascii()
     target = parse_url(_text(data))
     if isinstance(target, ParsedUrl):
         assert parse_url(target.url) == target
@@ -115,10 +118,16 @@ def retry_after_header(data):
     assert seconds is None or seconds >= 0
 
 
+def token_response(data):
+    with suppress(TokenError):
+        parse_token_response(200, data)
+
+
 def connection_string(data):
     text = _text(data)
     if (authority := parse_authority(text)) is not None:
         assert authority.with_hosts(authority.hosts) == text
+    _is_valid(parsers.PROXY_URL, text)
     if _is_valid(parsers.DATABASE_URL, text):
         assert split_hosts(text)
     if _is_valid(parsers.BROKER_URL, text):
@@ -156,7 +165,9 @@ SEEDS = {
         b'content-type: application/cloudevents+json\n\n{"specversion": "1.0", "id": "1", "source": "/", "type": "a"}',
     ],
     retry_after_header: [b"120", b"Sun, 06 Nov 1994 08:49:37 GMT", b"Sunday, 06-Nov-94 08:49:37 GMT"],
+    token_response: [b'{"access_token": "abc", "token_type": "Bearer", "expires_in": 3600}'],
     connection_string: [
+        b"http://user:p%40ss@proxy:3128",
         b"postgresql:///db?host=a,b&user=\xff",
         b"postgresql://a:b%40@one:5432,[::1]:5433/db?sslmode=require&host=a,b&port=1,2",
         b"rediss+sentinel://a:b@one:26379,two:26379/primary/0?socket_timeout=30",

@@ -6,6 +6,12 @@ CREATE TYPE public.ack_mode AS ENUM (
     'explicit'
 );
 
+CREATE TYPE public.blocked_period AS (
+	reason text,
+	since timestamp with time zone,
+	until timestamp with time zone
+);
+
 CREATE TYPE public.breaker_status AS ENUM (
     'closed',
     'open',
@@ -18,7 +24,9 @@ CREATE TYPE public.dead_reason AS ENUM (
     'refused',
     'no_route',
     'too_large',
-    'endpoint_removed'
+    'endpoint_removed',
+    'event_missing',
+    'internal_error'
 );
 
 CREATE TYPE public.delivery_status AS ENUM (
@@ -60,7 +68,8 @@ CREATE TYPE public.signature_profile AS ENUM (
 CREATE TYPE public.transport AS ENUM (
     'http',
     'telegram',
-    'discord'
+    'discord',
+    'slack'
 );
 
 CREATE TABLE public.endpoint_state (
@@ -81,7 +90,11 @@ CREATE TABLE public.endpoint_state (
     full_at timestamp with time zone,
     answered_at timestamp with time zone,
     looked_from timestamp with time zone,
-    claimed_second bigint DEFAULT 0 NOT NULL
+    claimed_second bigint DEFAULT 0 NOT NULL,
+    redrive_from timestamp with time zone,
+    redrive_before timestamp with time zone,
+    redrive_turn integer DEFAULT 0 NOT NULL,
+    past_blocks public.blocked_period[]
 )
 WITH (fillfactor='50');
 
@@ -110,12 +123,23 @@ CREATE TABLE public.endpoints (
     updated_at timestamp with time zone DEFAULT now() NOT NULL,
     removed_at timestamp with time zone,
     credential bytea,
+    retry_on text DEFAULT 'transient'::text NOT NULL,
+    success_statuses smallint[] DEFAULT '{}'::smallint[] NOT NULL,
+    method text DEFAULT 'POST'::text NOT NULL,
+    description text,
+    metadata jsonb DEFAULT '{}'::jsonb NOT NULL,
+    tls jsonb,
+    oauth2 jsonb,
+    config_secret_id uuid,
+    is_masked boolean DEFAULT false NOT NULL,
     CONSTRAINT endpoints_burst_check CHECK (((burst >= 1) AND (burst <= 100000))),
     CONSTRAINT endpoints_check CHECK (((previous_secret_id IS NULL) = (previous_secret_expires_at IS NULL))),
     CONSTRAINT endpoints_event_types_check CHECK ((cardinality(event_types) > 0)),
     CONSTRAINT endpoints_max_in_flight_check CHECK ((max_in_flight > 0)),
+    CONSTRAINT endpoints_method_check CHECK ((method = ANY (ARRAY['POST'::text, 'PUT'::text, 'PATCH'::text]))),
     CONSTRAINT endpoints_name_check CHECK ((name <> ''::text)),
     CONSTRAINT endpoints_rate_per_second_check CHECK (((rate_per_second > (0)::double precision) AND (rate_per_second <= (100000)::double precision))),
+    CONSTRAINT endpoints_retry_on_check CHECK ((retry_on = ANY (ARRAY['transient'::text, 'any'::text]))),
     CONSTRAINT endpoints_secret_check CHECK (((secret_id IS NOT NULL) OR (removed_at IS NOT NULL))),
     CONSTRAINT endpoints_timeout_seconds_check CHECK ((timeout_seconds > (0)::double precision))
 );
@@ -215,6 +239,7 @@ CREATE TABLE public.deliveries (
     discarded_at timestamp with time zone,
     owed_by xid8,
     acked_token uuid,
+    internal_failures integer DEFAULT 0 NOT NULL,
     CONSTRAINT deliveries_check CHECK (((status <> 'in_flight'::public.delivery_status) OR (lease_token IS NOT NULL) OR (received_at IS NOT NULL))),
     CONSTRAINT deliveries_check1 CHECK (((status = 'in_flight'::public.delivery_status) OR (lease_token IS NULL))),
     CONSTRAINT deliveries_check2 CHECK (((status = 'delivered'::public.delivery_status) = (acked_at IS NOT NULL))),
@@ -527,6 +552,7 @@ CREATE TABLE public.sources (
     previous_secret_id uuid,
     previous_secret_expires_at timestamp with time zone,
     removed_at timestamp with time zone,
+    type_from text,
     CONSTRAINT sources_auth_check CHECK ((auth <@ ARRAY['bearer'::text, 'hmac'::text, 'mtls'::text])),
     CONSTRAINT sources_name_check CHECK ((name <> ''::text)),
     CONSTRAINT sources_previous_secret_sha256_check CHECK ((octet_length(previous_secret_sha256) = 32)),
@@ -707,6 +733,8 @@ CREATE INDEX deliveries_troubled ON public.deliveries USING btree (endpoint_id, 
 
 CREATE INDEX endpoint_state_breaker ON public.endpoint_state USING btree (endpoint_id) WHERE (breaker <> 'closed'::public.breaker_status);
 
+CREATE INDEX endpoints_config_secret ON public.endpoints USING btree (config_secret_id) WHERE (config_secret_id IS NOT NULL);
+
 CREATE INDEX endpoints_credential ON public.endpoints USING btree (credential) WHERE ((credential IS NOT NULL) AND (removed_at IS NULL));
 
 CREATE INDEX endpoints_every_name ON public.endpoints USING btree (tenant, name);
@@ -720,6 +748,8 @@ CREATE INDEX endpoints_previous_secret ON public.endpoints USING btree (previous
 CREATE INDEX endpoints_removed ON public.endpoints USING btree (id) WHERE (removed_at IS NOT NULL);
 
 CREATE INDEX endpoints_secret ON public.endpoints USING btree (secret_id);
+
+CREATE INDEX endpoints_unmasked ON public.endpoints USING btree (id) WHERE (NOT is_masked);
 
 CREATE INDEX idempotency_keys_expiry ON public.idempotency_keys USING btree (expires_at);
 
@@ -775,6 +805,9 @@ CREATE TRIGGER audit_is_appended_to BEFORE DELETE OR UPDATE OR TRUNCATE ON publi
 
 ALTER TABLE ONLY public.endpoint_state
     ADD CONSTRAINT endpoint_state_endpoint_id_fkey FOREIGN KEY (endpoint_id) REFERENCES public.endpoints(id);
+
+ALTER TABLE ONLY public.endpoints
+    ADD CONSTRAINT endpoints_config_secret_id_fkey FOREIGN KEY (config_secret_id) REFERENCES public.secrets(id);
 
 ALTER TABLE ONLY public.endpoints
     ADD CONSTRAINT endpoints_previous_secret_id_fkey FOREIGN KEY (previous_secret_id) REFERENCES public.secrets(id);

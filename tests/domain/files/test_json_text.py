@@ -79,7 +79,9 @@ def test_batch_with_commas_needs_an_array():
     assert "array" in rejection(decode_batch, "{},\n{}").detail
 
 
-@pytest.mark.parametrize("data", [b"{'a': 1}", b"{a: 1}", b"// note\n{}", b"[1, 2,]", b"[NaN]", b"```json\n{}", b'[{"a": "\xe9', b"{"])
+@pytest.mark.parametrize(
+    "data", [b"{'a': 1}", b"{a: 1}", b"// note\n{}", b"[1, 2,]", b"[NaN]", b"```json\n{}", b'[{"a": "\xe9', b"{"]
+)
 def test_broken_json_looks_like_json(data):
     assert looks_like_json(data)
 

@@ -266,8 +266,7 @@ class Destinations:
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("destinations"), list(endpoint_ids))
         return {
-            row["id"]: (row["name"], self._default_retry.with_overrides(read_config(row).retry or {}))
-            for row in rows
+            row["id"]: (row["name"], self._default_retry.with_overrides(read_config(row).retry or {})) for row in rows
         }
 
     async def exceeding_max_timeout(self) -> list[str]:
