@@ -108,7 +108,8 @@ def _dead_letter_cause(receipt: Json, delivery: Json, failed: str, advice: Advic
             f"Fix the cause, then use {redrive}"
         )
     last = f" after {failed}" if failed else ""
-    return f"the delivery became a dead letter at stage {delivery['boundary']} ({reason}){last}. To retry it, use {redrive}"
+    dead = f"the delivery became a dead letter at stage {delivery['boundary']} ({reason}){last}"
+    return f"{dead}. To retry it, use {redrive}"
 
 
 def _cause(receipt: Json, delivery: Json, endpoints: Mapping[str, Json], now: datetime, advice: Advice) -> str:
