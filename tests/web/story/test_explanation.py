@@ -93,3 +93,9 @@ def test_in_flight_attempt_keeps_previous_error_visible() -> None:
     explanation = explain(receipt(entry), {}, NOW, Buttons())
     assert "7" in explanation
     assert "500 (server_error)" in explanation
+
+
+@pytest.mark.parametrize(("status", "reason"), [("pending", None), ("dead", "internal_error")])
+def test_internal_failure_is_named_although_no_attempt_was_made(status: str, reason: str | None) -> None:
+    entry = delivery(status=status, attempts=0, reason=reason, last_error="local: Too many open files")
+    assert "Too many open files" in explain(receipt(entry), {}, NOW, CommandHints())
