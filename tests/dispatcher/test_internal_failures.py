@@ -20,6 +20,7 @@ from relay.store.db.filters import DeadLetterFilter
 from relay.store.dead_letters.listing import DeadLetters
 from relay.store.dead_letters.redrive import NotRedrivable, RedriveTransaction
 from relay.store.encryption.vault import Vault, new_key
+from relay.store.endpoints.config import Destinations
 from relay.transports.http.request import HttpDestination
 from tests.support.dispatching import DEADLINE, TENANT, TUNING
 from tests.support.manual_receiver import ManualReceiver
@@ -58,11 +59,12 @@ def raising(error):
     ("target", "name", "error", "cause"),
     [
         (transfer, "_AutoClosingSocket", OSError(errno.EAFNOSUPPORT, "Address family not supported"), "Address family"),
+        (Destinations, "_destination", KeyError("s3cret"), "KeyError"),
         (HttpDestination, "__init__", KeyError("s3cret"), "KeyError"),
         (HttpDestination, "request", KeyError("s3cret"), "KeyError"),
         (Executor, "_handle_result", KeyError("s3cret"), "KeyError"),
     ],
-    ids=["socket", "endpoint", "request", "response"],
+    ids=["socket", "row", "endpoint", "request", "response"],
 )
 async def test_lasting_failure_is_dead_lettered(harness, receiver, monkeypatch, target, name, error, cause):
     receipt = await harness.event(await harness.endpoint(receiver.url("/ok"), name="crm", retry=ONE_ATTEMPT))

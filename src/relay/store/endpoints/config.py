@@ -255,8 +255,8 @@ class Destinations:
         self._max_timeout_seconds = max_timeout_seconds
         self._secret_cache: dict[UUID, Secret] = {}
 
-    async def read(self, endpoint_ids: Sequence[UUID]) -> dict[UUID, Destination | DecryptionFailed]:
-        """Load endpoints, including removed ones. The value is `DecryptionFailed` if a secret cannot be decrypted."""
+    async def read(self, endpoint_ids: Sequence[UUID]) -> dict[UUID, Destination | Exception]:
+        """Load endpoints, including removed ones. An unreadable one maps to its error, such as `DecryptionFailed`."""
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("destinations"), list(endpoint_ids))
         return {row["id"]: self._destination_or_error(row) for row in rows}
@@ -275,10 +275,10 @@ class Destinations:
             rows = await connection.fetch(statements.text("longest_timeouts"), self._max_timeout_seconds)
         return [row[0] for row in rows]
 
-    def _destination_or_error(self, row: asyncpg.Record) -> Destination | DecryptionFailed:
+    def _destination_or_error(self, row: asyncpg.Record) -> Destination | Exception:
         try:
             return self._destination(row)
-        except DecryptionFailed as error:
+        except Exception as error:  # noqa: BLE001 - one endpoint's error must not block the others
             return error
 
     def _destination(self, row: asyncpg.Record) -> Destination:
