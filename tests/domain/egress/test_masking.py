@@ -62,3 +62,8 @@ def test_generated_tokens_are_recognized(alphabet, length):
     generator = random.Random(1)
     tokens = ["".join(generator.choices(alphabet, k=length)) for _ in range(500)]
     assert len([token for token in tokens if not looks_random(token)]) <= (5 if length == 20 else 0)
+
+
+def test_chat_url_has_no_credentials():
+    url = "slack://T01A2B3C4D5/B06E7F8G9H0?thread_id=1712345678.000100"
+    assert mask_url(url) == url

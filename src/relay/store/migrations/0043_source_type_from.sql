@@ -1,4 +1,5 @@
 -- A source can name the header or body field that holds the type of its events.
+select lock_alone(array['sources'::regclass]);
 alter table sources add column type_from text;
 
 create or replace function credentials_in_force() returns jsonb language sql stable as $$

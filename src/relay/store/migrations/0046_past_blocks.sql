@@ -1,6 +1,8 @@
 -- Remember which limits blocked an endpoint and when, so that a claim can split each delivery's wait by cause.
 create type blocked_period as (reason text, since timestamptz, until timestamptz);
 
+select lock_alone(array['endpoint_state'::regclass]);
+
 -- Null unless a pending delivery may have waited. Adding the column does not rewrite the table.
 alter table endpoint_state add column past_blocks blocked_period[];
 
