@@ -5,6 +5,8 @@ from __future__ import annotations
 from dataclasses import replace
 from uuid import UUID
 
+import pytest
+
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.backoff import DEFAULT, PATIENT
 from relay.domain.endpoints.config import AckMode, Destination, EndpointConfig, SignatureProfile, Transport
@@ -161,3 +163,13 @@ async def test_secret_is_decrypted_once(harness: Harness) -> None:
     await rotate(counted, endpoint, "whsec_two")
     await destinations.read([endpoint])
     assert vault.decryptions == 2
+
+
+@pytest.mark.parametrize(
+    ("damage", "policy"), [("""headers = '{"a": []}'""", PATIENT), ("""retry = '{"preset": "unknown"}'""", DEFAULT)]
+)
+async def test_unreadable_endpoint_has_a_retry_policy(harness: Harness, damage, policy) -> None:
+    endpoint = await harness.add_endpoint(replace(CONFIG, retry={"preset": "patient"}))
+    await harness.sql(f"update endpoints set {damage}")  # noqa: S608 - the test supplies the text
+    assert isinstance((await harness.destinations.read([endpoint]))[endpoint], Exception)
+    assert await harness.destinations.retry_policies([endpoint]) == {endpoint: ("ledger", policy)}

@@ -11,6 +11,7 @@ The delivery queue, not this module, writes circuit breaker state, pauses after 
 from __future__ import annotations
 
 import builtins
+import json
 import math
 from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import suppress
@@ -262,18 +263,22 @@ class Destinations:
         return {row["id"]: self._destination_or_error(row) for row in rows}
 
     async def retry_policies(self, endpoint_ids: Sequence[UUID]) -> dict[UUID, tuple[str, RetryPolicy]]:
-        """Return each endpoint's name and retry policy, which are readable even if its secrets are not."""
+        """Return each endpoint's name and retry policy, even if the rest of its configuration is unreadable."""
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("destinations"), list(endpoint_ids))
-        return {
-            row["id"]: (row["name"], self._default_retry.with_overrides(read_config(row).retry or {})) for row in rows
-        }
+        return {row["id"]: (row["name"], self._retry_or_default(row)) for row in rows}
 
     async def exceeding_max_timeout(self) -> list[str]:
         """Return the names of up to ten endpoints whose timeout exceeds the maximum and is therefore capped."""
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("longest_timeouts"), self._max_timeout_seconds)
         return [row[0] for row in rows]
+
+    def _retry_or_default(self, row: asyncpg.Record) -> RetryPolicy:
+        try:
+            return self._default_retry.with_overrides(json.loads(row["retry"] or "{}"))
+        except Exception:  # noqa: BLE001 - `read` returns the error that makes this endpoint unusable
+            return self._default_retry
 
     def _destination_or_error(self, row: asyncpg.Record) -> Destination | Exception:
         try:
