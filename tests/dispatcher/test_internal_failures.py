@@ -62,9 +62,8 @@ def raising(error):
         (Destinations, "_destination", KeyError("s3cret"), "KeyError"),
         (HttpDestination, "__init__", KeyError("s3cret"), "KeyError"),
         (HttpDestination, "request", KeyError("s3cret"), "KeyError"),
-        (Executor, "_handle_result", KeyError("s3cret"), "KeyError"),
     ],
-    ids=["socket", "row", "endpoint", "request", "response"],
+    ids=["socket", "row", "endpoint", "request"],
 )
 async def test_lasting_failure_is_dead_lettered(harness, receiver, monkeypatch, target, name, error, cause):
     receipt = await harness.event(await harness.endpoint(receiver.url("/ok"), name="crm", retry=ONE_ATTEMPT))
@@ -77,6 +76,23 @@ async def test_lasting_failure_is_dead_lettered(harness, receiver, monkeypatch, 
     assert delivery.dead_reason is DeadReason.INTERNAL_ERROR
     assert cause in delivery.last_error
     assert "s3cret" not in delivery.last_error
+
+
+async def test_response_bug_sends_a_limited_number_of_requests(harness, receiver, monkeypatch):
+    retry = ONE_ATTEMPT | {"window_seconds": 3600}
+    receipt = await harness.event(await harness.endpoint(receiver.url("/ok"), retry=retry))
+    # Earlier failures that sent nothing must not count toward the limit.
+    await harness.execute("update deliveries set internal_failures = 10")
+    monkeypatch.setattr(Executor, "_handle_result", raising(KeyError("s3cret")))
+    async with harness.dispatching():
+        await skip_delays(harness, 4)
+        await harness.until(lambda: total(harness, DeadLettered))
+        dead = await harness.delivery(receipt)
+        assert (dead.dead_reason, len(receiver.received())) == (DeadReason.INTERNAL_ERROR, 5)
+        await redrive(harness, lambda work: work.delivery(dead.id))
+        await harness.until(lambda: total(harness, RetriesScheduled) > 4)
+    assert "KeyError" in dead.last_error
+    assert "s3cret" not in dead.last_error
 
 
 async def test_undecryptable_secret_is_dead_lettered_and_redrive_starts_over(harness, receiver):

@@ -240,6 +240,7 @@ CREATE TABLE public.deliveries (
     owed_by xid8,
     acked_token uuid,
     internal_failures integer DEFAULT 0 NOT NULL,
+    cut_short_tries integer DEFAULT 0 NOT NULL,
     CONSTRAINT deliveries_check CHECK (((status <> 'in_flight'::public.delivery_status) OR (lease_token IS NOT NULL) OR (received_at IS NOT NULL))),
     CONSTRAINT deliveries_check1 CHECK (((status = 'in_flight'::public.delivery_status) OR (lease_token IS NULL))),
     CONSTRAINT deliveries_check2 CHECK (((status = 'delivered'::public.delivery_status) = (acked_at IS NOT NULL))),

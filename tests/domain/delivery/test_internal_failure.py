@@ -6,7 +6,7 @@ from itertools import count, takewhile
 import pytest
 
 from relay.domain.delivery.backoff import DEFAULT
-from relay.domain.delivery.internal_failure import describe_exception, next_delay
+from relay.domain.delivery.internal_failure import delay_after_cut_short, describe_exception, next_delay
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.delivery.outcome import MoveToDeadLetters, OutcomeReason, decide
 from relay.domain.delivery.request import ErrorClass, SendResult
@@ -19,6 +19,13 @@ def test_delays_add_up_to_the_retry_window(window, total):
     policy = replace(DEFAULT, window_seconds=window, max_attempts=1)
     delays = takewhile(lambda delay: delay is not None, (next_delay(policy, failures) for failures in count()))
     assert sum(delays) == total
+
+
+@pytest.mark.parametrize(("max_attempts", "tries"), [(1, 5), (5, 5), (12, 12)])
+def test_cut_short_tries_are_limited(max_attempts, tries):
+    policy = replace(DEFAULT, max_attempts=max_attempts)
+    assert delay_after_cut_short(policy, tries - 2, tries - 2) is not None
+    assert delay_after_cut_short(policy, tries - 1, tries - 1) is None
 
 
 def test_endless_interruptions_end_in_a_dead_letter():

@@ -142,6 +142,7 @@ class Executor:
             generation_attempt=claimed.generation_attempt,
             generation_age=claimed.generation_age,
             internal_failures=claimed.internal_failures,
+            cut_short_tries=claimed.cut_short_tries,
             draw=self._runtime.draw(),
             now=now,
             rules=endpoint.status_rules,

@@ -3,6 +3,8 @@
 An internal failure uses none of the endpoint's attempts. The delivery is retried with its own backoff until the delays
 add up to the endpoint's retry window. The delays are counted instead of the elapsed time, so that a pause, a rate limit
 or downtime between two failures does not bring the delivery closer to the dead-letter queue.
+
+A try that was cut short may have reached the endpoint, so the number of those tries is limited too.
 """
 
 from __future__ import annotations
@@ -15,6 +17,9 @@ DELAYS = (1.0, 2.0, 4.0, 8.0, 15.0, 30.0)
 MIN_WINDOW_SECONDS = 30.0
 """Internal failures are retried for at least this long, even if the endpoint's retry window is shorter."""
 
+MIN_CUT_SHORT_TRIES = 5
+"""A delivery gets at least this many cut-short tries, even if the endpoint's attempt limit is lower."""
+
 EVENT_MISSING = "the event is missing from the journal; its row was deleted, or its partition was detached or dropped"
 
 
@@ -24,6 +29,13 @@ def next_delay(policy: RetryPolicy, earlier_failures: int) -> float | None:
     if waited >= max(policy.window_seconds, MIN_WINDOW_SECONDS):
         return None
     return DELAYS[min(earlier_failures, len(DELAYS) - 1)]
+
+
+def delay_after_cut_short(policy: RetryPolicy, earlier_failures: int, earlier_cut_short: int) -> float | None:
+    """Return the seconds to wait after a cut-short try, or None if the delivery must be dead-lettered."""
+    if earlier_cut_short + 1 >= max(policy.max_attempts, MIN_CUT_SHORT_TRIES):
+        return None
+    return next_delay(policy, earlier_failures)
 
 
 def describe_exception(error: Exception, action: str) -> str:

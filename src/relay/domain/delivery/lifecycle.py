@@ -88,3 +88,5 @@ class ClaimedDelivery(NamedTuple):
     hops: int
     # The number of consecutive earlier tries that failed inside Relay.
     internal_failures: int = 0
+    # How many of those tries may have reached the endpoint.
+    cut_short_tries: int = 0

@@ -27,7 +27,7 @@ Every result matches exactly one row:
 The last three rows come from the response body, as interpreted by a chat transport, and override the status. A status
 counts once the headers have arrived, so a 200 followed by a reset is a success. A 504 counts as no response, because
 the circuit breaker tracks the endpoint and not its proxy. A request that Relay aborted is recorded as an attempt,
-because it may have been sent, but it does not count toward the attempt limit.
+because it may have been sent, but it counts toward a separate limit: see `internal_failure`.
 
 Two endpoint options change the table. A status in `success_statuses` is `accepted`. With `retry_on` set to `any`, the
 `redirected` and `rejected` rows are retryable.
@@ -275,6 +275,7 @@ def decide(  # noqa: PLR0913 - grouping the arguments would create an object for
     draw: float,
     now: datetime,
     internal_failures: int = 0,
+    cut_short_tries: int = 0,
     rules: StatusRules = DEFAULT_STATUS_RULES,
 ) -> Decision:
     """Decide whether a delivery is complete, retried or dead-lettered after an attempt.
@@ -284,6 +285,7 @@ def decide(  # noqa: PLR0913 - grouping the arguments would create an object for
     - `draw`: a random number in [0, 1) for jitter.
     - `now`: the current time, used only to interpret a date in `Retry-After`.
     - `internal_failures`: the number of consecutive earlier tries that failed inside Relay.
+    - `cut_short_tries`: how many of those tries may have reached the endpoint.
     """
     classification = classify_result(result)
     if classification is _ACCEPTED or result.status_code in rules.success_statuses:
@@ -291,7 +293,7 @@ def decide(  # noqa: PLR0913 - grouping the arguments would create an object for
     if classification is _LOCAL:
         return Decision(classification.outcome_class, classification.reason, HandBack(HandBackReason.LOCAL), None)
     if classification is _CUT_SHORT:
-        return _interrupted(internal_failure.next_delay(retry, internal_failures))
+        return _interrupted(internal_failure.delay_after_cut_short(retry, internal_failures, cut_short_tries))
     if rules.retry_on is RetryOn.ANY and classification in (_REDIRECTED, _REJECTED):
         classification = replace(classification, outcome_class=OutcomeClass.RETRYABLE)
     if classification.outcome_class is OutcomeClass.PERMANENT:

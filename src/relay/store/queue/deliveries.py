@@ -405,6 +405,7 @@ def _claimed(row: asyncpg.Record, token: UUID) -> ClaimedDelivery:
         forwarded,
         hops,
         internal_failures,
+        cut_short_tries,
         *_,
     ) = row
     # Positional access is four times faster than access by name, and this runs for every delivery.
@@ -430,6 +431,7 @@ def _claimed(row: asyncpg.Record, token: UUID) -> ClaimedDelivery:
         _PAIRS.decode(forwarded) if forwarded else (),
         hops,
         internal_failures,
+        cut_short_tries,
     )
 
 

@@ -196,7 +196,7 @@ with recursive announced as materialized (
     where d.id = any (array(select p.id from picked p)) and d.status::text = 'pending'
     returning d.id, d.receipt_id, d.endpoint_id, d.journal_day, d.attempts, d.generation, d.generation_attempts,
               extract(epoch from now() - d.generation_started_at)::double precision as generation_age, d.claimed_at,
-              d.owed_by, d.due_at, d.internal_failures
+              d.owed_by, d.due_at, d.internal_failures, d.cut_short_tries
 ), updated_state as (
     update endpoint_state s
     set tokens = case when t.rows > 0 then g.available - t.rows else s.tokens end,
@@ -258,7 +258,8 @@ select coalesce((select f.endpoint_id from filled f), case when not s.ended then
        coalesce(e.previous_secret_expires_at > now(), false) as sign_with_previous,
        c.attempts, c.generation, c.generation_attempts, c.generation_age, c.claimed_at,
        j.event_id, j.type, j.received_at, j.partition, j.number, j.content_type, j.payload, j.payload_sha256,
-       j.forwarded, j.hops, c.internal_failures, coalesce(c.owed_by::xid, j.written_by) as written_by,
+       j.forwarded, j.hops, c.internal_failures, c.cut_short_tries,
+       coalesce(c.owed_by::xid, j.written_by) as written_by,
        extract(epoch from now() - j.committed_at)::double precision as event_age, s.timeline, s.before_xid,
        s.opens > (select count(*) from locked g where g.open) as contended,
        (select t.names from newly_blocked t) as blocked_names,
