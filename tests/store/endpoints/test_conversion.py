@@ -1,7 +1,10 @@
 """Credentials that an older version stored in plain text are encrypted, but not while that version is running."""
 
+from dataclasses import replace
+
 import asyncpg
 
+from relay.store.db import statements
 from relay.store.endpoints.conversion import ConversionStep, convert_batch
 from tests.store.harness import TENANT
 from tests.store.reuse import own_database, reuse_database
@@ -57,3 +60,23 @@ async def test_conversion_waits_for_processes_that_predate_the_migration(harness
 
     await eventually(converted, 60.0, "the conversion")
     assert await plain_rows(harness) == 0
+
+
+async def test_update_keeps_and_encrypts_what_an_old_gateway_wrote_to_a_converted_endpoint(harness):
+    (endpoint,) = await harness.add_endpoints(1)
+    await harness.endpoints.update(TENANT, endpoint, lambda config: replace(config, url=f"{URL}-before"))
+    await harness.sql("update endpoints set url = $1", URL)
+    await harness.endpoints.update(TENANT, endpoint, lambda config: config)
+    assert await plain_rows(harness) == 0
+    assert (await harness.destinations.read([endpoint]))[endpoint].url == URL
+
+
+async def test_session_with_hidden_start_time_counts_as_old(harness, database_dsn):
+    session = await asyncpg.connect(database_dsn, server_settings={"application_name": "relay dispatcher claims"})
+    query = statements.text("has_sessions_without_masking")
+    try:
+        assert not await session.fetchval(query)
+        await session.execute("set role pg_read_all_data")
+        assert await session.fetchval(query)
+    finally:
+        await session.close()

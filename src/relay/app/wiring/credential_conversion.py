@@ -29,14 +29,20 @@ async def convert_credentials(database: Database, vault: Vault, runtime: Runtime
 
 
 async def _convert_rest(database: Database, vault: Vault, runtime: Runtime) -> None:
+    previous = None
     while (step := await _step(database, vault)) is not ConversionStep.FINISHED:
-        if step is ConversionStep.POSTPONED:
+        if step is ConversionStep.POSTPONED and step is not previous:
+            logger.warning("credential_encryption_postponed")
+        if step is not ConversionStep.CONVERTED:
             await runtime.sleep(RETRY_SECONDS)
+        previous = step
 
 
-async def _step(database: Database, vault: Vault) -> ConversionStep:
+async def _step(database: Database, vault: Vault) -> ConversionStep | None:
+    """Convert one batch. Log a failure and return None."""
     try:
         return await convert_batch(database, vault)
-    except StoreUnavailable as error:
-        logger.warning("credential_encryption_failed", extra={"fields": {"detail": str(error)}})
-        return ConversionStep.POSTPONED
+    except Exception as error:
+        bug = None if isinstance(error, StoreUnavailable) else error
+        logger.warning("credential_encryption_failed", exc_info=bug, extra={"fields": {"detail": str(error)}})
+        return None

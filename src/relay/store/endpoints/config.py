@@ -116,13 +116,8 @@ class EndpointStore:
             config = change(old)
             masked, credentials = split_credentials(config)
             credentials_id = row["config_secret_id"]
-            is_readable = credentials_id is None or credentials_id in stored
-            is_changed = credentials != split_credentials(old)[1]
-            if not is_readable and (lost := masked_fields(config)):
-                # Storing the placeholders would send them to the receiver.
-                if is_changed:
-                    raise CredentialsUnreadable(lost)
-            elif is_changed or not is_readable or not row["is_masked"]:
+            current = NO_CREDENTIALS if credentials_id is None else stored.get(credentials_id)
+            if _must_store_credentials(current, old, config):
                 credentials_id = await store_credentials(connection, self._vault, credentials)
             if config.url != old.url:
                 await connection.execute(statements.text("reset_endpoint_state"), tenant, endpoint_id)
@@ -347,6 +342,21 @@ async def _write_unique(connection: Connection, statement: str, *arguments: obje
 def _require_revision(locked: asyncpg.Record, revisions: Collection[int] | None) -> None:
     if revisions is not None and locked["revision"] not in revisions:
         raise EndpointChanged
+
+
+def _must_store_credentials(stored: ReceiverCredentials | None, old: EndpointConfig, new: EndpointConfig) -> bool:
+    """Return whether an update must replace the stored credentials, which are None if they cannot be decrypted.
+
+    Raise `CredentialsUnreadable` if it replaces only some unreadable credentials, because the remaining placeholders
+    would be sent to the receiver.
+    """
+    credentials = split_credentials(new)[1]
+    if stored is None and (lost := masked_fields(new)):
+        if credentials != split_credentials(old)[1]:
+            raise CredentialsUnreadable(lost)
+        return False
+    # `old` can differ from `stored`, because an older gateway writes plain text to the row.
+    return credentials != stored
 
 
 def _config(row: asyncpg.Record, stored: Mapping[UUID, ReceiverCredentials]) -> EndpointConfig:

@@ -22,6 +22,9 @@ class ConversionStep(Enum):
     FINISHED = "finished"
     CONVERTED = "converted"
     POSTPONED = "postponed"
+    """An older process may be connected."""
+    LOCKED = "locked"
+    """Other transactions have locked all remaining endpoints."""
 
 
 async def convert_batch(database: Database, vault: Vault, *, limit: int = BATCH_SIZE) -> ConversionStep:
@@ -37,4 +40,4 @@ async def convert_batch(database: Database, vault: Vault, *, limit: int = BATCH_
             masked, credentials = split_credentials(read_config(row))
             updates.append((row["id"], config_json(masked), await store_credentials(connection, vault, credentials)))
         await connection.executemany(statements.text("mask_endpoint"), updates)
-    return ConversionStep.CONVERTED if rows else ConversionStep.POSTPONED
+    return ConversionStep.CONVERTED if rows else ConversionStep.LOCKED
