@@ -6,11 +6,8 @@ Relay never falls back to unverified connections.
 
 from __future__ import annotations
 
-import os
 import re
 import ssl
-from collections.abc import Iterator
-from contextlib import contextmanager
 from pathlib import Path
 
 import certifi
@@ -59,12 +56,3 @@ def read_certificates(path: Path) -> str:
 def extend(bundle: Path, certificates: str) -> bytes:
     """Return the bundle's contents followed by more PEM certificates."""
     return bundle.read_bytes() + b"\n" + certificates.encode()
-
-
-@contextmanager
-def memory_file(content: bytes) -> Iterator[Path]:
-    """Yield the path of a file that exists only in this process's memory, for libraries that need a path."""
-    with os.fdopen(os.memfd_create("relay-pem"), "wb") as file:
-        file.write(content)
-        file.flush()
-        yield Path(f"/proc/self/fd/{file.fileno()}")

@@ -22,11 +22,12 @@ from relay.domain.egress.policy import (
     check_url,
 )
 from relay.domain.endpoints.config import TlsOptions
-from relay.net.ca_bundle import find, memory_file
+from relay.net.ca_bundle import find
 from relay.net.limits import SendLimits
 from relay.net.multi import OnError
 from relay.net.proxy import ProxyAddress, allow_any_address, authority, tunnel_failure
 from relay.net.resolver import Resolution, Resolver
+from relay.settings.files import memory_file
 
 CLOSE_TIMEOUT_SECONDS = 0.5
 

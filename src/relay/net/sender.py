@@ -29,6 +29,7 @@ from relay.net.request import UnsendableRequest
 from relay.net.resolver import AddressCheck, Resolution, Resolver
 from relay.net.route import ProxyRoute, UrlRouteCache
 from relay.net.transfer import Transfer, TransferContext
+from relay.settings.files import memory_file
 
 Token = TypeVar("Token")
 
@@ -91,7 +92,7 @@ class HttpSender(Generic[Token]):
             if self._limits.private_cas:
                 # libcurl parses a CA file once, but parses CAs from a buffer again for every connection.
                 extended = ca_bundle.extend(bundle, self._limits.private_cas)
-                bundle = resources.enter_context(ca_bundle.memory_file(extended))
+                bundle = resources.enter_context(memory_file(extended))
             self._multi = MultiHandle(
                 self._loop,
                 connections=self._limits.connections,

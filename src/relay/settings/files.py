@@ -29,7 +29,14 @@ def normalized_pem(path: Path) -> Iterator[str]:
         text = decode_pem(path.read_bytes())
     except InvalidFile as error:
         raise InvalidPem(error.describe(str(path)).removesuffix(".")) from error
-    with os.fdopen(os.memfd_create("pem"), "w", encoding="ascii") as copy:
-        copy.write(text)
-        copy.flush()
-        yield f"/proc/self/fd/{copy.fileno()}"
+    with memory_file(text.encode("ascii")) as copy:
+        yield str(copy)
+
+
+@contextmanager
+def memory_file(content: bytes) -> Iterator[Path]:
+    """Yield the path of a file that exists only in this process's memory, for libraries that need a path."""
+    with os.fdopen(os.memfd_create("relay-pem"), "wb") as file:
+        file.write(content)
+        file.flush()
+        yield Path(f"/proc/self/fd/{file.fileno()}")
