@@ -13,12 +13,12 @@ from uuid import UUID
 import pytest
 
 from relay.domain import ids
+from relay.domain.egress.masking import MASK
 from relay.domain.egress.policy import EgressPolicy, EgressRejection, check_url
 from relay.domain.endpoints.config import Destination
 from relay.domain.telemetry.events import AttemptsRecorded, DeadLettered
 from relay.services import ServiceDeps
 from relay.transports.interface import Platforms
-from relay.transports.redaction import STARS
 from tests.api.harness import ENDPOINTS, Harness
 from tests.support import network
 from tests.support.dispatching import PERMISSIVE_POLICY, DispatchHarness
@@ -127,7 +127,7 @@ async def test_forbidden_platform_address_is_never_dialed(
     assert len(rows) == 3 * len(endpoints)
     assert {(row["dead"], row["status_code"]) for row in rows} == {("refused", None)}
     assert "refused_address" in {row["error_class"] for row in rows} <= {"refused_url", "refused_address"}
-    assert all(STARS in row["display_url"] for row in rows)
+    assert all(MASK in row["display_url"] for row in rows)
 
 
 def test_the_policy_rejects_every_foreign_spelling() -> None:

@@ -10,6 +10,7 @@ from relay.domain.auth.secret import Secret
 from relay.domain.delivery.attempt import snippet_text
 from relay.domain.delivery.request import ErrorClass, SendResult
 from relay.domain.endpoints.config import Destination, SignatureProfile
+from relay.transports.http.redaction import build_redactor
 from relay.transports.http.request import build, prepare
 from relay.transports.redaction import MIN_PREFIX_LENGTH, Redactor
 from tests.transports.samples import CLAIMED, DESTINATION, ENTROPY, TIMESTAMP
@@ -144,3 +145,13 @@ def test_redactor_repr_hides_values() -> None:
 def test_prepared_destination_repr_hides_secret() -> None:
     destination = replace(WITH_CREDENTIALS, secret=Secret("whsec_" + "S" * 43 + "="))
     assert "SSSS" not in repr(prepare(destination, user_agent="", timeout_seconds=10.0))
+
+
+@pytest.mark.parametrize("token", ["abc123", "ab12"])
+@pytest.mark.parametrize("slash", ["/", "\\/", "%2F"])
+def test_short_path_token_is_redacted_from_an_echoed_path(token: str, slash: str) -> None:
+    path = f"/hooks/catch/1/{token}"
+    redactor = build_redactor(replace(DESTINATION, url=f"https://example.com{path}"))
+    snippet = redactor.redact(SendResult(snippet=f"No {path.replace('/', slash)} here".encode())).snippet
+    assert snippet.endswith(b"*** here")
+    assert token.encode() not in snippet

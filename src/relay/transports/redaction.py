@@ -10,8 +10,7 @@ import re
 from collections.abc import Iterable
 
 from relay.domain.delivery.request import SendResult
-
-STARS = "***"
+from relay.domain.egress.masking import MASK
 
 MIN_PREFIX_LENGTH = 6
 """How many leading characters of a secret must appear at the end of a truncated response to be redacted.
@@ -42,7 +41,7 @@ class Redactor:
             for value in self._values:
                 snippet = _redact_value(snippet, value.encode())
         for value in self._values if detail else ():
-            detail = detail.replace(value, STARS)
+            detail = detail.replace(value, MASK)
         if snippet is result.snippet and detail == result.detail:
             return result
         return result._replace(snippet=snippet, detail=detail)
@@ -50,11 +49,11 @@ class Redactor:
 
 def _redact_value(snippet: bytes, value: bytes) -> bytes:
     if value in snippet:
-        snippet = snippet.replace(value, STARS.encode())
+        snippet = snippet.replace(value, MASK.encode())
     # The snippet may end in the middle of the value.
     start = max(0, len(snippet) - len(value) + 1)
     while (start := snippet.find(value[:MIN_PREFIX_LENGTH], start)) >= 0:
         if value.startswith(snippet[start:]):
-            return snippet[:start] + STARS.encode()
+            return snippet[:start] + MASK.encode()
         start += 1
     return snippet

@@ -177,3 +177,11 @@ async def test_unreadable_credentials_must_be_replaced_together(harness):
 
     loaded = await destination(harness, endpoint)
     assert (loaded.url, loaded.headers) == (TOKEN_URL, (("X-Key", "new"),))
+
+
+@pytest.mark.parametrize(
+    "fields", [{"url": f"{URL}/***"}, {"url": f"{URL}?key=***"}, {"url": URL, "headers": {"X-Code": "***"}}]
+)
+async def test_new_endpoint_cannot_contain_placeholders(harness, fields):
+    reply = await harness.send("POST", ENDPOINTS, fields)
+    assert pointers(reply) == [f"/{list(fields)[-1]}"]

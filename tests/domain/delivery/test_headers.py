@@ -117,9 +117,10 @@ def test_masked_headers_can_be_written_back() -> None:
     assert unmask_headers({}, current) == {}
 
 
-def test_mask_without_stored_value_is_rejected() -> None:
-    with pytest.raises(InvalidHeaders, match="X-Api-Key"):
-        unmask_headers({"X-Api-Key": "***"}, {"Authorization": "Bearer x"})
+@pytest.mark.parametrize("name", ["X-Api-Key", "X-Code"])
+def test_mask_without_stored_value_is_rejected(name: str) -> None:
+    with pytest.raises(InvalidHeaders, match=name):
+        unmask_headers({name: "***"}, {"Authorization": "Bearer x"})
 
 
 def test_duplicate_name_in_different_case_is_rejected() -> None:

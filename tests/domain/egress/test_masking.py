@@ -3,7 +3,7 @@ import string
 
 import pytest
 
-from relay.domain.egress.masking import looks_random, mask_echoes, mask_url, url_credentials
+from relay.domain.egress.masking import looks_random, mask_echoes, mask_error, mask_tokens, mask_url, url_credentials
 
 ORIGIN = "https://a1b2c3d4e5.example.com:8443"
 GUID = "3f2b8c1e-7a4d-4e9b-b6c5-0d1e2f3a4b5c"
@@ -67,3 +67,21 @@ def test_generated_tokens_are_recognized(alphabet, length):
 def test_chat_url_has_no_credentials():
     url = "slack://T01A2B3C4D5/B06E7F8G9H0?thread_id=1712345678.000100"
     assert mask_url(url) == url
+
+
+@pytest.mark.parametrize(
+    ("text", "url", "masked"),
+    [
+        (None, None, None),
+        (f"404: Cannot POST /in/{GUID}.", None, "404: Cannot POST /in/***."),
+        (f'404: {{"url":"{ORIGIN}/hooks/catch/1/abc123"}}', None, f'404: {{"url":"{ORIGIN}/hooks/catch/1/***"}}'),
+        (f"404: no hook {GUID}", f"{ORIGIN}/in/{GUID}", "404: no hook ***"),
+        ("415: send application/json to /v2/orders", None, "415: send application/json to /v2/orders"),
+    ],
+)
+def test_tokens_in_stored_errors_are_masked(text, url, masked):
+    assert mask_error(text, url) == masked
+
+
+def test_masking_only_tokens_keeps_ordinary_query_values():
+    assert mask_tokens(f"{ORIGIN}/in/{GUID}?v=2&key={GUID}") == f"{ORIGIN}/in/***?v=2&key=***"

@@ -10,7 +10,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping
 
-from relay.domain.egress.masking import looks_random
+from relay.domain.egress.masking import MASK, looks_random
 from relay.domain.endpoints.config import SignatureProfile
 
 MAX_HEADERS = 32
@@ -36,9 +36,6 @@ SIGNATURE_HEADERS: Mapping[SignatureProfile, frozenset[str]] = {
     SignatureProfile.NONE: frozenset(),
 }
 """The headers that each signature profile sets. They are reserved only on endpoints that use the profile."""
-
-MASK = "***"
-"""Placeholder for a header value that may be a credential. Sending it back in an update keeps the stored value."""
 
 _CREDENTIAL = re.compile("auth|cookie|credential|key|pass|secret|session|sign|token", re.IGNORECASE)
 _TOKEN = re.compile(r"[A-Za-z0-9!#$%&'*+.^_`|~-]{1,256}")
@@ -97,17 +94,16 @@ def unmask_headers(requested: Mapping[str, str], current: Mapping[str, str]) -> 
     Raises `InvalidHeaders` if a masked header has no stored value.
     """
     values = {name.lower(): value for name, value in current.items()}
-    masked = {
-        name for name in requested if requested[name] == MASK and _is_credential(name, values.get(name.lower(), ""))
-    }
+    masked = [name for name in requested if requested[name] == MASK]
     errors = tuple(
         f"{name} is set to the placeholder {MASK}, but Relay has no stored value for it; send the real value"
-        for name in requested
-        if name in masked and name.lower() not in values
+        for name in masked
+        if name.lower() not in values
     )
     if errors:
         raise InvalidHeaders(errors, ())
-    return {name: values[name.lower()] if name in masked else value for name, value in requested.items()}
+    stored = {name: values[name.lower()] for name in masked}
+    return {**requested, **{name: value for name, value in stored.items() if _is_credential(name, value)}}
 
 
 def encode_header_value(text: str) -> str:

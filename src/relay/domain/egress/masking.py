@@ -12,6 +12,7 @@ from collections.abc import Callable
 from urllib.parse import unquote
 
 MASK = "***"
+"""Placeholder for a credential. Sending it back in an update keeps the stored value."""
 
 _URL = re.compile(r"(?P<origin>[^/?]*//[^/?]*)?(?P<path>[^?]*)(?P<mark>\??)(?P<query>.*)", re.DOTALL)
 
@@ -22,6 +23,7 @@ _CHAT_URL = re.compile(r"(?:(?:telegram|discord)://[-@]?\w+|slack://\w+/B[A-Z0-9
 _SEGMENT = re.compile(
     r"(?P<prefix>/(?:bot[0-9]+:|webhooks/[0-9]+/|services/T[^/]*/B[^/]*/|hooks/catch/[0-9]+/))?(?P<segment>[^/]+)"
 )
+_PATH_IN_TEXT = re.compile(r"/[\w.~%+=:;@/\\-]*[\w~=/-]")
 _UUID = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}", re.IGNORECASE)
 _ALPHANUMERIC = re.compile(r"[A-Za-z0-9]{6,}")
 _HEXADECIMAL = re.compile(r"(?=.*[0-9])[0-9a-f]{8,}", re.IGNORECASE)
@@ -36,6 +38,12 @@ _MAX_FRAGMENTS = 2
 """How many numbers and one- or two-letter pieces an ordinary name can have. `ordersV2` has two."""
 _LONG = 16
 """From this length on, text counts as random unless it is clearly made of words."""
+_MAX_MINORITY_CASE_SHARE = 0.22
+"""The share of letters that camelCase can have in its rarer case."""
+_MIN_WORD_SHARE = 0.75
+"""The share of a long ordinary name that consists of words."""
+_MIN_VOWEL_SHARE = 0.25
+"""The share of vowels in those words."""
 
 
 def mask_url(url: str) -> str:
@@ -69,6 +77,14 @@ def mask_echoes(text: str, url: str) -> str:
     return text
 
 
+def mask_error(text: str | None, url: str | None = None) -> str | None:
+    """Mask the tokens in a stored error, which can quote a response that an earlier version did not redact.
+
+    The tokens are those in the path of `url`, if it is known, and those in anything that looks like a path.
+    """
+    return text and _PATH_IN_TEXT.sub(lambda path: mask_url(path[0]), mask_echoes(text, url or ""))
+
+
 def looks_random(text: str) -> bool:
     """Return whether percent-encoded text contains something that looks like a generated token."""
     decoded = unquote(text)
@@ -80,7 +96,7 @@ def looks_random(text: str) -> bool:
 def _has_random_case(text: str) -> bool:
     """Return whether long text mixes cases more than camelCase does. This also finds tokens that contain hyphens."""
     upper, lower = sum(map(str.isupper, text)), sum(map(str.islower, text))
-    return len(text) >= _LONG and min(upper, lower) > 0.22 * (upper + lower)
+    return len(text) >= _LONG and min(upper, lower) > _MAX_MINORITY_CASE_SHARE * (upper + lower)
 
 
 def _is_random(text: str) -> bool:
@@ -96,8 +112,8 @@ def _is_random(text: str) -> bool:
         return len(pieces) > 2 and any(not _VOWEL.search(word) or _UNPRONOUNCEABLE.search(word) for word in words)
     return (
         sum(map(str.isdigit, pieces)) > 1
-        or sum(map(len, words)) < 0.75 * len(text)
-        or len(_VOWEL.findall(text)) < 0.25 * sum(map(len, words))
+        or sum(map(len, words)) < _MIN_WORD_SHARE * len(text)
+        or len(_VOWEL.findall(text)) < _MIN_VOWEL_SHARE * sum(map(len, words))
         or any(len(word) > _MAX_WORD_LENGTH or _UNPRONOUNCEABLE.search(word) for word in words)
     )
 

@@ -8,8 +8,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field, replace
 
 from relay.domain.auth.secret import Secret
-from relay.domain.delivery.headers import MASK
-from relay.domain.egress.masking import mask_url
+from relay.domain.egress.masking import MASK, mask_url
 from relay.domain.endpoints.config import EndpointConfig, Transport
 
 MASKED_SECRET = Secret(MASK)

@@ -6,7 +6,7 @@ from uuid import UUID
 
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason
-from relay.domain.egress.masking import mask_tokens
+from relay.domain.egress.masking import mask_error, mask_tokens
 from relay.domain.events.receipt import Boundary
 from relay.services.context import Context, known_consumer, query
 from relay.services.dead_letters.models import (
@@ -114,7 +114,7 @@ def _shown(letter: DeadLetter) -> DeadLetterShown:
         event_id=letter.event_id,
         reason=letter.reason,
         boundary=Boundary.B4 if letter.was_received else Boundary.B3,
-        last_error=letter.last_error,
+        last_error=mask_error(letter.last_error, letter.display_url),
         attempts=letter.attempts,
         display_url=letter.display_url and mask_tokens(letter.display_url),  # Earlier versions masked fewer tokens.
         dead_at=timestamps.write(letter.dead_at),

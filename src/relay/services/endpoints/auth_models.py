@@ -9,8 +9,7 @@ from typing import Annotated
 
 from pydantic import AfterValidator, BaseModel, ConfigDict, Field, SecretStr, model_validator
 
-from relay.domain.delivery.headers import MASK
-from relay.domain.egress.masking import mask_url
+from relay.domain.egress.masking import MASK, mask_url
 from relay.domain.endpoints.config import OAuth2Options, TlsOptions
 from relay.services.endpoints.pem import normalize_certificates, normalize_private_key
 from relay.services.fields import Text, without_duplicates

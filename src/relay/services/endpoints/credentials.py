@@ -8,8 +8,7 @@ from __future__ import annotations
 from pydantic import SecretStr
 
 from relay.domain.auth.secret import Secret
-from relay.domain.delivery.headers import MASK
-from relay.domain.egress.masking import mask_url
+from relay.domain.egress.masking import MASK, mask_url
 from relay.domain.egress.policy import EgressPolicy, check_url
 from relay.domain.egress.rejection import EgressRejection
 from relay.domain.endpoints.config import EndpointConfig, OAuth2Options, TlsOptions

@@ -10,6 +10,7 @@ from pydantic import BaseModel, Field
 from relay.domain import ids
 from relay.domain.delivery.circuit_breaker import BreakerState
 from relay.domain.delivery.outcome import OutcomeClass
+from relay.domain.egress.masking import mask_error
 from relay.domain.endpoints.config import Endpoint, EndpointState
 from relay.domain.endpoints.health import (
     TIME_BUCKETS,
@@ -250,7 +251,7 @@ def _failures(group: FailureGroup) -> FailuresShown:
     cause = group.cause
     return FailuresShown(
         outcome_class=cause.outcome_class,
-        reason=cause.reason,
+        reason=mask_error(cause.reason),
         status_code=cause.status_code,
         error_class=cause.error_class,
         count=group.count,

@@ -16,12 +16,12 @@ from pydantic import SecretStr
 from relay.domain.auth.secret import Secret
 from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.delivery.headers import (
-    MASK,
     InvalidHeaders,
     check_custom_headers,
     signature_collisions,
     unmask_headers,
 )
+from relay.domain.egress.masking import MASK
 from relay.domain.egress.rejection import EgressRejection
 from relay.domain.endpoints.config import Endpoint, EndpointConfig, SignatureProfile, Transport
 from relay.domain.endpoints.signing import InvalidSecret, check_secret
@@ -40,6 +40,8 @@ def read_new(deps: ServiceDeps, body: EndpointNew) -> EndpointConfig:
     transport, given = _requested_transport(body), given_fields(body)
     if errors := [*_limit_errors(deps, given), *_transport_errors(transport, given)]:
         raise invalid(errors)
+    if _is_masked(transport, body.url):
+        raise invalid_field("url", f"The URL contains the placeholder {MASK}. Send it in full.")
     url, name_prefix = _validate_url(deps, transport, body.url)
     values: dict[str, Any] = {**DRIVERS[transport].defaults_for(url), **given}
     values |= {

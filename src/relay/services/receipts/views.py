@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator, Sequence
 from datetime import datetime
 from typing import Any
 
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeliveryStatus
 from relay.domain.delivery.outcome import DeferralReason
-from relay.domain.egress.masking import mask_echoes, mask_tokens
+from relay.domain.egress.masking import mask_echoes, mask_error, mask_tokens
 from relay.domain.endpoints.config import EndpointState
 from relay.domain.events import receipt
 from relay.domain.events.receipt import Boundary, TimelineWhat
@@ -63,9 +63,12 @@ def show_receipt(view: ReceiptView, *, confirmed_by_commit: bool) -> ReceiptShow
     )
 
 
-def show_delivery(view: DeliveryView, attempts: Iterable[AttemptView]) -> DeliveryDetail:
+def show_delivery(view: DeliveryView, attempts: Sequence[AttemptView]) -> DeliveryDetail:
+    fields = _delivery_fields(view)
+    for url in {attempt.display_url for attempt in attempts}:
+        fields["last_error"] = mask_error(fields["last_error"], url)
     return DeliveryDetail(
-        **_delivery_fields(view),
+        **fields,
         receipt_id=ids.write(ids.RECEIPT, view.receipt_id),
         attempt_count=view.attempts,
         attempts=[_attempt(attempt) for attempt in attempts],
@@ -121,7 +124,7 @@ def _delivery_fields(view: DeliveryView) -> dict[str, Any]:
         "waiting_for": waiting_for(view),
         "reason": view.dead_reason,
         "boundary": boundary(view),
-        "last_error": view.last_error,
+        "last_error": mask_error(view.last_error),
         "redriven_at": timestamps.write_optional(view.redriven_at),
         "discarded_at": timestamps.write_optional(view.discarded_at),
     }
@@ -190,7 +193,7 @@ def _attempt(view: AttemptView) -> AttemptShown:
         generation=view.generation,
         at=timestamps.write(view.at),
         outcome_class=view.outcome_class,
-        reason=view.reason,
+        reason=mask_error(view.reason, url),
         deferred_for_ms=view.deferred_for_ms,
         status_code=view.status_code,
         error_class=view.error_class,

@@ -23,13 +23,14 @@ from relay.domain.auth.secret import Secret
 from relay.domain.delivery.backoff import CHAT_RETRY_OVERRIDES
 from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.request import OutboundRequest, SendResult
+from relay.domain.egress.masking import MASK
 from relay.domain.egress.policy import EgressPolicy, check_url
 from relay.domain.egress.rejection import EgressRejection, EgressRejectionReason
 from relay.domain.egress.url import ParsedUrl, parse_url
 from relay.domain.endpoints.config import AckMode, Destination, HttpMethod, RetryOn, SignatureProfile, Transport
 from relay.domain.endpoints.signing import InvalidSecret
 from relay.transports.interface import Platforms, PreparedDestination, TransportDriver, ValidUrl
-from relay.transports.redaction import STARS, Redactor
+from relay.transports.redaction import Redactor
 
 MAX_TOKEN_LENGTH = 256
 
@@ -165,7 +166,7 @@ class ChatDriver(TransportDriver):
         chat = self.parse_url(url)
         if isinstance(chat, EgressRejection):
             return chat
-        target = check_url(policy, self._request_url(platforms, chat, STARS))
+        target = check_url(policy, self._request_url(platforms, chat, MASK))
         if isinstance(target, EgressRejection):
             return EgressRejection(
                 target.reason, f"RELAY_{self.name.upper()}_URL points to a blocked address: {target.detail}"
@@ -198,7 +199,7 @@ class ChatDriver(TransportDriver):
             chat=chat,
             base_url=self.base_url(platforms),
             url=self._request_url(platforms, chat, token),
-            display_url=self._request_url(platforms, chat, STARS),
+            display_url=self._request_url(platforms, chat, MASK),
             redactor=redactor,
             headers=(("Content-Type", "application/json"), ("User-Agent", self.user_agent(user_agent))),
             timeout_seconds=timeout_seconds if destination.timeout_seconds is None else destination.timeout_seconds,

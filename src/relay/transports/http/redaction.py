@@ -7,7 +7,7 @@ from urllib.parse import quote, unquote, unquote_plus
 
 from relay.domain.egress.masking import url_credentials
 from relay.domain.endpoints.config import Destination
-from relay.transports.redaction import Redactor
+from relay.transports.redaction import MIN_PREFIX_LENGTH, Redactor
 
 _MIN_CREDENTIAL_LENGTH = 8
 """Minimum length of a header or query value that is redacted from responses. Shorter ones are often ordinary words."""
@@ -30,8 +30,17 @@ def build_redactor(destination: Destination) -> Redactor:
     for _, value in destination.headers:
         values += [value, value.partition(" ")[2]]  # Both `Bearer <token>` and the token alone.
     values = [each for each in values if len(each) >= _MIN_CREDENTIAL_LENGTH]
-    values += url_credentials(destination.url.partition("?")[0])
+    values += _path_tokens(destination.url.partition("?")[0])
     return Redactor(spelling for value in values for spelling in _spellings(value))
+
+
+def _path_tokens(url: str) -> list[str]:
+    """Return the tokens in a URL without a query. A token too short to redact alone includes the text before it."""
+    tokens = []
+    for token in url_credentials(url):
+        missing = max(0, MIN_PREFIX_LENGTH + 1 - len(token))
+        tokens += re.findall(f".{{{missing}}}{re.escape(token)}(?=/|$)", url)
+    return tokens
 
 
 def _spellings(value: str) -> set[str]:

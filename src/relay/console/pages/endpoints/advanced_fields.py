@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from relay.console.requests import Form
-from relay.domain.delivery.headers import MASK
+from relay.domain.egress.masking import MASK
 
 _TLS = ("ca", "client_certificate", "client_key")
 _OAUTH2 = ("token_url", "client_id", "client_secret", "scopes")

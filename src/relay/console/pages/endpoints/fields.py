@@ -13,8 +13,8 @@ from typing import Any
 from relay.console.pages.endpoints import advanced_fields
 from relay.console.requests import Form
 from relay.domain.delivery.backoff import PRESETS
-from relay.domain.delivery.headers import MASK, mask_headers
-from relay.domain.egress.masking import mask_url
+from relay.domain.delivery.headers import mask_headers
+from relay.domain.egress.masking import MASK, mask_url
 from relay.domain.endpoints.config import OPTIONS
 from relay.domain.endpoints.options import Option, format_value
 from relay.transports.registry import CHAT_TRANSPORTS, DRIVERS, describe_default, is_chat_url
