@@ -242,9 +242,9 @@ async def test_schemas_load_once_each_and_concurrently(harness: Harness, monkeyp
     checked: list[bytes] = []
     check_schema = harness.validator_pool.check_schema
 
-    async def recording(tenant: str, schema: bytes) -> AcceptedSchema | Sequence[FieldError]:
+    async def recording(tenant: str, schema: bytes, *, is_stored: bool) -> AcceptedSchema | Sequence[FieldError]:
         checked.append(schema)
-        return await check_schema(tenant, schema)
+        return await check_schema(tenant, schema, is_stored=is_stored)
 
     async def all_are_queued() -> bool:
         return len(checked) == len(names)
@@ -295,16 +295,35 @@ async def test_schema_never_opens_a_socket(harness: Harness, keyword: str) -> No
         url = f"http://127.0.0.1:{listener.getsockname()[1]}/x"
         await harness.put_schema("bad/v1", {keyword: url, "properties": {"a": {keyword: url}}})
         reply = await harness.post(event("bad", a=1))
-        assert UNUSABLE in field_errors(reply)[0][1]
+        if keyword == "$schema":
+            assert reply.status == 202  # The schema compiles as 2020-12.
+        else:
+            assert UNUSABLE in field_errors(reply)[0][1]
         with pytest.raises(BlockingIOError):
             listener.accept()
 
 
 async def test_invalid_stored_schema_rejects_event_cleanly(harness: Harness) -> None:
-    texts = [b"{", b"[]", b'{"$ref":"#"}', b'{"type":"strin"}', b'{"pattern":"(?=a)"}', b"\xff"]
+    texts = [b"{", b"[]", b'{"type":"strin"}', b'{"pattern":"(?=a)"}', b"\xff"]
     for version, text in enumerate(texts, 1):
         await harness.put_schema(f"bad/v{version}", text)
         assert UNUSABLE in field_errors(await harness.post(event("bad")))[0][1], text
+
+
+async def test_stored_schema_that_fails_analysis_still_validates(harness: Harness) -> None:
+    schema = {"components": {"x": {"required": ["b"]}}, "dependencies": {"a": {"$ref": "#/components/x"}}}
+    assert not isinstance(
+        await harness.validator_pool.check_schema(TENANT, json.dumps(schema).encode()), AcceptedSchema
+    )
+    await harness.put_schema("old/v1", schema)
+    assert (await harness.post(event("old", a=1, b=2))).status == 202
+    assert has_single_error(await harness.post(event("old", a=1)), "", '"b"')
+
+
+async def test_stored_reference_cycle_does_not_harm_the_gateway(harness: Harness) -> None:
+    await harness.put_schema("loop/v1", {"$ref": "#"})
+    assert (await harness.post(event("loop"))).status in (202, 422)
+    assert (await harness.post(event("plain"))).status == 202
 
 
 async def test_local_references_are_followed(harness: Harness) -> None:

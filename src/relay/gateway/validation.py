@@ -185,7 +185,7 @@ class PayloadValidator:
 
     async def _prepare(self, tenant: str, text: bytes) -> _LoadedSchema:
         try:
-            analysis = await self._pool.check_schema(tenant, text)
+            analysis = await self._pool.check_schema(tenant, text, is_stored=True)
         except ValidationLimitExceeded:
             analysis = [FieldError("", "it takes too long to compile")]
         if not isinstance(analysis, AcceptedSchema):

@@ -75,7 +75,10 @@ def parse_json(text: bytes) -> object:
 
 
 def compile_schema(schema: object) -> CompiledSchema:
-    """Compile a schema that has already passed the limit checks in `relay.domain`. Raises `SchemaCompileError`."""
+    """Compile a schema. Raises `SchemaCompileError`.
+
+    Outside the sandbox process, the schema must already have passed the limit checks in `relay.domain`.
+    """
     try:
         return _validator(schema, mask="the value")
     except ValidationError:

@@ -99,12 +99,17 @@ class ValidatorPool:
         self._probation: dict[str, int] = {}
         """For each slow tenant, the number of fast requests needed to return to the main worker."""
 
-    async def check_schema(self, tenant: str, schema: bytes) -> AcceptedSchema | Sequence[FieldError]:
+    async def check_schema(
+        self, tenant: str, schema: bytes, *, is_stored: bool = False
+    ) -> AcceptedSchema | Sequence[FieldError]:
         """Check a schema, and return its weight (estimated complexity) or its errors.
+
+        A stored schema only has to compile, because another version of Relay may have accepted it under other limits.
+        If it breaks this version's limits, its weight is None.
 
         Raises `ValidationLimitExceeded`, or `ProblemError` (`overloaded`).
         """
-        result = await self._submit(tenant, CheckSchema(schema))
+        result = await self._submit(tenant, CheckSchema(schema, is_stored))
         return AcceptedSchema(result.weight) if isinstance(result, SchemaAccepted) else _field_errors(result)
 
     async def validate(self, tenant: str, schema: bytes, payload: bytes) -> Sequence[FieldError]:

@@ -46,6 +46,7 @@ class CheckSchema(msgspec.Struct, tag=True, array_like=True):
     """A request to check a schema and estimate its cost."""
 
     schema: bytes
+    is_stored: bool = False
 
 
 class ValidatePayload(msgspec.Struct, tag=True, array_like=True):
@@ -95,7 +96,7 @@ _compiled: dict[bytes, CompiledSchema] = {}
 def handle_request(request: WorkerRequest) -> WorkerResult:
     try:
         if isinstance(request, CheckSchema):
-            return _check_schema(request.schema)
+            return _check_schema(request)
         return _errors_found(*_validate(request))
     except MemoryError:
         signal.raise_signal(LIMIT_SIGNAL)
@@ -128,10 +129,10 @@ def main() -> None:
     serve(sys.stdin.buffer, sys.stdout.buffer)
 
 
-def _check_schema(text: bytes) -> WorkerResult:
+def _check_schema(request: CheckSchema) -> WorkerResult:
     try:
-        schema = parse_json(text)
-        cost = analyze_schema(schema)
+        schema = parse_json(request.schema)
+        weight = _weight(schema, is_stored=request.is_stored)
         compile_schema(schema)
     except InvalidJson:
         return _errors_found(FieldError("", "the schema is not valid JSON or is nested too deeply"))
@@ -139,7 +140,18 @@ def _check_schema(text: bytes) -> WorkerResult:
         return _errors_found(FieldError(error.pointer, error.detail))
     except SchemaCompileError as invalid:
         return _errors_found(invalid.error)
-    return SchemaAccepted(cost.weight if cost.is_bounded else None)
+    return SchemaAccepted(weight)
+
+
+def _weight(schema: object, *, is_stored: bool) -> int | None:
+    """Return the schema's weight, or None if it has no known bound. Raises `InvalidSchema`."""
+    try:
+        cost = analyze_schema(schema)
+    except InvalidSchema:
+        if is_stored and isinstance(schema, dict):
+            return None
+        raise
+    return cost.weight if cost.is_bounded else None
 
 
 def _validate(request: ValidatePayload) -> list[FieldError]:
