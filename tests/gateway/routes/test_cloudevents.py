@@ -182,3 +182,17 @@ async def test_receipt_has_cloudevent_id_and_type(harness: Harness) -> None:
     receipt = await harness.receipts.get(TENANT, ids.parse(ids.RECEIPT, reply.json()["receipt_id"]))
     assert receipt is not None
     assert (receipt.event_id, receipt.type) == ("A-1", "invoice.paid")
+
+
+@pytest.mark.parametrize("path", ["/v1/events", "/v1/events/batch"])
+async def test_batch_returns_first_error_if_nothing_is_accepted(harness: Harness, path: str) -> None:
+    async def post(*events: object) -> Reply:
+        headers = [("Content-Type", "application/cloudevents-batch+json")]
+        return await harness.request(path=path, headers=headers, body=json.dumps(events).encode())
+
+    malformed, conflicting = {**MEMBERS, "id": 1}, {**MEMBERS, "data": 2}
+    assert (await post(malformed, malformed)).status == 400
+    assert await harness.stored_nothing()
+    assert (await post(malformed, MEMBERS)).status == 202
+    assert (await post(malformed, MEMBERS)).status == 202  # A duplicate counts as accepted.
+    assert (await post(conflicting, malformed)).status == 409

@@ -129,14 +129,6 @@ _ERRORS = (
     ErrorCode.JOURNAL_QUORUM,
 )
 
-_PER_EVENT_ERRORS = (
-    ErrorCode.TYPE_MISSING,
-    ErrorCode.IDEMPOTENCY_KEY_REUSED,
-    ErrorCode.SCHEMA_VIOLATION,
-    ErrorCode.UNSTORABLE,
-)
-"""Errors that reject a single event instead of the whole batch."""
-
 
 def paths() -> dict[str, Any]:
     return {"/v1/events": {"post": _ingest()}, "/v1/events/batch": {"post": _ingest_batch()}}
@@ -225,14 +217,14 @@ def _ingest_batch() -> dict[str, Any]:
             }
         },
     }
-    errors = [code for code in _ERRORS if code not in _PER_EVENT_ERRORS]
     return {
         "tags": ["events"],
         "summary": "Post up to 1,000 events",
         "operationId": "post_batch",
         "description": (
             "Stores up to 1,000 events in one write and returns a receipt or an error for each. An invalid "
-            "event does not affect the rest of the batch."
+            "event does not affect the rest of the batch. A CloudEvents batch in which every event is rejected "
+            "returns the first event's error."
         ),
         "parameters": _header_parameters(_HEADERS),
         "requestBody": {
@@ -249,6 +241,6 @@ def _ingest_batch() -> dict[str, Any]:
                 "description": "The result for each event.",
                 "content": {"application/json": {"schema": results}},
             },
-            **{str(status): response for status, response in problems(*errors).items()},
+            **{str(status): response for status, response in problems(*_ERRORS).items()},
         },
     }

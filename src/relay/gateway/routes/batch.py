@@ -98,7 +98,7 @@ class BatchHandler(IngestHandler):
                 request.validated - arrived, self._runtime.monotonic() - arrived, authenticated.caller, stored
             )
         if is_cloudevents:
-            _raise_server_error(outcomes)
+            _raise_cloudevents_error(outcomes)
         return self._response(outcomes)
 
     async def _validate(self, caller: Caller, posted: Sequence[PostedEvent | Problem]) -> list[Validated | Problem]:
@@ -170,15 +170,18 @@ def _posted_event(
     return element
 
 
-def _raise_server_error(outcomes: Sequence[SubmissionOutcome]) -> None:
-    """Fail the whole request if any event failed with a server error.
+def _raise_cloudevents_error(outcomes: Sequence[SubmissionOutcome]) -> None:
+    """Fail the whole request if any event failed with a server error, or if every event was rejected.
 
-    CloudEvents senders decide whether to retry by the status alone. A retry is safe, because every CloudEvent has an
-    idempotency key.
+    CloudEvents senders read only the status. A retry is safe, because every CloudEvent has an idempotency key.
     """
-    for each in outcomes:
-        if isinstance(each, Problem) and each.kind.status >= 500:
+    problems = [each for each in outcomes if isinstance(each, Problem)]
+    for each in problems:
+        if each.kind.status >= 500:
             raise ProblemError(each)
+    if problems and len(problems) == len(outcomes):
+        # As in any batch, a revoked credential takes precedence over the events' own errors.
+        raise ProblemError(next((each for each in problems if each.kind.status == 401), problems[0]))
 
 
 def _check_headers(headers: Headers, *, is_cloudevents: bool) -> None:
