@@ -2,6 +2,8 @@
 
 import pytest
 
+from relay.store.db.errors import StoreUnavailable
+from relay.web.auth.caller import CredentialCache
 from tests.api.harness import JSON, Harness
 from tests.api.v1.test_source_changes import EVENTS, KEYS, authenticate, create_source, patch, try_patch
 from tests.support.asgi import call
@@ -85,6 +87,18 @@ async def test_change_applies_to_next_event_at_every_gateway(harness: Harness, a
     await change_at_another_gateway(harness, source, "body:event")
     assert await type_or_error(harness, await send(body)) == "new"
     assert len(await harness.sql("select from journal")) == 2
+
+
+@pytest.mark.parametrize(("type_from", "status"), [(None, 400), ("body:type", 503)])
+async def test_malformed_event_during_outage(harness: Harness, monkeypatch, type_from, status: int) -> None:
+    async def unavailable(_):
+        raise StoreUnavailable("the database is down")
+
+    await authenticate(harness)
+    source = await create_source(harness, auth=["bearer"], type_from=type_from)
+    assert (await post(harness, source["secret"], b'{"type":"before"}')).status == 202
+    monkeypatch.setattr(CredentialCache, "latest", unavailable)
+    assert (await post(harness, source["secret"], b'{"type":')).status == status
 
 
 async def test_batch_ignores_type_from(harness: Harness) -> None:

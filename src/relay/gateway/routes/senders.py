@@ -62,13 +62,18 @@ class IngestAuth:
             raise ProblemError(rejection)
 
     async def with_changed_type_from(self, caller: Caller) -> Caller | None:
-        """Return the updated caller if its source's `type_from` has changed since it was cached, or else None."""
+        """Return the updated caller if its source's `type_from` has changed since it was cached, or else None.
+
+        If the database is unavailable, a caller without `type_from` is assumed to be unchanged.
+        """
         cache = self.credential_cache
         try:
             if (await cache.cached()).source(caller.source) is None:
                 return None
             credentials = await cache.latest()
         except StoreUnavailable:
+            if caller.type_from is None:
+                return None
             raise ProblemError(DATABASE_UNAVAILABLE) from None
         if cache.recheck(credentials, caller) is not TYPE_FROM_CHANGED:
             return None
