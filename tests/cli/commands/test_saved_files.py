@@ -50,6 +50,17 @@ def test_broken_json_file_is_rejected(offline, save, command, cause):
     assert (f"input.json, {position}" in only_line(done.stderr), cause in only_line(done.stderr)) == (True, True)
 
 
+@pytest.mark.parametrize("data", [b"[1 2]", b"[1", b"text", b"\x89PNG\0\0"])
+def test_json_extension_requires_json(offline, save, data):
+    done = offline.run("send", "saved.event", save(data))
+    assert (done.returncode, "input.json" in only_line(done.stderr)) == (2, True)
+
+
+def test_empty_json_file_is_sent_unchanged(relay, shell, save):
+    done = shell.run("send", "saved.event", save(b""))
+    assert (done.stderr, stored(relay, json.loads(done.stdout))) == (b"", (b"", "application/octet-stream"))
+
+
 @pytest.mark.parametrize("cause", BROKEN)
 def test_broken_json_on_stdin_is_sent_with_a_warning(relay, shell, cause):
     data, position = BROKEN[cause]

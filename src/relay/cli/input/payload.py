@@ -37,16 +37,18 @@ def read_payload(file: str | None, content_type: str | None, streams: Streams) -
         data = read_bytes(file, streams)
     if content_type:
         return Payload(data, content_type)
-    if b"\0" in data and not (has_byte_order_mark(data) or looks_like_json(data)):
+    if not data:
+        return Payload(data, BINARY)
+    name = display_name(file or "-")
+    is_json_file = name.lower().endswith(".json")
+    if b"\0" in data and not (is_json_file or has_byte_order_mark(data) or looks_like_json(data)):
         return Payload(data, BINARY)  # A few binary bytes can also be read as a digit in UTF-16.
     try:
         return Payload(decode_json(data), JSON)
     except InvalidFile as error:
-        name = display_name(file or "-")
         problem = error.describe(name)
-        signs_of_json = (name.lower().endswith(".json"), looks_like_json(data))
-        if all(signs_of_json):
+        if is_json_file:
             raise click.UsageError(f"{problem} Nothing was sent. To send it as it is, add --content-type.") from error
-        if any(signs_of_json):
+        if looks_like_json(data):
             streams.note(f"Warning: {problem} Sending it unchanged as {BINARY}. Add --content-type to skip this check.")
         return Payload(data, BINARY)
