@@ -1,5 +1,6 @@
 """Live deliveries go before a bulk re-drive, which still gets every tenth claim."""
 
+import asyncio
 import json
 import os
 
@@ -17,6 +18,8 @@ from tests.store.reuse import own_database, reuse_database
 pytestmark = reuse_database
 
 DEAD_LETTER_ALL = "update deliveries set status = 'dead', dead_reason = 'exhausted', dead_at = now()"
+HAS_RANGE = "select redrive_from is not null from endpoint_state"
+IS_BLOCKING = "select true from pg_locks where not granted and pg_backend_pid() = any (pg_blocking_pids(pid))"
 
 
 async def endpoint_with_dead_letters(harness, count):
@@ -48,6 +51,14 @@ async def claim(harness, mode, batch):
         announced=announced,
     )
     return [each.receipt_id for each in claimed.deliveries]
+
+
+async def claim_with(harness, statement):
+    async with harness.database.connection() as connection:
+        return await connection.fetch(
+            statement,
+            FIRST_ENDPOINT, 10, new_id(), 60.0, [], [], [], UNBOUNDED, UNBOUNDED, [], True, 10.0, 5.0, False, None,
+        )  # fmt: skip
 
 
 @pytest.fixture(params=["wide", "narrow", "broker"])
@@ -102,6 +113,33 @@ async def test_narrow_scan_keeps_an_old_redrive_in_sight(harness):
     assert [await claim(harness, "narrow", 1) for _ in range(2)] == [live, redriven]
 
 
+async def test_finished_redrive_is_forgotten(harness, mode):
+    endpoint, _ = await endpoint_with_dead_letters(harness, 2)
+    await redrive(harness)
+    await claim(harness, mode, 1)
+    assert await harness.value(HAS_RANGE)
+    await claim(harness, mode, 1)
+    live = await harness.enqueue(1, endpoint)
+    assert await claim(harness, mode, 1) == live
+    assert not await harness.value(HAS_RANGE)
+
+
+async def test_redrive_that_commits_during_a_claim_is_kept(harness):
+    endpoint, _ = await endpoint_with_dead_letters(harness, 2)
+    live = await harness.enqueue(1, endpoint)
+    # Stop the claim after it takes its snapshot and before it locks the endpoint's state.
+    stalled = statements.text("claim_due").replace("$14", "(select $14::boolean from pg_advisory_xact_lock(1))")
+    async with harness.database.transaction() as blocker:
+        await blocker.execute("select pg_advisory_xact_lock(1)")
+        claiming = asyncio.create_task(claim_with(harness, stalled))
+        async with asyncio.timeout(10):
+            while not await blocker.fetchval(IS_BLOCKING):
+                assert not claiming.done()
+        await RedriveTransaction(blocker, TENANT, os.urandom).redrive_dead_letters(DeadLetterFilter())
+    assert [row["receipt_id"] for row in await claiming] == live
+    assert await harness.value(HAS_RANGE)
+
+
 @own_database
 async def test_claim_cost_ignores_size_of_redrive(harness):
     async with harness.database.connection() as connection:
@@ -113,10 +151,9 @@ async def test_claim_cost_ignores_size_of_redrive(harness):
         await redrive(harness, limit=size)
         await harness.enqueue(5, endpoint)
         await harness.sql("vacuum analyze deliveries")
-        plan = await harness.value(
-            f"explain (analyze, buffers, format json) {statements.text('claim_due')}",
-            FIRST_ENDPOINT, 10, new_id(), 60.0, [], [], [], UNBOUNDED, UNBOUNDED, [], True, 10.0, 5.0, False, None,
-        )  # fmt: skip
+        ((plan,),) = await claim_with(
+            harness, f"explain (analyze, buffers, format json) {statements.text('claim_due')}"
+        )
         top = json.loads(plan)[0]["Plan"]
         assert top["Actual Rows"] == 10
         blocks.append(top["Shared Hit Blocks"] + top["Shared Read Blocks"])

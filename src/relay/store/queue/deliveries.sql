@@ -211,6 +211,16 @@ with recursive announced as materialized (
                            -- Deliveries were not taken in due order, so stop at the earliest one that was pending.
                            else greatest(least(t.all_before, first_due(g.endpoint_id, g.looked_from)), g.looked_from)
                       end,
+        -- Forget a finished re-drive. If the range changed after this statement's snapshot was taken, the deliveries
+        -- that were added to it are not visible here, so keep it.
+        redrive_from = case when g.redrive_from is null then null
+                            when g.redrive_before is distinct from
+                                 (select o.redrive_before from state_of(g.endpoint_id) o) then g.redrive_from
+                            else (select g.redrive_from from deliveries p
+                                  where p.status = 'pending' and p.endpoint_id = g.endpoint_id
+                                    and p.due_at >= g.redrive_from and p.due_at < g.redrive_before
+                                  order by p.due_at desc limit 1)
+                       end,
         redrive_turn = (s.redrive_turn + coalesce(t.rows, 0)) % 10,
         claimed_second = claimed_second(s.claimed_second, now()),
         past_blocks = g.past_blocks,
