@@ -19,6 +19,7 @@ MASKED = {
     "/bot12345:anything/sendMessage": "/bot12345:***/sendMessage",
     "/in/sk_live_4eC39HqLyjWDarjtT1zdp7dc/orders": "/in/***/orders",
     "/in/dG9rZW4%2BdG9rZW4x%3D": "/in/***",
+    "/in/ab12-cd34-ef56-gh78/abcdefabcdefabcdefab": "/in/***/***",
     "/in/48151623421234": "/in/***",
     "/in;token=9f8e7d6c5b4a": "/***",
     "/in?key=1&bare&empty=&dG9rZW4xMjM0NTY3OA==": "/in?key=***&***&empty=***&***",

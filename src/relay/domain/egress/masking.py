@@ -26,12 +26,15 @@ _SEGMENT = re.compile(
 _PATH_IN_TEXT = re.compile(r"/[\w.~%+=:;@/\\-]*[\w~=/-]")
 _UUID = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}", re.IGNORECASE)
 _ALPHANUMERIC = re.compile(r"[A-Za-z0-9]{6,}")
-_HEXADECIMAL = re.compile(r"(?=.*[0-9])[0-9a-f]{8,}", re.IGNORECASE)
+_HEXADECIMAL = re.compile(r"(?=.*[0-9])[0-9a-f]{8,}|[a-f]{12,}", re.IGNORECASE)
+# Four or five letters and digits with both kinds present, as in the groups of a license key.
+_MIXED_GROUP = re.compile(r"\b(?![a-z]+\b|[0-9]+\b)[a-z0-9]{4,5}\b", re.IGNORECASE)
 _VERSION = re.compile(r"v[0-9]+(?:alpha|beta)[0-9]*")
 _WORD_OR_NUMBER = re.compile(r"[A-Z]?[a-z]+|[A-Z]+(?![a-z])|[0-9]+")
 _VOWEL = re.compile(r"[aeiouy]", re.IGNORECASE)
 _UNPRONOUNCEABLE = re.compile(r"[^aeiouy0-9]{6}|[jqxz].*[jqxz]", re.IGNORECASE)
 
+_MIN_GROUPS = 3
 _MAX_ID_DIGITS = 11
 _MAX_WORD_LENGTH = 23
 _MAX_FRAGMENTS = 2
@@ -89,7 +92,10 @@ def looks_random(text: str) -> bool:
     """Return whether percent-encoded text contains something that looks like a generated token."""
     decoded = unquote(text)
     return (
-        bool(_UUID.search(decoded)) or _has_random_case(decoded) or any(map(_is_random, _ALPHANUMERIC.findall(decoded)))
+        bool(_UUID.search(decoded))
+        or len(_MIXED_GROUP.findall(decoded)) >= _MIN_GROUPS
+        or _has_random_case(decoded)
+        or any(map(_is_random, _ALPHANUMERIC.findall(decoded)))
     )
 
 
