@@ -25,7 +25,7 @@ MAX_FIELD_ERRORS = 50
 MAX_DETAIL_CHARACTERS = 3_000
 """Maximum length of a problem's `detail`. It leaves room for a corrected URL."""
 
-MAX_FIELD_CHARACTERS = 400
+MAX_FIELD_CHARACTERS = 1_000
 """Maximum length of any other text in a problem, such as a field error or its pointer."""
 
 
