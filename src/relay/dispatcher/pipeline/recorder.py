@@ -433,10 +433,10 @@ def _transition(decision: Decision) -> tuple[DeliveryTransition, float, DeadReas
 
 
 def _failure_reason(result: SendResult, decision: Decision) -> str:
-    """Describe why the attempt was not acknowledged. For a permanent rejection, summarize the response body too."""
+    """Describe why the attempt was not acknowledged. For a rejection, summarize the response body too."""
     status = str(result.status_code) if result.status_code is not None else str(result.error_class or "not sent")
     detail = f": {result.detail}" if result.detail else f" ({decision.reason})"
-    if isinstance(decision.verdict, MoveToDeadLetters) and decision.reason is OutcomeReason.REJECTED:
+    if decision.reason is OutcomeReason.REJECTED:
         summary = response_summary(result.snippet)
         detail += f": {summary}" if summary else ""
     return _storable(status + detail)
