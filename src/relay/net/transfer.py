@@ -74,6 +74,7 @@ class Transfer(Generic[Token]):
         "_proxy_pin",
         "_rejection",
         "_snippet",
+        "_snippet_bytes",
         "_total_ms",
         "_tunnel_address",
         "active_since",
@@ -102,7 +103,7 @@ class Transfer(Generic[Token]):
         self.curl = pycurl.Curl()
         self._header_lines: list[bytes] = []
         self._snippet = b""
-        self._body_seen = 0
+        self._body_seen = self._snippet_bytes = 0
         self._pin: AddressPin | None = None
         self._proxy_pin: AddressPin | None = None
         self._tunnel_address = ""
@@ -120,6 +121,7 @@ class Transfer(Generic[Token]):
     def begin(self, token: Token, request: OutboundRequest, route: UrlRoute, now: float) -> None:
         """Assign a request to this transfer and start the request's timeout."""
         self.token, self.request, self.route = token, request, route
+        self._snippet_bytes = (request.options and request.options.snippet_bytes) or self._context.limits.snippet_bytes
         self.submitted_at = self.connecting_since = now
         self.had_to_wait = self.may_have_sent = self.was_stalled = False
 
@@ -308,12 +310,9 @@ class Transfer(Generic[Token]):
     def _on_body(self, data: bytes) -> int | None:
         """Keep the start of the body. Past the size limit, return 0, which makes libcurl drop the connection."""
         self._body_seen += len(data)
-        limits = self._context.limits
-        requested = self.request.options
-        keep = limits.snippet_bytes if requested is None else requested.snippet_bytes or limits.snippet_bytes
-        if len(self._snippet) < keep:
-            self._snippet = (self._snippet + data)[:keep]
-        return None if self._body_seen <= limits.response_cap_bytes else 0
+        if len(self._snippet) < self._snippet_bytes:
+            self._snippet = (self._snippet + data)[: self._snippet_bytes]
+        return None if self._body_seen <= self._context.limits.response_cap_bytes else 0
 
     def _on_resolve(self) -> int:
         """Stop libcurl from doing its own DNS lookup. Return 1 (abort) for a hostname, or 0 (continue) for an IP
