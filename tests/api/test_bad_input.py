@@ -76,7 +76,7 @@ INVALID: list[tuple[str, dict[str, Any]]] = [
     ("/headers", {"url": URL, "headers": []}),
     ("/headers", {"url": URL, "headers": {"Relay-Timestamp": "1"}}),
     ("/headers", {"url": URL, "headers": {"Host": "example.com"}}),
-    ("/headers", {"url": URL, "headers": {"Content-Type": "text/plain"}}),
+    ("/headers", {"url": URL, "headers": {"Content-Length": "1"}}),
     ("/headers", {"url": URL, "headers": {"X": "a\r\nY: b"}}),
     ("/headers", {"url": URL, "headers": {"X": "\x00"}}),
     ("/headers", {"url": URL, "headers": {"X ": "a"}}),

@@ -103,7 +103,8 @@ async def test_manual_and_scheduled_attempts_share_numbering(harness: DispatchHa
                 await harness.advance_time(100.0)
             await until_status(harness, receipt, DeliveryStatus.DEAD)
         sent = [int(request.values("Relay-Attempt")[0]) for request in server.requests]
-    attempts = await harness.receipts.attempts(await harness.delivery(receipt))
+    recorded = await harness.receipts.attempts(await harness.delivery(receipt))
+    attempts = [each for each in recorded if each.reason != "breaker"]  # It opens after the fifth failure.
     assert sent == [each.attempt for each in attempts] == [1, 2, 3, 4, 5, 6, 7]
     assert [each.generation for each in attempts] == [0, 0, 0, 1, 1, 1, 1]
 

@@ -82,6 +82,7 @@ ENDPOINT = {
     "id": ENDPOINT_ID,
     "name": UNUSUAL_TEXT,
     "url": f"https://example.com/{UNUSUAL_TEXT}",
+    "transport": "http",
     "event_types": ["*"],
     "state": "active",
     "headers": {"X-Odd": UNUSUAL_TEXT},

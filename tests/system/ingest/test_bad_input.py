@@ -109,7 +109,7 @@ FIELDS: dict[str, object] = {
     "no types": {"url": OK_URL, "event_types": []},
     "types that are text": {"url": OK_URL, "event_types": "a.b"},
     "a type that is a number": {"url": OK_URL, "event_types": [5]},
-    "a bad pattern": {"url": OK_URL, "event_types": ["*.paid"]},
+    "a bad pattern": {"url": OK_URL, "event_types": ["a.*.paid"]},
     "a pattern with a zero character": {"url": OK_URL, "event_types": ["a\0b"]},
     "too many patterns": {"url": OK_URL, "event_types": [f"a.b{n}" for n in range(200)]},
     "an unknown transport": {"url": OK_URL, "transport": "ftp"},

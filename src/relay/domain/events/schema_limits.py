@@ -114,7 +114,7 @@ _REFERENCES = {
     Dialect.DRAFT_2019_09: ("$ref", "$recursiveRef"),
     Dialect.DRAFT_2020_12: ("$ref", "$dynamicRef"),
 }
-_DEFAULT_URI = "json-schema://root/"
+_DEFAULT_URI = "json-schema://document/"
 _UNEVALUATED = frozenset({"unevaluatedItems", "unevaluatedProperties"})
 
 _LEAF = _Cost(1, 0, is_bounded=True)
