@@ -53,7 +53,7 @@ with held as materialized (
     update deliveries d
     set status = 'pending', due_at = now(), generation = d.generation + 1, generation_attempts = 0,
         generation_started_at = null, redriven_at = now(), received_at = null, acked_at = null, dead_reason = null,
-        dead_at = null, discarded_at = null, internal_failures = 0, cut_short_tries = 0
+        dead_at = null, discarded_at = null, internal_failures = null, cut_short_tries = null
     from held h where d.id = h.id
     returning d.id, d.receipt_id, d.endpoint_id, d.generation, h.acked_at, h.dead_at, h.discarded
 ), ended as (

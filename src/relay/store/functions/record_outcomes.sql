@@ -64,8 +64,8 @@ begin
             dead_reason = o.dead_reason::dead_reason,
             last_error = case when o.move in ('ack', 'receive') then d.last_error else o.reason end,
             generation_attempts = d.generation_attempts - c.is_cut_short::integer,
-            internal_failures = case when c.is_cut_short then d.internal_failures + 1 else 0 end,
-            cut_short_tries = case when c.is_cut_short then d.cut_short_tries + 1 else 0 end
+            internal_failures = case when c.is_cut_short then coalesce(d.internal_failures, 0) + 1 end,
+            cut_short_tries = case when c.is_cut_short then coalesce(d.cut_short_tries, 0) + 1 end
         from unnest(o_delivery, o_token, o_move, o_delay, o_dead_reason, o_reason, o_status_code, o_error_class)
             as o (delivery, token, move, delay, dead_reason, reason, status_code, error_class)
         -- An attempt that Relay itself aborted does not count toward the endpoint's attempt limit.

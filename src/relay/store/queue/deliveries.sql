@@ -268,7 +268,7 @@ select coalesce((select f.endpoint_id from filled f), case when not s.ended then
        coalesce(e.previous_secret_expires_at > now(), false) as sign_with_previous,
        c.attempts, c.generation, c.generation_attempts, c.generation_age, c.claimed_at,
        j.event_id, j.type, j.received_at, j.partition, j.number, j.content_type, j.payload, j.payload_sha256,
-       j.forwarded, j.hops, c.internal_failures, c.cut_short_tries,
+       j.forwarded, j.hops, coalesce(c.internal_failures, 0), coalesce(c.cut_short_tries, 0),
        coalesce(c.owed_by::xid, j.written_by) as written_by,
        extract(epoch from now() - j.committed_at)::double precision as event_age, s.timeline, s.before_xid,
        s.opens > (select count(*) from locked g where g.open) as contended,
@@ -351,7 +351,7 @@ set status = case when $5::text is null then 'pending' else 'dead' end::delivery
     lease_token = null, lease_until = null,
     dead_reason = $5::text::dead_reason, dead_at = case when $5::text is not null then now() end,
     last_error = coalesce($4::text, d.last_error),
-    internal_failures = d.internal_failures + ($4::text is not null)::integer,
+    internal_failures = nullif(coalesce(d.internal_failures, 0) + ($4::text is not null)::integer, 0),
     attempts = d.attempts - 1, generation_attempts = d.generation_attempts - 1,
     generation_started_at = case when d.generation_attempts > 1 then d.generation_started_at end,
     due_at = case when $3::double precision > 0 then now() + $3::double precision * interval '1 second'
