@@ -40,6 +40,7 @@ BOT_TOKEN = "1234567890:AAfakeFAKEfakeFAKEfakeFAKEfakeFAKE12"
 WEBHOOK_TOKEN = "discordDISCORDdiscordDISCORDdiscordDISCORDdiscordDISCORDdiscordDISCO"
 BEARER = "bearer-of-the-header"
 URL_TOKEN = "token-of-the-url"
+PATH_TOKEN = "k4n8x2q9wz7rb5tm3jd6yc1fhs"
 USERINFO = "password-before-the-at"
 SECRET_HEADERS = {"Authorization": f"Bearer {BEARER}", "X-Api-Key": f"{BEARER}-too"}
 
@@ -181,6 +182,7 @@ def urls(receiver: Receiver, echoing: ScriptedServer, plain: ScriptedServer) -> 
     token = f"token={URL_TOKEN}"
     return [
         echoing.url(f"/hook?{token}"),
+        echoing.url(f"/hooks/{PATH_TOKEN}"),
         receiver.url(f"/ok?{token}"),
         receiver.url(f"/hang?{token}"),
         receiver.url(f"/reset?at=start&{token}"),
@@ -278,13 +280,13 @@ async def rows(installation: Installation) -> str:
 
 
 def without_configured_urls(text: str) -> str:
-    """Remove the token from `url` fields, because users who may read an endpoint see its full URL."""
-    return re.sub(rf'("url": ?"[^"]*\?[^"]*){URL_TOKEN}"', r'\1"', text)
+    """Remove the token from `url` fields, because users who may change an endpoint see its full URL."""
+    return re.sub(rf'("url": ?"[^"]*)(?:{URL_TOKEN}|{PATH_TOKEN})"', r'\1"', text)
 
 
 def secrets_in(text: str, installation: Installation, recorder: RecordingClient) -> list[str]:
     assert installation.dsn is not None
-    secrets = [SIGNING, BEARER, URL_TOKEN, USERINFO, BOT_TOKEN, BOT_TOKEN.partition(":")[2], WEBHOOK_TOKEN]
+    secrets = [SIGNING, BEARER, URL_TOKEN, PATH_TOKEN, USERINFO, BOT_TOKEN, BOT_TOKEN.partition(":")[2], WEBHOOK_TOKEN]
     secrets += [*recorder.shown_once, installation.environment["RELAY_API_KEY"]]
     secrets += installation.environment["RELAY_SECRET_KEYS"].split(",")
     secrets += [urlsplit(installation.dsn).password or ""]
