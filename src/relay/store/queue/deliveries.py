@@ -29,7 +29,6 @@ from relay.store.replication.quorum import ReplicationStatus, XidEpoch, read_rep
 NO_XID_EPOCH = XidEpoch(timeline=-1, session=-1)
 """The `XidEpoch` of a claim that returned no deliveries. It matches no real database session."""
 
-_EVENT_ID, _WRITTEN_BY, _EVENT_AGE = 12, 23, 24  # Column indexes, which are faster than names.
 
 FIRST_ENDPOINT = UUID(int=0)
 
@@ -366,15 +365,15 @@ def _claim(rows: Sequence[asyncpg.Record], token: UUID, session: int) -> Claim:
     )
     if first["id"] is None:
         return claim
-    missing_events = tuple([(row["id"], token) for row in rows if row[_EVENT_ID] is None])
+    missing_events = tuple([(row["id"], token) for row in rows if row["event_id"] is None])
     if missing_events:
-        rows = [row for row in rows if row[_EVENT_ID] is not None]
+        rows = [row for row in rows if row["event_id"] is not None]
     return replace(
         claim,
         missing_events=missing_events,
         deliveries=tuple([_claimed(row, token) for row in rows]),
-        written_by=tuple([row[_WRITTEN_BY] for row in rows]),
-        event_ages=tuple([row[_EVENT_AGE] for row in rows]),
+        written_by=tuple([row["written_by"] for row in rows]),
+        event_ages=tuple([row["event_age"] for row in rows]),
         before_xid=first["before_xid"],
         numbering=XidEpoch(first["timeline"], session),
     )
