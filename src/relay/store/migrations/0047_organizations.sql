@@ -1,0 +1,18 @@
+-- Organizations, their customers, and settings per tenant. Existing tenants are standard and keep their behavior.
+select lock_alone(array['tenants'::regclass]);
+
+alter table tenants
+    add column kind text not null default 'standard' check (kind in ('standard', 'organization', 'customer')),
+    add column parent text references tenants,
+    -- The organization's own ID for a customer.
+    add column uid text,
+    add column metadata jsonb not null default '{}',
+    add column endpoint_defaults jsonb,
+    add column unrouted text not null default 'dead_letter' check (unrouted in ('dead_letter', 'close')),
+    add column events_per_second double precision check (events_per_second > 0),
+    add column max_endpoints integer check (max_endpoints >= 0),
+    add column operational_events boolean not null default false,
+    add constraint tenants_parent_check check ((kind = 'customer') = (parent is not null));
+
+create unique index tenants_uid on tenants (parent, uid) where uid is not null and removed_at is null;
+create index tenants_of_parent on tenants (parent, id) where parent is not null;
