@@ -26,7 +26,8 @@ CREATE TYPE public.dead_reason AS ENUM (
     'too_large',
     'endpoint_removed',
     'event_missing',
-    'internal_error'
+    'internal_error',
+    'erased'
 );
 
 CREATE TYPE public.delivery_status AS ENUM (
@@ -329,7 +330,8 @@ CREATE TABLE public.journal (
     hops smallint NOT NULL,
     checked_us integer NOT NULL,
     assigned_us integer NOT NULL,
-    committed_at timestamp with time zone DEFAULT clock_timestamp() NOT NULL
+    committed_at timestamp with time zone DEFAULT clock_timestamp() NOT NULL,
+    erased_at timestamp with time zone
 )
 PARTITION BY RANGE (day);
 
@@ -351,7 +353,8 @@ CREATE TABLE public.journal_default (
     hops smallint NOT NULL,
     checked_us integer NOT NULL,
     assigned_us integer NOT NULL,
-    committed_at timestamp with time zone DEFAULT clock_timestamp() NOT NULL
+    committed_at timestamp with time zone DEFAULT clock_timestamp() NOT NULL,
+    erased_at timestamp with time zone
 );
 
 CREATE TABLE public.journal_heads (
@@ -567,9 +570,23 @@ CREATE TABLE public.tenants (
     strict_schemas boolean DEFAULT false NOT NULL,
     created_at timestamp with time zone DEFAULT now() NOT NULL,
     removed_at timestamp with time zone,
+    kind text DEFAULT 'standard'::text NOT NULL,
+    parent text,
+    uid text,
+    metadata jsonb DEFAULT '{}'::jsonb NOT NULL,
+    endpoint_defaults jsonb,
+    unrouted text DEFAULT 'dead_letter'::text NOT NULL,
+    events_per_second double precision,
+    max_endpoints integer,
+    operational_events boolean DEFAULT false NOT NULL,
+    CONSTRAINT tenants_events_per_second_check CHECK ((events_per_second > (0)::double precision)),
     CONSTRAINT tenants_id_check CHECK ((id ~ '^acct_[A-Za-z0-9_-]{1,64}$'::text)),
+    CONSTRAINT tenants_kind_check CHECK ((kind = ANY (ARRAY['standard'::text, 'organization'::text, 'customer'::text]))),
+    CONSTRAINT tenants_max_endpoints_check CHECK ((max_endpoints >= 0)),
     CONSTRAINT tenants_name_check CHECK ((name <> ''::text)),
-    CONSTRAINT tenants_partition_check CHECK (((partition >= 0) AND (partition <= 15)))
+    CONSTRAINT tenants_parent_check CHECK (((kind = 'customer'::text) = (parent IS NOT NULL))),
+    CONSTRAINT tenants_partition_check CHECK (((partition >= 0) AND (partition <= 15))),
+    CONSTRAINT tenants_unrouted_check CHECK ((unrouted = ANY (ARRAY['dead_letter'::text, 'close'::text])))
 );
 
 CREATE TABLE public.versions (
@@ -788,6 +805,10 @@ CREATE INDEX sources_secret_id ON public.sources USING btree (secret_id) WHERE (
 
 CREATE UNIQUE INDEX sources_subject ON public.sources USING btree (certificate_subject) WHERE (removed_at IS NULL);
 
+CREATE INDEX tenants_of_parent ON public.tenants USING btree (parent, id) WHERE (parent IS NOT NULL);
+
+CREATE UNIQUE INDEX tenants_uid ON public.tenants USING btree (parent, uid) WHERE ((uid IS NOT NULL) AND (removed_at IS NULL));
+
 ALTER INDEX public.delivery_attempts_pkey ATTACH PARTITION public.delivery_attempts_default_pkey;
 
 ALTER INDEX public.journal_partition_number_day_key ATTACH PARTITION public.journal_default_partition_number_day_key;
@@ -836,3 +857,6 @@ ALTER TABLE ONLY public.sources
 
 ALTER TABLE ONLY public.sources
     ADD CONSTRAINT sources_tenant_fkey FOREIGN KEY (tenant) REFERENCES public.tenants(id);
+
+ALTER TABLE ONLY public.tenants
+    ADD CONSTRAINT tenants_parent_fkey FOREIGN KEY (parent) REFERENCES public.tenants(id);
