@@ -16,6 +16,8 @@ from relay.domain.auth.secret import Secret
 from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.endpoints.options import Option, declared_options
 
+_YEAR_SECONDS = 365 * 86_400
+
 
 class Transport(StrEnum):
     """The protocol used to deliver events to an endpoint."""
@@ -58,8 +60,15 @@ class HttpMethod(StrEnum):
     PATCH = "PATCH"
 
 
+class WhenDisabled(StrEnum):
+    """Whether deliveries to a disabled endpoint keep queueing (`hold`) or are given up (`skip`)."""
+
+    HOLD = "hold"
+    SKIP = "skip"
+
+
 class EndpointState(StrEnum):
-    """Whether the endpoint is `active`, `paused` by a user, or `disabled` after it reported that it is gone."""
+    """Whether the endpoint is `active`, `paused` by a user, or `disabled` by a user or because it kept failing."""
 
     ACTIVE = "active"
     PAUSED = "paused"
@@ -212,6 +221,42 @@ class EndpointConfig:
             section="retries",
         ),
     ] = RetryOn.TRANSIENT
+    max_age_seconds: Annotated[
+        float | None,
+        Option(
+            flag="--max-age",
+            label="Maximum age in seconds",
+            description="Dead-letter a delivery that is still pending this long after it was queued or re-driven.",
+            minimum=1,
+            maximum=_YEAR_SECONDS,
+            section="retries",
+            api_note="If null, only the retry policy ends a delivery.",
+        ),
+    ] = None
+    disable_after_seconds: Annotated[
+        float | None,
+        Option(
+            flag="--disable-after",
+            label="Disable after seconds",
+            description="Disable the endpoint when it has only failed for this long.",
+            minimum=1,
+            maximum=_YEAR_SECONDS,
+            section="retries",
+            api_note="If null, the length of an outage never disables it.",
+        ),
+    ] = None
+    when_disabled: Annotated[
+        WhenDisabled,
+        Option(
+            flag="--when-disabled",
+            label="When disabled",
+            description=(
+                "Keep queueing deliveries while the endpoint is disabled (`hold`), or dead-letter the pending ones "
+                "and match no new events (`skip`)."
+            ),
+            section="retries",
+        ),
+    ] = WhenDisabled.HOLD
     success_statuses: tuple[int, ...] = ()
     method: Annotated[
         HttpMethod, Option(flag="--method", label="Method", description="The HTTP method of each request.")

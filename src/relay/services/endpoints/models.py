@@ -205,7 +205,7 @@ class EndpointNew(BaseModel):
 @_with_options(_change_field)
 class EndpointChange(BaseModel):
     """Changes to an endpoint. Omitted fields keep their values, and so do masked values that you send back. Null resets
-    `retry`, `timeout_seconds`, `description`, `tls` or `oauth2`.
+    `retry`, `timeout_seconds`, `max_age_seconds`, `disable_after_seconds`, `description`, `tls` or `oauth2`.
     """
 
     model_config = request_config(
