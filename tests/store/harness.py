@@ -209,7 +209,7 @@ class Harness:
 
     async def append(self, *events: NewEvent) -> list[Appended]:
         """Append a group of events under the current versions."""
-        return await self.journal.append(await self.versions(), events)
+        return await self.journal.append(await self.versions(), events, quorum=True)
 
     async def enqueue(self, number: int, *to: UUID) -> list[UUID]:
         """Append `number` events, each routed to the given endpoints, and return their receipt ids."""

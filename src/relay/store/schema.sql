@@ -133,16 +133,22 @@ CREATE TABLE public.endpoints (
     oauth2 jsonb,
     config_secret_id uuid,
     is_masked boolean DEFAULT false NOT NULL,
+    max_age_seconds double precision,
+    disable_after_seconds double precision,
+    when_disabled text DEFAULT 'hold'::text NOT NULL,
     CONSTRAINT endpoints_burst_check CHECK (((burst >= 1) AND (burst <= 100000))),
     CONSTRAINT endpoints_check CHECK (((previous_secret_id IS NULL) = (previous_secret_expires_at IS NULL))),
+    CONSTRAINT endpoints_disable_after_seconds_check CHECK ((disable_after_seconds >= (1)::double precision)),
     CONSTRAINT endpoints_event_types_check CHECK ((cardinality(event_types) > 0)),
+    CONSTRAINT endpoints_max_age_seconds_check CHECK ((max_age_seconds >= (1)::double precision)),
     CONSTRAINT endpoints_max_in_flight_check CHECK ((max_in_flight > 0)),
     CONSTRAINT endpoints_method_check CHECK ((method = ANY (ARRAY['POST'::text, 'PUT'::text, 'PATCH'::text]))),
     CONSTRAINT endpoints_name_check CHECK ((name <> ''::text)),
     CONSTRAINT endpoints_rate_per_second_check CHECK (((rate_per_second > (0)::double precision) AND (rate_per_second <= (100000)::double precision))),
     CONSTRAINT endpoints_retry_on_check CHECK ((retry_on = ANY (ARRAY['transient'::text, 'any'::text]))),
     CONSTRAINT endpoints_secret_check CHECK (((secret_id IS NOT NULL) OR (removed_at IS NOT NULL))),
-    CONSTRAINT endpoints_timeout_seconds_check CHECK ((timeout_seconds > (0)::double precision))
+    CONSTRAINT endpoints_timeout_seconds_check CHECK ((timeout_seconds > (0)::double precision)),
+    CONSTRAINT endpoints_when_disabled_check CHECK ((when_disabled = ANY (ARRAY['hold'::text, 'skip'::text])))
 );
 
 CREATE TABLE public.acks_counted (

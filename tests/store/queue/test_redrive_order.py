@@ -58,6 +58,7 @@ async def claim_with(harness, statement):
         return await connection.fetch(
             statement,
             FIRST_ENDPOINT, 10, new_id(), 60.0, [], [], [], UNBOUNDED, UNBOUNDED, [], True, 10.0, 5.0, False, None,
+            False,
         )  # fmt: skip
 
 

@@ -91,6 +91,10 @@ class Admission:
         if claim.missing_events:
             self._recorder.dead_letter_unsent(claim.missing_events, DeadReason.EVENT_MISSING, EVENT_MISSING)
 
+    @property
+    def needs_quorum(self) -> bool:
+        return self._quorum_check.is_needed
+
     async def refresh_quorum(self) -> None:
         await self._quorum_check.refresh()
 

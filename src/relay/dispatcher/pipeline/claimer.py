@@ -176,6 +176,7 @@ class Claimer:
             allowance=self._in_flight.queues.allowance(self._runtime.monotonic()),
             narrow=announced is None and self._use_narrow_scan,
             announced=announced,
+            quorum=self._admission.needs_quorum,
         )
 
     def _new_lease_token(self) -> UUID:

@@ -37,6 +37,10 @@ class QuorumCheck:
         self._unconfirmed: ReplicationStatus | None = None
         self._missing_since: float | None = None
 
+    @property
+    def is_needed(self) -> bool:
+        return self._quorum > 1
+
     async def sendable(self, claim: Claim, requested_at: float) -> Sequence[ClaimedDelivery]:
         """Return the claimed deliveries that may be sent. Raises `StoreUnavailable`.
 

@@ -290,8 +290,9 @@ class Appender:
 
     async def _append(self, routes: RoutingTable, group: AppendGroup) -> None:
         started = self._runtime.monotonic()
+        events = [member.event for member in group.members]
         try:
-            appended = await self._journal.append(routes.versions, [member.event for member in group.members])
+            appended = await self._journal.append(routes.versions, events, quorum=self._barrier.standbys_needed > 0)
         except WriteRejected as error:
             self._bisect(group, error)
         else:

@@ -5,7 +5,7 @@
 --
 -- If the given versions are outdated, write nothing and return one `stale` row with ordinal 0. Otherwise, return one
 -- row per event: `appended`, `replayed` (same key and fingerprint), `revived` (a replay of a void event) or `conflict`
--- (same key, different fingerprint).
+-- (same key, different fingerprint). `log_from` is a WAL position before the commit, or null unless `p_quorum` is set.
 --
 -- Partition heads are locked last, in order, and stay locked until commit. This keeps journal positions gapless and in
 -- commit order.
@@ -16,7 +16,8 @@ create or replace function append_events(
     e_sha256 bytea[], e_forwarded text[], e_hops smallint[], e_checked_us integer[], e_assigned_us integer[],
     e_fanout integer[],
     k_key text[], k_fingerprint bytea[], k_head bytea[], k_tail bytea[],
-    d_event integer[], d_id uuid[], d_receipt uuid[], d_endpoint uuid[]
+    d_event integer[], d_id uuid[], d_receipt uuid[], d_endpoint uuid[],
+    p_quorum boolean default true
 ) returns table (
     ordinal integer, result text, number bigint, answer_head bytea, answer_tail bytea, receipt uuid, log_from pg_lsn
 )
@@ -71,7 +72,8 @@ begin
                 select w.o::integer,
                        case when i.fingerprint <> w.fingerprint then 'conflict'
                             when i.receipt_id = any (revived) then 'revived' else 'replayed' end,
-                       j.number, i.answer_head, i.answer_tail, i.receipt_id, pg_current_wal_insert_lsn()
+                       j.number, i.answer_head, i.answer_tail, i.receipt_id,
+                       case when p_quorum then wal_position() end
                 from unnest(e_tenant, e_source, k_key, k_fingerprint) with ordinality
                     as w (tenant, source, key, fingerprint, o)
                 join idempotency_keys i on i.tenant = w.tenant and i.source = w.source and i.key = w.key
@@ -125,6 +127,6 @@ begin
 
     return query
         select n.o::integer, 'appended'::text, n.number, null::bytea, null::bytea, null::uuid,
-               pg_current_wal_insert_lsn()
+               case when p_quorum then wal_position() end
         from unnest(numbers) with ordinality as n (number, o) where n.number is not null;
 end $$;

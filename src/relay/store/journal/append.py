@@ -74,8 +74,8 @@ class Appended:
         position: The event's journal position, or None for an idempotency key conflict.
         response: If the request is a retry, the response to the original request.
         earlier: If the request is a retry, the original receipt id.
-        lsn_before: A WAL position before the commit, or 0 for a conflict.
-        timeline: The server's PostgreSQL timeline, or 0 for a conflict.
+        lsn_before: A WAL position before the commit, or 0 for a conflict or without a quorum.
+        timeline: The server's PostgreSQL timeline, or 0 for a conflict or without a quorum.
     """
 
     result: AppendResult
@@ -111,10 +111,11 @@ class Journal:
         self._database = database
         self._key_retention_seconds = key_retention_seconds
 
-    async def append(self, versions: Versions, group: Sequence[NewEvent]) -> list[Appended]:
+    async def append(self, versions: Versions, group: Sequence[NewEvent], *, quorum: bool = False) -> list[Appended]:
         """Append a batch of events and return one result per event, in order.
 
-        The batch must not repeat an idempotency key for the same tenant and source.
+        The batch must not repeat an idempotency key for the same tenant and source. Set `quorum` to also read the WAL
+        position and timeline that a quorum confirmation needs.
 
         Nothing was stored if this raises `StaleSnapshot` (`versions` is outdated), `StoreBusy` or `WriteRejected`.
         After a plain `StoreUnavailable`, the outcome is unknown.
@@ -125,7 +126,7 @@ class Journal:
             seconds = max(seconds, REPLAY_RETENTION_SECONDS)
         arguments = _arguments(versions, seconds, group)
         async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("append_events"), *arguments)
+            rows = await connection.fetch(statements.text("append_events"), *arguments, quorum)
         if rows and rows[0]["ordinal"] == 0:
             raise StaleSnapshot
         assert len(rows) == len(group), "an existing idempotency key stays locked until its row is read"
@@ -136,7 +137,9 @@ class Journal:
             assert number is not None, "a journal partition is not dropped while an idempotency key refers to it"
             position = JournalPosition(group[ordinal - 1].partition, number)
             response = None if head is None or tail is None else head + str(position).encode() + tail
-            results[ordinal - 1] = Appended(AppendResult(result), position, response, earlier, lsn_before, timeline)
+            results[ordinal - 1] = Appended(
+                AppendResult(result), position, response, earlier, lsn_before or 0, timeline or 0
+            )
         return results
 
     async def void(

@@ -170,6 +170,7 @@ class Queue:
         allowance: Allowance = FULL_ALLOWANCE,
         narrow: bool = False,
         announced: Sequence[UUID] | None = None,
+        quorum: bool = False,
     ) -> Claim:
         """Lease up to `batch` (at least 1) due deliveries, visiting endpoints round-robin from `after`.
 
@@ -179,6 +180,7 @@ class Queue:
                 rows, but can miss deliveries.
             announced: Delivery ids received from the broker. If given, only these can be claimed, under the same
                 limits.
+            quorum: Also read the server's timeline, which a quorum check needs.
         """
         # A `narrow` scan starts where the previous claim stopped, so it misses a delivery that is due before that point
         # but was committed after that claim. It also visits idle endpoints, so it reaches fewer endpoints with pending
@@ -202,6 +204,7 @@ class Queue:
                 PROBE_GRACE_SECONDS,
                 narrow,
                 announced,
+                quorum,
             )
         return _claim(rows, token, session)
 

@@ -4,7 +4,7 @@
 -- parameters: after_endpoint uuid, batch integer, token uuid, lease_seconds double precision, endpoints uuid[],
 --             busy integer[], windows integer[], default window integer, suspect_limit integer,
 --             stuck endpoints uuid[], breaker boolean, timeout_seconds double precision,
---             probe_grace_seconds double precision, narrow boolean, announced uuid[]
+--             probe_grace_seconds double precision, narrow boolean, announced uuid[], quorum boolean
 -- index: deliveries_pending, deliveries_pkey
 -- Lease due deliveries under the given token, visiting endpoints round-robin from the given one. At most 512 endpoints
 -- are visited, of which at most 64 are unblocked. Each gets an equal share of the batch, in due order, except that
@@ -37,7 +37,7 @@
 -- locked, or hit its concurrency or rate limit. The rest are not claimable or are blocked for longer.
 --
 -- `written_by` is the low 32 bits of the id of the transaction that queued the delivery. It is valid on `timeline` and
--- precedes `before_xid`. `event_age` is the seconds since the event was appended.
+-- precedes `before_xid`. `event_age` is the seconds since the event was appended. `timeline` is 0 unless `quorum` is set.
 with recursive announced as materialized (
     -- Force lookups by key, regardless of the planner's row estimate.
     select d.id, d.endpoint_id, d.due_at
@@ -115,7 +115,7 @@ with recursive announced as materialized (
            (array_agg(l.endpoint_id order by l.visits desc))[1] as last_visited,
            greatest(ceil($2::double precision / greatest(max(l.opens), 1)), 1)::integer as share,
            max(l.opens) as opens,
-           ('x' || left(pg_walfile_name(pg_current_wal_flush_lsn()), 8))::bit(32)::bigint as timeline,
+           case when $16::boolean then wal_timeline() else 0 end as timeline,
            pg_snapshot_xmax(pg_current_snapshot())::text::bigint as before_xid
     from endpoint_queue l
 ), locked as materialized (

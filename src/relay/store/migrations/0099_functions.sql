@@ -1,0 +1,150 @@
+-- Create or replace the functions that the preceding migrations need. Some call others that are defined later.
+set local check_function_bodies = off;
+
+-- Append a batch of events with their idempotency keys, deliveries and receipts.
+--
+-- The e_* and k_* arrays hold one element per event. The d_* arrays hold one per delivery, and `d_event` is the 1-based
+-- index of its event. No two events may have the same tenant, source and key.
+--
+-- If the given versions are outdated, write nothing and return one `stale` row with ordinal 0. Otherwise, return one
+-- row per event: `appended`, `replayed` (same key and fingerprint), `revived` (a replay of a void event) or `conflict`
+-- (same key, different fingerprint). `log_from` is a WAL position before the commit, or null unless `p_quorum` is set.
+--
+-- Partition heads are locked last, in order, and stay locked until commit. This keeps journal positions gapless and in
+-- commit order.
+create or replace function append_events(
+    p_rules bigint, p_credentials bigint, p_schemas bigint, p_key_seconds double precision,
+    e_receipt uuid[], e_day date[], e_partition smallint[], e_tenant text[], e_source text[], e_event_id text[],
+    e_type text[], e_schema text[], e_received timestamptz[], e_content_type text[], e_payload bytea[],
+    e_sha256 bytea[], e_forwarded text[], e_hops smallint[], e_checked_us integer[], e_assigned_us integer[],
+    e_fanout integer[],
+    k_key text[], k_fingerprint bytea[], k_head bytea[], k_tail bytea[],
+    d_event integer[], d_id uuid[], d_receipt uuid[], d_endpoint uuid[],
+    p_quorum boolean default true
+) returns table (
+    ordinal integer, result text, number bigint, answer_head bytea, answer_tail bytea, receipt uuid, log_from pg_lsn
+)
+language plpgsql as $$
+#variable_conflict use_column
+declare
+    taken integer[] := '{}';
+    revived uuid[] := '{}';
+    firsts bigint[] := array_fill(0::bigint, array[16]);
+    numbers bigint[];
+    first bigint;
+    head record;
+begin
+    if not exists (select from versions v
+                   where v.rules = p_rules and v.credentials = p_credentials and v.schemas = p_schemas) then
+        return query select 0, 'stale'::text, null::bigint, null::bytea, null::bytea, null::uuid, null::pg_lsn;
+        return;
+    end if;
+
+    if array_length(array_remove(k_key, null), 1) > 0 then
+        with wanted as materialized (
+            select k.o::integer as o, k.tenant, k.source, k.key, k.fingerprint, k.receipt, k.day, k.head, k.tail
+            from unnest(e_tenant, e_source, k_key, k_fingerprint, e_receipt, e_day, k_head, k_tail) with ordinality
+                as k (tenant, source, key, fingerprint, receipt, day, head, tail, o)
+            where k.key is not null
+            order by k.tenant, k.source, k.key
+        ), claimed as (
+            insert into idempotency_keys as i
+                (tenant, source, key, fingerprint, receipt_id, journal_day, answer_head, answer_tail, expires_at)
+            select w.tenant, w.source, w.key, w.fingerprint, w.receipt, w.day, w.head, w.tail,
+                   now() + p_key_seconds * interval '1 second'
+            from wanted w order by w.tenant, w.source, w.key
+            on conflict (tenant, source, key) do update
+                set fingerprint = excluded.fingerprint, receipt_id = excluded.receipt_id,
+                    journal_day = excluded.journal_day, answer_head = excluded.answer_head,
+                    answer_tail = excluded.answer_tail, expires_at = excluded.expires_at
+                where i.expires_at <= now()
+            returning i.receipt_id
+        )
+        select coalesce(array_agg(w.o), '{}') into taken
+        from wanted w where not exists (select from claimed c where c.receipt_id = w.receipt);
+
+        if taken <> '{}' then
+            revived := revive_events(array(
+                select i.receipt_id
+                from unnest(e_tenant, e_source, k_key, k_fingerprint) with ordinality
+                    as w (tenant, source, key, fingerprint, o)
+                join idempotency_keys i on i.tenant = w.tenant and i.source = w.source and i.key = w.key
+                where w.o = any (taken) and i.fingerprint = w.fingerprint
+            ));
+            return query
+                select w.o::integer,
+                       case when i.fingerprint <> w.fingerprint then 'conflict'
+                            when i.receipt_id = any (revived) then 'revived' else 'replayed' end,
+                       j.number, i.answer_head, i.answer_tail, i.receipt_id,
+                       case when p_quorum then wal_position() end
+                from unnest(e_tenant, e_source, k_key, k_fingerprint) with ordinality
+                    as w (tenant, source, key, fingerprint, o)
+                join idempotency_keys i on i.tenant = w.tenant and i.source = w.source and i.key = w.key
+                left join journal j on j.day = i.journal_day and j.receipt_id = i.receipt_id
+                where w.o = any (taken);
+            if cardinality(taken) = cardinality(e_receipt) then
+                return;
+            end if;
+        end if;
+    end if;
+
+    insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at)
+    select d.id, d.receipt, d.endpoint, e.tenant, e.day, now()
+    from unnest(d_event, d_id, d_receipt, d_endpoint) as d (event, id, receipt, endpoint)
+    join unnest(e_tenant, e_day) with ordinality as e (tenant, day, o) on e.o = d.event
+    where e.o <> all (taken);
+
+    insert into receipts (id, tenant, journal_day, event_id, type, rules_version, expected, reason, unrouted_at)
+    select e.receipt, e.tenant, e.day, e.event_id, e.type, p_rules, e.fanout,
+           case when e.fanout = 0 then 'no_route'::dead_reason end, case when e.fanout = 0 then now() end
+    from unnest(e_receipt, e_tenant, e_day, e_event_id, e_type, e_fanout) with ordinality
+        as e (receipt, tenant, day, event_id, type, fanout, o)
+    where e.o <> all (taken);
+
+    for head in
+        select e.partition, count(*) as events
+        from unnest(e_partition) with ordinality as e (partition, o)
+        where e.o <> all (taken) group by e.partition order by e.partition
+    loop
+        update journal_heads h set next_number = h.next_number + head.events
+        where h.partition = head.partition
+        returning h.next_number - head.events into first;
+        firsts[head.partition + 1] := first;
+    end loop;
+
+    select array_agg(case when e.o <> all (taken) then firsts[e.partition + 1] + e.place - 1 end order by e.o)
+    into numbers
+    from (select x.o, x.partition,
+                 count(*) filter (where x.o <> all (taken)) over (partition by x.partition order by x.o) as place
+          from unnest(e_partition) with ordinality as x (partition, o)) e;
+
+    insert into journal (day, receipt_id, partition, number, tenant, source, event_id, type, schema, received_at,
+                         content_type, payload, payload_sha256, forwarded, hops, checked_us, assigned_us)
+    select e.day, e.receipt, e.partition, e.number, e.tenant, e.source, e.event_id, e.type, e.schema, e.received,
+           e.content_type, e.payload, e.sha256, e.forwarded::jsonb, e.hops, e.checked_us, e.assigned_us
+    from unnest(e_receipt, e_day, e_partition, numbers, e_tenant, e_source, e_event_id, e_type, e_schema, e_received,
+                e_content_type, e_payload, e_sha256, e_forwarded, e_hops, e_checked_us, e_assigned_us)
+        as e (receipt, day, partition, number, tenant, source, event_id, type, schema, received,
+              content_type, payload, sha256, forwarded, hops, checked_us, assigned_us)
+    where e.number is not null;
+
+    return query
+        select n.o::integer, 'appended'::text, n.number, null::bytea, null::bytea, null::uuid,
+               case when p_quorum then wal_position() end
+        from unnest(numbers) with ordinality as n (number, o) where n.number is not null;
+end $$;
+
+-- Return the WAL insert position.
+--
+-- Some managed servers deny the WAL functions, and only a quorum needs them. PostgreSQL checks the privilege for every
+-- function in a statement, even in a CASE branch that is not taken. This wrapper defers the check until it is called.
+create or replace function wal_position() returns pg_lsn language plpgsql as $$
+begin
+    return pg_current_wal_insert_lsn();
+end $$;
+
+-- Return the server's timeline id, which changes when a standby is promoted. See wal_position.sql for why it is wrapped.
+create or replace function wal_timeline() returns bigint language plpgsql as $$
+begin
+    return ('x' || left(pg_walfile_name(pg_current_wal_insert_lsn()), 8))::bit(32)::bigint;
+end $$;
