@@ -33,6 +33,7 @@ from relay.services import EndpointLimits, ServiceDeps
 from relay.store.auth.audit import AuditLog
 from relay.store.auth.credentials import CredentialStore
 from relay.store.auth.signed_requests import SignedRequests
+from relay.store.auth.tenants import TenantStore
 from relay.store.db.database import CommitMode, Database
 from relay.store.dead_letters.listing import DeadLetters
 from relay.store.dead_letters.redrive import RedriveStore
@@ -271,6 +272,7 @@ class Harness:
                 schemas=schemas,
                 validators=validator_pool,
                 credentials=CredentialStore(database, vault),
+                tenants=TenantStore(database),
                 authenticator=authenticator,
                 health=health,
                 intake=health,

@@ -10,20 +10,24 @@ import hmac
 import os
 import time
 from dataclasses import dataclass
+from typing import Any
 from uuid import UUID
 
 from relay.domain import ids
 from relay.domain.auth.credentials import Proof, Scope, SourceConfig
+from relay.domain.auth.tenants import TenantConfig
 from relay.domain.endpoints.signing import SECRET_ENTROPY_BYTES, new_secret
 from relay.domain.runtime import Runtime
 from relay.gateway import IngestAuth
 from relay.store.auth.credentials import CredentialStore
 from relay.store.auth.signed_requests import SignedRequests
 from relay.store.auth.snapshot import CredentialReader
+from relay.store.auth.tenants import TenantStore
 from relay.store.db.database import Database
 from relay.store.encryption.vault import Vault
 from relay.web.auth.authenticator import Authenticator
 from relay.web.auth.caller import CredentialCache
+from relay.web.auth.customers import CustomerCache
 
 TENANT = "acct_default"
 MAX_UUID = UUID(int=(1 << 128) - 1)
@@ -37,7 +41,8 @@ def make_authenticator(database: Database, vault: Vault, runtime: Runtime, *, is
     """Build the authenticator the way the application does."""
     reader = CredentialReader(database, vault, monotonic=runtime.monotonic)
     cache = CredentialCache(reader.read, monotonic=runtime.monotonic, is_private=is_private)
-    return Authenticator(credential_cache=cache, signers=reader.signer, runtime=runtime)
+    customers = CustomerCache(TenantStore(database).find_customers)
+    return Authenticator(credential_cache=cache, customers=customers, signers=reader.signer, runtime=runtime)
 
 
 def make_senders(database: Database, vault: Vault, runtime: Runtime, *, is_private: bool = True) -> IngestAuth:
@@ -72,6 +77,7 @@ class CredentialFactory:
 
     def __init__(self, database: Database, vault: Vault) -> None:
         self.issuer = CredentialStore(database, vault)
+        self.tenants = TenantStore(database)
 
     async def key(
         self, *scopes: str, tenant: str = TENANT, name: str | None = None, source: str | None = None
@@ -141,9 +147,9 @@ class CredentialFactory:
     async def remove(self, source: IssuedCredential, *, tenant: str = TENANT) -> None:
         await self.issuer.remove_source(tenant, source.id, credentials_version=await self.version())
 
-    async def tenant(self, tenant: str) -> str:
-        """Create a tenant and return its id."""
-        await self.issuer.create_tenant(tenant, tenant, credentials_version=await self.version())
+    async def tenant(self, tenant: str, **settings: Any) -> str:
+        """Create a tenant and return its id. The settings are those of `TenantConfig`."""
+        await self.tenants.create(tenant, TenantConfig(tenant, **settings))
         return tenant
 
     async def version(self) -> int:

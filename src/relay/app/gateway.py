@@ -56,6 +56,7 @@ from relay.store.auth.credentials import CredentialStore
 from relay.store.auth.sessions import Sessions
 from relay.store.auth.signed_requests import SignedRequests
 from relay.store.auth.snapshot import CredentialReader
+from relay.store.auth.tenants import TenantStore
 from relay.store.db.database import CommitMode, Database
 from relay.store.dead_letters.listing import DeadLetters
 from relay.store.dead_letters.redrive import RedriveStore
@@ -77,6 +78,7 @@ from relay.store.replication.barrier import Barrier
 from relay.store.replication.quorum import check_quorum_configuration, fetch_replication_status
 from relay.web.auth.authenticator import Authenticator
 from relay.web.auth.caller import CredentialCache
+from relay.web.auth.customers import CustomerCache
 from relay.web.auth.replay_guard import ReplayGuard
 from relay.web.middleware import mount, route_by_path
 from relay.web.server.peers import PeerIdentifier
@@ -201,7 +203,8 @@ def _authenticator(work: WorkerContext, pools: _Pools, vault: Vault, runtime: Ru
     cache = CredentialCache(
         reader.read, monotonic=runtime.monotonic, is_private=bound_address(work.listener).is_loopback
     )
-    return Authenticator(credential_cache=cache, signers=reader.signer, runtime=runtime)
+    customers = CustomerCache(TenantStore(pools.appends).find_customers)
+    return Authenticator(credential_cache=cache, customers=customers, signers=reader.signer, runtime=runtime)
 
 
 def _signals(pools: _Pools, settings: Settings) -> SignalStore:
@@ -252,6 +255,7 @@ def _deps(work: WorkerContext, pools: _Pools, vault: Vault, parts: _Parts) -> Se
         schemas=SchemaStore(pools.api),
         validators=parts.validators,
         credentials=CredentialStore(pools.api, vault),
+        tenants=TenantStore(pools.api),
         authenticator=parts.authenticator,
         health=HealthStore(pools.checks),
         intake=HealthStore(pools.appends),

@@ -10,6 +10,7 @@ import asyncio
 from dataclasses import dataclass
 from uuid import UUID
 
+from relay.domain.auth.source_names import tenant_partition
 from relay.domain.events.routing import RuleSet
 from relay.gateway.routes import responses
 from relay.store.endpoints.config import EndpointStore
@@ -39,7 +40,8 @@ class RoutingTable:
         self._cache: dict[tuple[str, str], EventRoute] = {}
 
     def partition(self, tenant: str) -> int:
-        return self._partitions[tenant]
+        stored = self._partitions.get(tenant)
+        return tenant_partition(tenant) if stored is None else stored
 
     def route(self, tenant: str, event_type: str) -> EventRoute:
         key = (tenant, event_type)

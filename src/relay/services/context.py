@@ -20,13 +20,14 @@ from relay.domain.auth.credentials import Scope
 from relay.services.deps import ServiceDeps
 from relay.services.parsing import MAX_ECHOED_CHARACTERS, bad_filter
 from relay.store.auth.credentials import CredentialStore
+from relay.store.auth.tenants import TenantStore
 from relay.store.db.errors import NoSuchTenant, StoreUnavailable
 from relay.store.db.filters import UnknownConsumer
 from relay.store.db.timelines import track_timelines
 from relay.store.endpoints.config import EndpointStore
 from relay.store.journal.schemas import SchemaStore
 from relay.store.replication.barrier import Barrier
-from relay.web.auth.caller import WRONG_TENANT, Caller, require_scope
+from relay.web.auth.caller import Caller, require_scope, tenant_gone
 from relay.web.problems import ErrorCode, Problem, ProblemError
 
 P = ParamSpec("P")
@@ -63,7 +64,7 @@ class Client:
 class Context:
     """The context of one authorized call to a use case.
 
-    Changes made through `endpoints`, `schemas` and `credentials` are recorded in the audit log.
+    Changes made through `endpoints`, `schemas`, `credentials` and `tenants` are recorded in the audit log.
     """
 
     def __init__(self, client: Client) -> None:
@@ -71,7 +72,8 @@ class Context:
         self.caller = client.caller
         self.tenant = client.caller.tenant
         self.is_operator = Scope.OPERATOR in client.caller.scopes
-        self._selected_tenant = client.selected_tenant
+        self.is_organization = client.caller.is_organization
+        self.selected_tenant = client.selected_tenant
 
     @cached_property
     def author(self) -> AuditActor:
@@ -89,6 +91,10 @@ class Context:
     def credentials(self) -> CredentialStore:
         return self.deps.credentials.with_author(self.author)
 
+    @property
+    def tenants(self) -> TenantStore:
+        return self.deps.tenants.with_author(self.author)
+
     def new_id(self) -> UUID:
         runtime = self.deps.runtime
         return ids.uuid7(int(runtime.now().timestamp() * 1000), runtime.entropy(ids.ENTROPY_BYTES))
@@ -102,7 +108,7 @@ class Context:
             return self.tenant
         if requested != self.tenant:
             require_scope(self.caller, Scope.OPERATOR)
-        if self._selected_tenant not in (None, requested):
+        if self.selected_tenant not in (None, requested):
             raise reject("tenant", "The Relay-Tenant header names a different tenant. Specify only one.")
         return requested
 
@@ -121,8 +127,8 @@ class UseCase(Generic[P, R]):
             async with _confirmed(client.deps.barrier) if self.waits_for_quorum else nullcontext():
                 return await self._run(Context(client), *args, **kwargs)
         except NoSuchTenant:
-            # The tenant that an operator selected was removed after authentication.
-            raise ProblemError(WRONG_TENANT) from None
+            # The selected tenant was removed after authentication.
+            raise ProblemError(tenant_gone(client.caller)) from None
         except StoreUnavailable as error:
             logger.warning("call_failed", extra={"fields": {"detail": str(error)}})
             raise ProblemError(UNAVAILABLE) from None

@@ -18,6 +18,7 @@ from relay.services.receipts.waiting import ReceiptWatcher
 from relay.services.signals.cache import SignalsCache
 from relay.store.auth.audit import AuditLog
 from relay.store.auth.credentials import CredentialStore
+from relay.store.auth.tenants import TenantStore
 from relay.store.dead_letters.listing import DeadLetters
 from relay.store.dead_letters.redrive import RedriveStore
 from relay.store.endpoints.config import Destinations, EndpointStore
@@ -72,6 +73,7 @@ class ServiceDeps:
     schemas: SchemaStore
     validators: ValidatorPool
     credentials: CredentialStore
+    tenants: TenantStore
     authenticator: Authenticator
     health: HealthStore
     intake: HealthStore

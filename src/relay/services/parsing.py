@@ -13,7 +13,7 @@ from pydantic import BaseModel, ValidationError
 from pydantic_core import ErrorDetails
 
 from relay.domain import ids
-from relay.domain.auth.source_names import InvalidName, check_tenant_id
+from relay.domain.auth.tenants import is_reference
 from relay.web.problems import MAX_FIELD_ERRORS, ErrorCode, FieldError, ProblemError, invalid, pointer, reject
 
 M = TypeVar("M", bound=BaseModel)
@@ -72,10 +72,10 @@ def parse_delivery_id(text: str) -> UUID:
 
 
 def parse_tenant_id(text: str) -> str:
-    try:
-        return check_tenant_id(text)
-    except InvalidName:
-        raise not_found("tenant") from None
+    """Return a tenant's id or a customer's uid. Raise `ProblemError` (`not_found`) if it is malformed."""
+    if not is_reference(text):
+        raise not_found("tenant")
+    return text
 
 
 def parse_body(model: type[M], data: Mapping[str, object]) -> M:

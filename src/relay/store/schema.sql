@@ -813,6 +813,10 @@ CREATE UNIQUE INDEX sources_subject ON public.sources USING btree (certificate_s
 
 CREATE INDEX tenants_of_parent ON public.tenants USING btree (parent, id) WHERE (parent IS NOT NULL);
 
+CREATE INDEX tenants_strict ON public.tenants USING btree (id) WHERE strict_schemas;
+
+CREATE INDEX tenants_top_level ON public.tenants USING btree (id) WHERE (parent IS NULL);
+
 CREATE UNIQUE INDEX tenants_uid ON public.tenants USING btree (parent, uid) WHERE ((uid IS NOT NULL) AND (removed_at IS NULL));
 
 ALTER INDEX public.delivery_attempts_pkey ATTACH PARTITION public.delivery_attempts_default_pkey;

@@ -76,7 +76,7 @@ OPERATOR_ONLY: dict[str, object] = {
     "change_tenant": {"strict_schemas": True},
     "remove_tenant": None,
 }
-OWN_TENANT_ONLY = {"list_tenants", "read_signals"}
+OWN_TENANT_ONLY = {"list_tenants", "get_tenant", "read_signals"}
 PROCESS_ROUTES = {"healthz", "readyz", "metrics"}
 
 

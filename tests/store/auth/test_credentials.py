@@ -337,4 +337,4 @@ async def test_credentials_are_isolated_by_tenant(admin: CredentialFactory) -> N
             await change
     assert await admin.issuer.keys(OTHER, before=MAX_UUID, limit=10) == []
     assert await admin.issuer.sources(OTHER, before=MAX_UUID, limit=10) == []
-    assert [tenant.id for tenant in await admin.issuer.tenants(OTHER, after="", limit=10)] == [OTHER]
+    assert [tenant.id for tenant in await admin.tenants.page(OTHER, after="", limit=10)] == [OTHER]

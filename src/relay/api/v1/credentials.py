@@ -20,11 +20,8 @@ from relay.services.credentials.models import (
     SourceNew,
     SourcePage,
     SourceRotated,
-    TenantChange,
-    TenantNew,
-    TenantPage,
-    TenantShown,
 )
+from relay.services.credentials.tenant_models import TenantChange, TenantNew, TenantPage, TenantQuery, TenantShown
 from relay.web.problems import ErrorCode
 
 router = Router("credentials")
@@ -110,19 +107,36 @@ async def revoke_key(client: ApiClient, key_id: KeyId) -> Response:
 
 @router.operation("create_tenant", "POST /tenants", tenants.create_tenant.scope, *_ERRORS, status=201)
 async def create_tenant(client: ApiClient, body: TenantNew) -> TenantShown:
-    """Create a tenant. To create keys for it, pass its id as `tenant`."""
+    """Create a tenant. An operator can create any kind of tenant. An organization's admin key creates a customer."""
     return await tenants.create_tenant(client, body)
 
 
 @router.operation("list_tenants", "GET /tenants", tenants.list_tenants.scope, *LIST_ERRORS)
-async def list_tenants(client: ApiClient, params: PageParams) -> TenantPage:
-    """List tenants, ordered by id. Unless you are an operator, you see only your own tenant."""
+async def list_tenants(client: ApiClient, params: Annotated[TenantQuery, Query()]) -> TenantPage:
+    """List tenants, ordered by id. Unless you are an operator, you see only your own tenant and its customers."""
     return await tenants.list_tenants(client, params)
 
 
-@router.operation("change_tenant", "PATCH /tenants/{id}", tenants.change_tenant.scope, ErrorCode.NOT_FOUND, *_ERRORS)
+@router.operation("get_tenant", "GET /tenants/{id}", tenants.get_tenant.scope, ErrorCode.NOT_FOUND)
+async def get_tenant(client: ApiClient, tenant: TenantInPath) -> TenantShown:
+    """Get a tenant by its id, or a customer by its uid."""
+    return await tenants.get_tenant(client, tenant)
+
+
+@router.operation(
+    "change_tenant",
+    "PATCH /tenants/{id}",
+    tenants.change_tenant.scope,
+    ErrorCode.NOT_FOUND,
+    ErrorCode.TENANT_IN_USE,
+    *_ERRORS,
+)
 async def change_tenant(client: ApiClient, tenant: TenantInPath, body: TenantChange) -> TenantShown:
-    """Update a tenant. Omitted fields keep their values."""
+    """Update a tenant. Omitted fields keep their values.
+
+    An operator can change any tenant. An organization can change its customers, and its own settings other than `kind`
+    and `limits`.
+    """
     return await tenants.change_tenant(client, tenant, body)
 
 

@@ -11,6 +11,7 @@ from enum import StrEnum
 from uuid import UUID
 
 from relay.domain.auth.credentials import SourceConfig
+from relay.domain.auth.tenants import TenantConfig
 from relay.domain.endpoints.config import EndpointConfig
 
 LOCAL_ACTOR = "local"
@@ -61,8 +62,8 @@ class FieldChange:
     new: object = None
 
 
-_SENSITIVE_FIELDS = frozenset({"url", "headers", "tls", "oauth2"})
-"""Fields whose values are omitted from the audit log, because they may contain the receiver's credentials."""
+_SENSITIVE_FIELDS = frozenset({"url", "headers", "tls", "oauth2", "metadata"})
+"""Fields whose values are omitted from the audit log, because they may contain credentials or personal data."""
 
 
 def config_changes(old: EndpointConfig, new: EndpointConfig) -> tuple[FieldChange, ...]:
@@ -73,7 +74,14 @@ def source_changes(old: SourceConfig, new: SourceConfig) -> tuple[FieldChange, .
     return tuple(_changes(old, new))
 
 
-def _changes(old: EndpointConfig | SourceConfig, new: EndpointConfig | SourceConfig) -> Iterator[FieldChange]:
+def tenant_changes(old: TenantConfig, new: TenantConfig) -> tuple[FieldChange, ...]:
+    return tuple(_changes(old, new))
+
+
+_Config = EndpointConfig | SourceConfig | TenantConfig
+
+
+def _changes(old: _Config, new: _Config) -> Iterator[FieldChange]:
     for each in fields(old):
         before, after = getattr(old, each.name), getattr(new, each.name)
         if before != after:

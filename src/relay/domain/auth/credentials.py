@@ -36,6 +36,10 @@ Without the prefix, the operator's key could be confused with a key of the same 
 """
 
 
+ORGANIZATION_SOURCE_PREFIX = "org:"
+"""Like `OPERATOR_SOURCE_PREFIX`, for an organization's API key that sends an event on behalf of a customer."""
+
+
 class Scope(StrEnum):
     """A permission of a credential. `operator` applies to all tenants; every other scope applies to one tenant."""
 
@@ -198,11 +202,26 @@ _UNSIGNED = AuthFailure(AuthFailureReason.UNSIGNED)
 
 
 class CredentialSet:
-    """A versioned snapshot of the active credentials of all tenants."""
+    """A versioned snapshot of the active credentials of all tenants.
 
-    def __init__(self, version: int, tenants: Iterable[str], keys: Mapping[bytes, Key], sources: Iterable[Source]):
+    `tenants` omits customers, because there can be very many. `parents` maps each customer that has credentials of its
+    own to its organization.
+    """
+
+    def __init__(
+        self,
+        version: int,
+        tenants: Iterable[str],
+        keys: Mapping[bytes, Key],
+        sources: Iterable[Source],
+        *,
+        organizations: Iterable[str] = (),
+        parents: Mapping[str, str] | None = None,
+    ):
         self.version = version
         self.tenants = frozenset(tenants)
+        self.organizations = frozenset(organizations)
+        self.parents = parents or {}
         self._keys = keys
         self._sources = {source.name: source for source in sources}
         self._by_subject = {

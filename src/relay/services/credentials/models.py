@@ -1,4 +1,4 @@
-"""Request and response models for keys, sources and tenants."""
+"""Request and response models for keys and sources."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from relay.domain.auth.source_names import (
 )
 from relay.domain.events.type_from import MAX_TYPE_FROM_LENGTH, check_type_from
 from relay.services.fields import KeyText, SourceText, Text, Timestamp, reject_null, request_config, without_duplicates
-from relay.store.auth.credentials import KeyRow, SourceRow, TenantRow
+from relay.store.auth.credentials import KeyRow, SourceRow
 from relay.web import timestamps
 
 Name = Annotated[Text, Field(min_length=1, max_length=MAX_NAME_LENGTH), AfterValidator(check_name)]
@@ -197,54 +197,6 @@ class SourcePage(BaseModel):
     """A page of sources, newest first."""
 
     data: list[SourceShown]
-    next_cursor: str | None
-
-
-class TenantNew(BaseModel):
-    """The parameters for creating a tenant."""
-
-    model_config = request_config({"id": "acct_acme", "name": "Acme"})
-
-    id: TenantId | None = Field(None, description="Generated if omitted. Ids cannot be reused.")
-    name: Name
-
-    _not_null = field_validator("id", mode="before")(reject_null)
-
-
-class TenantChange(BaseModel):
-    """Changes to a tenant. Omitted fields keep their values."""
-
-    model_config = request_config({"strict_schemas": True})
-
-    strict_schemas: Annotated[bool, Field(strict=True)] | None = Field(
-        None, description="Whether to reject an event if its event type has no schema."
-    )
-
-    _not_null = field_validator("strict_schemas", mode="before")(reject_null)
-
-
-class TenantShown(BaseModel):
-    """A tenant."""
-
-    id: str = Field(examples=["acct_acme"])
-    name: str = Field(examples=["Acme"])
-    strict_schemas: bool
-    created_at: Timestamp
-
-    @classmethod
-    def of(cls, tenant: TenantRow) -> TenantShown:
-        return cls(
-            id=tenant.id,
-            name=tenant.name,
-            strict_schemas=tenant.strict_schemas,
-            created_at=timestamps.write(tenant.created_at),
-        )
-
-
-class TenantPage(BaseModel):
-    """A page of tenants, ordered by id."""
-
-    data: list[TenantShown]
     next_cursor: str | None
 
 

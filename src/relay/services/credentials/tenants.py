@@ -1,48 +1,83 @@
-"""Manage tenants. Only operators can change tenants. Other callers can see only their own tenant."""
+"""Manage tenants.
+
+An operator manages every tenant. An organization manages its customers, and its own settings other than `kind` and
+`limits`. Everyone else can only read their own tenant.
+"""
 
 from __future__ import annotations
 
+from collections.abc import Awaitable, Callable
+from dataclasses import replace
+
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.source_names import check_tenant_id
+from relay.domain.auth.tenants import ID_PREFIX, InvalidTenant, TenantConfig, TenantKind, Unrouted, check_config
 from relay.services.context import Context, command, query
 from relay.services.credentials.changes import apply_change
-from relay.services.credentials.models import TenantChange, TenantNew, TenantPage, TenantShown
-from relay.services.fields import PageQuery
+from relay.services.credentials.tenant_models import (
+    TenantChange,
+    TenantLimits,
+    TenantNew,
+    TenantPage,
+    TenantQuery,
+    TenantShown,
+)
 from relay.services.parsing import invalid_field, not_found
+from relay.store.auth.tenants import HasCustomers, TenantRow
 from relay.store.db.errors import NameTaken, NoSuchTenant
 from relay.web import paging
+from relay.web.auth.caller import NO_SUCH_CUSTOMER, require_scope
+from relay.web.problems import ErrorCode, ProblemError, reject
 
-_LISTING = paging.Paginator("tenants", paging.CursorCodec(str.encode, lambda raw: check_tenant_id(raw.decode())))
+_BY_ID = paging.CursorCodec(str.encode, lambda raw: check_tenant_id(raw.decode()))
+
+_TAKEN = {
+    "id": "A current or removed tenant already has this id.",
+    "uid": "Another customer of this organization already has this uid.",
+}
 
 
-@command(Scope.OPERATOR)
+@command()
 async def create_tenant(ctx: Context, new: TenantNew) -> TenantShown:
-    tenant = new.id or f"acct_{ctx.new_id().hex}"
-    try:
-        row = await apply_change(
-            ctx, lambda seen: ctx.credentials.create_tenant(tenant, new.name, credentials_version=seen)
-        )
-    except NameTaken:
-        raise invalid_field("id", "A current or removed tenant already has this id.") from None
-    return TenantShown.of(row)
+    require_manager(ctx)
+    if not ctx.is_operator and new.id is not None:
+        # Ids are global, so choosing one would reveal whether another tenant has it.
+        raise invalid_field("id", "Relay generates a customer's id. Put your own id in `uid`.")
+    tenant, config = new.id or ID_PREFIX + ctx.new_id().hex, _with_fields(_initial_config(ctx, new), new)
+    return await _write(ctx, config, lambda seen: ctx.tenants.create(tenant, config, credentials_version=seen))
 
 
 @query()
-async def list_tenants(ctx: Context, params: PageQuery) -> TenantPage:
-    after = "" if params.cursor is None else _LISTING.read_cursor(params.cursor)
-    rows = await ctx.credentials.tenants(None if ctx.is_operator else ctx.tenant, after=after, limit=params.limit + 1)
-    tenants, cursor = _LISTING.page(rows, params.limit, lambda tenant: tenant.id)
+async def get_tenant(ctx: Context, reference: str) -> TenantShown:
+    return TenantShown.of(await find_tenant(ctx, reference))
+
+
+@query()
+async def list_tenants(ctx: Context, params: TenantQuery) -> TenantPage:
+    listing = paging.Paginator("tenants", _BY_ID, () if params.kind is None else (params.kind,))
+    after = "" if params.cursor is None else listing.read_cursor(params.cursor)
+    only = None if ctx.is_operator and not _selected_organization(ctx) else ctx.tenant
+    rows = await ctx.tenants.page(only, kind=params.kind, after=after, limit=params.limit + 1)
+    tenants, cursor = listing.page(rows, params.limit, lambda tenant: tenant.id)
     return TenantPage(data=[TenantShown.of(tenant) for tenant in tenants], next_cursor=cursor)
 
 
-@command(Scope.OPERATOR)
-async def change_tenant(ctx: Context, tenant: str, change: TenantChange) -> TenantShown:
-    if change.strict_schemas is not None:
-        await ctx.schemas.set_strict(tenant, strict=change.strict_schemas)
-    found = await ctx.credentials.tenants(tenant, after="", limit=1)
-    if not found:
-        raise not_found("tenant")
-    return TenantShown.of(found[0])
+@command()
+async def change_tenant(ctx: Context, reference: str, change: TenantChange) -> TenantShown:
+    require_manager(ctx)
+    tenant = await find_tenant(ctx, reference)
+    if change.kind is not None or ("limits" in change.model_fields_set and tenant.id == ctx.tenant):
+        require_scope(ctx.caller, Scope.OPERATOR)
+
+    async def apply(seen: int | None) -> TenantRow:
+        try:
+            return await ctx.tenants.change(tenant.id, lambda old: _with_fields(old, change), credentials_version=seen)
+        except NoSuchTenant:
+            raise not_found("tenant") from None
+        except HasCustomers:
+            raise reject(ErrorCode.TENANT_IN_USE, "The organization still has customers. Delete them first.") from None
+
+    return await _write(ctx, tenant.config, apply)
 
 
 @command(Scope.OPERATOR)
@@ -54,3 +89,64 @@ async def remove_tenant(ctx: Context, tenant: str) -> None:
             raise not_found("tenant") from None
 
     await apply_change(ctx, remove)
+
+
+def require_manager(ctx: Context) -> None:
+    """Raise `ProblemError` (`scope_missing`) unless the caller is an operator or is acting in an organization."""
+    if not ctx.is_organization:
+        require_scope(ctx.caller, Scope.OPERATOR)
+
+
+async def find_tenant(ctx: Context, reference: str) -> TenantRow:
+    """Return the tenant with this id or uid. Raise `ProblemError` (`not_found`) unless the caller can see it."""
+    tenant = await ctx.tenants.get(reference, ctx.caller.organization)
+    if tenant is None or not (ctx.is_operator or ctx.tenant in (tenant.id, tenant.config.parent)):
+        raise ProblemError(NO_SUCH_CUSTOMER) if ctx.is_organization else not_found("tenant")
+    return tenant
+
+
+def _selected_organization(ctx: Context) -> bool:
+    return ctx.is_organization and ctx.selected_tenant is not None
+
+
+def _initial_config(ctx: Context, new: TenantNew) -> TenantConfig:
+    """Return the defaults for a new tenant. An operator creates a customer only by asking for one."""
+    if not ctx.is_operator or new.uid is not None or _selected_organization(ctx):
+        kind = new.kind or TenantKind.CUSTOMER
+    else:
+        kind = new.kind or TenantKind.STANDARD
+    if kind is not TenantKind.CUSTOMER:
+        require_scope(ctx.caller, Scope.OPERATOR)
+        return TenantConfig(new.name, kind)
+    if not ctx.is_organization:
+        detail = "To create a customer, use an organization's key or name the organization in Relay-Tenant."
+        raise invalid_field("uid" if new.kind is None else "kind", detail)
+    return TenantConfig(new.name, kind, parent=ctx.tenant, unrouted=Unrouted.CLOSE)
+
+
+def _with_fields(config: TenantConfig, request: TenantNew | TenantChange) -> TenantConfig:
+    """Return the settings with the request's fields applied. Raise `ProblemError` (`invalid`) if they conflict."""
+    given = {name: getattr(request, name) for name in request.model_fields_set - {"id", "limits"}}
+    if "limits" in request.model_fields_set:
+        given |= (
+            TenantLimits().model_dump() if request.limits is None else request.limits.model_dump(exclude_unset=True)
+        )
+    if request.kind is TenantKind.STANDARD:
+        given.setdefault("endpoint_defaults", None)
+    changed = replace(config, **given)
+    if changed.kind is TenantKind.ORGANIZATION and request.operational_events is False:
+        raise invalid_field("operational_events", "An organization always receives operational events.")
+    try:
+        return check_config(changed)
+    except InvalidTenant as error:
+        raise invalid_field(error.field, str(error)) from None
+
+
+async def _write(
+    ctx: Context, config: TenantConfig, write: Callable[[int | None], Awaitable[TenantRow]]
+) -> TenantShown:
+    """Run `write`. Customers are not cached with the credentials, so they need not wait for credential changes."""
+    try:
+        return TenantShown.of(await (apply_change(ctx, write) if config.parent is None else write(None)))
+    except NameTaken as error:
+        raise invalid_field(str(error), _TAKEN[str(error)]) from None

@@ -20,7 +20,6 @@ from relay.domain import ids
 from relay.domain.auth.audit import AuditAction, AuditActor, FieldChange, source_changes
 from relay.domain.auth.credentials import ADMIN_SCOPES, Proof, Scope, SourceConfig, hash_secret
 from relay.domain.auth.secret import Secret
-from relay.domain.auth.source_names import tenant_partition
 from relay.store.auth import audit
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database
@@ -106,16 +105,6 @@ class SourceRow:
     @property
     def config(self) -> SourceConfig:
         return SourceConfig(self.auth, self.certificate_subject, self.type_from)
-
-
-@dataclass(frozen=True, slots=True)
-class TenantRow:
-    """A tenant. If `strict_schemas` is set, events whose type has no schema are rejected."""
-
-    id: str
-    name: str
-    strict_schemas: bool
-    created_at: datetime
 
 
 class CredentialStore:
@@ -329,19 +318,6 @@ class CredentialStore:
             details = {"keys": sorted(key["name"] for key in keys)}
             subject = ids.write(ids.SOURCE, source_id)
             await self._audit(connection, tenant, AuditAction.SOURCE_REMOVE, subject, name, details)
-
-    async def create_tenant(self, tenant: str, name: str, *, credentials_version: int) -> TenantRow:
-        """Create a tenant. Raise `NameTaken` if a current or removed tenant has that id."""
-        async with self._change_transaction(None, credentials_version) as connection:
-            row = await _write_unique(connection, "insert_tenant", tenant, name, tenant_partition(tenant))
-            await self._audit(connection, tenant, AuditAction.TENANT_CREATE, tenant, name)
-        return TenantRow(**row)
-
-    async def tenants(self, only: str | None, *, after: str, limit: int) -> list[TenantRow]:
-        """List tenants in id order, starting after `after`. `only` restricts the list to one tenant."""
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("list_tenants"), only, after, limit)
-        return [TenantRow(**row) for row in rows]
 
     async def remove_tenant(self, tenant: str, *, credentials_version: int) -> None:
         """Remove a tenant. Raise `TenantInUse` if it still has endpoints, sources or keys."""

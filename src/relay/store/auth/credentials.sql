@@ -53,10 +53,10 @@ returning k.name, k.scopes;
 -- name: is_administered
 -- parameters: tenant
 -- index: keys_page
--- Return whether any active key can create keys for the tenant.
+-- Return whether any active key can create keys for the tenant. A customer's keys can be created by its organization.
 select exists (
     select from keys k where k.revoked_at is null and (k.tenant = $1 and 'admin' = any (k.scopes) or 'operator' = any (k.scopes))
-);
+) or exists (select from tenants t where t.id = $1 and t.kind = 'customer');
 
 -- name: revoke_keys_of_source
 -- parameters: tenant, source id
@@ -130,25 +130,13 @@ update sources s set removed_at = now()
 where s.tenant = $1 and s.id = $2 and s.removed_at is null and s.auth <> '{}'
 returning s.name;
 
--- name: insert_tenant
--- parameters: tenant, name, partition
--- index: tenants_pkey
-insert into tenants (id, name, partition) values ($1, $2, $3) returning id, name, strict_schemas, created_at;
-
--- name: list_tenants
--- parameters: tenant, after tenant, limit
--- index: tenants_pkey
--- A null tenant lists all tenants, for operators.
-select t.id, t.name, t.strict_schemas, t.created_at from tenants t
-where ($1::text is null or t.id = $1) and t.id > $2 and t.removed_at is null
-order by t.id limit $3;
-
 -- name: remove_tenant
 -- parameters: tenant
 -- index: tenants_pkey
 -- A tenant that still owns anything is not removed. That includes the default tenant, which owns the anonymous source.
 update tenants t set removed_at = now()
 where t.id = $1 and t.removed_at is null
+  and not exists (select from tenants c where c.parent = $1 and c.removed_at is null)
   and not exists (select from keys k where k.tenant = $1 and k.revoked_at is null)
   and not exists (select from sources s where s.tenant = $1 and s.removed_at is null)
   and not exists (select from endpoints e where e.tenant = $1 and e.removed_at is null)

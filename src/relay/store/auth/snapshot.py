@@ -37,6 +37,8 @@ class _Source(msgspec.Struct):
 
 class _ActiveCredentials(msgspec.Struct):
     tenants: list[str]
+    organizations: list[str]
+    parents: dict[str, str]
     keys: list[tuple[str, str, list[Scope], str | None, str]]
     sources: list[_Source]
 
@@ -74,6 +76,8 @@ class CredentialReader:
             },
             # Count expiry from before the query, so that a slow response cannot extend a secret's life.
             [_source(each, requested_at) for each in found.sources],
+            organizations=found.organizations,
+            parents=found.parents,
         )
 
     def signer(self, secret_id: UUID) -> Signer | None:

@@ -1,17 +1,180 @@
-"""Lock a tenant so that it cannot be removed while one of its resources is being created.
+"""Create, read and change tenants.
 
-Credential changes do not need this lock because they are serialized. Appending an event does not need it either,
-because the append checks the credentials version.
+Gateways keep standard tenants and organizations in memory with the credentials, so a change to one increments the
+credentials version. They look customers up on demand, so a change to a customer does not.
 """
 
 from __future__ import annotations
 
+from collections.abc import Callable, Collection, Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass, fields
+from datetime import datetime
+
+import asyncpg
+import msgspec
+
+from relay.domain.auth.audit import AuditAction, AuditActor, FieldChange, tenant_changes
+from relay.domain.auth.source_names import tenant_partition
+from relay.domain.auth.tenants import Customer, TenantConfig, TenantKind, Unrouted
+from relay.store.auth import audit
+from relay.store.auth.credentials import CredentialsChanged
 from relay.store.db import statements
-from relay.store.db.database import Connection
-from relay.store.db.errors import NoSuchTenant
+from relay.store.db.database import Connection, Database
+from relay.store.db.errors import NameTaken, NoSuchTenant
+
+
+class HasCustomers(Exception):
+    """The organization still has customers, so it cannot become a standard tenant."""
+
+
+@dataclass(frozen=True, slots=True)
+class TenantRow:
+    """A tenant that has not been removed."""
+
+    id: str
+    config: TenantConfig
+    created_at: datetime
 
 
 async def hold_tenant(connection: Connection, tenant: str) -> None:
-    """Block the tenant's removal until the transaction ends. Raise `NoSuchTenant` if it does not exist."""
+    """Block the tenant's removal until the transaction ends. Raise `NoSuchTenant` if it does not exist.
+
+    Call this before creating one of the tenant's resources. Credential changes and appends have their own checks.
+    """
     if await connection.fetchval(statements.text("hold_tenant"), tenant) is None:
         raise NoSuchTenant
+
+
+class TenantStore:
+    """Storage for tenants.
+
+    Methods that write take `credentials_version`, as those of `CredentialStore` do, but ignore it for customers. They
+    raise `NameTaken` with the field's name if the id or uid is in use.
+    """
+
+    def __init__(self, database: Database, author: AuditActor | None = None) -> None:
+        self._database = database
+        self._author = author
+
+    def with_author(self, author: AuditActor) -> TenantStore:
+        """Return a copy that attributes its changes to `author` in the audit log."""
+        return TenantStore(self._database, author)
+
+    async def create(self, tenant: str, config: TenantConfig, *, credentials_version: int | None = None) -> TenantRow:
+        """Create a tenant. Raise `NoSuchTenant` if a customer's parent is not an organization."""
+        async with self._database.transaction() as connection:
+            if config.parent is None:
+                await _bump_credentials(connection, credentials_version)
+            elif await connection.fetchval(statements.text("hold_organization"), config.parent) is None:
+                raise NoSuchTenant
+            with _unique():
+                created_at = await connection.fetchval(
+                    statements.text("insert_tenant"), tenant, *_columns(config), tenant_partition(tenant)
+                )
+            if config.strict_schemas:
+                await connection.execute(statements.text("bump_schemas"))
+            row = TenantRow(tenant, config, created_at)
+            await self._audit(connection, row, AuditAction.TENANT_CREATE, ())
+        return row
+
+    async def change(
+        self, tenant: str, decide: Callable[[TenantConfig], TenantConfig], *, credentials_version: int | None = None
+    ) -> TenantRow:
+        """Change a tenant's settings to the ones that `decide` returns for its current settings.
+
+        Raise `NoSuchTenant`, `HasCustomers` or any error from `decide`.
+        """
+        async with self._database.transaction() as connection:
+            # Lock the tenant before the versions row, in the same order as other writers.
+            found = await connection.fetchrow(statements.text("get_tenant_for_update"), tenant)
+            if found is None:
+                raise NoSuchTenant
+            before = _tenant(found)
+            config = decide(before.config)
+            changes = tenant_changes(before.config, config)
+            if not changes:
+                return before
+            if config.parent is None:
+                await _bump_credentials(connection, credentials_version)
+            if config.kind is not before.config.kind and await connection.fetchval(
+                statements.text("has_customers"), tenant
+            ):
+                raise HasCustomers
+            with _unique():
+                await connection.execute(statements.text("update_tenant"), tenant, *_columns(config))
+            if config.strict_schemas != before.config.strict_schemas:
+                await connection.execute(statements.text("bump_schemas"))
+            row = TenantRow(tenant, config, before.created_at)
+            await self._audit(connection, row, AuditAction.TENANT_CHANGE, changes)
+        return row
+
+    async def get(self, reference: str, organization: str | None = None) -> TenantRow | None:
+        """Return the tenant with this id, or the customer of `organization` with this uid."""
+        async with self._database.connection() as connection:
+            row = await connection.fetchrow(statements.text("get_tenant"), reference, organization)
+        return None if row is None else _tenant(row)
+
+    async def page(
+        self, only: str | None, *, kind: TenantKind | None = None, after: str, limit: int
+    ) -> list[TenantRow]:
+        """List tenants in id order, starting after `after`. `only` restricts the list to a tenant and its customers."""
+        async with self._database.connection() as connection:
+            if only is None:
+                rows = await connection.fetch(statements.text("list_tenants"), kind, after, limit)
+            else:
+                rows = await connection.fetch(statements.text("list_tenant_and_customers"), only, kind, after, limit)
+        return [_tenant(row) for row in rows]
+
+    async def find_customers(self, wanted: Collection[tuple[str, str]]) -> dict[tuple[str, str], Customer]:
+        """Look customers up by (organization, id or uid), and return those that exist.
+
+        An id finds a customer of any organization, so check the result's `organization`.
+        """
+        async with self._database.connection() as connection:
+            rows = await connection.fetch(statements.text("find_customers"), *zip(*wanted, strict=True))
+        return {
+            (organization, reference): Customer(tenant, parent, None if reference == tenant else reference)
+            for organization, reference, tenant, parent in rows
+        }
+
+    async def _audit(
+        self, connection: Connection, row: TenantRow, action: AuditAction, changes: Sequence[FieldChange]
+    ) -> None:
+        """Record the change. A customer is a resource of its organization, so that log gets the entry."""
+        config = row.config
+        details = {} if config.kind is TenantKind.STANDARD else {"kind": config.kind, "uid": config.uid}
+        owner = config.parent or row.id
+        await audit.append(
+            connection, self._author, owner, action, row.id, name=config.name, changes=changes, details=details
+        )
+
+
+async def _bump_credentials(connection: Connection, seen_version: int | None) -> None:
+    if await connection.fetchval(statements.text("bump_credentials"), seen_version) is None:
+        raise CredentialsChanged
+
+
+@contextmanager
+def _unique() -> Iterator[None]:
+    try:
+        yield
+    except asyncpg.UniqueViolationError as error:
+        raise NameTaken("uid" if error.constraint_name == "tenants_uid" else "id") from error
+
+
+_JSON_COLUMNS = ("metadata", "endpoint_defaults")
+
+
+def _columns(config: TenantConfig) -> Iterator[object]:
+    """Yield the settings in the order of their declaration, which is the order of the statements' parameters."""
+    for each in fields(config):
+        value = getattr(config, each.name)
+        yield msgspec.json.encode(value).decode() if each.name in _JSON_COLUMNS and value is not None else value
+
+
+def _tenant(row: asyncpg.Record) -> TenantRow:
+    values = {each.name: row[each.name] for each in fields(TenantConfig)}
+    values |= {name: msgspec.json.decode(row[name] or "null") for name in _JSON_COLUMNS}
+    values |= {"kind": TenantKind(row["kind"]), "unrouted": Unrouted(row["unrouted"])}
+    return TenantRow(row["id"], TenantConfig(**values), row["created_at"])

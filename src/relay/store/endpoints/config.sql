@@ -167,7 +167,8 @@ with now_is as materialized (
 )
 select n.rules, n.credentials, n.schemas, n.mark, n.follows,
        case when n.credentials is distinct from $3::bigint
-            then (select jsonb_agg(jsonb_build_array(t.id, t.partition)) from tenants t)::text end as tenants,
+            then (select jsonb_agg(jsonb_build_array(t.id, t.partition)) from tenants t where t.parent is null)::text
+       end as tenants,
        case when n.follows then (
            select jsonb_agg(jsonb_build_array(e.id, e.tenant, e.name, e.patterns))
            from (select distinct c.endpoint_id from rule_changes c where c.version > $1) c

@@ -1,10 +1,22 @@
--- Return all active tenants, API keys and sources as one JSON document, from one snapshot.
+-- Return all active tenants, API keys and sources as one JSON document, from one snapshot. `tenants` omits
+-- customers. `parents` has the organization of each customer that owns a key or source.
 --
 -- Secrets appear only as hashes or ciphertexts. `previous_for` is the number of seconds that a source's previous secret
 -- remains valid. The reader is store/auth/snapshot.py.
 create or replace function credentials_in_force() returns jsonb language sql stable as $$
     select jsonb_build_object(
-        'tenants', (select coalesce(jsonb_agg(t.id), '[]') from tenants t where t.removed_at is null),
+        'tenants', (select coalesce(jsonb_agg(t.id), '[]') from tenants t where t.parent is null and t.removed_at is null),
+        'organizations', (
+            select coalesce(jsonb_agg(t.id), '[]') from tenants t
+            where t.parent is null and t.kind = 'organization' and t.removed_at is null
+        ),
+        'parents', (
+            select coalesce(jsonb_object_agg(o.tenant, t.parent), '{}')
+            from (select k.tenant from keys k where k.revoked_at is null
+                  union select s.tenant from sources s where s.removed_at is null) o
+            cross join lateral (select c.parent from tenants c where c.id = o.tenant and c.removed_at is null offset 0) t
+            where t.parent is not null
+        ),
         'keys', (
             select coalesce(jsonb_agg(jsonb_build_array(
                 k.tenant, k.name, k.scopes, s.name, encode(k.secret_sha256, 'hex'))), '[]')

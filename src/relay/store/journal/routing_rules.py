@@ -27,8 +27,8 @@ _FIRST = UUID(int=0)
 class RoutingSnapshot:
     """The routing configuration and its version numbers.
 
-    `partitions` maps tenants to journal partitions. `mark` is a UUID that identifies this version of the rules even if
-    its version number is reused. It is None until the rules first change.
+    `partitions` maps tenants other than customers to journal partitions. `mark` is a UUID that identifies this
+    version of the rules even if its version number is reused. It is None until the rules first change.
     """
 
     versions: Versions

@@ -16,3 +16,6 @@ alter table tenants
 
 create unique index tenants_uid on tenants (parent, uid) where uid is not null and removed_at is null;
 create index tenants_of_parent on tenants (parent, id) where parent is not null;
+-- Gateways load these two small sets, however many customers there are.
+create index tenants_top_level on tenants (id) where parent is null;
+create index tenants_strict on tenants (id) where strict_schemas;

@@ -6,7 +6,7 @@ the same time whether or not the named source exists.
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Awaitable, Callable, Collection, Mapping
 from dataclasses import replace
 from typing import NamedTuple
 from uuid import UUID
@@ -18,8 +18,19 @@ from relay.domain.endpoints.config import SignatureProfile
 from relay.domain.endpoints.signing import Signer, create_signer
 from relay.domain.runtime import Runtime
 from relay.web.auth import origin
-from relay.web.auth.caller import ANONYMOUS, BAD_SIGNATURE, CROSS_SITE, Caller, CredentialCache, in_tenant, read_bearer
+from relay.web.auth.caller import (
+    ANONYMOUS,
+    BAD_SIGNATURE,
+    CROSS_SITE,
+    REVOKED,
+    Caller,
+    CredentialCache,
+    in_tenant,
+    may_name_customer,
+    read_bearer,
+)
 from relay.web.auth.certificates import CLIENT_CERT, Peer, client_subjects
+from relay.web.auth.customers import CustomerCache
 from relay.web.problems import ErrorCode, Problem, ProblemError, reject
 
 AUTHORIZATION = b"authorization"
@@ -61,8 +72,11 @@ class Authenticated(NamedTuple):
 class Authenticator:
     """Authenticates the requests that one process receives."""
 
-    def __init__(self, *, credential_cache: CredentialCache, signers: Signers, runtime: Runtime) -> None:
+    def __init__(
+        self, *, credential_cache: CredentialCache, customers: CustomerCache, signers: Signers, runtime: Runtime
+    ) -> None:
         self.credential_cache = credential_cache
+        self.customers = customers
         self._signers = signers
         self._runtime = runtime
 
@@ -76,11 +90,11 @@ class Authenticator:
         """
         bearer = read_bearer(headers.get(AUTHORIZATION))
         subjects = () if peer is None else self._subjects(peer, headers)
-        if bearer is not None and not subjects and SOURCE not in headers and TENANT not in headers:
+        if bearer is not None and not subjects and SOURCE not in headers:
             # The fast path for most events. It is skipped with a certificate, which the cache does not consider.
             cached = self.credential_cache.by_key(bearer)
             if cached is not None:
-                return Authenticated(cached)
+                return Authenticated(await self._in_requested_tenant(cached, headers) if TENANT in headers else cached)
         return await self._authenticate(
             await self.credential_cache.cached(), PresentedCredentials(bearer, None, subjects), headers, read_body
         )
@@ -92,7 +106,11 @@ class Authenticator:
         bearer = read_bearer(headers.get(AUTHORIZATION))
         subjects = () if peer is None else self._subjects(peer, headers)
         return await self._authenticate(
-            await self.credential_cache.latest(), PresentedCredentials(bearer, None, subjects), headers, read_body
+            await self.credential_cache.latest(),
+            PresentedCredentials(bearer, None, subjects),
+            headers,
+            read_body,
+            fresh=True,
         )
 
     async def authenticate_digest(self, secret_sha256: bytes | None, tenant: str | None) -> Caller:
@@ -102,7 +120,50 @@ class Authenticator:
         on failure.
         """
         credentials = await self.credential_cache.latest()
-        result = self._identify(credentials, PresentedCredentials(secret_sha256), tenant, None, b"")
+        result = self._identify(credentials, PresentedCredentials(secret_sha256), None, b"")
+        if tenant is not None and isinstance(result, Caller):
+            result = (await self.switch(result, [tenant], fresh=True))[tenant]
+        if isinstance(result, Problem):
+            raise ProblemError(result)
+        return result
+
+    async def switch(self, caller: Caller, tenants: Collection[str], *, fresh: bool) -> dict[str, Caller | Problem]:
+        """Switch a caller from its own tenant to each of `tenants`, given as ids or uids. Raises `StoreUnavailable`.
+
+        Unless `fresh` is set, customers may come from the cache. Access is never denied based on cached data.
+        """
+        results: dict[str, Caller | Problem] = {}
+        home, credentials = caller.tenant, await self.credential_cache.cached()
+        for tenant in tenants:
+            results[tenant] = in_tenant(
+                caller, credentials, tenant, None if fresh else self.customers.cached((home, tenant))
+            )
+        missing = [tenant for tenant, result in results.items() if isinstance(result, Problem)]
+        if not missing:
+            return results
+        found = await self.customers.latest(
+            (home, tenant) for tenant in missing if may_name_customer(caller, credentials, tenant)
+        )
+        if any((home, tenant) not in found for tenant in missing):
+            # The tenant may be new, or the caller's own tenant may have just become an organization.
+            credentials = await self.credential_cache.latest()
+            if credentials.version != caller.version:
+                current = self.credential_cache.identify(credentials, caller.presented)
+                if isinstance(current, Problem) or current.tenant != home:
+                    return dict.fromkeys(tenants, current if isinstance(current, Problem) else REVOKED)
+                caller = replace(caller, organization=current.organization)
+                found = await self.customers.latest(
+                    (home, tenant) for tenant in missing if may_name_customer(caller, credentials, tenant)
+                )
+        return results | {
+            tenant: in_tenant(caller, credentials, tenant, found.get((home, tenant))) for tenant in missing
+        }
+
+    async def _in_requested_tenant(
+        self, caller: Caller, headers: Mapping[bytes, bytes], *, fresh: bool = False
+    ) -> Caller:
+        tenant = headers[TENANT].decode("latin-1")
+        result = (await self.switch(caller, [tenant], fresh=fresh))[tenant]
         if isinstance(result, Problem):
             raise ProblemError(result)
         return result
@@ -116,6 +177,8 @@ class Authenticator:
         presented: PresentedCredentials,
         headers: Mapping[bytes, bytes],
         read_body: ReadBody,
+        *,
+        fresh: bool = False,
     ) -> Authenticated:
         signed, body = None, None
         if credentials.is_empty and (presented != NO_CREDENTIALS or SOURCE in headers):
@@ -124,16 +187,17 @@ class Authenticator:
         if SOURCE in headers and not credentials.is_empty:
             signed = self._read_signature(headers, has_certificate=bool(presented.subjects))
             body = await read_body()
-        tenant = headers[TENANT].decode("latin-1") if TENANT in headers else None
-        result = self._identify(credentials, presented, tenant, signed, body or b"")
+        result = self._identify(credentials, presented, signed, body or b"")
         if isinstance(result, Problem):
             newest = await self.credential_cache.latest()
             if newest is not credentials:
-                result = self._identify(newest, presented, tenant, signed, body or b"")
+                result = self._identify(newest, presented, signed, body or b"")
         if isinstance(result, Problem):
             raise ProblemError(result)
         if result.actor == ANONYMOUS.actor and origin.is_cross_site(headers):
             raise ProblemError(CROSS_SITE)
+        if TENANT in headers:
+            result = await self._in_requested_tenant(result, headers, fresh=fresh)
         digest = None if signed is None or result.presented.signed is None else signed.digest(body or b"")
         return Authenticated(result, body, digest)
 
@@ -151,18 +215,16 @@ class Authenticator:
         self,
         credentials: CredentialSet,
         presented: PresentedCredentials,
-        tenant: str | None,
         signed: RequestSignature | None,
         body: bytes,
     ) -> Caller | Problem:
-        """Verify the signature, if any, and return the caller for the requested tenant or an authentication error."""
+        """Verify the signature, if any, and return the caller or an authentication error."""
         if signed is not None:
             secret_id = self._signing_secret(credentials.source(signed.source), signed, body)
             if secret_id is None:
                 return BAD_SIGNATURE
             presented = replace(presented, signed=(signed.source, secret_id))
-        result = self.credential_cache.identify(credentials, presented)
-        return result if isinstance(result, Problem) else in_tenant(result, credentials, tenant)
+        return self.credential_cache.identify(credentials, presented)
 
     def _signing_secret(self, source: Source | None, signed: RequestSignature, body: bytes) -> UUID | None:
         """Return the id of the secret that signed the body, or None.

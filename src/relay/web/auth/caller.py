@@ -16,6 +16,7 @@ from relay.domain.auth.credentials import (
     KEY_ACTOR_PREFIX,
     NO_CREDENTIALS,
     OPERATOR_SOURCE_PREFIX,
+    ORGANIZATION_SOURCE_PREFIX,
     AuthFailure,
     AuthFailureReason,
     CredentialSet,
@@ -25,6 +26,7 @@ from relay.domain.auth.credentials import (
     effective_scopes,
     hash_secret,
 )
+from relay.domain.auth.tenants import Customer
 from relay.domain.events.type_from import TypeFrom
 from relay.store.db.errors import StoreUnavailable
 from relay.web.problems import ErrorCode, Problem, reject
@@ -51,16 +53,25 @@ class Caller:
     version: int = 0
     """The version of the `CredentialSet` that authenticated the request."""
     home: str | None = None
-    """The operator's own tenant, if an operator is acting on another tenant."""
+    """The credential's own tenant, if an operator or an organization is acting in another tenant."""
     type_from: TypeFrom | None = None
     """Where the caller's source puts the event type, if not in the body's `type` field."""
     ignores_type_from: bool = False
     """Whether the request stays valid if `type_from` changes, as a batch does."""
+    organization: str | None = None
+    """`tenant` itself if it is an organization, its parent if it is a customer, and otherwise None."""
+    customer: Customer | None = None
+    """Set if `tenant` is a customer."""
 
     @property
     def actors_tenant(self) -> str:
         """The tenant that owns the credential."""
         return self.home or self.tenant
+
+    @property
+    def is_organization(self) -> bool:
+        """Whether the request acts in an organization itself."""
+        return self.organization == self.tenant
 
 
 ANONYMOUS = Caller("acct_default", "anonymous", "anonymous", effective_scopes({Scope.OPERATOR}))
@@ -120,7 +131,7 @@ class CredentialCache:
             if newer is not None:
                 self._cached = newer
                 self._by_key = {}
-                self._anonymous = replace(ANONYMOUS, version=newer.version)
+                self._anonymous = _with_organization(replace(ANONYMOUS, version=newer.version), newer)
         self._completed = covered
 
     def by_key(self, bearer: bytes) -> Caller | None:
@@ -135,6 +146,7 @@ class CredentialCache:
         match result:
             case Identity(tenant, source, actor, scopes, type_from):
                 caller = Caller(tenant, source, actor, scopes, presented, credentials.version, type_from=type_from)
+                caller = _with_organization(caller, credentials)
                 bearer = presented.bearer
                 # Cache only API keys, because a source's secret can expire without a version change.
                 is_cacheable = (
@@ -151,17 +163,20 @@ class CredentialCache:
                 assert_never(result)
 
     def recheck(self, credentials: CredentialSet, caller: Caller) -> Problem | None:
-        """Recheck a caller against `credentials`. Return the error, or None if the caller is still valid."""
+        """Recheck a caller against `credentials`. Return the error, or None if the caller is still valid.
+
+        This does not check that a customer named in the request still exists. The caller's write must check that.
+        """
         result = self.identify(credentials, caller.presented)
         if isinstance(result, Problem):
             return result
         if caller.home is not None:
-            switched = in_tenant(result, credentials, caller.tenant)
+            switched = in_tenant(result, credentials, caller.tenant, caller.customer)
             if isinstance(switched, Problem):
                 return REVOKED
             result = switched
         same = (result.source, result.actor, result.scopes) == (caller.source, caller.actor, caller.scopes)
-        if not same or caller.tenant not in credentials.tenants:
+        if not same or (result.customer is None and caller.tenant not in credentials.tenants):
             return REVOKED
         if result.type_from != caller.type_from and not caller.ignores_type_from:
             return TYPE_FROM_CHANGED
@@ -187,6 +202,7 @@ CROSS_SITE = Problem(
     ),
 )
 WRONG_TENANT = Problem(ErrorCode.SCOPE_MISSING, "The credential does not have access to that tenant.")
+NO_SUCH_CUSTOMER = Problem(ErrorCode.NOT_FOUND, "The organization has no customer with that id or uid.")
 BAD_SIGNATURE = Problem(ErrorCode.SIGNATURE_INVALID, "The signature does not match this source, timestamp and body.")
 
 
@@ -221,16 +237,57 @@ def read_bearer(authorization: bytes | None) -> bytes | None:
     return hash_secret(match[1])
 
 
-def in_tenant(caller: Caller, credentials: CredentialSet, tenant: str | None) -> Caller | Problem:
-    """Return `caller` switched to `tenant`, or an error if access is denied. None keeps the current tenant."""
+def _with_organization(caller: Caller, credentials: CredentialSet) -> Caller:
+    """Set `organization` and `customer` for the caller's current tenant."""
+    tenant, parent = caller.tenant, credentials.parents.get(caller.tenant)
+    if parent is not None:
+        return replace(caller, organization=parent, customer=Customer(tenant, parent))
+    return replace(caller, organization=tenant if tenant in credentials.organizations else None, customer=None)
+
+
+def may_name_customer(caller: Caller, credentials: CredentialSet, tenant: str) -> bool:
+    """Return whether `tenant` could be a customer that the caller can switch to, so that it must be looked up."""
+    can_switch = caller.is_organization or Scope.OPERATOR in caller.scopes
+    return can_switch and tenant != caller.tenant and tenant not in credentials.tenants
+
+
+def in_tenant(
+    caller: Caller, credentials: CredentialSet, tenant: str | None, customer: Customer | None = None
+) -> Caller | Problem:
+    """Return `caller` switched to `tenant`, or an error if access is denied. None keeps the current tenant.
+
+    `customer` is the customer that `tenant` names, if any. An operator can switch to any tenant, and an organization to
+    its own customers.
+    """
     if tenant is None or tenant == caller.tenant:
         return caller
-    if Scope.OPERATOR not in caller.scopes or tenant not in credentials.tenants:
-        return WRONG_TENANT
-    source = caller.source
+    is_operator, source = Scope.OPERATOR in caller.scopes, caller.source
     if source.startswith(KEY_ACTOR_PREFIX):
-        source = OPERATOR_SOURCE_PREFIX + source.removeprefix(KEY_ACTOR_PREFIX)
-    return replace(caller, tenant=tenant, source=source, home=caller.tenant)
+        prefix = OPERATOR_SOURCE_PREFIX if is_operator else ORGANIZATION_SOURCE_PREFIX
+        source = prefix + source.removeprefix(KEY_ACTOR_PREFIX)
+    if customer is not None and (is_operator or customer.organization == caller.tenant):
+        # This runs for every event sent to a customer, and `replace` is slower.
+        return Caller(
+            customer.id,
+            source,
+            caller.actor,
+            caller.scopes,
+            caller.presented,
+            caller.version,
+            caller.tenant,
+            caller.type_from,
+            caller.ignores_type_from,
+            customer.organization,
+            customer,
+        )
+    if is_operator and tenant in credentials.tenants:
+        return _with_organization(replace(caller, tenant=tenant, source=source, home=caller.tenant), credentials)
+    return NO_SUCH_CUSTOMER if caller.is_organization else WRONG_TENANT
+
+
+def tenant_gone(caller: Caller) -> Problem:
+    """Return the error for a caller whose tenant was removed after authentication."""
+    return WRONG_TENANT if caller.customer is None else NO_SUCH_CUSTOMER
 
 
 def require_scope(caller: Caller, scope: Scope) -> None:

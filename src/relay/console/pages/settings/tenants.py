@@ -13,8 +13,7 @@ from relay.console.pages.settings.durability import PAGES, PATH
 from relay.console.requests import PageVisit, page_endpoint
 from relay.domain.auth.credentials import Scope
 from relay.services.credentials import tenants
-from relay.services.credentials.models import TenantChange, TenantNew
-from relay.services.fields import PageQuery
+from relay.services.credentials.tenant_models import TenantChange, TenantNew, TenantQuery
 from relay.services.parsing import parse_body, parse_tenant_id
 from relay.web.problems import ErrorCode, ProblemError, reject
 
@@ -25,7 +24,7 @@ PAGE_SIZE = 50
 
 async def show_tenants(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
     listing = ListRequest.read(TENANTS, visit.request.query_params, ())
-    result = await tenants.list_tenants(visit.client, listing.params(PageQuery, limit=PAGE_SIZE))
+    result = await tenants.list_tenants(visit.client, listing.params(TenantQuery, limit=PAGE_SIZE))
     return visit.page(
         "settings/tenants.html",
         status=422 if errors else 200,

@@ -1,0 +1,108 @@
+"""Tenants, and the rules for organizations and their customers.
+
+A standard tenant stands alone. An organization has customers, which are tenants that its credentials can act in. A
+customer belongs to one organization for life, and cannot have customers of its own.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from enum import StrEnum
+from typing import Any, NamedTuple
+
+from relay.domain.auth.source_names import InvalidName, check_tenant_id
+
+ID_PREFIX = "acct_"
+ALL_TENANTS = "*"
+
+MAX_UID_LENGTH = 256
+
+# Visible ASCII without the slash, so that a uid fits in a header and in one segment of a path.
+_UID = re.compile(rf"[!-.0-~]{{1,{MAX_UID_LENGTH}}}")
+
+
+class TenantKind(StrEnum):
+    """A tenant's place in the hierarchy."""
+
+    STANDARD = "standard"
+    ORGANIZATION = "organization"
+    CUSTOMER = "customer"
+
+
+class Unrouted(StrEnum):
+    """What happens to an event that no endpoint subscribes to."""
+
+    DEAD_LETTER = "dead_letter"
+    CLOSE = "close"
+
+
+@dataclass(frozen=True, slots=True)
+class TenantConfig:
+    """A tenant's settings. `parent` and `uid` are set only for customers. A limit of None means unlimited."""
+
+    name: str
+    kind: TenantKind = TenantKind.STANDARD
+    parent: str | None = None
+    uid: str | None = None
+    metadata: Mapping[str, Any] = field(default_factory=dict)
+    endpoint_defaults: Mapping[str, Any] | None = None
+    unrouted: Unrouted = Unrouted.DEAD_LETTER
+    events_per_second: float | None = None
+    max_endpoints: int | None = None
+    operational_events: bool = False
+    strict_schemas: bool = False
+
+
+class Customer(NamedTuple):
+    """A customer and its organization. `uid` is set only if the request named the customer by its uid."""
+
+    id: str
+    organization: str
+    uid: str | None = None
+
+
+class InvalidTenant(ValueError):
+    """A setting does not apply to this kind of tenant."""
+
+    def __init__(self, field_name: str, message: str) -> None:
+        super().__init__(message)
+        self.field = field_name
+
+
+def check_uid(text: str) -> str:
+    """Return a customer's uid unchanged, or raise `InvalidName`."""
+    if not _UID.fullmatch(text):
+        raise InvalidName(f"a uid must be 1 to {MAX_UID_LENGTH} visible ASCII characters without spaces or slashes")
+    if text in (ALL_TENANTS, ".", "..") or text.startswith(ID_PREFIX):
+        raise InvalidName(f"a uid cannot be `*`, `.` or `..`, and cannot start with {ID_PREFIX}")
+    return text
+
+
+def check_reference(text: str) -> str:
+    """Return a tenant ID or a customer's uid unchanged, or raise `InvalidName`."""
+    return check_tenant_id(text) if text.startswith(ID_PREFIX) else check_uid(text)
+
+
+def is_reference(text: str) -> bool:
+    """Return whether the text could be a tenant ID or a customer's uid."""
+    try:
+        check_reference(text)
+    except InvalidName:
+        return False
+    return True
+
+
+def check_config(config: TenantConfig) -> TenantConfig:
+    """Return the settings unchanged, or raise `InvalidTenant` if one of them does not fit the tenant's kind."""
+    is_customer = config.kind is TenantKind.CUSTOMER
+    if is_customer != (config.parent is not None):
+        raise InvalidTenant("kind", "A tenant cannot be converted to or from a customer.")
+    if config.uid is not None and not is_customer:
+        raise InvalidTenant("uid", "Only a customer can have a uid.")
+    if config.endpoint_defaults is not None and config.kind is not TenantKind.ORGANIZATION:
+        raise InvalidTenant("endpoint_defaults", "Only an organization can have endpoint defaults.")
+    if config.operational_events and is_customer:
+        raise InvalidTenant("operational_events", "A customer's operational events go to its organization.")
+    return config

@@ -1,0 +1,178 @@
+"""Request and response models for tenants."""
+
+from __future__ import annotations
+
+import json
+from typing import Annotated, Any
+
+from pydantic import AfterValidator, BaseModel, Field, field_validator
+
+from relay.domain.auth.tenants import MAX_UID_LENGTH, TenantKind, Unrouted, check_uid
+from relay.services.credentials.models import Name, TenantId
+from relay.services.fields import PageQuery, Text, Timestamp, reject_null, request_config
+from relay.store.auth.tenants import TenantRow
+from relay.web import timestamps
+
+MAX_METADATA_BYTES = 4_096
+MAX_METADATA_DEPTH = 8
+MAX_LIMIT = 1_000_000
+
+
+def _check_nested(value: object, depth: int) -> None:
+    if depth > MAX_METADATA_DEPTH:
+        raise ValueError(f"Input must be nested at most {MAX_METADATA_DEPTH} levels deep")
+    if isinstance(value, str) and "\0" in value:
+        raise ValueError("Input must not contain a NUL character")
+    if isinstance(value, dict | list):
+        for each in (*value, *value.values()) if isinstance(value, dict) else value:
+            _check_nested(each, depth + 1)
+
+
+def _check_storable(value: dict[str, Any]) -> dict[str, Any]:
+    _check_nested(value, 0)
+    try:
+        size = len(json.dumps(value, ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode())
+    except ValueError:
+        raise ValueError("Input must contain only valid Unicode and finite numbers") from None
+    if size > MAX_METADATA_BYTES:
+        raise ValueError(f"Input must be at most {MAX_METADATA_BYTES} bytes of JSON")
+    return value
+
+
+JsonObject = Annotated[dict[str, Any], AfterValidator(_check_storable)]
+Uid = Annotated[Text, Field(min_length=1, max_length=MAX_UID_LENGTH, examples=["cus_42"]), AfterValidator(check_uid)]
+Flag = Annotated[bool, Field(strict=True)]
+
+
+class TenantLimits(BaseModel):
+    """A tenant's limits. Null means unlimited. In a change, an omitted limit keeps its value."""
+
+    model_config = request_config(
+        {"events_per_second": 100, "max_endpoints": 20}, nullable=("events_per_second", "max_endpoints")
+    )
+
+    events_per_second: Annotated[float, Field(strict=True, gt=0, le=MAX_LIMIT, allow_inf_nan=False)] | None = Field(
+        None, description="The maximum rate of accepted events."
+    )
+    max_endpoints: Annotated[int, Field(strict=True, ge=0, le=MAX_LIMIT)] | None = Field(
+        None, description="The maximum number of endpoints."
+    )
+
+
+class _TenantFields(BaseModel):
+    kind: TenantKind | None = Field(
+        None,
+        description=(
+            "Only an operator can create an organization or convert a tenant. An organization's key creates customers."
+        ),
+    )
+    uid: Uid | None = Field(
+        None,
+        description=(
+            "The organization's own id for a customer, unique in that organization. It works wherever the customer's "
+            "id does. It cannot be `*`, start with `acct_`, or contain spaces or slashes."
+        ),
+    )
+    metadata: JsonObject | None = Field(None, description="Any JSON object of up to 4 KiB. It is replaced as a whole.")
+    endpoint_defaults: JsonObject | None = Field(
+        None, description="An organization's default options for its customers' new endpoints."
+    )
+    unrouted: Unrouted | None = Field(
+        None,
+        description=(
+            "What happens to an event without subscribers. The default is `close` for customers and `dead_letter` for "
+            "other tenants."
+        ),
+    )
+    limits: TenantLimits | None = Field(
+        None, description="Set by an operator for any tenant, or by an organization for its customers."
+    )
+    operational_events: Flag | None = Field(
+        None, description="Whether a standard tenant receives `relay.` events. An organization always does."
+    )
+    strict_schemas: Flag | None = Field(None, description="Whether to reject an event if its event type has no schema.")
+
+    _not_null = field_validator("kind", "metadata", "unrouted", "operational_events", "strict_schemas", mode="before")(
+        reject_null
+    )
+
+
+_NULLABLE = ("uid", "endpoint_defaults", "limits")
+
+
+class TenantNew(_TenantFields):
+    """The parameters for creating a tenant."""
+
+    model_config = request_config({"id": "acct_acme", "name": "Acme"}, nullable=_NULLABLE)
+
+    id: TenantId | None = Field(
+        None, description="Generated if omitted. Only an operator can choose it. Ids cannot be reused."
+    )
+    name: Name
+
+    _id_not_null = field_validator("id", mode="before")(reject_null)
+
+
+class TenantChange(_TenantFields):
+    """Changes to a tenant. Omitted fields keep their values."""
+
+    model_config = request_config({"strict_schemas": True}, nullable=_NULLABLE)
+
+    name: Name | None = None
+
+    _name_not_null = field_validator("name", mode="before")(reject_null)
+
+
+class LimitsShown(BaseModel):
+    """A tenant's limits. Null means unlimited."""
+
+    events_per_second: float | None = Field(examples=[100])
+    max_endpoints: int | None = Field(examples=[20])
+
+
+class TenantShown(BaseModel):
+    """A tenant."""
+
+    id: str = Field(examples=["acct_acme"])
+    name: str = Field(examples=["Acme"])
+    kind: TenantKind = Field(examples=["standard"])
+    parent: str | None = Field(description="A customer's organization.")
+    uid: str | None = Field(description="The organization's own id for a customer.")
+    metadata: dict[str, Any]
+    endpoint_defaults: dict[str, Any] | None
+    unrouted: Unrouted = Field(examples=["dead_letter"])
+    limits: LimitsShown
+    operational_events: bool
+    strict_schemas: bool
+    created_at: Timestamp
+
+    @classmethod
+    def of(cls, tenant: TenantRow) -> TenantShown:
+        config = tenant.config
+        return cls(
+            id=tenant.id,
+            name=config.name,
+            kind=config.kind,
+            parent=config.parent,
+            uid=config.uid,
+            metadata=dict(config.metadata),
+            endpoint_defaults=None if config.endpoint_defaults is None else dict(config.endpoint_defaults),
+            unrouted=config.unrouted,
+            limits=LimitsShown(events_per_second=config.events_per_second, max_endpoints=config.max_endpoints),
+            operational_events=config.operational_events or config.kind is TenantKind.ORGANIZATION,
+            strict_schemas=config.strict_schemas,
+            created_at=timestamps.write(tenant.created_at),
+        )
+
+
+class TenantPage(BaseModel):
+    """A page of tenants, ordered by id."""
+
+    data: list[TenantShown]
+    next_cursor: str | None
+
+
+class TenantQuery(PageQuery):
+    """A filter for listing tenants."""
+
+    kind: TenantKind | None = Field(None, description="Filter by kind.")

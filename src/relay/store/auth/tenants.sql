@@ -1,0 +1,78 @@
+-- Tenants: standard ones, organizations and their customers.
+
+-- name: insert_tenant
+-- parameters: tenant, name, kind, parent, uid, metadata, endpoint defaults, unrouted, events per second, max endpoints,
+--             operational events, strict schemas, partition
+-- index: tenants_pkey
+insert into tenants (id, name, kind, parent, uid, metadata, endpoint_defaults, unrouted, events_per_second,
+                     max_endpoints, operational_events, strict_schemas, partition)
+values ($1, $2, $3, $4, $5, $6::text::jsonb, $7::text::jsonb, $8, $9, $10, $11, $12, $13)
+returning created_at;
+
+-- name: update_tenant
+-- parameters: tenant, name, kind, parent, uid, metadata, endpoint defaults, unrouted, events per second, max endpoints,
+--             operational events, strict schemas
+-- index: tenants_pkey
+update tenants t
+set name = $2, kind = $3, parent = $4, uid = $5, metadata = $6::text::jsonb, endpoint_defaults = $7::text::jsonb,
+    unrouted = $8, events_per_second = $9, max_endpoints = $10, operational_events = $11, strict_schemas = $12
+where t.id = $1;
+
+-- name: get_tenant
+-- parameters: id or uid, organization
+-- index: tenants_pkey, tenants_uid
+-- A uid never looks like an id, so at most one branch finds a row.
+select t.* from tenants t where t.id = $1 and t.removed_at is null
+union all
+select t.* from tenants t where t.parent = $2 and t.uid = $1 and t.removed_at is null;
+
+-- name: get_tenant_for_update
+-- parameters: tenant
+-- index: tenants_pkey
+select t.* from tenants t where t.id = $1 and t.removed_at is null for no key update;
+
+-- name: find_customers
+-- parameters: organization[], id or uid[]
+-- index: tenants_pkey, tenants_uid
+select w.organization, w.reference, c.id, c.parent
+from unnest($1::text[], $2::text[]) as w (organization, reference)
+cross join lateral (
+    select t.id, t.parent from tenants t where t.id = w.reference and t.kind = 'customer' and t.removed_at is null
+    union all
+    select t.id, t.parent from tenants t where t.parent = w.organization and t.uid = w.reference and t.removed_at is null
+    limit 1
+) c;
+
+-- name: list_tenants
+-- parameters: kind, after tenant, limit
+-- index: tenants_top_level, tenants_pkey
+-- List all tenants, for operators. The first branch finds the few that are not customers without reading the others.
+(select t.* from tenants t
+ where t.parent is null and ($1::text is null or t.kind = $1) and t.id > $2 and t.removed_at is null
+ order by t.id limit $3)
+union all
+(select t.* from tenants t
+ where coalesce($1, 'customer') = 'customer' and t.kind = 'customer' and t.id > $2 and t.removed_at is null
+ order by t.id limit $3)
+order by id limit $3;
+
+-- name: list_tenant_and_customers
+-- parameters: tenant, kind, after tenant, limit
+-- index: tenants_of_parent
+(select t.* from tenants t where t.id = $1 and ($2::text is null or t.kind = $2) and t.id > $3 and t.removed_at is null)
+union all
+(select t.* from tenants t
+ where coalesce($2, 'customer') = 'customer' and t.parent = $1 and t.id > $3 and t.removed_at is null
+ order by t.id limit $4)
+order by id limit $4;
+
+-- name: hold_organization
+-- parameters: tenant
+-- index: tenants_pkey or tenants_top_level
+-- Return a row if the tenant is an organization, and block its removal or conversion until the transaction ends.
+select t.id from tenants t where t.id = $1 and t.kind = 'organization' and t.removed_at is null for share;
+
+-- name: has_customers
+-- parameters: tenant
+-- index: tenants_of_parent
+select exists (select from tenants t where t.parent = $1 and t.removed_at is null);

@@ -1,0 +1,77 @@
+"""Look up the customers that requests name, and cache them for the ingest routes.
+
+A cached customer may have been deleted, or its uid may now belong to another customer. The append detects both in its
+own transaction, so entries never expire. Unknown customers are not cached, so a new one works immediately.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import sys
+from collections import OrderedDict
+from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping
+from dataclasses import dataclass, field
+
+from relay.domain.auth.tenants import Customer, is_reference
+from relay.store.db.errors import StoreUnavailable
+
+MAX_CACHED = 200_000
+
+CustomerKey = tuple[str, str]
+"""The tenant that owns the request's credential, and the customer's id or uid."""
+
+FindCustomers = Callable[[Collection[CustomerKey]], Awaitable[Mapping[CustomerKey, Customer]]]
+
+
+@dataclass(slots=True)
+class _Lookup:
+    """One query, shared by the requests that arrived before it started."""
+
+    wanted: set[CustomerKey] = field(default_factory=set)
+    result: Mapping[CustomerKey, Customer] | StoreUnavailable | None = None
+
+
+class CustomerCache:
+    """One process's cache of customers. When it is full, the oldest entry is evicted."""
+
+    def __init__(self, find: FindCustomers, *, capacity: int = MAX_CACHED) -> None:
+        self._find = find
+        self._capacity = capacity
+        self._cached: OrderedDict[CustomerKey, Customer] = OrderedDict()
+        self._lock = asyncio.Lock()
+        self._next = _Lookup()
+
+    def cached(self, key: CustomerKey) -> Customer | None:
+        return self._cached.get(key)
+
+    async def latest(self, keys: Iterable[CustomerKey]) -> Mapping[CustomerKey, Customer]:
+        """Read these customers from the database. The result may include others. Raises `StoreUnavailable`.
+
+        Concurrent calls share a query, but never one that started before the call.
+        """
+        wanted = {key for key in keys if is_reference(key[1])}
+        if not wanted:
+            return {}
+        lookup = self._next
+        lookup.wanted |= wanted
+        async with self._lock:
+            if lookup.result is None:
+                if lookup is self._next:
+                    self._next = _Lookup()
+                lookup.result = await self._load(lookup.wanted)
+        if isinstance(lookup.result, StoreUnavailable):
+            raise lookup.result
+        return lookup.result
+
+    async def _load(self, wanted: set[CustomerKey]) -> Mapping[CustomerKey, Customer] | StoreUnavailable:
+        try:
+            found = await self._find(wanted)
+        except StoreUnavailable as error:
+            return error
+        for key in wanted:
+            self._cached.pop(key, None)
+        for (home, reference), customer in found.items():
+            self._cached[sys.intern(home), reference] = customer
+        while len(self._cached) > self._capacity:
+            self._cached.popitem(last=False)
+        return found
