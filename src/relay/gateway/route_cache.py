@@ -8,10 +8,13 @@ from __future__ import annotations
 
 import asyncio
 from dataclasses import dataclass
+from itertools import compress
 from uuid import UUID
 
 from relay.domain.auth.source_names import tenant_partition
-from relay.domain.events.routing import RuleSet
+from relay.domain.events.envelope import Envelope
+from relay.domain.events.routing import Rule, RuleSet
+from relay.domain.filters.event import FilterInput
 from relay.gateway.routes import responses
 from relay.store.endpoints.config import EndpointStore
 from relay.store.journal.append import Versions
@@ -23,10 +26,22 @@ _MAX_CACHED_ROUTES = 10_000
 
 @dataclass(frozen=True, slots=True)
 class EventRoute:
-    """The endpoints that receive an event type. `targets` has each endpoint's JSON fragment for the 202 response."""
+    """The endpoints that receive an event type. `targets` has each endpoint's JSON fragment for the 202 response.
+
+    `rules` has each endpoint's rule if any of them is conditional, and is empty otherwise.
+    """
 
     endpoints: tuple[UUID, ...]
     targets: tuple[str, ...]
+    rules: tuple[Rule, ...] = ()
+
+    def narrowed_to(self, envelope: Envelope) -> EventRoute:
+        """Return the route without the endpoints that do not accept this event. Requires `rules`."""
+        event = FilterInput(envelope.event_id, envelope.type, envelope.source, envelope.received_at, envelope.payload)
+        accepted = [rule.accepts(event) for rule in self.rules]
+        if all(accepted):
+            return self
+        return EventRoute(tuple(compress(self.endpoints, accepted)), tuple(compress(self.targets, accepted)))
 
 
 class RoutingTable:
@@ -52,7 +67,9 @@ class RoutingTable:
                 self._cache.clear()
             rules = self._rules.route(tenant, event_type)
             cached = self._cache[key] = EventRoute(
-                tuple(rule.endpoint_id for rule in rules), tuple(responses.target(rule) for rule in rules)
+                tuple(rule.endpoint_id for rule in rules),
+                tuple(responses.target(rule) for rule in rules),
+                rules if any(rule.is_conditional for rule in rules) else (),
             )
         return cached
 

@@ -55,7 +55,8 @@ CREATE TYPE public.receipt_outcome AS ENUM (
     'delivered',
     'delivered_after_redrive',
     'closed_incomplete',
-    'expired'
+    'expired',
+    'no_subscribers'
 );
 
 CREATE TYPE public.signature_profile AS ENUM (
@@ -136,6 +137,7 @@ CREATE TABLE public.endpoints (
     max_age_seconds double precision,
     disable_after_seconds double precision,
     when_disabled text DEFAULT 'hold'::text NOT NULL,
+    filter jsonb,
     CONSTRAINT endpoints_burst_check CHECK (((burst >= 1) AND (burst <= 100000))),
     CONSTRAINT endpoints_check CHECK (((previous_secret_id IS NULL) = (previous_secret_expires_at IS NULL))),
     CONSTRAINT endpoints_disable_after_seconds_check CHECK ((disable_after_seconds >= (1)::double precision)),
@@ -248,6 +250,7 @@ CREATE TABLE public.deliveries (
     acked_token uuid,
     internal_failures integer,
     cut_short_tries integer,
+    is_replayed boolean,
     CONSTRAINT deliveries_check CHECK (((status <> 'in_flight'::public.delivery_status) OR (lease_token IS NOT NULL) OR (received_at IS NOT NULL))),
     CONSTRAINT deliveries_check1 CHECK (((status = 'in_flight'::public.delivery_status) OR (lease_token IS NULL))),
     CONSTRAINT deliveries_check2 CHECK (((status = 'delivered'::public.delivery_status) = (acked_at IS NOT NULL))),
@@ -466,6 +469,29 @@ CREATE TABLE public.receipts (
     CONSTRAINT receipts_void_check CHECK (((void_at IS NULL) OR ((outcome IS NULL) AND (unrouted_at IS NULL))))
 )
 WITH (fillfactor='45', autovacuum_vacuum_scale_factor='0.05', autovacuum_vacuum_threshold='20000');
+
+CREATE TABLE public.replays (
+    id uuid NOT NULL,
+    tenant text NOT NULL,
+    endpoint_id uuid NOT NULL,
+    mode text NOT NULL,
+    types text[],
+    since timestamp with time zone NOT NULL,
+    until timestamp with time zone NOT NULL,
+    dry_run boolean NOT NULL,
+    status text DEFAULT 'running'::text NOT NULL,
+    first_receipt uuid,
+    last_receipt uuid,
+    reached uuid,
+    examined bigint DEFAULT 0 NOT NULL,
+    count bigint DEFAULT 0 NOT NULL,
+    due_at timestamp with time zone DEFAULT now() NOT NULL,
+    created_at timestamp with time zone DEFAULT now() NOT NULL,
+    finished_at timestamp with time zone,
+    CONSTRAINT replays_check CHECK (((status = 'running'::text) = (finished_at IS NULL))),
+    CONSTRAINT replays_mode_check CHECK ((mode = ANY (ARRAY['missing'::text, 'failed'::text, 'all'::text]))),
+    CONSTRAINT replays_status_check CHECK ((status = ANY (ARRAY['running'::text, 'done'::text, 'canceled'::text])))
+);
 
 CREATE TABLE public.request_keys (
     tenant text NOT NULL,
@@ -694,6 +720,9 @@ ALTER TABLE ONLY public.pruned_ranges
 ALTER TABLE ONLY public.receipts
     ADD CONSTRAINT receipts_pkey PRIMARY KEY (id);
 
+ALTER TABLE ONLY public.replays
+    ADD CONSTRAINT replays_pkey PRIMARY KEY (id);
+
 ALTER TABLE ONLY public.request_keys
     ADD CONSTRAINT request_keys_pkey PRIMARY KEY (tenant, key);
 
@@ -795,6 +824,10 @@ CREATE INDEX receipts_unrouted ON public.receipts USING btree (tenant, unrouted_
 
 CREATE INDEX receipts_unrouted_page ON public.receipts USING btree (tenant, id) WHERE (unrouted_at IS NOT NULL);
 
+CREATE INDEX replays_of_endpoint ON public.replays USING btree (endpoint_id, id);
+
+CREATE INDEX replays_running ON public.replays USING btree (due_at) WHERE (status = 'running'::text);
+
 CREATE INDEX request_keys_expiry ON public.request_keys USING btree (expires_at);
 
 CREATE INDEX signed_requests_expiry ON public.signed_requests USING btree (expires_at);
@@ -855,6 +888,9 @@ ALTER TABLE ONLY public.keys
 
 ALTER TABLE ONLY public.keys
     ADD CONSTRAINT keys_tenant_fkey FOREIGN KEY (tenant) REFERENCES public.tenants(id);
+
+ALTER TABLE ONLY public.replays
+    ADD CONSTRAINT replays_endpoint_id_fkey FOREIGN KEY (endpoint_id) REFERENCES public.endpoints(id) ON DELETE CASCADE;
 
 ALTER TABLE ONLY public.schemas
     ADD CONSTRAINT schemas_tenant_fkey FOREIGN KEY (tenant) REFERENCES public.tenants(id);

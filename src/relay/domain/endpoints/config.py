@@ -274,6 +274,7 @@ class EndpointConfig:
     metadata: dict[str, str] = field(default_factory=dict)
     tls: TlsOptions | None = None
     oauth2: OAuth2Options | None = None
+    filter: dict[str, object] | None = None
 
 
 OPTIONS = declared_options(EndpointConfig)

@@ -22,6 +22,8 @@ class ReceiptOutcome(StrEnum):
     """A user discarded the remaining dead letters."""
     EXPIRED = "expired"
     """The receipt was still open when its retention period ended."""
+    NO_SUBSCRIBERS = "no_subscribers"
+    """No endpoint wanted the event, so its receipt closed without any delivery."""
 
 
 class Boundary(StrEnum):

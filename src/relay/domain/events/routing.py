@@ -1,6 +1,8 @@
-"""Route events to endpoints by event type.
+"""Route events to endpoints.
 
-The result depends only on the tenant, the event type and the rule set. It lists each endpoint once, in rule order.
+`RuleSet.route` finds the endpoints that subscribe to an event's type. It lists each endpoint once, in rule order. Its
+result can be cached, because it depends only on the tenant, the type and the rule set. `Rule.accepts` then applies each
+endpoint's conditions on the event itself.
 
 A pattern is an exact type, a prefix such as `invoice.*`, a suffix such as `*.created`, or `*`. The wildcard stands for
 one or more characters, and a separator (`.`, `/` or `:`) joins it to the rest of the pattern. A type with n separators
@@ -15,6 +17,9 @@ from dataclasses import dataclass
 from itertools import chain
 from typing import NamedTuple
 from uuid import UUID
+
+from relay.domain.filters.event import FilterInput
+from relay.domain.filters.pattern import Filter
 
 ALL = "*"
 MAX_EVENT_TYPE_LENGTH = 128
@@ -65,6 +70,16 @@ class Rule:
     consumer: str
     tenant: str
     patterns: tuple[str, ...]
+    filter: Filter | None = None
+
+    @property
+    def is_conditional(self) -> bool:
+        """Whether `accepts` can reject an event."""
+        return self.filter is not None
+
+    def accepts(self, event: FilterInput) -> bool:
+        """Return whether the endpoint wants an event of a type that it subscribes to."""
+        return self.filter is None or self.filter.matches(event)
 
 
 class RuleSet:

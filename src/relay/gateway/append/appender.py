@@ -19,6 +19,7 @@ from relay.domain import ids
 from relay.domain.auth.credentials import CredentialSet
 from relay.domain.delivery.backoff import exponential_delay
 from relay.domain.delivery.lifecycle import DeadReason
+from relay.domain.events.receipt import ReceiptOutcome
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import (
     AppendCommitted,
@@ -27,6 +28,7 @@ from relay.domain.telemetry.events import (
     JournalCouldNotWrite,
     Listener,
     QuorumFailed,
+    ReceiptsClosed,
 )
 from relay.gateway.append.confirmation import QUORUM_UNAVAILABLE, VOID_SECONDS, QuorumConfirmer
 from relay.gateway.append.groups import NO_ENDPOINT, AppendGroup, GroupMember, outcomes, take_group
@@ -356,10 +358,12 @@ class Appender:
 
     def _finish(self, group: AppendGroup, appended: Sequence[Appended]) -> None:
         new: list[GroupMember] = []
+        closed = 0
         retries: list[Submission] = []
         for member, result in zip(group.members, appended, strict=True):
             if result.result is AppendResult.APPENDED or result.result is AppendResult.REVIVED:
                 new.append(member)
+                closed += result.is_closed
             for submission, outcome in outcomes(member, result):
                 if outcome is None:
                     retries.append(submission)
@@ -371,18 +375,21 @@ class Appender:
         # current.
         resolve_all(group.missing_endpoint, NO_ENDPOINT)
         if new:
-            self._announce(new)
+            self._announce(new, closed)
 
-    def _announce(self, new: Sequence[GroupMember]) -> None:
+    def _announce(self, new: Sequence[GroupMember], closed: int) -> None:
+        """Wake the dispatchers and emit telemetry. `closed` counts the events that closed as `no_subscribers`."""
         fan_outs = [member.event.fan_out for member in new]
         deliveries = sum(map(len, fan_outs))
         if deliveries:
             self._wakeups.notify()
         now = self._runtime.monotonic()
-        unrouted = fan_outs.count(())
+        unrouted = fan_outs.count(()) - closed
         self._emit(
             AppendCommitted(len(new), deliveries, tuple([now - member.submission.accepted_at for member in new]))
         )
         self._emit(EventsAccepted(len(new), deliveries, unrouted))
         if unrouted:
             self._emit(DeadLettered("", DeadReason.NO_ROUTE, unrouted))
+        if closed:
+            self._emit(ReceiptsClosed(ReceiptOutcome.NO_SUBSCRIBERS, closed))

@@ -181,6 +181,10 @@ def _build_member(
     submission: Submission, route: EventRoute, partition: int, durability: Durability, entropy: Callable[[int], bytes]
 ) -> GroupMember:
     envelope = submission.envelope
+    is_filtered_out = False
+    if route.rules:
+        route = route.narrowed_to(envelope)
+        is_filtered_out = not route.endpoints
     deliveries = ids.delivery_ids(envelope.receipt_id, len(route.endpoints), entropy)
     head = responses.head(envelope)
     tail = responses.tail(envelope.received_at, durability, zip(deliveries, route.targets, strict=True))
@@ -189,4 +193,4 @@ def _build_member(
         signed = submission.caller.presented.signed is not None
         key = IdempotencyKey(submission.key, submission.fingerprint, head, tail, signed=signed)
     fan_out = tuple(zip(deliveries, route.endpoints, strict=True))
-    return GroupMember(submission, NewEvent(envelope, partition, key, fan_out), head, tail, [])
+    return GroupMember(submission, NewEvent(envelope, partition, key, fan_out, is_filtered_out), head, tail, [])

@@ -29,6 +29,7 @@ from relay.domain.endpoints.options import Option
 from relay.domain.events.routing import check_pattern
 from relay.domain.ids import ENDPOINT, write
 from relay.services.endpoints.auth_models import OAuth2Given, OAuth2Shown, TlsGiven, TlsShown
+from relay.services.endpoints.filter_models import FILTER_HELP, FilterPattern
 from relay.services.fields import (
     EndpointText,
     M,
@@ -44,7 +45,7 @@ from relay.web import timestamps
 MAX_NAME_LENGTH = 100
 MAX_PATTERNS = 100
 _DAY = 86_400.0
-_NULLABLE = ("retry", "tls", "oauth2", *(option.name for option in OPTIONS if option.nullable))
+_NULLABLE = ("retry", "tls", "oauth2", "filter", *(option.name for option in OPTIONS if option.nullable))
 
 CLOSED_BY_HELP = (
     "Why deliveries to the endpoint are currently blocked, such as `breaker` (the circuit breaker) or "
@@ -183,6 +184,7 @@ class EndpointNew(BaseModel):
         ["*"],
         description="The types to subscribe to: exact types, patterns such as `invoice.*` and `*.created`, or `*`.",
     )
+    filter: FilterPattern | None = Field(None, description=FILTER_HELP)
     retry: RetryRule | None = Field(None, description="The retry policy. Null uses the installation's default.")
     headers: CustomHeaders = Field(
         {}, description="Additional request headers, such as Authorization. Not supported for chat endpoints."
@@ -205,7 +207,7 @@ class EndpointNew(BaseModel):
 @_with_options(_change_field)
 class EndpointChange(BaseModel):
     """Changes to an endpoint. Omitted fields keep their values, and so do masked values that you send back. Null resets
-    `retry`, `timeout_seconds`, `max_age_seconds`, `disable_after_seconds`, `description`, `tls` or `oauth2`.
+    `retry`, `timeout_seconds`, `max_age_seconds`, `disable_after_seconds`, `description`, `filter`, `tls` or `oauth2`.
     """
 
     model_config = request_config(
@@ -216,6 +218,7 @@ class EndpointChange(BaseModel):
     url: Text | None = None
     name: Name | None = None
     event_types: Patterns | None = None
+    filter: FilterPattern | None = None
     retry: RetryRule | None = None
     headers: CustomHeaders | None = None
     success_statuses: Statuses | None = None
@@ -241,6 +244,7 @@ class EndpointShown(BaseModel, _OptionTypes):
     )
     transport: Transport
     event_types: list[str] = Field(examples=[["invoice.*"]])  # type: ignore[assignment]  # JSON has no tuples
+    filter: dict[str, Any] | None
     retry: dict[str, Any] | None
     headers: dict[str, str] = Field(
         description="Values that may be credentials appear as `***`. Sending `***` back keeps the stored value."
@@ -307,6 +311,7 @@ def _fields(endpoint: Endpoint, *, full_url: bool) -> dict[str, Any]:
         "url": config.url if full_url else masked_url(config),
         "transport": config.transport,
         "event_types": list(config.event_types),
+        "filter": config.filter,
         "retry": config.retry,
         "headers": mask_headers(config.headers),
         "success_statuses": list(config.success_statuses),

@@ -62,6 +62,8 @@ def read_new(deps: ServiceDeps, body: EndpointNew) -> EndpointConfig:
 def given_fields(body: EndpointNew | EndpointChange) -> dict[str, Any]:
     """Return the `EndpointConfig` fields that a request sets."""
     given = body.model_dump(exclude_unset=True, exclude={"secret"})
+    if given.get("filter") == {}:
+        given["filter"] = None
     return {name: tuple(value) if isinstance(value, list) else value for name, value in given.items()}
 
 

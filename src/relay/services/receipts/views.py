@@ -152,7 +152,8 @@ def _timeline_events(view: ReceiptView, *, confirmed_by_commit: bool) -> Iterato
     yield from _past_redrives(view)
     reported = {ended.redriven_at for ended in view.past} | {view.routed_at}
     for delivery in view.deliveries:
-        if view.routed_at is not None:
+        # A delivery that a later replay added did not exist when the event was routed.
+        if view.routed_at is not None and (delivery.generation or delivery.redriven_at in (None, view.routed_at)):
             yield receipt.TimelineEvent(TimelineWhat.REDRIVEN, view.routed_at, delivery.consumer, delivery.id)
         # Skip the latest re-drive if it was already listed with the delivery's earlier history.
         if delivery.redriven_at is not None and delivery.redriven_at not in reported:

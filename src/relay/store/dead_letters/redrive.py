@@ -29,6 +29,8 @@ from relay.store.dead_letters import idempotency
 from relay.store.dead_letters.idempotency import RequestKey, StoredResponse
 from relay.store.dead_letters.listing import PICK_WINDOWS, BulkSelection, DeadLetterCursor, pick
 from relay.store.history.receipts import DeliveryView, delivery_view
+from relay.store.journal.matching import read_events
+from relay.store.journal.routing_rules import read_rule
 
 MAX_FAN_OUT = 20_000
 """Maximum number of deliveries that one bulk re-drive creates for events that had matched no routing rule.
@@ -36,7 +38,7 @@ MAX_FAN_OUT = 20_000
 At least one event is always routed, even if it alone exceeds this limit.
 """
 
-_RULES = msgspec.json.Decoder(list[tuple[UUID, str, tuple[str, ...]]])
+_RULES = msgspec.json.Decoder(list[tuple[UUID, str, tuple[str, ...], str | None]])
 
 Entropy = Callable[[int], bytes]
 
@@ -89,6 +91,7 @@ class _Progress:
     has_new_deliveries: bool = False
     redriven: set[UUID] = field(default_factory=set)
     closed: int = 0
+    filtered_out: int = 0
 
     def effect(self) -> RedriveEffect:
         events: list[TelemetryEvent] = []
@@ -96,6 +99,8 @@ class _Progress:
             events.append(ReceiptsRedriven(len(self.redriven)))
         if self.closed:
             events.append(ReceiptsClosed(ReceiptOutcome.CLOSED_INCOMPLETE, self.closed))
+        if self.filtered_out:
+            events.append(ReceiptsClosed(ReceiptOutcome.NO_SUBSCRIBERS, self.filtered_out))
         return RedriveEffect(self.has_new_deliveries, tuple(events))
 
 
@@ -276,7 +281,7 @@ class RedriveTransaction:
         )
         # Events that were left for later come before `picked.next`, so keep the old cursor.
         next_cursor = after if has_more else picked.next
-        count = len(rows) + len({each.receipt_id for each in routed})
+        count = len(rows) + len({each.receipt_id for each in routed}) + self._progress.filtered_out
         return BulkResult(count, has_more or picked.next is not None, next_cursor)
 
     async def _queue_behind_live(self, endpoint_by_delivery: Mapping[UUID, UUID]) -> None:
@@ -327,28 +332,37 @@ class RedriveTransaction:
         created, _ = await self._create_deliveries(locked, rules)
         if endpoints is not None and locked and not created:
             raise NotRedrivable(
-                f"the endpoint does not subscribe to {locked[0]['type']}; add that event type to the endpoint first"
+                f"the endpoint does not subscribe to {locked[0]['type']}, or its filter rejects the event; change the "
+                "endpoint first"
             )
         return tuple(RedrivenDelivery(each.id, each.endpoint_id, each.consumer, 0) for each in created)
 
     async def _create_deliveries(
         self, locked: Sequence[asyncpg.Record], rules: RuleSet
     ) -> tuple[list[_NewDelivery], bool]:
-        """Create deliveries for events that had matched no routing rule.
+        """Create deliveries for events that had matched no routing rule, and close those that only filters reject.
 
-        Return the deliveries, and whether some events were skipped because the limit on new deliveries was reached.
+        Return the deliveries, and whether some events were skipped because a limit on the work was reached.
         """
         created: list[_NewDelivery] = []
         fan_outs: dict[UUID, int] = {}
-        has_more = False
+        filtered_out: list[UUID] = []
+        matches, has_more = await self._match(locked, rules)
         for row in locked:
-            matched = rules.route(self._tenant, row["type"])
+            matched = matches.get(row["id"])
+            if matched is None:
+                continue
             if fan_outs and len(created) + len(matched) > self._limits.fan_out:
                 has_more = True
                 break
             created += self._new_deliveries(row, matched)
             if matched:
                 fan_outs[row["id"]] = len(matched)
+            elif row["unrouted"]:
+                filtered_out.append(row["id"])
+        if filtered_out:
+            await self._connection.execute(statements.text("close_filtered_out"), self._tenant, filtered_out)
+            self._progress.filtered_out += len(filtered_out)
         await self._connection.execute(
             statements.text("insert_routed_deliveries"),
             self._tenant,
@@ -363,6 +377,18 @@ class RedriveTransaction:
         self._progress.redriven.update(fan_outs)
         self._progress.has_new_deliveries |= bool(created)
         return created, has_more
+
+    async def _match(self, locked: Sequence[asyncpg.Record], rules: RuleSet) -> tuple[dict[UUID, Sequence[Rule]], bool]:
+        """Return the rules that accept each event whose type has a subscriber, and whether some were left unread."""
+        by_type = {row["id"]: found for row in locked if (found := rules.route(self._tenant, row["type"]))}
+        conditional = [receipt for receipt, found in by_type.items() if any(rule.is_conditional for rule in found)]
+        matches: dict[UUID, Sequence[Rule]] = {receipt: by_type[receipt] for receipt in by_type.keys() - conditional}
+        if not conditional:
+            return matches, False
+        events, unread = await read_events(self._connection, self._tenant, conditional, with_payloads=True)
+        for receipt, event in events.items():
+            matches[receipt] = [rule for rule in by_type[receipt] if rule.accepts(event)]
+        return matches, bool(unread)
 
     def _new_deliveries(self, row: asyncpg.Record, matched: Sequence[Rule]) -> list[_NewDelivery]:
         delivery_ids = ids.delivery_ids(row["id"], len(matched), self._entropy)
@@ -384,8 +410,8 @@ class RedriveTransaction:
         return RuleSet(
             row["rules"],
             tuple(
-                Rule(endpoint_id=endpoint, consumer=name, tenant=self._tenant, patterns=patterns)
-                for endpoint, name, patterns in _RULES.decode(row["rules_json"] or "[]")
+                read_rule(endpoint, name, self._tenant, patterns, filter_text)
+                for endpoint, name, patterns, filter_text in _RULES.decode(row["rules_json"] or "[]")
             ),
         )
 

@@ -123,10 +123,10 @@ returning d.id, d.receipt_id;
 -- parameters: tenant, receipts uuid[]
 -- index: receipts_pkey, journal_pkey
 -- The tenant comparison cannot use an index, which forces a lookup by id even in a plan made for an empty table.
--- `unrouted` marks an event that matched no rule, and `given_up` marks one that was then discarded. Reading the event
--- blocks the pruning of its day.
+-- `unrouted` marks an event that matched no rule, and `given_up` marks one that was then discarded or that had no
+-- subscribers. Reading the event blocks the pruning of its day.
 select r.id, r.type, r.journal_day, r.unrouted_at is not null as unrouted,
-       r.expected = 0 and r.discarded > 0 as given_up
+       r.expected = 0 and r.outcome is not null as given_up
 from receipts r
 where r.id = any ($2::uuid[]) and r.tenant is not distinct from $1
   and exists (select from journal j where j.day = r.journal_day and j.receipt_id = r.id)
@@ -158,7 +158,7 @@ returning r.id, r.outcome is not null as closed;
 -- index: endpoints_page or endpoints_pkey
 -- Return the current routing rules in the order that the gateway uses.
 select v.rules,
-       (select jsonb_agg(jsonb_build_array(e.id, e.name, e.event_types) order by e.id)
+       (select jsonb_agg(jsonb_build_array(e.id, e.name, e.event_types, e.filter::text) order by e.id)
         from endpoints e where e.tenant = $1 and e.removed_at is null)::text as rules_json
 from versions v;
 
@@ -175,10 +175,18 @@ order by d.id;
 -- index: receipts_pkey
 -- Record the fan-out of previously unrouted events. Requires lock_receipts.
 update receipts r
-set expected = b.fan_out, rules_version = $4, reason = null, unrouted_at = null, routed_at = now(), discarded = 0,
+set expected = b.fan_out, rules_version = $4, reason = null, unrouted_at = null, discarded = 0,
+    routed_at = case when r.reason is not null then now() end,
     redriven = true, outcome = null, closed_at = null
 from unnest($2::uuid[], $3::integer[]) as b (id, fan_out)
 where r.id = b.id and r.tenant is not distinct from $1;
+
+-- name: close_filtered_out
+-- parameters: tenant, receipts uuid[]
+-- index: receipts_pkey
+-- Close unrouted events that now match an endpoint's type but no filter. Requires lock_receipts.
+update receipts r set reason = null, unrouted_at = null, outcome = 'no_subscribers', closed_at = clock_timestamp()
+where r.id = any ($2::uuid[]) and r.tenant is not distinct from $1;
 
 -- name: transaction_cutoff
 -- parameters:

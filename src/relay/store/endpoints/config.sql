@@ -6,11 +6,11 @@
 with made as (
     insert into endpoints (id, tenant, secret_id, credential, name, url, transport, event_types, rate_per_second, burst,
                            max_in_flight, timeout_seconds, retry, ack, signature, headers, retry_on, success_statuses, method,
-                           description, metadata, tls, oauth2, config_secret_id, is_masked,
+                           description, metadata, tls, oauth2, filter, config_secret_id, is_masked,
                            max_age_seconds, disable_after_seconds, when_disabled)
     select $1, $2, $4, $5, c.name, c.url, c.transport, c.event_types, c.rate_per_second, c.burst,
            c.max_in_flight, c.timeout_seconds, c.retry, c.ack, c.signature, c.headers, c.retry_on, c.success_statuses,
-           c.method, c.description, c.metadata, c.tls, c.oauth2, $6, true,
+           c.method, c.description, c.metadata, c.tls, c.oauth2, c.filter, $6, true,
            c.max_age_seconds, c.disable_after_seconds, c.when_disabled
     from jsonb_populate_record(null::endpoints, $3::text::jsonb) c
     returning *
@@ -68,7 +68,7 @@ set name = c.name, url = c.url, event_types = c.event_types, rate_per_second = c
     max_in_flight = c.max_in_flight, timeout_seconds = c.timeout_seconds, retry = c.retry, ack = c.ack,
     signature = c.signature, headers = c.headers, retry_on = c.retry_on, success_statuses = c.success_statuses,
     method = c.method, description = c.description, metadata = c.metadata, tls = c.tls, oauth2 = c.oauth2,
-    max_age_seconds = c.max_age_seconds, disable_after_seconds = c.disable_after_seconds,
+    filter = c.filter, max_age_seconds = c.max_age_seconds, disable_after_seconds = c.disable_after_seconds,
     when_disabled = c.when_disabled,
     config_secret_id = $4, is_masked = true, revision = e.revision + 1, updated_at = now()
 from jsonb_populate_record(null::endpoints, $3::text::jsonb) c
@@ -149,7 +149,8 @@ where e.id = any ($1::uuid[]);
 -- parameters: after id, limit
 -- index: endpoints_pkey
 -- List the routing rules of all tenants for a gateway. Removed endpoints have null patterns.
-select e.id, e.tenant, e.name, case when e.removed_at is null then e.event_types end as patterns from endpoints e
+select e.id, e.tenant, e.name, case when e.removed_at is null then e.event_types end as patterns, e.filter::text
+from endpoints e
 where e.id > $1 order by e.id limit $2;
 
 -- name: changed_rules
@@ -170,10 +171,11 @@ select n.rules, n.credentials, n.schemas, n.mark, n.follows,
             then (select jsonb_agg(jsonb_build_array(t.id, t.partition)) from tenants t where t.parent is null)::text
        end as tenants,
        case when n.follows then (
-           select jsonb_agg(jsonb_build_array(e.id, e.tenant, e.name, e.patterns))
+           select jsonb_agg(jsonb_build_array(e.id, e.tenant, e.name, e.patterns, e.filter::text))
            from (select distinct c.endpoint_id from rule_changes c where c.version > $1) c
            cross join lateral (
-               select e0.id, e0.tenant, e0.name, case when e0.removed_at is null then e0.event_types end as patterns
+               select e0.id, e0.tenant, e0.name, e0.filter,
+                      case when e0.removed_at is null then e0.event_types end as patterns
                from endpoints e0 where e0.id = c.endpoint_id offset 0
            ) e
        )::text end as changes

@@ -16,7 +16,7 @@ from relay.store.encryption.keys import store_secret
 from relay.store.encryption.vault import Vault
 
 _COLUMNS = tuple(field.name for field in fields(EndpointConfig))
-_JSON_COLUMNS = ("retry", "headers", "metadata", "tls", "oauth2")
+_JSON_COLUMNS = ("retry", "headers", "metadata", "tls", "oauth2", "filter")
 
 
 def _to_secret(expected: type, value: object) -> object:

@@ -1,7 +1,8 @@
 -- Append a batch of events with their idempotency keys, deliveries and receipts.
 --
 -- The e_* and k_* arrays hold one element per event. The d_* arrays hold one per delivery, and `d_event` is the 1-based
--- index of its event. No two events may have the same tenant, source and key.
+-- index of its event. No two events may have the same tenant, source and key. `e_fanout` is the number of
+-- deliveries, or null if filters rejected the event: see closes_unrouted.
 --
 -- If the given versions are outdated, write nothing and return one `stale` row with ordinal 0. Otherwise, return one
 -- row per event: `appended`, `replayed` (same key and fingerprint), `revived` (a replay of a void event) or `conflict`
@@ -91,11 +92,16 @@ begin
     join unnest(e_tenant, e_day) with ordinality as e (tenant, day, o) on e.o = d.event
     where e.o <> all (taken);
 
-    insert into receipts (id, tenant, journal_day, event_id, type, rules_version, expected, reason, unrouted_at)
-    select e.receipt, e.tenant, e.day, e.event_id, e.type, p_rules, e.fanout,
-           case when e.fanout = 0 then 'no_route'::dead_reason end, case when e.fanout = 0 then now() end
+    insert into receipts (id, tenant, journal_day, event_id, type, rules_version, expected, reason, unrouted_at,
+                          outcome, closed_at)
+    select e.receipt, e.tenant, e.day, e.event_id, e.type, p_rules, coalesce(e.fanout, 0),
+           case when not u.closes then 'no_route'::dead_reason end, case when not u.closes then now() end,
+           case when u.closes then 'no_subscribers'::receipt_outcome end, case when u.closes then now() end
     from unnest(e_receipt, e_tenant, e_day, e_event_id, e_type, e_fanout) with ordinality
         as e (receipt, tenant, day, event_id, type, fanout, o)
+    cross join lateral (
+        select case when coalesce(e.fanout, 0) = 0 then closes_unrouted(e.tenant, e.fanout) end as closes offset 0
+    ) u
     where e.o <> all (taken);
 
     for head in

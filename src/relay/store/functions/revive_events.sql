@@ -14,7 +14,10 @@ begin
     perform from deliveries d where d.id = any (owed) order by d.id for no key update of d;
     perform from receipts r where r.id = any (p_receipts) order by r.id for no key update;
     with again as (
-        update receipts r set void_at = null, unrouted_at = case when r.expected = 0 then now() end
+        update receipts r
+        set void_at = null, unrouted_at = case when r.reason = 'no_route' then now() end,
+            outcome = case when r.expected = 0 and r.reason is null then 'no_subscribers'::receipt_outcome end,
+            closed_at = case when r.expected = 0 and r.reason is null then now() end
         where r.id = any (p_receipts) and r.void_at is not null
         returning r.id
     )

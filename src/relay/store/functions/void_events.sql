@@ -23,6 +23,8 @@ declare
 begin
     perform from deliveries d where d.id = any (owed) order by d.id for no key update of d;
     perform from receipts r where r.id = any (p_receipts) order by r.id for no key update;
+    -- A replay may have added deliveries before the receipts were locked.
+    owed := deliveries_of(p_receipts);
 
     select count(*) into certain from listed_standbys l where l.flushed >= pg_current_wal_flush_lsn();
     select count(*) into possible
@@ -40,7 +42,7 @@ begin
         -- No process can have seen a quorum for these events.
         voided := array(
             select r.id from receipts r
-            where r.id = any (p_receipts) and r.outcome is null and r.routed_at is null
+            where r.id = any (p_receipts) and (r.outcome is null or r.outcome = 'no_subscribers') and r.routed_at is null
             except
             select d.receipt_id from deliveries d where d.id = any (owed) and d.status in ('delivered', 'dead')
         );
@@ -48,7 +50,8 @@ begin
         set status = 'void', lease_token = null, lease_until = null, attempts = 0, generation_attempts = 0,
             generation_started_at = null
         where d.id = any (owed) and d.receipt_id = any (voided);
-        update receipts r set void_at = now(), unrouted_at = null where r.id = any (voided);
+        update receipts r set void_at = now(), unrouted_at = null, outcome = null, closed_at = null
+        where r.id = any (voided);
     end if;
     return query
         -- An event that only a failed primary had is missing here, and counts as void.

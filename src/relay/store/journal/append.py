@@ -39,12 +39,16 @@ class IdempotencyKey:
 
 @dataclass(frozen=True, slots=True)
 class NewEvent:
-    """An event to append to the journal. `fan_out` holds its deliveries as (delivery id, endpoint id) pairs."""
+    """An event to append to the journal. `fan_out` holds its deliveries as (delivery id, endpoint id) pairs.
+
+    `is_filtered_out` means that endpoints subscribe to the event's type, but their filters all rejected the event.
+    """
 
     envelope: Envelope
     partition: int
     key: IdempotencyKey | None
     fan_out: tuple[tuple[UUID, UUID], ...]
+    is_filtered_out: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,6 +80,7 @@ class Appended:
         earlier: If the request is a retry, the original receipt id.
         lsn_before: A WAL position before the commit, or 0 for a conflict or without a quorum.
         timeline: The server's PostgreSQL timeline, or 0 for a conflict or without a quorum.
+        is_closed: Whether the receipt closed at once with the outcome `no_subscribers`.
     """
 
     result: AppendResult
@@ -84,6 +89,7 @@ class Appended:
     earlier: UUID | None = None
     lsn_before: int = 0
     timeline: int = 0
+    is_closed: bool = False
 
 
 class VoidResult(StrEnum):
@@ -131,14 +137,14 @@ class Journal:
             raise StaleSnapshot
         assert len(rows) == len(group), "an existing idempotency key stays locked until its row is read"
         results = [_CONFLICT] * len(group)
-        for ordinal, result, number, head, tail, earlier, lsn_before, timeline in rows:
+        for ordinal, result, number, head, tail, earlier, lsn_before, timeline, is_closed in rows:
             if result == AppendResult.CONFLICT:
                 continue
             assert number is not None, "a journal partition is not dropped while an idempotency key refers to it"
             position = JournalPosition(group[ordinal - 1].partition, number)
             response = None if head is None or tail is None else head + str(position).encode() + tail
             results[ordinal - 1] = Appended(
-                AppendResult(result), position, response, earlier, lsn_before or 0, timeline or 0
+                AppendResult(result), position, response, earlier, lsn_before or 0, timeline or 0, is_closed
             )
         return results
 
@@ -210,7 +216,7 @@ def _arguments(versions: Versions, key_seconds: float, group: Sequence[NewEvent]
         [e.hops for e in envelopes],
         [e.checked_us for e in envelopes],
         [e.assigned_us for e in envelopes],
-        [len(event.fan_out) for event in group],
+        [None if event.is_filtered_out else len(event.fan_out) for event in group],
         [k.key if k else None for k in keys],
         [k.fingerprint if k else None for k in keys],
         [k.response_head if k else None for k in keys],

@@ -7,7 +7,9 @@
 --             delivery's event[], delivery[], delivery's receipt[], delivery's endpoint[], quorum boolean
 -- index: versions_pkey, idempotency_keys_pkey, deliveries_pkey, receipts_pkey, journal_heads_pkey, journal_pkey
 -- See functions/append_events.sql. A quorum confirmation covers this append only if it has the same `timeline`.
-select a.*, t.timeline
+select a.*, t.timeline,
+       case when ($21::integer[])[a.ordinal] > 0 then false
+            else closes_unrouted(($8::text[])[a.ordinal], ($21::integer[])[a.ordinal]) end as is_closed
 from append_events(
     $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20, $21, $22, $23, $24,
     $25, $26, $27, $28, $29, $30) a

@@ -13,6 +13,7 @@ from uuid import UUID
 import msgspec
 
 from relay.domain.events.routing import Rule, RuleSet
+from relay.domain.filters.pattern import Filter
 from relay.store.db import statements
 from relay.store.db.database import Database
 from relay.store.journal.append import Versions
@@ -48,6 +49,11 @@ async def snapshot(
     return found
 
 
+def read_rule(endpoint: UUID, name: str, tenant: str, patterns: tuple[str, ...], filter_text: str | None) -> Rule:
+    """Build a routing rule from an endpoint's columns."""
+    return Rule(endpoint, name, tenant, patterns, None if filter_text is None else Filter(filter_text))
+
+
 async def _load_all(database: Database, page_size: int) -> RoutingSnapshot:
     """Load all rules in pages. The version numbers are read first, so the pages may include later changes."""
     async with database.connection() as connection:
@@ -61,14 +67,12 @@ async def _load_all(database: Database, page_size: int) -> RoutingSnapshot:
     while rows == page_size:
         async with database.connection() as connection:
             page = await connection.fetch(statements.text("list_rules"), after, page_size)
-        for endpoint, tenant, name, event_types in page:
+        for endpoint, tenant, name, event_types, filter_text in page:
             if event_types is None:
                 continue
             patterns = tuple(event_types)
-            rule = Rule(
-                endpoint, name, tenants.setdefault(tenant, tenant), interned_patterns.setdefault(patterns, patterns)
-            )
-            rules.append(rule)
+            patterns = interned_patterns.setdefault(patterns, patterns)
+            rules.append(read_rule(endpoint, name, tenants.setdefault(tenant, tenant), patterns, filter_text))
         rows = len(page)
         after = page[-1]["id"] if page else after
     versions = Versions(row["rules"], row["credentials"], row["schemas"])
@@ -88,11 +92,11 @@ async def _apply_changes(database: Database, known: RoutingSnapshot) -> RoutingS
     rules = known.rules.with_changes(
         row["rules"],
         [
-            Rule(endpoint_id=endpoint, consumer=name, tenant=tenant, patterns=patterns)
-            for endpoint, tenant, name, patterns in changes
+            read_rule(endpoint, name, tenant, patterns, filter_text)
+            for endpoint, tenant, name, patterns, filter_text in changes
             if patterns is not None
         ],
-        [(tenant, endpoint) for endpoint, tenant, _, patterns in changes if patterns is None],
+        [(tenant, endpoint) for endpoint, tenant, _, patterns, _ in changes if patterns is None],
     )
     versions = Versions(row["rules"], row["credentials"], row["schemas"])
     partitions = known.partitions if row["tenants"] is None else _partitions(row["tenants"])
@@ -103,5 +107,5 @@ def _partitions(tenants: str | None) -> Mapping[str, int]:
     return dict(_TENANTS.decode(tenants or "[]"))
 
 
-_CHANGES = msgspec.json.Decoder(list[tuple[UUID, str, str, tuple[str, ...] | None]])
+_CHANGES = msgspec.json.Decoder(list[tuple[UUID, str, str, tuple[str, ...] | None, str | None]])
 _TENANTS = msgspec.json.Decoder(list[tuple[str, int]])

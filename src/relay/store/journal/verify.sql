@@ -154,7 +154,7 @@ with event as materialized (
     select s.*, coalesce(f.made, 0) as made, coalesce(f.delivered, 0) as delivered, coalesce(f.waiting, 0) as waiting,
            coalesce(f.dead, 0) as dead, coalesce(f.discarded, 0) as given_up,
            s.has_event and s.has_receipt and not s.void and s.expected = coalesce(f.made, 0) as complete,
-           greatest(s.expected, 1) as wanted,
+           case when s.outcome = 'no_subscribers' then s.expected else greatest(s.expected, 1) end as wanted,
            -- Count finished deliveries. An unrouted event counts its single dead letter instead.
            coalesce(f.delivered, 0) + case when s.expected = 0 then s.discarded else coalesce(f.discarded, 0) end as settled
     from event_receipt s full join fan_out f on f.receipt_id = s.id
@@ -175,6 +175,7 @@ with event as materialized (
         w.complete and not w.closed and w.settled >= w.wanted,
         w.void and w.closed or w.complete and w.closed and w.outcome <> 'expired' and w.settled >= w.wanted
             and w.outcome <> case when w.settled > w.delivered then 'closed_incomplete'::receipt_outcome
+                                  when w.expected = 0 then 'no_subscribers'
                                   when w.redriven then 'delivered_after_redrive' else 'delivered' end,
         w.complete and w.unrouted <> (w.expected = 0 and w.discarded = 0 and not w.closed)] as verdicts
     from whole w cross join pruned p where w.id is not null
@@ -210,7 +211,8 @@ cross join (
            coalesce(sum(w.waiting) filter (where not w.void), 0)::bigint as waiting,
            coalesce(sum(w.dead) filter (where not w.void), 0)::bigint as dead,
            coalesce(sum(w.given_up) filter (where not w.void), 0)::bigint as discarded,
-           count(*) filter (where not w.void and w.expected = 0) as no_route
+           count(*) filter (where not w.void and w.expected = 0 and w.outcome is distinct from 'no_subscribers')
+               as no_route
     from whole w where w.has_event
 ) t;
 

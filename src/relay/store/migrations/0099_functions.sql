@@ -4,7 +4,8 @@ set local check_function_bodies = off;
 -- Append a batch of events with their idempotency keys, deliveries and receipts.
 --
 -- The e_* and k_* arrays hold one element per event. The d_* arrays hold one per delivery, and `d_event` is the 1-based
--- index of its event. No two events may have the same tenant, source and key.
+-- index of its event. No two events may have the same tenant, source and key. `e_fanout` is the number of
+-- deliveries, or null if filters rejected the event: see closes_unrouted.
 --
 -- If the given versions are outdated, write nothing and return one `stale` row with ordinal 0. Otherwise, return one
 -- row per event: `appended`, `replayed` (same key and fingerprint), `revived` (a replay of a void event) or `conflict`
@@ -94,11 +95,16 @@ begin
     join unnest(e_tenant, e_day) with ordinality as e (tenant, day, o) on e.o = d.event
     where e.o <> all (taken);
 
-    insert into receipts (id, tenant, journal_day, event_id, type, rules_version, expected, reason, unrouted_at)
-    select e.receipt, e.tenant, e.day, e.event_id, e.type, p_rules, e.fanout,
-           case when e.fanout = 0 then 'no_route'::dead_reason end, case when e.fanout = 0 then now() end
+    insert into receipts (id, tenant, journal_day, event_id, type, rules_version, expected, reason, unrouted_at,
+                          outcome, closed_at)
+    select e.receipt, e.tenant, e.day, e.event_id, e.type, p_rules, coalesce(e.fanout, 0),
+           case when not u.closes then 'no_route'::dead_reason end, case when not u.closes then now() end,
+           case when u.closes then 'no_subscribers'::receipt_outcome end, case when u.closes then now() end
     from unnest(e_receipt, e_tenant, e_day, e_event_id, e_type, e_fanout) with ordinality
         as e (receipt, tenant, day, event_id, type, fanout, o)
+    cross join lateral (
+        select case when coalesce(e.fanout, 0) = 0 then closes_unrouted(e.tenant, e.fanout) end as closes offset 0
+    ) u
     where e.o <> all (taken);
 
     for head in
@@ -133,6 +139,13 @@ begin
                case when p_quorum then wal_position() end
         from unnest(numbers) with ordinality as n (number, o) where n.number is not null;
 end $$;
+
+-- Return whether an event without deliveries closes as `no_subscribers` instead of becoming a dead letter.
+--
+-- `p_fanout` is 0 if no endpoint subscribes to the event's type, and null if filters rejected the event.
+create or replace function closes_unrouted(p_tenant text, p_fanout integer) returns boolean language sql stable as $$
+    select p_fanout is null or exists (select from tenants t where t.id = p_tenant and t.unrouted = 'close')
+$$;
 
 -- Return all active tenants, API keys and sources as one JSON document, from one snapshot. `tenants` omits
 -- customers. `parents` has the organization of each customer that owns a key or source.
@@ -175,6 +188,98 @@ create or replace function credentials_in_force() returns jsonb language sql sta
         )
     )
 $$;
+
+-- Restore the void events among the given receipts, and return their ids.
+--
+-- append_events calls this when a sender retries with the same idempotency key. The deliveries become due immediately.
+-- `owed_by` is set to this transaction, so dispatchers wait for it to reach the quorum before sending.
+create or replace function revive_events(p_receipts uuid[]) returns uuid[] language plpgsql as $$
+declare
+    owed uuid[];
+    revived uuid[];
+begin
+    if not exists (select from receipts r where r.id = any (p_receipts) and r.void_at is not null) then
+        return '{}';
+    end if;
+    owed := deliveries_of(p_receipts);
+    perform from deliveries d where d.id = any (owed) order by d.id for no key update of d;
+    perform from receipts r where r.id = any (p_receipts) order by r.id for no key update;
+    with again as (
+        update receipts r
+        set void_at = null, unrouted_at = case when r.reason = 'no_route' then now() end,
+            outcome = case when r.expected = 0 and r.reason is null then 'no_subscribers'::receipt_outcome end,
+            closed_at = case when r.expected = 0 and r.reason is null then now() end
+        where r.id = any (p_receipts) and r.void_at is not null
+        returning r.id
+    )
+    select coalesce(array_agg(a.id), '{}') into revived from again a;
+    update deliveries d set status = 'pending', due_at = now(), owed_by = pg_current_xact_id()
+    where d.id = any (owed) and d.receipt_id = any (revived) and d.status = 'void';
+    return revived;
+end $$;
+
+-- Void events that the quorum did not confirm in time, so that they are never sent.
+--
+-- `p_log_from` is a WAL position before the events' commits, on timeline `p_timeline`. `p_standbys` of the standbys in
+-- `p_names` are required. `p_promise` is the value of synchronous_standby_names when it last guaranteed the quorum, or
+-- null if it does not. Return one row per event: `void` (never sent), `confirmed` (on the quorum) or `unknown`
+-- (possibly on the quorum, and left unchanged).
+--
+-- The rows are locked before the standbys are checked. A dispatcher or gateway that saw a confirmation earlier was
+-- therefore either right, or finds its lease or receipt gone. A replication slot named after a disconnected standby
+-- shows what that standby may have flushed. It can prevent voiding but cannot confirm an event, because any client can
+-- use a slot.
+create or replace function void_events(
+    p_receipts uuid[], p_log_from pg_lsn, p_timeline bigint, p_standbys integer, p_names text[], p_promise text
+) returns table (receipt uuid, result text) language plpgsql as $$
+#variable_conflict use_column
+declare
+    promised boolean := coalesce(p_promise = current_setting('synchronous_standby_names'), false);
+    timeline bigint := ('x' || left(pg_walfile_name(pg_current_wal_insert_lsn()), 8))::bit(32)::bigint;
+    certain integer;
+    possible integer;
+    owed uuid[] := deliveries_of(p_receipts);
+    voided uuid[];
+begin
+    perform from deliveries d where d.id = any (owed) order by d.id for no key update of d;
+    perform from receipts r where r.id = any (p_receipts) order by r.id for no key update;
+    -- A replay may have added deliveries before the receipts were locked.
+    owed := deliveries_of(p_receipts);
+
+    select count(*) into certain from listed_standbys l where l.flushed >= pg_current_wal_flush_lsn();
+    select count(*) into possible
+    from (select s.name, max(s.flushed) as flushed
+          from (select l.name, l.flushed from listed_standbys l
+                union all
+                select lower(w.application_name), w.flush_lsn from pg_stat_replication w where not promised
+                union all
+                select t.slot_name::text, t.restart_lsn from pg_replication_slots t
+                where t.slot_type = 'physical' and t.slot_name = any (p_names)) s
+          group by s.name) k
+    where k.flushed > p_log_from;
+
+    if timeline = p_timeline and possible < p_standbys then
+        -- No process can have seen a quorum for these events.
+        voided := array(
+            select r.id from receipts r
+            where r.id = any (p_receipts) and (r.outcome is null or r.outcome = 'no_subscribers') and r.routed_at is null
+            except
+            select d.receipt_id from deliveries d where d.id = any (owed) and d.status in ('delivered', 'dead')
+        );
+        update deliveries d
+        set status = 'void', lease_token = null, lease_until = null, attempts = 0, generation_attempts = 0,
+            generation_started_at = null
+        where d.id = any (owed) and d.receipt_id = any (voided);
+        update receipts r set void_at = now(), unrouted_at = null, outcome = null, closed_at = null
+        where r.id = any (voided);
+    end if;
+    return query
+        -- An event that only a failed primary had is missing here, and counts as void.
+        select v.id, case when r.id is null or v.id = any (voided) then 'void'
+                          when timeline = p_timeline and promised and certain >= p_standbys then 'confirmed'
+                          else 'unknown' end
+        from unnest(p_receipts) as v (id) left join receipts r on r.id = v.id;
+end $$;
 
 -- Return the WAL insert position.
 --

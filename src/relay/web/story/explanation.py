@@ -68,6 +68,8 @@ def _explain_closed(receipt: Json) -> str:
             after = " after a re-drive" if receipt["outcome"] == "delivered_after_redrive" else ""
             elapsed = format_duration(last)
             return f"Delivered to {endpoints}{after}. The last acknowledgment came {elapsed} after the request."
+        case "no_subscribers":
+            return "No endpoint's event types and filter matched the event, so there was nothing to deliver."
         case "closed_incomplete":
             discarded = f"{receipt['discarded']} of {max(count, 1)} deliveries discarded"
             return f"Not fully delivered: {discarded}. Relay will make no more attempts."

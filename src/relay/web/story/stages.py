@@ -53,6 +53,8 @@ def stages(receipt: Json) -> tuple[Stage, ...]:
 
 def _route_stage(receipt: Json, at: Mapping[str, float], dead: int) -> Stage:
     routed = at.get("routed")
+    if receipt["outcome"] == "no_subscribers":
+        return Stage("B3", "Route", StageStatus.PASSED, "no subscribers", at.get("closed"))
     if not receipt["deliveries"]:
         return Stage("B3", "Route", StageStatus.STOPPED, str(receipt["reason"] or "no route"), at.get("dead_lettered"))
     if dead:
@@ -71,15 +73,21 @@ def _ingest_stage(code: str, name: str, at: Mapping[str, float], entry_types: tu
 
 def _final_stage(receipt: Json, closed: float | None, dead: int) -> Stage:
     if receipt["state"] == "closed":
-        is_delivered = str(receipt["outcome"]).startswith("delivered")
         summary = "closed" if closed is None else format_duration(closed)
-        return Stage("B4", "Prove", StageStatus.PASSED if is_delivered else StageStatus.STOPPED, summary, closed)
+        return Stage(
+            "B4", "Prove", StageStatus.PASSED if is_complete(receipt) else StageStatus.STOPPED, summary, closed
+        )
     if dead:
         return Stage("B4", "Prove", StageStatus.STOPPED, f"{dead} dead", None)
     if not receipt["deliveries"]:
         return Stage("B4", "Prove", StageStatus.AHEAD, "nothing sent", None)
     acked = sum(each["status"] == "delivered" for each in receipt["deliveries"])
     return Stage("B4", "Prove", StageStatus.AHEAD, f"{acked}/{receipt['delivery_count']} acked", None)
+
+
+def is_complete(receipt: Json) -> bool:
+    """Return whether the receipt closed with every delivery acknowledged, or with none to make."""
+    return receipt["outcome"] in {"delivered", "delivered_after_redrive", "no_subscribers"}
 
 
 def is_dead(delivery: Json) -> bool:

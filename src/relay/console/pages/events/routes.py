@@ -52,6 +52,7 @@ OUTCOMES: Mapping[str, StatusBadge] = {
     "delivered": StatusBadge("✓ delivered", "good"),
     "delivered_after_redrive": StatusBadge("✓ delivered after a re-drive", "good"),
     "closed_incomplete": StatusBadge("✗ closed incomplete", "bad"),
+    "no_subscribers": StatusBadge("✓ no subscribers", "good"),
     "expired": StatusBadge("✗ expired", "bad"),
 }
 """The status badge for each outcome of a closed receipt."""

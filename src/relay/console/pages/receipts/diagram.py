@@ -14,7 +14,7 @@ from typing import Any
 
 from relay.console.pages.receipts.time_scale import LEFT, RIGHT, Tick, TimeScale, fit_scale
 from relay.web.story.durations import format_duration
-from relay.web.story.stages import Stage, StageStatus, stages
+from relay.web.story.stages import Stage, StageStatus, is_complete, stages
 from relay.web.story.timeline import Interval, Milestone, Step
 
 Json = Mapping[str, Any]
@@ -184,7 +184,7 @@ def draw(receipt: Json, timelines: Sequence[DeliveryTimeline], now_ms: float) ->
         routed_x=_first_position(scale, at, "routed", "committed"),
         trunk_x=scale.x(timelines[0].steps[0].end) if timelines else None,
         closed_x=closed_x,
-        is_whole=str(receipt["outcome"]).startswith("delivered"),
+        is_whole=is_complete(receipt),
         now_x=scale.x(now_ms) if is_in_progress else None,
         redriven=len({entry["at_ms"] for entry in receipt["timeline"] if entry["what"] == "redriven"}),
         kinds=frozenset(kinds),

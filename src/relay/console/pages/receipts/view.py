@@ -23,7 +23,7 @@ from relay.web import timestamps
 from relay.web.story.durations import format_duration, milliseconds_between, parse_timestamp
 from relay.web.story.explanation import due_time, explain
 from relay.web.story.limits import DISABLED, PAUSED, deferral_reason, describe_limit, wait_reason
-from relay.web.story.stages import has_no_endpoint, is_dead, is_outstanding
+from relay.web.story.stages import has_no_endpoint, is_complete, is_dead, is_outstanding
 from relay.web.story.timeline import attempt_result, steps
 
 Json = Mapping[str, Any]
@@ -279,7 +279,7 @@ def _state(delivery: DeliveryShown) -> StatusBadge:
 
 def _is_stopped(receipt: ReceiptShown) -> bool:
     if receipt.state == "closed":
-        return not str(receipt.outcome).startswith("delivered")
+        return not is_complete(as_json(receipt))
     stopped = (is_dead(as_json(each)) or each.waiting_for == PAUSED for each in receipt.deliveries)
     return not receipt.deliveries or any(stopped)
 

@@ -1,0 +1,86 @@
+"""An event as filters see it. All of an event's filters share one parsed payload and one work limit."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
+from datetime import datetime
+from typing import NoReturn
+
+import msgspec
+
+MAX_STEPS = 500_000
+"""Work limit per event. A step is one array element that is compared with one part of a filter."""
+
+MISSING = object()
+"""The value of a field that does not exist, and of a payload that is not JSON."""
+
+_UNPARSED = object()
+
+
+class TooMuchWork(Exception):
+    """The filters have used up the event's work limit."""
+
+
+@dataclass(slots=True)
+class FilterInput:
+    """The parts of an event that an endpoint's conditions can examine."""
+
+    event_id: str
+    type: str
+    source: str
+    received_at: datetime
+    payload: bytes
+    steps_left: int = MAX_STEPS
+    _data: object = field(default=_UNPARSED, init=False)
+
+    def data(self) -> object:
+        """Return the parsed payload, or `MISSING` if it is not JSON."""
+        if self._data is _UNPARSED:
+            self._data = _parse(self.payload)
+        return self._data
+
+    def spend(self, steps: int) -> None:
+        """Deduct work that is about to be done. Raise `TooMuchWork` if it exceeds the remaining limit."""
+        if steps > self.steps_left:
+            raise TooMuchWork
+        self.steps_left -= steps
+
+
+FIELDS: Mapping[str, Callable[[FilterInput], object]] = {
+    "data": FilterInput.data,
+    "id": lambda event: event.event_id,
+    "type": lambda event: event.type,
+    "topic": lambda event: event.type,
+    # Times are compared as text, in which a fraction of a second would sort before the whole second.
+    "time": lambda event: f"{event.received_at:%Y-%m-%dT%H:%M:%SZ}",
+    "metadata": lambda event: {"source": event.source},
+}
+"""The top-level keys of a filter, and how each is read from an event."""
+
+
+def _parse(payload: bytes) -> object:
+    try:
+        return msgspec.json.decode(payload)
+    except (ValueError, msgspec.DecodeError, RecursionError):
+        return _parse_leniently(payload)
+
+
+def _parse_leniently(payload: bytes) -> object:
+    """Parse the valid JSON that msgspec rejects: huge numbers and unpaired surrogates."""
+    try:
+        return json.loads(payload.decode(), parse_int=_parse_integer, parse_constant=_reject_constant)
+    except (ValueError, RecursionError):
+        return MISSING
+
+
+def _parse_integer(digits: str) -> int | float:
+    try:
+        return int(digits)
+    except ValueError:  # Python limits the length of integers.
+        return float(digits)
+
+
+def _reject_constant(name: str) -> NoReturn:
+    raise ValueError(f"JSON does not allow {name}")

@@ -1,0 +1,228 @@
+"""Payload filters: JSON patterns in the syntax of Hookdeck Outpost.
+
+A pattern is compiled once into nested functions. These are its rules:
+
+- All members of an object must match. A member is a field name or an operator.
+- A scalar matches an equal value. Types are never converted, so `true` is not `1`.
+- A scalar or a pattern with field names matches an array if it matches any element. Comparison operators apply to the
+  array itself.
+- An array of patterns matches an array in which every pattern matches some element.
+- A missing field matches only `{"$exist": false}`.
+"""
+
+from __future__ import annotations
+
+import json
+import math
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from functools import cached_property
+from typing import Any
+
+from relay.domain.filters.event import FIELDS, MISSING, FilterInput, TooMuchWork
+from relay.domain.filters.operators import OPERATORS, Test, equals
+
+MAX_BYTES = 4096
+MAX_CONDITIONS = 64
+MAX_DEPTH = 8
+"""Maximum number of objects and arrays that can be nested inside a filter. The arrays of `$and` and `$or` are free."""
+
+Path = tuple[str | int, ...]
+
+_LOGICAL = ("$and", "$or", "$not")
+
+
+class InvalidFilter(ValueError):
+    """The filter is invalid. `path` leads to the part that the message describes."""
+
+    def __init__(self, path: Path, message: str) -> None:
+        super().__init__(message)
+        self.path = path
+
+
+@dataclass(frozen=True)
+class Filter:
+    """A valid filter as JSON text. It is compiled on first use."""
+
+    text: str
+
+    @cached_property
+    def _test(self) -> Test:
+        return _Compiler().event(json.loads(self.text), (), 0)
+
+    def matches(self, event: FilterInput) -> bool:
+        """Return whether the event matches. An event that is too expensive to examine does, so that it is not lost."""
+        with suppress(TooMuchWork):
+            return self._test(event, event)
+        return True
+
+
+def check_filter(pattern: Mapping[str, Any]) -> Filter:
+    """Return the pattern as a `Filter`, or raise `InvalidFilter`."""
+    _Compiler().event(pattern, (), 0)
+    text = json.dumps(pattern, ensure_ascii=False, separators=(",", ":"))
+    if len(text.encode()) > MAX_BYTES:
+        raise InvalidFilter((), f"A filter can be at most {MAX_BYTES} bytes of compact JSON")
+    return Filter(text)
+
+
+class _Compiler:
+    """Validates and compiles one filter. Each method takes a part of the filter, its path and its depth."""
+
+    def __init__(self) -> None:
+        self._conditions = 0
+        self._patterns = 0
+
+    def event(self, pattern: object, path: Path, depth: int) -> Test:
+        """Compile a pattern that applies to the whole event."""
+        if not isinstance(pattern, Mapping):
+            raise InvalidFilter(path, 'Use an object, such as {"data": {"status": "paid"}}')
+        _check_depth(path, depth)
+        tests = []
+        for key, member in pattern.items():
+            if key in _LOGICAL:
+                tests.append(self._logical(key, member, (*path, key), depth, self.event))
+            elif key in FIELDS:
+                tests.append(_event_field(FIELDS[key], self._value(member, (*path, key), depth + 1)))
+            else:
+                allowed = ", ".join([*FIELDS, *_LOGICAL])
+                raise InvalidFilter((*path, key), f"Unknown key. Put payload fields under `data`. Allowed: {allowed}")
+        if not tests:
+            self._count_condition(path)
+        return _all(tests)
+
+    def _value(self, pattern: object, path: Path, depth: int) -> Test:
+        self._patterns += 1
+        if isinstance(pattern, dict | list):
+            _check_depth(path, depth)
+        if isinstance(pattern, dict) and pattern:
+            return self._object(pattern, path, depth)
+        if isinstance(pattern, list) and pattern:
+            before = self._patterns
+            items = [self._value(item, (*path, index), depth + 1) for index, item in enumerate(pattern)]
+            return _contains_all(items, self._patterns - before)
+        self._count_condition(path)
+        if isinstance(pattern, list):
+            return _contains_all([], 1)
+        if isinstance(pattern, dict):
+            return _or_any_element(lambda value, _: type(value) is dict, 1)
+        _check_literal(pattern, path, depth)
+        return _or_any_element(lambda value, _: equals(value, pattern), 1)
+
+    def _object(self, pattern: dict[str, Any], path: Path, depth: int) -> Test:
+        before = self._patterns
+        comparisons, others = [], []
+        for key, member in pattern.items():
+            here = (*path, key)
+            _check_literal(key, here, depth)
+            if key in _LOGICAL:
+                others.append(self._logical(key, member, here, depth, self._value))
+            elif key.startswith("$"):
+                comparisons.append(self._comparison(key, member, here, depth))
+            else:
+                others.append(_field(key, self._value(member, here, depth + 1)))
+        if _names_fields(pattern):
+            others = [_or_any_element(_all(others), self._patterns - before)]
+        return _all([*comparisons, *others])
+
+    def _logical(
+        self, name: str, operand: object, path: Path, depth: int, compile_part: Callable[[object, Path, int], Test]
+    ) -> Test:
+        if name == "$not":
+            negated = compile_part(operand, path, depth + 1)
+            return lambda value, event: value is not MISSING and not negated(value, event)
+        if not isinstance(operand, list) or not operand:
+            raise InvalidFilter(path, f"{name} takes an array of one or more patterns")
+        tests = [compile_part(item, (*path, index), depth + 1) for index, item in enumerate(operand)]
+        return _all(tests) if name == "$and" else lambda value, event: any(test(value, event) for test in tests)
+
+    def _comparison(self, name: str, operand: object, path: Path, depth: int) -> Test:
+        if name not in OPERATORS:
+            raise InvalidFilter(path, f"Unknown operator. Allowed: {', '.join([*OPERATORS, *_LOGICAL])}")
+        operator = OPERATORS[name]
+        if not operator.accepts(operand):
+            raise InvalidFilter(path, f"{name} takes {operator.operand}")
+        _check_literal(operand, path, depth)
+        self._count_condition(path)
+        self._patterns += 1
+        return operator.compile(operand)
+
+    def _count_condition(self, path: Path) -> None:
+        self._conditions += 1
+        if self._conditions > MAX_CONDITIONS:
+            raise InvalidFilter(path, f"A filter can have at most {MAX_CONDITIONS} conditions. Combine values with $in")
+
+
+def _check_depth(path: Path, depth: int) -> None:
+    if depth > MAX_DEPTH:
+        raise InvalidFilter(path, f"A filter can be nested at most {MAX_DEPTH} levels deep")
+
+
+def _check_literal(value: object, path: Path, depth: int) -> None:
+    """Reject values that JSON or PostgreSQL cannot represent."""
+    if isinstance(value, dict | list):
+        _check_depth(path, depth)
+        for key, member in value.items() if isinstance(value, dict) else enumerate(value):
+            _check_literal(key, (*path, key), depth)
+            _check_literal(member, (*path, key), depth + 1)
+    elif isinstance(value, str) and ("\0" in value or value != value.encode(errors="replace").decode()):
+        raise InvalidFilter(path, "Text must not contain a NUL character or an unpaired surrogate")
+    elif isinstance(value, float) and not math.isfinite(value):
+        raise InvalidFilter(path, "Numbers must be finite")
+
+
+def _names_fields(pattern: object) -> bool:
+    """Return whether a pattern names a field, directly or through logical operators."""
+    if not isinstance(pattern, dict):
+        return False
+    parts = [*pattern.get("$and", ()), *pattern.get("$or", ()), pattern.get("$not")]
+    return any(not key.startswith("$") for key in pattern) or any(map(_names_fields, parts))
+
+
+def _all(tests: Sequence[Test]) -> Test:
+    def test_all(value: object, event: FilterInput) -> bool:
+        for test in tests:  # noqa: SIM110 - a generator would double the cost of a typical filter
+            if not test(value, event):
+                return False
+        return True
+
+    return tests[0] if len(tests) == 1 else test_all
+
+
+def _event_field(read: Callable[[FilterInput], object], test: Test) -> Test:
+    return lambda _, event: test(read(event), event)
+
+
+def _field(name: str, test: Test) -> Test:
+    return lambda value, event: type(value) is dict and test(value.get(name, MISSING), event)
+
+
+def _or_any_element(test: Test, cost: int) -> Test:
+    """Extend a test to the elements of arrays, however deeply they are nested. Each element takes `cost` steps."""
+
+    def test_elements(value: object, event: FilterInput) -> bool:
+        if type(value) is not list:
+            return test(value, event)
+        arrays = [value]
+        while arrays:
+            array = arrays.pop()
+            event.spend(len(array) * cost)
+            for element in array:
+                if type(element) is list:
+                    arrays.append(element)
+                elif test(element, event):
+                    return True
+        return False
+
+    return test_elements
+
+
+def _contains_all(tests: Sequence[Test], cost: int) -> Test:
+    def contains_all(value: object, event: FilterInput) -> bool:
+        if type(value) is not list:
+            return False
+        event.spend(len(value) * cost)
+        return all(any(test(element, event) for element in value) for test in tests)
+
+    return contains_all

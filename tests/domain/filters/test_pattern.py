@@ -1,0 +1,141 @@
+"""Test the rules of payload filters."""
+
+import json
+from datetime import UTC, datetime
+from uuid import UUID
+
+import pytest
+
+from relay.domain.events.routing import Rule
+from relay.domain.filters.event import MAX_STEPS, FilterInput
+from relay.domain.filters.pattern import MAX_BYTES, MAX_CONDITIONS, MAX_DEPTH, InvalidFilter, check_filter
+
+ORDER = {
+    "amount": 150,
+    "paid": True,
+    "note": None,
+    "email": "ada@example.com",
+    "tags": ["urgent", "eu", 1],
+    "grid": [[1, 2], [3]],
+    "customer": {"tier": "gold", "flags": [True]},
+    "lines": [{"sku": "a", "quantity": 1}, {"sku": "b", "quantity": 5}],
+}
+
+
+def event(payload=ORDER, **fields):
+    body = payload if isinstance(payload, bytes) else json.dumps(payload).encode()
+    return FilterInput("evt-1", "order.paid", "shop", datetime(2026, 1, 1, 0, 0, 0, 500_000, UTC), body, **fields)
+
+
+def nested(depth):
+    return {"a": nested(depth - 1)} if depth else 1
+
+
+@pytest.mark.parametrize(
+    ("field", "matching", "others"),
+    [
+        ("amount", [150, 150.0, {"$eq": 150}, {"$neq": "150"}], ["150", {"$neq": 150}, {}, [150], {"x": 1}]),
+        ("amount", [{"$gt": 149, "$lt": 151}, {"$gte": 150, "$lte": 150}], [{"$gt": 150}, {"$lt": 150}, {"$lt": "z"}]),
+        ("amount", [{"$in": [1, 150]}, {"$nin": [1]}], [{"$in": []}, {"$nin": [150]}, {"$in": 150}, {"$nin": 1}]),
+        ("amount", [{"$or": [1, 150]}, {"$not": 1}], [{"$and": [1, 150]}, {"$not": 150}, {"$startsWith": "1"}]),
+        ("paid", [True, {"$in": [True]}], [1, {"$eq": 1}, {"$in": [1]}, {"$gte": 0}]),
+        ("note", [None, {"$exist": True}, {"$in": [None]}], [False, {"$exist": False}, {"$neq": None}]),
+        ("absent", [{"$exist": False}, {"$or": [{"$exist": False}, {"x": 1}]}], [None, {"$exist": True}, {"$neq": 1}]),
+        ("absent", [], [{"$nin": [1]}, {"$not": 1}, {"x": {"$exist": False}}]),
+        ("email", [{"$in": "@"}, {"$nin": "#"}, {"$gt": "a"}], [{"$in": ["@"]}, {"$nin": "@"}, {"$in": 1}]),
+        ("email", [{"$startsWith": ["x", "ada"]}, {"$endsWith": ".com"}], [{"$startsWith": "A"}, {"$endsWith": ["x"]}]),
+        ("tags", ["eu", ["eu", "urgent"], [], [{"$startsWith": "ur"}]], ["us", True, ["eu", "us"], {"$eq": "eu"}]),
+        ("tags", [{"$in": "eu"}, {"$nin": "us"}, {"$not": "us"}], [{"$in": ["eu"]}, {"$nin": "eu"}, {"$not": "eu"}]),
+        ("tags", [{"$eq": ["urgent", "eu", 1]}], [{"$eq": ["eu", "urgent", 1]}, {"$eq": ["urgent", "eu", True]}]),
+        ("grid", [3, [[2, 1]]], [4, [[1, 3]]]),
+        ("customer", [{}, {"tier": "gold"}, {"$not": {"tier": "free"}}], ["gold", {"tier": "gold", "x": 1}]),
+        ("customer", [{"$eq": {"flags": [True], "tier": "gold"}}], [{"$eq": {"flags": [1], "tier": "gold"}}]),
+        ("lines", [{"sku": "b", "quantity": {"$gt": 2}}], [{"sku": "a", "quantity": 5}]),
+        ("lines", [[{"sku": "a"}, {"quantity": 5}]], [{"$and": [{"sku": "a"}, {"quantity": 5}]}]),
+    ],
+)
+def test_patterns(field, matching, others):
+    matched = [each for each in [*matching, *others] if check_filter({"data": {field: each}}).matches(event())]
+
+    assert json.dumps(matched) == json.dumps(matching)
+
+
+def test_top_level_keys():
+    matching = [
+        {},
+        {"id": "evt-1", "topic": "order.paid", "type": "order.paid", "metadata": {"source": "shop"}},
+        {"time": {"$gte": "2026-01-01T00:00:00Z", "$lt": "2026-01-02"}},
+        {"$or": [{"id": "other"}, {"data": {"paid": True}}], "$not": {"topic": "x"}},
+    ]
+    others = [{"$and": [{"id": "evt-1"}, {"topic": "x"}]}, {"$not": {"id": "evt-1"}}]
+
+    assert [each for each in [*matching, *others] if check_filter(each).matches(event())] == matching
+
+
+@pytest.mark.parametrize("payload", [b"", b"n=1", b'{"n":NaN}', b'"\xff"', b"[" * 100_000], ids=range(5))
+def test_payload_that_is_not_json_matches_no_data_condition(payload):
+    patterns = [{"data": {}}, {"data": {"n": {"$exist": False}}}, {"data": {"$neq": 1}}, {"topic": "order.paid"}]
+
+    assert [check_filter(each).matches(event(payload)) for each in patterns] == [False, False, False, True]
+
+
+@pytest.mark.parametrize("other", [b"1", b"1e999", b"9" * 5000, rb'"\ud800"'], ids=range(4))
+def test_unusual_values_do_not_affect_other_fields(other):
+    payload = event(b'{"other":%b,"n":9007199254740993}' % other)
+
+    assert check_filter({"data": {"n": 9007199254740993}}).matches(payload)
+    assert not check_filter({"data": {"n": 9007199254740992}}).matches(payload)
+
+
+def test_filters_share_one_parsed_payload():
+    shared = event()
+
+    assert shared.data() is shared.data()
+
+
+@pytest.mark.parametrize("pattern", ["x", ["x"], {"$in": "x"}, {"sku": "x"}])
+def test_event_beyond_work_limit_matches(pattern):
+    rejecting = check_filter({"data": pattern})
+
+    assert not rejecting.matches(event([0] * 100, steps_left=MAX_STEPS))
+    assert rejecting.matches(event([0] * 100, steps_left=99))
+
+
+def test_rule_applies_its_filter():
+    plain = Rule(UUID(int=1), "a", "acct_a", ("*",))
+    filtered = Rule(UUID(int=2), "b", "acct_a", ("*",), check_filter({"id": "other"}))
+
+    assert (plain.is_conditional, plain.accepts(event())) == (False, True)
+    assert (filtered.is_conditional, filtered.accepts(event())) == (True, False)
+
+
+@pytest.mark.parametrize(
+    ("pattern", "path"),
+    [
+        ({"amount": 1}, ("amount",)),
+        ({"$or": [{}, 1]}, ("$or", 1)),
+        ({"data": {"$or": []}}, ("data", "$or")),
+        ({"data": {"$and": {}}}, ("data", "$and")),
+        ({"data": {"a": {"$regex": "x"}}}, ("data", "a", "$regex")),
+        ({"data": {"$gt": True}}, ("data", "$gt")),
+        ({"data": {"$in": [{}]}}, ("data", "$in")),
+        ({"data": {"$startsWith": ["a", 1]}}, ("data", "$startsWith")),
+        ({"data": {"$exist": 1}}, ("data", "$exist")),
+        ({"data": {"a\0": 1}}, ("data", "a\0")),
+        ({"data": {"$eq": {"a": ["\ud800"]}}}, ("data", "$eq", "a", 0)),
+        ({"data": float("nan")}, ("data",)),
+        ({"data": "x" * MAX_BYTES}, ()),
+        ({"data": list(range(MAX_CONDITIONS + 1))}, ("data", MAX_CONDITIONS)),
+        ({"data": nested(MAX_DEPTH + 1)}, ("data", *"a" * MAX_DEPTH)),
+    ],
+)
+def test_invalid_filter_names_the_place(pattern, path):
+    with pytest.raises(InvalidFilter) as raised:
+        check_filter(pattern)
+
+    assert raised.value.path == path
+
+
+@pytest.mark.parametrize("data", [list(range(MAX_CONDITIONS)), nested(MAX_DEPTH), "x" * (MAX_BYTES - 11)], ids=range(3))
+def test_filter_at_a_limit_works(data):
+    assert check_filter({"data": data}).matches(event(data))
