@@ -95,7 +95,10 @@ def _add_tenant_header(operation: dict[str, Any]) -> None:
         "name": "Relay-Tenant",
         "in": "header",
         "required": False,
-        "description": "The tenant to act on. Defaults to your own. Only operators can select another one.",
+        "description": (
+            "The tenant to act in. Defaults to your own. An organization can name one of its customers, by id or uid. "
+            "An operator can name any tenant."
+        ),
         "schema": {"type": "string", "examples": ["default"]},
     }
     operation["parameters"] = [*operation.get("parameters", ()), header]

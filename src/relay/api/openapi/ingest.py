@@ -196,6 +196,10 @@ def _ingest_batch() -> dict[str, Any]:
         "required": ["type", "payload"],
         "properties": {
             "type": {"type": "string", "examples": ["invoice.paid"]},
+            "tenant": {
+                "type": "string",
+                "description": "The customer's id or uid, for an organization's credential. It overrides Relay-Tenant.",
+            },
             "event_id": {
                 "type": "string",
                 "pattern": "^[!-~]{1,255}$",

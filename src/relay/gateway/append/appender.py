@@ -38,9 +38,9 @@ from relay.gateway.revalidation import Revalidator
 from relay.gateway.route_cache import RoutingTable
 from relay.gateway.validation import PayloadValidator
 from relay.store.db.errors import CannotWrite, DataRejected, StoreBusy, StoreUnavailable, WriteRejected
-from relay.store.journal.append import Appended, AppendResult, Journal, StaleSnapshot
+from relay.store.journal.append import Appended, AppendResult, CustomersChanged, Journal, StaleSnapshot
 from relay.store.replication.barrier import Barrier
-from relay.web.auth.caller import CredentialCache
+from relay.web.auth.caller import CUSTOMER_CHANGED, CredentialCache
 from relay.web.middleware import INTERNAL_ERROR
 from relay.web.problems import ErrorCode, Problem
 
@@ -294,7 +294,14 @@ class Appender:
         started = self._runtime.monotonic()
         events = [member.event for member in group.members]
         try:
-            appended = await self._journal.append(routes.versions, events, quorum=self._barrier.standbys_needed > 0)
+            appended = await self._journal.append(
+                routes.versions, events, quorum=self._barrier.standbys_needed > 0, customers=group.customers
+            )
+        except CustomersChanged as changed:
+            self._queue.put_back([each for each in group.submissions if each.caller.customer not in changed.customers])
+            resolve_all(
+                [each for each in group.submissions if each.caller.customer in changed.customers], CUSTOMER_CHANGED
+            )
         except WriteRejected as error:
             self._bisect(group, error)
         else:

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from typing import NamedTuple, assert_never
 
 from relay.domain import ids
+from relay.domain.auth.tenants import Customer
 from relay.gateway.append.submission import Replayed, Stored, Submission, SubmissionOutcome, SubmissionQueue
 from relay.gateway.route_cache import EventRoute, RoutingTable
 from relay.gateway.routes import responses
@@ -65,6 +66,11 @@ class AppendGroup:
     submissions: Sequence[Submission]
     missing_endpoint: Sequence[Submission] = ()
     rejected: Sequence[tuple[Submission, Problem]] = ()
+
+    @property
+    def customers(self) -> list[Customer]:
+        """The distinct customers that the submissions are for."""
+        return list({customer for each in self.submissions if (customer := each.caller.customer) is not None})
 
     @property
     def requests(self) -> int:

@@ -27,7 +27,7 @@ _ABSENT = msgspec.Raw(b"")
 _BETWEEN_ELEMENTS = re.compile(rb"[ \t\n\r,]*")
 _BETWEEN_MEMBERS = re.compile(r"[ \t\n\r:,]*")
 
-_FORMAT_HINT = 'Each event in a batch must be an object with "type", "payload" and an optional "event_id".'
+_FORMAT_HINT = 'Each event in a batch must be an object with "type", "payload" and optionally "event_id" and "tenant".'
 _NO_TYPE = Problem(ErrorCode.TYPE_MISSING, "The event has no type. Add a string `type` next to its `payload`.")
 _NO_PAYLOAD = Problem(ErrorCode.MALFORMED, f"The event has no payload. {_FORMAT_HINT}")
 _BAD_ID = Problem(
@@ -37,15 +37,17 @@ _BAD_ID = Problem(
         "spaces."
     ),
 )
+_BAD_TENANT = Problem(ErrorCode.MALFORMED, "`tenant` must be a string: a tenant's id or a customer's uid.")
 _TOO_DEEP = Problem(ErrorCode.MALFORMED, "The payload is nested too deeply.")
 
 
 class BatchEvent(NamedTuple):
-    """One event in a batch."""
+    """One event in a batch. `tenant` is an id or uid that overrides the request's tenant."""
 
     type: str
     event_id: str | None
     payload: bytes
+    tenant: str | None = None
 
 
 class BatchCloudEvent(NamedTuple):
@@ -59,12 +61,14 @@ class _EventFields(msgspec.Struct, forbid_unknown_fields=True):
     type: str | msgspec.UnsetType = msgspec.UNSET
     event_id: str | msgspec.UnsetType = msgspec.UNSET
     payload: msgspec.Raw = _ABSENT
+    tenant: str | msgspec.UnsetType = msgspec.UNSET
 
 
 class _RawEventFields(msgspec.Struct, forbid_unknown_fields=True):
     type: msgspec.Raw = _ABSENT
     event_id: msgspec.Raw = _ABSENT
     payload: msgspec.Raw = _ABSENT
+    tenant: msgspec.Raw = _ABSENT
 
 
 # Decoding a list would allocate an object for each of possibly millions of elements before the length could be checked.
@@ -166,7 +170,7 @@ def _parse_event(raw: msgspec.Raw, max_payload_bytes: int) -> BatchEvent | Probl
         return _NO_PAYLOAD
     if len(payload) > max_payload_bytes:
         return _too_large(max_payload_bytes)
-    return BatchEvent(members.type, event_id, payload)
+    return BatchEvent(members.type, event_id, payload, None if members.tenant is msgspec.UNSET else members.tenant)
 
 
 def _parse_with_duplicates(raw: msgspec.Raw) -> _EventFields | Problem:
@@ -183,7 +187,15 @@ def _parse_with_duplicates(raw: msgspec.Raw) -> _EventFields | Problem:
         return _NO_TYPE
     if event_id is None and members.event_id:
         return _BAD_ID
-    return _EventFields(event_type, msgspec.UNSET if event_id is None else event_id, members.payload)
+    tenant = decode_string(members.tenant)
+    if tenant is None and members.tenant:
+        return _BAD_TENANT
+    return _EventFields(
+        event_type,
+        msgspec.UNSET if event_id is None else event_id,
+        members.payload,
+        msgspec.UNSET if tenant is None else tenant,
+    )
 
 
 def _decode_problem(error: str) -> Problem:

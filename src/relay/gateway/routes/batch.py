@@ -36,7 +36,7 @@ from relay.gateway.routes.senders import effective_key
 from relay.gateway.routes.tracing import RequestTracer
 from relay.gateway.validation import ValidationRequest
 from relay.sandbox.pool import OVERLOADED
-from relay.web.auth.authenticator import Authenticated
+from relay.web.auth.authenticator import TENANT, Authenticated
 from relay.web.auth.caller import Caller
 from relay.web.auth.certificates import get_peer
 from relay.web.bodies import RequestBody
@@ -68,7 +68,9 @@ class BatchHandler(IngestHandler):
         trace: RequestTracer | None,
     ) -> HttpResponse:
         now = self._runtime.now()
-        authenticated = await self._senders.authenticate(get_peer(scope), headers, request_body, self._body_reader)
+        # Each event can name a tenant, so authenticate in the credential's own tenant and switch later.
+        own_headers = {name: value for name, value in headers.items() if name != TENANT}
+        authenticated = await self._senders.authenticate(get_peer(scope), own_headers, request_body, self._body_reader)
         authenticated = authenticated._replace(caller=replace(authenticated.caller, ignores_type_from=True))
         is_cloudevents = is_cloudevents_batch(headers)
         _check_headers(headers, is_cloudevents=is_cloudevents)
@@ -79,14 +81,20 @@ class BatchHandler(IngestHandler):
         del body
         context = read_trace_context(headers) if trace is None else trace.forwarded_context(read_trace_context(headers))
         posted = [_posted_event(authenticated, each, index, context) for index, each in enumerate(elements)]
-        validated = await self._validate(authenticated.caller, posted)
-        request = RequestInfo(authenticated.caller, now, arrived, self._runtime.monotonic(), hops)
-        prepared = self._build_submissions(request, posted, validated)
+        selected, callers = await self._callers(authenticated.caller, headers, elements)
+        authenticated = authenticated._replace(caller=selected)
+        validated = await self._validate(callers, posted)
+        request = RequestInfo(selected, now, arrived, self._runtime.monotonic(), hops)
+        prepared = self._build_submissions(request, callers, posted, validated)
         submissions = [each for each in prepared if isinstance(each, Submission)]
         if submissions:
             # This check comes last because it writes to the database.
             await self._senders.check_replay(
-                authenticated, PATH, None, None, [each.key for each in submissions if each.key is not None]
+                authenticated,
+                PATH,
+                None,
+                None,
+                [(each.caller.tenant, each.key) for each in submissions if each.key is not None],
             )
         else:
             await self._senders.recheck(authenticated.caller)
@@ -101,13 +109,31 @@ class BatchHandler(IngestHandler):
             _raise_cloudevents_error(outcomes)
         return self._response(outcomes)
 
-    async def _validate(self, caller: Caller, posted: Sequence[PostedEvent | Problem]) -> list[Validated | Problem]:
-        """Validate each event against its schema. Parsing errors in `posted` are returned unchanged."""
+    async def _callers(
+        self, caller: Caller, headers: Headers, elements: Sequence[BatchEvent | BatchCloudEvent | Problem]
+    ) -> tuple[Caller, list[Caller | Problem]]:
+        """Return the caller in the request's tenant, and the caller in each event's tenant."""
+        default = headers[TENANT].decode("latin-1") if TENANT in headers else caller.tenant
+        tenants = [
+            each.tenant if isinstance(each, BatchEvent) and each.tenant is not None else default for each in elements
+        ]
+        switched = await self._senders.switch(caller, {default, *tenants})
+        selected = switched[default]
+        if isinstance(selected, Problem):
+            raise ProblemError(selected)
+        return selected, [switched[tenant] for tenant in tenants]
+
+    async def _validate(
+        self, callers: Sequence[Caller | Problem], posted: Sequence[PostedEvent | Problem]
+    ) -> list[Validated | Problem]:
+        """Validate each event against its schema. Errors in `posted` and `callers` are returned unchanged."""
         deadline = self._runtime.monotonic() + VALIDATION_TIMEOUT_SECONDS
         validated: list[Validated | Problem] = []
-        for each in posted:
+        for caller, each in zip(callers, posted, strict=True):
             if isinstance(each, Problem):
                 validated.append(each)
+            elif isinstance(caller, Problem):
+                validated.append(caller)
             elif self._runtime.monotonic() > deadline:
                 validated.append(OVERLOADED)
             else:
@@ -118,15 +144,22 @@ class BatchHandler(IngestHandler):
         return validated
 
     def _build_submissions(
-        self, request: RequestInfo, posted: Sequence[PostedEvent | Problem], validated: Sequence[Validated | Problem]
+        self,
+        request: RequestInfo,
+        callers: Sequence[Caller | Problem],
+        posted: Sequence[PostedEvent | Problem],
+        validated: Sequence[Validated | Problem],
     ) -> list[Submission | Problem]:
         entropy = self._runtime.entropy(ids.ENTROPY_BYTES * len(posted))
         prepared: list[Submission | Problem] = []
-        for index, (event, result) in enumerate(zip(posted, validated, strict=True)):
+        for index, (caller, event, result) in enumerate(zip(callers, posted, validated, strict=True)):
             if isinstance(result, Problem):
                 prepared.append(result)
                 continue
             assert isinstance(event, PostedEvent), "an event that failed parsing cannot pass validation"
+            assert isinstance(caller, Caller), "an event without a tenant cannot pass validation"
+            if caller is not request.caller:
+                request = request._replace(caller=caller)
             event_entropy = entropy[index * ids.ENTROPY_BYTES : (index + 1) * ids.ENTROPY_BYTES]
             prepared.append(build_submission(request, event, result, event_entropy, self._runtime))
         return prepared

@@ -6,15 +6,25 @@ here.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
+from dataclasses import replace
 
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.signed_requests import derived_idempotency_key, fingerprint
+from relay.domain.auth.tenants import Customer
 from relay.gateway.parsing.headers import Headers
 from relay.store.auth.signed_requests import SignedRequests
 from relay.store.db.errors import StoreUnavailable
 from relay.web.auth.authenticator import Authenticated, Authenticator
-from relay.web.auth.caller import TYPE_FROM_CHANGED, Caller, CredentialCache, require_scope
+from relay.web.auth.caller import (
+    CUSTOMER_CHANGED,
+    TYPE_FROM_CHANGED,
+    Caller,
+    CredentialCache,
+    in_tenant,
+    require_scope,
+    tenant_gone,
+)
 from relay.web.auth.certificates import Peer
 from relay.web.auth.replay_guard import ReplayGuard
 from relay.web.bodies import BodyReader, RequestBody
@@ -49,8 +59,30 @@ class IngestAuth:
         require_scope(authenticated.caller, Scope.INGEST)
         return authenticated
 
+    async def switch(self, caller: Caller, tenants: Collection[str]) -> dict[str, Caller | Problem]:
+        """Switch a caller from its own tenant to each of `tenants`, which are looked up in one query."""
+        try:
+            return await self._authenticator.switch(caller, tenants)
+        except StoreUnavailable:
+            raise ProblemError(DATABASE_UNAVAILABLE) from None
+
+    async def with_current_customer(self, caller: Caller) -> Caller:
+        """Look the caller's customer up again, because its uid may now name another. Raise `ProblemError` if not."""
+        assert caller.customer is not None, "only a customer can be outdated"
+        current = await self._current_customer(caller.actors_tenant, caller.customer)
+        if current is None:
+            raise ProblemError(tenant_gone(caller))
+        return replace(caller, tenant=current.id, customer=current)
+
+    async def _current_customer(self, home: str, cached: Customer) -> Customer | None:
+        key = (home, cached.uid or cached.id)
+        try:
+            return (await self._authenticator.customers.latest([key])).get(key)
+        except StoreUnavailable:
+            raise ProblemError(DATABASE_UNAVAILABLE) from None
+
     async def recheck(self, caller: Caller) -> None:
-        """Raise `ProblemError` if the caller's credential is no longer valid.
+        """Raise `ProblemError` if the caller's credential is no longer valid, or its customer has changed.
 
         Appending an event already includes this check. Call this method only for requests that append nothing.
         """
@@ -60,6 +92,8 @@ class IngestAuth:
             raise ProblemError(DATABASE_UNAVAILABLE) from None
         if rejection is not None:
             raise ProblemError(rejection)
+        if caller.customer and caller.customer != await self._current_customer(caller.actors_tenant, caller.customer):
+            raise ProblemError(CUSTOMER_CHANGED)
 
     async def with_changed_type_from(self, caller: Caller) -> Caller | None:
         """Return the updated caller if its source's `type_from` has changed since it was cached, or else None.
@@ -78,15 +112,22 @@ class IngestAuth:
         if cache.recheck(credentials, caller) is not TYPE_FROM_CHANGED:
             return None
         current = cache.identify(credentials, caller.presented)
+        if isinstance(current, Caller):
+            current = in_tenant(current, credentials, caller.tenant, caller.customer)
         return current if isinstance(current, Caller) else None
 
     async def check_replay(
-        self, authenticated: Authenticated, path: str, key: str | None, event_type: str | None, keys: Sequence[str] = ()
+        self,
+        authenticated: Authenticated,
+        path: str,
+        key: str | None,
+        event_type: str | None,
+        keys: Sequence[tuple[str, str]] = (),
     ) -> None:
         """Raise `ProblemError` (`signature_invalid`) if a signature is reused for a different request.
 
-        `key` is the idempotency key of a single-event request. `keys` has the idempotency key of every event in the
-        request. Unsigned requests always pass.
+        `key` is the idempotency key of a single-event request. `keys` has the tenant and idempotency key of every
+        event in the request. Unsigned requests always pass.
         """
         if authenticated.digest is None:
             return

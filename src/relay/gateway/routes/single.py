@@ -35,7 +35,7 @@ from relay.gateway.routes.senders import effective_key
 from relay.gateway.routes.tracing import RequestTracer
 from relay.gateway.validation import ValidationRequest
 from relay.web.auth.authenticator import Authenticated
-from relay.web.auth.caller import TYPE_FROM_CHANGED, Caller
+from relay.web.auth.caller import CUSTOMER_CHANGED, TYPE_FROM_CHANGED, Caller
 from relay.web.auth.certificates import get_peer
 from relay.web.bodies import RequestBody
 from relay.web.problems import ErrorCode, Problem, ProblemError
@@ -83,10 +83,12 @@ class EventHandler(IngestHandler):
         try:
             return await self._publish(request, authenticated)
         except ProblemError as error:
-            # The cached `type_from` may be outdated. If it is, nothing was stored, so parse the request again.
-            if error.problem is not TYPE_FROM_CHANGED and error.problem.code not in _PARSING_ERRORS:
-                raise
-            caller = await self._senders.with_changed_type_from(authenticated.caller)
+            # The cached customer or `type_from` may be outdated. If it is, nothing was stored, so start again.
+            caller = None
+            if error.problem is CUSTOMER_CHANGED:
+                caller = await self._senders.with_current_customer(authenticated.caller)
+            elif error.problem is TYPE_FROM_CHANGED or error.problem.code in _PARSING_ERRORS:
+                caller = await self._senders.with_changed_type_from(authenticated.caller)
             if caller is None:
                 raise
         return await self._publish(request, authenticated._replace(caller=caller))
@@ -125,7 +127,11 @@ class EventHandler(IngestHandler):
         if not request.is_replay_checked:
             # This check comes last because it writes to the database.
             await self._senders.check_replay(
-                authenticated, PATH, posted.key, posted.type, [posted.key] if posted.key else []
+                authenticated,
+                PATH,
+                posted.key,
+                posted.type,
+                [(authenticated.caller.tenant, posted.key)] if posted.key else [],
             )
             request.is_replay_checked = True
         arrived, trace = request.arrived, request.trace

@@ -8,6 +8,9 @@
 -- row per event: `appended`, `replayed` (same key and fingerprint), `revived` (a replay of a void event) or `conflict`
 -- (same key, different fingerprint). `log_from` is a WAL position before the commit, or null unless `p_quorum` is set.
 --
+-- The c_* arrays hold the customers as the gateway has cached them. If any have changed, write nothing and return one
+-- `customer_changed` row for each, with ordinal 0 and the customer's position in `number`.
+--
 -- Partition heads are locked last, in order, and stay locked until commit. This keeps journal positions gapless and in
 -- commit order.
 create or replace function append_events(
@@ -18,7 +21,8 @@ create or replace function append_events(
     e_fanout integer[],
     k_key text[], k_fingerprint bytea[], k_head bytea[], k_tail bytea[],
     d_event integer[], d_id uuid[], d_receipt uuid[], d_endpoint uuid[],
-    p_quorum boolean default true
+    p_quorum boolean default true,
+    c_id text[] default null, c_uid text[] default null
 ) returns table (
     ordinal integer, result text, number bigint, answer_head bytea, answer_tail bytea, receipt uuid, log_from pg_lsn
 )
@@ -36,6 +40,14 @@ begin
                    where v.rules = p_rules and v.credentials = p_credentials and v.schemas = p_schemas) then
         return query select 0, 'stale'::text, null::bigint, null::bytea, null::bytea, null::uuid, null::pg_lsn;
         return;
+    end if;
+
+    if c_id is not null then
+        return query select 0, 'customer_changed'::text, c.number, null::bytea, null::bytea, null::uuid, null::pg_lsn
+                     from changed_customers(c_id, c_uid) as c (number);
+        if found then
+            return;
+        end if;
     end if;
 
     if array_length(array_remove(k_key, null), 1) > 0 then

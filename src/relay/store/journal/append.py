@@ -16,6 +16,7 @@ import msgspec
 
 from relay.domain import ids
 from relay.domain.auth.signed_requests import REPLAY_RETENTION_SECONDS
+from relay.domain.auth.tenants import Customer
 from relay.domain.events.envelope import Envelope, JournalPosition
 from relay.store.db import statements
 from relay.store.db.database import Database
@@ -107,6 +108,14 @@ class StaleSnapshot(Exception):
     """The cached routing rules, credentials or schemas are outdated, so nothing was written. Reload them and retry."""
 
 
+class CustomersChanged(Exception):
+    """These customers were deleted, or no longer have the uids that named them. Nothing was written."""
+
+    def __init__(self, customers: set[Customer]) -> None:
+        super().__init__(f"{len(customers)} customers changed")
+        self.customers = customers
+
+
 class Journal:
     """Write access to the journal.
 
@@ -117,24 +126,30 @@ class Journal:
         self._database = database
         self._key_retention_seconds = key_retention_seconds
 
-    async def append(self, versions: Versions, group: Sequence[NewEvent], *, quorum: bool = False) -> list[Appended]:
+    async def append(
+        self, versions: Versions, group: Sequence[NewEvent], *, quorum: bool = False, customers: Sequence[Customer] = ()
+    ) -> list[Appended]:
         """Append a batch of events and return one result per event, in order.
 
         The batch must not repeat an idempotency key for the same tenant and source. Set `quorum` to also read the WAL
-        position and timeline that a quorum confirmation needs.
+        position and timeline that a quorum confirmation needs. `customers` are the events' cached customers, which
+        the append checks.
 
-        Nothing was stored if this raises `StaleSnapshot` (`versions` is outdated), `StoreBusy` or `WriteRejected`.
-        After a plain `StoreUnavailable`, the outcome is unknown.
+        Nothing was stored if this raises `StaleSnapshot` (`versions` is outdated), `CustomersChanged`, `StoreBusy` or
+        `WriteRejected`. After a plain `StoreUnavailable`, the outcome is unknown.
         """
         seconds = self._key_retention_seconds
         if any(event.key is not None and event.key.signed for event in group):
             # Keep the batch's idempotency keys for at least as long as a signed request can be replayed.
             seconds = max(seconds, REPLAY_RETENTION_SECONDS)
         arguments = _arguments(versions, seconds, group)
+        checked = ([each.id for each in customers], [each.uid for each in customers]) if customers else (None, None)
         async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("append_events"), *arguments, quorum)
+            rows = await connection.fetch(statements.text("append_events"), *arguments, quorum, *checked)
         if rows and rows[0]["ordinal"] == 0:
-            raise StaleSnapshot
+            if rows[0]["result"] == "stale":
+                raise StaleSnapshot
+            raise CustomersChanged({customers[row["number"] - 1] for row in rows})
         assert len(rows) == len(group), "an existing idempotency key stays locked until its row is read"
         results = [_CONFLICT] * len(group)
         for ordinal, result, number, head, tail, earlier, lsn_before, timeline, is_closed in rows:

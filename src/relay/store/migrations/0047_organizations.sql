@@ -19,3 +19,16 @@ create index tenants_of_parent on tenants (parent, id) where parent is not null;
 -- Gateways load these two small sets, however many customers there are.
 create index tenants_top_level on tenants (id) where parent is null;
 create index tenants_strict on tenants (id) where strict_schemas;
+
+-- Trigger: just before a customer's deletion commits, wait for the appends that have already checked their customers.
+--
+-- No event is therefore stored for a customer after its deletion. One advisory lock serves all customers, because a row
+-- lock per customer would make every append write to `tenants`.
+create or replace function wait_for_appends() returns trigger language plpgsql as $$ begin
+    perform pg_advisory_xact_lock(hashtext('customer_appends'));
+    return null;
+end $$;
+
+create constraint trigger tenants_wait_for_appends after update of removed_at on tenants
+    deferrable initially deferred
+    for each row when (new.kind = 'customer' and old.removed_at is null) execute function wait_for_appends();

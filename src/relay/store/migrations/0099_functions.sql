@@ -11,6 +11,9 @@ set local check_function_bodies = off;
 -- row per event: `appended`, `replayed` (same key and fingerprint), `revived` (a replay of a void event) or `conflict`
 -- (same key, different fingerprint). `log_from` is a WAL position before the commit, or null unless `p_quorum` is set.
 --
+-- The c_* arrays hold the customers as the gateway has cached them. If any have changed, write nothing and return one
+-- `customer_changed` row for each, with ordinal 0 and the customer's position in `number`.
+--
 -- Partition heads are locked last, in order, and stay locked until commit. This keeps journal positions gapless and in
 -- commit order.
 create or replace function append_events(
@@ -21,7 +24,8 @@ create or replace function append_events(
     e_fanout integer[],
     k_key text[], k_fingerprint bytea[], k_head bytea[], k_tail bytea[],
     d_event integer[], d_id uuid[], d_receipt uuid[], d_endpoint uuid[],
-    p_quorum boolean default true
+    p_quorum boolean default true,
+    c_id text[] default null, c_uid text[] default null
 ) returns table (
     ordinal integer, result text, number bigint, answer_head bytea, answer_tail bytea, receipt uuid, log_from pg_lsn
 )
@@ -39,6 +43,14 @@ begin
                    where v.rules = p_rules and v.credentials = p_credentials and v.schemas = p_schemas) then
         return query select 0, 'stale'::text, null::bigint, null::bytea, null::bytea, null::uuid, null::pg_lsn;
         return;
+    end if;
+
+    if c_id is not null then
+        return query select 0, 'customer_changed'::text, c.number, null::bytea, null::bytea, null::uuid, null::pg_lsn
+                     from changed_customers(c_id, c_uid) as c (number);
+        if found then
+            return;
+        end if;
     end if;
 
     if array_length(array_remove(k_key, null), 1) > 0 then
@@ -138,6 +150,19 @@ begin
         select n.o::integer, 'appended'::text, n.number, null::bytea, null::bytea, null::uuid,
                case when p_quorum then wal_position() end
         from unnest(numbers) with ordinality as n (number, o) where n.number is not null;
+end $$;
+
+-- Return the 1-based positions of the customers that were deleted, or that no longer have the given uid. A null uid is
+-- not checked.
+--
+-- The shared lock keeps deletions from committing until the caller's transaction ends. See wait_for_appends.sql.
+create or replace function changed_customers(p_ids text[], p_uids text[]) returns setof bigint language plpgsql as $$
+begin
+    perform pg_advisory_xact_lock_shared(hashtext('customer_appends'));
+    return query
+        select c.position from unnest(p_ids, p_uids) with ordinality as c (id, uid, position)
+        left join lateral (select t0.id, t0.uid, t0.removed_at from tenants t0 where t0.id = c.id offset 0) t on true
+        where t.id is null or t.removed_at is not null or c.uid is distinct from t.uid and c.uid is not null;
 end $$;
 
 -- Return whether an event without deliveries closes as `no_subscribers` instead of becoming a dead letter.

@@ -22,7 +22,6 @@ from relay.web.auth.caller import (
     ANONYMOUS,
     BAD_SIGNATURE,
     CROSS_SITE,
-    REVOKED,
     Caller,
     CredentialCache,
     in_tenant,
@@ -122,48 +121,46 @@ class Authenticator:
         credentials = await self.credential_cache.latest()
         result = self._identify(credentials, PresentedCredentials(secret_sha256), None, b"")
         if tenant is not None and isinstance(result, Caller):
-            result = (await self.switch(result, [tenant], fresh=True))[tenant]
+            result = (await self.switch(result, [tenant]))[tenant]
         if isinstance(result, Problem):
             raise ProblemError(result)
         return result
 
-    async def switch(self, caller: Caller, tenants: Collection[str], *, fresh: bool) -> dict[str, Caller | Problem]:
+    async def switch(self, caller: Caller, tenants: Collection[str]) -> dict[str, Caller | Problem]:
         """Switch a caller from its own tenant to each of `tenants`, given as ids or uids. Raises `StoreUnavailable`.
 
-        Unless `fresh` is set, customers may come from the cache. Access is never denied based on cached data.
+        Customers are read from the database. Access is never denied based on cached data.
         """
-        results: dict[str, Caller | Problem] = {}
-        home, credentials = caller.tenant, await self.credential_cache.cached()
-        for tenant in tenants:
-            results[tenant] = in_tenant(
-                caller, credentials, tenant, None if fresh else self.customers.cached((home, tenant))
-            )
-        missing = [tenant for tenant, result in results.items() if isinstance(result, Problem)]
-        if not missing:
-            return results
+        credentials = await self.credential_cache.cached()
+        results = await self._look_up(caller, credentials, tenants)
+        if denied := [tenant for tenant, result in results.items() if isinstance(result, Problem)]:
+            # The tenant may be new, the credential may be revoked, or its tenant may have become an organization.
+            latest = await self.credential_cache.latest()
+            if latest.version != caller.version:
+                current = self.credential_cache.identify(latest, caller.presented)
+                if isinstance(current, Problem):
+                    return dict.fromkeys(tenants, current)
+                results |= await self._look_up(replace(caller, organization=current.organization), latest, denied)
+        return results
+
+    async def _look_up(
+        self, caller: Caller, credentials: CredentialSet, tenants: Collection[str]
+    ) -> dict[str, Caller | Problem]:
+        home = caller.tenant
         found = await self.customers.latest(
-            (home, tenant) for tenant in missing if may_name_customer(caller, credentials, tenant)
+            (home, each) for each in tenants if may_name_customer(caller, credentials, each)
         )
-        if any((home, tenant) not in found for tenant in missing):
-            # The tenant may be new, or the caller's own tenant may have just become an organization.
-            credentials = await self.credential_cache.latest()
-            if credentials.version != caller.version:
-                current = self.credential_cache.identify(credentials, caller.presented)
-                if isinstance(current, Problem) or current.tenant != home:
-                    return dict.fromkeys(tenants, current if isinstance(current, Problem) else REVOKED)
-                caller = replace(caller, organization=current.organization)
-                found = await self.customers.latest(
-                    (home, tenant) for tenant in missing if may_name_customer(caller, credentials, tenant)
-                )
-        return results | {
-            tenant: in_tenant(caller, credentials, tenant, found.get((home, tenant))) for tenant in missing
-        }
+        return {each: in_tenant(caller, credentials, each, found.get((home, each))) for each in tenants}
 
     async def _in_requested_tenant(
         self, caller: Caller, headers: Mapping[bytes, bytes], *, fresh: bool = False
     ) -> Caller:
         tenant = headers[TENANT].decode("latin-1")
-        result = (await self.switch(caller, [tenant], fresh=fresh))[tenant]
+        customer = None if fresh else self.customers.cached((caller.tenant, tenant))
+        # The fast path for events sent to a customer.
+        result = in_tenant(caller, await self.credential_cache.cached(), tenant, customer)
+        if isinstance(result, Problem):
+            result = (await self.switch(caller, [tenant]))[tenant]
         if isinstance(result, Problem):
             raise ProblemError(result)
         return result

@@ -203,6 +203,8 @@ CROSS_SITE = Problem(
 )
 WRONG_TENANT = Problem(ErrorCode.SCOPE_MISSING, "The credential does not have access to that tenant.")
 NO_SUCH_CUSTOMER = Problem(ErrorCode.NOT_FOUND, "The organization has no customer with that id or uid.")
+CUSTOMER_CHANGED = replace(NO_SUCH_CUSTOMER)
+"""The error for a cached customer that is outdated. Compare it by identity, and look the customer up again."""
 BAD_SIGNATURE = Problem(ErrorCode.SIGNATURE_INVALID, "The signature does not match this source, timestamp and body.")
 
 

@@ -1,13 +1,14 @@
 """Replay protection for signed requests.
 
-A signature does not cover the path, idempotency key or event type. Relay therefore stores a fingerprint of these values
-in the database when a signature is first used. Until the signature's timestamp expires, every process rejects requests
-that reuse the signature with a different fingerprint.
+A signature does not cover the path, idempotency key, event type or selected tenant. Relay therefore stores a
+fingerprint of these values in the database when a signature is first used. Until the signature's timestamp expires,
+every process rejects requests that reuse the signature with a different fingerprint.
 """
 
 from __future__ import annotations
 
 import asyncio
+import hashlib
 from collections.abc import Sequence
 from typing import NamedTuple
 
@@ -18,15 +19,15 @@ from relay.web.problems import ErrorCode, Problem, ProblemError
 SIGNATURE_REUSED = Problem(
     ErrorCode.SIGNATURE_INVALID,
     (
-        "This signature was already used with a different Idempotency-Key, event type or path. Sign each request "
-        "separately."
+        "This signature was already used with a different Idempotency-Key, event type, tenant or path. Sign each "
+        "request separately."
     ),
 )
 
 
 class _Claim(NamedTuple):
     fingerprint: bytes
-    keys: Sequence[str]
+    keys: Sequence[tuple[str, str]]
     first: asyncio.Future[bytes]
 
 
@@ -38,20 +39,25 @@ class ReplayGuard:
         self._waiting: dict[SignedRequest, _Claim] = {}
         self._claiming: asyncio.Task[None] | None = None
 
-    async def check(self, authenticated: Authenticated, fingerprint: bytes, keys: Sequence[str] = ()) -> None:
+    async def check(
+        self, authenticated: Authenticated, fingerprint: bytes, keys: Sequence[tuple[str, str]] = ()
+    ) -> None:
         """Raise `ProblemError` (`signature_invalid`) if the signature was already used with a different `fingerprint`.
 
-        Unsigned requests always pass. `keys` are the request's idempotency keys. Those already stored are kept until
-        the signature expires, so that a replay is still recognized as a duplicate. Raises `StoreUnavailable` if the
-        database is down.
+        Unsigned requests always pass. `keys` are the request's idempotency keys with their tenants. Those already
+        stored are kept until the signature expires, so that a replay is still recognized as a duplicate. Raises
+        `StoreUnavailable` if the database is down.
         """
         if authenticated.digest is None:
             return
-        request = SignedRequest(authenticated.caller.tenant, authenticated.caller.source, authenticated.digest)
+        caller = authenticated.caller
+        if caller.home is not None:
+            fingerprint = hashlib.sha256(fingerprint + caller.tenant.encode()).digest()
+        request = SignedRequest(caller.actors_tenant, caller.source, authenticated.digest)
         if await self._claim(request, fingerprint, keys) != fingerprint:
             raise ProblemError(SIGNATURE_REUSED)
 
-    async def _claim(self, request: SignedRequest, fingerprint: bytes, keys: Sequence[str]) -> bytes:
+    async def _claim(self, request: SignedRequest, fingerprint: bytes, keys: Sequence[tuple[str, str]]) -> bytes:
         """Store `fingerprint` if the signature is new, and return the fingerprint stored for the signature."""
         future = asyncio.get_running_loop().create_future()
         first = self._waiting.setdefault(request, _Claim(fingerprint, keys, future)).first
@@ -66,7 +72,7 @@ class ReplayGuard:
                 try:
                     fingerprints = await self._requests.claim(
                         [(request, claim.fingerprint) for request, claim in batch.items()],
-                        {(each.tenant, each.source, key) for each, claim in batch.items() for key in claim.keys},
+                        {(tenant, each.source, key) for each, claim in batch.items() for tenant, key in claim.keys},
                     )
                 except Exception as error:  # noqa: BLE001 - every waiter receives the exception
                     for claim in batch.values():
