@@ -26,6 +26,8 @@ nav:
       - guides/publishing.md
       - guides/files.md
       - guides/endpoints.md
+      - guides/event-catalog.md
+      - guides/tenant-settings.md
       - guides/receiver-authentication.md
       - guides/receiving.md
       - guides/retries.md

@@ -44,6 +44,7 @@ from relay.store.history.listing import History
 from relay.store.history.receipts import ReceiptReader
 from relay.store.history.signals import SignalStore
 from relay.store.journal.append import Journal
+from relay.store.journal.event_types import EventTypeStore
 from relay.store.journal.schemas import SchemaStore
 from relay.store.maintenance.health import HealthStore
 from relay.store.queue.acks import AckStore
@@ -270,6 +271,7 @@ class Harness:
                 queue=queue,
                 signals=SignalStore(database),
                 schemas=schemas,
+                event_types=EventTypeStore(database),
                 validators=validator_pool,
                 credentials=CredentialStore(database, vault),
                 tenants=TenantStore(database),

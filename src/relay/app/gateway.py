@@ -67,6 +67,7 @@ from relay.store.history.listing import History
 from relay.store.history.receipts import ReceiptReader
 from relay.store.history.signals import GATEWAY_SESSION, SignalStore
 from relay.store.journal.append import Journal
+from relay.store.journal.event_types import EventTypeStore
 from relay.store.journal.schemas import SchemaStore
 from relay.store.journal.tail import JournalTail
 from relay.store.maintenance.health import DeliveryDeadlines, HealthStore
@@ -241,6 +242,7 @@ def _deps(work: WorkerContext, pools: _Pools, vault: Vault, parts: _Parts) -> Se
         destinations=Destinations(pools.api, vault, default_retry=settings.retry),
         receipts=ReceiptReader(pools.api),
         history=History(pools.api),
+        event_types=EventTypeStore(pools.api),
         endpoints_health=EndpointHealthReader(pools.api),
         dead_letters=DeadLetters(pools.api),
         redrives=RedriveStore(

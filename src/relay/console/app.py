@@ -24,7 +24,7 @@ from relay.console.pages.events import routes as events
 from relay.console.pages.overview import routes as overview
 from relay.console.pages.receipts import actions as receipt_actions
 from relay.console.pages.receipts import routes as receipts
-from relay.console.pages.settings import audit, credentials, durability, schemas, tenants
+from relay.console.pages.settings import audit, credentials, durability, event_types, schemas, tenants
 from relay.console.pages.sign_in import routes as signing_in
 from relay.console.pages.tail import routes as tail
 from relay.console.requests import ERROR_HANDLERS, FORM_BYTES, PageVisit, error_page, page_endpoint
@@ -48,6 +48,7 @@ PAGE_MODULES = (
     actions,
     durability,
     credentials,
+    event_types,
     schemas,
     tenants,
     audit,

@@ -28,6 +28,8 @@ NOTICES: Mapping[str, str] = {
     "tenant_made": "Tenant created. To create keys for it, switch to it and open Keys.",
     "tenant_changed": "Tenant updated.",
     "tenant_removed": "Tenant removed. Its events are kept for the usual retention period.",
+    "event_type_put": "Event type saved.",
+    "event_type_removed": "Event type removed from the catalog.",
     "schema_put": "Schema saved. Events of this type are now validated against it.",
     "redriven": "Event re-driven. Relay sends it as soon as its endpoints are available.",
     "nothing_redriven": "There was nothing to re-drive.",

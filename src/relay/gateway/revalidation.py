@@ -46,6 +46,10 @@ class Revalidator:
     def waiting(self) -> int:
         return sum(map(len, self._tasks.values()))
 
+    @property
+    def submissions(self) -> list[Submission]:
+        return [each for request in self._tasks.values() for each in request]
+
     def submit(self, outdated: Sequence[Submission]) -> None:
         """Start one revalidation task per request."""
         for _, request in groupby(outdated, key=lambda each: each.batch or each):

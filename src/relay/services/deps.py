@@ -26,6 +26,7 @@ from relay.store.endpoints.health import EndpointHealthReader
 from relay.store.history.listing import History
 from relay.store.history.receipts import ReceiptReader
 from relay.store.history.signals import SignalStore
+from relay.store.journal.event_types import EventTypeStore
 from relay.store.journal.schemas import SchemaStore
 from relay.store.maintenance.health import HealthStore
 from relay.store.queue.acks import AckStore
@@ -71,6 +72,7 @@ class ServiceDeps:
     queue: Queue
     signals: SignalStore
     schemas: SchemaStore
+    event_types: EventTypeStore
     validators: ValidatorPool
     credentials: CredentialStore
     tenants: TenantStore

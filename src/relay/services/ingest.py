@@ -5,15 +5,26 @@ from __future__ import annotations
 from uuid import UUID
 
 import msgspec
+from pydantic import BaseModel, Field
 
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
 from relay.services.context import Context, command
 from relay.services.endpoints.service import load_endpoint
-from relay.services.fields import Idempotent
+from relay.services.event_types import find_event_type
+from relay.services.fields import Idempotent, Text, request_config
+from relay.services.parsing import invalid_field
 from relay.services.publisher import EventAccepted, NewEvent
 
 TEST_EVENT_TYPE = "relay.test"
+
+
+class EndpointTest(BaseModel):
+    """The test event to send."""
+
+    model_config = request_config({}, nullable=("type",))
+
+    type: Text | None = Field(None, description="An event type whose catalog example to send instead of `relay.test`.")
 
 
 @command(Scope.INGEST, confirms_itself=True)
@@ -22,9 +33,14 @@ async def publish(ctx: Context, event: NewEvent) -> Idempotent[EventAccepted]:
 
 
 @command()
-async def send_test_event(ctx: Context, endpoint_id: UUID) -> Idempotent[EventAccepted]:
-    """Send a test event to one endpoint, regardless of its subscriptions."""
+async def send_test_event(ctx: Context, endpoint_id: UUID, event_type: str | None = None) -> Idempotent[EventAccepted]:
+    """Send a test event to one endpoint, regardless of its subscriptions. `event_type` selects a catalog example."""
     endpoint = await load_endpoint(ctx, endpoint_id)
+    if event_type is not None:
+        found = await find_event_type(ctx, event_type)
+        if found is None or found.entry.example is None:
+            raise invalid_field("type", "The event catalog has no example for this type. Add one first.")
+        return await ctx.deps.publisher.publish_to(ctx.caller, NewEvent(event_type, found.entry.example), endpoint.id)
     payload = {
         "type": TEST_EVENT_TYPE,
         "endpoint_id": ids.write(ids.ENDPOINT, endpoint.id),

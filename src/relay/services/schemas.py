@@ -14,7 +14,7 @@ from relay.services.context import Context, command, query
 from relay.services.fields import TYPE_HELP, PageQuery, Timestamp
 from relay.services.parsing import invalid_field
 from relay.store.db.errors import SchemaLimitReached
-from relay.store.journal.schemas import EventType, ListedSchema
+from relay.store.journal.schemas import ListedSchema
 from relay.web import paging, timestamps
 from relay.web.problems import ErrorCode, invalid, reject
 
@@ -49,26 +49,6 @@ class SchemaPage(BaseModel):
     """A page of schemas."""
 
     data: list[SchemaShown]
-    next_cursor: str | None
-
-
-class EventTypeShown(BaseModel):
-    """An event type that has schemas."""
-
-    type: str = Field(examples=["invoice.refunded"])
-    newest: VersionText = Field(description="The version that is used unless the sender selects another.")
-    versions: list[VersionText] = Field(examples=[["v1", "v2", "v3"]])
-
-    @classmethod
-    def of(cls, event_type: EventType) -> EventTypeShown:
-        versions = [format_version(number) for number in event_type.numbers]
-        return cls(type=event_type.type, newest=versions[-1], versions=versions)
-
-
-class EventTypePage(BaseModel):
-    """A page of event types."""
-
-    data: list[EventTypeShown]
     next_cursor: str | None
 
 
@@ -135,15 +115,6 @@ async def list_schemas(ctx: Context, params: SchemaQuery) -> SchemaPage:
     rows = await ctx.schemas.page(ctx.tenant, after=after, event_type=params.type, limit=params.limit + 1)
     schemas, cursor = listing.page(rows, params.limit, lambda row: row.name)
     return SchemaPage(data=[SchemaShown.of(row) for row in schemas], next_cursor=cursor)
-
-
-@query()
-async def list_event_types(ctx: Context, params: PageQuery) -> EventTypePage:
-    listing: paging.Paginator[str] = paging.Paginator("event types", paging.CursorCodec(str.encode, bytes.decode))
-    after = "" if params.cursor is None else listing.read_cursor(params.cursor)
-    rows = await ctx.schemas.event_types(ctx.tenant, after=after, limit=params.limit + 1)
-    types, cursor = listing.page(rows, params.limit, lambda row: row.type)
-    return EventTypePage(data=[EventTypeShown.of(row) for row in types], next_cursor=cursor)
 
 
 def _encode_name(name: SchemaName) -> bytes:

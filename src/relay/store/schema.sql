@@ -302,6 +302,22 @@ CREATE TABLE public.delivery_attempts_default (
     late boolean DEFAULT false NOT NULL
 );
 
+CREATE TABLE public.event_buckets (
+    tenant text NOT NULL,
+    tokens double precision NOT NULL,
+    refilled_at timestamp with time zone NOT NULL
+)
+WITH (fillfactor='50');
+
+CREATE TABLE public.event_types (
+    tenant text NOT NULL,
+    type text NOT NULL COLLATE pg_catalog."C",
+    description text NOT NULL,
+    example bytea,
+    archived boolean NOT NULL,
+    CONSTRAINT event_types_type_check CHECK ((type <> ''::text))
+);
+
 CREATE TABLE public.heartbeats (
     process uuid NOT NULL,
     kind text NOT NULL,
@@ -389,6 +405,7 @@ CREATE TABLE public.keys (
     secret_sha256 bytea NOT NULL,
     created_at timestamp with time zone DEFAULT now() NOT NULL,
     revoked_at timestamp with time zone,
+    expires_at timestamp with time zone,
     CONSTRAINT keys_check CHECK (((source_id IS NULL) OR (NOT (scopes && ARRAY['admin'::text, 'operator'::text])))),
     CONSTRAINT keys_name_check CHECK ((name <> ''::text)),
     CONSTRAINT keys_scopes_check CHECK (((scopes <> '{}'::text[]) AND (scopes <@ ARRAY['ingest'::text, 'read'::text, 'admin'::text, 'operator'::text]))),
@@ -669,6 +686,12 @@ ALTER TABLE ONLY public.endpoint_state
 ALTER TABLE ONLY public.endpoints
     ADD CONSTRAINT endpoints_pkey PRIMARY KEY (id);
 
+ALTER TABLE ONLY public.event_buckets
+    ADD CONSTRAINT event_buckets_pkey PRIMARY KEY (tenant);
+
+ALTER TABLE ONLY public.event_types
+    ADD CONSTRAINT event_types_pkey PRIMARY KEY (tenant, type);
+
 ALTER TABLE ONLY public.heartbeats
     ADD CONSTRAINT heartbeats_pkey PRIMARY KEY (process);
 
@@ -846,6 +869,8 @@ CREATE UNIQUE INDEX sources_subject ON public.sources USING btree (certificate_s
 
 CREATE INDEX tenants_of_parent ON public.tenants USING btree (parent, id) WHERE (parent IS NOT NULL);
 
+CREATE INDEX tenants_rate_limited ON public.tenants USING btree (id) WHERE (events_per_second IS NOT NULL);
+
 CREATE INDEX tenants_strict ON public.tenants USING btree (id) WHERE strict_schemas;
 
 CREATE INDEX tenants_top_level ON public.tenants USING btree (id) WHERE (parent IS NULL);
@@ -884,6 +909,9 @@ ALTER TABLE ONLY public.endpoints
 
 ALTER TABLE ONLY public.endpoints
     ADD CONSTRAINT endpoints_tenant_fkey FOREIGN KEY (tenant) REFERENCES public.tenants(id);
+
+ALTER TABLE ONLY public.event_types
+    ADD CONSTRAINT event_types_tenant_fkey FOREIGN KEY (tenant) REFERENCES public.tenants(id);
 
 ALTER TABLE ONLY public.keys
     ADD CONSTRAINT keys_source_id_fkey FOREIGN KEY (source_id) REFERENCES public.sources(id);

@@ -1,16 +1,18 @@
 """Read request bodies within size and time limits, and send responses.
 
-The limits apply to both fixed-length and chunked bodies, regardless of `Content-Length`. Partially read bodies use at
-most `MAX_BUFFERED_BYTES` of memory in total. If a response is sent before the body has been read, the connection is
+The limits apply to both fixed-length and chunked bodies, regardless of `Content-Length`. Partially read bodies share
+`MAX_BUFFERED_BYTES` of memory. If a response is sent before the body has been read, the connection is
 closed.
 """
 
 from __future__ import annotations
 
 import asyncio
+from collections import Counter
 
 from starlette.types import Message, Receive, Scope, Send
 
+from relay.domain import fair_share
 from relay.web.problems import ErrorCode, ProblemError, reject
 from relay.web.responses import HttpResponse
 
@@ -22,7 +24,7 @@ DISCARD_BYTES = 32 * 1024 * 1024
 """Limits on reading and dropping the rest of a request body after the response has been sent."""
 
 MAX_BUFFERED_BYTES = 128 * 1024 * 1024
-"""Maximum total size of the partially read request bodies in one process."""
+"""The total size of the partially read request bodies in one process, before the reserve of `fair_share`."""
 
 
 class Disconnected(Exception):
@@ -35,27 +37,40 @@ class BodyBudget:
     def __init__(self, limit: int = MAX_BUFFERED_BYTES) -> None:
         self.bytes = 0
         self._limit = limit
+        self._by_tenant: Counter[str] = Counter()
 
-    def reserve(self, reserved: int, size: int) -> None:
+    def reserve(self, reserved: int, size: int, tenant: str) -> None:
         """Reserve `size` more bytes for a body that already holds `reserved` bytes.
 
         Raises `ProblemError` (`overloaded`) if that would exceed the limit.
         """
-        if self.bytes + size > self._limit and self.bytes > reserved:
+        held = self._by_tenant[tenant]
+        if self.bytes > reserved and not fair_share.fits(size, held=held, total=self.bytes, limit=self._limit):
             raise reject(ErrorCode.OVERLOADED, "Too many large requests are in progress. Try again in a moment.")
         self.bytes += size
+        self._by_tenant[tenant] += size
+
+    def release(self, size: int, tenant: str) -> None:
+        self.bytes -= size
+        self._by_tenant[tenant] -= size
+        if not self._by_tenant[tenant]:
+            del self._by_tenant[tenant]
 
 
 _BUDGET = BodyBudget()
 
 
 class RequestBody:
-    """An incoming request body. `ended` is true once there is nothing more to read."""
+    """An incoming request body. `ended` is true once there is nothing more to read.
 
-    __slots__ = ("_receive", "content_length", "ended")
+    `tenant` is the tenant whose share of the memory budget the body uses. It is empty before authentication.
+    """
+
+    __slots__ = ("_receive", "content_length", "ended", "tenant")
 
     def __init__(self, receive: Receive, *, content_length: bytes | None, chunked: bool) -> None:
         self._receive = receive
+        self.tenant = ""
         self.content_length = int(content_length) if content_length is not None and content_length.isdigit() else 0
         # If Content-Length is invalid, assume that there is a body and let the server report its end.
         self.ended = not chunked and (content_length is None or (content_length.isdigit() and not self.content_length))
@@ -82,7 +97,8 @@ class RequestBody:
         try:
             return await self._read_chunks(body, limit, budget)
         finally:
-            budget.bytes -= len(body)
+            if body:
+                budget.release(len(body), self.tenant)
 
     async def _read_chunks(self, body: bytearray, limit: int, budget: BodyBudget) -> bytes:
         while not self.ended:
@@ -96,7 +112,7 @@ class RequestBody:
                 raise too_large(limit)
             if self.ended and not body:
                 return chunk
-            budget.reserve(len(body), len(chunk))
+            budget.reserve(len(body), len(chunk), self.tenant)
             body += chunk
         return bytes(body)
 

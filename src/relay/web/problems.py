@@ -50,6 +50,7 @@ class ErrorCode(StrEnum):
     FIRST_KEY = "first_key"
     LAST_KEY = "last_key"
     TENANT_IN_USE = "tenant_in_use"
+    LIMIT_REACHED = "limit_reached"
     PRECONDITION_FAILED = "precondition_failed"
     PAYLOAD_TOO_LARGE = "payload_too_large"
     CONTENT_TYPE = "content_type"
@@ -57,6 +58,7 @@ class ErrorCode(StrEnum):
     URL_REFUSED = "url_refused"
     INVALID = "invalid"
     UNSTORABLE = "unstorable"
+    RATE_LIMITED = "rate_limited"
     INTERNAL = "internal"
     JOURNAL_QUORUM = "journal_quorum"
     DATABASE_UNAVAILABLE = "database_unavailable"
@@ -157,6 +159,9 @@ ERRORS: Mapping[ErrorCode, ErrorKind] = {
     ErrorCode.TENANT_IN_USE: ErrorKind(
         409, "Tenant in use", "The tenant still has endpoints, sources or keys. Remove them first."
     ),
+    ErrorCode.LIMIT_REACHED: ErrorKind(
+        409, "Limit reached", "The tenant already has the number of endpoints or event types in `limit`."
+    ),
     ErrorCode.PRECONDITION_FAILED: ErrorKind(
         412,
         "Precondition failed",
@@ -190,6 +195,12 @@ ERRORS: Mapping[ErrorCode, ErrorKind] = {
     ),
     ErrorCode.UNSTORABLE: ErrorKind(
         422, "Unstorable", "The event contains data that the database cannot store. Nothing was stored.", _R.MALFORMED
+    ),
+    ErrorCode.RATE_LIMITED: ErrorKind(
+        429,
+        "Rate limited",
+        "The tenant exceeded its `events_per_second`. The event was not stored. Send it again after `Retry-After`.",
+        _R.RATE_LIMIT,
     ),
     ErrorCode.INTERNAL: ErrorKind(
         500, "Internal error", "An unexpected error occurred. Relay's log has the details.", _F.INTERNAL

@@ -102,7 +102,8 @@ async def test_lists_are_sorted_and_paged(harness: Harness) -> None:
     types = (await harness.get("/v1/event-types?limit=2")).json()
     assert [each["type"] for each in types["data"]] == ["B", "a.x"]
     last = (await harness.get(f"/v1/event-types?cursor={types['next_cursor']}")).json()
-    assert last == {"data": [{"type": "b", "newest": "v10", "versions": ["v2", "v10"]}], "next_cursor": None}
+    entry = {"description": "", "example": None, "archived": False}
+    assert last == {"data": [{"type": "b", "newest": "v10", "versions": ["v2", "v10"], **entry}], "next_cursor": None}
 
 
 async def test_foreign_cursor_is_rejected(harness: Harness) -> None:

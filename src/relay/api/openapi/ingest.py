@@ -124,6 +124,7 @@ _ERRORS = (
     ErrorCode.CONTENT_TYPE,
     ErrorCode.SCHEMA_VIOLATION,
     ErrorCode.UNSTORABLE,
+    ErrorCode.RATE_LIMITED,
     ErrorCode.OVERLOADED,
     ErrorCode.DRAINING,
     ErrorCode.JOURNAL_QUORUM,

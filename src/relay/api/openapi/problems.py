@@ -35,6 +35,8 @@ PROBLEM_SCHEMA: dict[str, Any] = {
         },
         "reason": {"type": "string", "description": "For `url_refused`: a machine-readable reason."},
         "scope": {"type": "string", "description": "For `scope_missing`: the required scope."},
+        "limit": {"type": "integer", "description": "For `limit_reached`: the maximum number."},
+        "retry_after_seconds": {"type": "integer", "description": "For `rate_limited`: the value of `Retry-After`."},
         "limit_bytes": {"type": "integer", "description": "For `payload_too_large`: the maximum size."},
         "limit_events": {
             "type": "integer",
@@ -61,7 +63,7 @@ _CHALLENGE = {
     }
 }
 
-_HEADERS = {401: _CHALLENGE, 403: _CHALLENGE, 503: RETRY_AFTER}
+_HEADERS = {401: _CHALLENGE, 403: _CHALLENGE, 429: RETRY_AFTER, 503: RETRY_AFTER}
 
 _COMMON = (
     ErrorCode.DATABASE_UNAVAILABLE,

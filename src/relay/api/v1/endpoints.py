@@ -38,6 +38,7 @@ _IF_MATCH_HELP = (
 )
 
 _CHANGE_ERRORS = (ErrorCode.NOT_FOUND, ErrorCode.PRECONDITION_FAILED, *BODY_ERRORS, ErrorCode.INVALID)
+_PLAIN_TEST = ingest.EndpointTest.model_construct()
 _NO_SECRET = SecretGiven()
 
 
@@ -68,6 +69,7 @@ def _with_etag(response: Response, result: Versioned[T]) -> T:
     "create_endpoint",
     "POST /endpoints",
     service.create_endpoint.scope,
+    ErrorCode.LIMIT_REACHED,
     *BODY_ERRORS,
     ErrorCode.INVALID,
     ErrorCode.URL_REFUSED,
@@ -164,8 +166,10 @@ async def resume_endpoint(client: ApiClient, endpoint_id: EndpointId, response: 
     "send_test_event",
     "POST /endpoints/{id}/test",
     ingest.send_test_event.scope,
+    *BODY_ERRORS,
+    ErrorCode.INVALID,
+    ErrorCode.RATE_LIMITED,
     ErrorCode.NOT_FOUND,
-    ErrorCode.OVERLOADED,
     ErrorCode.DRAINING,
     status=202,
     raw=True,
@@ -173,11 +177,16 @@ async def resume_endpoint(client: ApiClient, endpoint_id: EndpointId, response: 
         202: {"description": "The test event is durably stored.", "content": {"application/json": {"schema": ACCEPTED}}}
     },
 )
-async def send_test_event(client: ApiClient, endpoint_id: EndpointId) -> Response:
+async def send_test_event(
+    client: ApiClient, endpoint_id: EndpointId, body: ingest.EndpointTest = _PLAIN_TEST
+) -> Response:
     """Send a test event to an endpoint. The event has the type `relay.test`, and no other endpoint receives it. The
     endpoint does not need to subscribe to that type.
+
+    Send `type` to use that type and its example from the event catalog instead.
     """
-    return Response((await ingest.send_test_event(client, endpoint_id)).body, 202, media_type="application/json")
+    accepted = await ingest.send_test_event(client, endpoint_id, body.type)
+    return Response(accepted.body, 202, media_type="application/json")
 
 
 @router.operation(

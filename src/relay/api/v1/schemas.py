@@ -9,8 +9,9 @@ from pydantic.config import JsonDict
 
 from relay.api.routing import BODY_ERRORS, LIST_ERRORS, ApiClient, PageParams, Router
 from relay.domain.events.routing import MAX_EVENT_TYPE_LENGTH, TYPE_SYNTAX
-from relay.services import schemas
-from relay.services.schemas import EventTypePage, SchemaPage, SchemaQuery, SchemaShown
+from relay.services import event_types, schemas
+from relay.services.event_types import EventTypeGiven, EventTypePage, EventTypeShown
+from relay.services.schemas import SchemaPage, SchemaQuery, SchemaShown
 from relay.web.problems import ErrorCode
 
 router = Router("schemas")
@@ -79,7 +80,48 @@ async def list_schemas(client: ApiClient, params: Annotated[SchemaQuery, Query()
     return await schemas.list_schemas(client, params)
 
 
-@router.operation("list_event_types", "GET /event-types", schemas.list_event_types.scope, *LIST_ERRORS)
+@router.operation("list_event_types", "GET /event-types", event_types.list_event_types.scope, *LIST_ERRORS)
 async def list_event_types(client: ApiClient, params: PageParams) -> EventTypePage:
-    """List the event types that have schemas."""
-    return await schemas.list_event_types(client, params)
+    """List the event types that have a catalog entry or a schema. A customer also sees those of its organization."""
+    return await event_types.list_event_types(client, params)
+
+
+@router.operation(
+    "put_event_type",
+    "PUT /event-types/{type:path}",
+    event_types.put_event_type.scope,
+    *BODY_ERRORS,
+    ErrorCode.NOT_FOUND,
+    ErrorCode.LIMIT_REACHED,
+    ErrorCode.INVALID,
+    status=201,
+    responses={200: {"description": "The entry was replaced.", "model": EventTypeShown}},
+)
+async def put_event_type(
+    client: ApiClient, event_type: TypeInPath, body: EventTypeGiven, response: Response
+) -> EventTypeShown:
+    """Create or replace an event type's catalog entry. Customers inherit the catalog and cannot change it."""
+    saved = await event_types.put_event_type(client, event_type, body)
+    response.status_code = 201 if saved.is_new else 200
+    return saved.event_type
+
+
+@router.operation(
+    "get_event_type", "GET /event-types/{type:path}", event_types.get_event_type.scope, ErrorCode.NOT_FOUND
+)
+async def get_event_type(client: ApiClient, event_type: TypeInPath) -> EventTypeShown:
+    """Retrieve an event type."""
+    return await event_types.get_event_type(client, event_type)
+
+
+@router.operation(
+    "remove_event_type",
+    "DELETE /event-types/{type:path}",
+    event_types.remove_event_type.scope,
+    ErrorCode.NOT_FOUND,
+    status=204,
+    raw=True,
+)
+async def remove_event_type(client: ApiClient, event_type: TypeInPath) -> None:
+    """Remove an event type's catalog entry. Its schemas, events and subscriptions remain."""
+    await event_types.remove_event_type(client, event_type)

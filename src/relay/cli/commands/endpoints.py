@@ -196,13 +196,14 @@ def resume(streams: Streams, endpoint: str) -> None:
 
 @command.command("test", epilog=example("relay endpoints test ledger"))
 @endpoint_argument
+@click.option("--type", "event_type", metavar="TYPE", help="Send this type's example from the event catalog instead.")
 @json_option
 @click.pass_obj
-def test(streams: Streams, endpoint: str) -> None:
+def test(streams: Streams, endpoint: str, event_type: str | None) -> None:
     """Send a relay.test event to one endpoint, regardless of its subscriptions."""
     with connect(read_settings()) as relay:
         path = endpoint_path(relay, endpoint)
-        accepted = relay.call("POST", f"{path}/test")
+        accepted = relay.call("POST", f"{path}/test", body=None if event_type is None else {"type": event_type})
         streams.mark_done(f"the test event was accepted as {accepted['receipt_id']}")
         with best_effort(streams):
             if note := endpoint_note(relay.call("GET", path)):

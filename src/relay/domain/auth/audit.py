@@ -37,6 +37,8 @@ class AuditAction(StrEnum):
     TENANT_CHANGE = "tenant.change"
     TENANT_REMOVE = "tenant.remove"
     SCHEMA_PUT = "schema.put"
+    EVENT_TYPE_PUT = "event_type.put"
+    EVENT_TYPE_REMOVE = "event_type.remove"
     RECEIPT_REDRIVE = "receipt.redrive"
     DELIVERY_REDRIVE = "delivery.redrive"
     DEAD_LETTERS_REDRIVE = "dead_letters.redrive"

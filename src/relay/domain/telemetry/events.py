@@ -45,6 +45,7 @@ class RejectReason(StrEnum):
     SCHEMA = "schema"
     IDEMPOTENCY = "idempotency"
     LOOP = "loop"
+    RATE_LIMIT = "rate_limit"
 
 
 class Loop(StrEnum):

@@ -15,7 +15,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import partial
 
-from relay.domain import ids
+from relay.domain import fair_share, ids
 from relay.domain.auth.credentials import CredentialSet
 from relay.domain.delivery.backoff import exponential_delay
 from relay.domain.delivery.lifecycle import DeadReason
@@ -31,8 +31,9 @@ from relay.domain.telemetry.events import (
     ReceiptsClosed,
 )
 from relay.gateway.append.confirmation import QUORUM_UNAVAILABLE, VOID_SECONDS, QuorumConfirmer
-from relay.gateway.append.groups import NO_ENDPOINT, AppendGroup, GroupMember, outcomes, take_group
+from relay.gateway.append.groups import MAX_ROWS, NO_ENDPOINT, AppendGroup, GroupMember, outcomes, take_group
 from relay.gateway.append.submission import DRAINING, Submission, SubmissionQueue, resolve_all
+from relay.gateway.append.tenant_limits import BlockedTenants, Holdings
 from relay.gateway.append.wakeups import DispatcherNotifier
 from relay.gateway.revalidation import Revalidator
 from relay.gateway.route_cache import RoutingTable
@@ -46,7 +47,7 @@ from relay.web.problems import ErrorCode, Problem
 
 MAX_WAITING = 10_000
 MAX_WAITING_BYTES = 128 * 1024 * 1024
-"""Limits on the queue of events waiting to be appended. New events are rejected when the queue is full."""
+"""Limits on the queue of events waiting to be appended. `fair_share` decides which events a full queue rejects."""
 
 RETRY_WINDOW_SECONDS = 5.0
 """How long to keep retrying an event after a failed append."""
@@ -162,10 +163,16 @@ class Appender:
         self._draining = False
         self._abandoned = 0
         self._lock_failures = 0
+        self._blocked = BlockedTenants()
+        self._is_backlogged = False
+        # Counted only while the queue is full, and at most once per append.
+        self._holdings: Holdings | None = None
 
     def submit(self, submission: Submission) -> None:
         """Queue an event for the journal. The result, including any rejection, is set on `submission.outcome`."""
-        rejection = self._rejection(1, len(submission.envelope.payload))
+        if self._blocked and self._reject_if_blocked(submission):
+            return
+        rejection = self._rejection(submission.envelope.tenant, 1, len(submission.envelope.payload))
         if rejection is not None:
             submission.resolve(rejection)
             return
@@ -174,7 +181,12 @@ class Appender:
 
     def submit_batch(self, submissions: Sequence[Submission]) -> None:
         """Queue all events of a batch request together, or reject all of them."""
-        rejection = self._rejection(len(submissions), sum([len(each.envelope.payload) for each in submissions]))
+        if self._blocked:
+            submissions = [each for each in submissions if not self._reject_if_blocked(each)]
+        if not submissions:
+            return
+        size = sum([len(each.envelope.payload) for each in submissions])
+        rejection = self._rejection(submissions[0].envelope.tenant, len(submissions), size)
         if rejection is not None:
             resolve_all(submissions, rejection)
             return
@@ -203,7 +215,14 @@ class Appender:
     def _remaining(self, deadline: float) -> float:
         return max(0.0, deadline - self._runtime.monotonic())
 
-    def _rejection(self, count: int, size: int) -> Problem | None:
+    def _reject_if_blocked(self, submission: Submission) -> bool:
+        """Reject the event if its tenant is known to be over its rate limit, and return whether it was rejected."""
+        problem = self._blocked.rejection(submission, self._runtime.monotonic())
+        if problem is not None:
+            submission.resolve(problem)
+        return problem is not None
+
+    def _rejection(self, tenant: str, count: int, size: int) -> Problem | None:
         """Return why `count` more events totaling `size` bytes cannot be queued, or None if they can."""
         if self._draining:
             return DRAINING
@@ -213,8 +232,18 @@ class Appender:
         # An empty queue accepts any request. The per-request limits have already been checked.
         waiting = len(self._queue) + self._confirmer.waiting + self._revalidator.waiting
         waiting_bytes = self._queue.payload_bytes + self._confirmer.payload_bytes
-        if waiting and (waiting + count > self._max_waiting or waiting_bytes + size > self._max_waiting_bytes):
+        if not waiting or (waiting + count <= self._max_waiting and waiting_bytes + size <= self._max_waiting_bytes):
+            self._holdings = None
+            return None
+        if self._holdings is None:
+            self._holdings = Holdings([*self._queue, *self._confirmer.submissions, *self._revalidator.submissions])
+        held = self._holdings
+        if not (
+            fair_share.fits(count, held=held.events[tenant], total=waiting, limit=self._max_waiting)
+            and fair_share.fits(size, held=held.bytes[tenant], total=waiting_bytes, limit=self._max_waiting_bytes)
+        ):
             return OVERLOADED
+        held.add(tenant, count, size)
         return None
 
     def _ensure_running(self) -> None:
@@ -247,10 +276,7 @@ class Appender:
             self._revalidator.submit(self._queue.take_outdated(routes.catalog.version))
             if not self._queue:
                 return
-            recheck_caller = partial(self._credential_cache.recheck, credentials)
-            group = take_group(self._queue, routes, self._barrier.durability, self._runtime.entropy, recheck_caller)
-            for submission, rejection in group.rejected:
-                submission.resolve(rejection)
+            group = self._take_group(routes, credentials)
             await self._append(routes, group)
             self._lock_failures = 0
         except StaleSnapshot:
@@ -272,6 +298,17 @@ class Appender:
         except Exception:
             logger.exception("append_met_bug")
             resolve_all(self._affected(group), INTERNAL_ERROR)
+
+    def _take_group(self, routes: RoutingTable, credentials: CredentialSet) -> AppendGroup:
+        """Take the events for the next append. If they may not all fit, tenants take turns."""
+        if self._is_backlogged or len(self._queue) > MAX_ROWS:
+            self._queue.interleave_tenants()
+        recheck_caller = partial(self._credential_cache.recheck, credentials)
+        group = take_group(self._queue, routes, self._barrier.durability, self._runtime.entropy, recheck_caller)
+        self._is_backlogged, self._holdings = bool(self._queue), None
+        for submission, rejection in group.rejected:
+            submission.resolve(rejection)
+        return group
 
     def _log_failure(self, error: StoreUnavailable) -> None:
         logger.warning("append_failed", extra={"fields": {"detail": str(error)}})
@@ -371,6 +408,8 @@ class Appender:
             if result.result is AppendResult.APPENDED or result.result is AppendResult.REVIVED:
                 new.append(member)
                 closed += result.is_closed
+            elif result.result is AppendResult.RATE_LIMITED:
+                self._blocked.block(member.event.envelope.tenant, result.wait_seconds, self._runtime.monotonic())
             for submission, outcome in outcomes(member, result):
                 if outcome is None:
                     retries.append(submission)

@@ -17,7 +17,7 @@ from relay.domain import ids
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import Listener, QuorumFailed
 from relay.gateway.append.groups import AppendGroup, GroupMember
-from relay.gateway.append.submission import resolve_all
+from relay.gateway.append.submission import Submission, resolve_all
 from relay.store.db.errors import StoreUnavailable, WriteRejected
 from relay.store.journal.append import Appended, AppendResult, Journal, VoidResult
 from relay.store.replication.barrier import Barrier, cancel_and_wait
@@ -75,7 +75,7 @@ class ConfirmationResult:
     def problem_for(self, receipt: UUID, result: AppendResult) -> Problem | None:
         """Return the error to send to the client if the event was not safely replicated, or None."""
         match result:
-            case AppendResult.CONFLICT:
+            case AppendResult.CONFLICT | AppendResult.RATE_LIMITED:
                 return None
             case AppendResult.REPLAYED:
                 if self.not_voided is None:
@@ -113,13 +113,17 @@ class QuorumConfirmer:
         self._finish = finish
         self._runtime = runtime
         self._emit = emit
-        self._tasks: dict[asyncio.Task[Any], int] = {}
+        self._tasks: dict[asyncio.Task[Any], Sequence[Submission]] = {}
         self.waiting = 0
         self.payload_bytes = 0
 
     @property
     def is_busy(self) -> bool:
         return bool(self._tasks)
+
+    @property
+    def submissions(self) -> list[Submission]:
+        return [each for group in self._tasks.values() for each in group]
 
     def submit(self, group: AppendGroup, appended: Sequence[Appended]) -> None:
         """Wait for the quorum in the background, then set the outcome of each submission in `group`."""
@@ -133,7 +137,7 @@ class QuorumConfirmer:
             self.waiting -= requests
             self.payload_bytes -= size
 
-        self._tasks[task] = requests
+        self._tasks[task] = group.submissions
         task.add_done_callback(on_done)
 
     async def drain(self, timeout: float) -> int:
@@ -141,7 +145,7 @@ class QuorumConfirmer:
         if not self._tasks:
             return 0
         _, unfinished = await asyncio.wait(set(self._tasks), timeout=timeout)
-        abandoned = sum(self._tasks[task] for task in unfinished)
+        abandoned = sum(len(self._tasks[task]) for task in unfinished)
         for task in unfinished:
             await cancel_and_wait(task)
         return abandoned

@@ -13,6 +13,7 @@ from typing import NamedTuple, assert_never
 from relay.domain import ids
 from relay.domain.auth.tenants import Customer
 from relay.gateway.append.submission import Replayed, Stored, Submission, SubmissionOutcome, SubmissionQueue
+from relay.gateway.append.tenant_limits import rate_limited
 from relay.gateway.route_cache import EventRoute, RoutingTable
 from relay.gateway.routes import responses
 from relay.store.journal.append import Appended, AppendResult, IdempotencyKey, NewEvent
@@ -159,6 +160,10 @@ def outcomes(member: GroupMember, appended: Appended) -> Iterator[tuple[Submissi
         case AppendResult.CONFLICT:
             body = None
             yield leader, KEY_REUSED
+        case AppendResult.RATE_LIMITED:
+            problem = rate_limited(appended.wait_seconds)
+            yield from ((each, problem) for each in (leader, *member.followers))
+            return
         case _:
             assert_never(appended.result)
     for follower in member.followers:

@@ -7,10 +7,10 @@ client disconnects.
 from __future__ import annotations
 
 import asyncio
-from collections import deque
+from collections import Counter, deque
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
-from itertools import takewhile
+from itertools import groupby
 from typing import NamedTuple
 from uuid import UUID
 
@@ -119,8 +119,26 @@ class SubmissionQueue:
         return self.take(len(self))
 
     def take_older(self, cutoff: float) -> list[Submission]:
-        """Remove and return submissions from the front of the queue that were accepted before the time `cutoff`."""
-        return self.take(sum(1 for _ in takewhile(lambda each: each.accepted_at < cutoff, self._submissions)))
+        """Remove and return the submissions that were accepted before the time `cutoff`."""
+        self._submissions = deque(sorted(self._submissions, key=lambda each: each.accepted_at >= cutoff))
+        return self.take(sum(each.accepted_at < cutoff for each in self._submissions))
+
+    def interleave_tenants(self) -> None:
+        """Order the requests by how many events their own tenant has ahead of them, so that tenants take turns.
+
+        A batch stays together, and counts for the tenant of its first event. Retries of a rejected append stay first.
+        """
+        if len({each.envelope.tenant for each in self._submissions}) < 2:
+            return
+        ahead: Counter[str] = Counter()
+        turns: list[tuple[int, list[Submission]]] = []
+        for _, events in groupby(self._submissions, key=lambda each: each.batch or each):
+            request = list(events)
+            tenant = request[0].envelope.tenant
+            turns.append((ahead[tenant] if request[0].max_group_size is None else -1, request))
+            ahead[tenant] += len(request)
+        turns.sort(key=lambda turn: turn[0])
+        self._submissions = deque(each for _, request in turns for each in request)
 
     def take_outdated(self, current_version: int) -> list[Submission]:
         """Remove and return the submissions that were validated before the latest schema change."""

@@ -175,7 +175,11 @@ class BatchHandler(IngestHandler):
         first = outcomes[0] if outcomes else None
         if isinstance(first, Problem) and first.kind.status >= 500 and all(each is first for each in outcomes):
             raise ProblemError(first)
-        return HttpResponse(202, JSON, b'{"data":[%b]}' % b",".join([self._result(each) for each in outcomes]))
+        limited = [each for each in outcomes if isinstance(each, Problem) and each.code is ErrorCode.RATE_LIMITED]
+        if limited and len(limited) == len(outcomes):
+            raise ProblemError(limited[0])
+        body = b'{"data":[%b]}' % b",".join([self._result(each) for each in outcomes])
+        return HttpResponse(202, JSON, body, limited[0].headers if limited else ())
 
     def _result(self, outcome: SubmissionOutcome) -> bytes:
         match outcome:
@@ -204,13 +208,13 @@ def _posted_event(
 
 
 def _raise_cloudevents_error(outcomes: Sequence[SubmissionOutcome]) -> None:
-    """Fail the whole request if any event failed with a server error, or if every event was rejected.
+    """Fail the whole request if any event is worth sending again, or if every event was rejected.
 
     CloudEvents senders read only the status. A retry is safe, because every CloudEvent has an idempotency key.
     """
     problems = [each for each in outcomes if isinstance(each, Problem)]
     for each in problems:
-        if each.kind.status >= 500:
+        if each.kind.status >= 500 or each.code is ErrorCode.RATE_LIMITED:
             raise ProblemError(each)
     if problems and len(problems) == len(outcomes):
         # As in any batch, a revoked credential takes precedence over the events' own errors.

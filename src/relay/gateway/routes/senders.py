@@ -57,6 +57,7 @@ class IngestAuth:
         except StoreUnavailable:
             raise ProblemError(DATABASE_UNAVAILABLE) from None
         require_scope(authenticated.caller, Scope.INGEST)
+        request_body.tenant = authenticated.caller.tenant
         return authenticated
 
     async def switch(self, caller: Caller, tenants: Collection[str]) -> dict[str, Caller | Problem]:

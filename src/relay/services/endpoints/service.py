@@ -40,10 +40,10 @@ from relay.services.fields import PageQuery
 from relay.services.parsing import invalid_field, not_found
 from relay.services.receipts.models import DeliveryPage, Status
 from relay.services.receipts.views import list_delivery
-from relay.store.db.errors import CredentialsUnreadable, EndpointChanged, NameTaken, StoreUnavailable
+from relay.store.db.errors import CredentialsUnreadable, EndpointChanged, LimitReached, NameTaken, StoreUnavailable
 from relay.store.endpoints.config import NEWEST
 from relay.web import paging, timestamps
-from relay.web.problems import ErrorCode, FieldError, Problem, ProblemError, invalid, pointer
+from relay.web.problems import ErrorCode, FieldError, Problem, ProblemError, invalid, pointer, reject
 
 T = TypeVar("T")
 
@@ -89,11 +89,16 @@ async def create_endpoint(ctx: Context, new: EndpointNew) -> Versioned[EndpointC
     # A generated name can collide with an existing one.
     for _ in range(1 if new.name else _NAME_ATTEMPTS):
         config = validation.read_new(ctx.deps, new)
-        with suppress(NameTaken):
+        try:
             endpoint = await ctx.endpoints.create(
                 ctx.tenant, ctx.new_id(), config, secret_id=ctx.new_id(), secret=secret
             )
-            return Versioned(created_endpoint(endpoint, secret.expose()), endpoint.revision)
+        except NameTaken:
+            continue
+        except LimitReached as error:
+            detail = f"The tenant's max_endpoints is {error.limit}. Remove an endpoint, or ask for a higher limit."
+            raise reject(ErrorCode.LIMIT_REACHED, detail, limit=error.limit) from None
+        return Versioned(created_endpoint(endpoint, secret.expose()), endpoint.revision)
     raise invalid_field("name", _NAME_TAKEN)
 
 

@@ -73,6 +73,14 @@ class SchemaLimitReached(Exception):
     """The tenant has the maximum number of schemas. Nothing was changed."""
 
 
+class LimitReached(Exception):
+    """The tenant already has `limit` resources of that kind, which is its maximum. Nothing was changed."""
+
+    def __init__(self, limit: int) -> None:
+        super().__init__(f"the limit of {limit} is reached")
+        self.limit = limit
+
+
 class QuorumNotConfigured(Exception):
     """PostgreSQL is configured to wait for fewer standbys than the quorum requires. The message says how to fix it."""
 

@@ -35,7 +35,7 @@ from relay.store.auth import audit
 from relay.store.auth.tenants import hold_tenant
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database
-from relay.store.db.errors import CredentialsUnreadable, EndpointChanged, NameTaken
+from relay.store.db.errors import CredentialsUnreadable, EndpointChanged, LimitReached, NameTaken
 from relay.store.encryption.keys import store_secret
 from relay.store.encryption.vault import DecryptionFailed, Vault
 from relay.store.endpoints.rows import config_json, decrypt_credentials, read_config, store_credentials
@@ -63,7 +63,7 @@ class EndpointStore:
     async def create(
         self, tenant: str, endpoint_id: UUID, config: EndpointConfig, *, secret_id: UUID, secret: Secret
     ) -> Endpoint:
-        """Store a new endpoint and its secret. Raise `NameTaken` or `NoSuchTenant` on failure."""
+        """Store a new endpoint and its secret. Raise `LimitReached`, `NameTaken` or `NoSuchTenant` on failure."""
         async with self._database.transaction() as connection:
             await hold_tenant(connection, tenant)
             await store_secret(connection, self._vault, secret_id, secret)
@@ -81,6 +81,9 @@ class EndpointStore:
                 credentials_id,
             )
             await connection.execute(statements.text("bump_rules"), endpoint_id)
+            # The previous statement serializes creations, so this count includes every concurrent one that succeeded.
+            if (limit := await connection.fetchval(statements.text("exceeded_endpoint_limit"), tenant)) is not None:
+                raise LimitReached(limit)
             await self._audit(connection, row, AuditAction.ENDPOINT_CREATE, details=config_details(config))
         return _endpoint(row, config)
 

@@ -40,6 +40,14 @@ with bumped as (
 )
 insert into rule_changes (version, endpoint_id) select b.rules, $1 from bumped b;
 
+-- name: exceeded_endpoint_limit
+-- parameters: tenant
+-- index: tenants_pkey
+-- Return the tenant's limit if it has more endpoints than that.
+select t.max_endpoints from tenants t
+where t.id = $1 and t.max_endpoints is not null
+  and t.max_endpoints < (select count(*) from endpoints e where e.tenant = t.id and e.removed_at is null);
+
 -- name: get_endpoint
 -- parameters: tenant, id
 -- index: endpoints_page

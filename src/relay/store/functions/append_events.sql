@@ -7,6 +7,7 @@
 -- If the given versions are outdated, write nothing and return one `stale` row with ordinal 0. Otherwise, return one
 -- row per event: `appended`, `replayed` (same key and fingerprint), `revived` (a replay of a void event) or `conflict`
 -- (same key, different fingerprint). `log_from` is a WAL position before the commit, or null unless `p_quorum` is set.
+-- An event beyond its tenant's rate limit is `rate_limited`, and its `number` is the milliseconds to wait.
 --
 -- The c_* arrays hold the customers as the gateway has cached them. If any have changed, write nothing and return one
 -- `customer_changed` row for each, with ordinal 0 and the customer's position in `number`.
@@ -30,6 +31,8 @@ language plpgsql as $$
 #variable_conflict use_column
 declare
     taken integer[] := '{}';
+    limited integer[] := '{}';
+    waits bigint[];
     revived uuid[] := '{}';
     firsts bigint[] := array_fill(0::bigint, array[16]);
     numbers bigint[];
@@ -50,12 +53,19 @@ begin
         end if;
     end if;
 
+    if exists (select from tenants t where t.id = any (e_tenant) and t.events_per_second is not null) then
+        select coalesce(array_agg(l.ordinal), '{}'), array_agg(l.wait_ms) into limited, waits
+        from take_event_tokens(e_tenant, e_source, k_key) l;
+        return query select l.o, 'rate_limited'::text, l.wait, null::bytea, null::bytea, null::uuid, null::pg_lsn
+                     from unnest(limited, waits) as l (o, wait);
+    end if;
+
     if array_length(array_remove(k_key, null), 1) > 0 then
         with wanted as materialized (
             select k.o::integer as o, k.tenant, k.source, k.key, k.fingerprint, k.receipt, k.day, k.head, k.tail
             from unnest(e_tenant, e_source, k_key, k_fingerprint, e_receipt, e_day, k_head, k_tail) with ordinality
                 as k (tenant, source, key, fingerprint, receipt, day, head, tail, o)
-            where k.key is not null
+            where k.key is not null and k.o <> all (limited)
             order by k.tenant, k.source, k.key
         ), claimed as (
             insert into idempotency_keys as i
@@ -92,10 +102,12 @@ begin
                 join idempotency_keys i on i.tenant = w.tenant and i.source = w.source and i.key = w.key
                 left join journal j on j.day = i.journal_day and j.receipt_id = i.receipt_id
                 where w.o = any (taken);
-            if cardinality(taken) = cardinality(e_receipt) then
-                return;
-            end if;
         end if;
+    end if;
+
+    taken := taken || limited;
+    if cardinality(taken) = cardinality(e_receipt) then
+        return;
     end if;
 
     insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at)

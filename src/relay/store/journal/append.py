@@ -69,6 +69,7 @@ class AppendResult(StrEnum):
     """The event had been canceled because it was not replicated in time, and this retry of the request restored it."""
     REPLAYED = "replayed"
     CONFLICT = "conflict"
+    RATE_LIMITED = "rate_limited"
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,6 +83,7 @@ class Appended:
         lsn_before: A WAL position before the commit, or 0 for a conflict or without a quorum.
         timeline: The server's PostgreSQL timeline, or 0 for a conflict or without a quorum.
         is_closed: Whether the receipt closed at once with the outcome `no_subscribers`.
+        wait_seconds: If the event was rate limited, the time until its tenant may post again.
     """
 
     result: AppendResult
@@ -91,6 +93,7 @@ class Appended:
     lsn_before: int = 0
     timeline: int = 0
     is_closed: bool = False
+    wait_seconds: float = 0.0
 
 
 class VoidResult(StrEnum):
@@ -154,6 +157,9 @@ class Journal:
         results = [_CONFLICT] * len(group)
         for ordinal, result, number, head, tail, earlier, lsn_before, timeline, is_closed in rows:
             if result == AppendResult.CONFLICT:
+                continue
+            if result == AppendResult.RATE_LIMITED:
+                results[ordinal - 1] = Appended(AppendResult.RATE_LIMITED, None, None, wait_seconds=number / 1000)
                 continue
             assert number is not None, "a journal partition is not dropped while an idempotency key refers to it"
             position = JournalPosition(group[ordinal - 1].partition, number)

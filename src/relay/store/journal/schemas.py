@@ -58,14 +58,6 @@ class ListedSchema:
 
 
 @dataclass(frozen=True, slots=True)
-class EventType:
-    """An event type and its schema versions. The last version applies unless the sender selects another."""
-
-    type: str
-    numbers: tuple[int, ...]
-
-
-@dataclass(frozen=True, slots=True)
 class PutResult:
     """The schema stored under a name, and whether this call created it."""
 
@@ -107,8 +99,9 @@ class SchemaStore:
         return PutResult(StoredSchema(row["schema"], row["created_at"]), is_new=False)
 
     async def read(self, tenant: str, name: SchemaName) -> StoredSchema | None:
+        """Return one of the tenant's own schemas, or one that it inherits."""
         async with self._database.connection() as connection:
-            row = await connection.fetchrow(statements.text("read_schema"), tenant, name.type, name.number)
+            row = await connection.fetchrow(statements.text("read_inherited_schema"), tenant, name.type, name.number)
         return StoredSchema(row["schema"], row["created_at"]) if row else None
 
     async def page(
@@ -124,12 +117,6 @@ class SchemaStore:
             ListedSchema(SchemaName(row["type"], row["version"]), row["size"], row["sha256"], row["created_at"])
             for row in rows
         ]
-
-    async def event_types(self, tenant: str, *, after: str, limit: int) -> list[EventType]:
-        """List the tenant's event types that have schemas, starting after `after`."""
-        async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("list_event_types"), tenant, after, limit)
-        return [EventType(row["type"], tuple(row["versions"])) for row in rows]
 
     async def set_strict(self, tenant: str, *, strict: bool) -> None:
         """Set whether the tenant's events require a schema. Do nothing if the tenant does not exist."""

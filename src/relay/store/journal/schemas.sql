@@ -20,21 +20,26 @@ update versions set schemas = schemas + 1;
 -- index: schemas_pkey
 select s.schema, s.created_at from schemas s where s.tenant = $1 and s.type = $2 and s.version = $3;
 
+-- name: read_inherited_schema
+-- parameters: tenant, type, version
+-- index: schemas_pkey
+select s.schema, s.created_at from schemas s where s.tenant = schema_owner($1, $2) and s.type = $2 and s.version = $3;
+
 -- name: list_schemas
 -- parameters: tenant, after type, after version, exact type, type wildcard, limit
--- index: schemas_pkey
+-- index: schemas_pkey, tenants_pkey
+-- A customer's list includes the schemas that it inherits.
 select s.type, s.version, octet_length(s.schema) as size, sha256(s.schema) as sha256, s.created_at
-from schemas s
-where s.tenant = $1 and (s.type, s.version) > ($2, $3::integer) and ($4::text is null or s.type = $4)
-  and ($5::text is null or s.type like $5)
+from tenants t
+cross join lateral unnest(array[t.id, t.parent]) as o (tenant)
+cross join lateral (
+    select c.type, c.version, c.schema, c.created_at from schemas c
+    where c.tenant = o.tenant and (c.type, c.version) > ($2, $3::integer) and ($4::text is null or c.type = $4)
+      and ($5::text is null or c.type like $5) and (c.tenant = $1 or c.tenant = schema_owner($1, c.type))
+    order by c.type, c.version limit $6
+) s
+where t.id = $1
 order by s.type, s.version limit $6;
-
--- name: list_event_types
--- parameters: tenant, after type, limit
--- index: schemas_pkey
-select s.type, array_agg(s.version order by s.version) as versions
-from schemas s where s.tenant = $1 and s.type > $2
-group by s.type order by s.type limit $3;
 
 -- name: set_strict_schemas
 -- parameters: tenant, strict

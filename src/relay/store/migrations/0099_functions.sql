@@ -10,6 +10,7 @@ set local check_function_bodies = off;
 -- If the given versions are outdated, write nothing and return one `stale` row with ordinal 0. Otherwise, return one
 -- row per event: `appended`, `replayed` (same key and fingerprint), `revived` (a replay of a void event) or `conflict`
 -- (same key, different fingerprint). `log_from` is a WAL position before the commit, or null unless `p_quorum` is set.
+-- An event beyond its tenant's rate limit is `rate_limited`, and its `number` is the milliseconds to wait.
 --
 -- The c_* arrays hold the customers as the gateway has cached them. If any have changed, write nothing and return one
 -- `customer_changed` row for each, with ordinal 0 and the customer's position in `number`.
@@ -33,6 +34,8 @@ language plpgsql as $$
 #variable_conflict use_column
 declare
     taken integer[] := '{}';
+    limited integer[] := '{}';
+    waits bigint[];
     revived uuid[] := '{}';
     firsts bigint[] := array_fill(0::bigint, array[16]);
     numbers bigint[];
@@ -53,12 +56,19 @@ begin
         end if;
     end if;
 
+    if exists (select from tenants t where t.id = any (e_tenant) and t.events_per_second is not null) then
+        select coalesce(array_agg(l.ordinal), '{}'), array_agg(l.wait_ms) into limited, waits
+        from take_event_tokens(e_tenant, e_source, k_key) l;
+        return query select l.o, 'rate_limited'::text, l.wait, null::bytea, null::bytea, null::uuid, null::pg_lsn
+                     from unnest(limited, waits) as l (o, wait);
+    end if;
+
     if array_length(array_remove(k_key, null), 1) > 0 then
         with wanted as materialized (
             select k.o::integer as o, k.tenant, k.source, k.key, k.fingerprint, k.receipt, k.day, k.head, k.tail
             from unnest(e_tenant, e_source, k_key, k_fingerprint, e_receipt, e_day, k_head, k_tail) with ordinality
                 as k (tenant, source, key, fingerprint, receipt, day, head, tail, o)
-            where k.key is not null
+            where k.key is not null and k.o <> all (limited)
             order by k.tenant, k.source, k.key
         ), claimed as (
             insert into idempotency_keys as i
@@ -95,10 +105,12 @@ begin
                 join idempotency_keys i on i.tenant = w.tenant and i.source = w.source and i.key = w.key
                 left join journal j on j.day = i.journal_day and j.receipt_id = i.receipt_id
                 where w.o = any (taken);
-            if cardinality(taken) = cardinality(e_receipt) then
-                return;
-            end if;
         end if;
+    end if;
+
+    taken := taken || limited;
+    if cardinality(taken) = cardinality(e_receipt) then
+        return;
     end if;
 
     insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at)
@@ -241,6 +253,52 @@ begin
     update deliveries d set status = 'pending', due_at = now(), owed_by = pg_current_xact_id()
     where d.id = any (owed) and d.receipt_id = any (revived) and d.status = 'void';
     return revived;
+end $$;
+
+-- Return the tenant whose schemas apply to an event type. A customer inherits the schemas of its organization, unless
+-- it has its own for that type.
+create or replace function schema_owner(p_tenant text, p_type text) returns text language sql stable as $$
+    select case when t.parent is null or exists (select from schemas s where s.tenant = t.id and s.type = p_type)
+                then t.id else t.parent end
+    from tenants t where t.id = p_tenant
+$$;
+
+-- Take one token per new event from the bucket of each tenant that has a rate limit. The arrays hold one element per
+-- event. Return the 1-based index of each event that got no token, and the milliseconds until its tenant has one.
+--
+-- A bucket holds the events of one second, and at least one. An event whose idempotency key is in use needs no token,
+-- because it is not stored again. Buckets are locked in order, and stay locked until commit.
+create or replace function take_event_tokens(e_tenant text[], e_source text[], k_key text[])
+returns table (ordinal integer, wait_ms bigint)
+language plpgsql as $$
+declare
+    limited record;
+    available double precision;
+    granted integer;
+begin
+    -- The lower bound on the rate prevents floating-point underflow.
+    for limited in
+        select t.id, greatest(t.events_per_second, 1e-9) as rate, greatest(t.events_per_second, 1) as burst,
+               array_agg(e.o::integer order by e.o) as events
+        from unnest(e_tenant, e_source, k_key) with ordinality as e (tenant, source, key, o)
+        join tenants t on t.id = e.tenant and t.id = any (e_tenant) and t.events_per_second is not null
+        where not exists (select from idempotency_keys i
+                          where i.tenant = e.tenant and i.source = e.source and i.key = e.key and i.expires_at > now()
+                          offset 0)
+        group by t.id order by t.id
+    loop
+        insert into event_buckets values (limited.id, limited.burst, now()) on conflict do nothing;
+        select least(limited.burst, b.tokens + limited.rate * greatest(extract(epoch from now() - b.refilled_at), 0))
+        into available from event_buckets b where b.tenant = limited.id for no key update;
+        granted := least(floor(available), cardinality(limited.events));
+        if granted > 0 then
+            update event_buckets b set tokens = available - granted, refilled_at = greatest(b.refilled_at, now())
+            where b.tenant = limited.id;
+        end if;
+        return query
+            select o, ceil(least((1 + granted - available) / limited.rate, 86400) * 1000)::bigint
+            from unnest(limited.events[granted + 1:]) as o;
+    end loop;
 end $$;
 
 -- Void events that the quorum did not confirm in time, so that they are never sent.

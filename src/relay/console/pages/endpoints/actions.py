@@ -31,11 +31,14 @@ from relay.services.endpoints.service import (
     resume_endpoint,
     rotate_secret,
 )
+from relay.services.event_types import list_event_types
+from relay.services.fields import PageQuery
 from relay.services.ingest import send_test_event
 from relay.services.parsing import parse_body, parse_id
 from relay.services.receipts.service import get_receipt
 from relay.transports.registry import CHAT_TRANSPORTS
 from relay.web.auth.caller import require_scope
+from relay.web.paging import MAX_LIMIT
 from relay.web.problems import ErrorCode, ProblemError, reject
 from relay.web.story.limits import wait_reason
 
@@ -182,12 +185,15 @@ async def show_test(visit: PageVisit) -> Response:
         ),
     )
     test_result = None if receipt_id is None else await _test_result(visit, receipt_id, endpoint.id)
-    return _confirm(visit, endpoint, "test", confirmation, test_result=test_result)
+    types = (await list_event_types(visit.client, PageQuery(limit=MAX_LIMIT, cursor=None))).data
+    examples = [(each.type, each.type) for each in types if each.example is not None and not each.archived]
+    return _confirm(visit, endpoint, "test", confirmation, test_result=test_result, examples=examples)
 
 
 async def test(visit: PageVisit) -> Response:
     await visit.reject_duplicate()
-    accepted = (await send_test_event(visit.client, visit.path_id(ids.ENDPOINT))).result
+    event_type = visit.form.text("type") or None
+    accepted = (await send_test_event(visit.client, visit.path_id(ids.ENDPOINT), event_type)).result
     return visit.with_cookie(RedirectResponse(test_result_url(visit, accepted.receipt_id), 303))
 
 

@@ -19,6 +19,7 @@ PAGES = (
     (PATH, "Durability"),
     (f"{PATH}/keys", "Keys"),
     (f"{PATH}/sources", "Sources"),
+    (f"{PATH}/event-types", "Event types"),
     (f"{PATH}/schemas", "Schemas"),
     (f"{PATH}/tenants", "Tenants"),
     (f"{PATH}/audit", "Audit"),

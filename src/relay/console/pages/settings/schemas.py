@@ -9,8 +9,9 @@ from starlette.routing import Route
 from relay.console.lists import FROM, ListRequest, form_errors
 from relay.console.pages.settings.durability import PAGES, PATH
 from relay.console.requests import PageVisit, page_endpoint
+from relay.services.event_types import list_event_types
 from relay.services.fields import PageQuery
-from relay.services.schemas import get_schema, list_event_types, put_schema
+from relay.services.schemas import get_schema, put_schema
 from relay.web.json_bodies import decode_json
 from relay.web.problems import ErrorCode, ProblemError, reject
 

@@ -1,0 +1,153 @@
+"""Manage the event catalog, which describes each event type and gives an example of its payload."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Annotated, Any
+
+import msgspec
+from pydantic import AfterValidator, BaseModel, Field
+
+from relay.domain.events.routing import InvalidEventType, check_event_type
+from relay.domain.events.schema import format_version
+from relay.services.context import Context, command, query
+from relay.services.fields import PageQuery, Text, request_config, without_nul
+from relay.services.parsing import invalid_field
+from relay.services.schemas import VersionText
+from relay.store.db.errors import LimitReached
+from relay.store.journal.event_types import CatalogEntry, CatalogInherited, EventType
+from relay.web import paging
+from relay.web.problems import ErrorCode, Problem, ProblemError, reject
+
+MAX_DESCRIPTION_LENGTH = 4_000
+MAX_EXAMPLE_BYTES = 64 * 1024
+MAX_EXAMPLE_DEPTH = 64
+
+_LISTING: paging.Paginator[str] = paging.Paginator("event types", paging.CursorCodec(str.encode, bytes.decode))
+_NOT_FOUND = Problem(ErrorCode.NOT_FOUND, "The catalog has no event type with that name.")
+_INHERITED = Problem(
+    ErrorCode.SCOPE_MISSING, "A customer inherits its event catalog. Change the catalog in the organization."
+)
+
+
+def _check_example(example: object) -> object:
+    level = [example]
+    for _ in range(MAX_EXAMPLE_DEPTH + 1):
+        containers = [
+            each.values() if isinstance(each, dict) else each for each in level if isinstance(each, dict | list)
+        ]
+        level = [child for container in containers for child in container]
+    if containers:
+        raise ValueError(f"An example can be nested at most {MAX_EXAMPLE_DEPTH} levels deep")
+    if len(msgspec.json.encode(example)) > MAX_EXAMPLE_BYTES:
+        raise ValueError(f"An example can be at most {MAX_EXAMPLE_BYTES} bytes")
+    return example
+
+
+class EventTypeGiven(BaseModel):
+    """A catalog entry. It replaces the whole entry, so omitted fields return to their defaults."""
+
+    model_config = request_config({"description": "An invoice was refunded.", "example": {"invoice": "in_1042"}})
+
+    description: Annotated[Text, Field(max_length=MAX_DESCRIPTION_LENGTH), AfterValidator(without_nul)] = ""
+    example: Annotated[Any, AfterValidator(_check_example)] = Field(
+        None, description="A payload of this type, as any JSON value. Test events can send it."
+    )
+    archived: bool = Field(
+        False, strict=True, description="Marks a type that you no longer send. Relay still accepts and delivers it."
+    )
+
+
+class EventTypeShown(BaseModel):
+    """An event type that has a catalog entry, schemas or both."""
+
+    type: str = Field(examples=["invoice.refunded"])
+    newest: VersionText | None = Field(
+        description="The schema version that is used unless the sender selects another. Null without a schema."
+    )
+    versions: list[VersionText] = Field(examples=[["v1", "v2", "v3"]])
+    description: str = Field(examples=["An invoice was refunded."])
+    example: Any = Field(examples=[{"invoice": "in_1042"}])
+    archived: bool
+
+    @classmethod
+    def of(cls, event_type: EventType) -> EventTypeShown:
+        entry, versions = event_type.entry, [format_version(number) for number in event_type.numbers]
+        return cls(
+            type=event_type.type,
+            newest=versions[-1] if versions else None,
+            versions=versions,
+            description=entry.description,
+            example=None if entry.example is None else msgspec.json.decode(entry.example),
+            archived=entry.archived,
+        )
+
+
+class EventTypePage(BaseModel):
+    """A page of event types."""
+
+    data: list[EventTypeShown]
+    next_cursor: str | None
+
+
+@dataclass(frozen=True, slots=True)
+class EventTypeSaved:
+    """A stored event type. `is_new` is false if it replaced a catalog entry."""
+
+    event_type: EventTypeShown
+    is_new: bool
+
+
+@command()
+async def put_event_type(ctx: Context, name: str, given: EventTypeGiven) -> EventTypeSaved:
+    try:
+        check_event_type(name)
+    except InvalidEventType as error:
+        raise invalid_field(None, str(error)) from None
+    if name.startswith("relay."):
+        # A test event of such a type would pass for one of Relay's own events.
+        raise invalid_field(None, "Types that start with `relay.` are reserved. Choose another name.")
+    example = None if given.example is None else msgspec.json.encode(given.example)
+    entry = CatalogEntry(given.description, example, given.archived)
+    try:
+        is_new = await ctx.deps.event_types.put(ctx.tenant, name, entry, ctx.author)
+    except CatalogInherited:
+        raise ProblemError(_INHERITED) from None
+    except LimitReached as error:
+        detail = f"A catalog can have at most {error.limit:,} event types. Remove one first."
+        raise reject(ErrorCode.LIMIT_REACHED, detail, limit=error.limit) from None
+    stored = await find_event_type(ctx, name)
+    return EventTypeSaved(EventTypeShown.of(EventType(name, entry, stored.numbers if stored else ())), is_new)
+
+
+@command()
+async def remove_event_type(ctx: Context, name: str) -> None:
+    """Remove a catalog entry. The type's schemas remain."""
+    try:
+        if not (await find_event_type(ctx, name) and await ctx.deps.event_types.remove(ctx.tenant, name, ctx.author)):
+            raise ProblemError(_NOT_FOUND)
+    except CatalogInherited:
+        raise ProblemError(_INHERITED) from None
+
+
+@query()
+async def get_event_type(ctx: Context, name: str) -> EventTypeShown:
+    found = await find_event_type(ctx, name)
+    if found is None:
+        raise ProblemError(_NOT_FOUND)
+    return EventTypeShown.of(found)
+
+
+@query()
+async def list_event_types(ctx: Context, params: PageQuery) -> EventTypePage:
+    after = "" if params.cursor is None else _LISTING.read_cursor(params.cursor)
+    rows = await ctx.deps.event_types.page(ctx.tenant, after=after, limit=params.limit + 1)
+    types, cursor = _LISTING.page(rows, params.limit, lambda row: row.type)
+    return EventTypePage(data=[EventTypeShown.of(row) for row in types], next_cursor=cursor)
+
+
+async def find_event_type(ctx: Context, name: str) -> EventType | None:
+    try:
+        return await ctx.deps.event_types.get(ctx.tenant, check_event_type(name))
+    except InvalidEventType:
+        return None

@@ -1,0 +1,37 @@
+-- Take one token per new event from the bucket of each tenant that has a rate limit. The arrays hold one element per
+-- event. Return the 1-based index of each event that got no token, and the milliseconds until its tenant has one.
+--
+-- A bucket holds the events of one second, and at least one. An event whose idempotency key is in use needs no token,
+-- because it is not stored again. Buckets are locked in order, and stay locked until commit.
+create or replace function take_event_tokens(e_tenant text[], e_source text[], k_key text[])
+returns table (ordinal integer, wait_ms bigint)
+language plpgsql as $$
+declare
+    limited record;
+    available double precision;
+    granted integer;
+begin
+    -- The lower bound on the rate prevents floating-point underflow.
+    for limited in
+        select t.id, greatest(t.events_per_second, 1e-9) as rate, greatest(t.events_per_second, 1) as burst,
+               array_agg(e.o::integer order by e.o) as events
+        from unnest(e_tenant, e_source, k_key) with ordinality as e (tenant, source, key, o)
+        join tenants t on t.id = e.tenant and t.id = any (e_tenant) and t.events_per_second is not null
+        where not exists (select from idempotency_keys i
+                          where i.tenant = e.tenant and i.source = e.source and i.key = e.key and i.expires_at > now()
+                          offset 0)
+        group by t.id order by t.id
+    loop
+        insert into event_buckets values (limited.id, limited.burst, now()) on conflict do nothing;
+        select least(limited.burst, b.tokens + limited.rate * greatest(extract(epoch from now() - b.refilled_at), 0))
+        into available from event_buckets b where b.tenant = limited.id for no key update;
+        granted := least(floor(available), cardinality(limited.events));
+        if granted > 0 then
+            update event_buckets b set tokens = available - granted, refilled_at = greatest(b.refilled_at, now())
+            where b.tenant = limited.id;
+        end if;
+        return query
+            select o, ceil(least((1 + granted - available) / limited.rate, 86400) * 1000)::bigint
+            from unnest(limited.events[granted + 1:]) as o;
+    end loop;
+end $$;

@@ -1,0 +1,55 @@
+"""Tests for the event catalog."""
+
+import json
+
+import pytest
+
+PATH = "/v1/event-types"
+ENTRY = {"description": "An order was placed.", "example": {"z": 1, "a": "\0"}, "archived": False}
+
+
+async def test_entry_is_created_replaced_and_removed(harness):
+    path = f"{PATH}/orders/create"
+    created = await harness.send("PUT", path, ENTRY)
+    assert (created.status, created.json()) == (201, {"type": "orders/create", "newest": None, "versions": [], **ENTRY})
+    assert (await harness.get(path)).json() == created.json()
+    replaced = await harness.send("PUT", path, {"archived": True})
+    assert (replaced.status, replaced.json()["example"], replaced.json()["archived"]) == (200, None, True)
+    assert [(await harness.send("DELETE", path)).status for _ in range(2)] == [204, 404]
+    assert (await harness.get(path)).status == 404
+    actions = [each["action"] for each in await harness.pages("/v1/audit")]
+    assert actions == ["event_type.remove", "event_type.put", "event_type.put"]
+
+
+async def test_list_merges_entries_and_schemas(harness):
+    for name in "ab":
+        await harness.send("PUT", f"{PATH}/{name}", ENTRY)
+    for name in "bc":
+        await harness.send("PUT", f"/v1/schemas/{name}/v1", {})
+    listed = [(each["type"], each["newest"], bool(each["description"])) for each in await harness.pages(PATH, 1)]
+    assert listed == [("a", None, True), ("b", "v1", True), ("c", "v1", False)]
+
+
+@pytest.mark.parametrize(
+    ("name", "body"),
+    [
+        ("a..b", {}),
+        ("relay.endpoint.disabled", {}),
+        ("a", {"description": "\0"}),
+        ("a", {"archived": "yes"}),
+        ("a", {"example": json.loads("[" * 65 + "]" * 65)}),
+    ],
+)
+async def test_invalid_entry_is_rejected(harness, name, body):
+    assert (await harness.send("PUT", f"{PATH}/{name}", body)).code == "invalid"
+    assert await harness.count("event_types") == 0
+
+
+async def test_test_event_sends_the_example(harness):
+    await harness.send("PUT", f"{PATH}/orders/create", ENTRY)
+    path = f"/v1/endpoints/{(await harness.create(event_types=['other']))['id']}/test"
+    accepted = (await harness.send("POST", path, {"type": "orders/create"})).json()
+    receipt = f"/v1/receipts/{accepted['receipt_id']}"
+    assert (await harness.get(receipt)).json()["type"] == "orders/create"
+    assert (await harness.get(f"{receipt}/payload")).body == b'{"z":1,"a":"\\u0000"}'
+    assert (await harness.send("POST", path, {"type": "unknown"})).code == "invalid"
