@@ -40,6 +40,7 @@ from relay.store.dead_letters.redrive import RedriveStore
 from relay.store.encryption.vault import Vault, new_key
 from relay.store.endpoints.config import Destinations, EndpointStore
 from relay.store.endpoints.health import EndpointHealthReader
+from relay.store.erasure.payloads import ErasureStore
 from relay.store.history.listing import History
 from relay.store.history.receipts import ReceiptReader
 from relay.store.history.signals import SignalStore
@@ -266,6 +267,7 @@ class Harness:
                 endpoints_health=EndpointHealthReader(database),
                 dead_letters=DeadLetters(database),
                 redrives=RedriveStore(database, entropy=runtime.entropy, key_retention_seconds=86_400.0),
+                erasures=ErasureStore(database),
                 acks=AckStore(database),
                 audit=AuditLog(database),
                 queue=queue,

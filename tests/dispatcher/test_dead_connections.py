@@ -35,6 +35,7 @@ STATEMENTS = {
     Loop.HEARTBEAT: b"insert into heartbeats",
     Loop.MAINTAINER: b"ensure_day_partitions",
     Loop.PRUNER: b"delete from idempotency_keys",
+    Loop.ERASER: b"from erasures e",
     Loop.CONDENSER: b"insert into dead_letter_days",
     Loop.REPORTER: b"journal_default_partition_rows",
 }

@@ -137,3 +137,16 @@ def shared_dsn(database_server: Server) -> Iterator[str]:
     name = "relay_test_shared"
     yield asyncio.run(database_server.clone(TEMPLATE, name))
     asyncio.run(database_server.drop(name))
+
+
+async def tables_containing(harness, text: str) -> set[str]:
+    """Return the tables in which any row contains `text`, as text or as bytes. `harness` must have a `sql` method."""
+    tables = await harness.sql(
+        "select relname from pg_class"
+        " where relkind in ('r', 'p') and not relispartition and relnamespace = 'public'::regnamespace"
+    )
+    query = " union ".join(
+        f"select '{table}' from {table} t where strpos(t::text, $1) + strpos(t::text, $2) > 0"  # noqa: S608 - names from the catalog
+        for (table,) in tables
+    )
+    return {row[0] for row in await harness.sql(query, text, text.encode().hex())}

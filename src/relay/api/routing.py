@@ -20,6 +20,7 @@ from relay.api.openapi.problems import Responses, problems
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
 from relay.services.context import Client
+from relay.services.erasure import EXAMPLE_ERASURE
 from relay.services.fields import (
     EXAMPLE_DELIVERY,
     EXAMPLE_ENDPOINT,
@@ -127,4 +128,5 @@ ReceiptId = Annotated[UUID, _path_id("receipt", id_schema(EXAMPLE_RECEIPT), part
 DeliveryId = Annotated[UUID, _path_id("delivery", id_schema(EXAMPLE_DELIVERY), parse_delivery_id)]
 KeyId = Annotated[UUID, _path_id("key", id_schema(EXAMPLE_KEY), partial(parse_id, ids.KEY))]
 SourceId = Annotated[UUID, _path_id("source", id_schema(EXAMPLE_SOURCE), partial(parse_id, ids.SOURCE))]
+ErasureId = Annotated[UUID, _path_id("erasure", id_schema(EXAMPLE_ERASURE), partial(parse_id, ids.ERASURE))]
 TenantInPath = Annotated[str, _path_id("tenant", {"examples": ["acct_acme"]}, parse_tenant_id)]

@@ -50,6 +50,7 @@ from relay.settings import Settings
 from relay.settings.loader import LEASE_MARGIN_SECS
 from relay.store.db.database import CommitMode, Database
 from relay.store.endpoints.config import Destinations
+from relay.store.erasure.payloads import ErasureStore
 from relay.store.history.signal_rollup import SignalRollup
 from relay.store.history.signals import SignalStore
 from relay.store.maintenance.health import DeliveryDeadlines, HealthStore
@@ -181,6 +182,7 @@ def _dispatcher(
             acks=AckStore(pools.housekeeping),
             health=HealthStore(pools.housekeeping),
             retention=Retention(pools.retention),
+            erasures=ErasureStore(pools.housekeeping),
             signals=SignalStore(pools.housekeeping),
             signal_days=SignalRollup(pools.retention),
             wakeups=WakeupListener(installation.dsn.expose(), name=f"{NAME} wake-ups"),

@@ -45,6 +45,7 @@ COMMANDS = {
     "redrive": _CommandEntry("redrive", "Retry an event's unacknowledged deliveries."),
     "dlq": _CommandEntry("dlq", "List, re-drive and discard dead letters."),
     "event-types": _CommandEntry("event_types", "Manage the event catalog."),
+    "erase": _CommandEntry("erase", "Erase an event's payload, or all payloads of a subject."),
     "schemas": _CommandEntry("schemas", "List, upload and show event schemas."),
     "audit": _CommandEntry("audit", "List audit log entries."),
     "verify": _CommandEntry("admin.verify", "Verify that every event is intact and accounted for."),

@@ -20,6 +20,7 @@ from relay.console.pages.dead_letters import bulk
 from relay.console.pages.dead_letters import routes as dead_letters
 from relay.console.pages.endpoints import actions, forms
 from relay.console.pages.endpoints import routes as endpoints
+from relay.console.pages.erasures import routes as erasures
 from relay.console.pages.events import routes as events
 from relay.console.pages.overview import routes as overview
 from relay.console.pages.receipts import actions as receipt_actions
@@ -44,6 +45,7 @@ PAGE_MODULES = (
     bulk,
     receipts,
     receipt_actions,
+    erasures,
     forms,
     actions,
     durability,

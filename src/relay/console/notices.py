@@ -35,6 +35,7 @@ NOTICES: Mapping[str, str] = {
     "nothing_redriven": "There was nothing to re-drive.",
     "discarded": "Dead letters discarded. They will not be sent.",
     "nothing_discarded": "Nothing was discarded. The dead letters were already re-driven, acknowledged or discarded.",
+    "payload_erased": "Payload erased. The event cannot be sent again.",
     "acked": "Delivery acknowledged.",
 }
 

@@ -183,11 +183,11 @@ Endpoint = Callable[[Request], Awaitable[Response]]
 
 
 async def if_found(call: Awaitable[T]) -> T | None:
-    """Return the result of a service call, or None if the resource does not exist."""
+    """Return the result of a service call, or None if the resource does not exist or was erased."""
     try:
         return await call
     except ProblemError as rejection:
-        if rejection.problem.code is not ErrorCode.NOT_FOUND:
+        if rejection.problem.code not in (ErrorCode.NOT_FOUND, ErrorCode.PAYLOAD_ERASED):
             raise
         return None
 

@@ -17,6 +17,7 @@ from relay.dispatcher.broker.consumer import BrokerConsumer, ConsumerTuning
 from relay.dispatcher.broker.mode import MIN_COOLDOWN_SECONDS, BrokerMode
 from relay.dispatcher.broker.publisher import BrokerPublisher, PublisherConfig
 from relay.dispatcher.maintenance.ack_timeouts import AckReconciler
+from relay.dispatcher.maintenance.eraser import Eraser
 from relay.dispatcher.maintenance.heartbeat import Heartbeat
 from relay.dispatcher.maintenance.partitions import PartitionMaintainer
 from relay.dispatcher.maintenance.pruner import Pruner
@@ -44,6 +45,7 @@ from relay.domain.telemetry.events import (
     ProcessStarted,
     ProcessStopped,
 )
+from relay.store.erasure.payloads import ErasureStore
 from relay.store.history.signal_rollup import SignalRollup
 from relay.store.history.signals import SignalStore
 from relay.store.maintenance.health import DEFAULT_DEADLINES, DeliveryDeadlines, HealthStore
@@ -102,6 +104,7 @@ class DispatcherStores:
     acks: AckStore
     health: HealthStore
     retention: Retention
+    erasures: ErasureStore
     signals: SignalStore
     signal_days: SignalRollup
     wakeups: WakeupListener
@@ -349,6 +352,7 @@ class Dispatcher:
             Loop.HEARTBEAT: heartbeat.run,
             Loop.MAINTAINER: maintainer.run,
             Loop.PRUNER: pruner.run,
+            Loop.ERASER: Eraser(store=self._stores.erasures, runtime=runtime, emit=emit).run,
             Loop.REPORTER: reporter.run,
             Loop.CONDENSER: rollup.run,
         }

@@ -17,6 +17,7 @@ ENDPOINT = "ep_"
 KEY = "key_"
 SOURCE = "src_"
 AUDIT = "aud_"
+ERASURE = "era_"
 
 ENTROPY_BYTES = 10
 """Number of random bytes that `uuid7` requires. Only 74 of the 80 bits are used."""

@@ -23,7 +23,13 @@ MAX_ECHOED_CHARACTERS = 40
 # An id can encode a time after the year 9999, but `datetime` cannot.
 _MAX_UNIX_MS = 253_402_300_799_999
 
-_RESOURCES = {ids.ENDPOINT: "endpoint", ids.RECEIPT: "receipt", ids.KEY: "key", ids.SOURCE: "source"}
+_RESOURCES = {
+    ids.ENDPOINT: "endpoint",
+    ids.RECEIPT: "receipt",
+    ids.KEY: "key",
+    ids.SOURCE: "source",
+    ids.ERASURE: "erasure",
+}
 
 # Replacements for pydantic messages that use Python's terms instead of JSON's.
 _MESSAGES = {

@@ -302,12 +302,41 @@ CREATE TABLE public.delivery_attempts_default (
     late boolean DEFAULT false NOT NULL
 );
 
+CREATE TABLE public.erasures (
+    id uuid NOT NULL,
+    tenant text NOT NULL,
+    subject_hash bytea,
+    last_number bigint NOT NULL,
+    total bigint NOT NULL,
+    erased bigint DEFAULT 0 NOT NULL,
+    created_at timestamp with time zone DEFAULT now() NOT NULL,
+    stepped_at timestamp with time zone DEFAULT now() NOT NULL,
+    finished_at timestamp with time zone,
+    CONSTRAINT erasures_check CHECK (((subject_hash IS NULL) = (finished_at IS NOT NULL)))
+);
+
 CREATE TABLE public.event_buckets (
     tenant text NOT NULL,
     tokens double precision NOT NULL,
     refilled_at timestamp with time zone NOT NULL
 )
 WITH (fillfactor='50');
+
+CREATE TABLE public.event_subjects (
+    receipt_id uuid NOT NULL,
+    number bigint NOT NULL,
+    tenant text NOT NULL,
+    subject_hash bytea NOT NULL
+);
+
+ALTER TABLE public.event_subjects ALTER COLUMN number ADD GENERATED ALWAYS AS IDENTITY (
+    SEQUENCE NAME public.event_subjects_number_seq
+    START WITH 1
+    INCREMENT BY 1
+    NO MINVALUE
+    NO MAXVALUE
+    CACHE 1
+);
 
 CREATE TABLE public.event_types (
     tenant text NOT NULL,
@@ -612,6 +641,12 @@ CREATE TABLE public.sources (
     CONSTRAINT sources_secret_sha256_check CHECK ((octet_length(secret_sha256) = 32))
 );
 
+CREATE TABLE public.subject_key (
+    singleton boolean DEFAULT true NOT NULL,
+    key bytea NOT NULL,
+    CONSTRAINT subject_key_singleton_check CHECK (singleton)
+);
+
 CREATE TABLE public.tenants (
     id text NOT NULL,
     name text NOT NULL,
@@ -686,8 +721,14 @@ ALTER TABLE ONLY public.endpoint_state
 ALTER TABLE ONLY public.endpoints
     ADD CONSTRAINT endpoints_pkey PRIMARY KEY (id);
 
+ALTER TABLE ONLY public.erasures
+    ADD CONSTRAINT erasures_pkey PRIMARY KEY (id);
+
 ALTER TABLE ONLY public.event_buckets
     ADD CONSTRAINT event_buckets_pkey PRIMARY KEY (tenant);
+
+ALTER TABLE ONLY public.event_subjects
+    ADD CONSTRAINT event_subjects_pkey PRIMARY KEY (receipt_id);
 
 ALTER TABLE ONLY public.event_types
     ADD CONSTRAINT event_types_pkey PRIMARY KEY (tenant, type);
@@ -767,6 +808,9 @@ ALTER TABLE ONLY public.signed_requests
 ALTER TABLE ONLY public.sources
     ADD CONSTRAINT sources_pkey PRIMARY KEY (id);
 
+ALTER TABLE ONLY public.subject_key
+    ADD CONSTRAINT subject_key_pkey PRIMARY KEY (singleton);
+
 ALTER TABLE ONLY public.tenants
     ADD CONSTRAINT tenants_pkey PRIMARY KEY (id);
 
@@ -826,6 +870,12 @@ CREATE INDEX endpoints_removed ON public.endpoints USING btree (id) WHERE (remov
 CREATE INDEX endpoints_secret ON public.endpoints USING btree (secret_id);
 
 CREATE INDEX endpoints_unmasked ON public.endpoints USING btree (id) WHERE (NOT is_masked);
+
+CREATE INDEX erasures_of_tenant ON public.erasures USING btree (tenant);
+
+CREATE INDEX erasures_running ON public.erasures USING btree (stepped_at) WHERE (finished_at IS NULL);
+
+CREATE INDEX event_subjects_of_subject ON public.event_subjects USING btree (subject_hash, number);
 
 CREATE INDEX idempotency_keys_expiry ON public.idempotency_keys USING btree (expires_at);
 

@@ -51,6 +51,7 @@ class ErrorCode(StrEnum):
     LAST_KEY = "last_key"
     TENANT_IN_USE = "tenant_in_use"
     LIMIT_REACHED = "limit_reached"
+    PAYLOAD_ERASED = "payload_erased"
     PRECONDITION_FAILED = "precondition_failed"
     PAYLOAD_TOO_LARGE = "payload_too_large"
     CONTENT_TYPE = "content_type"
@@ -139,8 +140,8 @@ ERRORS: Mapping[ErrorCode, ErrorKind] = {
         409,
         "Cannot re-drive",
         (
-            "The delivery is in flight, its endpoint was removed, or the endpoint does not subscribe to the "
-            "event's type. See `detail` for the reason."
+            "The delivery is in flight, its payload was erased, its endpoint was removed, or the endpoint does not "
+            "subscribe to the event's type. See `detail` for the reason."
         ),
     ),
     ErrorCode.SCHEMA_EXISTS: ErrorKind(
@@ -162,6 +163,7 @@ ERRORS: Mapping[ErrorCode, ErrorKind] = {
     ErrorCode.LIMIT_REACHED: ErrorKind(
         409, "Limit reached", "The tenant already has the number of endpoints or event types in `limit`."
     ),
+    ErrorCode.PAYLOAD_ERASED: ErrorKind(410, "Payload erased", "The event's payload was permanently erased."),
     ErrorCode.PRECONDITION_FAILED: ErrorKind(
         412,
         "Precondition failed",

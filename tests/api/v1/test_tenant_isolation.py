@@ -31,6 +31,8 @@ BY_ID: dict[str, tuple[str, object]] = {
     "get_receipt": ("receipt", None),
     "wait_for_receipt": ("receipt", None),
     "get_payload": ("receipt", None),
+    "erase_payload": ("receipt", None),
+    "get_erasure": ("erasure", None),
     "acknowledge": ("receipt", {"consumer": "ours"}),
     "redrive_receipt": ("receipt", {}),
     "get_delivery": ("delivery", None),
@@ -67,6 +69,7 @@ CREATES: dict[str, Any] = {
     "create_endpoint": {"url": "https://example.com/", "name": "ours"},
     "put_schema": {"type": "object"},
     "create_source": {"name": "new-source", "auth": ["hmac"]},
+    "create_erasure": {"subject": "ours"},
     "create_key": {"name": "new-key", "scopes": ["read"]},
 }
 """Create operations, with names that the other tenant also uses."""
@@ -123,6 +126,7 @@ UNKNOWN_IDS = {
     "delivery": "11111111-1111-1111-1111-111111111111",
     "source": f"src_{'1' * 32}",
     "key": f"key_{'1' * 32}",
+    "erasure": f"era_{'1' * 32}",
     "type": "no.such",
 }
 
@@ -148,6 +152,7 @@ async def create_tenants(harness: Harness) -> TwoTenants:
         "delivery": accepted["deliveries"][0]["id"],
         "source": ids.write(ids.SOURCE, (await harness.credentials.source("hmac")).id),
         "key": ids.write(ids.KEY, (await harness.credentials.key("read")).id),
+        "erasure": (await harness.send("POST", "/v1/erasures", {"subject": "ours"})).json()["id"],
         "type": "our.type",
     }
     return TwoTenants(harness, ours, theirs, resource_ids)

@@ -106,6 +106,10 @@ _HEADERS: Mapping[str, Header] = {
         "The W3C trace context. Relay propagates it to each delivery attempt.",
         "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01",
     ),
+    "Relay-Subject": (
+        "The person or record that the event is about, for erasure. In a batch, it is the default for all events.",
+        "user_4711",
+    ),
     "tracestate": ("W3C trace context.", "vendor=value"),
     "Relay-Hops": ("How many Relay installations the event has passed through. Values above 8 are rejected.", "1"),
 }
@@ -205,6 +209,12 @@ def _ingest_batch() -> dict[str, Any]:
                 "type": "string",
                 "pattern": "^[!-~]{1,255}$",
                 "description": "The event's id, which is also its idempotency key.",
+            },
+            "subject": {
+                "type": "string",
+                "minLength": 1,
+                "maxLength": 255,
+                "description": "The person or record that the event is about, for erasure.",
             },
             "payload": {"description": "Any JSON value. It is stored exactly as it appears in the request."},
         },

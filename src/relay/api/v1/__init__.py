@@ -1,5 +1,5 @@
 """The routes under `/v1`."""
 
-from relay.api.v1 import credentials, endpoints, receipts, schemas, signals
+from relay.api.v1 import credentials, endpoints, erasures, receipts, schemas, signals
 
-ROUTERS = (endpoints.router, receipts.router, signals.router, schemas.router, credentials.router)
+ROUTERS = (endpoints.router, receipts.router, erasures.router, signals.router, schemas.router, credentials.router)

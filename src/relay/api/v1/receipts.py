@@ -104,6 +104,7 @@ async def wait_for_receipt(
     "GET /receipts/{id}/payload",
     service.get_payload.scope,
     ErrorCode.NOT_FOUND,
+    ErrorCode.PAYLOAD_ERASED,
     raw=True,
     responses={
         200: {"description": "The original payload.", "content": {"*/*": {"example": '{"type":"invoice.paid"}'}}}

@@ -79,10 +79,13 @@ class ApiClient:
         response = self.send(method, path, content=content, headers=headers)
         return _parse_json(response) if response.content else None
 
-    def send(self, method: str, path: str, *, content: bytes, headers: Mapping[str, str]) -> httpx.Response:
+    def send(self, method: str, path: str, *, content: bytes, headers: Mapping[str, str | bytes]) -> httpx.Response:
         """Send raw bytes and return the 2xx response. Raise `CommandFailed` otherwise."""
         try:
-            response = self._http.request(method, path, content=content, headers=dict(headers))
+            lines = [
+                (name.encode(), each if isinstance(each, bytes) else each.encode()) for name, each in headers.items()
+            ]
+            response = self._http.request(method, path, content=content, headers=lines)
         except (httpx.ConnectError, httpx.ConnectTimeout) as error:
             if isinstance(cause := _root_cause(error), ssl.SSLCertVerificationError):
                 raise Unreachable(_certificate_error_message(self._server, cause)) from error

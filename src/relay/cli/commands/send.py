@@ -15,6 +15,7 @@ from relay.cli.input.payload import read_payload
 from relay.cli.input.settings import read_settings
 from relay.cli.output.escaping import printable
 from relay.cli.output.streams import Streams
+from relay.domain.events.subject import InvalidSubject, check_subject
 from relay.domain.files.json_text import decode_batch
 
 _MAY_BE_STORED_CODES = ("database_unavailable", "journal_quorum")
@@ -41,11 +42,12 @@ _MAY_BE_STORED_CODES = ("database_unavailable", "journal_quorum")
     metavar="NAME",
     help="Schema to validate against, as TYPE/vN or vN. Defaults to the type's highest version, if any.",
 )
+@click.option("--subject", metavar="TEXT", help="The person or record that the event is about, for `relay erase`.")
 @click.option(
     "--batch",
     type=click.Path(allow_dash=True),
     metavar="FILE|-",
-    help='Send a JSON array or a sequence of {"type", "event_id"?, "payload"} objects. Omit TYPE.',
+    help='Send a JSON array or a sequence of {"type", "event_id"?, "subject"?, "payload"} objects. Omit TYPE.',
 )
 @json_option
 @click.pass_obj
@@ -56,6 +58,7 @@ def command(
     key: str | None,
     content_type: str | None,
     schema: str | None,
+    subject: str | None,
     batch: str | None,
 ) -> None:
     """Send an event of TYPE with the contents of FILE as its payload.
@@ -69,7 +72,7 @@ def command(
     With --batch, sends many events in as few requests as possible, and exits with 1 if any event is rejected.
     """
     if batch is not None:
-        if event_type or key or content_type or schema:
+        if event_type or key or content_type or schema or subject is not None:
             raise click.UsageError(
                 "Each event in a batch has its own type and event_id. Omit TYPE and the other options."
             )
@@ -79,7 +82,7 @@ def command(
     if event_type is None:
         raise click.UsageError("Missing argument 'TYPE'.")
     payload = read_payload(file, content_type, streams)
-    headers = {
+    headers: dict[str, str | bytes] = {
         "relay-event-type": _header_value(event_type, "TYPE"),
         "content-type": _header_value(payload.content_type, "--content-type"),
     }
@@ -87,6 +90,11 @@ def command(
         headers["idempotency-key"] = _header_value(key, "--key")
     if schema is not None:
         headers["relay-schema"] = _header_value(schema if "/" in schema else f"{event_type}/{schema}", "--schema")
+    if subject is not None:
+        try:
+            headers["relay-subject"] = check_subject(subject).encode()
+        except InvalidSubject as error:
+            raise click.UsageError(f"Invalid --subject. {error}.") from None
     with connect(read_settings()) as relay, _cli_errors(streams, has_key=key is not None):
         response = relay.send("POST", "/v1/events", content=payload.body, headers=headers)
     receipt = response.json()

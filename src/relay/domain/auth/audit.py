@@ -39,6 +39,8 @@ class AuditAction(StrEnum):
     SCHEMA_PUT = "schema.put"
     EVENT_TYPE_PUT = "event_type.put"
     EVENT_TYPE_REMOVE = "event_type.remove"
+    PAYLOAD_ERASE = "payload.erase"
+    ERASURE_CREATE = "erasure.create"
     RECEIPT_REDRIVE = "receipt.redrive"
     DELIVERY_REDRIVE = "delivery.redrive"
     DEAD_LETTERS_REDRIVE = "dead_letters.redrive"

@@ -55,6 +55,7 @@ class DeadReason(StrEnum):
     ENDPOINT_REMOVED = "endpoint_removed"
     EVENT_MISSING = "event_missing"
     INTERNAL_ERROR = "internal_error"
+    ERASED = "erased"
 
 
 # This is a named tuple for speed.

@@ -64,3 +64,5 @@ class Envelope(NamedTuple):
     checked_us: int = 0
     # Microseconds from arrival until a receipt ID was assigned.
     assigned_us: int = 0
+    # The SHA-256 of the event's subject, if it has one.
+    subject_digest: bytes | None = None

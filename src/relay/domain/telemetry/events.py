@@ -57,6 +57,7 @@ class Loop(StrEnum):
     REAPER = "reaper"
     RECONCILER = "reconciler"
     PRUNER = "pruner"
+    ERASER = "eraser"
     MAINTAINER = "maintainer"
     HEARTBEAT = "heartbeat"
     REPORTER = "reporter"

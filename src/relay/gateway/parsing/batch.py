@@ -15,6 +15,7 @@ import msgspec
 from relay.domain.events.cloudevents import CloudEvent
 from relay.domain.events.idempotency import MAX_KEY_CHARACTERS, InvalidIdempotencyKey, check_key
 from relay.domain.events.routing import InvalidEventType, check_event_type
+from relay.domain.events.subject import InvalidSubject, subject_digest
 from relay.gateway.parsing.cloudevents import read_structured_event
 from relay.web.json_bodies import allow_lone_surrogates, decode_json, decode_string
 from relay.web.problems import ErrorCode, Problem, ProblemError, reject
@@ -27,7 +28,7 @@ _ABSENT = msgspec.Raw(b"")
 _BETWEEN_ELEMENTS = re.compile(rb"[ \t\n\r,]*")
 _BETWEEN_MEMBERS = re.compile(r"[ \t\n\r:,]*")
 
-_FORMAT_HINT = 'Each event in a batch must be an object with "type", "payload" and optionally "event_id" and "tenant".'
+_FORMAT_HINT = 'Each event must be an object with "type", "payload" and optionally "event_id", "subject" and "tenant".'
 _NO_TYPE = Problem(ErrorCode.TYPE_MISSING, "The event has no type. Add a string `type` next to its `payload`.")
 _NO_PAYLOAD = Problem(ErrorCode.MALFORMED, f"The event has no payload. {_FORMAT_HINT}")
 _BAD_ID = Problem(
@@ -48,6 +49,7 @@ class BatchEvent(NamedTuple):
     event_id: str | None
     payload: bytes
     tenant: str | None = None
+    subject_digest: bytes | None = None
 
 
 class BatchCloudEvent(NamedTuple):
@@ -62,6 +64,7 @@ class _EventFields(msgspec.Struct, forbid_unknown_fields=True):
     event_id: str | msgspec.UnsetType = msgspec.UNSET
     payload: msgspec.Raw = _ABSENT
     tenant: str | msgspec.UnsetType = msgspec.UNSET
+    subject: msgspec.Raw = _ABSENT
 
 
 class _RawEventFields(msgspec.Struct, forbid_unknown_fields=True):
@@ -69,6 +72,7 @@ class _RawEventFields(msgspec.Struct, forbid_unknown_fields=True):
     event_id: msgspec.Raw = _ABSENT
     payload: msgspec.Raw = _ABSENT
     tenant: msgspec.Raw = _ABSENT
+    subject: msgspec.Raw = _ABSENT
 
 
 # Decoding a list would allocate an object for each of possibly millions of elements before the length could be checked.
@@ -162,6 +166,9 @@ def _parse_event(raw: msgspec.Raw, max_payload_bytes: int) -> BatchEvent | Probl
         check_event_type(members.type)
         if event_id is not None:
             check_key(event_id)
+        subject = None if members.subject is _ABSENT else subject_digest(decode_string(members.subject) or "")
+    except InvalidSubject as error:
+        return Problem(ErrorCode.MALFORMED, f"Invalid `subject`. {error}.")
     except InvalidEventType as error:
         return Problem(ErrorCode.MALFORMED, f"Invalid type: {error}.")
     except InvalidIdempotencyKey:
@@ -170,7 +177,9 @@ def _parse_event(raw: msgspec.Raw, max_payload_bytes: int) -> BatchEvent | Probl
         return _NO_PAYLOAD
     if len(payload) > max_payload_bytes:
         return _too_large(max_payload_bytes)
-    return BatchEvent(members.type, event_id, payload, None if members.tenant is msgspec.UNSET else members.tenant)
+    return BatchEvent(
+        members.type, event_id, payload, None if members.tenant is msgspec.UNSET else members.tenant, subject
+    )
 
 
 def _parse_with_duplicates(raw: msgspec.Raw) -> _EventFields | Problem:
@@ -195,6 +204,7 @@ def _parse_with_duplicates(raw: msgspec.Raw) -> _EventFields | Problem:
         msgspec.UNSET if event_id is None else event_id,
         members.payload,
         msgspec.UNSET if tenant is None else tenant,
+        members.subject,
     )
 
 

@@ -40,6 +40,7 @@ class PostedEvent(NamedTuple):
     payload: bytes
     forwarded: Forwarded
     requested_schema: SchemaName | None = None
+    subject_digest: bytes | None = None
 
 
 def build_submission(
@@ -66,6 +67,7 @@ def build_submission(
         payload_sha256=sha256,
         forwarded=posted.forwarded,
         hops=request.hops,
+        subject_digest=posted.subject_digest,
         checked_us=_microseconds(request.validated - request.arrived),
         assigned_us=_microseconds(assigned - request.arrived),
     )

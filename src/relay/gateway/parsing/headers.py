@@ -12,6 +12,7 @@ from collections.abc import Iterable, Mapping
 from relay.domain.delivery.trace_context import parse_traceparent
 from relay.domain.events.idempotency import InvalidIdempotencyKey, parse_key
 from relay.domain.events.schema import InvalidSchemaName, SchemaName, parse_schema_name
+from relay.domain.events.subject import InvalidSubject, subject_digest
 from relay.domain.events.type_from import TypeFrom, TypeHeader
 from relay.web.auth import authenticator
 from relay.web.json_bodies import MAX_CONTENT_TYPE_LENGTH, json_content_type_error
@@ -25,6 +26,7 @@ EVENT_TYPE = b"relay-event-type"
 HOPS = b"relay-hops"
 IDEMPOTENCY_KEY = b"idempotency-key"
 SCHEMA = b"relay-schema"
+SUBJECT = b"relay-subject"
 TRACEPARENT = b"traceparent"
 TRACESTATE = b"tracestate"
 WEBHOOK_REQUEST_ORIGIN = b"webhook-request-origin"
@@ -47,6 +49,7 @@ _INGEST_HEADERS = frozenset(
         HOPS,
         IDEMPOTENCY_KEY,
         SCHEMA,
+        SUBJECT,
         TRACEPARENT,
         TRACESTATE,
         WEBHOOK_REQUEST_ORIGIN,
@@ -76,7 +79,8 @@ def read_headers(raw: RawHeaders) -> Headers:
     found: dict[bytes, bytes] = {}
     for name, value in raw:
         if name in _INGEST_HEADERS:
-            found[name] = found[name] + b", " + value if name in found else value
+            # A subject may contain commas, so repeated ones are joined with a character that `read_subject` rejects.
+            found[name] = found[name] + (b"\n" if name == SUBJECT else b", ") + value if name in found else value
         elif name[:3] == CLOUDEVENT_PREFIX:
             found[CLOUDEVENT] = name if name in found else found.get(CLOUDEVENT, b"")
             found[name] = value
@@ -145,6 +149,17 @@ def read_schema(headers: Headers) -> SchemaName | None:
         return parse_schema_name(value.decode("latin-1").strip())
     except InvalidSchemaName as error:
         raise reject(ErrorCode.MALFORMED, f"Invalid Relay-Schema header: {error}.") from None
+
+
+def read_subject(headers: Headers) -> bytes | None:
+    """Return the digest of the event's subject, if it has one."""
+    value = headers.get(SUBJECT)
+    if value is None:
+        return None
+    try:
+        return subject_digest(value.strip(b" \t").decode(errors="surrogateescape"))
+    except InvalidSubject as error:
+        raise reject(ErrorCode.MALFORMED, f"Invalid Relay-Subject header. {error}. Send it once, in UTF-8.") from None
 
 
 def read_trace_context(headers: Headers) -> Forwarded:

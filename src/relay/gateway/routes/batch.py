@@ -29,6 +29,7 @@ from relay.gateway.parsing.headers import (
     Headers,
     read_hops,
     read_json_content_type,
+    read_subject,
     read_trace_context,
 )
 from relay.gateway.routes.handler import IngestHandler
@@ -74,13 +75,13 @@ class BatchHandler(IngestHandler):
         authenticated = authenticated._replace(caller=replace(authenticated.caller, ignores_type_from=True))
         is_cloudevents = is_cloudevents_batch(headers)
         _check_headers(headers, is_cloudevents=is_cloudevents)
-        hops = read_hops(headers)
+        hops, subject = read_hops(headers), read_subject(headers)
         body = await self._body_reader.read(request_body) if authenticated.body is None else authenticated.body
         parse = parse_cloudevents_batch if is_cloudevents else parse_batch
         elements = parse(body, self._max_payload_bytes)
         del body
         context = read_trace_context(headers) if trace is None else trace.forwarded_context(read_trace_context(headers))
-        posted = [_posted_event(authenticated, each, index, context) for index, each in enumerate(elements)]
+        posted = [_posted_event(authenticated, each, index, context, subject) for index, each in enumerate(elements)]
         selected, callers = await self._callers(authenticated.caller, headers, elements)
         authenticated = authenticated._replace(caller=selected)
         validated = await self._validate(callers, posted)
@@ -196,14 +197,28 @@ class BatchHandler(IngestHandler):
 
 
 def _posted_event(
-    authenticated: Authenticated, element: BatchEvent | BatchCloudEvent | Problem, index: int, forwarded: Forwarded
+    authenticated: Authenticated,
+    element: BatchEvent | BatchCloudEvent | Problem,
+    index: int,
+    forwarded: Forwarded,
+    subject: bytes | None,
 ) -> PostedEvent | Problem:
     if isinstance(element, BatchEvent):
         key = effective_key(authenticated, element.event_id, index)
-        return PostedEvent(element.type, element.event_id, key, "application/json", element.payload, forwarded)
+        return PostedEvent(
+            element.type,
+            element.event_id,
+            key,
+            "application/json",
+            element.payload,
+            forwarded,
+            subject_digest=element.subject_digest or subject,
+        )
     if isinstance(element, BatchCloudEvent):
         event = element.event
-        return PostedEvent(event.type, event.id, event.key, STRUCTURED_CONTENT_TYPE, element.payload, forwarded)
+        return PostedEvent(
+            event.type, event.id, event.key, STRUCTURED_CONTENT_TYPE, element.payload, forwarded, subject_digest=subject
+        )
     return element
 
 

@@ -27,6 +27,7 @@ from relay.gateway.parsing.headers import (
     read_hops,
     read_idempotency_key,
     read_schema,
+    read_subject,
     read_trace_context,
 )
 from relay.gateway.parsing.payload import read_event_type, read_source_type
@@ -122,7 +123,9 @@ class EventHandler(IngestHandler):
 
     async def _publish(self, request: _Request, authenticated: Authenticated) -> HttpResponse:
         posted, hops = await self._parse(request, authenticated.caller.type_from)
-        posted = posted._replace(key=effective_key(authenticated, posted.key))
+        posted = posted._replace(
+            key=effective_key(authenticated, posted.key), subject_digest=read_subject(request.headers)
+        )
         validated = await self._validate(authenticated.caller, posted)
         if not request.is_replay_checked:
             # This check comes last because it writes to the database.

@@ -295,7 +295,11 @@ DLQ_INFLOW = Metric(
         "no endpoint (no_route)"
     ),
     _BOTH,
-    _per_consumer(_enum_label("reason", (reason for reason in DeadReason if reason is not DeadReason.NO_ROUTE))),
+    _per_consumer(
+        _enum_label(
+            "reason", (reason for reason in DeadReason if reason not in (DeadReason.NO_ROUTE, DeadReason.ERASED))
+        )
+    ),
     extra=(("", DeadReason.NO_ROUTE.value),),
 )
 RECEIPTS_OPEN_AGE = _reported_gauge(

@@ -103,6 +103,9 @@ class ReceiptShown(BaseModel):
     content_type: str = Field(examples=["application/json"])
     payload_sha256: str = Field(examples=["9b1d5c1f0a7e4c3b..."])
     payload_bytes: int = Field(examples=[58])
+    erased_at: Timestamp | None = Field(
+        None, description="When the payload was erased. Its size and hash are then those of an empty payload."
+    )
     rules_version: int = Field(examples=[3])
     state: Literal["open", "closed"] = Field(
         description="`open` until every delivery is acknowledged or discarded, then `closed`.", examples=["closed"]

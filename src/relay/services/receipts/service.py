@@ -107,6 +107,8 @@ async def get_payload(ctx: Context, receipt_id: UUID) -> Payload:
     payload = await ctx.deps.receipts.payload(ctx.tenant, receipt_id)
     if payload is None:
         raise not_found("receipt")
+    if payload.is_erased:
+        raise reject(ErrorCode.PAYLOAD_ERASED, "The payload was erased.")
     return payload
 
 

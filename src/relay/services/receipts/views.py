@@ -46,6 +46,7 @@ def show_receipt(view: ReceiptView, *, confirmed_by_commit: bool) -> ReceiptShow
         content_type=view.content_type,
         payload_sha256=view.payload_sha256.hex(),
         payload_bytes=view.payload_bytes,
+        erased_at=timestamps.write_optional(view.erased_at),
         rules_version=view.rules_version,
         state="open" if view.outcome is None else "closed",
         outcome=view.outcome,

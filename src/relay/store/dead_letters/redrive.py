@@ -40,6 +40,8 @@ At least one event is always routed, even if it alone exceeds this limit.
 
 _RULES = msgspec.json.Decoder(list[tuple[UUID, str, tuple[str, ...], str | None]])
 
+_ERASED = "the event's payload was erased"
+
 Entropy = Callable[[int], bytes]
 
 
@@ -154,7 +156,7 @@ class RedriveTransaction:
         `NotRedrivable` if the event is routed again and that endpoint does not subscribe to it.
         """
         endpoints = await endpoints_named(self._connection, self._tenant, consumer)
-        found = await self._connection.fetchrow(statements.text("find_receipt"), self._tenant, receipt)
+        found = await self._find(receipt)
         if found is None:
             return None
         if found["expected"] > 0:
@@ -173,11 +175,13 @@ class RedriveTransaction:
     async def delivery(self, delivery: UUID) -> DeliveryView | None:
         """Re-drive a delivery, even a successful one. Return its new state, or None if it does not exist.
 
-        Raise `NotRedrivable` if it is in flight, its endpoint was removed or its event is missing.
+        Raise `NotRedrivable` if it is in flight, its endpoint was removed or its event is missing or erased.
         """
         locked = await self._connection.fetchrow(statements.text("lock_delivery"), self._tenant, delivery)
         if locked is None:
             return None
+        if locked["erased"]:
+            raise NotRedrivable(_ERASED)
         if locked["leased"]:
             raise NotRedrivable("the delivery is being sent right now; wait for the attempt to finish")
         if locked["removed"]:
@@ -256,6 +260,13 @@ class RedriveTransaction:
         timestamp: datetime = await self._connection.fetchval(statements.text("transaction_cutoff"))
         return timestamp
 
+    async def _find(self, receipt: UUID) -> asyncpg.Record | None:
+        """Return the receipt if it exists. Raise `NotRedrivable` if its payload was erased."""
+        found = await self._connection.fetchrow(statements.text("find_receipt"), self._tenant, receipt)
+        if found is not None and found["erased"]:
+            raise NotRedrivable(_ERASED)
+        return found
+
     async def _audit_bulk(self, action: AuditAction, filters: DeadLetterFilter, result: BulkResult) -> None:
         """Write an audit entry unless the operation matched nothing."""
         if result.count:
@@ -329,6 +340,7 @@ class RedriveTransaction:
         if endpoints is not None:
             rules = RuleSet(rules.version, tuple(rule for rule in rules.rules if rule.endpoint_id in endpoints))
         locked = [row for row in await self._lock({receipt}) if row["unrouted"] or row["given_up"]]
+        await self._find(receipt)  # An erasure may have held the lock.
         created, _ = await self._create_deliveries(locked, rules)
         if endpoints is not None and locked and not created:
             raise NotRedrivable(

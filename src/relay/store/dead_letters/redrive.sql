@@ -4,9 +4,9 @@
 -- name: find_receipt
 -- parameters: tenant, receipt
 -- index: receipts_pkey or receipts_page, journal_pkey
-select r.id, r.expected from receipts r
-where r.tenant = $1 and r.id = $2 and r.void_at is null
-  and exists (select from journal j where j.day = r.journal_day and j.receipt_id = r.id);
+select r.id, r.expected, j.erased_at is not null as erased from receipts r
+cross join lateral (select j0.erased_at from journal j0 where j0.day = r.journal_day and j0.receipt_id = r.id offset 0) j
+where r.tenant = $1 and r.id = $2 and r.void_at is null;
 
 -- name: deliveries_of_receipt
 -- parameters: tenant, receipt, first delivery id, last delivery id, endpoints uuid[]
@@ -20,10 +20,12 @@ order by d.id;
 -- name: lock_delivery
 -- parameters: tenant, delivery
 -- index: deliveries_pkey, endpoints_pkey, journal_pkey
-select d.status::text as status, d.lease_token is not null as leased, e.removed_at is not null as removed, j.has_event
+select d.status::text as status, d.lease_token is not null as leased, e.removed_at is not null as removed, j.has_event,
+       j.erased
 from deliveries d join endpoints e on e.id = d.endpoint_id
 cross join lateral (
-    select exists (select from journal j0 where j0.day = d.journal_day and j0.receipt_id = d.receipt_id) as has_event
+    select count(*) > 0 as has_event, count(j0.erased_at) > 0 as erased
+    from journal j0 where j0.day = d.journal_day and j0.receipt_id = d.receipt_id
 ) j
 where d.tenant = $1 and d.id = $2 and d.status <> 'void' and (j.has_event or d.dead_reason = 'event_missing')
 order by d.id for no key update of d;
@@ -43,7 +45,10 @@ with held as materialized (
     from deliveries d join endpoints e on e.id = d.endpoint_id
     where d.tenant = $1 and d.id = any ($2::uuid[]) and d.lease_token is null and d.status <> 'void'
       and e.removed_at is null
-      and exists (select from journal j where j.day = d.journal_day and j.receipt_id = d.receipt_id)
+      and exists (select from journal j
+                  where j.day = d.journal_day and j.receipt_id = d.receipt_id and j.erased_at is null)
+      -- Unlike the journal, this is read again after waiting for a concurrent erasure.
+      and d.dead_reason is distinct from 'erased'
       and case $3::text when 'any' then true
                         when 'unacked' then d.acked_at is null and (d.status <> 'pending' or d.attempts > 0)
                         else d.status = 'dead' and d.discarded_at is null

@@ -12,6 +12,8 @@
 -- The c_* arrays hold the customers as the gateway has cached them. If any have changed, write nothing and return one
 -- `customer_changed` row for each, with ordinal 0 and the customer's position in `number`.
 --
+-- `e_subject` has the SHA-256 of each event's subject. It is null if no event has one.
+--
 -- Partition heads are locked last, in order, and stay locked until commit. This keeps journal positions gapless and in
 -- commit order.
 create or replace function append_events(
@@ -23,7 +25,8 @@ create or replace function append_events(
     k_key text[], k_fingerprint bytea[], k_head bytea[], k_tail bytea[],
     d_event integer[], d_id uuid[], d_receipt uuid[], d_endpoint uuid[],
     p_quorum boolean default true,
-    c_id text[] default null, c_uid text[] default null
+    c_id text[] default null, c_uid text[] default null,
+    e_subject bytea[] default null
 ) returns table (
     ordinal integer, result text, number bigint, answer_head bytea, answer_tail bytea, receipt uuid, log_from pg_lsn
 )
@@ -127,6 +130,13 @@ begin
         select case when coalesce(e.fanout, 0) = 0 then closes_unrouted(e.tenant, e.fanout) end as closes offset 0
     ) u
     where e.o <> all (taken);
+
+    if e_subject is not null then
+        insert into event_subjects (receipt_id, tenant, subject_hash)
+        select e.receipt, e.tenant, subject_hash(e.tenant, e.subject)
+        from unnest(e_receipt, e_tenant, e_subject) with ordinality as e (receipt, tenant, subject, o)
+        where e.subject is not null and e.o <> all (taken);
+    end if;
 
     for head in
         select e.partition, count(*) as events

@@ -124,6 +124,10 @@ begin
         from progressed p where p.outcome is not null;
     end if;
 
+    if coalesce(cardinality(held), 0) < cardinality(o_delivery) then
+        perform erase_late_attempts(array(select unnest(o_delivery) except select unnest(held)));
+    end if;
+
     -- The remaining attempts are late or were recorded by an earlier call.
     if coalesce(cardinality(held), 0) + coalesce(cardinality(settled), 0) < cardinality(o_delivery) then
         select array_agg(a.delivery_id), array_agg(a.lease_token),

@@ -1,7 +1,8 @@
 -- Restore the void events among the given receipts, and return their ids.
 --
 -- append_events calls this when a sender retries with the same idempotency key. The deliveries become due immediately.
--- `owed_by` is set to this transaction, so dispatchers wait for it to reach the quorum before sending.
+-- `owed_by` is set to this transaction, so dispatchers wait for it to reach the quorum before sending. The
+-- deliveries of an event that was erased while it was void are discarded instead.
 create or replace function revive_events(p_receipts uuid[]) returns uuid[] language plpgsql as $$
 declare
     owed uuid[];
@@ -24,5 +25,10 @@ begin
     select coalesce(array_agg(a.id), '{}') into revived from again a;
     update deliveries d set status = 'pending', due_at = now(), owed_by = pg_current_xact_id()
     where d.id = any (owed) and d.receipt_id = any (revived) and d.status = 'void';
+    perform erase_events(array(
+        select r.id from receipts r
+        where r.id = any (revived) and (select j.erased_at is not null from journal j
+                                        where j.day = r.journal_day and j.receipt_id = r.id)
+    ));
     return revived;
 end $$;

@@ -1,4 +1,4 @@
--- Delete the receipts, deliveries and past generations of a day's pruned events.
+-- Delete the receipts, deliveries, subjects and past generations of a day's pruned events.
 --
 -- Process about `p_batch` rows with ids after `p_after` and up to `p_last`. Receipts with a pending or in-flight
 -- delivery are kept. Return the next cursor and the counts, or no row if nothing is left.
@@ -34,6 +34,7 @@ begin
                   select d.receipt_id from deliveries d
                   where d.id = any (parts) and d.status in ('pending', 'in_flight'));
     parts := deliveries_of(over);
+    delete from event_subjects s where s.receipt_id = any (over);
     delete from past_generations g where g.delivery_id = any (parts);
     delete from deliveries d where d.id = any (parts);
     get diagnostics parts_swept = row_count;

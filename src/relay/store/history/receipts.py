@@ -105,6 +105,7 @@ class ReceiptView:
     routed_at: datetime | None
     deliveries: tuple[DeliveryView, ...]
     past: tuple[PastGeneration, ...] = ()
+    erased_at: datetime | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -134,6 +135,7 @@ class Payload:
 
     content_type: str
     body: bytes
+    is_erased: bool = False
 
 
 class ReceiptReader:
@@ -160,7 +162,7 @@ class ReceiptReader:
     async def payload(self, tenant: str, receipt: UUID) -> Payload | None:
         async with self._database.connection() as connection:
             row = await connection.fetchrow(statements.text("read_payload"), tenant, receipt, ids.day_of(receipt))
-        return Payload(row["content_type"], row["payload"]) if row else None
+        return Payload(*row) if row else None
 
     async def delivery(self, tenant: str, delivery: UUID) -> DeliveryView | None:
         async with self._database.connection() as connection:

@@ -148,7 +148,9 @@ class Journal:
         arguments = _arguments(versions, seconds, group)
         checked = ([each.id for each in customers], [each.uid for each in customers]) if customers else (None, None)
         async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("append_events"), *arguments, quorum, *checked)
+            rows = await connection.fetch(
+                statements.text("append_events"), *arguments, quorum, *checked, _subjects(group)
+            )
         if rows and rows[0]["ordinal"] == 0:
             if rows[0]["result"] == "stale":
                 raise StaleSnapshot
@@ -211,6 +213,11 @@ class Journal:
 
 
 _CONFLICT = Appended(AppendResult.CONFLICT, None, None)
+
+
+def _subjects(group: Sequence[NewEvent]) -> list[bytes | None] | None:
+    subjects = [event.envelope.subject_digest for event in group]
+    return subjects if any(subjects) else None
 
 
 def _arguments(versions: Versions, key_seconds: float, group: Sequence[NewEvent]) -> tuple[object, ...]:

@@ -1,6 +1,31 @@
 -- Create or replace the functions that the preceding migrations need. Some call others that are defined later.
 set local check_function_bodies = off;
 
+-- Erase the next events of a running erasure, with about `p_batch` deliveries, and finish it if none are left.
+--
+-- The caller has locked the erasure. Return the number of receipts that closed.
+create or replace function advance_erasure(p_erasure uuid, p_batch integer) returns bigint language plpgsql as $$
+declare
+    job erasures;
+    remaining uuid[];
+    batch uuid[];
+    step record;
+begin
+    select * into strict job from erasures e where e.id = p_erasure;
+    remaining := array(
+        select s.receipt_id from event_subjects s
+        where s.subject_hash = job.subject_hash and s.number <= job.last_number order by s.number limit p_batch + 1
+    );
+    batch := first_events(remaining[:p_batch], p_batch);
+    select * into step from erase_events(batch);
+    update erasures e
+    set erased = e.erased + step.erased, stepped_at = clock_timestamp(),
+        subject_hash = case when cardinality(batch) < cardinality(remaining) then e.subject_hash end,
+        finished_at = case when cardinality(batch) = cardinality(remaining) then clock_timestamp() end
+    where e.id = p_erasure;
+    return step.closed;
+end $$;
+
 -- Append a batch of events with their idempotency keys, deliveries and receipts.
 --
 -- The e_* and k_* arrays hold one element per event. The d_* arrays hold one per delivery, and `d_event` is the 1-based
@@ -15,6 +40,8 @@ set local check_function_bodies = off;
 -- The c_* arrays hold the customers as the gateway has cached them. If any have changed, write nothing and return one
 -- `customer_changed` row for each, with ordinal 0 and the customer's position in `number`.
 --
+-- `e_subject` has the SHA-256 of each event's subject. It is null if no event has one.
+--
 -- Partition heads are locked last, in order, and stay locked until commit. This keeps journal positions gapless and in
 -- commit order.
 create or replace function append_events(
@@ -26,7 +53,8 @@ create or replace function append_events(
     k_key text[], k_fingerprint bytea[], k_head bytea[], k_tail bytea[],
     d_event integer[], d_id uuid[], d_receipt uuid[], d_endpoint uuid[],
     p_quorum boolean default true,
-    c_id text[] default null, c_uid text[] default null
+    c_id text[] default null, c_uid text[] default null,
+    e_subject bytea[] default null
 ) returns table (
     ordinal integer, result text, number bigint, answer_head bytea, answer_tail bytea, receipt uuid, log_from pg_lsn
 )
@@ -131,6 +159,13 @@ begin
     ) u
     where e.o <> all (taken);
 
+    if e_subject is not null then
+        insert into event_subjects (receipt_id, tenant, subject_hash)
+        select e.receipt, e.tenant, subject_hash(e.tenant, e.subject)
+        from unnest(e_receipt, e_tenant, e_subject) with ordinality as e (receipt, tenant, subject, o)
+        where e.subject is not null and e.o <> all (taken);
+    end if;
+
     for head in
         select e.partition, count(*) as events
         from unnest(e_partition) with ordinality as e (partition, o)
@@ -226,10 +261,293 @@ create or replace function credentials_in_force() returns jsonb language sql sta
     )
 $$;
 
+-- Erase the payloads, forwarded headers and stored responses of events, and discard their undelivered deliveries.
+--
+-- The caller has checked the tenant. An erased event gets the hash of its empty payload, because the original hash
+-- could confirm a guess. Leases end, so an attempt in flight is recorded as late: see erase_late_attempts. A void event
+-- stays void, and revive_events discards its deliveries if the sender retries.
+--
+-- Return the number of events that were not erased before, and the number of receipts that closed.
+create or replace function erase_events(p_receipts uuid[]) returns table (erased bigint, closed bigint)
+language plpgsql as $$
+declare
+    parts uuid[] := lock_events(p_receipts);
+    given_up uuid[];
+    event record;
+begin
+    erased := 0;
+    for event in select r.id, r.journal_day from receipts r where r.id = any (p_receipts) order by r.id loop
+        update journal j set payload = '', payload_sha256 = sha256(''), forwarded = null, erased_at = now()
+        where j.day = event.journal_day and j.receipt_id = event.id and j.erased_at is null;
+        erased := erased + found::integer;
+    end loop;
+    delete from event_subjects s where s.receipt_id = any (p_receipts);
+
+    update delivery_attempts a set snippet = null, reason = null
+    where a.delivery_id = any (parts) and a.outcome_class <> 'deferred' and num_nonnulls(a.snippet, a.reason) > 0;
+    update deliveries d set last_error = null where d.id = any (parts) and d.last_error is not null;
+    -- The stored response to a delivery's re-drive includes `last_error`.
+    update request_keys k
+    set answer = convert_to(jsonb_set(convert_from(k.answer, 'UTF8')::jsonb, '{last_error}', 'null')::text, 'UTF8')
+    from deliveries d
+    where d.id = any (parts) and d.redriven_at is not null and k.tenant = d.tenant
+      and position(convert_to(d.id::text, 'UTF8') in k.answer) > 0 and position('"last_error"' in k.answer) > 0;
+
+    given_up := array(
+        select d.receipt_id from deliveries d
+        where d.id = any (parts) and d.status not in ('delivered', 'void') and d.discarded_at is null
+        union all
+        select r.id from receipts r where r.id = any (p_receipts) and r.unrouted_at is not null
+    );
+    update deliveries d
+    set status = 'dead', dead_reason = 'erased', dead_at = coalesce(d.dead_at, now()),
+        discarded_at = coalesce(d.discarded_at, now()), lease_token = null, lease_until = null
+    where d.id = any (parts) and d.status not in ('delivered', 'void');
+    update receipts r set reason = 'erased' where r.id = any (p_receipts) and r.reason = 'no_route' and r.void_at is null;
+    update receipts r
+    set discarded = r.discarded + g.discards, unrouted_at = null, closed_at = clock_timestamp(),
+        outcome = 'closed_incomplete'
+    from (select x.id, count(*)::integer as discards from unnest(given_up) as x (id) group by x.id) g
+    where r.id = any (given_up) and r.id = g.id;
+    get diagnostics closed = row_count;
+    return next;
+end $$;
+
+-- Erase the responses of attempts that were in flight while their event was erased or its customer was deleted.
+--
+-- record_outcomes calls this after storing attempts that no longer hold a lease. Erasing and deleting write the journal
+-- row before the attempts, so the lock on that row makes one of the two transactions see the other's work.
+create or replace function erase_late_attempts(p_deliveries uuid[]) returns void language plpgsql as $$
+declare
+    sent record;
+begin
+    for sent in
+        select w.id, d.journal_day, d.receipt_id from unnest(p_deliveries) as w (id)
+        left join lateral (select * from deliveries d0 where d0.id = w.id offset 0) d on true
+        order by w.id
+    loop
+        if (select j.erased_at is not null from journal j
+            where j.day = sent.journal_day and j.receipt_id = sent.receipt_id for share) then
+            update delivery_attempts a set snippet = null, reason = null
+            where a.delivery_id = sent.id and a.outcome_class <> 'deferred';
+        elsif not exists (select from deliveries d where d.id = sent.id) then
+            delete from delivery_attempts a where a.delivery_id = sent.id;
+        end if;
+    end loop;
+end $$;
+
+-- Return the longest prefix of the given receipts that has about `p_deliveries` deliveries, and at least one receipt.
+create or replace function first_events(p_receipts uuid[], p_deliveries integer) returns uuid[] language sql stable as $$
+    select array(
+        select c.id
+        from (select w.id, sum(r.expected) over (order by w.place) - r.expected as before
+              from unnest(p_receipts) with ordinality as w (id, place)
+              left join lateral (select r0.expected from receipts r0 where r0.id = w.id offset 0) r on true) c
+        where coalesce(c.before, 0) < p_deliveries
+    )
+$$;
+
+-- Lock the deliveries and receipts of the given events in the standard order, and return the deliveries' ids.
+create or replace function lock_events(p_receipts uuid[]) returns uuid[] language plpgsql as $$
+declare
+    parts uuid[] := deliveries_of(p_receipts);
+begin
+    perform from deliveries d where d.id = any (parts) order by d.id for no key update of d;
+    perform from receipts r where r.id = any (p_receipts) order by r.id for no key update;
+    -- A re-drive or replay that held a receipt's lock may have added deliveries.
+    parts := deliveries_of(p_receipts);
+    perform from deliveries d where d.id = any (parts) order by d.id for no key update of d;
+    return parts;
+end $$;
+
+-- Trigger: count a delivery toward the dead-letter inflow signal when its status becomes dead, unless it was erased.
+create or replace function note_dead_letter() returns trigger language plpgsql as $$ begin
+    if new.dead_reason = 'erased' then
+        return null;
+    end if;
+    insert into dead_letters_noted (tenant, endpoint_id, reason) values (new.tenant, new.endpoint_id, new.dead_reason);
+    return null;
+end $$;
+
+-- Store a batch of attempts and update their deliveries, receipts and endpoint states.
+--
+-- The o_* arrays hold one element per attempt. A delivery changes only if it still has the attempt's lease token.
+-- Otherwise, the attempt is stored as late, unless an explicit ack completed the delivery during the send. Repeating a
+-- call changes nothing and reports the original effect. A null `p_threshold` disables the circuit breaker.
+--
+-- Return one row per attempt. `moved` is true if it was applied, false if its lease was lost, and null if an explicit
+-- ack came first. `outcome` is set if its receipt closed. Additional rows with a null `delivery_id` report endpoint
+-- changes from teach_lanes.
+--
+-- Locks are taken in the standard order: deliveries, receipts, then endpoint states, each by id.
+create or replace function record_outcomes(
+    o_delivery uuid[], o_token uuid[], o_receipt uuid[], o_claimed_at timestamptz[], o_attempt integer[],
+    o_generation integer[], o_class text[], o_move text[], o_delay double precision[], o_dead_reason text[],
+    o_reason text[], o_status_code smallint[], o_error_class text[], o_snippet text[], o_wait_ms real[],
+    o_connect_ms real[], o_send_ms real[], o_first_byte_ms real[], o_total_ms real[], o_display_url text[],
+    o_endpoint uuid[], o_answered boolean[], o_hold double precision[], o_hold_reason text[],
+    p_threshold integer, p_cooldown double precision, p_max_cooldown double precision
+) returns table (
+    delivery_id uuid, lease_token uuid, moved boolean, outcome receipt_outcome, lane uuid, breaker breaker_status,
+    trips integer
+)
+language plpgsql as $$
+#variable_conflict use_column
+declare
+    held uuid[];
+    held_tokens uuid[];
+    settled uuid[];
+    settled_tokens uuid[];
+    settled_lanes uuid[];
+    settled_troubled uuid[];
+    moved_before uuid[];
+    moved_before_tokens uuid[];
+    acked_before uuid[];
+    acked_receipts uuid[];
+    closed_receipts uuid[];
+    closed_outcomes receipt_outcome[];
+    closed_before receipt_outcome[];
+    receipts_before uuid[];
+    lanes uuid[];
+    troubled uuid[];
+begin
+    -- held: deliveries that still have their claim's token, locked in id order.
+    select array_agg(l.id), array_agg(l.lease_token), array_agg(distinct l.endpoint),
+           array_agg(distinct l.endpoint) filter (where l.answered is false or l.hold is not null)
+    into held, held_tokens, lanes, troubled
+    from (
+        select d.id, d.lease_token, o.endpoint, o.answered, o.hold
+        from unnest(o_delivery, o_token, o_endpoint, o_answered, o_hold)
+            as o (delivery, token, endpoint, answered, hold)
+        join deliveries d on d.id = o.delivery and d.lease_token = o.token
+        order by d.id for no key update of d
+    ) l;
+
+    with moved as (
+        update deliveries d
+        set status = case o.move when 'ack' then 'delivered' when 'receive' then 'in_flight'
+                                 when 'retry' then 'pending' else 'dead' end::delivery_status,
+            lease_token = null, lease_until = null,
+            due_at = case when o.move = 'retry' then now() + o.delay * interval '1 second' else d.due_at end,
+            received_at = case when o.move = 'receive' then now() end,
+            acked_at = case when o.move = 'ack' then now() end,
+            dead_at = case when o.move = 'bury' then now() end,
+            dead_reason = o.dead_reason::dead_reason,
+            last_error = case when o.move in ('ack', 'receive') then d.last_error else o.reason end,
+            generation_attempts = d.generation_attempts - c.is_cut_short::integer,
+            internal_failures = case when c.is_cut_short then coalesce(d.internal_failures, 0) + 1 end,
+            cut_short_tries = case when c.is_cut_short then coalesce(d.cut_short_tries, 0) + 1 end
+        from unnest(o_delivery, o_token, o_move, o_delay, o_dead_reason, o_reason, o_status_code, o_error_class)
+            as o (delivery, token, move, delay, dead_reason, reason, status_code, error_class)
+        -- An attempt that Relay itself aborted does not count toward the endpoint's attempt limit.
+        cross join lateral (
+            select o.status_code is null and o.error_class is not distinct from 'cut_short' as is_cut_short
+        ) c
+        where d.id = o.delivery and d.id = any (held) and d.lease_token = o.token
+        returning d.receipt_id, o.move
+    )
+    select array_agg(m.receipt_id) filter (where m.move = 'ack') into acked_receipts from moved m;
+
+    -- settled: deliveries that an explicit ack completed during the send. Their attempts are not late.
+    if coalesce(cardinality(held), 0) < cardinality(o_delivery) then
+        select array_agg(s.id), array_agg(s.acked_token), array_agg(distinct s.endpoint),
+               array_agg(distinct s.endpoint) filter (where s.answered is false or s.hold is not null)
+        into settled, settled_tokens, settled_lanes, settled_troubled
+        from (
+            select d.id, d.acked_token, o.endpoint, o.answered, o.hold
+            from unnest(o_delivery, o_token, o_endpoint, o_answered, o_hold)
+                as o (delivery, token, endpoint, answered, hold)
+            join deliveries d on d.id = o.delivery and d.acked_token = o.token
+        ) s;
+        lanes := lanes || settled_lanes;
+        troubled := troubled || settled_troubled;
+    end if;
+
+    insert into delivery_attempts (delivery_id, at, lease_token, attempt, generation, outcome_class, reason,
+                                   status_code, error_class, snippet, wait_ms, connect_ms, send_ms, first_byte_ms,
+                                   total_ms, display_url, late)
+    select o.delivery, o.claimed_at + o.wait_ms * interval '1 millisecond', o.token, o.attempt, o.generation,
+           o.class::outcome_class, o.reason, o.status_code, o.error_class, o.snippet, o.wait_ms, o.connect_ms,
+           o.send_ms, o.first_byte_ms, o.total_ms, o.display_url, h.id is null
+    from unnest(o_delivery, o_claimed_at, o_token, o_attempt, o_generation, o_class, o_reason, o_status_code,
+                o_error_class, o_snippet, o_wait_ms, o_connect_ms, o_send_ms, o_first_byte_ms, o_total_ms,
+                o_display_url)
+        as o (delivery, claimed_at, token, attempt, generation, class, reason, status_code, error_class, snippet,
+              wait_ms, connect_ms, send_ms, first_byte_ms, total_ms, display_url)
+    left join unnest(held || settled, held_tokens || settled_tokens) as h (id, token)
+        on h.id = o.delivery and h.token = o.token
+    order by o.delivery, o.token
+    on conflict do nothing;
+
+    if acked_receipts is not null then
+        perform from receipts r where r.id = any (acked_receipts) order by r.id for no key update;
+        with progressed as (
+            update receipts r
+            set acked = r.acked + a.acks,
+                outcome = closing_outcome(r.expected, r.acked + a.acks, r.discarded, r.redriven),
+                -- Use the clock, so that this follows every ack, even one from a transaction that began later.
+                closed_at = case when r.acked + a.acks + r.discarded >= r.expected then clock_timestamp() end
+            from (select x.id, count(*)::integer as acks from unnest(acked_receipts) as x (id) group by x.id) a
+            where r.id = a.id
+            returning r.id, r.outcome
+        )
+        select array_agg(p.id), array_agg(p.outcome) into closed_receipts, closed_outcomes
+        from progressed p where p.outcome is not null;
+    end if;
+
+    if coalesce(cardinality(held), 0) < cardinality(o_delivery) then
+        perform erase_late_attempts(array(select unnest(o_delivery) except select unnest(held)));
+    end if;
+
+    -- The remaining attempts are late or were recorded by an earlier call.
+    if coalesce(cardinality(held), 0) + coalesce(cardinality(settled), 0) < cardinality(o_delivery) then
+        select array_agg(a.delivery_id), array_agg(a.lease_token),
+               array_agg(a.delivery_id) filter (where o.move = 'ack')
+        into moved_before, moved_before_tokens, acked_before
+        from unnest(o_delivery, o_token, o_claimed_at, o_wait_ms, o_move)
+            as o (delivery, token, claimed_at, wait_ms, move)
+        join delivery_attempts a
+            on a.delivery_id = o.delivery and a.at = o.claimed_at + o.wait_ms * interval '1 millisecond'
+               and a.lease_token = o.token and not a.late
+        where not exists (
+            select from unnest(held || settled, held_tokens || settled_tokens) as h (id, token)
+            where h.id = o.delivery and h.token = o.token
+        );
+        select array_agg(r.id), array_agg(r.outcome) into receipts_before, closed_before
+        from (select distinct d.receipt_id, d.xmin as written_by from deliveries d
+              where d.id = any (acked_before) and d.status = 'delivered') b
+        join receipts r on r.id = b.receipt_id and r.xmin = b.written_by and r.outcome is not null;
+    end if;
+
+    select array_agg(s.endpoint_id) into lanes
+    from endpoint_state s
+    where s.endpoint_id = any (lanes)
+      and (s.breaker <> 'closed' or s.failures > 0 or s.endpoint_id = any (troubled)
+           or s.answered_at is null or s.answered_at < now() - interval '1 minute');
+    if lanes is not null then
+        return query
+            select null::uuid, null::uuid, false, null::receipt_outcome, m.lane, m.breaker, m.trips
+            from teach_lanes(lanes, held || settled, held_tokens || settled_tokens, o_delivery, o_token,
+                             o_claimed_at, o_endpoint, o_answered, o_hold, o_hold_reason, p_threshold, p_cooldown,
+                             p_max_cooldown) m;
+    end if;
+
+    return query
+        select o.delivery, o.token, case when s.id is null then h.id is not null end, c.outcome, null::uuid,
+               null::breaker_status, null::integer
+        from unnest(o_delivery, o_token, o_receipt) as o (delivery, token, receipt)
+        left join unnest(held || moved_before, held_tokens || moved_before_tokens) as h (id, token)
+            on h.id = o.delivery and h.token = o.token
+        left join unnest(settled, settled_tokens) as s (id, token) on s.id = o.delivery and s.token = o.token
+        left join unnest(closed_receipts || receipts_before, closed_outcomes || closed_before) as c (receipt, outcome)
+            on c.receipt = o.receipt;
+end $$;
+
 -- Restore the void events among the given receipts, and return their ids.
 --
 -- append_events calls this when a sender retries with the same idempotency key. The deliveries become due immediately.
--- `owed_by` is set to this transaction, so dispatchers wait for it to reach the quorum before sending.
+-- `owed_by` is set to this transaction, so dispatchers wait for it to reach the quorum before sending. The
+-- deliveries of an event that was erased while it was void are discarded instead.
 create or replace function revive_events(p_receipts uuid[]) returns uuid[] language plpgsql as $$
 declare
     owed uuid[];
@@ -252,6 +570,11 @@ begin
     select coalesce(array_agg(a.id), '{}') into revived from again a;
     update deliveries d set status = 'pending', due_at = now(), owed_by = pg_current_xact_id()
     where d.id = any (owed) and d.receipt_id = any (revived) and d.status = 'void';
+    perform erase_events(array(
+        select r.id from receipts r
+        where r.id = any (revived) and (select j.erased_at is not null from journal j
+                                        where j.day = r.journal_day and j.receipt_id = r.id)
+    ));
     return revived;
 end $$;
 
@@ -262,6 +585,56 @@ create or replace function schema_owner(p_tenant text, p_type text) returns text
                 then t.id else t.parent end
     from tenants t where t.id = p_tenant
 $$;
+
+-- Return the keyed hash under which a tenant's subject is stored. `p_digest` is the subject's SHA-256.
+create or replace function subject_hash(p_tenant text, p_digest bytea) returns bytea language sql stable as $$
+    select sha256(k.key || p_digest || convert_to(p_tenant, 'UTF8')) from subject_key k
+$$;
+
+-- Delete the receipts, deliveries, subjects and past generations of a day's pruned events.
+--
+-- Process about `p_batch` rows with ids after `p_after` and up to `p_last`. Receipts with a pending or in-flight
+-- delivery are kept. Return the next cursor and the counts, or no row if nothing is left.
+create or replace function sweep_pruned_day(p_day date, p_after uuid, p_last uuid, p_batch integer)
+returns table (reached uuid, receipts bigint, deliveries bigint) language plpgsql as $$
+#variable_conflict use_column
+declare
+    over uuid[];
+    furthest uuid;
+    parts uuid[];
+    swept bigint;
+    parts_swept bigint;
+begin
+    select array_agg(n.id), max(n.id::text)::uuid into over, furthest
+    from (
+        select c.id, sum(greatest(c.expected, 1)) over (order by c.id) - greatest(c.expected, 1) as before
+        from (
+            select r.id, r.expected from receipts r
+            where r.id > p_after and r.id <= p_last and r.journal_day = p_day
+              and not exists (select from journal j where j.day = p_day and j.receipt_id = r.id)
+            order by r.id limit p_batch
+        ) c
+    ) n
+    where n.before < p_batch;
+    if over is null then
+        return;
+    end if;
+    parts := deliveries_of(over);
+    perform from deliveries d where d.id = any (parts) order by d.id for update of d;
+    perform from receipts r where r.id = any (over) order by r.id for update;
+    over := array(select x.id from unnest(over) as x (id)
+                  except
+                  select d.receipt_id from deliveries d
+                  where d.id = any (parts) and d.status in ('pending', 'in_flight'));
+    parts := deliveries_of(over);
+    delete from event_subjects s where s.receipt_id = any (over);
+    delete from past_generations g where g.delivery_id = any (parts);
+    delete from deliveries d where d.id = any (parts);
+    get diagnostics parts_swept = row_count;
+    delete from receipts r where r.id = any (over);
+    get diagnostics swept = row_count;
+    return query select furthest, swept, parts_swept;
+end $$;
 
 -- Take one token per new event from the bucket of each tenant that has a rate limit. The arrays hold one element per
 -- event. Return the 1-based index of each event that got no token, and the milliseconds until its tenant has one.

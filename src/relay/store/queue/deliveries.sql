@@ -287,7 +287,7 @@ left join lateral (
 ) e on true
 left join lateral (
     select *, j0.xmin as written_by from journal j0
-    where j0.day = c.journal_day and j0.receipt_id = c.receipt_id offset 0
+    where j0.day = c.journal_day and j0.receipt_id = c.receipt_id and j0.erased_at is null offset 0
 ) j on true;
 
 -- name: record_outcomes

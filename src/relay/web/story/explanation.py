@@ -37,7 +37,7 @@ class Advice(Protocol):
 def explain(receipt: Json, endpoints: Mapping[str, Json], now: datetime, advice: Advice) -> str:
     """Explain in one line whether the event was delivered. `endpoints` maps ids to the endpoints that are known."""
     if receipt["state"] == "closed":
-        return _explain_closed(receipt)
+        return _explain_closed(receipt) + (" The payload was erased." if receipt.get("erased_at") else "")
     if not receipt["deliveries"]:
         again = advice.redrive(receipt, None)
         return f"Not delivered because {no_route_reason(receipt)}. Subscribe an endpoint, then use {again}."

@@ -33,6 +33,7 @@ REASONS: Mapping[str, str] = {
     DeadReason.TOO_LARGE: "the payload is too large to send",
     DeadReason.ENDPOINT_REMOVED: "the endpoint was removed before delivery",
     DeadReason.EVENT_MISSING: "the event is missing from the journal",
+    DeadReason.ERASED: "the payload was erased",
     DeadReason.INTERNAL_ERROR: "a lasting error in Relay or on its host prevented delivery",
 }
 

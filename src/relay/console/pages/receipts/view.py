@@ -212,7 +212,7 @@ def story(snapshot: ReceiptSnapshot, selection: Selection, now: datetime) -> Sto
         older=_page_url(url, selection, selection.start + ROWS) if selection.start + ROWS < total else None,
         swimlanes=tuple(_attempt_lists(drawn, snapshot, selection, received_at)),
         swimlanes_left_out=total - len(drawn),
-        can_redrive=not receipt.deliveries or any(map(can_redrive, receipt.deliveries)),
+        can_redrive=not receipt.erased_at and (not receipt.deliveries or any(map(can_redrive, receipt.deliveries))),
         can_discard=_has_dead_letters(receipt),
     )
 
@@ -237,7 +237,7 @@ def _has_dead_letters(receipt: ReceiptShown) -> bool:
 
 def can_redrive(delivery: DeliveryShown) -> bool:
     """Return whether re-driving the receipt would send this delivery again."""
-    if delivery.acked_at is not None or has_no_endpoint(as_json(delivery)):
+    if delivery.acked_at is not None or delivery.reason == "erased" or has_no_endpoint(as_json(delivery)):
         return False
     match delivery.status:
         case "in_flight":

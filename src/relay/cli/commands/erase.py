@@ -1,0 +1,66 @@
+"""`relay erase`: erase one event's payload, or the payloads of a subject's events."""
+
+from __future__ import annotations
+
+import time
+from typing import Any
+from urllib.parse import quote
+
+import click
+
+from relay.cli.api.client import ApiClient, connect
+from relay.cli.errors import CommandFailed
+from relay.cli.input.options import example, json_option
+from relay.cli.input.settings import read_settings
+from relay.cli.input.stdin import confirm, require_terminal_unless
+from relay.cli.output.progress import ProgressBar
+from relay.cli.output.streams import Streams
+
+POLL_SECONDS = 0.5
+STALLED_SECONDS = 60.0
+
+
+@click.command(
+    "erase", epilog=example("relay erase rcp_0198c0de4b5e7a3c9f10d2b4a6c8e0f1", "relay erase --subject user_4711 --yes")
+)
+@click.argument("receipt_id", required=False)
+@click.option("--subject", metavar="TEXT", help="Erase every event that was sent with this subject.")
+@click.option("--yes", is_flag=True, help="Skip the confirmation prompt.")
+@json_option
+@click.pass_obj
+def command(streams: Streams, receipt_id: str | None, subject: str | None, yes: bool) -> None:
+    """Erase payloads and the endpoints' stored responses to them. This cannot be undone.
+
+    Undelivered events are discarded. With --subject, waits until the erasure is done. It continues if you interrupt the
+    command.
+    """
+    if (receipt_id is None) == (subject is None):
+        raise click.UsageError("Give either RECEIPT_ID or --subject.")
+    require_terminal_unless(yes)
+    if not (yes or confirm(f"Permanently erase {receipt_id or 'all events of this subject'}?")):
+        raise CommandFailed("Nothing was erased.")
+    with connect(read_settings()) as relay:
+        if receipt_id is not None:
+            relay.call("DELETE", f"/v1/receipts/{quote(receipt_id, safe='')}/payload")
+            streams.mark_done("the payload was erased")
+            streams.result({"receipt_id": receipt_id, "erased": True}, "Payload erased.")
+            return
+        erasure = relay.call("POST", "/v1/erasures", body={"subject": subject})
+        streams.mark_done(f"the erasure {erasure['id']} was started")
+        erasure = _wait(relay, erasure, streams)
+    streams.result(erasure, f"Events erased: {erasure['count']} ({erasure['id']})")
+
+
+def _wait(relay: ApiClient, erasure: dict[str, Any], streams: Streams) -> dict[str, Any]:
+    """Return the finished erasure. Raise `CommandFailed` if it stops making progress."""
+    progressed_at = time.monotonic()
+    with ProgressBar(streams, "Erasing", erasure["total"], threshold=erasure["count"]) as bar:
+        while erasure["status"] == "running":
+            if time.monotonic() - progressed_at > STALLED_SECONDS:
+                raise CommandFailed(f"The erasure {erasure['id']} is queued but not advancing. Start a dispatcher.")
+            bar.update(erasure["count"])
+            time.sleep(POLL_SECONDS)
+            before, erasure = erasure, relay.call("GET", f"/v1/erasures/{erasure['id']}")
+            if erasure != before:
+                progressed_at = time.monotonic()
+    return erasure

@@ -1,0 +1,29 @@
+"""An event's subject: the sender's name for the person or record that the event is about, used only for erasure.
+
+A subject is hashed as soon as it is parsed. Error messages never include it.
+"""
+
+from __future__ import annotations
+
+import hashlib
+
+MAX_SUBJECT_CHARACTERS = 255
+
+
+class InvalidSubject(ValueError):
+    """The text cannot be a subject."""
+
+
+def check_subject(text: str) -> str:
+    """Return the subject unchanged, or raise `InvalidSubject`."""
+    # HTTP drops spaces around a header's value, so a subject with such spaces could be spelled in two ways.
+    if not (0 < len(text) <= MAX_SUBJECT_CHARACTERS and text.isprintable() and text == text.strip()):
+        raise InvalidSubject(
+            f"A subject must be 1 to {MAX_SUBJECT_CHARACTERS} printable characters, without leading or trailing spaces"
+        )
+    return text
+
+
+def subject_digest(text: str) -> bytes:
+    """Return the subject's SHA-256, which the database hashes again with its key. Raise `InvalidSubject`."""
+    return hashlib.sha256(check_subject(text).encode()).digest()

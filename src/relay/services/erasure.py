@@ -1,0 +1,86 @@
+"""Erase one event's payload, or the payloads of all events about a subject."""
+
+from __future__ import annotations
+
+from typing import Annotated, Literal
+from uuid import UUID
+
+from pydantic import AfterValidator, BaseModel, Field
+
+from relay.domain import ids
+from relay.domain.events.receipt import ReceiptOutcome
+from relay.domain.events.subject import MAX_SUBJECT_CHARACTERS, check_subject, subject_digest
+from relay.domain.telemetry.events import ReceiptsClosed
+from relay.services.context import Context, command, query
+from relay.services.fields import Timestamp, id_schema, request_config
+from relay.services.parsing import not_found
+from relay.store.erasure.payloads import Erasure
+from relay.web import timestamps
+
+EXAMPLE_ERASURE = "era_019ad4e0aa107c5d8e9f0a1b2c3d4e62"
+
+
+class ErasureNew(BaseModel):
+    """The subject whose events to erase."""
+
+    model_config = request_config({"subject": "user_4711"})
+
+    subject: Annotated[str, AfterValidator(check_subject)] = Field(
+        description="The exact `Relay-Subject` that the events were posted with.",
+        json_schema_extra={"minLength": 1, "maxLength": MAX_SUBJECT_CHARACTERS},
+        repr=False,
+    )
+
+
+class ErasureShown(BaseModel):
+    """The progress of an erasure."""
+
+    id: str = Field(json_schema_extra=id_schema(EXAMPLE_ERASURE))
+    status: Literal["running", "done"] = Field(examples=["done"])
+    total: int = Field(description="How many events the subject had when the erasure was requested.", examples=[12])
+    count: int = Field(
+        description="How many events it has erased. Events that were erased or pruned in the meantime are not counted.",
+        examples=[12],
+    )
+    created_at: Timestamp
+    finished_at: Timestamp | None
+
+
+@command()
+async def erase_payload(ctx: Context, receipt_id: UUID) -> None:
+    """Erase an event's payload. Repeating the call changes nothing."""
+    closed = await ctx.deps.erasures.erase_payload(ctx.tenant, receipt_id, ctx.author)
+    if closed is None:
+        raise not_found("receipt")
+    _count_closed(ctx, closed)
+
+
+@command()
+async def create_erasure(ctx: Context, new: ErasureNew) -> ErasureShown:
+    erasure, closed = await ctx.deps.erasures.start(ctx.tenant, ctx.new_id(), subject_digest(new.subject), ctx.author)
+    _count_closed(ctx, closed)
+    return _show(erasure)
+
+
+@query()
+async def get_erasure(ctx: Context, erasure_id: UUID) -> ErasureShown:
+    erasure = await ctx.deps.erasures.get(ctx.tenant, erasure_id)
+    if erasure is None:
+        raise not_found("erasure")
+    return _show(erasure)
+
+
+def _count_closed(ctx: Context, closed: int) -> None:
+    if closed:
+        ctx.deps.emit(ReceiptsClosed(ReceiptOutcome.CLOSED_INCOMPLETE, closed))
+
+
+def _show(erasure: Erasure) -> ErasureShown:
+    return ErasureShown(
+        id=ids.write(ids.ERASURE, erasure.id),
+        status="running" if erasure.finished_at is None else "done",
+        total=erasure.total,
+        count=erasure.erased,
+        created_at=timestamps.write(erasure.created_at),
+        finished_at=timestamps.write_optional(erasure.finished_at),
+    )

@@ -1,0 +1,1 @@
+"""Erase payloads and delete customers."""

@@ -1,0 +1,74 @@
+"""Erase payloads, one at a time or by subject.
+
+An erasure by subject advances in steps. Each step commits together with its progress, so any process can take the next.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from datetime import datetime
+from uuid import UUID
+
+from relay.domain import ids
+from relay.domain.auth.audit import AuditAction, AuditActor
+from relay.store.auth import audit
+from relay.store.db import statements
+from relay.store.db.database import Database
+
+BATCH = 200
+"""The approximate number of deliveries, and the maximum number of events, in one step."""
+
+
+@dataclass(frozen=True, slots=True)
+class Erasure:
+    """The progress of an erasure by subject, in events."""
+
+    id: UUID
+    total: int
+    erased: int
+    created_at: datetime
+    finished_at: datetime | None
+
+
+class ErasureStore:
+    """Erases events. All methods can raise `StoreUnavailable`."""
+
+    def __init__(self, database: Database, *, batch: int = BATCH) -> None:
+        self._database = database
+        self._batch = batch
+
+    async def erase_payload(self, tenant: str, receipt: UUID, author: AuditActor | None = None) -> int | None:
+        """Erase one event. Return the number of receipts that closed, or None if the event does not exist."""
+        async with self._database.transaction() as connection:
+            row = await connection.fetchrow(statements.text("erase_payload"), tenant, receipt)
+            if row is None:
+                return None
+            if row["erased"]:
+                name = ids.write(ids.RECEIPT, receipt)
+                await audit.append(connection, author, tenant, AuditAction.PAYLOAD_ERASE, name)
+            return int(row["closed"])
+
+    async def start(
+        self, tenant: str, erasure_id: UUID, subject_digest: bytes, author: AuditActor | None = None
+    ) -> tuple[Erasure, int]:
+        """Create an erasure and take its first step. Return it with the number of receipts that closed."""
+        async with self._database.transaction() as connection:
+            await connection.execute(statements.text("insert_erasure"), tenant, erasure_id, subject_digest)
+            closed: int = await connection.fetchval(statements.text("advance_erasure"), erasure_id, self._batch)
+            (row,) = await connection.fetch(statements.text("get_erasure"), tenant, erasure_id)
+            name, details = ids.write(ids.ERASURE, erasure_id), {"count": row["total"]}
+            await audit.append(connection, author, tenant, AuditAction.ERASURE_CREATE, name, details=details)
+        return Erasure(*row), closed
+
+    async def get(self, tenant: str, erasure_id: UUID) -> Erasure | None:
+        async with self._database.connection() as connection:
+            row = await connection.fetchrow(statements.text("get_erasure"), tenant, erasure_id)
+        return None if row is None else Erasure(*row)
+
+    async def advance(self) -> int | None:
+        """Take one step of any running erasure. Return the number of receipts that closed, or None if there is none."""
+        async with self._database.transaction() as connection:
+            erasure_id = await connection.fetchval(statements.text("lock_next_erasure"))
+            if erasure_id is None:
+                return None
+            return int(await connection.fetchval(statements.text("advance_erasure"), erasure_id, self._batch))

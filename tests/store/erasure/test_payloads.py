@@ -1,0 +1,105 @@
+"""Erasure removes every copy of an event's data, in any state and under concurrency, and keeps the journal valid."""
+
+import asyncio
+from dataclasses import astuple, replace
+
+import pytest
+
+from relay.domain import ids
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
+from relay.domain.events.subject import subject_digest
+from relay.store.dead_letters.redrive import NotRedrivable
+from relay.store.erasure.payloads import ErasureStore
+from relay.store.history.receipts import Payload
+from tests.store.harness import TENANT, attempt, event, idempotency_key, new_id, single_connection
+from tests.store.reuse import reuse_database
+from tests.store.verification import add_invoice_endpoint, populate_all_states, redrive, run_verification
+
+pytestmark = reuse_database
+
+ADA = subject_digest("ada")
+
+
+def about(digest, **fields):
+    new_event = event(payload=b'"secret"', **fields)
+    return replace(new_event, envelope=new_event.envelope._replace(subject_digest=digest, forwarded=(("ce-a", "b"),)))
+
+
+async def test_event_in_any_state_is_erased_and_verifies(harness):
+    states = await populate_all_states(harness)
+    noted = await harness.count_rows("dead_letters_noted")
+    await harness.sql("select erase_events($1)", list(astuple(states)))
+    assert (await run_verification(harness)).ok
+    assert (await harness.claim()).deliveries == ()
+    assert await harness.count_rows("dead_letters_noted") == noted
+    for receipt in set(astuple(states)) - {states.void, states.void_unrouted}:
+        view = await harness.receipts.get(TENANT, receipt)
+        assert view.outcome is not None
+        assert {each.dead_reason for each in view.deliveries if each.acked_at is None} <= {DeadReason.ERASED}
+        assert await harness.receipts.payload(TENANT, receipt) == Payload("application/json", b"", is_erased=True)
+        assert {each.snippet for one in view.deliveries for each in await harness.receipts.attempts(one)} <= {None}
+        with pytest.raises(NotRedrivable):
+            await redrive(harness, receipt)
+
+    # The sender retries the requests whose events were voided.
+    for receipt in (states.void, states.void_unrouted):
+        await harness.append(event(key=idempotency_key(receipt.hex)))
+        assert (await harness.receipts.get(TENANT, receipt)).outcome == "closed_incomplete"
+    assert (await harness.claim()).deliveries == ()
+    assert (await run_verification(harness)).ok
+
+
+async def test_erasure_covers_exactly_the_events_accepted_before_it(harness):
+    await harness.add_tenant("acct_other", 9)
+    kept = [about(subject_digest("bob")), about(None), about(ADA, tenant="acct_other", partition=9)]
+    await harness.append(*kept, *(about(ADA) for _ in range(5)))
+    store = ErasureStore(harness.database, batch=2)
+    started, _ = await store.start(TENANT, new_id(), ADA)
+    assert (started.total, started.erased, started.finished_at) == (5, 2, None)
+    kept.append(about(ADA, receipt=new_id(unix_ms=ids.unix_ms(started.id) - 5_000)))  # This gateway's clock is behind.
+    await harness.append(kept[-1])
+    assert [await store.advance() for _ in range(3)] == [2, 1, None]
+    assert (await store.get(TENANT, started.id)).erased == 5
+    intact = await harness.sql("select receipt_id from journal where payload <> '' or forwarded is not null")
+    assert {row[0] for row in intact} == {each.envelope.receipt_id for each in kept}
+    assert await harness.value("select subject_hash from erasures") is None
+    assert await harness.value("select count(*) from event_subjects where subject_hash <> $1", ADA) == 3
+
+
+@pytest.mark.parametrize("lease_was_lost", [False, True])
+async def test_response_recorded_during_erasure_is_erased(harness, lease_was_lost):
+    await harness.enqueue(1, await harness.add_endpoint())
+    claimed = await harness.claim_one()
+    if lease_was_lost:
+        await harness.sql("update deliveries set lease_token = $1", new_id())
+    async with harness.database.transaction() as connection:
+        await ErasureStore(single_connection(connection)).erase_payload(TENANT, claimed.receipt_id)
+        recording = asyncio.create_task(harness.record(attempt(claimed, DeliveryTransition.RETRY, reason="secret")))
+        await harness.until_blocked(recording)
+    await recording
+    assert list(map(tuple, await harness.sql("select snippet, reason from delivery_attempts"))) == [(None, None)]
+    delivery = await harness.delivery(claimed.id)
+    assert (delivery["dead_reason"], delivery["last_error"]) == ("erased", None)
+
+
+@pytest.mark.parametrize("is_routed", [False, True])
+async def test_concurrent_redrive_queues_nothing(harness, is_routed):
+    endpoint = await add_invoice_endpoint(harness, "ledger")
+    (receipt,) = await harness.enqueue(1, *[endpoint] * is_routed)
+    if is_routed:
+        await harness.record(attempt(await harness.claim_one(), DeliveryTransition.RETRY))
+    async with harness.database.transaction() as connection:
+        await ErasureStore(single_connection(connection)).erase_payload(TENANT, receipt)
+        redriving = asyncio.create_task(redrive(harness, receipt))
+        await harness.until_blocked(redriving)
+    (result,) = await asyncio.gather(redriving, return_exceptions=True)
+    assert result is None if is_routed else isinstance(result, NotRedrivable)
+    assert "pending" not in await harness.statuses()
+    assert (await run_verification(harness)).ok
+
+
+async def test_subject_is_pruned_with_its_event(harness):
+    await harness.append(about(ADA))
+    day = await harness.value("delete from journal returning day")
+    await harness.sql("select sweep_pruned_day($1, $2, $3, 10)", day, ids.first_of(day), ids.last_of(day))
+    assert await harness.count_rows("event_subjects") == 0
