@@ -23,7 +23,7 @@ from relay.gateway.parsing import cloudevents, headers, payload
 from relay.gateway.parsing.batch import BatchEvent, parse_batch, parse_cloudevents_batch
 from relay.net.request import header_lines
 from relay.settings import parsers
-from relay.store.db.address import split_hosts
+from relay.settings.conninfo import for_libpq, parse_conninfo
 from relay.transports.http.redirects import mask_location
 from relay.web.problems import ProblemError
 
@@ -129,7 +129,8 @@ def connection_string(data):
         assert authority.with_hosts(authority.hosts) == text
     _is_valid(parsers.PROXY_URL, text)
     if _is_valid(parsers.DATABASE_URL, text):
-        assert split_hosts(text)
+        assert parse_conninfo(text).addresses
+        for_libpq(text)
     if _is_valid(parsers.BROKER_URL, text):
         with suppress(InvalidBrokerUrl):
             parse_broker_url(text)

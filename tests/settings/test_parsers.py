@@ -131,7 +131,7 @@ def test_invalid_base_url_is_rejected(text: str) -> None:
 
 
 @pytest.mark.parametrize("text", [
-        "mysql://db/relay", "db/relay", "host=db password=x", "postgresql://db/a b", "postgresql://u:p@db:s3cr/relay",
+        "mysql://db/relay", "db/relay", "host=db password=x y", "postgresql://db/a b", "postgresql://u:p@db:s3cr/relay",
         "postgresql://u:s3#cr@db/relay", "postgresql://u:s3/cr@db/relay", "postgresql://u:5?cr@db/relay",
         "postgresql://u:s3@cr@db/relay", "postgresql://db:99999/relay", "postgresql://db:0/relay",
         "postgresql://[::1/relay", "postgresql://::1]/relay", "postgresql://[::x]:5432/relay", "postgresql://[::1]x/relay",

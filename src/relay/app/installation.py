@@ -18,10 +18,12 @@ from relay.domain.auth.secret import Secret
 from relay.domain.files.text import InvalidFile
 from relay.process.errors import CannotRun
 from relay.settings import BindAddress, Settings, check_database
+from relay.settings.conninfo import InvalidConninfo, parse_conninfo, with_defaults
 from relay.settings.files import read_lines
 from relay.store.auth.credentials import CredentialStore
 from relay.store.db.database import CommitMode, Database
 from relay.store.db.errors import (
+    ConnectionRejected,
     HostUnknown,
     LoginRejected,
     NoSuchDatabase,
@@ -29,6 +31,7 @@ from relay.store.db.errors import (
     NotPermitted,
     QuorumNotConfigured,
     StoreUnavailable,
+    TlsFailed,
     TooManyConnections,
     UnexpectedPooler,
 )
@@ -50,6 +53,8 @@ _ADVICE = (
     (TooManyConnections, "Raise the server's max_connections, or lower RELAY_WORKERS or RELAY_DATABASE_POOL."),
     (LoginRejected, "Check the role and password in DATABASE_URL."),
     (NoSuchDatabase, "Create it with `createdb --owner=ROLE NAME`, or set DATABASE_URL to another database."),
+    (ConnectionRejected, "Check the parameters in DATABASE_URL."),
+    (TlsFailed, "Check the server's TLS setup, and sslmode and sslrootcert (a CA file or `system`) in DATABASE_URL."),
     (HostUnknown, "Check the host in DATABASE_URL."),
     (UnexpectedPooler, "Point DATABASE_URL directly at the server. Only RELAY_API_POOLER_URL may use a pooler."),
     (NotPermitted, "Make the role in DATABASE_URL the owner: `ALTER DATABASE name OWNER TO role`."),
@@ -64,6 +69,16 @@ class Installation:
     keys: tuple[Secret, ...]
     pooler: Secret | None = None
     """The connection string of an optional pooler, for work that needs no session state."""
+
+    def warnings(self) -> list[str]:
+        """Return a warning for each connection parameter that Relay ignores or replaces."""
+        strings = {"DATABASE_URL": self.dsn, "RELAY_API_POOLER_URL": self.pooler}
+        return [
+            f"{name}: {warning}"
+            for name, text in strings.items()
+            if text is not None
+            for warning in parse_conninfo(text.expose()).warnings
+        ]
 
     def vault(self) -> Vault:
         """Return a vault that uses these keys. Raise `CannotRun` if a key is invalid."""
@@ -122,7 +137,12 @@ def find_installation(settings: Settings) -> Installation:
     """
     if settings.database_url is not None:
         check_database(settings)
-        return Installation(settings.database_url, settings.secret_keys or (), settings.api_pooler_url)
+        pooler = settings.api_pooler_url
+        return Installation(
+            _with_defaults("DATABASE_URL", settings.database_url),
+            settings.secret_keys or (),
+            None if pooler is None else _with_defaults("RELAY_API_POOLER_URL", pooler),
+        )
     directory = settings.data_dir.expanduser().absolute()
     try:
         dsn = running_dsn(directory)
@@ -137,6 +157,13 @@ def find_installation(settings: Settings) -> Installation:
     if keys is None:
         raise CannotRun(f"{directory / KEY_FILE} is missing. Restore it from a backup, or set RELAY_SECRET_KEYS.")
     return Installation(Secret(dsn), keys)
+
+
+def _with_defaults(setting: str, dsn: Secret) -> Secret:
+    try:
+        return Secret(with_defaults(dsn.expose(), os.environ))
+    except InvalidConninfo as error:
+        raise CannotRun(f"{setting} {error}.") from None
 
 
 async def check_ready(database: Database, vault: Vault) -> None:

@@ -11,6 +11,8 @@ from relay.store.db.migrate import MIGRATION_TIMEOUT_SECONDS, migrate
 
 async def migrate_database(installation: Installation, log: Callable[[str], None]) -> list[str]:
     """Apply pending migrations and return their names. `log` receives progress messages. May raise `CannotRun`."""
+    for warning in installation.warnings():
+        log(f"Warning: {warning}")
     async with installation.database("relay migrate", 1, timeout=MIGRATION_TIMEOUT_SECONDS) as database:
         with database_errors(NotMigrated, WriteRejected):
             return await migrate(database, log)

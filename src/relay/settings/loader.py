@@ -21,6 +21,7 @@ from typing import Any
 
 from relay.domain.files.text import InvalidFile
 from relay.settings import parsers
+from relay.settings.conninfo import InvalidConninfo
 from relay.settings.definitions import DAY, Origin, SettingDefinition, Settings, env_var_name, setting_definitions
 from relay.settings.files import read_lines
 
@@ -334,6 +335,8 @@ def _nearest(text: str, known: Mapping[str, str]) -> list[str]:
 
 
 def _malformed(row: SettingDefinition, text: str, error: ValueError) -> SettingProblem:
+    if isinstance(error, InvalidConninfo):
+        return SettingProblem(row.name, str(error))
     if row.kind.secret or not row.kind.quotable or "@" in text:
         return SettingProblem(row.name, f"must be {row.kind.expected}; its value is not shown here")
     item = f", and {error.item!r} is invalid" if isinstance(error, parsers.InvalidItem) and error.item != text else ""

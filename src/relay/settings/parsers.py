@@ -13,10 +13,11 @@ from enum import StrEnum
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_address, ip_network
 from pathlib import Path
 from typing import Generic, TypeVar
-from urllib.parse import SplitResult, parse_qs, unquote, urlsplit
+from urllib.parse import SplitResult, urlsplit
 
 from relay.domain.auth.secret import Secret
 from relay.domain.url_authority import parse_authority
+from relay.settings import conninfo
 
 T = TypeVar("T")
 E = TypeVar("E", bound=StrEnum)
@@ -261,40 +262,16 @@ PROXY_URL: SettingType[Secret] = SettingType(
 )
 
 
-_SSL_MODES = frozenset({"disable", "allow", "prefer", "require", "verify-ca", "verify-full"})
-_SESSIONS = frozenset({"any", "primary", "standby", "prefer-standby", "read-write", "read-only"})
-
-
 def _database_url(text: str) -> Secret:
-    """Validate a PostgreSQL URL, which may list several hosts.
-
-    This rejects every URL that the database driver would reject, because the driver's own error messages can reveal
-    part of the password.
-    """
-    authority = parse_authority(text)
-    # An @ in the query of a URL without a database name usually means that the password contains an unencoded "?".
-    if authority is not None and authority.remainder.startswith("?") and "@" in authority.remainder:
-        raise ValueError
-    hosts = "" if authority is None else authority.hosts
-    one_host = text if authority is None or "," not in hosts else authority.with_hosts("host")
-    parts = _split_url(one_host, ("postgresql", "postgres"))
-    query = parse_qs(parts.query, strict_parsing=True, errors="strict") if parts.query else {}
-    parameters = {name: values[-1] for name, values in query.items()}
-    ports = [port for port in parameters.get("port", "").split(",") if port]
-    # The hosts are either in the URL's authority or in its `host` query parameter.
-    names = hosts or parameters.get("host", "")
-    for host in names.split(",") if names else []:
-        _database_host(unquote(host, errors="strict"))
-    for port in ports:
-        _bounded(port, _INTEGER, 1, 65535)
-    if len(ports) > 1 and len(ports) != len(names.split(",")):
-        raise ValueError
-    if (
-        parameters.get("sslmode", "prefer") not in _SSL_MODES
-        or parameters.get("target_session_attrs", "any") not in _SESSIONS
-    ):
-        raise ValueError
+    conninfo.parse_conninfo(text)
     return Secret(text)
+
+
+def _show_database_url(value: Secret) -> str:
+    text = value.expose()
+    if conninfo.is_url(text):
+        return mask(text)
+    return conninfo.join({name: MASK if "password" in name else each for name, each in conninfo.split(text).items()})
 
 
 def _database_host(text: str) -> None:
@@ -316,7 +293,7 @@ def _database_host(text: str) -> None:
 
 
 DATABASE_URL: SettingType[Secret] = SettingType(
-    f"a postgresql:// URL {_URL_REQUIREMENTS}", _database_url, lambda value: mask(value.expose()), secret=True
+    f"a postgresql:// URL {_URL_REQUIREMENTS}", _database_url, _show_database_url, secret=True
 )
 
 

@@ -12,7 +12,7 @@ from urllib.parse import parse_qs, urlsplit, urlunsplit
 import asyncpg
 import pytest
 
-from relay.store.db.address import connect, split_hosts
+from relay.store.db.address import connect
 from relay.store.db.database import Database
 from relay.store.db.errors import LoginRejected, StoreUnavailable
 from tests.support.cluster import Cluster
@@ -37,24 +37,6 @@ def with_hosts(dsn: str, *hosts: str) -> str:
     return urlunsplit(
         parts._replace(query=f"host={','.join(own if host == '-' else host for host in hosts)}&port=5432")
     )
-
-
-@pytest.mark.parametrize(
-    ("address", "hosts"),
-    [
-        ("postgresql://u:p@one/db", ["postgresql://u:p@one/db"]),
-        ("postgresql://u:p@one:1,[::1]:2/db?a=b", ["postgresql://u:p@one:1/db?a=b", "postgresql://u:p@[::1]:2/db?a=b"]),
-        ("postgresql:///db?host=/a", ["postgresql:///db?host=/a"]),
-        ("postgresql:///db?host=/a,/b", ["postgresql:/db?host=%2Fa", "postgresql:/db?host=%2Fb"]),
-        ("postgresql:///db?host=/a,b&port=7", ["postgresql:/db?host=%2Fa&port=7", "postgresql:/db?host=b&port=7"]),
-        (
-            "postgresql:///db?host=a,b&port=7,8&sslmode=require",
-            ["postgresql:/db?host=a&port=7&sslmode=require", "postgresql:/db?host=b&port=8&sslmode=require"],
-        ),
-    ],
-)
-def test_multi_host_dsn_is_split_by_host(address: str, hosts: list[str]) -> None:
-    assert split_hosts(address) == hosts
 
 
 async def test_hanging_host_does_not_block_others(shared_dsn: str, silent_server: str) -> None:

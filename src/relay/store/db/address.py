@@ -9,19 +9,26 @@ from __future__ import annotations
 import asyncio
 import socket
 from collections.abc import Callable, Coroutine, Mapping
+from dataclasses import replace
 from typing import Any
-from urllib.parse import parse_qs, urlencode, urlsplit, urlunsplit
 
 import asyncpg
 from asyncpg.connect_utils import SessionAttribute
 
-from relay.domain.url_authority import parse_authority
+from relay.settings.conninfo import ConnectionInfo, InvalidConninfo, parse_conninfo, startup_options
+from relay.store.db import errors
+from relay.store.db.driver_arguments import driver_arguments
 
 NEXT_HOST_DELAY_SECONDS = 0.25
 """How long to wait for a host before also trying the next one, as in Happy Eyeballs (RFC 8305)."""
 
-_TCP_OPTIONS = (("TCP_KEEPIDLE", 10), ("TCP_KEEPINTVL", 5), ("TCP_KEEPCNT", 3), ("TCP_USER_TIMEOUT", 25_000))
-"""TCP keepalive options, set where supported. `TCP_USER_TIMEOUT` is in milliseconds, and other times are in seconds."""
+_TCP_OPTIONS = (
+    ("keepalives_idle", "TCP_KEEPIDLE", 10),
+    ("keepalives_interval", "TCP_KEEPINTVL", 5),
+    ("keepalives_count", "TCP_KEEPCNT", 3),
+    ("tcp_user_timeout", "TCP_USER_TIMEOUT", 25_000),
+)
+"""Rows of (libpq parameter, socket option, default). `tcp_user_timeout` is in milliseconds, other times in seconds."""
 
 BEGIN_READ_WRITE = "begin read write"
 """The statement that starts a writable transaction. On a standby, it fails with one of `STANDBY_ERRORS`."""
@@ -34,31 +41,52 @@ _WRITABLE_TARGETS = frozenset({"read-write", "primary"})
 Dial = Callable[..., Coroutine[Any, Any, asyncpg.Connection]]
 
 
-async def connect(dsn: str | None = None, **arguments: Any) -> asyncpg.Connection:  # noqa: ANN401 - passed through to asyncpg
+async def connect(
+    dsn: str,
+    *,
+    server_settings: Mapping[str, str] | None = None,
+    **arguments: Any,  # noqa: ANN401 - passed through to asyncpg
+) -> asyncpg.Connection:
     """Connect like `asyncpg.connect`, but race multiple hosts and use the first writable one.
 
     asyncpg tries hosts in sequence, so an unresponsive first host could use up the whole timeout.
     """
-    hosts = split_hosts(dsn or "")
-    target = parse_qs(urlsplit(hosts[0]).query).get("target_session_attrs", ["read-write"])[-1]
-    if len(hosts) == 1 or target not in _WRITABLE_TARGETS:
-        return await _dial(dsn, **arguments)
-    return await _connect_first(hosts, _dial, {"target_session_attrs": SessionAttribute.read_write, **arguments})
+    info = _parse(dsn)
+    settings = {**info.server_settings, **(server_settings or {})}
+    # Some proxies, such as Neon's, drop most startup parameters but pass on `options`.
+    startup = {name: value for name, value in settings.items() if name == "application_name"}
+    if options := startup_options(info.parameters.get("options", ""), settings):
+        startup["options"] = options
+    arguments = {**arguments, "server_settings": startup}
+    if len(info.addresses) == 1 or info.parameters.get("target_session_attrs", "read-write") not in _WRITABLE_TARGETS:
+        return await _dial(info, **arguments)
+    return await _connect_first(info, _dial, {"target_session_attrs": SessionAttribute.read_write, **arguments})
 
 
 async def connect_through_pooler(
-    dsn: str | None = None,
+    dsn: str,
+    *,
+    server_settings: Mapping[str, str],
     **arguments: Any,  # noqa: ANN401 - passed through to asyncpg
 ) -> asyncpg.Connection:
     """Connect to a transaction pooler. If the DSN lists several, use the first whose server is writable."""
+    info = _parse(dsn)
+    options = {name: value for name, value in info.parameters.items() if name == "options"}
+    arguments = {**arguments, "server_settings": {**options, **info.server_settings, **server_settings}}
     # Disable asyncpg's check for a writable server, even if the DSN asks for it. It takes two steps, which a pooler
     # may send to different servers. Instead, each transaction checks for itself that it can write.
-    arguments = {**arguments, "target_session_attrs": SessionAttribute.any}
-    return await _connect_first(split_hosts(dsn or ""), _dial_pooler, arguments)
+    return await _connect_first(info, _dial_pooler, {**arguments, "target_session_attrs": SessionAttribute.any})
 
 
-async def _dial_pooler(host: str, **arguments: Any) -> asyncpg.Connection:  # noqa: ANN401 - passed through to asyncpg
-    connection = await _dial(host, **arguments)
+def _parse(dsn: str) -> ConnectionInfo:
+    try:
+        return parse_conninfo(dsn)
+    except InvalidConninfo as error:
+        raise errors.ConnectionRejected(f"the connection string {error}") from None
+
+
+async def _dial_pooler(info: ConnectionInfo, **arguments: Any) -> asyncpg.Connection:  # noqa: ANN401 - passed through to asyncpg
+    connection = await _dial(info, **arguments)
     try:
         await connection.execute(f"{BEGIN_READ_WRITE}; rollback")
     except STANDBY_ERRORS as error:
@@ -70,8 +98,9 @@ async def _dial_pooler(host: str, **arguments: Any) -> asyncpg.Connection:  # no
     return connection
 
 
-async def _connect_first(hosts: list[str], dial: Dial, arguments: Mapping[str, Any]) -> asyncpg.Connection:
-    errors: list[Exception] = []
+async def _connect_first(info: ConnectionInfo, dial: Dial, arguments: Mapping[str, Any]) -> asyncpg.Connection:
+    hosts = [replace(info, addresses=(address,)) for address in info.addresses]
+    failures: list[Exception] = []
     attempts: set[asyncio.Task[asyncpg.Connection]] = set()
     try:
         while hosts or attempts:
@@ -84,48 +113,39 @@ async def _connect_first(hosts: list[str], dial: Dial, arguments: Mapping[str, A
                 spare.terminate()
             if connections:
                 return connections[0]
-            errors += [error for each in done if isinstance(error := each.exception(), Exception)]
+            failures += [error for each in done if isinstance(error := each.exception(), Exception)]
     finally:
         await _cancel_attempts(attempts)
-    raise min(errors, key=_rank)
+    raise min(failures, key=_rank)
 
 
-async def _dial(dsn: str | None, **arguments: Any) -> asyncpg.Connection:  # noqa: ANN401 - passed through to asyncpg
-    connection: asyncpg.Connection = await asyncpg.connect(dsn, **arguments)
+async def _dial(info: ConnectionInfo, **arguments: Any) -> asyncpg.Connection:  # noqa: ANN401 - passed through to asyncpg
+    with errors.translate_connect_errors():
+        connection: asyncpg.Connection = await asyncpg.connect(**(arguments | driver_arguments(info)))
     sock = connection._transport.get_extra_info("socket")  # type: ignore[attr-defined] # asyncpg has no public API for this
     if sock is not None and sock.family != socket.AF_UNIX:
-        sock.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
-        for option, value in _TCP_OPTIONS:
-            if hasattr(socket, option):
-                sock.setsockopt(socket.IPPROTO_TCP, getattr(socket, option), value)
+        try:
+            _set_tcp_options(sock, info.parameters)
+        except OSError as error:
+            connection.terminate()
+            raise errors.ConnectionRejected(f"the keepalive parameters cannot be set: {error.strerror}") from error
     return connection
 
 
-def split_hosts(dsn: str) -> list[str]:
-    """Split a DSN into one DSN per host, in order."""
-    authority = parse_authority(dsn)
-    if authority is not None and "," in authority.hosts:
-        return [authority.with_hosts(host) for host in authority.host_list]
-    parts = urlsplit(dsn)
-    hosts = parts.netloc.rpartition("@")[2]
-    parameters = {name: values[-1] for name, values in parse_qs(parts.query).items()}
-    if hosts or "," not in parameters.get("host", ""):
-        return [dsn]
-    names, ports = parameters["host"].split(","), parameters.get("port", "").split(",")
-    ports = ports * len(names) if len(ports) == 1 else ports
-    queries = [{**parameters, "host": name, "port": port} for name, port in zip(names, ports, strict=True)]
-    return [
-        urlunsplit(parts._replace(query=urlencode({name: value for name, value in query.items() if value})))
-        for query in queries
-    ]
+def _set_tcp_options(sock: socket.socket, parameters: Mapping[str, str]) -> None:
+    sock.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, int(parameters.get("keepalives", 1)) != 0)
+    for parameter, option, default in _TCP_OPTIONS:
+        value = int(parameters.get(parameter, default))
+        if value > 0 and hasattr(socket, option):  # As in libpq, 0 selects the system's default.
+            sock.setsockopt(socket.IPPROTO_TCP, getattr(socket, option), value)
 
 
 def _rank(error: Exception) -> int:
     """Return a sort key that puts the most informative connection error first.
 
-    An error from PostgreSQL ranks first, then a network error, and then an error that says the server is a standby.
+    An error from PostgreSQL or TLS ranks first, then a network error, and then a report that the server is a standby.
     """
-    if isinstance(error, asyncpg.PostgresError):
+    if isinstance(error, asyncpg.PostgresError | errors.StoreUnavailable):
         return 0
     return 2 if isinstance(error, asyncpg.TargetServerAttributeNotMatched) else 1
 

@@ -140,7 +140,7 @@ class Database:
             connections.add(connection)
             return connection
 
-        with errors.translate_errors(), _redact_dsn_errors():
+        with errors.translate_errors():
             pool = await asyncpg.create_pool(
                 dsn,
                 min_size=0,  # asyncpg logs a traceback each time it fails to maintain a minimum.
@@ -155,9 +155,8 @@ class Database:
         setup_sql = "; ".join(f"set local {setting} = '{value}'" for setting, value in settings.items())
         database = cls(pool, connections, timeout, setup_sql if pooled else None)
         try:
-            with _redact_dsn_errors():
-                async with database.connection() as connection:
-                    await _check_session_settings(connection)
+            async with database.connection() as connection:
+                await _check_session_settings(connection)
         except BaseException:
             pool.terminate()
             raise
@@ -303,15 +302,6 @@ async def _check_session_settings(connection: Connection) -> None:
         raise errors.UnexpectedPooler(
             "the database is behind a connection pooler that ignores Relay's session settings"
         )
-
-
-@contextmanager
-def _redact_dsn_errors() -> Iterator[None]:
-    """Replace asyncpg's DSN parsing errors, which can quote part of the password."""
-    try:
-        yield
-    except (ValueError, IndexError):
-        raise errors.StoreUnavailable("the database URL cannot be parsed") from None
 
 
 @contextmanager

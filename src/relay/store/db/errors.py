@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import re
 import socket
+import ssl
 from collections.abc import Iterator
 from contextlib import contextmanager
 
@@ -28,6 +29,14 @@ class TooManyConnections(StoreUnavailable):
 
 class LoginRejected(StoreUnavailable):
     """The server rejected the login."""
+
+
+class ConnectionRejected(StoreUnavailable):
+    """The driver or the server rejected a parameter of the connection string."""
+
+
+class TlsFailed(StoreUnavailable):
+    """The connection cannot be secured as its parameters require."""
 
 
 class NoSuchDatabase(StoreUnavailable):
@@ -175,6 +184,29 @@ def translate_errors() -> Iterator[None]:
         if translation is None:
             raise
         raise translation from error
+
+
+@contextmanager
+def translate_connect_errors() -> Iterator[None]:
+    """Translate the errors that have a special meaning while connecting. Leave the rest to `translate_errors`."""
+    try:
+        yield
+    except (ssl.SSLError, asyncpg.ClientConfigurationError) as error:
+        raise TlsFailed(f"TLS to the database failed: {_summary(error)}") from error
+    except ConnectionError as error:
+        if "rejected SSL upgrade" in str(error):
+            raise TlsFailed("the database server does not offer TLS, which the connection string requires") from error
+        raise
+    except ValueError:  # The message could quote the password.
+        raise ConnectionRejected("the connection string or a PG* variable has an invalid value") from None
+    except asyncpg.InterfaceError as error:  # For example, the driver does not support the authentication method.
+        if _translate(error) is not None:
+            raise
+        raise ConnectionRejected(f"cannot log in to the database: {_summary(error)}") from error
+    except asyncpg.PostgresError as error:
+        if isinstance(_translate(error), StoreUnavailable):
+            raise
+        raise ConnectionRejected(f"the database server rejected the connection: {_summary(error)}") from error
 
 
 def _translate(error: Exception) -> Exception | None:

@@ -1,0 +1,22 @@
+"""PostgreSQL connection strings, in libpq's URL and keyword/value forms.
+
+Each parameter is honored, ignored with a warning, or rejected. An error never quotes the string.
+"""
+
+from relay.settings.conninfo.libpq import LibpqConnection, for_libpq, startup_options, with_defaults
+from relay.settings.conninfo.parameters import SYSTEM_CAS, ConnectionInfo, parse_conninfo
+from relay.settings.conninfo.syntax import InvalidConninfo, is_url, join, split
+
+__all__ = [
+    "SYSTEM_CAS",
+    "ConnectionInfo",
+    "InvalidConninfo",
+    "LibpqConnection",
+    "for_libpq",
+    "is_url",
+    "join",
+    "parse_conninfo",
+    "split",
+    "startup_options",
+    "with_defaults",
+]

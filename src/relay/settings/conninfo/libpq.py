@@ -1,0 +1,83 @@
+"""Apply libpq's defaults to a connection string, and prepare one for programs that use libpq."""
+
+from __future__ import annotations
+
+import configparser
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+from urllib.parse import quote, urlencode
+
+from relay.settings.conninfo.parameters import LIBPQ_PARAMETERS, parse_conninfo
+from relay.settings.conninfo.syntax import InvalidConninfo, join, split
+
+
+@dataclass(frozen=True, slots=True)
+class LibpqConnection:
+    """The `--dbname` argument and the extra environment variables for a program such as `pg_dump`.
+
+    The password is in `environment`, because other users can read a command line.
+    """
+
+    conninfo: str = field(repr=False)
+    environment: Mapping[str, str] = field(repr=False)
+
+
+def for_libpq(text: str) -> LibpqConnection:
+    """Translate any connection string that Relay accepts into libpq's form. Raise `InvalidConninfo`."""
+    info = parse_conninfo(text)
+    parameters = {name: value for name, value in split(text).items() if name in LIBPQ_PARAMETERS}
+    if info.server_settings:
+        parameters["options"] = startup_options(parameters.get("options", ""), info.server_settings)
+    if len(info.addresses) > 1:
+        parameters.setdefault("target_session_attrs", "read-write")
+    environment = {"PGPASSWORD": parameters.pop("password")} if "password" in parameters else {}
+    return LibpqConnection(join(parameters), environment)
+
+
+def startup_options(options: str, settings: Mapping[str, str]) -> str:
+    """Append server settings to the value of an `options` parameter. They override the settings that it has."""
+    escaped = [re.sub(r"[\s\\]", r"\\\g<0>", f"{name}={value}") for name, value in settings.items()]
+    return " ".join(filter(None, [options, *(f"-c {each}" for each in escaped)]))
+
+
+def with_defaults(text: str, environ: Mapping[str, str]) -> str:
+    """Add the parameters that the string omits from its service file entry, and then from the `PG*` variables.
+
+    Raise `InvalidConninfo` if the result is unusable.
+    """
+    parse_conninfo(text)
+    given = split(text)
+    defaults = {
+        name: environ[rule.variable] for name, rule in LIBPQ_PARAMETERS.items() if environ.get(rule.variable or "")
+    }
+    if environ.get("PGREQUIRESSL") == "1":
+        defaults.setdefault("sslmode", "require")
+    if service := given.get("service", defaults.get("service")):
+        defaults |= _service(service, environ)
+    merged = {name: value for name, value in (defaults | given).items() if name != "service"}
+    if merged == given:
+        return text
+    try:
+        url = f"postgresql:///?{urlencode(merged, quote_via=quote, errors='surrogateescape')}"
+        parse_conninfo(url)
+    except InvalidConninfo as error:
+        added = ", ".join(sorted(merged.keys() - given.keys()))
+        raise InvalidConninfo(f"(with {added} from PG* variables or a service file) {error}") from None
+    return url
+
+
+def _service(name: str, environ: Mapping[str, str]) -> Mapping[str, str]:
+    paths = [Path(environ.get("PGSERVICEFILE") or Path(environ.get("HOME", "/"), ".pg_service.conf"))]
+    if directory := environ.get("PGSYSCONFDIR"):
+        paths.append(Path(directory, "pg_service.conf"))
+    for path in paths:
+        services = configparser.ConfigParser(delimiters="=", interpolation=None, strict=False)
+        try:
+            services.read(path, encoding="utf-8")
+        except (configparser.Error, UnicodeError):
+            raise InvalidConninfo(f"names a service, but {path} is malformed: fix the file") from None
+        if services.has_section(name):
+            return dict(services[name])
+    raise InvalidConninfo(f"names a service that is not in {paths[0]}: check service, PGSERVICE and PGSERVICEFILE")
