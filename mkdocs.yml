@@ -31,6 +31,8 @@ nav:
       - guides/receiver-authentication.md
       - guides/receiving.md
       - guides/retries.md
+      - guides/filters.md
+      - guides/replay.md
       - guides/authentication.md
       - guides/console.md
   - Operations:

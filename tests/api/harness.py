@@ -46,11 +46,13 @@ from relay.store.history.receipts import ReceiptReader
 from relay.store.history.signals import SignalStore
 from relay.store.journal.append import Journal
 from relay.store.journal.event_types import EventTypeStore
+from relay.store.journal.matching import StoredEvents
 from relay.store.journal.schemas import SchemaStore
 from relay.store.maintenance.health import HealthStore
 from relay.store.queue.acks import AckStore
 from relay.store.queue.deliveries import FIRST_ENDPOINT, Queue
 from relay.store.queue.wakeups import WakeupSender
+from relay.store.replays.jobs import ReplayStore
 from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
 from relay.store.replication.barrier import Barrier
 from relay.transports.interface import Platforms
@@ -266,6 +268,8 @@ class Harness:
                 history=History(database),
                 endpoints_health=EndpointHealthReader(database),
                 dead_letters=DeadLetters(database),
+                replays=ReplayStore(database),
+                stored_events=StoredEvents(database),
                 redrives=RedriveStore(database, entropy=runtime.entropy, key_retention_seconds=86_400.0),
                 erasures=ErasureStore(database),
                 acks=AckStore(database),

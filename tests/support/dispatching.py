@@ -49,6 +49,7 @@ from relay.store.queue.acks import AckStore
 from relay.store.queue.announcements import PublisherElection
 from relay.store.queue.deliveries import DEFAULT_LIMITS, Queue, QueueLimits
 from relay.store.queue.wakeups import WakeupListener, WakeupSender
+from relay.store.replays.steps import ReplaySteps
 from relay.transports.interface import Platforms, PreparedDestination
 from relay.transports.registry import prepare, transport_for_url
 from tests.support.deliveries import PAYLOAD, new_id
@@ -228,6 +229,7 @@ class DispatchHarness:
                 stores=DispatcherStores(
                     Queue(claims, records, gates),
                     AckStore(records),
+                    ReplaySteps(records, entropy=real_runtime().entropy) if self.housekeeping else _Parked(),
                     (HealthStore if self.housekeeping else _HeartbeatsOnly)(records, **measuring),
                     Retention(records) if self.housekeeping else _Parked(),
                     ErasureStore(records) if self.housekeeping else _Parked(),

@@ -26,6 +26,7 @@ from relay.services.fields import (
     EXAMPLE_ENDPOINT,
     EXAMPLE_KEY,
     EXAMPLE_RECEIPT,
+    EXAMPLE_REPLAY,
     EXAMPLE_SOURCE,
     PageQuery,
     id_schema,
@@ -126,6 +127,7 @@ PageParams = Annotated[PageQuery, Query()]
 EndpointId = Annotated[UUID, _path_id("endpoint", id_schema(EXAMPLE_ENDPOINT), partial(parse_id, ids.ENDPOINT))]
 ReceiptId = Annotated[UUID, _path_id("receipt", id_schema(EXAMPLE_RECEIPT), partial(parse_id, ids.RECEIPT))]
 DeliveryId = Annotated[UUID, _path_id("delivery", id_schema(EXAMPLE_DELIVERY), parse_delivery_id)]
+ReplayId = Annotated[UUID, _path_id("replay", id_schema(EXAMPLE_REPLAY), partial(parse_id, ids.REPLAY))]
 KeyId = Annotated[UUID, _path_id("key", id_schema(EXAMPLE_KEY), partial(parse_id, ids.KEY))]
 SourceId = Annotated[UUID, _path_id("source", id_schema(EXAMPLE_SOURCE), partial(parse_id, ids.SOURCE))]
 ErasureId = Annotated[UUID, _path_id("erasure", id_schema(EXAMPLE_ERASURE), partial(parse_id, ids.ERASURE))]

@@ -59,6 +59,7 @@ from relay.store.queue.acks import AckStore
 from relay.store.queue.announcements import PublisherElection
 from relay.store.queue.deliveries import Queue, QueueLimits
 from relay.store.queue.wakeups import WakeupListener
+from relay.store.replays.steps import ReplaySteps
 from relay.store.replication.quorum import check_quorum_configuration
 from relay.transports.registry import prepare
 from relay.web.server.server import serve
@@ -180,6 +181,7 @@ def _dispatcher(
         stores=DispatcherStores(
             queue=Queue(pools.claims, pools.records, queue_limits(settings)),
             acks=AckStore(pools.housekeeping),
+            replays=ReplaySteps(pools.housekeeping, entropy=runtime.entropy),
             health=HealthStore(pools.housekeeping),
             retention=Retention(pools.retention),
             erasures=ErasureStore(pools.housekeeping),

@@ -69,12 +69,14 @@ from relay.store.history.receipts import ReceiptReader
 from relay.store.history.signals import GATEWAY_SESSION, SignalStore
 from relay.store.journal.append import Journal
 from relay.store.journal.event_types import EventTypeStore
+from relay.store.journal.matching import StoredEvents
 from relay.store.journal.schemas import SchemaStore
 from relay.store.journal.tail import JournalTail
 from relay.store.maintenance.health import DeliveryDeadlines, HealthStore
 from relay.store.queue.acks import AckStore
 from relay.store.queue.deliveries import Queue
 from relay.store.queue.wakeups import WakeupSender
+from relay.store.replays.jobs import ReplayStore
 from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
 from relay.store.replication.barrier import Barrier
 from relay.store.replication.quorum import check_quorum_configuration, fetch_replication_status
@@ -246,6 +248,8 @@ def _deps(work: WorkerContext, pools: _Pools, vault: Vault, parts: _Parts) -> Se
         event_types=EventTypeStore(pools.api),
         endpoints_health=EndpointHealthReader(pools.api),
         dead_letters=DeadLetters(pools.api),
+        replays=ReplayStore(pools.api),
+        stored_events=StoredEvents(pools.api),
         redrives=RedriveStore(
             pools.api,
             entropy=gateway.runtime.entropy,

@@ -18,13 +18,14 @@ from relay.console.deps import ConsoleDeps
 from relay.console.feeds import Feeds
 from relay.console.pages.dead_letters import bulk
 from relay.console.pages.dead_letters import routes as dead_letters
-from relay.console.pages.endpoints import actions, forms
+from relay.console.pages.endpoints import actions, filters, forms
 from relay.console.pages.endpoints import routes as endpoints
 from relay.console.pages.erasures import routes as erasures
 from relay.console.pages.events import routes as events
 from relay.console.pages.overview import routes as overview
 from relay.console.pages.receipts import actions as receipt_actions
 from relay.console.pages.receipts import routes as receipts
+from relay.console.pages.replays import routes as replays
 from relay.console.pages.settings import audit, credentials, durability, event_types, schemas, tenants
 from relay.console.pages.sign_in import routes as signing_in
 from relay.console.pages.tail import routes as tail
@@ -47,6 +48,8 @@ PAGE_MODULES = (
     receipt_actions,
     erasures,
     forms,
+    filters,
+    replays,
     actions,
     durability,
     credentials,

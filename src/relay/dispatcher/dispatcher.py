@@ -23,6 +23,7 @@ from relay.dispatcher.maintenance.partitions import PartitionMaintainer
 from relay.dispatcher.maintenance.pruner import Pruner
 from relay.dispatcher.maintenance.queue_metrics import QueueMetricsReporter
 from relay.dispatcher.maintenance.reaper import Reaper
+from relay.dispatcher.maintenance.replayer import Replayer
 from relay.dispatcher.maintenance.stats_rollup import ROLLUP_INTERVAL_SECONDS, StatsRollup
 from relay.dispatcher.pipeline.admission import Admission
 from relay.dispatcher.pipeline.claimer import ClaimConfig, Claimer
@@ -54,6 +55,7 @@ from relay.store.queue.acks import AckStore
 from relay.store.queue.announcements import PublisherElection
 from relay.store.queue.deliveries import Queue
 from relay.store.queue.wakeups import WakeupListener
+from relay.store.replays.steps import ReplaySteps
 
 RECORD_GRACE_SECONDS = 5.0
 """Time allowed at shutdown for writing the last outcomes."""
@@ -102,6 +104,7 @@ class DispatcherStores:
 
     queue: Queue
     acks: AckStore
+    replays: ReplaySteps
     health: HealthStore
     retention: Retention
     erasures: ErasureStore
@@ -329,6 +332,7 @@ class Dispatcher:
             runtime=runtime,
             emit=emit,
         )
+        replayer = Replayer(steps=self._stores.replays, wakeup=self._wakeup, runtime=runtime, emit=emit)
         windows, retention = self._config.windows, self._stores.retention
         maintainer = PartitionMaintainer(
             store=health, retention=retention, attempts_days=windows.attempts_days, runtime=runtime, emit=emit
@@ -349,6 +353,7 @@ class Dispatcher:
             Loop.RECORDER: self._recorder.run,
             Loop.REAPER: reaper.run,
             Loop.RECONCILER: reconciler.run,
+            Loop.REPLAYER: replayer.run,
             Loop.HEARTBEAT: heartbeat.run,
             Loop.MAINTAINER: maintainer.run,
             Loop.PRUNER: pruner.run,

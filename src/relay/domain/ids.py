@@ -18,6 +18,7 @@ KEY = "key_"
 SOURCE = "src_"
 AUDIT = "aud_"
 ERASURE = "era_"
+REPLAY = "rpl_"
 
 ENTROPY_BYTES = 10
 """Number of random bytes that `uuid7` requires. Only 74 of the 80 bits are used."""

@@ -28,10 +28,12 @@ from relay.store.history.listing import History
 from relay.store.history.receipts import ReceiptReader
 from relay.store.history.signals import SignalStore
 from relay.store.journal.event_types import EventTypeStore
+from relay.store.journal.matching import StoredEvents
 from relay.store.journal.schemas import SchemaStore
 from relay.store.maintenance.health import HealthStore
 from relay.store.queue.acks import AckStore
 from relay.store.queue.deliveries import Queue
+from relay.store.replays.jobs import ReplayStore
 from relay.store.replication.barrier import Barrier
 from relay.transports.interface import Platforms
 from relay.web.auth.authenticator import Authenticator
@@ -69,6 +71,8 @@ class ServiceDeps:
     dead_letters: DeadLetters
     redrives: RedriveStore
     erasures: ErasureStore
+    replays: ReplayStore
+    stored_events: StoredEvents
     acks: AckStore
     audit: AuditLog
     queue: Queue

@@ -9,14 +9,13 @@ from pydantic import BaseModel, Field
 
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
+from relay.domain.events.routing import TEST_EVENT_TYPE
 from relay.services.context import Context, command
 from relay.services.endpoints.service import load_endpoint
 from relay.services.event_types import find_event_type
 from relay.services.fields import Idempotent, Text, request_config
 from relay.services.parsing import invalid_field
 from relay.services.publisher import EventAccepted, NewEvent
-
-TEST_EVENT_TYPE = "relay.test"
 
 
 class EndpointTest(BaseModel):

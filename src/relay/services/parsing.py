@@ -26,6 +26,7 @@ _MAX_UNIX_MS = 253_402_300_799_999
 _RESOURCES = {
     ids.ENDPOINT: "endpoint",
     ids.RECEIPT: "receipt",
+    ids.REPLAY: "replay",
     ids.KEY: "key",
     ids.SOURCE: "source",
     ids.ERASURE: "erasure",

@@ -86,3 +86,16 @@ async def test_invalid_filter_points_at_the_place(harness):
 
     assert reply.status == 422
     assert [each["pointer"] for each in reply.json()["errors"]] == ["/filter/$or/0/data/a~1b/$gte"]
+
+
+async def test_filter_can_be_tried_without_saving(harness):
+    endpoint = await harness.create(event_types=["invoice.*"])
+    path = f"{ENDPOINTS}/{endpoint['id']}"
+    posted = [await post(harness, amount) for amount in (100, 1, 200)]
+    await post(harness, 300, "refund.made")
+
+    tested = (await harness.send("POST", f"{path}/filter/test", {"filter": LARGE})).json()
+
+    assert (tested["examined"], tested["matched"]) == (3, 2)
+    assert [each["receipt_id"] for each in tested["samples"]] == [posted[2]["receipt_id"], posted[0]["receipt_id"]]
+    assert (await harness.get(path)).json()["filter"] is None

@@ -28,6 +28,11 @@ BY_ID: dict[str, tuple[str, object]] = {
     "resume_endpoint": ("endpoint", None),
     "send_test_event": ("endpoint", None),
     "rotate_secret": ("endpoint", {}),
+    "test_filter": ("endpoint", {"filter": {}}),
+    "create_replay": ("endpoint", {"since": "2020-01-01", "mode": "all"}),
+    "list_replays": ("endpoint", None),
+    "get_replay": ("replay", None),
+    "cancel_replay": ("replay", None),
     "get_receipt": ("receipt", None),
     "wait_for_receipt": ("receipt", None),
     "get_payload": ("receipt", None),
@@ -108,7 +113,7 @@ class TwoTenants:
         visible = [await self.call(name, tenant=self.ours) for name in sorted(LISTS)]
         visible += [
             await self.call(name, tenant=self.ours, **path_values(name, self.resource_ids))
-            for name in ("get_endpoint", "get_receipt", "get_payload", "get_delivery", "get_schema")
+            for name in ("get_endpoint", "list_replays", "get_receipt", "get_payload", "get_delivery", "get_schema")
         ]
         assert {reply.status for reply in visible} == {200}
         return [reply.body for reply in visible]
@@ -122,6 +127,7 @@ def path_values(name: str, resource_ids: dict[str, str]) -> dict[str, str]:
 
 UNKNOWN_IDS = {
     "endpoint": f"ep_{'1' * 32}",
+    "replay": f"rpl_{'1' * 32}",
     "receipt": f"rcp_{'1' * 32}",
     "delivery": "11111111-1111-1111-1111-111111111111",
     "source": f"src_{'1' * 32}",
@@ -146,7 +152,9 @@ async def create_tenants(harness: Harness) -> TwoTenants:
         harness.app, "PUT", "/v1/schemas/our.type/v1", headers=[*ours, ("Content-Type", "application/json")], body=b"{}"
     )
     assert schema.status == 201, schema
+    replay = await harness.send("POST", f"/v1/endpoints/{endpoint['id']}/replays", BY_ID["create_replay"][1])
     resource_ids = {
+        "replay": replay.json()["id"],
         "endpoint": endpoint["id"],
         "receipt": accepted["receipt_id"],
         "delivery": accepted["deliveries"][0]["id"],

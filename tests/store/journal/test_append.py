@@ -300,3 +300,18 @@ async def test_append_accepts_delivery_to_removed_endpoint(harness: Harness) -> 
     await harness.endpoints.remove(TENANT, endpoint)
     await harness.append(event(to=(endpoint,)))
     assert await harness.statuses() == {"pending": 1}
+
+
+@pytest.mark.parametrize(("is_filtered_out", "outcome"), [(True, "no_subscribers"), (False, None)])
+async def test_event_without_deliveries_is_revived_as_it_was(harness, is_filtered_out, outcome):
+    first, again = (replace(event(key=idempotency_key("K")), is_filtered_out=is_filtered_out) for _ in range(2))
+    receipt = first.envelope.receipt_id
+    (appended,) = await harness.append(first)
+    position = {"lsn_before": appended.lsn_before, "timeline": appended.timeline}
+
+    voided = await harness.journal.void([receipt], **position, standbys=1, names=["r2"], standby_setting=None)
+    (revived,) = await harness.append(again)
+
+    assert (voided, revived.result) == ({receipt: "void"}, AppendResult.REVIVED)
+    (row,) = await harness.sql("select outcome::text, unrouted_at is null from receipts")
+    assert tuple(row) == (outcome, is_filtered_out)

@@ -1,5 +1,13 @@
 """The routes under `/v1`."""
 
-from relay.api.v1 import credentials, endpoints, erasures, receipts, schemas, signals
+from relay.api.v1 import credentials, endpoints, erasures, receipts, replays, schemas, signals
 
-ROUTERS = (endpoints.router, receipts.router, erasures.router, signals.router, schemas.router, credentials.router)
+ROUTERS = (
+    endpoints.router,
+    replays.router,
+    receipts.router,
+    erasures.router,
+    signals.router,
+    schemas.router,
+    credentials.router,
+)

@@ -11,7 +11,8 @@ from starlette.background import BackgroundTask
 from relay.api.openapi.ingest import ACCEPTED
 from relay.api.routing import BODY_ERRORS, LIST_ERRORS, ApiClient, EndpointId, Router
 from relay.services import ingest
-from relay.services.endpoints import health, service
+from relay.services.endpoints import filters, health, service
+from relay.services.endpoints.filter_models import FilterTested, FilterToTest
 from relay.services.endpoints.health import EndpointHealthPage, EndpointHealthShown
 from relay.services.endpoints.models import (
     EndpointChange,
@@ -187,6 +188,19 @@ async def send_test_event(
     """
     accepted = await ingest.send_test_event(client, endpoint_id, body.type)
     return Response(accepted.body, 202, media_type="application/json")
+
+
+@router.operation(
+    "test_filter",
+    "POST /endpoints/{id}/filter/test",
+    filters.try_filter.scope,
+    ErrorCode.NOT_FOUND,
+    *BODY_ERRORS,
+    ErrorCode.INVALID,
+)
+async def test_filter(client: ApiClient, endpoint_id: EndpointId, body: FilterToTest) -> FilterTested:
+    """Try a filter on recent events of the endpoint's types. Nothing is saved or sent."""
+    return await filters.try_filter(client, endpoint_id, body)
 
 
 @router.operation(

@@ -23,6 +23,7 @@ from relay.cli.input.endpoint_options import (
     secret_option,
 )
 from relay.cli.input.files import read_secret
+from relay.cli.input.filters import filter_options, read_filter
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
 from relay.cli.input.stdin import confirm, require_terminal_unless
@@ -213,6 +214,26 @@ def test(streams: Streams, endpoint: str, event_type: str | None) -> None:
     else:
         streams.line("Test event accepted. To follow its delivery, run:")
         streams.line(f"relay receipt {accepted['receipt_id']} --watch")
+
+
+@command.command(
+    "test-filter", epilog=example("""relay endpoints test-filter ledger --filter '{"data": {"status": "paid"}}'""")
+)
+@endpoint_argument
+@filter_options
+@json_option
+@click.pass_obj
+def test_filter(streams: Streams, endpoint: str, filter_text: str | None, filter_file: str | None) -> None:
+    """Try a filter on recent events without saving it. By default, try the endpoint's current filter."""
+    pattern = read_filter(filter_text, filter_file, streams)
+    with connect(read_settings()) as relay, errors_as_options(FIELD_FLAGS):
+        path = endpoint_path(relay, endpoint)
+        body = {"filter": relay.call("GET", path)["filter"] if pattern is None else pattern}
+        tested = relay.call("POST", f"{path}/filter/test", body=body)
+    streams.result(tested, f"The filter matches {tested['matched']} of {tested['examined']} recent events.")
+    if tested["samples"] and not streams.json:
+        rows = [(each["receipt_id"], each["type"], each["received_at"]) for each in tested["samples"]]
+        show(streams, table(("receipt", "type", "received"), rows))
 
 
 @command.command(

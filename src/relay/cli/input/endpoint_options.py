@@ -13,6 +13,7 @@ from typing import Any, TypeVar
 import click
 
 from relay.cli.input.files import read_pem, read_secret
+from relay.cli.input.filters import filter_options, read_filter
 from relay.cli.input.options import parse_pairs
 from relay.cli.output.streams import Streams
 from relay.domain.delivery.backoff import PRESETS
@@ -32,6 +33,7 @@ FIELD_FLAGS = {
     "url": "--url",
     "name": "--name",
     "event_types": "--event-type",
+    "filter": "--filter",
     "headers": "--header",
     "retry": "--retry",
     "secret": "--secret-file",
@@ -54,6 +56,7 @@ RESETTABLE: Mapping[str, tuple[str, object]] = {
     **{each.flag.removeprefix("--"): (each.name, None) for each in OPTIONS if each.nullable},
     "success-statuses": ("success_statuses", []),
     "metadata": ("metadata", {}),
+    "filter": ("filter", None),
     "tls": ("tls", None),
     "oauth2": ("oauth2", None),
 }
@@ -83,6 +86,7 @@ def endpoint_options(*, defaults: bool) -> Callable[[F], F]:
             metavar="PATTERN",
             help=describe("An event type to subscribe to. Can be repeated.", "Default: all types."),
         ),
+        filter_options,
         *(
             click.option(
                 option.flag,
@@ -159,6 +163,7 @@ def read_body(given: Mapping[str, Any], streams: Streams) -> dict[str, Any]:
         "url": given["url"],
         "name": given["name"],
         "event_types": list(given["types"]) or None,
+        "filter": read_filter(given["filter_text"], given["filter_file"], streams),
         **{option.name: given[option.name] for option in OPTIONS},
         "headers": headers or None,
         "retry": _retry(given["preset"], given["retry"]) or None,
@@ -182,7 +187,7 @@ def changed_headers(current: Mapping[str, str], given: Mapping[str, str], remove
 
 def _headers(given: Mapping[str, Any], streams: Streams) -> dict[str, str]:
     files = parse_pairs(given["header_files"], "=", "NAME=FILE")
-    others = ("secret_file", "oauth2_client_secret_file", *(f"tls_{name}" for name in _TLS_FIELDS))
+    others = ("secret_file", "filter_file", "oauth2_client_secret_file", *(f"tls_{name}" for name in _TLS_FIELDS))
     if [*files.values(), *map(given.get, others)].count("-") > 1:
         raise click.UsageError("Only one value can be read from stdin. Pass the other values in files.")
     read = {name: read_secret(file, streams) for name, file in files.items()}

@@ -42,6 +42,8 @@ class AuditAction(StrEnum):
     PAYLOAD_ERASE = "payload.erase"
     ERASURE_CREATE = "erasure.create"
     RECEIPT_REDRIVE = "receipt.redrive"
+    REPLAY_CREATE = "replay.create"
+    REPLAY_CANCEL = "replay.cancel"
     DELIVERY_REDRIVE = "delivery.redrive"
     DEAD_LETTERS_REDRIVE = "dead_letters.redrive"
     DEAD_LETTERS_DISCARD = "dead_letters.discard"

@@ -24,6 +24,8 @@ from relay.domain.filters.pattern import Filter
 ALL = "*"
 MAX_EVENT_TYPE_LENGTH = 128
 
+TEST_EVENT_TYPE = "relay.test"
+
 SEPARATORS = "./:"
 
 TYPE_SYNTAX = r"[A-Za-z0-9_/:-]+(\.[A-Za-z0-9_/:-]+)*"

@@ -56,6 +56,7 @@ class Loop(StrEnum):
     RECORDER = "recorder"
     REAPER = "reaper"
     RECONCILER = "reconciler"
+    REPLAYER = "replayer"
     PRUNER = "pruner"
     ERASER = "eraser"
     MAINTAINER = "maintainer"

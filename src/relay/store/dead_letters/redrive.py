@@ -397,7 +397,7 @@ class RedriveTransaction:
         matches: dict[UUID, Sequence[Rule]] = {receipt: by_type[receipt] for receipt in by_type.keys() - conditional}
         if not conditional:
             return matches, False
-        events, unread = await read_events(self._connection, self._tenant, conditional, with_payloads=True)
+        events, unread = await read_events(self._connection, self._tenant, conditional)
         for receipt, event in events.items():
             matches[receipt] = [rule for rule in by_type[receipt] if rule.accepts(event)]
         return matches, bool(unread)

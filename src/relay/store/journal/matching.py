@@ -8,25 +8,41 @@ from uuid import UUID
 from relay.domain import ids
 from relay.domain.filters.event import FilterInput
 from relay.store.db import statements
-from relay.store.db.database import Connection
+from relay.store.db.database import Connection, Database
 
 MAX_BYTES = 2 * 1024 * 1024
 """Payload bytes after which one read stops. It always returns at least one event."""
 
 
 async def read_events(
-    connection: Connection, tenant: str, receipts: Sequence[UUID], *, with_payloads: bool
+    connection: Connection, tenant: str, receipts: Sequence[UUID]
 ) -> tuple[dict[UUID, FilterInput], Sequence[UUID]]:
     """Return the first events by receipt ID, and the receipts that are left for another call.
 
-    Erased and pruned events are omitted. Without `with_payloads`, all payloads are empty.
+    Erased and pruned events are omitted.
     """
     days = [ids.day_of(receipt) for receipt in receipts]
-    rows = await connection.fetch(
-        statements.text("read_filter_inputs"), tenant, list(receipts), days, with_payloads, MAX_BYTES
-    )
+    rows = await connection.fetch(statements.text("read_filter_inputs"), tenant, list(receipts), days, MAX_BYTES)
     events = {
         row["receipt_id"]: FilterInput(row["event_id"], row["type"], row["source"], row["received_at"], row["payload"])
         for row in rows
     }
     return events, receipts[rows[-1]["ordinal"] :] if rows and len(rows) < rows[0]["found"] else ()
+
+
+class StoredEvents:
+    """Reads a tenant's events outside a transaction."""
+
+    def __init__(self, database: Database) -> None:
+        self._database = database
+
+    async def recent_types(self, tenant: str, limit: int) -> dict[UUID, str]:
+        """Return the types of the tenant's latest events by receipt ID, newest first."""
+        async with self._database.connection() as connection:
+            rows = await connection.fetch(statements.text("recent_receipts"), tenant, limit)
+        return {row["id"]: row["type"] for row in rows}
+
+    async def read(self, tenant: str, receipts: Sequence[UUID]) -> tuple[dict[UUID, FilterInput], Sequence[UUID]]:
+        """See `read_events`."""
+        async with self._database.connection() as connection:
+            return await read_events(connection, tenant, receipts)

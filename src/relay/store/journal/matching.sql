@@ -1,7 +1,7 @@
 -- Read stored events in order to match them against routing rules.
 
 -- name: read_filter_inputs
--- parameters: tenant, receipts uuid[], journal days date[], with payloads boolean, max bytes
+-- parameters: tenant, receipts uuid[], journal days date[], max bytes
 -- index: journal_pkey
 -- Return events in the given order until their payloads reach the size limit. `found` counts the events beyond the
 -- limit too. Reading an event blocks the pruning of its day until the transaction ends.
@@ -11,18 +11,17 @@ from (
            sum(octet_length(j.payload)) over (order by w.ordinal) - octet_length(j.payload) as bytes_before
     from unnest($2::uuid[], $3::date[]) with ordinality as w (receipt, day, ordinal)
     cross join lateral (
-        select j0.receipt_id, j0.event_id, j0.type, j0.source, j0.received_at,
-               case when $4::boolean then j0.payload else '' end as payload
+        select j0.receipt_id, j0.event_id, j0.type, j0.source, j0.received_at, j0.payload
         from journal j0 where j0.day = w.day and j0.receipt_id = w.receipt and j0.tenant = $1 and j0.erased_at is null
         offset 0
     ) j
 ) e
-where e.bytes_before < $5::bigint
+where e.bytes_before < $4::bigint
 order by e.ordinal;
 
 -- name: recent_receipts
 -- parameters: tenant, limit
 -- index: receipts_page
 select r.id, r.type from receipts r
-where r.tenant = $1 and r.void_at is null
+where r.tenant <= $1 and r.tenant >= $1 and r.void_at is null
 order by r.tenant desc, r.id desc limit $2;

@@ -109,7 +109,7 @@ select (select count(due_at) from deliveries where status = 'pending')
 -- A tenant's oldest open receipt considers only active endpoints and only deliveries within their retry window or, once
 -- received, their ack deadline. Otherwise, a paused endpoint, a dead letter or a long outage would keep the alert
 -- firing forever. Only the first 1,000 deliveries per endpoint are checked. More than that can be overdue only behind
--- an open circuit breaker, which has its own gauge.
+-- an open circuit breaker, which has its own gauge. Replayed deliveries are ignored, because their events are old by design.
 --
 -- Idle endpoints are skipped. Those with pending deliveries are found by a skip scan at about 25 µs each. Those with
 -- in-flight deliveries are found from these deliveries, unless there are so many that checking every endpoint is
@@ -151,10 +151,12 @@ select (select count(d.due_at) from deliveries d where d.status = 'pending') as 
         ) e
         cross join lateral (
             select seen.journal_day, seen.receipt_id from (
-                select d.id, d.journal_day, d.receipt_id, d.generation_started_at, d.received_at from deliveries d
+                select d.id, d.journal_day, d.receipt_id, d.generation_started_at, d.received_at, d.is_replayed
+                from deliveries d
                 where d.endpoint_id = l.endpoint_id and d.status = l.status order by d.id limit 1000
             ) seen
-            where case when seen.received_at is not null then seen.received_at + $3::float8 * interval '1 second' > now()
+            where case when seen.is_replayed then false
+                       when seen.received_at is not null then seen.received_at + $3::float8 * interval '1 second' > now()
                        else coalesce(seen.generation_started_at + interval '1 second'
                                          * case when e.retry ? 'preset' then $2::float8
                                                 else coalesce((e.retry ->> 'window_seconds')::float8, $1::float8) end

@@ -1,16 +1,25 @@
-"""Convert the success statuses, metadata, TLS and OAuth2 settings of an endpoint to and from form values."""
+"""Convert the filter, success statuses, metadata, TLS and OAuth2 settings of an endpoint to and from form values."""
 
 from __future__ import annotations
 
+import json
 from collections.abc import Mapping
 from typing import Any
+
+import msgspec
 
 from relay.console.requests import Form
 from relay.domain.egress.masking import MASK
 
 _TLS = ("ca", "client_certificate", "client_key")
 _OAUTH2 = ("token_url", "client_id", "client_secret", "scopes")
-_GROUPS = {"success_statuses": ("success_statuses",), "metadata": ("metadata",), "tls": _TLS, "oauth2": _OAUTH2}
+_GROUPS = {
+    "filter": ("filter",),
+    "success_statuses": ("success_statuses",),
+    "metadata": ("metadata",),
+    "tls": _TLS,
+    "oauth2": _OAUTH2,
+}
 """The form fields that make up each field of the request body."""
 
 FIELDS = tuple(name for names in _GROUPS.values() for name in names)
@@ -19,6 +28,7 @@ FIELDS = tuple(name for names in _GROUPS.values() for name in names)
 def form_values(endpoint: Mapping[str, Any]) -> dict[str, str]:
     tls, oauth2 = endpoint["tls"] or {}, endpoint["oauth2"] or {}
     return {
+        "filter": filter_text(endpoint["filter"]),
         "success_statuses": ", ".join(map(str, endpoint["success_statuses"])),
         "metadata": "\n".join(f"{name}={value}" for name, value in endpoint["metadata"].items()),
         **{name: tls.get(name) or "" for name in _TLS},
@@ -37,7 +47,9 @@ def edited_body(form: Form, before: Mapping[str, str]) -> tuple[dict[str, Any], 
     """Return the request fields whose form values differ from `before`, and any errors by field."""
     pairs = [line.partition("=") for line in form.text("metadata").splitlines() if line.strip()]
     oauth2 = form.filled(*_OAUTH2)
+    pattern, errors = read_filter(form)
     values = {
+        "filter": pattern,
         "success_statuses": [_status(word) for word in form.text("success_statuses").replace(",", " ").split()],
         "metadata": {name.strip(): value.strip() for name, _, value in pairs},
         "tls": form.filled(*_TLS) or None,
@@ -49,8 +61,21 @@ def edited_body(form: Form, before: Mapping[str, str]) -> tuple[dict[str, Any], 
         for field, names in _GROUPS.items()
         if any(form.text(name).splitlines() != before.get(name, "").strip().splitlines() for name in names)
     }
-    is_malformed = "metadata" in body and not all(equals for _, equals, _ in pairs)
-    return body, {"metadata": "Write each line as name=value."} if is_malformed else {}
+    if "metadata" in body and not all(equals for _, equals, _ in pairs):
+        errors["metadata"] = "Write each line as name=value."
+    return body, errors
+
+
+def filter_text(pattern: Mapping[str, object] | None) -> str:
+    return json.dumps(pattern, ensure_ascii=False, indent=2) if pattern else ""
+
+
+def read_filter(form: Form) -> tuple[object, dict[str, str]]:
+    """Return the JSON value of the `filter` field, or None if it is empty, and any errors by field."""
+    try:
+        return msgspec.json.decode(form.text("filter") or "null"), {}
+    except (msgspec.DecodeError, RecursionError) as error:
+        return None, {"filter": f"Enter a JSON object. {error}."}
 
 
 def _status(word: str) -> int | str:

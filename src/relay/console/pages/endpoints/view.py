@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from urllib.parse import quote, urlencode
@@ -199,6 +200,7 @@ def configuration_rows(endpoint: EndpointShown) -> Sequence[tuple[str, str]]:
         ("URL", redacted_url(endpoint)),
         ("Transport", endpoint.transport),
         ("Event types", ", ".join(endpoint.event_types)),
+        ("Filter", json.dumps(endpoint.filter, ensure_ascii=False) if endpoint.filter else "none"),
         *((option.label, format_value(getattr(endpoint, option.name)) or _unset(option)) for option in OPTIONS),
         ("Retry", describe_retry(endpoint.retry)),
         ("Success statuses", ", ".join(["2xx", *map(str, endpoint.success_statuses)])),

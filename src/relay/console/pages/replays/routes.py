@@ -1,0 +1,85 @@
+"""List an endpoint's replays, start one, and watch or cancel it."""
+
+from __future__ import annotations
+
+from starlette.responses import RedirectResponse, Response
+from starlette.routing import Route
+
+from relay.console.lists import form_errors, to_rfc3339
+from relay.console.pages.endpoints.view import PATH as ENDPOINTS
+from relay.console.pages.endpoints.view import endpoint_url
+from relay.console.requests import PageVisit, page_endpoint
+from relay.domain import ids
+from relay.services.endpoints.service import get_endpoint
+from relay.services.fields import PageQuery
+from relay.services.parsing import parse_body
+from relay.services.replays.models import ReplayNew
+from relay.services.replays.service import cancel_replay, create_replay, get_replay, list_replays
+from relay.store.replays.jobs import KEPT
+from relay.web.problems import ProblemError
+
+PATH = "/console/replays"
+
+_FIELDS = ("since", "until", "types", "mode")
+
+
+async def show_list(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
+    endpoint_id = visit.path_id(ids.ENDPOINT)
+    endpoint = (await get_endpoint(visit.client, endpoint_id)).value
+    return visit.page(
+        "replays/list.html",
+        status=422 if errors else 200,
+        title=f"Replays to {endpoint.name}",
+        endpoint=endpoint,
+        back=endpoint_url(endpoint.id),
+        replays=(await list_replays(visit.client, endpoint_id, PageQuery(limit=KEPT, cursor=None))).data,
+        replays_url=PATH,
+        may_change=visit.may_change,
+        fields={name: visit.form.text(name) for name in _FIELDS},
+        errors=errors or {},
+    )
+
+
+async def start(visit: PageVisit) -> Response:
+    form = visit.form
+    body = {
+        **{name: to_rfc3339(text) for name, text in form.filled("since", "until").items()},
+        "types": form.text("types").replace(",", " ").split() or None,
+        "mode": form.text("mode"),
+        "dry_run": form.has("dry_run"),
+    }
+    try:
+        new = parse_body(ReplayNew, body)
+        await visit.reject_duplicate()
+        replay = await create_replay(visit.client, visit.path_id(ids.ENDPOINT), new)
+    except ProblemError as rejection:
+        return await show_list(visit, form_errors(rejection, _FIELDS))
+    return _redirect(visit, replay.id)
+
+
+async def show(visit: PageVisit) -> Response:
+    replay = await get_replay(visit.client, visit.path_id(ids.REPLAY))
+    return visit.page(
+        "replays/detail.html",
+        title="Replay dry run" if replay.dry_run else "Replay",
+        replay=replay,
+        url=f"{PATH}/{replay.id}",
+        back=endpoint_url(replay.endpoint_id, "replays"),
+        may_change=visit.may_change,
+    )
+
+
+async def cancel(visit: PageVisit) -> Response:
+    return _redirect(visit, (await cancel_replay(visit.client, visit.path_id(ids.REPLAY))).id)
+
+
+def _redirect(visit: PageVisit, replay_id: str) -> Response:
+    return visit.with_cookie(RedirectResponse(f"{PATH}/{replay_id}", 303))
+
+
+routes = [
+    Route(f"{ENDPOINTS}/{{id}}/replays", page_endpoint(show_list), methods=["GET"]),
+    Route(f"{ENDPOINTS}/{{id}}/replays", page_endpoint(start), methods=["POST"]),
+    Route(f"{PATH}/{{id}}", page_endpoint(show), methods=["GET"]),
+    Route(f"{PATH}/{{id}}/cancel", page_endpoint(cancel), methods=["POST"]),
+]

@@ -1,0 +1,91 @@
+"""Replays, which send an endpoint the events of a past period."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from datetime import datetime
+from enum import StrEnum
+from uuid import UUID
+
+from relay.domain import ids
+from relay.domain.events.routing import TEST_EVENT_TYPE, matching_patterns
+
+
+class DeliveryHistory(StrEnum):
+    """What has become of an event's delivery to one endpoint."""
+
+    MISSING = "missing"
+    FAILED = "failed"
+    """The delivery is dead, or is waiting for a retry."""
+    DELIVERED = "delivered"
+    IN_PROGRESS = "in_progress"
+
+
+class ReplayMode(StrEnum):
+    """Which events a replay sends: those without a delivery to the endpoint, those whose delivery failed, or all."""
+
+    MISSING = "missing"
+    FAILED = "failed"
+    ALL = "all"
+
+    def sends(self, history: DeliveryHistory) -> bool:
+        if self is ReplayMode.ALL:
+            return history is not DeliveryHistory.IN_PROGRESS
+        return history is (DeliveryHistory.MISSING if self is ReplayMode.MISSING else DeliveryHistory.FAILED)
+
+
+class ReplayStatus(StrEnum):
+    """A replay is `running` until it has queued all of its deliveries or is canceled."""
+
+    RUNNING = "running"
+    DONE = "done"
+    CANCELED = "canceled"
+
+
+@dataclass(frozen=True, slots=True)
+class ReplaySpec:
+    """The events to replay. `since` is inclusive and `until` is exclusive. `types` holds patterns, or None for all."""
+
+    mode: ReplayMode
+    since: datetime
+    until: datetime
+    types: tuple[str, ...] | None = None
+    dry_run: bool = False
+
+    def includes(self, event_type: str) -> bool:
+        # A test event was meant for one endpoint only.
+        if event_type == TEST_EVENT_TYPE:
+            return False
+        return self.types is None or not set(self.types).isdisjoint(matching_patterns(event_type))
+
+
+@dataclass(frozen=True, slots=True)
+class Replay:
+    """A replay job.
+
+    It examines the receipts from `first_receipt` to `last_receipt`, which are None if the period has no events.
+    `reached` is the last receipt that it has examined. `count` is the number of deliveries that it has queued.
+    """
+
+    id: UUID
+    tenant: str
+    endpoint_id: UUID
+    spec: ReplaySpec
+    status: ReplayStatus
+    first_receipt: UUID | None
+    last_receipt: UUID | None
+    reached: UUID | None
+    examined: int
+    count: int
+    created_at: datetime
+    finished_at: datetime | None
+
+    @property
+    def progress(self) -> float:
+        """The examined share of the time between the first and the last event, from 0 to 1."""
+        if self.status is ReplayStatus.DONE:
+            return 1.0
+        if self.first_receipt is None or self.last_receipt is None or self.reached is None:
+            return 0.0
+        start = ids.unix_ms(self.first_receipt)
+        return (ids.unix_ms(self.reached) - start) / (ids.unix_ms(self.last_receipt) - start + 1)

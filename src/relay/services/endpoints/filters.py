@@ -1,0 +1,52 @@
+"""Try a payload filter on recent events before saving it."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from uuid import UUID
+
+from relay.domain import ids
+from relay.domain.auth.credentials import Scope
+from relay.domain.events.routing import Rule, RuleSet
+from relay.domain.filters.event import MAX_STEPS
+from relay.domain.filters.pattern import check_filter
+from relay.services.context import Context, query
+from relay.services.endpoints.filter_models import FilterSample, FilterTested, FilterToTest
+from relay.services.endpoints.service import load_endpoint
+from relay.web import timestamps
+
+MAX_SCANNED = 10_000
+"""Number of the tenant's newest events that are searched for the endpoint's types."""
+
+MAX_EXAMINED = 1000
+MAX_SAMPLES = 10
+
+MAX_WORK = 16 * MAX_STEPS
+"""The payload bytes and filter steps, added together, after which a test examines no further events."""
+
+
+@query(Scope.ADMIN)
+async def try_filter(ctx: Context, endpoint_id: UUID, given: FilterToTest) -> FilterTested:
+    config = (await load_endpoint(ctx, endpoint_id)).config
+    rule = Rule(endpoint_id, config.name, ctx.tenant, config.event_types, check_filter(given.filter or {}))
+    rules = RuleSet(0, [rule])
+    recent = await ctx.deps.stored_events.recent_types(ctx.tenant, MAX_SCANNED)
+    subscribed = {event_type for event_type in set(recent.values()) if rules.route(ctx.tenant, event_type)}
+    unread: Sequence[UUID] = [receipt for receipt in recent if recent[receipt] in subscribed][:MAX_EXAMINED]
+    examined = work = 0
+    matches: list[FilterSample] = []
+    while unread and work < MAX_WORK:
+        events, unread = await ctx.deps.stored_events.read(ctx.tenant, unread)
+        for receipt, event in events.items():
+            if rule.accepts(event):
+                matches.append(
+                    FilterSample(
+                        receipt_id=ids.write(ids.RECEIPT, receipt),
+                        event_id=event.event_id,
+                        type=event.type,
+                        received_at=timestamps.write(event.received_at),
+                    )
+                )
+            examined += 1
+            work += len(event.payload) + MAX_STEPS - event.steps_left
+    return FilterTested(examined=examined, matched=len(matches), samples=matches[:MAX_SAMPLES])

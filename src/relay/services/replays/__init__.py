@@ -1,0 +1,1 @@
+"""Replay past events to one endpoint."""

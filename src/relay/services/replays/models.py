@@ -1,0 +1,74 @@
+"""Request and response models for replays."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+from pydantic import BaseModel, Field
+
+from relay.domain import ids
+from relay.domain.delivery.replay import Replay, ReplayMode, ReplayStatus
+from relay.services.endpoints.models import Patterns
+from relay.services.fields import EXAMPLE_REPLAY, EndpointText, Timestamp, TimestampInput, id_schema, request_config
+from relay.web import timestamps
+
+
+class ReplayNew(BaseModel):
+    """The events to replay. Only events that match the endpoint's current event types and filter are sent."""
+
+    model_config = request_config({"since": "2026-11-23T00:00:00Z", "mode": "missing"}, nullable=("until", "types"))
+
+    since: TimestampInput = Field(description="Replay events received at or after this time.")
+    until: TimestampInput | None = Field(None, description="Replay events received before this time. Default: now.")
+    types: Patterns | None = Field(None, description="Replay only these types or patterns. Default: all.")
+    mode: ReplayMode = Field(
+        description=(
+            "`missing` sends the events that have no delivery to this endpoint. `failed` re-drives the deliveries "
+            "that are dead or waiting for a retry. `all` does both, and also repeats successful deliveries."
+        )
+    )
+    dry_run: bool = Field(False, strict=True, description="Count the events without sending them.")
+
+
+class ReplayShown(BaseModel):
+    """A replay job."""
+
+    id: Annotated[str, Field(json_schema_extra=id_schema(EXAMPLE_REPLAY))]
+    endpoint_id: EndpointText
+    status: ReplayStatus = Field(description="`done` means that all deliveries are queued. Some may not be sent yet.")
+    mode: ReplayMode
+    since: Timestamp
+    until: Timestamp
+    types: list[str] | None = Field(examples=[["invoice.*"]])
+    dry_run: bool
+    count: int = Field(description="The number of deliveries queued so far. A dry run only counts them.")
+    examined: int = Field(description="The number of the tenant's events examined so far.")
+    progress: float = Field(description="An estimate of the examined share of the period, from 0 to 1.")
+    created_at: Timestamp
+    finished_at: Timestamp | None
+
+    @classmethod
+    def of(cls, replay: Replay) -> ReplayShown:
+        spec = replay.spec
+        return cls(
+            id=ids.write(ids.REPLAY, replay.id),
+            endpoint_id=ids.write(ids.ENDPOINT, replay.endpoint_id),
+            status=replay.status,
+            mode=spec.mode,
+            since=timestamps.write(spec.since),
+            until=timestamps.write(spec.until),
+            types=None if spec.types is None else list(spec.types),
+            dry_run=spec.dry_run,
+            count=replay.count,
+            examined=replay.examined,
+            progress=round(replay.progress, 4),
+            created_at=timestamps.write(replay.created_at),
+            finished_at=timestamps.write_optional(replay.finished_at),
+        )
+
+
+class ReplayPage(BaseModel):
+    """A page of replays, newest first."""
+
+    data: list[ReplayShown]
+    next_cursor: str | None

@@ -1,0 +1,61 @@
+"""Start, read and cancel replays."""
+
+from __future__ import annotations
+
+from uuid import UUID
+
+from relay.domain import ids
+from relay.domain.delivery.replay import Replay, ReplaySpec
+from relay.services.context import Context, command, query
+from relay.services.endpoints.service import load_endpoint
+from relay.services.fields import PageQuery
+from relay.services.parsing import invalid_field, not_found
+from relay.services.replays.models import ReplayNew, ReplayPage, ReplayShown
+from relay.store.endpoints.config import NEWEST
+from relay.store.replays.jobs import MAX_RUNNING, TooManyReplays
+from relay.web import paging
+from relay.web.problems import ErrorCode, reject
+
+
+@command()
+async def create_replay(ctx: Context, endpoint_id: UUID, new: ReplayNew) -> ReplayShown:
+    if new.until is not None and new.until <= new.since:
+        raise invalid_field("until", "Must be later than `since`.")
+    types = None if new.types is None else tuple(new.types)
+    now = ctx.deps.runtime.now()
+    since, until = (min(max(time, ids.EPOCH), now) for time in (new.since, new.until or now))
+    spec = ReplaySpec(new.mode, since, until, types, new.dry_run)
+    try:
+        replay = await ctx.deps.replays.create(ctx.tenant, endpoint_id, ctx.new_id(), spec, ctx.author)
+    except TooManyReplays:
+        detail = f"An endpoint can have at most {MAX_RUNNING} running replays. Cancel one, or wait for one to finish."
+        raise reject(ErrorCode.LIMIT_REACHED, detail) from None
+    if replay is None:
+        raise not_found("endpoint")
+    return ReplayShown.of(replay)
+
+
+@query()
+async def list_replays(ctx: Context, endpoint_id: UUID, params: PageQuery) -> ReplayPage:
+    await load_endpoint(ctx, endpoint_id)
+    listing = paging.Paginator("replays", paging.BY_ID, (endpoint_id.hex,))
+    before = NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
+    rows = await ctx.deps.replays.list(ctx.tenant, endpoint_id, before=before, limit=params.limit + 1)
+    replays, cursor = listing.page(rows, params.limit, lambda replay: replay.id)
+    return ReplayPage(data=[ReplayShown.of(replay) for replay in replays], next_cursor=cursor)
+
+
+@query()
+async def get_replay(ctx: Context, replay_id: UUID) -> ReplayShown:
+    return _shown(await ctx.deps.replays.get(ctx.tenant, replay_id))
+
+
+@command()
+async def cancel_replay(ctx: Context, replay_id: UUID) -> ReplayShown:
+    return _shown(await ctx.deps.replays.cancel(ctx.tenant, replay_id, ctx.author))
+
+
+def _shown(replay: Replay | None) -> ReplayShown:
+    if replay is None:
+        raise not_found("replay")
+    return ReplayShown.of(replay)

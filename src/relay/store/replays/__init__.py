@@ -1,0 +1,1 @@
+"""Replay jobs, and the steps that carry them out."""

@@ -1,0 +1,90 @@
+"""Create, read and cancel replay jobs. Dispatchers carry them out: see `relay.store.replays.steps`."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import asdict, fields
+from uuid import UUID
+
+import asyncpg
+
+from relay.domain import ids
+from relay.domain.auth.audit import AuditAction, AuditActor
+from relay.domain.delivery.replay import Replay, ReplayMode, ReplaySpec, ReplayStatus
+from relay.store.auth import audit
+from relay.store.db import statements
+from relay.store.db.database import Database
+
+MAX_RUNNING = 10
+"""Maximum number of running replays per endpoint."""
+
+KEPT = 100
+"""Number of an endpoint's newest replays that are kept. Starting a replay deletes older finished ones."""
+
+
+class TooManyReplays(Exception):
+    """The endpoint already has `MAX_RUNNING` running replays."""
+
+
+class ReplayStore:
+    """The replay jobs of all tenants."""
+
+    def __init__(self, database: Database) -> None:
+        self._database = database
+
+    async def create(
+        self, tenant: str, endpoint_id: UUID, replay_id: UUID, spec: ReplaySpec, author: AuditActor | None = None
+    ) -> Replay | None:
+        """Start a replay. Return None if the endpoint does not exist. Can raise `TooManyReplays`."""
+        async with self._database.transaction() as connection:
+            name = await connection.fetchval(statements.text("lock_replayed_endpoint"), tenant, endpoint_id)
+            if name is None:
+                return None
+            if await connection.fetchval(statements.text("count_running_replays"), tenant, endpoint_id) >= MAX_RUNNING:
+                raise TooManyReplays
+            row = await connection.fetchrow(
+                statements.text("insert_replay"),
+                tenant,
+                endpoint_id,
+                replay_id,
+                spec.mode,
+                spec.types,
+                spec.since,
+                spec.until,
+                spec.dry_run,
+                ids.first_at(spec.since),
+                ids.first_at(spec.until),
+            )
+            assert row is not None, "an insert returns its row"
+            await connection.execute(statements.text("forget_replays"), tenant, endpoint_id, KEPT)
+            if not spec.dry_run:
+                subject, details = ids.write(ids.REPLAY, replay_id), {"consumer": name, **asdict(spec)}
+                await audit.append(connection, author, tenant, AuditAction.REPLAY_CREATE, subject, details=details)
+        return read_replay(row)
+
+    async def get(self, tenant: str, replay_id: UUID) -> Replay | None:
+        async with self._database.connection() as connection:
+            row = await connection.fetchrow(statements.text("get_replay"), tenant, replay_id)
+        return None if row is None else read_replay(row)
+
+    async def list(self, tenant: str, endpoint_id: UUID, *, before: UUID, limit: int) -> Sequence[Replay]:
+        """List an endpoint's replays older than `before`, newest first."""
+        async with self._database.connection() as connection:
+            rows = await connection.fetch(statements.text("list_replays"), tenant, endpoint_id, before, limit)
+        return [read_replay(row) for row in rows]
+
+    async def cancel(self, tenant: str, replay_id: UUID, author: AuditActor | None = None) -> Replay | None:
+        """Cancel a replay if it is running, and return it. Return None if it does not exist."""
+        async with self._database.transaction() as connection:
+            count = await connection.fetchval(statements.text("cancel_replay"), tenant, replay_id)
+            if count is not None:
+                subject, details = ids.write(ids.REPLAY, replay_id), {"count": count}
+                await audit.append(connection, author, tenant, AuditAction.REPLAY_CANCEL, subject, details=details)
+        return await self.get(tenant, replay_id)
+
+
+def read_replay(row: asyncpg.Record) -> Replay:
+    types = None if row["types"] is None else tuple(row["types"])
+    spec = ReplaySpec(ReplayMode(row["mode"]), row["since"], row["until"], types, row["dry_run"])
+    values = {**row, "spec": spec, "status": ReplayStatus(row["status"])}
+    return Replay(**{each.name: values[each.name] for each in fields(Replay)})

@@ -1,0 +1,85 @@
+-- One step of a replay. Locks are taken in this order: the replay, deliveries, receipts, then the endpoint's state.
+
+-- name: claim_replay
+-- parameters: max backlog
+-- index: replays_running, endpoints_pkey, endpoint_state_pkey, deliveries_pending
+-- Lock the replay that has waited longest. `backlog` counts the pending deliveries in its endpoint's re-drive range (see
+-- functions/claim_order.sql), up to the limit.
+select p.*, e.name, e.event_types, e.filter::text, e.status::text as endpoint_status,
+       e.removed_at is not null as is_removed,
+       (select count(*) from (
+            select from state_of(p.endpoint_id) s cross join lateral (
+                select from deliveries d
+                where d.status = 'pending' and d.endpoint_id = s.endpoint_id
+                  and d.due_at >= s.redrive_from and d.due_at < s.redrive_before
+                order by d.due_at limit $1
+            ) q
+        ) b) as backlog
+from (
+    select p0.* from replays p0 where p0.status = 'running' and p0.due_at <= now()
+    order by p0.due_at limit 1 for no key update skip locked
+) p
+cross join lateral (select e0.* from endpoints e0 where e0.id = p.endpoint_id offset 0) e;
+
+-- name: receipts_to_replay
+-- parameters: tenant, after receipt, last receipt, limit
+-- index: receipts_page
+select r.id, r.type from receipts r
+where (r.tenant, r.id) > ($1, $2::uuid) and (r.tenant, r.id) <= ($1, $3::uuid)
+order by r.tenant, r.id limit $4;
+
+-- name: lock_replayed_deliveries
+-- parameters: tenant, endpoint, receipts uuid[]
+-- index: deliveries_pkey
+-- The comparisons of the tenant and the endpoint cannot use an index, which forces a lookup by id.
+select from deliveries d
+where d.id = any ((select deliveries_of($3::uuid[]))::uuid[])
+  and d.tenant is not distinct from $1 and d.endpoint_id is not distinct from $2::uuid
+order by d.id for no key update;
+
+-- name: delivery_histories
+-- parameters: tenant, endpoint, receipts uuid[], journal days date[]
+-- index: receipts_pkey, journal_pkey, deliveries_pkey
+-- Return what has become of each event's delivery to the endpoint. Void, erased and pruned events are omitted.
+select w.receipt as receipt_id, d.id,
+       case when d.id is null then 'missing'
+            when d.status = 'delivered' then 'delivered'
+            when d.status = 'dead' or d.status = 'pending' and d.generation_attempts > 0 then 'failed'
+            else 'in_progress' end as history
+from unnest($3::uuid[], $4::date[]) as w (receipt, day)
+cross join lateral (
+    select from receipts r where r.id = w.receipt and r.tenant is not distinct from $1 and r.void_at is null offset 0
+) r
+cross join lateral (
+    select from journal j where j.day = w.day and j.receipt_id = w.receipt and j.erased_at is null offset 0
+) j
+left join lateral (
+    select d0.id, d0.status, d0.generation_attempts from deliveries d0
+    where d0.id between overlay(w.receipt::text placing '00000000' from 29)::uuid
+                    and overlay(w.receipt::text placing 'ffffffff' from 29)::uuid
+      and d0.receipt_id = w.receipt and d0.endpoint_id is not distinct from $2::uuid
+    limit 1
+) d on true;
+
+-- name: expect_replayed
+-- parameters: tenant, receipts uuid[]
+-- index: receipts_pkey
+-- Reopen receipts that gain a delivery. An unrouted event leaves the dead-letter queue. Requires lock_receipts.
+update receipts r
+set expected = r.expected + 1, discarded = case when r.expected = 0 then 0 else r.discarded end,
+    routed_at = case when r.reason is not null then now() else r.routed_at end, reason = null, unrouted_at = null,
+    redriven = true, outcome = null, closed_at = null
+where r.id = any ($2::uuid[]) and r.tenant is not distinct from $1;
+
+-- name: mark_replayed
+-- parameters: tenant, deliveries uuid[]
+-- index: deliveries_pkey
+update deliveries d set is_replayed = true where d.id = any ($2::uuid[]) and d.tenant is not distinct from $1;
+
+-- name: advance_replay
+-- parameters: id, status, reached receipt, newly examined, newly counted, seconds until the next step
+-- index: replays_pkey
+update replays p
+set status = $2, finished_at = case when $2::text <> 'running' then now() end, reached = $3,
+    examined = p.examined + $4, count = p.count + $5, due_at = clock_timestamp() + $6 * interval '1 second'
+where p.id = $1;

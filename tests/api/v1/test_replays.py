@@ -1,0 +1,197 @@
+"""Test replays through the API. The tests take the dispatcher's steps themselves."""
+
+import asyncio
+import os
+
+import pytest
+
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
+from relay.domain.delivery.outcome import OutcomeClass
+from relay.store.journal.matching import MAX_BYTES
+from relay.store.queue.deliveries import FIRST_ENDPOINT
+from relay.store.replays.jobs import MAX_RUNNING
+from relay.store.replays.steps import ReplaySteps
+from tests.api.harness import ENDPOINTS, new_id
+from tests.support.consistency import assert_consistent
+
+SINCE = "2020-01-01"
+
+
+def steps(harness, **options):
+    return ReplaySteps(harness.database, entropy=os.urandom, **options)
+
+
+async def start(harness, endpoint, mode="missing", **fields):
+    reply = await harness.send(
+        "POST", f"{ENDPOINTS}/{endpoint['id']}/replays", {"since": SINCE, "mode": mode, **fields}
+    )
+    assert reply.status == 202, reply
+    return f"/v1/replays/{reply.json()['id']}"
+
+
+async def finish(harness):
+    while await steps(harness).take_step():
+        pass
+
+
+async def replay(harness, endpoint, mode="missing", **fields):
+    """Run a replay to its end and return its count."""
+    path = await start(harness, endpoint, mode, **fields)
+    await finish(harness)
+    shown = (await harness.get(path)).json()
+    assert (shown["status"], shown["progress"]) == ("done", 1)
+    return shown["count"]
+
+
+async def pending(harness, endpoint):
+    listed = await harness.pages(f"{ENDPOINTS}/{endpoint['id']}/deliveries?status=pending")
+    return {each["receipt_id"]: each["id"] for each in listed}
+
+
+async def deliver(harness):
+    await harness.attempt(DeliveryTransition.ACK, OutcomeClass.SUCCESS)
+
+
+async def test_new_endpoint_gets_unrouted_closed_and_delivered_events(harness):
+    discarded = await harness.post_event()
+    await harness.send("POST", "/v1/dead-letters/discard", {})
+    dead_letter = await harness.post_event()
+    await harness.sql("update tenants set unrouted = 'close'")
+    closed = await harness.post_event()
+    old = await harness.create(name="old")
+    delivered = await harness.post_event()
+    await deliver(harness)
+    new = await harness.create(name="new")
+
+    assert await replay(harness, new) == 4
+
+    assert (await pending(harness, new)).keys() == {
+        each["receipt_id"] for each in (discarded, dead_letter, closed, delivered)
+    }
+    assert await pending(harness, old) == {}
+    assert await harness.pages("/v1/dead-letters") == []
+    assert await harness.count("receipts where outcome is null") == 4
+    await assert_consistent(harness.dsn)
+
+
+@pytest.mark.parametrize(
+    ("mode", "expected"),
+    [("missing", {"missing"}), ("failed", {"dead"}), ("all", {"missing", "dead", "delivered"})],
+)
+async def test_mode_selects_events_and_deliveries_keep_their_ids(harness, mode, expected):
+    posted = {"missing": await harness.post_event()}
+    endpoint = await harness.create()
+    posted["delivered"] = await harness.post_event()
+    await deliver(harness)
+    posted["dead"] = await harness.post_event()
+    await harness.attempt(
+        DeliveryTransition.DEAD_LETTER, OutcomeClass.PERMANENT, dead_reason=DeadReason.PERMANENT_FAILURE
+    )
+    posted["waiting"] = await harness.post_event()
+
+    assert await replay(harness, endpoint, mode, dry_run=True) == len(expected)
+    assert len(await pending(harness, endpoint)) == 1
+    assert await replay(harness, endpoint, mode) == len(expected)
+
+    queued = await pending(harness, endpoint)
+    assert {name for name, each in posted.items() if each["receipt_id"] in queued} == expected | {"waiting"}
+    assert all(
+        queued[posted[name]["receipt_id"]] == posted[name]["deliveries"][0]["id"] for name in expected - {"missing"}
+    )
+    await assert_consistent(harness.dsn)
+
+
+async def test_replay_applies_types_filter_and_period(harness):
+    for event_type in ("invoice.paid", "invoice.sent", "invoice.voided", "refund.made"):
+        await harness.post_event(event_type)
+    endpoint = await harness.create(event_types=["invoice.*"], filter={"data": {"type": {"$neq": "invoice.voided"}}})
+
+    assert await replay(harness, endpoint, until="2021-01-01") == 0
+    assert await replay(harness, endpoint, since="2999-01-01") == 0
+    assert await replay(harness, endpoint, types=["*.paid", "refund.*"]) == 1
+    assert await replay(harness, endpoint) == 1
+
+
+async def test_replay_skips_void_erased_and_test_events(harness):
+    await harness.post_event("void")
+    await harness.post_event("erased")
+    await harness.sql("update receipts set void_at = now(), unrouted_at = null where type = 'void'")
+    await harness.sql("update journal set erased_at = now(), payload = '' where type = 'erased'")
+    other = await harness.create()
+    assert (await harness.send("POST", f"{ENDPOINTS}/{other['id']}/test")).status == 202
+
+    assert await replay(harness, await harness.create(event_types=["*", "relay.test"]), "all") == 0
+
+
+async def test_large_payloads_are_filtered_over_several_steps(harness):
+    await harness.post_batch(3)
+    await harness.sql("update journal set payload = payload || convert_to(repeat(' ', $1), 'UTF8')", MAX_BYTES)
+    path = await start(harness, await harness.create(filter={"data": {"$gte": 1}}))
+
+    assert (await steps(harness).take_step()).examined == 1
+    await finish(harness)
+
+    shown = (await harness.get(path)).json()
+    assert (shown["status"], shown["examined"], shown["count"]) == ("done", 3, 2)
+
+
+async def test_concurrent_replays_create_one_delivery_per_event(harness):
+    await harness.post_batch(50)
+    endpoint = await harness.create()
+    paths = [await start(harness, endpoint, mode) for mode in ("missing", "all")]
+
+    await asyncio.gather(finish(harness), finish(harness))
+
+    assert sum([(await harness.get(path)).json()["count"] for path in paths]) == 50
+    assert await harness.count("deliveries") == 50
+
+
+async def test_replay_waits_for_backlog_and_can_be_canceled(harness):
+    await harness.post_batch(5)
+    endpoint = await harness.create()
+    path = await start(harness, endpoint)
+    paged = steps(harness, page_size=2)
+
+    assert [(await paged.take_step()).counted for _ in range(2)] == [2, 0]
+    canceled = (await harness.send("DELETE", path)).json()
+
+    assert (canceled["status"], canceled["count"]) == ("canceled", 2)
+    assert await harness.pages(f"{ENDPOINTS}/{endpoint['id']}/replays") == [canceled]
+    await harness.sql("update replays set due_at = now()")
+    assert await steps(harness).take_step() is None
+
+
+async def test_live_event_goes_first_and_replay_does_not_age_the_signal(harness):
+    await harness.post_batch(3)
+    endpoint = await harness.create()
+    await replay(harness, endpoint)
+    assert (await harness.get("/v1/signals")).json()["oldest_open_receipt"]["receipt_id"] is None
+    live = await harness.post_event()
+
+    claim = await harness.queue.claim_due(after=FIRST_ENDPOINT, batch=1, token=new_id(), lease_seconds=60.0)
+
+    assert [str(each.id) for each in claim.deliveries] == [live["deliveries"][0]["id"]]
+
+
+async def test_removing_endpoint_cancels_replay(harness):
+    await harness.post_event()
+    endpoint = await harness.create()
+    path = await start(harness, endpoint)
+
+    await harness.send("DELETE", f"{ENDPOINTS}/{endpoint['id']}")
+    await finish(harness)
+
+    assert (await harness.get(path)).json()["status"] == "canceled"
+    assert await harness.count("deliveries") == 0
+
+
+async def test_invalid_and_excess_replays_are_rejected(harness):
+    endpoint = await harness.create()
+    path, body = f"{ENDPOINTS}/{endpoint['id']}/replays", {"since": SINCE, "mode": "all"}
+    for field, value in [("since", None), ("until", SINCE), ("types", []), ("mode", "some"), ("dry_run", "yes")]:
+        reply = await harness.send("POST", path, {**body, field: value})
+        assert [each["pointer"] for each in reply.json()["errors"]] == [f"/{field}"]
+    for _ in range(MAX_RUNNING):
+        await start(harness, endpoint, since="0001-01-01", until="9999-12-31")
+
+    assert (await harness.send("POST", path, body)).json()["code"] == "limit_reached"

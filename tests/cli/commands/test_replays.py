@@ -1,0 +1,28 @@
+"""Test the commands for filters and replays against a running Relay."""
+
+import pytest
+
+pytestmark = pytest.mark.slow
+
+LARGE = '{"data": {"amount": {"$gte": 100}}}'
+
+
+def test_filter_is_tried_saved_and_applied_to_a_replay(relay, shell, tmp_path):
+    url = f"{relay.started['receiver']}/ok"
+    shell.run_json("endpoints", "add", url, "--name", "replayed", "--type", "replay.me", "--filter", '{"id": "none"}')
+    for amount in (1, 100, 200):
+        shell.run_json("send", "replay.me", "-", stdin=b'{"amount": %d}' % amount)
+    (tmp_path / "filter.json").write_text(LARGE)
+
+    tested = shell.run_json("endpoints", "test-filter", "replayed", "--filter", LARGE)
+    shell.run_json("endpoints", "change", "replayed", "--filter-file", str(tmp_path / "filter.json"))
+    counted = shell.run_json("replays", "start", "replayed", "--since", "7d", "--dry-run")
+    replayed = shell.run_json("replays", "start", "replayed", "--since", "7d", "--type", "replay.*")
+
+    assert (tested["examined"], tested["matched"]) == (3, 2)
+    assert [(each["status"], each["count"]) for each in (counted, replayed)] == [("done", 2), ("done", 2)]
+    assert shell.run_json("replays", "list", "replayed") == [replayed, counted]
+    assert shell.run_json("replays", "show", replayed["id"], "--watch") == replayed
+    assert shell.run_json("replays", "cancel", replayed["id"]) == replayed
+    assert shell.run_json("endpoints", "change", "replayed", "--reset", "filter")["filter"] is None
+    shell.run_json("endpoints", "remove", "replayed", "--yes")

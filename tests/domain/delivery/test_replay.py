@@ -1,0 +1,35 @@
+"""Test which events a replay selects, and its estimate of progress."""
+
+from dataclasses import replace
+from uuid import UUID
+
+from relay.domain import ids
+from relay.domain.delivery.replay import DeliveryHistory, Replay, ReplayMode, ReplaySpec, ReplayStatus
+
+SPEC = ReplaySpec(ReplayMode.ALL, ids.EPOCH, ids.EPOCH)
+
+
+def test_modes():
+    assert {mode: {each for each in DeliveryHistory if mode.sends(each)} for mode in ReplayMode} == {
+        "missing": {"missing"},
+        "failed": {"failed"},
+        "all": {"missing", "failed", "delivered"},
+    }
+
+
+def test_types():
+    types = ["invoice.paid", "refund.made", "relay.test"]
+
+    assert [SPEC.includes(each) for each in types] == [True, True, False]
+    assert [replace(SPEC, types=("invoice.*", "relay.*")).includes(each) for each in types] == [True, False, False]
+
+
+def test_progress():
+    first, middle, last = (ids.uuid7(ms, bytes(10)) for ms in (100, 150, 199))
+    new = Replay(
+        UUID(int=1), "acct_a", UUID(int=2), SPEC, ReplayStatus.RUNNING, first, last, None, 0, 0, ids.EPOCH, None
+    )
+
+    assert new.progress == 0
+    assert replace(new, reached=middle).progress == 0.5
+    assert replace(new, status=ReplayStatus.DONE).progress == 1
