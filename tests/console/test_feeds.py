@@ -259,3 +259,9 @@ async def test_stream_ends_when_resource_is_gone(feeds: Feeds) -> None:
     lines = body(stream(feeds, source))
     assert await next_event(lines) == "event: over\ndata: \n\n"
     await wait_for_end(lines)
+
+
+async def test_stream_sends_nothing_after_its_key_has_expired(feeds: Feeds) -> None:
+    source = ScriptedPoll()
+    source.enqueue("a")
+    assert await next_event(body(stream(feeds, source, until=0.0))) == "event: over\ndata: \n\n"

@@ -232,3 +232,15 @@ async def test_non_form_content_type_is_rejected(harness: ConsoleHarness, admin:
     browser = await signed_in(harness, admin)
     browser.headers = [("Content-Type", "application/json")]
     assert (await browser.post("/console/sign-out")).status == 415
+
+
+async def test_session_ends_when_the_key_expires(harness: ConsoleHarness, admin: IssuedCredential) -> None:
+    async def expire_in(seconds):
+        await harness.relay.sql("update keys set expires_at = now() + $1 * interval '1 second'", seconds)
+        await harness.relay.sql("update versions set credentials = credentials + 1")
+
+    browser = await signed_in(harness, admin)
+    await expire_in(3600)
+    assert (await browser.get(HOME)).status == 200
+    await expire_in(0)
+    assert (await browser.get(HOME)).status == 303

@@ -9,6 +9,7 @@ from __future__ import annotations
 import os
 import time
 from collections.abc import Collection
+from datetime import datetime
 
 from relay.admin.database import ensure_database
 from relay.app.installation import check_ready, database_error
@@ -27,7 +28,13 @@ TIMEOUT_SECONDS = 10.0
 
 
 async def create_local_key(
-    settings: Settings, *, name: str, scopes: Collection[Scope], tenant: str, log: LogMessage
+    settings: Settings,
+    *,
+    name: str,
+    scopes: Collection[Scope],
+    tenant: str,
+    log: LogMessage,
+    expires_at: datetime | None = None,
 ) -> tuple[KeyRow, Secret]:
     """Create a key and return it with its secret. May raise `CannotRun` or `SettingsError`."""
     secret = new_key_secret(os.urandom(SECRET_ENTROPY_BYTES))
@@ -44,7 +51,9 @@ async def create_local_key(
                 LOCAL_ACTOR, tenant, ids.uuid7(time.time_ns() // 1_000_000, os.urandom(ids.ENTROPY_BYTES))
             )
             credentials = CredentialStore(database, vault).with_author(actor)
-            key = await credentials.create_key(tenant, key_id, name, scopes, secret=secret, credentials_version=None)
+            key = await credentials.create_key(
+                tenant, key_id, name, scopes, secret=secret, expires_at=expires_at, credentials_version=None
+            )
         except NameTaken as error:
             raise CannotRun(f"Tenant {tenant} already has a key named {name!r}. Choose another name.") from error
         except NoSuchTenant as error:

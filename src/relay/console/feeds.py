@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import math
 from collections import Counter
 from collections.abc import AsyncIterator, Awaitable, Callable, Hashable, Iterable, Iterator
 from contextlib import contextmanager
@@ -158,11 +159,12 @@ class Feeds:
         interval: float,
         write: Callable[[Any], Iterable[ServerSentEvent]],
         is_session_valid: Callable[[], Awaitable[bool]],
+        until: float = math.inf,
     ) -> StreamingResponse:
         """Return a response that streams the current result of `poll`, and then every change to it.
 
-        `write` converts each result into server-sent events. Raise `ProblemError` (`overloaded`) if too many streams
-        are open.
+        `write` converts each result into server-sent events. The stream ends at the monotonic time `until`. Raise
+        `ProblemError` (`overloaded`) if too many streams are open.
         """
         limits = self._limits
         if self._streams.total() >= limits.max_streams or self._streams[tenant] >= limits.max_streams_per_tenant:
@@ -173,7 +175,7 @@ class Feeds:
             try:
                 yield f"retry: {RETRY_MS}\n\n"
                 with self._subscribe((tenant, key), poll, interval) as listener:
-                    async for event in self._events(listener, write, is_session_valid):
+                    async for event in self._events(listener, write, is_session_valid, until):
                         yield ":\n\n" if event is _KEEPALIVE else event.encode()
             finally:
                 self._streams -= Counter([tenant])  # Subtraction also removes tenants whose count is zero.
@@ -202,6 +204,7 @@ class Feeds:
         listener: _Listener,
         write: Callable[[Any], Iterable[ServerSentEvent]],
         is_session_valid: Callable[[], Awaitable[bool]],
+        until: float,
     ) -> AsyncIterator[ServerSentEvent]:
         checked_at = self._runtime.monotonic()
         while not (listener.is_dropped or self._is_draining()):
@@ -216,6 +219,10 @@ class Feeds:
                 async with asyncio.timeout(self._limits.pause_seconds):
                     snapshot = await listener.queue.get()
             except TimeoutError:
+                snapshot = None
+            if self._runtime.monotonic() >= until:
+                snapshot = END
+            elif snapshot is None:
                 continue
             for event in [snapshot] if isinstance(snapshot, ServerSentEvent) else write(snapshot):
                 yield event

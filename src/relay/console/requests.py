@@ -7,6 +7,7 @@ as a page.
 from __future__ import annotations
 
 import logging
+import math
 from collections.abc import Awaitable, Callable, Hashable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, TypeVar
@@ -154,8 +155,15 @@ class PageVisit:
                 return True  # No data is sent during an outage, and the check is repeated later.
             return caller is not None and caller.tenant == self.caller.tenant
 
+        until = math.inf if self.caller.expiry is None else self.caller.expiry.until
         return feeds.stream(
-            self.caller.tenant, key, poll, interval=interval, write=write, is_session_valid=is_session_valid
+            self.caller.tenant,
+            key,
+            poll,
+            interval=interval,
+            write=write,
+            is_session_valid=is_session_valid,
+            until=until,
         )
 
     async def reject_duplicate(self) -> None:

@@ -39,7 +39,9 @@ class JournalPublisher:
             raise reject(ErrorCode.PAYLOAD_TOO_LARGE, detail, limit_bytes=self.max_payload_bytes)
         posted = _parse(event)
         validated = await self.validator.validate(
-            ValidationRequest(caller.tenant, caller.source, posted.key, event.type, event.schema, event.payload)
+            ValidationRequest(
+                caller.tenant, caller.source, posted.key, event.type, event.schema, event.payload, caller.organization
+            )
         )
         if isinstance(validated, Problem):
             await self.senders.recheck(caller)

@@ -95,6 +95,7 @@ class Revalidator:
             envelope.type,
             submission.requested_schema,
             envelope.payload,
+            submission.caller.organization,
         )
         match await self._validator.validate(request):
             case Validated(schema, catalog_version):

@@ -46,7 +46,7 @@ UNUSABLE = "the schema is unusable"
 
 
 class ValidationRequest(NamedTuple):
-    """A payload to validate, with the event's type and its idempotency `key`."""
+    """A payload to validate, with the event's type and its idempotency `key`. A customer has an `organization`."""
 
     tenant: str
     source: str
@@ -54,6 +54,7 @@ class ValidationRequest(NamedTuple):
     type: str
     requested_schema: SchemaName | None
     payload: bytes
+    organization: str | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -113,11 +114,15 @@ class PayloadValidator:
 
     async def _validate_with(self, catalog: SchemaCatalog, request: ValidationRequest) -> str | Problem | None:
         """Return the name of the matching schema, None if no schema applies, or the violation."""
-        versions = catalog.numbers.get((request.tenant, request.type), ())
+        # A customer inherits the schemas of its organization, unless it has its own for the type.
+        owner = request.tenant
+        if request.organization is not None and (owner, request.type) not in catalog.numbers:
+            owner = request.organization
+        versions = catalog.numbers.get((owner, request.type), ())
         requested_schema = request.requested_schema
         if requested_schema is None:
             if not versions:
-                if request.tenant not in catalog.strict:
+                if request.tenant not in catalog.strict and owner not in catalog.strict:
                     return None
                 return violation(
                     f"Event type {request.type} has no schema, and this tenant requires one for every type."
@@ -128,11 +133,11 @@ class PayloadValidator:
         elif requested_schema.number not in versions:
             available = ", ".join(map(format_version, versions[-MAX_FIELD_ERRORS:])) or "none"
             return violation(f"Schema {requested_schema} does not exist. Available versions: {available}.")
-        errors = await self._payload_errors(request.tenant, requested_schema, request.payload)
+        errors = await self._payload_errors(request.tenant, owner, requested_schema, request.payload)
         return violation(_summary(requested_schema, errors), errors) if errors else str(requested_schema)
 
-    async def _payload_errors(self, tenant: str, name: SchemaName, payload: bytes) -> Sequence[FieldError]:
-        loaded = self._cache.get((tenant, name)) or await self._load_shared(tenant, name)
+    async def _payload_errors(self, tenant: str, owner: str, name: SchemaName, payload: bytes) -> Sequence[FieldError]:
+        loaded = self._cache.get((owner, name)) or await self._load_shared(owner, name)
         if loaded.errors:
             return loaded.errors
         work = loaded.weight * len(payload)
@@ -149,7 +154,7 @@ class PayloadValidator:
                 # Let the sandbox report invalid JSON and handle numbers that are too long to format here.
                 pass
         try:
-            return await self._pool.validate(tenant, loaded.text, payload)
+            return await self._pool.validate(tenant, loaded.text, payload, owner=owner)
         except ValidationLimitExceeded:
             return (BEYOND_BOUNDS,)
 

@@ -109,29 +109,34 @@ class ValidatorPool:
 
         Raises `ValidationLimitExceeded`, or `ProblemError` (`overloaded`).
         """
-        result = await self._submit(tenant, CheckSchema(schema, is_stored))
+        result = await self._submit(tenant, tenant, CheckSchema(schema, is_stored))
         return AcceptedSchema(result.weight) if isinstance(result, SchemaAccepted) else _field_errors(result)
 
-    async def validate(self, tenant: str, schema: bytes, payload: bytes) -> Sequence[FieldError]:
+    async def validate(
+        self, tenant: str, schema: bytes, payload: bytes, *, owner: str | None = None
+    ) -> Sequence[FieldError]:
         """Return the payload's errors against a schema that passed `check_schema`.
+
+        If `tenant` inherits the schema, a slow request counts against its `owner`. Otherwise, each customer of one
+        organization could stall the main worker in turn.
 
         Raises `ValidationLimitExceeded`, or `ProblemError` (`overloaded`).
         """
-        return _field_errors(await self._submit(tenant, ValidatePayload(schema, payload)))
+        return _field_errors(await self._submit(tenant, owner or tenant, ValidatePayload(schema, payload)))
 
     async def close(self) -> None:
         """Stop the workers. A later request starts them again."""
         await self._main_worker.close()
         await self._slow_worker.close()
 
-    async def _submit(self, tenant: str, request: WorkerRequest) -> WorkerResult:
-        if tenant not in self._probation:
+    async def _submit(self, tenant: str, owner: str, request: WorkerRequest) -> WorkerResult:
+        if owner not in self._probation:
             async with self._main_worker.acquire(tenant):
                 # The tenant may have had a slow request while this one was waiting.
-                if tenant not in self._probation:
-                    return await self._call_and_track(self._main_worker, tenant, request)
+                if owner not in self._probation:
+                    return await self._call_and_track(self._main_worker, owner, request)
         async with self._slow_worker.acquire(tenant):
-            return await self._call_and_track(self._slow_worker, tenant, request)
+            return await self._call_and_track(self._slow_worker, owner, request)
 
     async def _call_and_track(self, validator: _ValidatorProcess, tenant: str, request: WorkerRequest) -> WorkerResult:
         try:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from datetime import UTC, datetime
 from itertools import chain, combinations
 from uuid import UUID
 
@@ -16,6 +17,7 @@ from relay.domain.auth.credentials import (
     AuthFailure,
     AuthFailureReason,
     CredentialSet,
+    Expiry,
     Identity,
     Key,
     PresentedCredentials,
@@ -259,3 +261,12 @@ def test_new_secret_is_needed_if_not_stored_in_required_form(
     before: set[Proof], after: set[Proof], needs_secret: bool
 ) -> None:
     assert SourceConfig(tuple(after), None).needs_new_secret(SourceConfig(tuple(before), None)) == needs_secret
+
+
+@pytest.mark.parametrize("source_name", [None, "billing"])
+def test_key_works_until_it_expires(source_name: str | None) -> None:
+    expiry = Expiry(datetime(2030, 1, 1, tzinfo=UTC), until=100.0)
+    key = Key(A, "temporary", frozenset({Scope.INGEST}), source_name, expiry)
+    credentials = CredentialSet(1, [A], {b"digest": key}, [source(Proof.BEARER)])
+    assert credentials.authenticate(PresentedCredentials(b"digest"), 99.0).expiry == expiry
+    assert credentials.authenticate(PresentedCredentials(b"digest"), 100.0) == AuthFailure(AuthFailureReason.INVALID)

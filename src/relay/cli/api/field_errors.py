@@ -18,6 +18,7 @@ CREDENTIAL_FIELD_OPTIONS: Mapping[str, str] = MappingProxyType(
         "scopes": "--scope",
         "source": "--source",
         "tenant": "--tenant",
+        "expires_at": "--expires-at",
         "auth": "--auth",
         "certificate_subject": "--subject",
         "type_from": "--type-from",

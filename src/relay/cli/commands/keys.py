@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from datetime import UTC, datetime
 from typing import Any
 from uuid import uuid4
 
@@ -14,6 +15,7 @@ from relay.cli.api.field_errors import CREDENTIAL_FIELD_OPTIONS, errors_as_optio
 from relay.cli.api.lookup import find_id
 from relay.cli.commands.admin.reencrypt import reencrypt_secrets
 from relay.cli.errors import WRONG_USAGE, CommandFailed
+from relay.cli.input.listing import TimestampType
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings, startup_errors
 from relay.cli.input.stdin import confirm, require_terminal_unless
@@ -47,8 +49,10 @@ def list_all(streams: Streams) -> None:
     elif not keys:
         streams.line("No keys yet. Create one with `relay keys create ops --scope admin`.")
     else:
-        rows = [(each["id"], each["name"], ", ".join(each["scopes"]), each["source"] or "") for each in keys]
-        show(streams, table(("id", "name", "scopes", "source"), rows))
+        rows = [
+            (k["id"], k["name"], ", ".join(k["scopes"]), k["source"] or "", k.get("expires_at") or "") for k in keys
+        ]
+        show(streams, table(("id", "name", "scopes", "source", "expires"), rows))
 
 
 @command.command(
@@ -74,11 +78,23 @@ def list_all(streams: Streams) -> None:
     help="Source to attribute this key's events to. By default, they are attributed to the key itself.",
 )
 @click.option("--tenant", metavar="ID", help="Tenant that owns the key. Defaults to the tenant of RELAY_API_KEY.")
+@click.option(
+    "--expires-at",
+    type=TimestampType(is_future=True),
+    metavar="TIME",
+    help="When the key stops working: a UTC date, a time such as 2027-01-31T12:00:00Z, or a duration such as 90d.",
+)
 @click.option("--local", is_flag=True, help="Write the key directly to the database. The scope defaults to admin.")
 @json_option
 @click.pass_obj
 def create(
-    streams: Streams, name: str | None, scopes: tuple[str, ...], source: str | None, tenant: str | None, local: bool
+    streams: Streams,
+    name: str | None,
+    scopes: tuple[str, ...],
+    source: str | None,
+    tenant: str | None,
+    local: bool,
+    expires_at: str | None,
 ) -> None:
     """Create an API key. Its secret is shown only once.
 
@@ -95,9 +111,9 @@ def create(
     requested_scopes = [Scope(scope) for scope in scopes] or [Scope.ADMIN]
     name = name or f"{requested_scopes[-1]}-{uuid4().hex[:_NAME_SUFFIX_LENGTH]}"
     if local:
-        created = _create_locally(streams, name, requested_scopes, tenant or DEFAULT_TENANT)
+        created = _create_locally(streams, name, requested_scopes, tenant or DEFAULT_TENANT, expires_at)
     else:
-        body = {"name": name, "scopes": requested_scopes, "source": source, "tenant": tenant}
+        body = {"name": name, "scopes": requested_scopes, "source": source, "expires_at": expires_at, "tenant": tenant}
         with connect(read_settings()) as relay, errors_as_options(CREDENTIAL_FIELD_OPTIONS):
             created = relay.call("POST", PATH, body={name: value for name, value in body.items() if value is not None})
     streams.mark_done(f"key {created['id']} was created (its secret, for RELAY_API_KEY, is shown only once)")
@@ -109,7 +125,12 @@ def create(
         streams.line(f"export RELAY_API_KEY={created['secret']}")
 
 
-def _create_locally(streams: Streams, name: str, scopes: list[Scope], tenant: str) -> dict[str, Any]:
+def _create_locally(
+    streams: Streams, name: str, scopes: list[Scope], tenant: str, expires_at: str | None
+) -> dict[str, Any]:
+    expiry = None if expires_at is None else datetime.fromisoformat(expires_at).replace(microsecond=0)
+    if expiry is not None and expiry <= datetime.now(UTC):
+        raise CommandFailed("--expires-at: Use a time in the future.")
     try:
         check_name(name)
         check_tenant_id(tenant)
@@ -117,7 +138,9 @@ def _create_locally(streams: Streams, name: str, scopes: list[Scope], tenant: st
         raise CommandFailed(str(error), WRONG_USAGE) from error
     settings = read_settings()
     with startup_errors():
-        key, secret = asyncio.run(create_local_key(settings, name=name, scopes=scopes, tenant=tenant, log=streams.note))
+        key, secret = asyncio.run(
+            create_local_key(settings, name=name, scopes=scopes, tenant=tenant, log=streams.note, expires_at=expiry)
+        )
     return {
         "id": ids.write(ids.KEY, key.id),
         "tenant": key.tenant,
@@ -125,6 +148,7 @@ def _create_locally(streams: Streams, name: str, scopes: list[Scope], tenant: st
         "scopes": [scope.value for scope in key.scopes],
         "source": key.source,
         "created_at": timestamps.write(key.created_at),
+        "expires_at": timestamps.write_optional(key.expires_at),
         "secret": secret.expose(),
     }
 

@@ -59,23 +59,31 @@ def fetch_list(
 
 
 class TimestampType(click.ParamType[str]):
-    """A date (midnight UTC), an RFC 3339 timestamp with a time zone, or an age such as `90s`, `2h` or `1w`."""
+    """A date (midnight UTC), an RFC 3339 timestamp with a time zone, or an age such as `90s`, `2h` or `1w`.
+
+    With `is_future`, a duration counts forward from now.
+    """
 
     name = "instant"
 
+    def __init__(self, *, is_future: bool = False) -> None:
+        self._sign = 1 if is_future else -1
+
     def convert(self, value: str, param: click.Parameter | None, ctx: click.Context | None) -> str:
         try:
-            timestamp = _parse_time(value)
+            timestamp = _parse_time(value, self._sign)
         except (ValueError, OverflowError):
             self.fail(f"{value!r} is not a valid time. Use {TIME_FORMATS}.", param, ctx)
         return timestamp.isoformat().replace("+00:00", "Z")
 
 
-def _parse_time(text: str) -> datetime:
+def _parse_time(text: str, sign: int) -> datetime:
     if _DATE.fullmatch(text):
         return datetime.fromisoformat(text).replace(tzinfo=UTC)
     ago = _AGO.fullmatch(text)
-    timestamp = datetime.now(UTC) - timedelta(**{_UNITS[ago[2]]: int(ago[1])}) if ago else datetime.fromisoformat(text)
+    timestamp = (
+        datetime.now(UTC) + sign * timedelta(**{_UNITS[ago[2]]: int(ago[1])}) if ago else datetime.fromisoformat(text)
+    )
     if timestamp.tzinfo is None:
         raise ValueError("the timestamp has no time zone")
     return timestamp.astimezone(UTC)

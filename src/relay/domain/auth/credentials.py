@@ -15,6 +15,7 @@ import hashlib
 from base64 import urlsafe_b64encode
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
+from datetime import datetime
 from enum import Enum, StrEnum, auto
 from uuid import UUID
 
@@ -139,6 +140,14 @@ class Source:
 
 
 @dataclass(frozen=True, slots=True)
+class Expiry:
+    """When an API key expires. `until` is the same moment in seconds on the monotonic clock."""
+
+    at: datetime
+    until: float
+
+
+@dataclass(frozen=True, slots=True)
 class Key:
     """An API key. Events sent with the key are attributed to `source`, or to the key itself if `source` is None."""
 
@@ -146,6 +155,7 @@ class Key:
     name: str
     scopes: frozenset[Scope]
     source: str | None
+    expiry: Expiry | None = None
 
     @property
     def actor(self) -> str:
@@ -177,6 +187,7 @@ class Identity:
     actor: str
     scopes: frozenset[Scope]
     type_from: TypeFrom | None = None
+    expiry: Expiry | None = None
 
 
 class AuthFailureReason(Enum):
@@ -265,12 +276,14 @@ class CredentialSet:
             if source is None or secret is None or not secret.is_active(now) or not source.accepts_own_bearer_secret:
                 return _INVALID
             return self._authenticate_source(source, None, presented, now, bearer=True)
+        if key.expiry is not None and now >= key.expiry.until:
+            return _INVALID
         if key.source is None:
             # Reject a request that is signed by a source but carries an API key that belongs to no source.
             return (
                 _INVALID
                 if presented.signed
-                else Identity(key.tenant, key.actor, key.actor, effective_scopes(key.scopes))
+                else Identity(key.tenant, key.actor, key.actor, effective_scopes(key.scopes), expiry=key.expiry)
             )
         source = self._sources.get(key.source)
         return _INVALID if source is None else self._authenticate_source(source, key, presented, now, bearer=True)
@@ -297,4 +310,5 @@ class CredentialSet:
         if missing:
             return AuthFailure(AuthFailureReason.MISSING, missing)
         actor, scopes = (f"source:{source.name}", {Scope.INGEST}) if key is None else (key.actor, key.scopes)
-        return Identity(source.tenant, source.name, actor, effective_scopes(scopes), source.type_from)
+        expiry = None if key is None else key.expiry
+        return Identity(source.tenant, source.name, actor, effective_scopes(scopes), source.type_from, expiry)

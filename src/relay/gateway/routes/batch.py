@@ -139,7 +139,13 @@ class BatchHandler(IngestHandler):
                 validated.append(OVERLOADED)
             else:
                 request = ValidationRequest(
-                    caller.tenant, caller.source, each.key, each.type, each.requested_schema, each.payload
+                    caller.tenant,
+                    caller.source,
+                    each.key,
+                    each.type,
+                    each.requested_schema,
+                    each.payload,
+                    caller.organization,
                 )
                 validated.append(await self._validator.validate(request))
         return validated

@@ -150,7 +150,13 @@ class EventHandler(IngestHandler):
 
     async def _validate(self, caller: Caller, posted: PostedEvent) -> Validated:
         request = ValidationRequest(
-            caller.tenant, caller.source, posted.key, posted.type, posted.requested_schema, posted.payload
+            caller.tenant,
+            caller.source,
+            posted.key,
+            posted.type,
+            posted.requested_schema,
+            posted.payload,
+            caller.organization,
         )
         validated = await self._validator.validate(request)
         if isinstance(validated, Problem):

@@ -1,7 +1,8 @@
-"""Manage API keys. You cannot create a key with more permissions than your own."""
+"""Manage API keys. You cannot create a key with more permissions or a longer life than your own."""
 
 from __future__ import annotations
 
+from datetime import datetime
 from uuid import UUID
 
 from relay.domain.auth.credentials import SECRET_ENTROPY_BYTES, Scope, new_key_secret
@@ -13,7 +14,7 @@ from relay.services.parsing import invalid_field, not_found
 from relay.store.auth.credentials import NoSuchKey, NoSuchSource, SourceNotBearer
 from relay.store.db.errors import NameTaken
 from relay.store.endpoints.config import NEWEST
-from relay.web import paging
+from relay.web import paging, timestamps
 from relay.web.auth.caller import require_scope
 
 _LISTING = paging.Paginator("keys", paging.BY_ID)
@@ -24,12 +25,20 @@ async def create_key(ctx: Context, new: KeyNew) -> KeyCreated:
     tenant = ctx.resolve_tenant(new.tenant, invalid_field)
     if Scope.OPERATOR in new.scopes:
         require_scope(ctx.caller, Scope.OPERATOR)
+    expires_at = _expires_at(ctx, new.expires_at)
     secret = new_key_secret(ctx.deps.runtime.entropy(SECRET_ENTROPY_BYTES))
     try:
         key = await apply_change(
             ctx,
             lambda seen: ctx.credentials.create_key(
-                tenant, ctx.new_id(), new.name, new.scopes, secret=secret, source=new.source, credentials_version=seen
+                tenant,
+                ctx.new_id(),
+                new.name,
+                new.scopes,
+                secret=secret,
+                source=new.source,
+                expires_at=expires_at,
+                credentials_version=seen,
             ),
         )
     except NameTaken:
@@ -41,6 +50,18 @@ async def create_key(ctx: Context, new: KeyNew) -> KeyCreated:
             "source", "That source does not use bearer authentication, so it cannot have keys."
         ) from None
     return created_key(key, secret.expose())
+
+
+def _expires_at(ctx: Context, requested: datetime | None) -> datetime | None:
+    own = None if ctx.caller.expiry is None else ctx.caller.expiry.at
+    if requested is None:
+        return own
+    if requested <= ctx.deps.runtime.now():
+        raise invalid_field("expires_at", "Use a time in the future.")
+    if own is not None and requested > own:
+        raise invalid_field("expires_at", f"A key cannot outlive yours, which expires at {timestamps.write(own)}.")
+    # The driver would store the last microsecond of the year 9999 as infinity.
+    return requested.replace(microsecond=requested.microsecond // 1000 * 1000)
 
 
 @query()

@@ -18,7 +18,16 @@ from relay.domain.auth.source_names import (
     check_tenant_id,
 )
 from relay.domain.events.type_from import MAX_TYPE_FROM_LENGTH, check_type_from
-from relay.services.fields import KeyText, SourceText, Text, Timestamp, reject_null, request_config, without_duplicates
+from relay.services.fields import (
+    KeyText,
+    SourceText,
+    Text,
+    Timestamp,
+    TimestampInput,
+    reject_null,
+    request_config,
+    without_duplicates,
+)
 from relay.store.auth.credentials import KeyRow, SourceRow
 from relay.web import timestamps
 
@@ -57,7 +66,7 @@ _TENANT_HELP = "The owning tenant. Defaults to yours. Any other tenant requires 
 class KeyNew(BaseModel):
     """The parameters for creating an API key."""
 
-    model_config = request_config({"name": "on-call", "scopes": ["admin"]})
+    model_config = request_config({"name": "on-call", "scopes": ["admin"]}, nullable=("expires_at",))
 
     name: Name = Field(description="Unique within the tenant. It identifies the key in the audit log.")
     scopes: Scopes = Field(
@@ -74,6 +83,10 @@ class KeyNew(BaseModel):
         ),
     )
     tenant: TenantId | None = Field(None, description=_TENANT_HELP)
+    expires_at: TimestampInput | None = Field(
+        None,
+        description="When the key stops working. It defaults to the expiry of your own key, and cannot be later.",
+    )
 
     _not_null = field_validator("source", "tenant", mode="before")(reject_null)
 
@@ -95,6 +108,7 @@ class KeyShown(BaseModel):
     scopes: list[Scope] = Field(examples=[["admin"]])
     source: str | None
     created_at: Timestamp
+    expires_at: Timestamp | None
 
     @classmethod
     def of(cls, key: KeyRow) -> KeyShown:
@@ -220,6 +234,7 @@ def _key(key: KeyRow) -> dict[str, Any]:
         "scopes": list(key.scopes),
         "source": key.source,
         "created_at": timestamps.write(key.created_at),
+        "expires_at": timestamps.write_optional(key.expires_at),
     }
 
 

@@ -75,7 +75,11 @@ class _TenantFields(BaseModel):
     )
     metadata: JsonObject | None = Field(None, description="Any JSON object of up to 4 KiB. It is replaced as a whole.")
     endpoint_defaults: JsonObject | None = Field(
-        None, description="An organization's default options for its customers' new endpoints."
+        None,
+        description=(
+            "An organization's default options for new endpoints, also in its customers. A change keeps the defaults "
+            "that it omits, and null removes one."
+        ),
     )
     unrouted: Unrouted | None = Field(
         None,

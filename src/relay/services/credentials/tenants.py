@@ -22,6 +22,7 @@ from relay.services.credentials.tenant_models import (
     TenantQuery,
     TenantShown,
 )
+from relay.services.endpoints.defaults import changed_defaults
 from relay.services.parsing import invalid_field, not_found
 from relay.store.auth.tenants import HasCustomers, TenantRow
 from relay.store.db.errors import NameTaken, NoSuchTenant
@@ -43,7 +44,7 @@ async def create_tenant(ctx: Context, new: TenantNew) -> TenantShown:
     if not ctx.is_operator and new.id is not None:
         # Ids are global, so choosing one would reveal whether another tenant has it.
         raise invalid_field("id", "Relay generates a customer's id. Put your own id in `uid`.")
-    tenant, config = new.id or ID_PREFIX + ctx.new_id().hex, _with_fields(_initial_config(ctx, new), new)
+    tenant, config = new.id or ID_PREFIX + ctx.new_id().hex, _with_fields(ctx, _initial_config(ctx, new), new)
     return await _write(ctx, config, lambda seen: ctx.tenants.create(tenant, config, credentials_version=seen))
 
 
@@ -71,7 +72,9 @@ async def change_tenant(ctx: Context, reference: str, change: TenantChange) -> T
 
     async def apply(seen: int | None) -> TenantRow:
         try:
-            return await ctx.tenants.change(tenant.id, lambda old: _with_fields(old, change), credentials_version=seen)
+            return await ctx.tenants.change(
+                tenant.id, lambda old: _with_fields(ctx, old, change), credentials_version=seen
+            )
         except NoSuchTenant:
             raise not_found("tenant") from None
         except HasCustomers:
@@ -124,7 +127,7 @@ def _initial_config(ctx: Context, new: TenantNew) -> TenantConfig:
     return TenantConfig(new.name, kind, parent=ctx.tenant, unrouted=Unrouted.CLOSE)
 
 
-def _with_fields(config: TenantConfig, request: TenantNew | TenantChange) -> TenantConfig:
+def _with_fields(ctx: Context, config: TenantConfig, request: TenantNew | TenantChange) -> TenantConfig:
     """Return the settings with the request's fields applied. Raise `ProblemError` (`invalid`) if they conflict."""
     given = {name: getattr(request, name) for name in request.model_fields_set - {"id", "limits"}}
     if "limits" in request.model_fields_set:
@@ -133,6 +136,9 @@ def _with_fields(config: TenantConfig, request: TenantNew | TenantChange) -> Ten
         )
     if request.kind is TenantKind.STANDARD:
         given.setdefault("endpoint_defaults", None)
+    elif (request.kind or config.kind) is TenantKind.ORGANIZATION:
+        change = given.get("endpoint_defaults", {})
+        given["endpoint_defaults"] = changed_defaults(ctx.deps, config.endpoint_defaults, change)
     changed = replace(config, **given)
     if changed.kind is TenantKind.ORGANIZATION and request.operational_events is False:
         raise invalid_field("operational_events", "An organization always receives operational events.")

@@ -11,7 +11,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
-from typing import Generic, TypeVar
+from typing import Any, Generic, TypeVar
 from uuid import UUID
 
 from pydantic import Field
@@ -26,6 +26,7 @@ from relay.domain.telemetry.events import DeadLettered
 from relay.services.context import Context, command, query
 from relay.services.deps import ServiceDeps
 from relay.services.endpoints import validation
+from relay.services.endpoints.defaults import inherited_defaults, with_defaults
 from relay.services.endpoints.models import (
     EndpointChange,
     EndpointCreated,
@@ -83,6 +84,7 @@ class DeliveryQuery(PageQuery):
 
 @command()
 async def create_endpoint(ctx: Context, new: EndpointNew) -> Versioned[EndpointCreated]:
+    new = await with_defaults(ctx, new)
     secret = validation.read_secret(new)
     if secret is None:
         secret = new_secret(ctx.deps.runtime.entropy(SECRET_ENTROPY_BYTES))
@@ -100,6 +102,11 @@ async def create_endpoint(ctx: Context, new: EndpointNew) -> Versioned[EndpointC
             raise reject(ErrorCode.LIMIT_REACHED, detail, limit=error.limit) from None
         return Versioned(created_endpoint(endpoint, secret.expose()), endpoint.revision)
     raise invalid_field("name", _NAME_TAKEN)
+
+
+@query()
+async def get_endpoint_defaults(ctx: Context) -> dict[str, Any]:
+    return await inherited_defaults(ctx)
 
 
 @query()

@@ -37,7 +37,7 @@ from relay.web.problems import ErrorCode, FieldError, invalid, pointer, reject
 
 def read_new(deps: ServiceDeps, body: EndpointNew) -> EndpointConfig:
     """Return the configuration for a new endpoint, generating a name if it has none."""
-    transport, given = _requested_transport(body), given_fields(body)
+    transport, given = requested_transport(body), given_fields(body)
     if errors := [*_limit_errors(deps, given), *_transport_errors(transport, given)]:
         raise invalid(errors)
     if _is_masked(transport, body.url):
@@ -70,7 +70,7 @@ def given_fields(body: EndpointNew | EndpointChange) -> dict[str, Any]:
 def read_secret(body: EndpointNew) -> Secret | None:
     """Return the secret that the client supplied, or None if Relay should generate one."""
     signature = given_fields(body).get("signature", SignatureProfile.RELAY)
-    return _validate_secret(_requested_transport(body), body.secret, signature)
+    return _validate_secret(requested_transport(body), body.secret, signature)
 
 
 def read_rotation(endpoint: Endpoint, given: SecretGiven) -> Secret | None:
@@ -132,7 +132,7 @@ def _restored(headers: Mapping[str, str], known: Mapping[str, str]) -> dict[str,
         raise invalid([FieldError(pointer("headers"), each) for each in error.errors]) from None
 
 
-def _requested_transport(body: EndpointNew) -> Transport:
+def requested_transport(body: EndpointNew) -> Transport:
     return body.transport if "transport" in body.model_fields_set else transport_for_url(body.url)
 
 

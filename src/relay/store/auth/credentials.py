@@ -83,6 +83,7 @@ class KeyRow:
     scopes: tuple[Scope, ...]
     source: str | None
     created_at: datetime
+    expires_at: datetime | None
 
 
 @dataclass(frozen=True, slots=True)
@@ -133,6 +134,7 @@ class CredentialStore:
         *,
         secret: Secret,
         source: str | None = None,
+        expires_at: datetime | None = None,
         credentials_version: int | None,
     ) -> KeyRow:
         """Create a key. Raise `AdminKeyRequired`, `NameTaken`, `NoSuchSource` or `SourceNotBearer` on failure."""
@@ -149,8 +151,11 @@ class CredentialStore:
                 [str(scope) for scope in Scope if scope in scopes],
                 source_id,
                 hash_secret(secret.expose()),
+                expires_at,
             )
             details = {"scopes": row["scopes"], "source": source}
+            if expires_at is not None:
+                details["expires_at"] = expires_at.isoformat()
             await self._audit(connection, tenant, AuditAction.KEY_CREATE, ids.write(ids.KEY, key_id), name, details)
         return _key(row, source)
 
@@ -409,7 +414,7 @@ async def _write_unique(connection: Connection, statement: str, *arguments: obje
 
 def _key(row: asyncpg.Record, source: str | None) -> KeyRow:
     scopes = tuple(Scope(scope) for scope in row["scopes"])
-    return KeyRow(row["id"], row["tenant"], row["name"], scopes, source, row["created_at"])
+    return KeyRow(row["id"], row["tenant"], row["name"], scopes, source, row["created_at"], row["expires_at"])
 
 
 def _source(row: asyncpg.Record) -> SourceRow:

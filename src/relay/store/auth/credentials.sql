@@ -30,15 +30,15 @@ select not exists (select from keys k where k.revoked_at is null)
 select count(*) > 1 from (select from tenants t where t.removed_at is null limit 2) as seen;
 
 -- name: insert_key
--- parameters: id, tenant, name, scopes, source id, sha256
+-- parameters: id, tenant, name, scopes, source id, sha256, expires at
 -- index: keys_name
-insert into keys (id, tenant, name, scopes, source_id, secret_sha256) values ($1, $2, $3, $4, $5, $6)
-returning id, tenant, name, scopes, null::text as source, created_at;
+insert into keys (id, tenant, name, scopes, source_id, secret_sha256, expires_at) values ($1, $2, $3, $4, $5, $6, $7)
+returning id, tenant, name, scopes, null::text as source, created_at, expires_at;
 
 -- name: list_keys
 -- parameters: tenant, before id, limit
 -- index: keys_page
-select k.id, k.tenant, k.name, k.scopes, s.name as source, k.created_at
+select k.id, k.tenant, k.name, k.scopes, s.name as source, k.created_at, k.expires_at
 from keys k left join sources s on s.id = k.source_id
 where k.tenant = $1 and k.id < $2 and k.revoked_at is null
 order by k.id desc limit $3;
@@ -55,7 +55,8 @@ returning k.name, k.scopes;
 -- index: keys_page
 -- Return whether any active key can create keys for the tenant. A customer's keys can be created by its organization.
 select exists (
-    select from keys k where k.revoked_at is null and (k.tenant = $1 and 'admin' = any (k.scopes) or 'operator' = any (k.scopes))
+    select from keys k where k.revoked_at is null and (k.expires_at is null or k.expires_at > now())
+      and (k.tenant = $1 and 'admin' = any (k.scopes) or 'operator' = any (k.scopes))
 ) or exists (select from tenants t where t.id = $1 and t.kind = 'customer');
 
 -- name: revoke_keys_of_source

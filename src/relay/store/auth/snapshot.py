@@ -6,11 +6,12 @@ The credentials and their version always come from the same database snapshot.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from datetime import UTC, datetime
 from uuid import UUID
 
 import msgspec
 
-from relay.domain.auth.credentials import CredentialSet, Key, Proof, Scope, Source, SourceSecret
+from relay.domain.auth.credentials import CredentialSet, Expiry, Key, Proof, Scope, Source, SourceSecret
 from relay.domain.endpoints.config import SignatureProfile
 from relay.domain.endpoints.signing import Signer, create_signer
 from relay.domain.events.type_from import parse_type_from
@@ -40,6 +41,7 @@ class _ActiveCredentials(msgspec.Struct):
     organizations: list[str]
     parents: dict[str, str]
     keys: list[tuple[str, str, list[Scope], str | None, str]]
+    expiries: dict[str, tuple[datetime, float]]
     sources: list[_Source]
 
 
@@ -67,14 +69,18 @@ class CredentialReader:
         found = _decode(row["active"])
         self._ciphertexts = dict(_ciphertexts(found.sources))
         self._signers = {each: signer for each, signer in self._signers.items() if each in self._ciphertexts}
+        # Count expiry from before the query, so that a slow response cannot extend a credential's life.
+        expiries = {
+            sha256: Expiry(at.replace(tzinfo=UTC), requested_at + seconds)
+            for sha256, (at, seconds) in found.expiries.items()
+        }
         return CredentialSet(
             row["credentials"],
             found.tenants,
             {
-                bytes.fromhex(sha256): Key(tenant, name, frozenset(scopes), source)
+                bytes.fromhex(sha256): Key(tenant, name, frozenset(scopes), source, expiries.get(sha256))
                 for tenant, name, scopes, source, sha256 in found.keys
             },
-            # Count expiry from before the query, so that a slow response cannot extend a secret's life.
             [_source(each, requested_at) for each in found.sources],
             organizations=found.organizations,
             parents=found.parents,

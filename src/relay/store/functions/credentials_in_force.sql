@@ -3,6 +3,9 @@
 --
 -- Secrets appear only as hashes or ciphertexts. `previous_for` is the number of seconds that a source's previous secret
 -- remains valid. The reader is store/auth/snapshot.py.
+--
+-- `expiries` has the UTC time at which a key expires, and the seconds until then. Expired keys stay in the document,
+-- because an installation without keys allows anonymous access.
 create or replace function credentials_in_force() returns jsonb language sql stable as $$
     select jsonb_build_object(
         'tenants', (select coalesce(jsonb_agg(t.id), '[]') from tenants t where t.parent is null and t.removed_at is null),
@@ -22,6 +25,12 @@ create or replace function credentials_in_force() returns jsonb language sql sta
                 k.tenant, k.name, k.scopes, s.name, encode(k.secret_sha256, 'hex'))), '[]')
             from keys k left join sources s on s.id = k.source_id
             where k.revoked_at is null
+        ),
+        'expiries', (
+            select coalesce(jsonb_object_agg(encode(k.secret_sha256, 'hex'), jsonb_build_array(
+                k.expires_at at time zone 'UTC',
+                extract(epoch from k.expires_at - clock_timestamp())::double precision)), '{}')
+            from keys k where k.revoked_at is null and k.expires_at is not null
         ),
         'sources', (
             select coalesce(jsonb_agg(jsonb_build_object(

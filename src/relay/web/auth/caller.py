@@ -20,6 +20,7 @@ from relay.domain.auth.credentials import (
     AuthFailure,
     AuthFailureReason,
     CredentialSet,
+    Expiry,
     Identity,
     PresentedCredentials,
     Scope,
@@ -62,6 +63,8 @@ class Caller:
     """`tenant` itself if it is an organization, its parent if it is a customer, and otherwise None."""
     customer: Customer | None = None
     """Set if `tenant` is a customer."""
+    expiry: Expiry | None = None
+    """Set if the credential is an API key that expires."""
 
     @property
     def actors_tenant(self) -> str:
@@ -135,8 +138,11 @@ class CredentialCache:
         self._completed = covered
 
     def by_key(self, bearer: bytes) -> Caller | None:
-        """Return the cached caller for an API key's digest, if any."""
-        return self._by_key.get(bearer)
+        """Return the cached caller for an API key's digest, unless the key has expired."""
+        caller = self._by_key.get(bearer)
+        if caller is not None and caller.expiry is not None and self._monotonic() >= caller.expiry.until:
+            return None
+        return caller
 
     def identify(self, credentials: CredentialSet, presented: PresentedCredentials) -> Caller | Problem:
         """Return the caller for the presented credentials, or the authentication error."""
@@ -144,8 +150,10 @@ class CredentialCache:
             return self._anonymous
         result = credentials.authenticate(presented, self._monotonic())
         match result:
-            case Identity(tenant, source, actor, scopes, type_from):
-                caller = Caller(tenant, source, actor, scopes, presented, credentials.version, type_from=type_from)
+            case Identity(tenant, source, actor, scopes, type_from, expiry):
+                caller = Caller(
+                    tenant, source, actor, scopes, presented, credentials.version, type_from=type_from, expiry=expiry
+                )
                 caller = _with_organization(caller, credentials)
                 bearer = presented.bearer
                 # Cache only API keys, because a source's secret can expire without a version change.
@@ -281,6 +289,7 @@ def in_tenant(
             caller.ignores_type_from,
             customer.organization,
             customer,
+            caller.expiry,
         )
     if is_operator and tenant in credentials.tenants:
         return _with_organization(replace(caller, tenant=tenant, source=source, home=caller.tenant), credentials)

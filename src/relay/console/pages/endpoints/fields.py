@@ -58,9 +58,15 @@ def _select_choices(option: Option, is_new: bool) -> list[tuple[str, str]]:
     return default + [(value, value) for value in option.choices]
 
 
+def _describe_default(option: Option, inherited: Mapping[str, object]) -> str:
+    if option.name in inherited:
+        return f"The organization's default: {format_value(inherited[option.name])}."
+    return describe_default(option)
+
+
 FORM_CONTEXT: Mapping[str, Any] = {
     "options": OPTIONS,
-    "describe_default": describe_default,
+    "describe_default": _describe_default,
     "select_choices": _select_choices,
     "retries": [
         (DEFAULT, "default policy"),

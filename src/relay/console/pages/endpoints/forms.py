@@ -6,6 +6,8 @@ rejected if the endpoint changed after the form was opened.
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+
 from starlette.responses import Response
 from starlette.routing import Route
 
@@ -27,7 +29,7 @@ from relay.domain import ids
 from relay.domain.auth.credentials import Scope
 from relay.services.endpoints.credentials import TOKEN_URL_PREFIX
 from relay.services.endpoints.models import EndpointChange, EndpointNew, EndpointShown
-from relay.services.endpoints.service import change_endpoint, create_endpoint
+from relay.services.endpoints.service import change_endpoint, create_endpoint, get_endpoint_defaults
 from relay.services.parsing import parse_body
 from relay.web.auth.caller import require_scope
 from relay.web.problems import ErrorCode, ProblemError
@@ -39,7 +41,7 @@ _STALE_FORM = "Nothing was saved because the endpoint changed while you were edi
 
 async def show_new(visit: PageVisit) -> Response:
     require_scope(visit.caller, Scope.ADMIN)
-    return _form(visit, submitted_values(Form({})), {})
+    return _form(visit, submitted_values(Form({})), {}, inherited=await get_endpoint_defaults(visit.client))
 
 
 async def create(visit: PageVisit) -> Response:
@@ -51,7 +53,8 @@ async def create(visit: PageVisit) -> Response:
             errors = _errors_by_field(rejection)
         else:
             return show_secret(visit, created, f"Endpoint {created.name} created", created.secret)
-    return _form(visit, submitted_values(visit.form), with_summary(errors))
+    inherited = await get_endpoint_defaults(visit.client)
+    return _form(visit, submitted_values(visit.form), with_summary(errors), inherited=inherited)
 
 
 async def show_edit(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
@@ -92,6 +95,8 @@ def _form(
     errors: dict[str, str],
     endpoint: EndpointShown | None = None,
     seen: str = "",
+    *,
+    inherited: Mapping[str, object] | None = None,
 ) -> Response:
     return visit.page(
         "endpoints/form.html",
@@ -101,6 +106,7 @@ def _form(
         action=NEW if endpoint is None else current_endpoint_url(visit, "edit"),
         back=PATH if endpoint is None else current_endpoint_url(visit),
         seen=seen,
+        inherited=inherited or {},
         fields=fields,
         errors=errors,
         **FORM_CONTEXT,

@@ -56,11 +56,11 @@ async def show_keys(visit: PageVisit, errors: dict[str, str] | None = None) -> R
 
 async def create_key(visit: PageVisit) -> Response:
     await visit.reject_duplicate()
-    body = visit.form.filled("name", "source") | {"scopes": visit.form.many("scopes")}
+    body = visit.form.filled("name", "source", "expires_at") | {"scopes": visit.form.many("scopes")}
     try:
         created = await keys.create_key(visit.client, parse_body(KeyNew, body))
     except ProblemError as rejection:
-        return await show_keys(visit, form_errors(rejection, ("name", "scopes", "source")))
+        return await show_keys(visit, form_errors(rejection, ("name", "scopes", "source", "expires_at")))
     return _secret_page(
         visit, f"Key {created.name} created", KEYS, created.secret, ends_anonymity=visit.visitor.is_anonymous
     )

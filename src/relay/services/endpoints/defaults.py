@@ -1,0 +1,75 @@
+"""An organization's defaults for new endpoints: their starting values, validation and application."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from relay.domain.endpoints.config import OPTIONS, RetryOn, SignatureProfile, WhenDisabled
+from relay.services.context import Context
+from relay.services.deps import ServiceDeps
+from relay.services.endpoints import validation
+from relay.services.endpoints.models import EndpointChange, EndpointNew
+from relay.services.parsing import parse_body
+from relay.transports.registry import DRIVERS
+from relay.web.problems import FieldError, ProblemError, invalid, pointer
+
+FIELDS = ("retry", "success_statuses", *(option.name for option in OPTIONS))
+"""The endpoint fields that can have a default. The others identify one receiver or hold its credentials."""
+
+_STARTING = {
+    "signature": SignatureProfile.STANDARD,
+    "retry": {"preset": "patient"},
+    "retry_on": RetryOn.ANY,
+    "timeout_seconds": 15.0,
+    "disable_after_seconds": 5 * 86_400.0,
+    "when_disabled": WhenDisabled.SKIP,
+}
+
+
+def changed_defaults(
+    deps: ServiceDeps, current: Mapping[str, Any] | None, change: Mapping[str, Any] | None
+) -> dict[str, Any]:
+    """Apply a change to an organization's defaults. Raise `ProblemError` (`invalid`) as an endpoint would.
+
+    `current` is None for a new organization. In `change`, None removes one default, or all of them.
+    """
+    if current is None:
+        current, change = _within_limits(deps, _STARTING), change or {}
+    if change is None:
+        return {}
+    if unknown := [name for name in change if name not in FIELDS]:
+        detail = f"This field cannot have a default. Allowed: {', '.join(FIELDS)}."
+        raise invalid(FieldError(pointer("endpoint_defaults", name), detail) for name in unknown)
+    try:
+        given = parse_body(EndpointChange, {name: value for name, value in change.items() if value is not None})
+        validation.check_change(deps, given)
+    except ProblemError as error:
+        errors: Any = error.problem.extra["errors"]
+        raise invalid(FieldError(f"/endpoint_defaults{each['pointer']}", each["detail"]) for each in errors) from None
+    kept = {name: value for name, value in current.items() if name not in change}
+    return kept | given.model_dump(mode="json", exclude_unset=True)
+
+
+async def inherited_defaults(ctx: Context) -> dict[str, Any]:
+    """Return the defaults that apply in the caller's tenant. They are empty outside organizations."""
+    organization = None if ctx.caller.organization is None else await ctx.tenants.get(ctx.caller.organization)
+    return _within_limits(ctx.deps, organization.config.endpoint_defaults or {}) if organization else {}
+
+
+async def with_defaults(ctx: Context, new: EndpointNew) -> EndpointNew:
+    """Fill in the fields that the request leaves out, except those that its transport rejects or sets itself."""
+    inherited = await inherited_defaults(ctx)
+    if not inherited:
+        return new
+    defaults = parse_body(EndpointChange, inherited)
+    driver = DRIVERS[validation.requested_transport(new)]
+    unsupported = {name for name, _ in driver.option_errors(validation.given_fields(defaults))}
+    missing = defaults.model_fields_set - new.model_fields_set - unsupported - driver.defaults.keys()
+    return new.model_copy(update={name: getattr(defaults, name) for name in missing})
+
+
+def _within_limits(deps: ServiceDeps, defaults: Mapping[str, Any]) -> dict[str, Any]:
+    """Cap the values at the installation's limits, which may have been lowered since the defaults were stored."""
+    caps = {"timeout_seconds": deps.limits.max_timeout_seconds, "max_in_flight": deps.limits.max_in_flight}
+    return {name: min(value, caps[name]) if name in caps else value for name, value in defaults.items()}

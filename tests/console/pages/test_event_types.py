@@ -1,0 +1,31 @@
+"""Test the event catalog page, and the endpoint pages that use a tenant's catalog and defaults."""
+
+from tests.api.harness import ENDPOINTS, URL
+
+CATALOG = "/console/settings/event-types"
+HOSTILE = "<script>alert(1)</script>"
+
+
+async def test_entry_is_saved_sent_as_a_test_and_removed(harness):
+    browser = harness.browser()
+    await browser.get(CATALOG)
+    entry = {"type": "orders/create", "description": HOSTILE, "example": '{"id": 1}'}
+    assert (await browser.post(CATALOG, {**entry, "example": "{"})).status == 422
+    assert (await browser.post(CATALOG, entry)).status == 303
+    page = await browser.get(CATALOG)
+    assert (HOSTILE in page.text, HOSTILE in page.markup) == (True, False)
+    test = f"/console/endpoints/{(await harness.relay.create())['id']}/test"
+    assert 'value="orders/create"' in (await browser.get(test)).markup
+    assert (await browser.post(test, {"type": "orders/create", "once": "1"})).status == 303
+    assert [each["type"] for each in await harness.relay.pages("/v1/receipts")] == ["orders/create"]
+    assert (await browser.post(f"{CATALOG}/orders/create/remove")).status == 303
+    assert await harness.relay.count("event_types") == 0
+
+
+async def test_new_endpoint_form_applies_the_defaults(harness):
+    await harness.relay.send("PATCH", "/v1/tenants/acct_default", {"kind": "organization"})
+    browser = harness.browser()
+    assert "432000" in (await browser.get("/console/endpoints/new")).text
+    await browser.post("/console/endpoints/new", {"name": "ledger", "url": URL})
+    (created,) = await harness.relay.pages(ENDPOINTS)
+    assert (created["signature"], created["retry"]) == ("standard", {"preset": "patient"})
