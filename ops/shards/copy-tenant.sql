@@ -14,6 +14,10 @@ do $$ begin
     if not exists (select from tenants t where t.id = current_setting('relay.tenant') and t.removed_at is null) then
         raise exception 'there is no tenant %', current_setting('relay.tenant');
     end if;
+    if exists (select from tenants t where t.removed_at is null and t.kind = 'customer'
+               and current_setting('relay.tenant') in (t.id, t.parent)) then
+        raise exception '% is a customer or has customers, so it cannot be moved', current_setting('relay.tenant');
+    end if;
     if exists (select from deliveries d
                where d.tenant = current_setting('relay.tenant') and d.status in ('pending', 'in_flight')) then
         raise exception '% is still owed deliveries here: wait until they have arrived, or discard them',

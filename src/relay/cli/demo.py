@@ -36,7 +36,7 @@ class Demo:
 
     def __init__(self, stack: LocalStack, settings: Settings, streams: Streams, stopped: threading.Event) -> None:
         self._stack = stack
-        self._settings = replace(settings, url=stack.gateway)
+        self._settings = replace(settings, url=stack.gateway, tenant=None)
         self._streams = streams
         self._stopped = stopped
 

@@ -18,6 +18,7 @@ import click
 from click.shell_completion import CompletionItem
 
 from relay.cli.errors import DONE, FAILED, INTERRUPTED, WRONG_USAGE, CommandFailed
+from relay.cli.input.tenant import add_tenant_option, tenant_option
 from relay.cli.output.streams import Streams, open_streams
 
 
@@ -70,6 +71,7 @@ class _LazyGroup(click.Group):
         command = import_module(f"relay.cli.commands.{entry.module}").command
         if not isinstance(command, click.Command):
             raise TypeError(f"relay.cli.commands.{entry.module}.command is not a click command")
+        add_tenant_option(command)
         return command
 
     def resolve_command(
@@ -99,6 +101,7 @@ class _LazyGroup(click.Group):
     cls=_LazyGroup,
     context_settings={"help_option_names": ["-h", "--help"], "max_content_width": 100},
     epilog="Example: relay up --dev",
+    params=[tenant_option()],
 )
 @click.version_option(package_name="relay", message="%(prog)s %(version)s")
 def relay() -> None:

@@ -16,6 +16,7 @@ from relay.console.assets import PREFIX as STATIC
 from relay.console.assets import serve_asset
 from relay.console.deps import ConsoleDeps
 from relay.console.feeds import Feeds
+from relay.console.pages.customers import routes as customers
 from relay.console.pages.dead_letters import bulk
 from relay.console.pages.dead_letters import routes as dead_letters
 from relay.console.pages.endpoints import actions, filters, forms
@@ -56,6 +57,7 @@ PAGE_MODULES = (
     event_types,
     schemas,
     tenants,
+    customers,
     audit,
     tail,
     endpoints,

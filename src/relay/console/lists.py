@@ -74,7 +74,7 @@ class ListRequest:
         """Return the non-empty fields, with partial timestamps expanded to RFC 3339."""
         return {name: to_rfc3339(text) if name in self.time_fields else text for name, text in self.given.items()}
 
-    def params(self, model: type[Q], **fixed: int) -> Q:
+    def params(self, model: type[Q], **fixed: int | str) -> Q:
         """Return the service's parameters for the current page. Raise `ProblemError` if the filter is invalid."""
         return parse_filter(model, {**self.filter, "cursor": self.cursors[-1] if self.cursors else None, **fixed})
 

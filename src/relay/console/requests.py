@@ -9,7 +9,7 @@ from __future__ import annotations
 import logging
 import math
 from collections.abc import Awaitable, Callable, Hashable, Iterable, Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any, TypeVar
 from urllib.parse import parse_qs, parse_qsl, urlencode
 from uuid import UUID
@@ -124,6 +124,16 @@ class PageVisit:
         """Return whether to show the user buttons that change data."""
         return Scope.ADMIN in self.caller.scopes
 
+    @property
+    def own_client(self) -> Client:
+        """Return a client in the key's own tenant, even if an organization's session has switched to a customer."""
+        home = self.caller.home
+        if home is None or self.is_operator:
+            return self.client
+        return Client(
+            self.client.deps, replace(self.caller, tenant=home, home=None, source=self.caller.actor, customer=None)
+        )
+
     def query(self, name: str) -> str | None:
         """Return a query parameter, or None if it is missing or empty."""
         return self.request.query_params.get(name) or None
@@ -215,6 +225,7 @@ def layout_context(request: Request, visit: PageVisit | None) -> dict[str, Any]:
         "is_anonymous": visit is not None and visit.visitor.is_anonymous,
         "actor": None if caller is None else caller.actor,
         "tenant": None if caller is None else caller.tenant,
+        "has_customers": visit is not None and visit.own_client.caller.is_organization,
         "home": None if caller is None else caller.home,
     }
 

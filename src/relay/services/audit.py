@@ -1,4 +1,4 @@
-"""Read the audit log. Only operators can read another tenant's entries."""
+"""Read the audit log. An organization can also read its customers' entries, and an operator can read all."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from relay.domain.auth.credentials import Scope
 from relay.services.context import Context, query
 from relay.services.fields import (
     EXAMPLE_ENDPOINT,
+    TENANT_HELP,
     EntryText,
     FilterText,
     PageQuery,
@@ -19,11 +20,8 @@ from relay.services.fields import (
     TimestampInput,
     isoformat,
 )
-from relay.services.parsing import bad_filter
 from relay.store.auth.audit import AUDIT_NEWEST, AuditCursor, AuditEntry, AuditFilter
 from relay.web import paging, timestamps
-
-ALL_TENANTS = "*"
 
 _BY_TIME = paging.by_timestamp(AuditCursor)
 
@@ -93,20 +91,17 @@ class AuditQuery(PageQuery):
     )
     since: TimestampInput | None = Field(None, description="Only entries at or after this RFC 3339 time or UTC date.")
     until: TimestampInput | None = Field(None, description="Only entries before this RFC 3339 time or UTC date.")
-    tenant: FilterText | None = Field(
-        None,
-        description="Filter by a current or removed tenant, or use `*` for all tenants. For operators only.",
-    )
+    tenant: FilterText | None = Field(None, description=f"{TENANT_HELP} An operator can also name a removed tenant.")
 
 
 @query(Scope.ADMIN)
 async def list_audit(ctx: Context, params: AuditQuery) -> AuditPage:
-    requested = ctx.resolve_tenant(params.tenant, bad_filter)
-    tenant = None if requested == ALL_TENANTS else requested
+    tenant = await ctx.resolve_tenants(params.tenant)
     matching = AuditFilter(
         actor=params.actor, action=params.action, subject=params.subject, since=params.since, until=params.until
     )
-    bound_to = (tenant, params.actor, params.action, params.subject, isoformat(params.since), isoformat(params.until))
+    named = tenant if isinstance(tenant, str) else None
+    bound_to = (named, params.actor, params.action, params.subject, isoformat(params.since), isoformat(params.until))
     listing = paging.Paginator("audit", _BY_TIME, bound_to)
     before = AUDIT_NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
     page = await ctx.deps.audit.list(tenant, matching, before=before, limit=params.limit)

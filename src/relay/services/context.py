@@ -17,6 +17,7 @@ from uuid import UUID
 from relay.domain import ids
 from relay.domain.auth.audit import AuditActor
 from relay.domain.auth.credentials import Scope
+from relay.domain.auth.tenants import ALL_TENANTS, AllTenants
 from relay.services.deps import ServiceDeps
 from relay.services.parsing import MAX_ECHOED_CHARACTERS, bad_filter
 from relay.store.auth.credentials import CredentialStore
@@ -27,7 +28,7 @@ from relay.store.db.timelines import track_timelines
 from relay.store.endpoints.config import EndpointStore
 from relay.store.journal.schemas import SchemaStore
 from relay.store.replication.barrier import Barrier
-from relay.web.auth.caller import Caller, require_scope, tenant_gone
+from relay.web.auth.caller import NO_SUCH_CUSTOMER, Caller, require_scope, tenant_gone
 from relay.web.problems import ErrorCode, Problem, ProblemError
 
 P = ParamSpec("P")
@@ -99,18 +100,38 @@ class Context:
         runtime = self.deps.runtime
         return ids.uuid7(int(runtime.now().timestamp() * 1000), runtime.entropy(ids.ENTROPY_BYTES))
 
-    def resolve_tenant(self, requested: str | None, reject: Callable[[str, str], ProblemError]) -> str:
-        """Return the `requested` tenant, or the caller's tenant by default. Only operators can request another tenant.
+    async def resolve_tenant(self, requested: str | None, reject: Callable[[str, str], ProblemError]) -> str:
+        """Return the id of the `requested` tenant, or of the caller's tenant by default.
 
-        Raise `reject(field, detail)` if `requested` conflicts with the tenant in the `Relay-Tenant` header.
+        An organization can request its customers, by id or uid, and an operator can request any tenant. Raise
+        `reject(field, detail)` if `requested` conflicts with the tenant in the `Relay-Tenant` header.
         """
-        if requested is None:
+        if requested is None or requested in (self.tenant, self.selected_tenant):
             return self.tenant
-        if requested != self.tenant:
-            require_scope(self.caller, Scope.OPERATOR)
-        if self.selected_tenant not in (None, requested):
+        if self.is_organization:
+            found = await self.deps.tenants.get(requested, self.tenant)
+            if found is not None and found.config.parent == self.tenant:
+                return found.id
+            if not self.is_operator:
+                raise ProblemError(NO_SUCH_CUSTOMER)
+        require_scope(self.caller, Scope.OPERATOR)
+        if self.selected_tenant is not None:
             raise reject("tenant", "The Relay-Tenant header names a different tenant. Specify only one.")
         return requested
+
+    async def resolve_tenants(self, requested: str | None) -> str | AllTenants:
+        """Resolve a list's `tenant` filter, in which `*` stands for all the tenants that the caller can act in."""
+        if requested != ALL_TENANTS:
+            return await self.resolve_tenant(requested, bad_filter)
+        if self.manages_own_customers:
+            return AllTenants(self.tenant)
+        await self.resolve_tenant(requested, bad_filter)
+        return AllTenants(None)
+
+    @property
+    def manages_own_customers(self) -> bool:
+        """Whether the caller acts as an organization. An operator does only if it selected one explicitly."""
+        return self.is_organization and (not self.is_operator or self.selected_tenant is not None)
 
 
 @dataclass(frozen=True, slots=True)
@@ -178,12 +199,12 @@ async def _confirmed(barrier: Barrier) -> AsyncIterator[None]:
 
 
 @asynccontextmanager
-async def known_consumer(ctx: Context, consumer: str | None) -> AsyncIterator[None]:
+async def known_consumer(ctx: Context, consumer: str | None, tenant: str | None = None) -> AsyncIterator[None]:
     """Turn an unknown endpoint name in a filter into a `bad_filter` error that lists some valid names."""
     try:
         yield
     except UnknownConsumer:
-        endpoints = await ctx.endpoints.list(ctx.tenant, limit=_MAX_SUGGESTIONS + 1)
+        endpoints = await ctx.endpoints.list(tenant or ctx.tenant, limit=_MAX_SUGGESTIONS + 1)
         names = ", ".join(endpoint.config.name for endpoint in endpoints[:_MAX_SUGGESTIONS]) or "none"
         more = ", and more at /v1/endpoints" if len(endpoints) > _MAX_SUGGESTIONS else ""
         name = ascii((consumer or "")[:MAX_ECHOED_CHARACTERS])

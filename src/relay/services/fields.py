@@ -31,6 +31,10 @@ EXAMPLE_REPLAY = "rpl_019ad4e0aa107c5d8e9f0a1b2c3d4e63"
 EXAMPLE_TIME = "2026-11-30T09:05:00.120Z"
 
 TYPE_HELP = "Filter by event type: an exact type, a pattern such as `invoice.*` or `*.created`, or `*` for all types."
+TENANT_HELP = (
+    "List one customer, by id or uid, or use `*` for the organization and all of its customers. For an operator, `*` "
+    "is every tenant."
+)
 CONSUMER_HELP = "Filter by endpoint name. The names of removed endpoints also work."
 
 _UUID = "^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$"

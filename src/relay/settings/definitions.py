@@ -366,6 +366,9 @@ class Settings:
 
     url: str = setting(parsers.BASE_URL, "http://127.0.0.1:8080", "Gateway URL for CLI commands.")
     api_key: Secret | None = optional(parsers.SECRET, "anonymous", "API key for CLI commands.")
+    tenant: str | None = optional(
+        parsers.TENANT, "the API key's tenant", "Tenant that CLI commands act in: an ID or a customer's uid."
+    )
     testkit_secret: Secret | None = optional(
         parsers.SECRET, "none until `POST /secret`", "Secret that the testkit receiver uses to verify signatures."
     )

@@ -16,6 +16,7 @@ from typing import Generic, TypeVar
 from urllib.parse import SplitResult, urlsplit
 
 from relay.domain.auth.secret import Secret
+from relay.domain.auth.tenants import ALL_TENANTS, check_reference
 from relay.domain.url_authority import parse_authority
 from relay.settings import conninfo
 
@@ -204,6 +205,10 @@ def _path(text: str) -> Path:
 
 
 PATH: SettingType[Path] = SettingType("a path", _path)
+
+TENANT: SettingType[str] = SettingType(
+    "a tenant ID, a customer's uid, or *", lambda text: text if text == ALL_TENANTS else check_reference(text)
+)
 
 
 _URL_REQUIREMENTS = (

@@ -23,7 +23,7 @@ from relay.services.endpoints.models import (
     SecretGiven,
     SecretRotated,
 )
-from relay.services.endpoints.service import DeliveryQuery, EndpointQuery, Versioned
+from relay.services.endpoints.service import DeliveryQuery, EndpointListQuery, EndpointQuery, Versioned
 from relay.services.receipts.models import DeliveryPage
 from relay.web.problems import ErrorCode
 
@@ -85,7 +85,7 @@ async def create_endpoint(client: ApiClient, body: EndpointNew, response: Respon
 
 
 @router.operation("list_endpoints", "GET /endpoints", service.list_endpoints.scope, *LIST_ERRORS)
-async def list_endpoints(client: ApiClient, params: Annotated[EndpointQuery, Query()]) -> EndpointPage:
+async def list_endpoints(client: ApiClient, params: Annotated[EndpointListQuery, Query()]) -> EndpointPage:
     """List endpoints, newest first."""
     return await service.list_endpoints(client, params)
 

@@ -21,6 +21,7 @@ import httpx
 
 from relay import __version__
 from relay.cli.errors import WRONG_USAGE, CommandFailed
+from relay.domain.auth.tenants import ALL_TENANTS
 from relay.settings import Settings
 from relay.settings.files import normalized_pem
 
@@ -125,8 +126,12 @@ class ApiClient:
 
 
 @contextmanager
-def connect(settings: Settings, timeout: httpx.Timeout | float = TIMEOUT) -> Iterator[ApiClient]:
-    """Open a client for `RELAY_URL` that authenticates with `RELAY_API_KEY`.
+def connect(
+    settings: Settings, timeout: httpx.Timeout | float = TIMEOUT, *, tenant_header: bool = True
+) -> Iterator[ApiClient]:
+    """Open a client for `RELAY_URL` that authenticates with `RELAY_API_KEY` and acts in `RELAY_TENANT`.
+
+    Turn `tenant_header` off if the requests name the tenant themselves, in a filter or in the body.
 
     Raise `CommandFailed` if the API key is malformed or the CA certificates cannot be read.
     """
@@ -136,6 +141,11 @@ def connect(settings: Settings, timeout: httpx.Timeout | float = TIMEOUT) -> Ite
         if not (key.isascii() and key.isprintable()):
             raise CommandFailed("RELAY_API_KEY contains invalid characters. Copy the key again.", WRONG_USAGE)
         headers["authorization"] = f"Bearer {key}"
+    if tenant_header and settings.tenant is not None:
+        if settings.tenant == ALL_TENANTS:
+            lists = "`relay endpoints list`, `relay dlq list` and `relay audit`"
+            raise CommandFailed(f"The tenant '*' works only with {lists}. Name one tenant.", WRONG_USAGE)
+        headers["relay-tenant"] = settings.tenant
     with httpx.Client(
         base_url=settings.url,
         headers=headers,

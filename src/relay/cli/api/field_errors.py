@@ -22,10 +22,9 @@ CREDENTIAL_FIELD_OPTIONS: Mapping[str, str] = MappingProxyType(
         "auth": "--auth",
         "certificate_subject": "--subject",
         "type_from": "--type-from",
-        "id": "--id",
     }
 )
-"""Maps the request fields of API keys, sources and tenants to their command-line options."""
+"""Maps the request fields of API keys and sources to their command-line options."""
 
 
 @contextmanager

@@ -25,7 +25,6 @@ PATH = "/v1/audit"
 @click.option("--subject", metavar="ID", help="Filter by the ID of the affected resource.")
 @click.option("--since", type=TIMESTAMP, metavar="WHEN", help=f"Only entries at or after this time: {TIME_FORMATS}.")
 @click.option("--until", type=TIMESTAMP, metavar="WHEN", help="Only entries before this time.")
-@click.option("--tenant", metavar="ID", help="Tenant to list, or '*' for all. Requires an operator key.")
 @limit_options
 @json_option
 @click.pass_obj
@@ -33,9 +32,11 @@ def command(streams: Streams, /, limit: int | None, **filters: str | None) -> No
     """List audit log entries, newest first.
 
     The log records changes to endpoints, keys, sources, tenants and schemas, as well as re-drives and discards.
-    Requires a key with the admin scope.
+    Requires a key with the admin scope. Use --tenant '*' to include all customers.
     """
-    with connect(read_settings()) as relay:
+    settings = read_settings()
+    filters["tenant"] = settings.tenant
+    with connect(settings, tenant_header=False) as relay:
         entries = fetch_list(relay, PATH, filters, limit, streams)
     if streams.json:
         streams.document(entries)

@@ -22,6 +22,7 @@ from relay.cli.input.stdin import confirm, is_interactive, require_terminal_unle
 from relay.cli.output.progress import ProgressBar
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import show, table
+from relay.domain.auth.tenants import ALL_TENANTS
 
 F = TypeVar("F", bound=Callable[..., Any])
 
@@ -106,10 +107,13 @@ def command() -> None:
 def list_all(streams: Streams, /, limit: int | None, **filters: str | None) -> None:
     """List dead letters, newest first.
 
-    A dead letter without a delivery is an event that no endpoint subscribed to.
+    A dead letter without a delivery is an event that no endpoint subscribed to. Use --tenant '*' to include all
+    customers.
     """
-    with connect(read_settings()) as relay:
-        letters = fetch_list(relay, PATH, filters, limit, streams)
+    settings = read_settings()
+    everywhere = settings.tenant == ALL_TENANTS
+    with connect(settings, tenant_header=not everywhere) as relay:
+        letters = fetch_list(relay, PATH, {**filters, "tenant": ALL_TENANTS if everywhere else None}, limit, streams)
     if streams.json:
         streams.document(letters)
         return
@@ -118,8 +122,9 @@ def list_all(streams: Streams, /, limit: int | None, **filters: str | None) -> N
         return
     columns = ("dead at", "receipt", "delivery", "consumer", "type", "reason", "attempts", "last error")
     names = ("dead_at", "receipt_id", "delivery_id", "consumer", "type", "reason", "attempts", "last_error")
-    rows = [[letter[name] for name in names] for letter in letters]
-    show(streams, table(columns, rows, wrappable=("last error",), optional=columns[2:]))
+    first = ("tenant",) if everywhere else ()
+    rows = [[letter[name] for name in (*first, *names)] for letter in letters]
+    show(streams, table((*first, *columns), rows, wrappable=("last error",), optional=columns[2:]))
 
 
 @command.command("redrive", epilog=example("relay dlq redrive --consumer ledger --reason exhausted"))

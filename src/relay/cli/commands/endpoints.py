@@ -31,6 +31,7 @@ from relay.cli.output.blocked import best_effort, endpoint_note
 from relay.cli.output.endpoints import PATH, endpoint_path, show_endpoint, state_text
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import key_values, show, table
+from relay.domain.auth.tenants import ALL_TENANTS
 
 endpoint_argument = click.argument("endpoint", metavar="ID|NAME")
 
@@ -44,9 +45,11 @@ def command() -> None:
 @json_option
 @click.pass_obj
 def list_all(streams: Streams) -> None:
-    """List all endpoints, newest first."""
-    with connect(read_settings()) as relay:
-        endpoints = list(relay.pages(PATH))
+    """List all endpoints, newest first. Use --tenant '*' to include all customers."""
+    settings = read_settings()
+    everywhere = settings.tenant == ALL_TENANTS
+    with connect(settings, tenant_header=not everywhere) as relay:
+        endpoints = list(relay.pages(PATH, {"tenant": ALL_TENANTS if everywhere else None}))
     if streams.json:
         streams.document(endpoints)
     elif not endpoints:
@@ -54,11 +57,12 @@ def list_all(streams: Streams) -> None:
             "No endpoints yet. Add one with: relay endpoints add https://example.com/hooks --event-type 'invoice.*'"
         )
     else:
+        first = ("tenant",) if everywhere else ()
         rows = [
-            (each["id"], each["name"], each["url"], ", ".join(each["event_types"]), state_text(each))
+            (*(each[name] for name in (*first, "id", "name", "url")), ", ".join(each["event_types"]), state_text(each))
             for each in endpoints
         ]
-        show(streams, table(("id", "name", "url", "events", "state"), rows))
+        show(streams, table((*first, "id", "name", "url", "events", "state"), rows))
 
 
 @command.command(

@@ -77,7 +77,6 @@ def list_all(streams: Streams) -> None:
     metavar="NAME",
     help="Source to attribute this key's events to. By default, they are attributed to the key itself.",
 )
-@click.option("--tenant", metavar="ID", help="Tenant that owns the key. Defaults to the tenant of RELAY_API_KEY.")
 @click.option(
     "--expires-at",
     type=TimestampType(is_future=True),
@@ -92,7 +91,6 @@ def create(
     name: str | None,
     scopes: tuple[str, ...],
     source: str | None,
-    tenant: str | None,
     local: bool,
     expires_at: str | None,
 ) -> None:
@@ -110,11 +108,12 @@ def create(
         raise click.UsageError("Missing option --scope. Choose ingest, read, admin or operator.")
     requested_scopes = [Scope(scope) for scope in scopes] or [Scope.ADMIN]
     name = name or f"{requested_scopes[-1]}-{uuid4().hex[:_NAME_SUFFIX_LENGTH]}"
+    settings = read_settings()
     if local:
-        created = _create_locally(streams, name, requested_scopes, tenant or DEFAULT_TENANT, expires_at)
+        created = _create_locally(streams, name, requested_scopes, settings.tenant or DEFAULT_TENANT, expires_at)
     else:
-        body = {"name": name, "scopes": requested_scopes, "source": source, "expires_at": expires_at, "tenant": tenant}
-        with connect(read_settings()) as relay, errors_as_options(CREDENTIAL_FIELD_OPTIONS):
+        body = {"name": name, "scopes": requested_scopes, "source": source, "expires_at": expires_at, "tenant": settings.tenant}
+        with connect(settings, tenant_header=False) as relay, errors_as_options(CREDENTIAL_FIELD_OPTIONS):
             created = relay.call("POST", PATH, body={name: value for name, value in body.items() if value is not None})
     streams.mark_done(f"key {created['id']} was created (its secret, for RELAY_API_KEY, is shown only once)")
     if streams.json:

@@ -80,15 +80,19 @@ def list_all(streams: Streams) -> None:
 )
 @click.option("--subject", metavar="NAME", help="For mtls: a name in the client certificate, or sha256:FINGERPRINT.")
 @type_from_option
-@click.option("--tenant", metavar="ID", help="Tenant that owns the source. Defaults to the tenant of RELAY_API_KEY.")
 @json_option
 @click.pass_obj
-def create(
-    streams: Streams, name: str, auth: tuple[str, ...], subject: str | None, type_from: str | None, tenant: str | None
-) -> None:
+def create(streams: Streams, name: str, auth: tuple[str, ...], subject: str | None, type_from: str | None) -> None:
     """Create a source. Its secret is shown only once."""
-    body = {"name": name, "auth": list(auth), "certificate_subject": subject, "type_from": type_from, "tenant": tenant}
-    with connect(read_settings()) as relay, errors_as_options(CREDENTIAL_FIELD_OPTIONS):
+    settings = read_settings()
+    body = {
+        "name": name,
+        "auth": list(auth),
+        "certificate_subject": subject,
+        "type_from": type_from,
+        "tenant": settings.tenant,
+    }
+    with connect(settings, tenant_header=False) as relay, errors_as_options(CREDENTIAL_FIELD_OPTIONS):
         created = relay.call("POST", PATH, body={field: value for field, value in body.items() if value is not None})
     streams.mark_done(f"source {created['id']} was created (run `relay sources rotate {name}` to get a new secret)")
     if streams.json:

@@ -2,19 +2,23 @@
 
 from __future__ import annotations
 
+import json
 from typing import Any
+from urllib.parse import quote
 
 import click
 
-from relay.cli.api.client import ApiClient, connect
-from relay.cli.api.field_errors import CREDENTIAL_FIELD_OPTIONS, errors_as_options
+from relay.cli.api.client import connect
+from relay.cli.api.field_errors import errors_as_options
 from relay.cli.errors import WRONG_USAGE, CommandFailed
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings
 from relay.cli.input.stdin import confirm, require_terminal_unless
+from relay.cli.input.tenant_settings import FIELD_OPTIONS, KINDS, settings_body, settings_options
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import key_values, show, table
-from relay.domain.auth.source_names import InvalidName, check_tenant_id
+from relay.domain.auth.source_names import InvalidName
+from relay.domain.auth.tenants import check_reference
 
 PATH = "/v1/tenants"
 
@@ -28,68 +32,83 @@ def command() -> None:
     """Manage tenants: isolated sets of endpoints, sources, keys and events."""
 
 
-@command.command("list", epilog=example("relay tenants list --json"))
+@command.command("list", epilog=example("relay tenants list --kind customer --json"))
+@click.option("--kind", type=KINDS, help="Filter by kind.")
 @json_option
 @click.pass_obj
-def list_all(streams: Streams) -> None:
-    """List tenants by ID. Without an operator key, lists only your own tenant."""
+def list_all(streams: Streams, kind: str | None) -> None:
+    """List tenants by ID. Without an operator key, lists only your own tenant and its customers."""
     with connect(read_settings()) as relay:
-        tenants = list(relay.pages(PATH))
+        tenants = list(relay.pages(PATH, {"kind": kind}))
     if streams.json:
         streams.document(tenants)
     else:
-        rows = [(each["id"], each["name"], _mode(each), each["created_at"]) for each in tenants]
-        show(streams, table(("id", "name", _STRICT_LABEL, "created at"), rows))
+        rows = [
+            (each["id"], each["name"], each["kind"], each["uid"], _mode(each), each["created_at"]) for each in tenants
+        ]
+        columns = ("id", "name", "kind", "uid", _STRICT_LABEL, "created at")
+        show(streams, table(columns, rows, optional=columns[2:]))
+
+
+@command.command("show", epilog=example("relay tenants show acct_acme", "relay tenants show cus_42"))
+@tenant_argument
+@json_option
+@click.pass_obj
+def show_one(streams: Streams, tenant: str) -> None:
+    """Show a tenant. ID can also be a customer's uid."""
+    path = _path(tenant)
+    with connect(read_settings()) as relay:
+        _print_tenant(streams, relay.call("GET", path))
 
 
 @command.command(
     "create",
-    epilog=example("relay tenants create Acme --id acct_acme", "relay tenants create Bolt --strict-schemas"),
+    epilog=example(
+        "relay tenants create Acme --id acct_acme --kind organization",
+        "relay tenants create Bolt --uid cus_42 --max-endpoints 20",
+    ),
 )
 @click.argument("name")
 @click.option("--id", "tenant", metavar="ID", help="Tenant ID, starting with acct_. Generated if omitted.")
-@click.option("--strict-schemas", is_flag=True, help="Reject events whose type has no schema.")
+@settings_options
 @json_option
 @click.pass_obj
-def create(streams: Streams, name: str, tenant: str | None, strict_schemas: bool) -> None:
-    """Create a tenant.
+def create(streams: Streams, /, tenant: str | None, **options: object) -> None:
+    """Create a tenant, or with an organization's admin key, a customer.
 
-    Requires an operator key, which you can create with `relay keys create ops --local --scope operator`. To create keys
-    for the new tenant, run `relay keys create NAME --tenant ID`.
+    Other tenants require an operator key, which you can create with `relay keys create ops --local --scope operator`.
+    To create keys for the new tenant, run `relay keys create NAME --tenant ID`.
     """
-    body = {"name": name} if tenant is None else {"name": name, "id": tenant}
-    with connect(read_settings()) as relay, errors_as_options(CREDENTIAL_FIELD_OPTIONS):
+    body = settings_body({**options, "id": tenant})
+    with connect(read_settings()) as relay, errors_as_options({**FIELD_OPTIONS, "name": "NAME"}):
         created = relay.call("POST", PATH, body=body)
-        streams.mark_done(f"tenant {created['id']} was created")
-        if strict_schemas:
-            created = _enable_strict_schemas(relay, created["id"])
+    streams.mark_done(f"tenant {created['id']} was created")
     _print_tenant(streams, created)
 
 
 @command.command(
     "change",
     epilog=example(
-        "relay tenants change acct_acme --strict-schemas", "relay tenants change acct_acme --no-strict-schemas"
+        "relay tenants change acct_acme --strict-schemas", "relay tenants change cus_42 --events-per-second 50"
     ),
 )
 @tenant_argument
-@click.option(
-    "--strict-schemas/--no-strict-schemas",
-    default=None,
-    help="Whether to reject events whose type has no schema.",
-)
+@click.option("--name", help="New name.")
+@settings_options
 @json_option
 @click.pass_obj
-def change(streams: Streams, tenant: str, strict_schemas: bool | None) -> None:
-    """Change a tenant.
+def change(streams: Streams, /, tenant: str, **options: object) -> None:
+    """Change a tenant. ID can also be a customer's uid.
 
-    Requires an operator key, which you can create with `relay keys create ops --local --scope operator`.
+    An organization's admin key can change its customers, and its own settings other than its kind and limits. Anything
+    else requires an operator key, which you can create with `relay keys create ops --local --scope operator`.
     """
-    if strict_schemas is None:
-        raise click.UsageError("Nothing to change. Add --strict-schemas or --no-strict-schemas.")
+    body = settings_body(options)
+    if not body:
+        raise click.UsageError("Nothing to change. Add an option such as --name or --strict-schemas.")
     path = _path(tenant)
-    with connect(read_settings()) as relay:
-        changed = relay.call("PATCH", path, body={"strict_schemas": strict_schemas})
+    with connect(read_settings()) as relay, errors_as_options({**FIELD_OPTIONS, "name": "--name"}):
+        changed = relay.call("PATCH", path, body=body)
     streams.mark_done("the tenant was changed")
     _print_tenant(streams, changed)
 
@@ -116,21 +135,9 @@ def remove(streams: Streams, tenant: str, yes: bool) -> None:
 
 def _path(tenant: str) -> str:
     try:
-        return f"{PATH}/{check_tenant_id(tenant)}"
+        return f"{PATH}/{quote(check_reference(tenant), safe='')}"
     except InvalidName as error:
         raise CommandFailed(str(error), WRONG_USAGE) from error
-
-
-def _enable_strict_schemas(relay: ApiClient, tenant: str) -> dict[str, Any]:
-    """Enable strict schemas for a tenant that was just created."""
-    try:
-        changed: dict[str, Any] = relay.call("PATCH", f"{PATH}/{tenant}", body={"strict_schemas": True})
-    except CommandFailed as error:
-        retry_command = f"`relay tenants change {tenant} --strict-schemas`"
-        raise CommandFailed(
-            f"Tenant {tenant} was created, but enabling strict schemas failed ({error}). Run {retry_command}."
-        ) from error
-    return changed
 
 
 def _mode(tenant: dict[str, Any]) -> str:
@@ -141,5 +148,8 @@ def _print_tenant(streams: Streams, tenant: dict[str, Any]) -> None:
     if streams.json:
         streams.document(tenant)
     else:
-        fields = {_STRICT_LABEL if name == "strict_schemas" else name: value for name, value in tenant.items()}
-        show(streams, key_values({**fields, _STRICT_LABEL: _mode(tenant)}.items()))
+        fields = {**tenant, **tenant["limits"], _STRICT_LABEL: _mode(tenant)}
+        del fields["limits"], fields["strict_schemas"]
+        for name in ("metadata", "endpoint_defaults"):
+            fields[name] = json.dumps(fields[name], ensure_ascii=False) if fields[name] else None
+        show(streams, key_values(fields.items()))

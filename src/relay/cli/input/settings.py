@@ -8,6 +8,7 @@ from contextlib import contextmanager
 from types import MappingProxyType
 
 from relay.cli.errors import WRONG_USAGE, CommandFailed
+from relay.cli.input.tenant import selected_tenant
 from relay.process.errors import CannotRun
 from relay.settings import Settings, SettingsError, read
 
@@ -18,6 +19,8 @@ def read_settings(
     *, command_line: Mapping[str, str] = NO_OVERRIDES, command_defaults: Mapping[str, str] = NO_OVERRIDES
 ) -> Settings:
     """Load this process's settings. Raise `CommandFailed` if any are invalid."""
+    if (tenant := selected_tenant()) is not None:
+        command_line = {**command_line, "RELAY_TENANT": tenant}
     with startup_errors():
         return read(os.environ, command_line=command_line, command_defaults=command_defaults)
 

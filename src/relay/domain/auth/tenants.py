@@ -63,6 +63,13 @@ class Customer(NamedTuple):
     uid: str | None = None
 
 
+@dataclass(frozen=True, slots=True)
+class AllTenants:
+    """The scope of a list with `tenant=*`: an organization and its customers, or every tenant if it is None."""
+
+    organization: str | None
+
+
 class InvalidTenant(ValueError):
     """A setting does not apply to this kind of tenant."""
 

@@ -22,7 +22,7 @@ _LISTING = paging.Paginator("keys", paging.BY_ID)
 
 @command()
 async def create_key(ctx: Context, new: KeyNew) -> KeyCreated:
-    tenant = ctx.resolve_tenant(new.tenant, invalid_field)
+    tenant = await ctx.resolve_tenant(new.tenant, invalid_field)
     if Scope.OPERATOR in new.scopes:
         require_scope(ctx.caller, Scope.OPERATOR)
     expires_at = _expires_at(ctx, new.expires_at)

@@ -17,6 +17,7 @@ from relay.domain.auth.source_names import (
     check_source_name,
     check_tenant_id,
 )
+from relay.domain.auth.tenants import check_reference
 from relay.domain.events.type_from import MAX_TYPE_FROM_LENGTH, check_type_from
 from relay.services.fields import (
     KeyText,
@@ -43,6 +44,7 @@ TenantId = Annotated[
     AfterValidator(check_tenant_id),
     Field(json_schema_extra={"pattern": f"^{TENANT_ID}$", "examples": ["acct_acme"]}),
 ]
+TenantReference = Annotated[Text, AfterValidator(check_reference), Field(examples=["acct_acme"])]
 Subject = Annotated[Text, Field(min_length=1, max_length=MAX_SUBJECT_LENGTH), AfterValidator(normalize_subject)]
 TypeFromText = Annotated[
     Text,
@@ -60,7 +62,10 @@ _TYPE_FROM_HELP = (
     "Where the source's requests carry the event type: `header:NAME`, or `body:FIELD` with dots between nested "
     "fields. Null means the body's top-level `type`."
 )
-_TENANT_HELP = "The owning tenant. Defaults to yours. Any other tenant requires the `operator` scope."
+_TENANT_HELP = (
+    "The owning tenant. Defaults to yours. An organization can name one of its customers, by id or uid. An operator "
+    "can name any tenant."
+)
 
 
 class KeyNew(BaseModel):
@@ -82,7 +87,7 @@ class KeyNew(BaseModel):
             "of its events."
         ),
     )
-    tenant: TenantId | None = Field(None, description=_TENANT_HELP)
+    tenant: TenantReference | None = Field(None, description=_TENANT_HELP)
     expires_at: TimestampInput | None = Field(
         None,
         description="When the key stops working. It defaults to the expiry of your own key, and cannot be later.",
@@ -137,7 +142,7 @@ class SourceNew(BaseModel):
     auth: Auth = Field(description="The authentication methods. Every request must satisfy all of them.")
     certificate_subject: Subject | None = Field(None, description=_SUBJECT_HELP)
     type_from: TypeFromText | None = Field(None, description=_TYPE_FROM_HELP)
-    tenant: TenantId | None = Field(None, description=_TENANT_HELP)
+    tenant: TenantReference | None = Field(None, description=_TENANT_HELP)
 
     _not_null = field_validator("certificate_subject", "tenant", mode="before")(reject_null)
 

@@ -35,7 +35,7 @@ _LISTING = paging.Paginator("sources", paging.BY_ID)
 
 @command()
 async def create_source(ctx: Context, new: SourceNew) -> SourceCreated:
-    tenant = ctx.resolve_tenant(new.tenant, invalid_field)
+    tenant = await ctx.resolve_tenant(new.tenant, invalid_field)
     secret = _generate_secret(ctx) if Proof.BEARER in new.auth or Proof.HMAC in new.auth else None
     config = SourceConfig(tuple(each for each in Proof if each in new.auth), new.certificate_subject, new.type_from)
 

@@ -57,7 +57,7 @@ async def get_tenant(ctx: Context, reference: str) -> TenantShown:
 async def list_tenants(ctx: Context, params: TenantQuery) -> TenantPage:
     listing = paging.Paginator("tenants", _BY_ID, () if params.kind is None else (params.kind,))
     after = "" if params.cursor is None else listing.read_cursor(params.cursor)
-    only = None if ctx.is_operator and not _selected_organization(ctx) else ctx.tenant
+    only = None if ctx.is_operator and not ctx.manages_own_customers else ctx.tenant
     rows = await ctx.tenants.page(only, kind=params.kind, after=after, limit=params.limit + 1)
     tenants, cursor = listing.page(rows, params.limit, lambda tenant: tenant.id)
     return TenantPage(data=[TenantShown.of(tenant) for tenant in tenants], next_cursor=cursor)
@@ -96,6 +96,9 @@ async def remove_tenant(ctx: Context, tenant: str) -> None:
 
 def require_manager(ctx: Context) -> None:
     """Raise `ProblemError` (`scope_missing`) unless the caller is an operator or is acting in an organization."""
+    if ctx.caller.home is not None and not ctx.is_operator:
+        detail = "You cannot manage tenants while acting in a customer. Omit Relay-Tenant, --tenant or RELAY_TENANT."
+        raise reject(ErrorCode.SCOPE_MISSING, detail)
     if not ctx.is_organization:
         require_scope(ctx.caller, Scope.OPERATOR)
 
@@ -108,13 +111,9 @@ async def find_tenant(ctx: Context, reference: str) -> TenantRow:
     return tenant
 
 
-def _selected_organization(ctx: Context) -> bool:
-    return ctx.is_organization and ctx.selected_tenant is not None
-
-
 def _initial_config(ctx: Context, new: TenantNew) -> TenantConfig:
     """Return the defaults for a new tenant. An operator creates a customer only by asking for one."""
-    if not ctx.is_operator or new.uid is not None or _selected_organization(ctx):
+    if ctx.manages_own_customers or new.uid is not None:
         kind = new.kind or TenantKind.CUSTOMER
     else:
         kind = new.kind or TenantKind.STANDARD

@@ -12,10 +12,12 @@ from relay.services.fields import (
     CONSUMER_HELP,
     EXAMPLE_DELIVERY,
     EXAMPLE_ENDPOINT,
+    TENANT_HELP,
     TYPE_HELP,
     Consumer,
     DeliveryText,
     EndpointText,
+    FilterText,
     PageQuery,
     ReceiptInput,
     ReceiptText,
@@ -79,6 +81,7 @@ class DeadLettersCounted(BaseModel):
 class DeadLetterShown(BaseModel):
     """An entry in the dead-letter queue. An event that matched no endpoint (`no_route`) has no delivery or consumer."""
 
+    tenant: str = Field(examples=["acct_acme"])
     receipt_id: ReceiptText
     delivery_id: DeliveryText | None = Field(examples=[EXAMPLE_DELIVERY])
     endpoint_id: EndpointText | None = Field(examples=[EXAMPLE_ENDPOINT])
@@ -128,6 +131,7 @@ class DeadGroupPage(BaseModel):
 class DeadLetterQuery(PageQuery):
     """A filter for listing dead letters."""
 
+    tenant: FilterText | None = Field(None, description=TENANT_HELP)
     consumer: Consumer | None = Field(None, description=CONSUMER_HELP)
     reason: DeadReason | None = Field(None, description="Filter by reason.", json_schema_extra={"example": "exhausted"})
     type: TypePattern | None = Field(None, description=TYPE_HELP)

@@ -37,8 +37,12 @@ async def list_dead_letters(ctx: Context, params: DeadLetterQuery) -> DeadLetter
     matching = store_filter(params)
     listing = listing_of("dead letters", matching)
     before = DEAD_NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
-    async with known_consumer(ctx, params.consumer):
-        page = await ctx.deps.dead_letters.list(ctx.tenant, matching, before=before, limit=params.limit)
+    tenant = await ctx.resolve_tenants(params.tenant)
+    if isinstance(tenant, str):
+        async with known_consumer(ctx, params.consumer, tenant):
+            page = await ctx.deps.dead_letters.list(tenant, matching, before=before, limit=params.limit)
+    else:
+        page = await ctx.deps.dead_letters.list_all(tenant, matching, before=before, limit=params.limit)
     return DeadLetterPage(
         data=[_shown(letter) for letter in page.items],
         next_cursor=None if page.next is None else listing.write_cursor(page.next),
@@ -106,6 +110,7 @@ def _group(group: DeadLetterGroup) -> DeadGroupShown:
 
 def _shown(letter: DeadLetter) -> DeadLetterShown:
     return DeadLetterShown(
+        tenant=letter.tenant,
         receipt_id=ids.write(ids.RECEIPT, letter.receipt_id),
         delivery_id=str(letter.delivery_id) if letter.delivery_id else None,
         endpoint_id=ids.write(ids.ENDPOINT, letter.endpoint_id) if letter.endpoint_id else None,

@@ -263,7 +263,7 @@ def _failures(group: FailureGroup) -> FailuresShown:
 
 @query()
 async def list_endpoint_health(ctx: Context, params: EndpointQuery) -> EndpointHealthPage:
-    endpoints, cursor = await load_endpoint_page(ctx, params)
+    endpoints, cursor = await load_endpoint_page(ctx, params, ctx.tenant)
     found = await ctx.deps.endpoints_health.get_many(ctx.tenant, [endpoint.id for endpoint in endpoints])
     health = {each.queue.endpoint_id: each for each in found}
     # Skip endpoints that were removed after the page was read.

@@ -237,6 +237,7 @@ class EndpointShown(BaseModel, _OptionTypes):
     """An endpoint."""
 
     id: EndpointText
+    tenant: str = Field(examples=["acct_acme"])
     name: str = Field(examples=["ledger"])
     url: str = Field(
         description="Possible credentials appear as `***` unless your key has the `admin` scope.",
@@ -307,6 +308,7 @@ def _fields(endpoint: Endpoint, *, full_url: bool) -> dict[str, Any]:
     config = endpoint.config
     return {
         "id": write(ENDPOINT, endpoint.id),
+        "tenant": endpoint.tenant,
         "name": config.name,
         "url": config.url if full_url else masked_url(config),
         "transport": config.transport,

@@ -19,6 +19,7 @@ from pydantic import Field
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.secret import Secret
+from relay.domain.auth.tenants import AllTenants
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryStatus
 from relay.domain.endpoints.config import Destination, Endpoint, EndpointState, Transport
 from relay.domain.endpoints.signing import SECRET_ENTROPY_BYTES, new_secret
@@ -37,7 +38,7 @@ from relay.services.endpoints.models import (
     SecretRotated,
     created_endpoint,
 )
-from relay.services.fields import PageQuery
+from relay.services.fields import TENANT_HELP, FilterText, PageQuery
 from relay.services.parsing import invalid_field, not_found
 from relay.services.receipts.models import DeliveryPage, Status
 from relay.services.receipts.views import list_delivery
@@ -76,6 +77,12 @@ class EndpointQuery(PageQuery):
     state: EndpointState | None = Field(None, description="Filter by state.")
 
 
+class EndpointListQuery(EndpointQuery):
+    """A filter for listing endpoints, which can span tenants."""
+
+    tenant: FilterText | None = Field(None, description=TENANT_HELP)
+
+
 class DeliveryQuery(PageQuery):
     """A filter for listing an endpoint's deliveries."""
 
@@ -110,8 +117,8 @@ async def get_endpoint_defaults(ctx: Context) -> dict[str, Any]:
 
 
 @query()
-async def list_endpoints(ctx: Context, params: EndpointQuery) -> EndpointPage:
-    endpoints, cursor = await load_endpoint_page(ctx, params)
+async def list_endpoints(ctx: Context, params: EndpointListQuery) -> EndpointPage:
+    endpoints, cursor = await load_endpoint_page(ctx, params, await ctx.resolve_tenants(params.tenant))
     return EndpointPage(data=[_shown(ctx, endpoint) for endpoint in endpoints], next_cursor=cursor)
 
 
@@ -248,11 +255,13 @@ async def load_endpoint(ctx: Context, endpoint_id: UUID) -> Endpoint:
     return endpoint
 
 
-async def load_endpoint_page(ctx: Context, params: EndpointQuery) -> tuple[Sequence[Endpoint], str | None]:
+async def load_endpoint_page(
+    ctx: Context, params: EndpointQuery, tenant: str | AllTenants
+) -> tuple[Sequence[Endpoint], str | None]:
     """Return a page of endpoints and the next page's cursor."""
     listing = paging.Paginator("endpoints", paging.BY_ID, (params.state,))
     before = NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
-    rows = await ctx.endpoints.list(ctx.tenant, state=params.state, before=before, limit=params.limit + 1)
+    rows = await ctx.endpoints.list(tenant, state=params.state, before=before, limit=params.limit + 1)
     return listing.page(rows, params.limit, lambda endpoint: endpoint.id)
 
 

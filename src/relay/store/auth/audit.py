@@ -16,6 +16,7 @@ import asyncpg
 import msgspec
 
 from relay.domain.auth.audit import AuditAction, AuditActor, FieldChange
+from relay.domain.auth.tenants import AllTenants
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database
 from relay.store.db.paging import Page, WindowScan, scan_page
@@ -98,9 +99,9 @@ class AuditLog:
         self._database = database
 
     async def list(
-        self, tenant: str | None, filters: AuditFilter, *, before: AuditCursor = AUDIT_NEWEST, limit: int
+        self, tenant: str | AllTenants, filters: AuditFilter, *, before: AuditCursor = AUDIT_NEWEST, limit: int
     ) -> Page[AuditEntry, AuditCursor]:
-        """List entries older than `before`, newest first. A `tenant` of None lists all tenants."""
+        """List entries older than `before`, newest first."""
         if filters.until is not None:
             before = min(before, AuditCursor(filters.until, UUID(int=0)))
         found: dict[AuditCursor, AuditEntry] = {}
@@ -110,15 +111,15 @@ class AuditLog:
 
 
 def _window_scan(
-    connection: Connection, tenant: str | None, filters: AuditFilter, found: dict[AuditCursor, AuditEntry]
+    connection: Connection, tenant: str | AllTenants, filters: AuditFilter, found: dict[AuditCursor, AuditEntry]
 ) -> WindowScan[AuditCursor]:
     """Return a function that scans one batch of audit entries and adds those that match the filters to `found`."""
-    name, tenant_args = ("walk_audit_of_all", ()) if tenant is None else ("walk_audit", (tenant,))
+    name, scope = ("walk_audit", tenant) if isinstance(tenant, str) else ("walk_audit_of_all", tenant.organization)
     filter_args = (filters.actor, filters.action, filters.subject)
     since = filters.since or MIN_TIME
 
     async def read(before: AuditCursor, window: int, limit: int) -> tuple[AuditCursor | None, Sequence[AuditCursor]]:
-        rows = await connection.fetch(statements.text(name), *tenant_args, *before, since, window, limit, *filter_args)
+        rows = await connection.fetch(statements.text(name), scope, *before, since, window, limit, *filter_args)
         entries = {AuditCursor(row["at"], row["id"]): _entry(row) for row in rows if row["id"] is not None}
         found.update(entries)
         floor = AuditCursor(rows[0]["floor_at"], rows[0]["floor_id"]) if rows[0]["floor_at"] else None

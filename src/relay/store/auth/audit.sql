@@ -31,21 +31,22 @@ from (values (1)) as one (row) left join ended e on true left join wanted w on t
 order by w.at desc, w.id desc;
 
 -- name: walk_audit_of_all
--- parameters: before at, before id, since, rows to look at, max, actor, action, subject
+-- parameters: organization, before at, before id, since, rows to look at, max, actor, action, subject
 -- index: audit_of_all
--- Like walk_audit, but across all tenants. Used for operators.
+-- Like walk_audit, but for an organization and its customers, or for all tenants if the organization is null.
 with scanned as materialized (
     select a.id, a.at, a.tenant, a.actor, a.actor_tenant, a.action, a.subject, a.name, a.changes, a.details
     from audit a
-    where (a.at, a.id) < ($1, $2) and a.at >= $3
-    order by a.at desc, a.id desc limit $4::bigint
+    where (a.at, a.id) < ($2, $3) and a.at >= $4
+      and ($1::text is null or a.tenant = $1 or (select t.parent from tenants t where t.id = a.tenant) = $1)
+    order by a.at desc, a.id desc limit $5::bigint
 ), ended as (
-    select s.at, s.id from scanned s where (select count(*) from scanned) = $4::bigint order by s.at, s.id limit 1
+    select s.at, s.id from scanned s where (select count(*) from scanned) = $5::bigint order by s.at, s.id limit 1
 ), wanted as (
     select s.* from scanned s
-    where ($6::text is null or s.actor = $6) and ($7::text is null or s.action = $7)
-      and ($8::text is null or s.subject = $8)
-    order by s.at desc, s.id desc limit $5::bigint
+    where ($7::text is null or s.actor = $7) and ($8::text is null or s.action = $8)
+      and ($9::text is null or s.subject = $9)
+    order by s.at desc, s.id desc limit $6::bigint
 )
 select e.at as floor_at, e.id as floor_id, w.*
 from (values (1)) as one (row) left join ended e on true left join wanted w on true

@@ -16,6 +16,7 @@ from uuid import UUID
 import asyncpg
 
 from relay.domain import ids
+from relay.domain.auth.tenants import AllTenants
 from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.events.routing import RuleSet
 from relay.store.db import statements
@@ -57,6 +58,7 @@ class DeadLetter:
     event but never acknowledged it.
     """
 
+    tenant: str
     receipt_id: UUID
     delivery_id: UUID | None
     endpoint_id: UUID | None
@@ -152,7 +154,28 @@ class DeadLetters:
                 page = _first_page([cursor for cursor in reversed(found) if cursor < before], limit)
             else:
                 page = await scan_page(_list_scan(connection, tenant, filters, endpoints, unrouted), before, limit)
-            return Page(await _load(connection, tenant, page.items, unrouted), page.next)
+            return Page(await _load(connection, {tenant}, page.items, unrouted), page.next)
+
+    async def list_all(
+        self, scope: AllTenants, filters: DeadLetterFilter, *, before: DeadLetterCursor = DEAD_NEWEST, limit: int
+    ) -> Page[DeadLetter, DeadLetterCursor]:
+        """Like `list`, across tenants. An unknown endpoint name matches nothing."""
+        before = before if filters.until is None else min(before, DeadLetterCursor(filters.until, _FIRST))
+        match = type_match(filters.type)
+        wanted = (match.exact, match.like, filters.consumer, filters.reason, filters.receipt)
+        unrouted, tenants = set[UUID](), set[str]()
+        async with self._database.snapshot() as connection:
+
+            async def scan(
+                start: DeadLetterCursor, window: int, most: int
+            ) -> tuple[DeadLetterCursor | None, Sequence[DeadLetterCursor]]:
+                bounds = (scope.organization, *start, filters.since or MIN_TIME, window, most)
+                (row,) = await connection.fetch(statements.text("walk_dead_letters_of_all"), *bounds, *wanted)
+                tenants.update(row["tenants"])
+                return _parse_window(row, unrouted)
+
+            page = await scan_page(scan, before, limit)
+            return Page(await _load(connection, tenants, page.items, unrouted), page.next)
 
     async def groups(self, tenant: str, *, after: GroupCursor = FIRST_GROUP, limit: int) -> GroupPage:
         """List the tenant's dead letters grouped and ordered by endpoint and reason."""
@@ -345,16 +368,16 @@ def _parse_window(
 
 
 async def _load(
-    connection: Connection, tenant: str, cursors: Sequence[DeadLetterCursor], unrouted: set[UUID]
+    connection: Connection, tenants: set[str], cursors: Sequence[DeadLetterCursor], unrouted: set[UUID]
 ) -> tuple[DeadLetter, ...]:
     deliveries = [cursor.id for cursor in cursors if cursor.id not in unrouted]
     receipts = [cursor.id for cursor in cursors if cursor.id in unrouted]
     loaded: dict[UUID, DeadLetter] = {}
     if deliveries:
-        rows = await connection.fetch(statements.text("show_dead_deliveries"), tenant, deliveries)
+        rows = await connection.fetch(statements.text("show_dead_deliveries"), tenants, deliveries)
         loaded |= {row["delivery_id"]: _dead(row) for row in rows}
     if receipts:
-        rows = await connection.fetch(statements.text("show_unrouted"), tenant, receipts)
+        rows = await connection.fetch(statements.text("show_unrouted"), tenants, receipts)
         loaded |= {row["receipt_id"]: _no_route(row) for row in rows}
     return tuple(loaded[cursor.id] for cursor in cursors)
 

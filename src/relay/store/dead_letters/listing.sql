@@ -106,12 +106,48 @@ select (select s.at from seen s order by s.at desc, s.id desc offset $5::bigint 
        array(select f.id from found f order by f.at desc, f.id desc) as ids,
        array(select false from found f) as deliveries;
 
+-- name: walk_dead_letters_of_all
+-- parameters: organization, before at, before id, since, window, wanted, exact type, type wildcard, consumer, reason,
+--             receipt
+-- index: deliveries_dead_of_all, receipts_unrouted_of_all, tenants_pkey, receipts_pkey
+-- Like walk_dead_letters, for an organization and its customers, or for all tenants if the organization is null. Other
+-- tenants' rows do not count toward the window, so that a cursor never points at one of them.
+with dead as (
+    select d.dead_at as at, d.id, d.tenant, d.receipt_id, d.endpoint_id, d.dead_reason::text as reason from deliveries d
+    cross join lateral (select t0.id, t0.parent, t0.removed_at from tenants t0 where t0.id = d.tenant offset 0) t
+    where (d.dead_at, d.id) < ($2::timestamptz, $3::uuid) and d.dead_at >= $4::timestamptz
+      and d.status = 'dead' and d.discarded_at is null
+      and ($1::text is null or $1 in (t.id, t.parent)) and t.removed_at is null
+    order by d.dead_at desc, d.id desc limit $5
+), unrouted as (
+    select r.unrouted_at as at, r.id, r.tenant, r.id, null::uuid, 'no_route' from receipts r
+    cross join lateral (select t0.id, t0.parent, t0.removed_at from tenants t0 where t0.id = r.tenant offset 0) t
+    where (r.unrouted_at, r.id) < ($2::timestamptz, $3::uuid) and r.unrouted_at >= $4::timestamptz
+      and ($1::text is null or $1 in (t.id, t.parent)) and t.removed_at is null
+    order by r.unrouted_at desc, r.id desc limit $5
+), seen as materialized (
+    select * from dead union all select * from unrouted order by at desc, id desc limit $5
+), found as materialized (
+    select s.at, s.id, s.tenant, s.endpoint_id is not null as delivery from seen s
+    where ($10::text is null or s.reason = $10) and ($11::uuid is null or s.receipt_id = $11)
+      and ($9::text is null or (select e.name from endpoints e where e.id = s.endpoint_id) = $9)
+      and (($7::text is null and $8::text is null)
+           or (select coalesce(r.type = $7, r.type like $8) from receipts r where r.id = s.receipt_id))
+    order by s.at desc, s.id desc limit $6
+)
+select (select s.at from seen s order by s.at desc, s.id desc offset $5::bigint - 1 limit 1) as floor_at,
+       (select s.id from seen s order by s.at desc, s.id desc offset $5::bigint - 1 limit 1) as floor_id,
+       array(select f.at from found f order by f.at desc, f.id desc) as ats,
+       array(select f.id from found f order by f.at desc, f.id desc) as ids,
+       array(select f.delivery from found f order by f.at desc, f.id desc) as deliveries,
+       array(select distinct f.tenant from found f) as tenants;
+
 -- name: show_dead_deliveries
--- parameters: tenant, deliveries uuid[]
+-- parameters: tenants text[], deliveries uuid[]
 -- index: deliveries_pkey, receipts_pkey, endpoints_pkey, delivery_attempts_pkey
 -- Include the URL of the last attempt, if any. The timestamp in an id comes from the gateway's clock, so the search
 -- starts one day earlier.
-select d.receipt_id, d.id as delivery_id, d.endpoint_id, e.name as consumer, r.type, r.event_id,
+select d.tenant, d.receipt_id, d.id as delivery_id, d.endpoint_id, e.name as consumer, r.type, r.event_id,
        d.dead_reason::text as reason, d.last_error, d.attempts, a.display_url, d.dead_at,
        d.received_at is not null as was_received
 from unnest($2::uuid[]) as w (id)
@@ -125,15 +161,15 @@ left join lateral (
                    - interval '1 day'
     order by a0.at desc limit 1
 ) a on true
-where d.tenant = $1;
+where d.tenant = any ($1::text[]);
 
 -- name: show_unrouted
--- parameters: tenant, receipts uuid[]
+-- parameters: tenants text[], receipts uuid[]
 -- index: receipts_pkey
-select r.id as receipt_id, r.type, r.event_id, r.unrouted_at as dead_at
+select r.tenant, r.id as receipt_id, r.type, r.event_id, r.unrouted_at as dead_at
 from unnest($2::uuid[]) as w (id)
 cross join lateral (select * from receipts r0 where r0.id = w.id offset 0) r
-where r.tenant = $1;
+where r.tenant = any ($1::text[]);
 
 -- name: pick_dead_letters
 -- parameters: tenant, after at, after id, window, wanted, exact type, type wildcard, skip removed endpoints boolean,

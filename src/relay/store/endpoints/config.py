@@ -22,6 +22,7 @@ import asyncpg
 from relay.domain import ids
 from relay.domain.auth.audit import AuditAction, AuditActor, FieldChange, config_changes, config_details
 from relay.domain.auth.secret import Secret
+from relay.domain.auth.tenants import AllTenants
 from relay.domain.delivery.backoff import RetryPolicy
 from relay.domain.endpoints.config import Destination, Endpoint, EndpointConfig, EndpointState, Transport
 from relay.domain.endpoints.credentials import (
@@ -93,11 +94,14 @@ class EndpointStore:
             return await self._read_one(connection, row) if row else None
 
     async def list(
-        self, tenant: str, *, state: EndpointState | None = None, before: UUID = NEWEST, limit: int
+        self, tenant: str | AllTenants, *, state: EndpointState | None = None, before: UUID = NEWEST, limit: int
     ) -> list[Endpoint]:
         """List the tenant's endpoints older than `before`, newest first."""
+        name, scope = (
+            ("list_endpoints", tenant) if isinstance(tenant, str) else ("list_endpoints_of_all", tenant.organization)
+        )
         async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text("list_endpoints"), tenant, before, limit, state)
+            rows = await connection.fetch(statements.text(name), scope, before, limit, state)
             return await self._read(connection, rows)
 
     async def update(

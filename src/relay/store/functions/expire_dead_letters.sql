@@ -13,14 +13,9 @@ declare
     closed_now bigint;
 begin
     select array_agg(d.id) into dead
-    from (select n.id from tenants t
-          cross join lateral (
-              select d0.id from deliveries d0
-              where (d0.tenant, d0.dead_at) <= (t.id, before) and d0.tenant >= t.id
-                and d0.status = 'dead' and d0.discarded_at is null
-              order by d0.tenant, d0.dead_at, d0.id limit p_batch
-          ) n
-          limit p_batch) d;
+    from (select d0.id from deliveries d0
+          where d0.dead_at <= before and d0.status = 'dead' and d0.discarded_at is null
+          order by d0.dead_at, d0.id limit p_batch) d;
     perform from deliveries d where d.id = any (dead) order by d.id for no key update of d;
     with given_up as (
         update deliveries d set discarded_at = now()
@@ -29,13 +24,7 @@ begin
     )
     select array_agg(g.receipt_id) into of_receipts from given_up g;
     select array_agg(u.id) into unrouted
-    from (select n.id from tenants t
-          cross join lateral (
-              select r0.id from receipts r0
-              where (r0.tenant, r0.unrouted_at) <= (t.id, before) and r0.tenant >= t.id and r0.unrouted_at is not null
-              order by r0.tenant, r0.unrouted_at, r0.id limit p_batch
-          ) n
-          limit p_batch) u;
+    from (select r0.id from receipts r0 where r0.unrouted_at <= before order by r0.unrouted_at, r0.id limit p_batch) u;
     perform from receipts r where r.id = any (of_receipts || unrouted) order by r.id for no key update;
     with changed as (
         update receipts r

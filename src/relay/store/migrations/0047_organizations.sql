@@ -1,5 +1,5 @@
 -- Organizations, their customers, and settings per tenant. Existing tenants are standard and keep their behavior.
-select lock_alone(array['tenants'::regclass]);
+select lock_alone(array['tenants'::regclass, 'deliveries'::regclass, 'receipts'::regclass]);
 
 alter table tenants
     add column kind text not null default 'standard' check (kind in ('standard', 'organization', 'customer')),
@@ -19,6 +19,12 @@ create index tenants_of_parent on tenants (parent, id) where parent is not null;
 -- Gateways load these two small sets, however many customers there are.
 create index tenants_top_level on tenants (id) where parent is null;
 create index tenants_strict on tenants (id) where strict_schemas;
+create index tenants_removed on tenants (removed_at) where removed_at is not null;
+
+-- Dead letters by age across tenants, for an organization's list and for expiry.
+create index deliveries_dead_of_all on deliveries (dead_at, id) include (tenant)
+    where status = 'dead' and discarded_at is null and dead_at is not null;
+create index receipts_unrouted_of_all on receipts (unrouted_at, id) include (tenant) where unrouted_at is not null;
 
 -- Trigger: just before a customer's deletion commits, wait for the appends that have already checked their customers.
 --

@@ -345,6 +345,52 @@ begin
     end loop;
 end $$;
 
+-- Discard dead letters older than `p_days`: up to `p_batch` deliveries and `p_batch` unrouted events.
+--
+-- A receipt with nothing else outstanding closes as `expired`. Age is checked again under the row lock. Return the
+-- numbers of deliveries, unrouted events and closed receipts.
+create or replace function expire_dead_letters(p_days double precision, p_batch integer)
+returns table (deliveries bigint, events bigint, closed bigint) language plpgsql as $$
+#variable_conflict use_column
+declare
+    before timestamptz := now() - p_days * interval '1 day';
+    dead uuid[];
+    unrouted uuid[];
+    of_receipts uuid[];
+    closed_now bigint;
+begin
+    select array_agg(d.id) into dead
+    from (select d0.id from deliveries d0
+          where d0.dead_at <= before and d0.status = 'dead' and d0.discarded_at is null
+          order by d0.dead_at, d0.id limit p_batch) d;
+    perform from deliveries d where d.id = any (dead) order by d.id for no key update of d;
+    with given_up as (
+        update deliveries d set discarded_at = now()
+        where d.id = any (dead) and d.status = 'dead' and d.discarded_at is null and d.dead_at <= before
+        returning d.receipt_id
+    )
+    select array_agg(g.receipt_id) into of_receipts from given_up g;
+    select array_agg(u.id) into unrouted
+    from (select r0.id from receipts r0 where r0.unrouted_at <= before order by r0.unrouted_at, r0.id limit p_batch) u;
+    perform from receipts r where r.id = any (of_receipts || unrouted) order by r.id for no key update;
+    with changed as (
+        update receipts r
+        set discarded = r.discarded + g.dead_letters, unrouted_at = null,
+            outcome = case when r.acked + r.discarded + g.dead_letters >= greatest(r.expected, 1)
+                           then 'expired'::receipt_outcome end,
+            closed_at = case when r.acked + r.discarded + g.dead_letters >= greatest(r.expected, 1)
+                             then clock_timestamp() end
+        from (select x.id, count(*)::integer as dead_letters from unnest(of_receipts || unrouted) as x (id)
+              group by x.id) g
+        where r.id = g.id
+          and (r.id = any (of_receipts) or r.unrouted_at <= before)
+        returning r.outcome
+    )
+    select count(c.outcome) into closed_now from changed c;
+    return query select coalesce(cardinality(of_receipts), 0)::bigint, coalesce(cardinality(unrouted), 0)::bigint,
+                        closed_now;
+end $$;
+
 -- Return the longest prefix of the given receipts that has about `p_deliveries` deliveries, and at least one receipt.
 create or replace function first_events(p_receipts uuid[], p_deliveries integer) returns uuid[] language sql stable as $$
     select array(
@@ -377,6 +423,42 @@ create or replace function note_dead_letter() returns trigger language plpgsql a
     insert into dead_letters_noted (tenant, endpoint_id, reason) values (new.tenant, new.endpoint_id, new.dead_reason);
     return null;
 end $$;
+
+-- Return the receipt ids in a range that have outstanding work.
+--
+-- That means a pending, in-flight or undiscarded dead delivery, or an unrouted event in the dead-letter queue. At most
+-- `p_most` deliveries and `p_most` unrouted events are read per tenant. Skip scans find the tenants that have any, so
+-- idle tenants cost nothing.
+create or replace function owed_between(p_first uuid, p_last uuid, p_most integer) returns table (id uuid) language sql stable as $$
+    with recursive owing (id) as (
+        select ''::text
+        union all
+        select (select d0.tenant from deliveries d0
+                where d0.tenant > t.id and d0.status in ('pending', 'in_flight', 'dead') and d0.discarded_at is null
+                order by d0.tenant, d0.id limit 1)
+        from owing t where t.id is not null
+    ), unrouted (id) as (
+        select ''::text
+        union all
+        select (select r0.tenant from receipts r0 where r0.tenant > t.id and r0.unrouted_at is not null
+                order by r0.tenant, r0.id limit 1)
+        from unrouted t where t.id is not null
+    )
+    select d.receipt_id from owing t
+    cross join lateral (
+        select d0.receipt_id from deliveries d0
+        where d0.tenant = t.id and d0.id between p_first and p_last
+          and d0.status in ('pending', 'in_flight', 'dead') and d0.discarded_at is null
+        limit p_most
+    ) d
+    union
+    select u.id from unrouted t
+    cross join lateral (
+        select r0.id from receipts r0
+        where r0.tenant = t.id and r0.id between p_first and p_last and r0.unrouted_at is not null
+        limit p_most
+    ) u
+$$;
 
 -- Store a batch of attempts and update their deliveries, receipts and endpoint states.
 --

@@ -35,7 +35,7 @@ from relay.services.context import UseCase
 from relay.services.dead_letters.models import DeadLetterQuery, DeadLettersCounted, DeadLettersWanted
 from relay.services.dead_letters.redrive import discard_dead_letters, redrive_dead_letters, request_key
 from relay.services.dead_letters.service import group_dead_letters, list_dead_letters
-from relay.services.endpoints.service import EndpointQuery, list_endpoints
+from relay.services.endpoints.service import EndpointListQuery, list_endpoints
 from relay.services.fields import Idempotent, PageQuery
 from relay.services.parsing import parse_filter
 from relay.store.dead_letters.idempotency import RequestKey
@@ -191,7 +191,7 @@ async def _inactive_endpoints(visit: PageVisit) -> tuple[dict[str, str], bool]:
     inactive: dict[str, str] = {}
     has_more = False
     for state in (EndpointState.PAUSED, EndpointState.DISABLED):
-        page = await list_endpoints(visit.client, EndpointQuery(state=state, limit=MAX_INACTIVE_ENDPOINTS))
+        page = await list_endpoints(visit.client, EndpointListQuery(state=state, limit=MAX_INACTIVE_ENDPOINTS))
         inactive |= {each.name: state for each in page.data}
         has_more = has_more or page.next_cursor is not None
     return inactive, has_more

@@ -26,7 +26,13 @@ from relay.console.pages.endpoints.view import (
 from relay.console.requests import PageVisit, page_endpoint
 from relay.domain import ids
 from relay.services.endpoints.health import EndpointHealthShown, get_endpoint_health, list_endpoint_health
-from relay.services.endpoints.service import DeliveryQuery, EndpointQuery, get_endpoint, list_deliveries, list_endpoints
+from relay.services.endpoints.service import (
+    DeliveryQuery,
+    EndpointListQuery,
+    get_endpoint,
+    list_deliveries,
+    list_endpoints,
+)
 from relay.web.problems import ProblemError
 
 STATES = ("active", "paused", "disabled")
@@ -38,7 +44,7 @@ async def show_endpoints(visit: PageVisit) -> Response:
     errors: dict[str, str] = {}
     rows, links = [], PageLinks()
     try:
-        params = listing.params(EndpointQuery, limit=PAGE_SIZE)
+        params = listing.params(EndpointListQuery, limit=PAGE_SIZE)
         result = await list_endpoints(visit.client, params)
         health = {each.id: each for each in (await list_endpoint_health(visit.client, params)).data}
     except ProblemError as rejection:

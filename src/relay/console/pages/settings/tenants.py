@@ -1,9 +1,12 @@
-"""The tenants page.
+"""The pages that list and change tenants.
 
-Only operators see other tenants. Switching tenants affects only the current session.
+An operator sees all tenants, and an organization sees its customers. Switching tenants affects only
+the current session.
 """
 
 from __future__ import annotations
+
+import json
 
 from starlette.responses import Response
 from starlette.routing import Route
@@ -13,48 +16,105 @@ from relay.console.pages.settings.durability import PAGES, PATH
 from relay.console.requests import PageVisit, page_endpoint
 from relay.domain.auth.credentials import Scope
 from relay.services.credentials import tenants
-from relay.services.credentials.tenant_models import TenantChange, TenantNew, TenantQuery
-from relay.services.parsing import parse_body, parse_tenant_id
+from relay.services.credentials.tenant_models import TenantChange, TenantNew, TenantQuery, TenantShown
+from relay.services.parsing import invalid_field, parse_body, parse_tenant_id
+from relay.web.auth.caller import require_scope
 from relay.web.problems import ErrorCode, ProblemError, reject
 
 TENANTS = f"{PATH}/tenants"
 
 PAGE_SIZE = 50
 
+_LIMITS = ("events_per_second", "max_endpoints")
+_TEXT_FIELDS = ("name", "kind", "uid", "unrouted")
+_JSON_FIELDS = ("metadata", "endpoint_defaults", "operational_events", *_LIMITS)
+
 
 async def show_tenants(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
     listing = ListRequest.read(TENANTS, visit.request.query_params, ())
-    result = await tenants.list_tenants(visit.client, listing.params(TenantQuery, limit=PAGE_SIZE))
+    result = await tenants.list_tenants(visit.own_client, listing.params(TenantQuery, limit=PAGE_SIZE))
     return visit.page(
         "settings/tenants.html",
         status=422 if errors else 200,
-        title="Tenants",
+        title="Customers" if visit.own_client.caller.is_organization and not visit.is_operator else "Tenants",
         pages=PAGES,
         tenants=result.data,
         links=listing.links(result.next_cursor),
-        is_operator=visit.is_operator,
         form=visit.form,
         errors=errors or {},
+        **_permissions(visit),
     )
 
 
-async def create_tenant(visit: PageVisit) -> Response:
+async def show_tenant(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
+    tenant = await tenants.get_tenant(visit.own_client, parse_tenant_id(visit.request.path_params["id"]))
+    values = _form_values(tenant)
+    if errors:
+        values |= {name: visit.form.text(name) for name in values if visit.form.has(name)}
+    view = {"title": tenant.name, "shown": tenant, "values": values, "errors": errors or {}}
+    return visit.page("settings/tenant.html", status=422 if errors else 200, **view, **_permissions(visit))
+
+
+async def save_tenant(visit: PageVisit) -> Response:
+    tenant = await tenants.get_tenant(visit.own_client, parse_tenant_id(visit.request.path_params["id"]))
+    stored = _form_values(tenant)
+    edited = [name for name, text in stored.items() if visit.form.has(name) and visit.form.text(name) != text]
     try:
-        await tenants.create_tenant(visit.client, parse_body(TenantNew, visit.form.filled("id", "name")))
+        body = {name: _parse_field(name, visit.form.text(name)) for name in edited}
+        if limits := {name: body.pop(name) for name in _LIMITS if name in body}:
+            body["limits"] = limits
+        await tenants.change_tenant(visit.own_client, tenant.id, parse_body(TenantChange, body))
     except ProblemError as rejection:
-        return await show_tenants(visit, form_errors(rejection, ("id", "name")))
+        return await show_tenant(visit, form_errors(rejection, stored, nested=("/limits/",)))
+    return visit.redirect_with_notice(f"{TENANTS}/{tenant.id}/settings", "tenant_changed")
+
+
+def _permissions(visit: PageVisit) -> dict[str, bool]:
+    is_organization = visit.own_client.caller.is_organization
+    may_switch = visit.is_operator or is_organization
+    return {
+        "is_operator": visit.is_operator,
+        "is_organization": is_organization,
+        "may_switch": may_switch,
+        "may_manage": may_switch and visit.may_change,
+    }
+
+
+def _form_values(tenant: TenantShown) -> dict[str, str]:
+    fields = {**tenant.model_dump(), **tenant.limits.model_dump()}
+    as_json = {
+        name: "" if fields[name] is None else json.dumps(fields[name], ensure_ascii=False) for name in _JSON_FIELDS
+    }
+    return as_json | {name: str(fields[name] or "") for name in _TEXT_FIELDS}
+
+
+def _parse_field(name: str, text: str) -> object:
+    if name in _TEXT_FIELDS:
+        return text or None
+    try:
+        return json.loads(text or ("{}" if name == "metadata" else "null"))
+    except (ValueError, RecursionError):
+        raise invalid_field(name, "Enter a number." if name in _LIMITS else "Enter valid JSON.") from None
+
+
+async def create_tenant(visit: PageVisit) -> Response:
+    fields = ("id", "name", "kind", "uid")
+    try:
+        await tenants.create_tenant(visit.own_client, parse_body(TenantNew, visit.form.filled(*fields)))
+    except ProblemError as rejection:
+        return await show_tenants(visit, form_errors(rejection, fields))
     return visit.redirect_with_notice(TENANTS, "tenant_made")
 
 
 async def change_tenant(visit: PageVisit) -> Response:
     change = TenantChange(strict_schemas=visit.form.text("strict") == "yes")
-    await tenants.change_tenant(visit.client, parse_tenant_id(visit.request.path_params["id"]), change)
+    await tenants.change_tenant(visit.own_client, parse_tenant_id(visit.request.path_params["id"]), change)
     return visit.redirect_with_notice(TENANTS, "tenant_changed")
 
 
 async def remove_tenant(visit: PageVisit) -> Response:
     try:
-        await tenants.remove_tenant(visit.client, parse_tenant_id(visit.request.path_params["id"]))
+        await tenants.remove_tenant(visit.own_client, parse_tenant_id(visit.request.path_params["id"]))
     except ProblemError as rejection:
         return await show_tenants(visit, form_errors(rejection, ()))
     if visit.request.path_params["id"] == visit.caller.tenant:
@@ -70,17 +130,21 @@ async def switch_tenant(visit: PageVisit) -> Response:
         raise reject(
             ErrorCode.CREDENTIAL_MISSING, "You must be signed in to switch tenants. Create a key and sign in with it."
         )
+    if not visit.own_client.caller.is_organization:
+        require_scope(visit.caller, Scope.OPERATOR)
     requested = visit.form.text("tenant") or None
-    # Check that the tenant exists, because the session would otherwise become invalid.
-    await visit.deps.services.authenticator.authenticate_digest(session.secret_sha256, requested)
-    await visit.deps.sessions.switch_tenant(visit.visitor.token, requested)
+    # Store the id, because a uid can be given to another customer.
+    caller = await visit.deps.services.authenticator.authenticate_digest(session.secret_sha256, requested)
+    await visit.deps.sessions.switch_tenant(visit.visitor.token, None if caller.home is None else caller.tenant)
     return visit.redirect_with_notice("/console/", "moved")
 
 
 routes = [
     Route(TENANTS, page_endpoint(show_tenants, FROM), methods=["GET"]),
-    Route(TENANTS, page_endpoint(create_tenant, form_scope=Scope.OPERATOR), methods=["POST"]),
-    Route(f"{TENANTS}/look", page_endpoint(switch_tenant, form_scope=Scope.OPERATOR), methods=["POST"]),
-    Route(f"{TENANTS}/{{id}}/change", page_endpoint(change_tenant, form_scope=Scope.OPERATOR), methods=["POST"]),
-    Route(f"{TENANTS}/{{id}}/remove", page_endpoint(remove_tenant, form_scope=Scope.OPERATOR), methods=["POST"]),
+    Route(TENANTS, page_endpoint(create_tenant), methods=["POST"]),
+    Route(f"{TENANTS}/look", page_endpoint(switch_tenant, form_scope=Scope.READ), methods=["POST"]),
+    Route(f"{TENANTS}/{{id}}/settings", page_endpoint(show_tenant), methods=["GET"]),
+    Route(f"{TENANTS}/{{id}}/settings", page_endpoint(save_tenant), methods=["POST"]),
+    Route(f"{TENANTS}/{{id}}/change", page_endpoint(change_tenant), methods=["POST"]),
+    Route(f"{TENANTS}/{{id}}/remove", page_endpoint(remove_tenant), methods=["POST"]),
 ]

@@ -1,0 +1,43 @@
+"""The `--tenant` option, which every command that calls the API accepts. It overrides `RELAY_TENANT`."""
+
+from __future__ import annotations
+
+import click
+
+_KEY = "relay.tenant"
+
+_WITHOUT_API = ("relay.cli.commands.admin.", "relay.cli.commands.server.")
+
+
+def tenant_option() -> click.Option:
+    def remember(ctx: click.Context, _: click.Parameter, tenant: str | None) -> None:
+        if tenant == "":
+            # An unset shell variable must not select the organization itself.
+            raise click.BadParameter("The tenant cannot be empty.")
+        if tenant is not None:
+            ctx.meta[_KEY] = tenant
+
+    return click.Option(
+        ["--tenant", "selected_tenant"],
+        metavar="ID",
+        expose_value=False,
+        callback=remember,
+        help="Tenant to act in: an ID or a customer's uid [RELAY_TENANT].",
+    )
+
+
+def add_tenant_option(command: click.Command) -> None:
+    """Add `--tenant` to a command, or to each command in a group, except for those that do not call the API."""
+    if isinstance(command, click.Group):
+        for each in command.commands.values():
+            add_tenant_option(each)
+    elif not command.callback.__module__.startswith(_WITHOUT_API) and not any(
+        "--tenant" in param.opts for param in command.params
+    ):
+        command.params.append(tenant_option())
+
+
+def selected_tenant() -> str | None:
+    """Return the value of `--tenant`, if it was given."""
+    ctx = click.get_current_context(silent=True)
+    return None if ctx is None else ctx.meta.get(_KEY)

@@ -1,0 +1,93 @@
+"""The options that set a tenant's fields, shared by `relay tenants create` and `relay tenants change`."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Mapping
+from typing import Any, TypeVar
+
+import click
+
+from relay.cli.input.options import FiniteFloat, parse_pairs
+from relay.domain.auth.tenants import TenantKind, Unrouted
+
+F = TypeVar("F", bound=Callable[..., Any])
+
+KINDS = click.Choice([kind.value for kind in TenantKind])
+
+FIELD_OPTIONS = {
+    "limits/events_per_second": "--events-per-second",
+    "limits/max_endpoints": "--max-endpoints",
+    "id": "--id",
+    "kind": "--kind",
+    "uid": "--uid",
+    "metadata": "--metadata",
+    "endpoint_defaults": "--endpoint-defaults",
+    "operational_events": "--operational-events",
+}
+
+_LIMITS: Mapping[str, Callable[[str], object]] = {
+    "events_per_second": FiniteFloat(0, min_open=True),
+    "max_endpoints": click.IntRange(0),
+}
+
+
+def settings_options(command: F) -> F:
+    for option in reversed(
+        (
+            click.option("--kind", type=KINDS, help="Kind of tenant. Only an operator can create an organization."),
+            click.option("--uid", help="Your own ID for a customer. It works wherever the customer's ID does."),
+            click.option(
+                "--metadata",
+                multiple=True,
+                metavar="NAME=VALUE",
+                help="A value for your own use. Can be repeated. Replaces all earlier values.",
+            ),
+            click.option(
+                "--endpoint-defaults",
+                metavar="JSON",
+                help="An organization's default options for its customers' endpoints.",
+            ),
+            click.option(
+                "--unrouted",
+                type=click.Choice([each.value for each in Unrouted]),
+                help="What happens to an event without subscribers.",
+            ),
+            click.option("--events-per-second", metavar="N", help="Maximum rate of events, or 'none'."),
+            click.option("--max-endpoints", metavar="N", help="Maximum number of endpoints, or 'none'."),
+            click.option(
+                "--operational-events/--no-operational-events",
+                default=None,
+                help="Whether a standard tenant receives relay.* events.",
+            ),
+            click.option(
+                "--strict-schemas/--no-strict-schemas",
+                default=None,
+                help="Whether to reject events whose type has no schema.",
+            ),
+        )
+    ):
+        command = option(command)
+    return command
+
+
+def settings_body(options: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the request body for the options that were given. Raise `click.BadParameter` if one is malformed."""
+    body = {name: value for name, value in options.items() if value not in (None, ())}
+    if "metadata" in body:
+        body["metadata"] = parse_pairs(body["metadata"], "=", "NAME=VALUE")
+    if "endpoint_defaults" in body:
+        try:
+            body["endpoint_defaults"] = json.loads(body["endpoint_defaults"])
+        except (ValueError, RecursionError):
+            raise click.BadParameter("It is not valid JSON.", param_hint="--endpoint-defaults") from None
+    if limits := {name: _parse_limit(name, body.pop(name)) for name in _LIMITS if name in body}:
+        body["limits"] = limits
+    return body
+
+
+def _parse_limit(name: str, text: str) -> object:
+    try:
+        return None if text == "none" else _LIMITS[name](text)
+    except click.BadParameter as error:
+        raise click.BadParameter(error.message, param_hint=FIELD_OPTIONS[f"limits/{name}"]) from None

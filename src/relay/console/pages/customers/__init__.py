@@ -1,0 +1,1 @@
+"""Lists that span all of an organization's customers."""
