@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
+from relay.domain.delivery.outcome import OutcomeClass
 from tests.support.credentials import bearer
 from tests.support.organizations import create_organization
 
@@ -105,3 +107,31 @@ async def test_operator_creates_a_customer_in_the_selected_organization(harness,
     assert created["parent"] == organization.id
     await act_as_operator(harness, created["id"])
     await harness.post_event()
+
+
+async def test_lists_span_the_organizations_customers(harness, organization):
+    other = await create_organization(harness, "acct_other", ("zed",))
+    ada, bob, zed = organization.customers["ada"], organization.customers["bob"], other.customers["zed"]
+    for owner, customer in [(organization, ada), (other, zed), (organization, bob)]:
+        owner.act_in(customer)
+        await harness.create(name=f"of-{customer}")
+        await harness.post_event()
+        await harness.attempt(
+            DeliveryTransition.DEAD_LETTER, OutcomeClass.PERMANENT, dead_reason=DeadReason.PERMANENT_FAILURE
+        )
+    organization.act_in()
+    await harness.post_event("order.lost")
+
+    async def tenants_in(path):
+        return [each["tenant"] for each in await harness.pages(f"/v1/{path}", limit=1)]
+
+    assert await tenants_in("endpoints?tenant=*") == [bob, ada]
+    assert await tenants_in("endpoints?tenant=*&state=paused") == []
+    assert await tenants_in("dead-letters?tenant=*") == [organization.id, bob, ada]
+    assert await tenants_in("dead-letters?tenant=*&reason=no_route") == [organization.id]
+    assert await tenants_in("dead-letters?tenant=*&type=invoice.*") == [bob, ada]
+    assert await tenants_in(f"dead-letters?tenant=*&consumer=of-{ada}") == [ada]
+    assert await tenants_in("audit?tenant=*&action=endpoint.create") == [bob, ada]
+    assert await tenants_in("endpoints?tenant=bob") == await tenants_in("dead-letters?tenant=bob") == [bob]
+    await act_as_operator(harness)
+    assert await tenants_in("endpoints?tenant=*") == [bob, zed, ada]

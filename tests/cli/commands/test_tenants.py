@@ -1,28 +1,44 @@
-"""Tests for the output of `relay tenants`, including after a partial failure."""
+"""Tests for `relay tenants`."""
 
 from __future__ import annotations
 
+import json
 import re
 
-from tests.cli.conftest import Shell, only_line, run_on_terminal
+from tests.api.openapi_document import response_example
+from tests.cli.conftest import Shell, run_on_terminal
 from tests.cli.scripted_api import Call, ScriptedResponse, scripted
 
-TENANT = {"id": "acct_acme", "name": "Acme", "strict_schemas": False, "created_at": "2026-01-31T00:00:00.000Z"}
+TENANT = {
+    **response_example("get_tenant"),
+    "uid": "cus_42",
+    "strict_schemas": False,
+}
 
 
-def test_partial_creation_reports_command_to_finish() -> None:
-    def respond(call: Call) -> ScriptedResponse:
-        return (201, TENANT) if call.method == "POST" else (503, {"code": "database_unavailable", "title": "later"})
+def test_options_become_the_request_body() -> None:
+    options = ("--uid", "a?b", "--metadata", "plan=pro", "--max-endpoints", "0", "--events-per-second", "none")
+    with scripted(lambda _: (200, TENANT)) as api:
+        Shell(RELAY_URL=api.url).run_json("tenants", "create", "Acme", "--strict-schemas", *options)
+    assert json.loads(api.calls[0].body) == {
+        "name": "Acme",
+        "uid": "a?b",
+        "metadata": {"plan": "pro"},
+        "limits": {"events_per_second": None, "max_endpoints": 0},
+        "strict_schemas": True,
+    }
 
-    with scripted(respond) as api:
-        done = Shell(RELAY_URL=api.url).run("tenants", "create", "Acme", "--strict-schemas")
-    assert done.returncode == 1
-    assert "database_unavailable" in only_line(done.stderr)
-    assert "relay tenants change acct_acme --strict-schemas" in only_line(done.stderr)
-    assert [(call.method, call.path) for call in api.calls] == [
-        ("POST", "/v1/tenants"),
-        ("PATCH", "/v1/tenants/acct_acme"),
-    ]
+
+def test_tenant_option_overrides_the_variable() -> None:
+    with scripted(lambda _: (200, {"data": [], "next_cursor": None})) as api:
+        shell = Shell(RELAY_URL=api.url, RELAY_TENANT="ada")
+        shell.run_json("keys", "list")
+        shell.run_json("keys", "list", "--tenant", "bob")
+        shell.run_json("--tenant", "cyd", "dlq", "list")
+        shell.run_json("endpoints", "list", "--tenant", "*")
+        for tenant in ("*", "", "a b"):
+            assert shell.run("dlq", "discard", "--yes", "--tenant", tenant).returncode == 2
+    assert [call.headers.get("relay-tenant") for call in api.calls] == ["ada", "bob", "cyd", None]
 
 
 def test_tenant_view_matches_tenant_list() -> None:

@@ -1,0 +1,46 @@
+"""Test the console as an organization uses it."""
+
+from __future__ import annotations
+
+from tests.support.organizations import create_organization
+
+TENANTS = "/console/settings/tenants"
+
+
+async def test_organization_creates_changes_and_switches_to_a_customer(harness):
+    other = await create_organization(harness.relay, "acct_other", ("zed",))
+    organization = await create_organization(harness.relay, uids=())
+    browser = harness.browser()
+    await browser.sign_in(organization.secret)
+    await browser.get(TENANTS)
+    assert (await browser.post(TENANTS, {"name": "<b>Dee</b>", "uid": "dee", "kind": "customer"})).status == 303
+    page = await browser.get(TENANTS)
+    assert ("<b>Dee</b>" in page.text, "zed" in page.text) == (True, False)
+    settings = f"{TENANTS}/dee/settings"
+    assert (await browser.get(settings)).status == 200
+    assert (await browser.post(settings, {"max_endpoints": "many"})).status == 422
+    assert (await browser.post(settings, {"max_endpoints": "2", "metadata": '{"a": 1}', "uid": "dee"})).status == 303
+    dee = (await harness.relay.get("/v1/tenants/dee")).json()
+    assert (dee["limits"]["max_endpoints"], dee["metadata"]) == (2, {"a": 1})
+    assert (await browser.post(f"{TENANTS}/{organization.id}/settings", {"max_endpoints": "2"})).status == 403
+
+    await harness.relay.post_event("order.lost")
+    organization.act_in("dee")
+    await harness.relay.create(name="dees-hook")
+    assert "dees-hook" not in (await browser.get("/console/endpoints")).text
+    assert (await browser.post(f"{TENANTS}/look", {"tenant": other.customers["zed"]})).status == 404
+    assert (await browser.post(f"{TENANTS}/look", {"tenant": "dee"})).status == 303
+    for path in ("/console/endpoints", "/console/customers/endpoints"):
+        assert "dees-hook" in (await browser.get(path)).text
+    assert "order.lost" in (await browser.get("/console/customers/dead-letters")).text
+
+
+async def test_customers_key_sees_no_sibling(harness):
+    organization = await create_organization(harness.relay)
+    browser = harness.browser()
+    await browser.sign_in((await harness.relay.credentials.key(tenant=organization.customers["ada"])).secret)
+    bob = organization.customers["bob"]
+    assert bob not in (await browser.get(TENANTS)).markup
+    assert (await browser.post(f"{TENANTS}/look", {"tenant": bob})).status == 403
+    assert (await browser.get(f"{TENANTS}/{bob}/settings")).status == 404
+    assert (await browser.get("/console/customers/endpoints")).status == 403

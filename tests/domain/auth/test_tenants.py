@@ -1,0 +1,36 @@
+"""Tests for the rules of tenants."""
+
+from __future__ import annotations
+
+import pytest
+
+from relay.domain.auth.audit import FieldChange, tenant_changes
+from relay.domain.auth.tenants import InvalidTenant, TenantConfig, TenantKind, check_config, is_reference
+
+CUSTOMER = {"kind": TenantKind.CUSTOMER, "parent": "acct_org"}
+
+
+def test_references():
+    assert all(map(is_reference, ["acct_a", "cus_42", "a@b.example", "auth0|7", "x" * 256]))
+    assert not any(map(is_reference, ["", "*", ".", "..", "acct_", "acct_a.b", "a/b", "a b", "a\n", "é", "x" * 257]))
+
+
+@pytest.mark.parametrize(
+    ("settings", "field"),
+    [
+        ({"kind": TenantKind.CUSTOMER}, "kind"),
+        ({"parent": "acct_org"}, "kind"),
+        ({"uid": "x"}, "uid"),
+        ({**CUSTOMER, "endpoint_defaults": {}}, "endpoint_defaults"),
+        ({**CUSTOMER, "operational_events": True}, "operational_events"),
+    ],
+)
+def test_setting_that_does_not_fit_the_kind(settings, field):
+    with pytest.raises(InvalidTenant) as raised:
+        check_config(TenantConfig("name", **settings))
+    assert raised.value.field == field
+
+
+def test_audit_log_omits_metadata():
+    old, new = TenantConfig("a", **CUSTOMER), check_config(TenantConfig("a", **CUSTOMER, uid="x", metadata={"k": 1}))
+    assert tenant_changes(old, new) == (FieldChange("uid", False, None, "x"), FieldChange("metadata", True))
