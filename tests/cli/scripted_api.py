@@ -22,6 +22,7 @@ class Call:
     path: str
     body: Any
     key: str | None
+    tenant: str | None = None
 
 
 DROP_RESPONSE = None
@@ -51,7 +52,13 @@ def scripted(respond: Callable[[Call], ScriptedResponse], tls: SSLContext | None
         def _handle(self) -> None:
             length = int(self.headers.get("content-length", 0))
             raw = self.rfile.read(length)
-            call = Call(self.command, self.path, json.loads(raw) if raw else None, self.headers.get("idempotency-key"))
+            call = Call(
+                self.command,
+                self.path,
+                json.loads(raw) if raw else None,
+                self.headers.get("idempotency-key"),
+                self.headers.get("relay-tenant"),
+            )
             api.calls.append(call)
             response = api.respond(call)
             if response is DROP_RESPONSE:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import re
 
 from tests.api.openapi_document import response_example
@@ -20,7 +19,7 @@ def test_options_become_the_request_body() -> None:
     options = ("--uid", "a?b", "--metadata", "plan=pro", "--max-endpoints", "0", "--events-per-second", "none")
     with scripted(lambda _: (200, TENANT)) as api:
         Shell(RELAY_URL=api.url).run_json("tenants", "create", "Acme", "--strict-schemas", *options)
-    assert json.loads(api.calls[0].body) == {
+    assert api.calls[0].body == {
         "name": "Acme",
         "uid": "a?b",
         "metadata": {"plan": "pro"},
@@ -38,7 +37,7 @@ def test_tenant_option_overrides_the_variable() -> None:
         shell.run_json("endpoints", "list", "--tenant", "*")
         for tenant in ("*", "", "a b"):
             assert shell.run("dlq", "discard", "--yes", "--tenant", tenant).returncode == 2
-    assert [call.headers.get("relay-tenant") for call in api.calls] == ["ada", "bob", "cyd", None]
+    assert [call.tenant for call in api.calls] == ["ada", "bob", "cyd", None]
 
 
 def test_tenant_view_matches_tenant_list() -> None:

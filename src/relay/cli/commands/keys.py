@@ -112,7 +112,13 @@ def create(
     if local:
         created = _create_locally(streams, name, requested_scopes, settings.tenant or DEFAULT_TENANT, expires_at)
     else:
-        body = {"name": name, "scopes": requested_scopes, "source": source, "expires_at": expires_at, "tenant": settings.tenant}
+        body = {
+            "name": name,
+            "scopes": requested_scopes,
+            "source": source,
+            "expires_at": expires_at,
+            "tenant": settings.tenant,
+        }
         with connect(settings, tenant_header=False) as relay, errors_as_options(CREDENTIAL_FIELD_OPTIONS):
             created = relay.call("POST", PATH, body={name: value for name, value in body.items() if value is not None})
     streams.mark_done(f"key {created['id']} was created (its secret, for RELAY_API_KEY, is shown only once)")
