@@ -33,6 +33,7 @@ nav:
       - guides/retries.md
       - guides/filters.md
       - guides/replay.md
+      - guides/erasure.md
       - guides/authentication.md
       - guides/console.md
   - Operations:

@@ -40,6 +40,7 @@ from relay.store.dead_letters.redrive import RedriveStore
 from relay.store.encryption.vault import Vault, new_key
 from relay.store.endpoints.config import Destinations, EndpointStore
 from relay.store.endpoints.health import EndpointHealthReader
+from relay.store.erasure.customers import CustomerDeletions
 from relay.store.erasure.payloads import ErasureStore
 from relay.store.history.listing import History
 from relay.store.history.receipts import ReceiptReader
@@ -271,6 +272,7 @@ class Harness:
                 replays=ReplayStore(database),
                 stored_events=StoredEvents(database),
                 redrives=RedriveStore(database, entropy=runtime.entropy, key_retention_seconds=86_400.0),
+                deletions=CustomerDeletions(database),
                 erasures=ErasureStore(database),
                 acks=AckStore(database),
                 audit=AuditLog(database),

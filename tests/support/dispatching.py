@@ -38,6 +38,7 @@ from relay.net import HttpSender, ResolverLimits, SendLimits
 from relay.store.db.database import CommitMode, Database
 from relay.store.encryption.vault import Vault, new_key
 from relay.store.endpoints.config import Destinations, EndpointStore
+from relay.store.erasure.customers import CustomerDeletions
 from relay.store.erasure.payloads import ErasureStore
 from relay.store.history.receipts import DeliveryView, ReceiptReader, ReceiptView
 from relay.store.history.signal_rollup import SignalRollup
@@ -233,6 +234,7 @@ class DispatchHarness:
                     (HealthStore if self.housekeeping else _HeartbeatsOnly)(records, **measuring),
                     Retention(records) if self.housekeeping else _Parked(),
                     ErasureStore(records) if self.housekeeping else _Parked(),
+                    CustomerDeletions(records) if self.housekeeping else _Parked(),
                     SignalStore(records),
                     SignalRollup(records) if self.housekeeping else _Parked(),
                     WakeupListener(self.dsn, name="wake-ups", quiet_seconds=tuning.quiet_seconds, **listening),

@@ -50,6 +50,7 @@ from relay.settings import Settings
 from relay.settings.loader import LEASE_MARGIN_SECS
 from relay.store.db.database import CommitMode, Database
 from relay.store.endpoints.config import Destinations
+from relay.store.erasure.customers import CustomerDeletions
 from relay.store.erasure.payloads import ErasureStore
 from relay.store.history.signal_rollup import SignalRollup
 from relay.store.history.signals import SignalStore
@@ -184,6 +185,7 @@ def _dispatcher(
             replays=ReplaySteps(pools.housekeeping, entropy=runtime.entropy),
             health=HealthStore(pools.housekeeping),
             retention=Retention(pools.retention),
+            deletions=CustomerDeletions(pools.housekeeping),
             erasures=ErasureStore(pools.housekeeping),
             signals=SignalStore(pools.housekeeping),
             signal_days=SignalRollup(pools.retention),

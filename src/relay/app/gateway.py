@@ -63,6 +63,7 @@ from relay.store.dead_letters.redrive import RedriveStore
 from relay.store.encryption.vault import Vault
 from relay.store.endpoints.config import Destinations, EndpointStore
 from relay.store.endpoints.health import EndpointHealthReader
+from relay.store.erasure.customers import CustomerDeletions
 from relay.store.erasure.payloads import ErasureStore
 from relay.store.history.listing import History
 from relay.store.history.receipts import ReceiptReader
@@ -255,6 +256,7 @@ def _deps(work: WorkerContext, pools: _Pools, vault: Vault, parts: _Parts) -> Se
             entropy=gateway.runtime.entropy,
             key_retention_seconds=settings.idempotency_retention_secs,
         ),
+        deletions=CustomerDeletions(pools.api),
         erasures=ErasureStore(pools.api),
         acks=AckStore(pools.api),
         audit=AuditLog(pools.api),

@@ -46,6 +46,7 @@ from relay.domain.telemetry.events import (
     ProcessStarted,
     ProcessStopped,
 )
+from relay.store.erasure.customers import CustomerDeletions
 from relay.store.erasure.payloads import ErasureStore
 from relay.store.history.signal_rollup import SignalRollup
 from relay.store.history.signals import SignalStore
@@ -108,6 +109,7 @@ class DispatcherStores:
     health: HealthStore
     retention: Retention
     erasures: ErasureStore
+    deletions: CustomerDeletions
     signals: SignalStore
     signal_days: SignalRollup
     wakeups: WakeupListener
@@ -338,6 +340,7 @@ class Dispatcher:
             store=health, retention=retention, attempts_days=windows.attempts_days, runtime=runtime, emit=emit
         )
         pruner = Pruner(store=retention, windows=windows, runtime=runtime, emit=emit)
+        eraser = Eraser(erasures=self._stores.erasures, deletions=self._stores.deletions, runtime=runtime, emit=emit)
         reporter = QueueMetricsReporter(
             store=health,
             signals=self._stores.signals,
@@ -357,7 +360,7 @@ class Dispatcher:
             Loop.HEARTBEAT: heartbeat.run,
             Loop.MAINTAINER: maintainer.run,
             Loop.PRUNER: pruner.run,
-            Loop.ERASER: Eraser(store=self._stores.erasures, runtime=runtime, emit=emit).run,
+            Loop.ERASER: eraser.run,
             Loop.REPORTER: reporter.run,
             Loop.CONDENSER: rollup.run,
         }

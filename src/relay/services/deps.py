@@ -23,6 +23,7 @@ from relay.store.dead_letters.listing import DeadLetters
 from relay.store.dead_letters.redrive import RedriveStore
 from relay.store.endpoints.config import Destinations, EndpointStore
 from relay.store.endpoints.health import EndpointHealthReader
+from relay.store.erasure.customers import CustomerDeletions
 from relay.store.erasure.payloads import ErasureStore
 from relay.store.history.listing import History
 from relay.store.history.receipts import ReceiptReader
@@ -71,6 +72,7 @@ class ServiceDeps:
     dead_letters: DeadLetters
     redrives: RedriveStore
     erasures: ErasureStore
+    deletions: CustomerDeletions
     replays: ReplayStore
     stored_events: StoredEvents
     acks: AckStore

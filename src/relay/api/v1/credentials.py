@@ -149,7 +149,12 @@ async def change_tenant(client: ApiClient, tenant: TenantInPath, body: TenantCha
     status=204,
 )
 async def remove_tenant(client: ApiClient, tenant: TenantInPath) -> Response:
-    """Remove a tenant. It must have no endpoints, sources or keys. Its events expire as usual."""
+    """Remove a tenant or delete a customer.
+
+    An organization or an operator can delete a customer. It stops working at once, and its data is removed in the
+    background. Only an operator can remove another kind of tenant, which must have no customers, endpoints, sources or
+    keys. Its events expire as usual.
+    """
     await tenants.remove_tenant(client, tenant)
     return Response(status_code=204)
 

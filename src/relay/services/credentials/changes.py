@@ -59,7 +59,9 @@ async def apply_change(ctx: Context, change: Callable[[int], Awaitable[T]]) -> T
         )
         raise reject(ErrorCode.SCOPE_MISSING, detail, scope=str(Scope.OPERATOR)) from None
     except TenantInUse:
-        detail = "You cannot remove the default tenant, or a tenant that still has endpoints, sources or keys."
+        detail = (
+            "You cannot remove the default tenant, or a tenant that still has customers, endpoints, sources or keys."
+        )
         raise reject(ErrorCode.TENANT_IN_USE, detail) from None
     except NoSuchTenant:
         raise invalid_field("tenant", "No tenant with that id exists.") from None

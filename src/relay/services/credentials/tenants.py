@@ -83,11 +83,22 @@ async def change_tenant(ctx: Context, reference: str, change: TenantChange) -> T
     return await _write(ctx, tenant.config, apply)
 
 
-@command(Scope.OPERATOR)
-async def remove_tenant(ctx: Context, tenant: str) -> None:
+@command()
+async def remove_tenant(ctx: Context, reference: str) -> None:
+    """Delete a customer with all its data, or remove another tenant that no longer owns anything."""
+    require_manager(ctx)
+    tenant = await find_tenant(ctx, reference)
+    if tenant.config.kind is TenantKind.CUSTOMER:
+        try:
+            await ctx.deps.deletions.start(tenant.id, ctx.author)
+        except NoSuchTenant:
+            raise ProblemError(NO_SUCH_CUSTOMER) from None
+        return
+    require_scope(ctx.caller, Scope.OPERATOR)
+
     async def remove(seen: int) -> None:
         try:
-            await ctx.credentials.remove_tenant(tenant, credentials_version=seen)
+            await ctx.credentials.remove_tenant(tenant.id, credentials_version=seen)
         except NoSuchTenant:
             raise not_found("tenant") from None
 

@@ -160,7 +160,7 @@ with event as materialized (
     from event_receipt s full join fan_out f on f.receipt_id = s.id
 ), pruned as (
     select coalesce(max(p.pruned_at) > now() - interval '1 day', false) as lately, count(*) > 0 as ever
-    from pruned_ranges p where p.day = $3
+    from pruned_ranges p where p.day = $3 and p.by_retention
 ), classified as materialized (
     select w.id, w.made, w.expected, w.waiting, w.void, array[
         not w.intact,

@@ -1,5 +1,5 @@
 -- Erasure of payloads, and the deletion of customers.
-select lock_alone(array['journal'::regclass]);
+select lock_alone(array['journal'::regclass, 'pruned_ranges'::regclass, 'tenants'::regclass]);
 
 -- An erased event keeps its journal position, but has an empty payload and no forwarded headers. Erasing locks the
 -- event's deliveries and receipt. Before queueing an old event, take those locks and then check this column.
@@ -40,3 +40,14 @@ create table erasures (
 );
 create index erasures_running on erasures (stepped_at) where finished_at is null;
 create index erasures_of_tenant on erasures (tenant);
+
+-- Deleted customers whose data is still being removed.
+create table customer_deletions (
+    tenant text primary key references tenants,
+    due_at timestamptz not null default now()
+);
+create index customer_deletions_due on customer_deletions (due_at);
+
+-- Deleting a customer also leaves gaps in the journal. Unlike retention, it never leaves a receipt without its event.
+alter table pruned_ranges add column by_retention boolean not null default true;
+create index pruned_ranges_by_retention on pruned_ranges (day) where by_retention;

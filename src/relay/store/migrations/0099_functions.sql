@@ -270,6 +270,58 @@ create or replace function credentials_in_force() returns jsonb language sql sta
     )
 $$;
 
+-- Delete events with their receipts, deliveries, attempts and subjects.
+--
+-- Their positions go into pruned_ranges in the same transaction, so `relay verify` never sees a gap. The caller has
+-- deleted their idempotency keys.
+create or replace function delete_events(p_receipts uuid[]) returns void language plpgsql as $$
+declare
+    parts uuid[] := lock_events(p_receipts);
+    event record;
+    gone record;
+    days date[];
+    partitions smallint[];
+    numbers bigint[];
+begin
+    for event in select r.id, r.journal_day from receipts r where r.id = any (p_receipts) order by r.id loop
+        delete from journal j where j.day = event.journal_day and j.receipt_id = event.id
+        returning j.day, j.partition, j.number into gone;
+        if found then
+            days := days || gone.day;
+            partitions := partitions || gone.partition;
+            numbers := numbers || gone.number;
+        end if;
+    end loop;
+    insert into pruned_ranges (day, partition, first, last, by_retention)
+    select m.day, m.partition, lower(m.span), upper(m.span) - 1, false
+    from (select p.day, p.partition, unnest(range_agg(int8range(p.number, p.number, '[]'))) as span
+          from unnest(days, partitions, numbers) as p (day, partition, number) group by p.day, p.partition) m;
+
+    delete from delivery_attempts a where a.delivery_id = any (parts);
+    delete from past_generations g where g.delivery_id = any (parts);
+    delete from deliveries d where d.id = any (parts);
+    delete from event_subjects s where s.receipt_id = any (p_receipts);
+    delete from receipts r where r.id = any (p_receipts);
+end $$;
+
+-- Delete up to `p_batch` of a tenant's rows from each table, in order. Return false as soon as a table has more.
+create or replace function delete_tenant_rows(p_tenant text, p_tables regclass[], p_batch integer) returns boolean
+language plpgsql as $$
+declare
+    owned regclass;
+    has_more boolean;
+begin
+    foreach owned in array p_tables loop
+        execute format('delete from %1$s where ctid = any (array(select ctid from %1$s where tenant = $1 limit $2))', owned)
+        using p_tenant, p_batch;
+        execute format('select exists (select from %s where tenant = $1)', owned) into has_more using p_tenant;
+        if has_more then
+            return false;
+        end if;
+    end loop;
+    return true;
+end $$;
+
 -- Erase the payloads, forwarded headers and stored responses of events, and discard their undelivered deliveries.
 --
 -- The caller has checked the tenant. An erased event gets the hash of its empty payload, because the original hash
@@ -459,6 +511,55 @@ create or replace function owed_between(p_first uuid, p_last uuid, p_most intege
         limit p_most
     ) u
 $$;
+
+-- Remove the next batch of a deleted customer's data, and return whether nothing is left.
+--
+-- Rows go before the rows that they refer to, so the database is consistent after every step. The customer's row stays,
+-- without its name, uid and metadata, so that its id is never reused. A test checks that every table with a `tenant`
+-- column is named here or in delete_events.
+create or replace function purge_customer(p_tenant text, p_batch integer) returns boolean language plpgsql as $$
+declare
+    events uuid[];
+    doomed uuid[];
+    unused uuid[];
+begin
+    if not delete_tenant_rows(p_tenant, '{replays, erasures, idempotency_keys}', p_batch) then
+        return false;
+    end if;
+    events := array(select r.id from receipts r where r.tenant = p_tenant order by r.id limit p_batch);
+    if events <> '{}' then
+        perform delete_events(first_events(events, p_batch));
+        return false;
+    end if;
+
+    doomed := array(select e.id from endpoints e where e.tenant = p_tenant order by e.name limit p_batch);
+    if doomed <> '{}' then
+        delete from endpoint_state s where s.endpoint_id = any (doomed);
+        with deleted as (delete from endpoints e where e.id = any (doomed) returning e.*)
+        select array(select unnest(array[d.secret_id, d.previous_secret_id, d.config_secret_id]) from deleted d)
+        into unused;
+        delete from secrets s where s.id = any (unused);
+        return false;
+    end if;
+
+    if not delete_tenant_rows(
+        p_tenant,
+        '{keys, schemas, event_types, event_buckets, request_keys, signed_requests, acks_counted, open_receipt_days,
+          dead_letters_noted, dead_letter_minutes, dead_letter_days}',
+        p_batch
+    ) then
+        return false;
+    end if;
+    with deleted as (
+        delete from sources s
+        where s.id = any (array(select s0.id from sources s0 where s0.tenant = p_tenant limit p_batch)) returning s.*
+    )
+    select array(select unnest(array[d.secret_id, d.previous_secret_id]) from deleted d) into unused;
+    delete from secrets s where s.id = any (unused);
+    update tenants t set name = t.id, uid = null, metadata = '{}', endpoint_defaults = null, events_per_second = null
+    where t.id = p_tenant;
+    return unused = '{}';
+end $$;
 
 -- Store a batch of attempts and update their deliveries, receipts and endpoint states.
 --

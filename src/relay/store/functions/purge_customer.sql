@@ -1,0 +1,48 @@
+-- Remove the next batch of a deleted customer's data, and return whether nothing is left.
+--
+-- Rows go before the rows that they refer to, so the database is consistent after every step. The customer's row stays,
+-- without its name, uid and metadata, so that its id is never reused. A test checks that every table with a `tenant`
+-- column is named here or in delete_events.
+create or replace function purge_customer(p_tenant text, p_batch integer) returns boolean language plpgsql as $$
+declare
+    events uuid[];
+    doomed uuid[];
+    unused uuid[];
+begin
+    if not delete_tenant_rows(p_tenant, '{replays, erasures, idempotency_keys}', p_batch) then
+        return false;
+    end if;
+    events := array(select r.id from receipts r where r.tenant = p_tenant order by r.id limit p_batch);
+    if events <> '{}' then
+        perform delete_events(first_events(events, p_batch));
+        return false;
+    end if;
+
+    doomed := array(select e.id from endpoints e where e.tenant = p_tenant order by e.name limit p_batch);
+    if doomed <> '{}' then
+        delete from endpoint_state s where s.endpoint_id = any (doomed);
+        with deleted as (delete from endpoints e where e.id = any (doomed) returning e.*)
+        select array(select unnest(array[d.secret_id, d.previous_secret_id, d.config_secret_id]) from deleted d)
+        into unused;
+        delete from secrets s where s.id = any (unused);
+        return false;
+    end if;
+
+    if not delete_tenant_rows(
+        p_tenant,
+        '{keys, schemas, event_types, event_buckets, request_keys, signed_requests, acks_counted, open_receipt_days,
+          dead_letters_noted, dead_letter_minutes, dead_letter_days}',
+        p_batch
+    ) then
+        return false;
+    end if;
+    with deleted as (
+        delete from sources s
+        where s.id = any (array(select s0.id from sources s0 where s0.tenant = p_tenant limit p_batch)) returning s.*
+    )
+    select array(select unnest(array[d.secret_id, d.previous_secret_id]) from deleted d) into unused;
+    delete from secrets s where s.id = any (unused);
+    update tenants t set name = t.id, uid = null, metadata = '{}', endpoint_defaults = null, events_per_second = null
+    where t.id = p_tenant;
+    return unused = '{}';
+end $$;
