@@ -53,6 +53,7 @@ FIELDS: dict[str, str] = {
     "events": "The number of events.",
     "deliveries": "The number of deliveries.",
     "unrouted": "The number of events that no endpoint subscribes to.",
+    "is_customer": "Whether the cause is the endpoint of an organization's customer.",
     "lanes": "The number of endpoint queues.",
     "endpoints": "The affected endpoints.",
     "seconds": "A duration in seconds, or one for each item.",

@@ -32,6 +32,7 @@ STATEMENTS = {
     Loop.RECORDER: b"record_outcomes",
     Loop.REAPER: b"reaped as (",
     Loop.RECONCILER: b"with late as materialized",
+    Loop.EXPIRER: b"expire_deliveries",
     Loop.HEARTBEAT: b"insert into heartbeats",
     Loop.MAINTAINER: b"ensure_day_partitions",
     Loop.PRUNER: b"delete from idempotency_keys",

@@ -49,6 +49,7 @@ from relay.store.maintenance.retention import Retention
 from relay.store.queue.acks import AckStore
 from relay.store.queue.announcements import PublisherElection
 from relay.store.queue.deliveries import DEFAULT_LIMITS, Queue, QueueLimits
+from relay.store.queue.expiry import ExpiryStore
 from relay.store.queue.wakeups import WakeupListener, WakeupSender
 from relay.store.replays.steps import ReplaySteps
 from relay.transports.interface import Platforms, PreparedDestination
@@ -86,7 +87,7 @@ TUNING = DispatcherConfig(
 class DispatchHarness:
     """A database with helpers to create endpoints and events, run dispatchers, and inspect the results.
 
-    Without `housekeeping`, its dispatchers do not maintain partitions, prune, roll up statistics or measure the queue.
+    Without `housekeeping`, its dispatchers do not maintain partitions, prune, expire, roll up or measure the queue.
     With `reused`, they borrow its connection pools instead of opening their own.
     """
 
@@ -231,6 +232,7 @@ class DispatchHarness:
                     Queue(claims, records, gates),
                     AckStore(records),
                     ReplaySteps(records, entropy=real_runtime().entropy) if self.housekeeping else _Parked(),
+                    ExpiryStore(records) if self.housekeeping else _Parked(),
                     (HealthStore if self.housekeeping else _HeartbeatsOnly)(records, **measuring),
                     Retention(records) if self.housekeeping else _Parked(),
                     ErasureStore(records) if self.housekeeping else _Parked(),

@@ -59,6 +59,7 @@ from relay.store.maintenance.retention import Retention
 from relay.store.queue.acks import AckStore
 from relay.store.queue.announcements import PublisherElection
 from relay.store.queue.deliveries import Queue, QueueLimits
+from relay.store.queue.expiry import ExpiryStore
 from relay.store.queue.wakeups import WakeupListener
 from relay.store.replays.steps import ReplaySteps
 from relay.store.replication.quorum import check_quorum_configuration
@@ -183,6 +184,7 @@ def _dispatcher(
             queue=Queue(pools.claims, pools.records, queue_limits(settings)),
             acks=AckStore(pools.housekeeping),
             replays=ReplaySteps(pools.housekeeping, entropy=runtime.entropy),
+            expiry=ExpiryStore(pools.records),
             health=HealthStore(pools.housekeeping),
             retention=Retention(pools.retention),
             deletions=CustomerDeletions(pools.housekeeping),

@@ -18,6 +18,7 @@ from relay.dispatcher.broker.mode import MIN_COOLDOWN_SECONDS, BrokerMode
 from relay.dispatcher.broker.publisher import BrokerPublisher, PublisherConfig
 from relay.dispatcher.maintenance.ack_timeouts import AckReconciler
 from relay.dispatcher.maintenance.eraser import Eraser
+from relay.dispatcher.maintenance.expiry import Expirer
 from relay.dispatcher.maintenance.heartbeat import Heartbeat
 from relay.dispatcher.maintenance.partitions import PartitionMaintainer
 from relay.dispatcher.maintenance.pruner import Pruner
@@ -55,6 +56,7 @@ from relay.store.maintenance.retention import DEFAULT_RETENTION, Retention, Rete
 from relay.store.queue.acks import AckStore
 from relay.store.queue.announcements import PublisherElection
 from relay.store.queue.deliveries import Queue
+from relay.store.queue.expiry import ExpiryStore
 from relay.store.queue.wakeups import WakeupListener
 from relay.store.replays.steps import ReplaySteps
 
@@ -106,6 +108,7 @@ class DispatcherStores:
     queue: Queue
     acks: AckStore
     replays: ReplaySteps
+    expiry: ExpiryStore
     health: HealthStore
     retention: Retention
     erasures: ErasureStore
@@ -357,6 +360,7 @@ class Dispatcher:
             Loop.REAPER: reaper.run,
             Loop.RECONCILER: reconciler.run,
             Loop.REPLAYER: replayer.run,
+            Loop.EXPIRER: Expirer(store=self._stores.expiry, runtime=runtime, emit=emit).run,
             Loop.HEARTBEAT: heartbeat.run,
             Loop.MAINTAINER: maintainer.run,
             Loop.PRUNER: pruner.run,

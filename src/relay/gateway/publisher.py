@@ -17,6 +17,7 @@ from relay.gateway.parsing.headers import CONTENT_TYPE, read_any_content_type
 from relay.gateway.routes.senders import IngestAuth
 from relay.gateway.validation import PayloadValidator, ValidationRequest
 from relay.services.fields import Idempotent
+from relay.services.ingest import TEST_EVENT_TYPE
 from relay.services.publisher import EventAccepted, NewEvent
 from relay.web.auth.caller import Caller
 from relay.web.problems import ErrorCode, Problem, ProblemError, reject
@@ -53,6 +54,8 @@ class JournalPublisher:
 
         If the endpoint has been removed, store nothing and raise `ProblemError` (`not_found`).
         """
+        if event.type != TEST_EVENT_TYPE and (problem := await self.validator.check_type(caller.tenant, event.type)):
+            raise ProblemError(problem)
         return await self._append(caller, _parse(event), NOT_VALIDATED, endpoint)
 
     async def _append(

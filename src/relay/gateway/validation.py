@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
+from relay.domain.events.operational import RESERVED_PREFIX
 from relay.domain.events.schema import SchemaName, format_version
 from relay.domain.runtime import Runtime
 from relay.gateway.append.submission import Validated
@@ -39,6 +40,11 @@ MAX_CATALOG_CHANGES = 10
 UNAVAILABLE = Problem(
     ErrorCode.DATABASE_UNAVAILABLE,
     "The event's schema could not be loaded because the database did not respond. Send the event again.",
+)
+
+RESERVED_TYPE = Problem(
+    ErrorCode.RESERVED_TYPE,
+    f"Event types that start with '{RESERVED_PREFIX}' are reserved for operational events. Use another type.",
 )
 
 BEYOND_BOUNDS = FieldError("", "validation exceeded its time or memory limit")
@@ -85,12 +91,22 @@ class PayloadValidator:
 
         A payload is never rejected if an event with the same idempotency key has already been accepted.
         """
+        if problem := await self.check_type(request.tenant, request.type):
+            return problem
         try:
             return await self._validate(request)
         except StoreUnavailable:
             return UNAVAILABLE
         except ProblemError as error:
             return error.problem
+
+    async def check_type(self, tenant: str, event_type: str) -> Problem | None:
+        """Return the problem to report if only Relay may publish this type in the tenant."""
+        try:
+            is_reserved = event_type.startswith(RESERVED_PREFIX) and await self._schemas.reserves_relay_types(tenant)
+        except StoreUnavailable:
+            return UNAVAILABLE
+        return RESERVED_TYPE if is_reserved else None
 
     async def _validate(self, request: ValidationRequest) -> Validated | Problem:
         changes = 0

@@ -56,6 +56,7 @@ class ErrorCode(StrEnum):
     PAYLOAD_TOO_LARGE = "payload_too_large"
     CONTENT_TYPE = "content_type"
     SCHEMA_VIOLATION = "schema_violation"
+    RESERVED_TYPE = "reserved_type"
     URL_REFUSED = "url_refused"
     INVALID = "invalid"
     UNSTORABLE = "unstorable"
@@ -186,6 +187,12 @@ ERRORS: Mapping[ErrorCode, ErrorKind] = {
         "Schema violation",
         "The payload does not match the schema for its event type. `errors` has a JSON Pointer for each error.",
         _R.SCHEMA,
+    ),
+    ErrorCode.RESERVED_TYPE: ErrorKind(
+        422,
+        "Reserved event type",
+        "In this tenant, only Relay publishes event types that start with `relay.`. Use another type.",
+        _R.MALFORMED,
     ),
     ErrorCode.URL_REFUSED: ErrorKind(
         422,

@@ -25,6 +25,7 @@ BY_ID: dict[str, tuple[str, object]] = {
     "remove_endpoint": ("endpoint", None),
     "list_deliveries": ("endpoint", None),
     "pause_endpoint": ("endpoint", None),
+    "disable_endpoint": ("endpoint", None),
     "resume_endpoint": ("endpoint", None),
     "send_test_event": ("endpoint", None),
     "rotate_secret": ("endpoint", {}),

@@ -278,6 +278,14 @@ async def pause_endpoint(user: User) -> None:
     assert get_endpoint(user.relay, path)["state"] == "paused"
 
 
+async def disable_endpoint(user: User) -> None:
+    path, _ = new_endpoint(user.relay)
+    await user.open(path)
+    await user.follow(f"{path}/disable")
+    await user.submit()
+    assert get_endpoint(user.relay, path)["state"] == "disabled"
+
+
 async def resume_endpoint(user: User) -> None:
     path, _ = new_endpoint(user.relay)
     user.relay.call("POST", f"/v1/endpoints/{path.rpartition('/')[2]}/pause")
@@ -329,6 +337,7 @@ ACTIONS: Mapping[str, Action] = {
     "/console/endpoints/new": create_endpoint,
     "/console/endpoints/{id}/edit": edit_endpoint,
     "/console/endpoints/{id}/pause": pause_endpoint,
+    "/console/endpoints/{id}/disable": disable_endpoint,
     "/console/endpoints/{id}/resume": resume_endpoint,
     "/console/endpoints/{id}/rotate": rotate_endpoint_secret,
     "/console/endpoints/{id}/test": send_test_event,

@@ -235,7 +235,7 @@ async def test_acked_dead_letter_passes_verification(
 async def test_acked_dead_letter_of_removed_endpoint_passes_verification(harness: Harness, acks: AckStore) -> None:
     claimed = await received(harness)
     await harness.endpoints.remove(TENANT, claimed.endpoint_id)
-    assert sum((await harness.queue.dead_letter_removed(batch=10)).values()) == 1
+    assert sum(each.count for each in await harness.queue.dead_letter_removed(batch=10)) == 1
     await ack(acks, claimed.receipt_id, claimed.id)
     assert (await run_verification(harness)).faults == ()
 
@@ -308,7 +308,7 @@ async def test_overdue_delivery_is_redriven_with_same_id(harness: Harness, acks:
     claimed = await received(harness)
     await harness.sql("update deliveries set received_at = now() - interval '301 seconds'")
     result = await acks.reconcile(batch=10, deadline_seconds=300.0, max_generations=GENERATIONS)
-    assert (result.receipts, result.redriven, result.dead) == (1, 1, {})
+    assert (result.receipts, result.redriven, result.dead) == (1, 1, [])
     redriven = await harness.claim_one()
     assert (redriven.id, redriven.generation, redriven.generation_attempt, redriven.attempt) == (claimed.id, 1, 1, 2)
     await harness.record(attempt(redriven, DeliveryTransition.RECEIVE))
@@ -361,7 +361,7 @@ async def test_delivery_is_dead_after_twelve_unacked_generations(harness: Harnes
         await harness.record(attempt(redriven, DeliveryTransition.RECEIVE))
     await harness.sql("update deliveries set received_at = now() - interval '1 hour'")
     result = await acks.reconcile(batch=10, deadline_seconds=300.0, max_generations=GENERATIONS)
-    assert (result.redriven, sum(map(len, result.dead.values()))) == (0, 1)
+    assert (result.redriven, sum(each.count for each in result.dead)) == (0, 1)
     row = await harness.delivery(claimed.id)
     assert (row["status"], row["dead_reason"], row["attempts"]) == ("dead", "exhausted", GENERATIONS)
     assert "300" in row["last_error"]
@@ -388,7 +388,7 @@ async def test_manual_redrive_resets_generation_limit(harness: Harness, acks: Ac
         assert (await reconcile_overdue(harness, acks)).redriven == 1
         await receive_again(harness)
     result = await reconcile_overdue(harness, acks)
-    assert (result.redriven, sum(map(len, result.dead.values()))) == (0, 1)
+    assert (result.redriven, sum(each.count for each in result.dead)) == (0, 1)
     assert (await harness.delivery(claimed.id))["dead_reason"] == DeadReason.EXHAUSTED
 
 
@@ -452,7 +452,7 @@ async def test_delivery_acked_during_reconcile_is_not_redriven(harness: Harness,
 async def test_unacked_delivery_of_removed_endpoint_is_dead_lettered(harness: Harness) -> None:
     claimed = await received(harness)
     await harness.endpoints.remove(TENANT, claimed.endpoint_id)
-    assert sum((await harness.queue.dead_letter_removed(batch=10)).values()) == 1
+    assert sum(each.count for each in await harness.queue.dead_letter_removed(batch=10)) == 1
     row = await harness.delivery(claimed.id)
     assert (row["status"], row["dead_reason"]) == ("dead", "endpoint_removed")
 

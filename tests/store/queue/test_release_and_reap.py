@@ -10,6 +10,7 @@ import pytest
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryStatus, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.domain.delivery.request import ErrorClass, PhaseTimings
+from relay.domain.telemetry.events import DeadLettered
 from relay.store.db.errors import WriteRejected
 from tests.store.harness import TENANT, Harness, attempt, new_id
 from tests.store.reuse import own_database, reuse_database
@@ -162,7 +163,9 @@ async def test_backlog_of_removed_endpoint_is_dead_lettered(harness: Harness) ->
     removed, kept = await harness.add_endpoints(2)
     await harness.enqueue(3, removed, kept)
     await harness.endpoints.remove(TENANT, removed)
-    assert await harness.queue.dead_letter_removed(batch=100) == {"consumer-0": 3}
+    assert await harness.queue.dead_letter_removed(batch=100) == [
+        DeadLettered("consumer-0", DeadReason.ENDPOINT_REMOVED, 3)
+    ]
     dead_lettered = await harness.sql(
         "select endpoint_id, dead_reason, last_error from deliveries where status = 'dead'"
     )
@@ -176,7 +179,7 @@ async def test_dead_lettering_respects_batch_size_across_endpoints(harness: Harn
     for endpoint in endpoints:
         await harness.endpoints.remove(TENANT, endpoint)
     rounds = [await harness.queue.dead_letter_removed(batch=4) for _ in range(4)]
-    assert [sum(each.values()) for each in rounds] == [4, 4, 1, 0]
+    assert [sum(each.count for each in counts) for counts in rounds] == [4, 4, 1, 0]
 
 
 async def test_in_flight_delivery_to_removed_endpoint_can_succeed(harness: Harness) -> None:
@@ -184,15 +187,15 @@ async def test_in_flight_delivery_to_removed_endpoint_can_succeed(harness: Harne
     await harness.enqueue(2, endpoint)
     acked, retried = (await harness.claim()).deliveries
     await harness.endpoints.remove(TENANT, endpoint)
-    assert await harness.queue.dead_letter_removed(batch=10) == {}
+    assert await harness.queue.dead_letter_removed(batch=10) == []
     await harness.record(attempt(acked), attempt(retried, DeliveryTransition.RETRY, delay=60.0))
-    assert sum((await harness.queue.dead_letter_removed(batch=10)).values()) == 1
+    assert sum(each.count for each in await harness.queue.dead_letter_removed(batch=10)) == 1
     assert await harness.statuses() == {"delivered": 1, "dead": 1}
 
 
 async def test_delivery_appended_after_removal_is_dead_lettered(harness: Harness) -> None:
     endpoint = await harness.add_endpoint()
     await harness.endpoints.remove(TENANT, endpoint)
-    assert await harness.queue.dead_letter_removed(batch=10) == {}
+    assert await harness.queue.dead_letter_removed(batch=10) == []
     await harness.enqueue(1, endpoint)
-    assert sum((await harness.queue.dead_letter_removed(batch=10)).values()) == 1
+    assert sum(each.count for each in await harness.queue.dead_letter_removed(batch=10)) == 1

@@ -1,7 +1,7 @@
 """Warn about disabled endpoints, open circuit breakers, dead letters and data that is overdue for deletion.
 
 These are warnings rather than failures, because the cause is outside Relay: a failing receiver or a long-running
-transaction.
+transaction. Customers' endpoints are left out, because the operator cannot fix them.
 """
 
 from __future__ import annotations

@@ -127,6 +127,7 @@ _ERRORS = (
     ErrorCode.PAYLOAD_TOO_LARGE,
     ErrorCode.CONTENT_TYPE,
     ErrorCode.SCHEMA_VIOLATION,
+    ErrorCode.RESERVED_TYPE,
     ErrorCode.UNSTORABLE,
     ErrorCode.RATE_LIMITED,
     ErrorCode.OVERLOADED,

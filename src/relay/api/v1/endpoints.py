@@ -152,6 +152,18 @@ async def pause_endpoint(client: ApiClient, endpoint_id: EndpointId, response: R
 
 
 @router.operation(
+    "disable_endpoint",
+    "POST /endpoints/{id}/disable",
+    service.disable_endpoint.scope,
+    ErrorCode.NOT_FOUND,
+    responses={200: _WITH_ETAG},
+)
+async def disable_endpoint(client: ApiClient, endpoint_id: EndpointId, response: Response) -> EndpointShown:
+    """Disable an endpoint until you resume it. Its `when_disabled` option decides what happens to its deliveries."""
+    return _with_etag(response, await service.disable_endpoint(client, endpoint_id))
+
+
+@router.operation(
     "resume_endpoint",
     "POST /endpoints/{id}/resume",
     service.resume_endpoint.scope,

@@ -37,6 +37,8 @@ REASONS = (
     "endpoint_removed",
     "event_missing",
     "internal_error",
+    "endpoint_disabled",
+    "too_old",
 )
 
 BATCH_SIZE = 1_000

@@ -187,6 +187,18 @@ def pause(streams: Streams, endpoint: str) -> None:
     show_endpoint(changed, streams)
 
 
+@command.command("disable", epilog=example("relay endpoints disable ledger"))
+@endpoint_argument
+@json_option
+@click.pass_obj
+def disable(streams: Streams, endpoint: str) -> None:
+    """Disable an endpoint. Its deliveries are held or skipped, as --when-disabled says."""
+    with connect(read_settings()) as relay:
+        changed = relay.call("POST", f"{endpoint_path(relay, endpoint)}/disable")
+    streams.mark_done("the endpoint is disabled")
+    show_endpoint(changed, streams)
+
+
 @command.command("resume", epilog=example("relay endpoints resume ledger"))
 @endpoint_argument
 @json_option

@@ -7,9 +7,8 @@ These deliveries have no retry scheduled, so no other loop handles them. Each is
 from __future__ import annotations
 
 from relay.dispatcher.pipeline.wakeup import Wakeup
-from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.runtime import Runtime
-from relay.domain.telemetry.events import DeadLettered, Listener, Loop, LoopSucceeded, ReceiptsRedriven
+from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded, ReceiptsRedriven
 from relay.store.queue.acks import AckStore
 
 MAX_INTERVAL_SECONDS, MIN_INTERVAL_SECONDS = 5.0, 0.25
@@ -43,9 +42,9 @@ class AckReconciler:
             if result.redriven:
                 self._emit(ReceiptsRedriven(result.receipts))
                 self._wakeup.notify()
-            for consumer, deliveries in result.dead.items():
-                self._emit(DeadLettered(consumer, DeadReason.EXHAUSTED, len(deliveries), tuple(deliveries)))
-            moved = result.redriven + sum(map(len, result.dead.values()))
+            for dead_letters in result.dead:
+                self._emit(dead_letters)
+            moved = result.redriven + sum(each.count for each in result.dead)
             self._emit(LoopSucceeded(Loop.RECONCILER, moved))
             if moved < BATCH:
                 await self._runtime.sleep(self._interval_seconds)

@@ -8,9 +8,8 @@ PostgreSQL from vacuuming dead rows, which slows the reaper's queries. The inter
 from __future__ import annotations
 
 from relay.dispatcher.pipeline.wakeup import Wakeup
-from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.runtime import Runtime
-from relay.domain.telemetry.events import DeadLettered, LeasesReaped, Listener, Loop, LoopCrashed, LoopSucceeded
+from relay.domain.telemetry.events import LeasesReaped, Listener, Loop, LoopCrashed, LoopSucceeded
 from relay.domain.telemetry.maintenance import poll_delay
 from relay.store.db.errors import WriteRejected
 from relay.store.queue.deliveries import Queue
@@ -36,10 +35,10 @@ class Reaper:
             if reaped:
                 self._emit(LeasesReaped(reaped))
                 self._wakeup.notify()
-            dead_by_endpoint = await self._queue.dead_letter_removed(batch=BATCH)
-            for consumer, count in dead_by_endpoint.items():
-                self._emit(DeadLettered(consumer, DeadReason.ENDPOINT_REMOVED, count))
-            dead_lettered = sum(dead_by_endpoint.values())
+            dead_lettered = 0
+            for dead_letters in await self._queue.dead_letter_removed(batch=BATCH):
+                self._emit(dead_letters)
+                dead_lettered += dead_letters.count
             self._emit(LoopSucceeded(Loop.REAPER, reaped + dead_lettered))
             if max(reaped, dead_lettered) < BATCH:
                 duration = self._runtime.monotonic() - started

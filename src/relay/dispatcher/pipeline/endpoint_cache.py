@@ -38,6 +38,7 @@ class CachedEndpoint:
     status_rules: StatusRules = DEFAULT_STATUS_RULES
     # None unless the endpoint uses OAuth2.
     tokens: TokenCache | None = None
+    is_customer: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -109,6 +110,7 @@ class EndpointCache:
             prepared,
             StatusRules(found.retry_on, found.success_statuses),
             self._token_cache(found),
+            found.is_customer,
         )
 
     def _token_cache(self, destination: Destination) -> TokenCache | None:

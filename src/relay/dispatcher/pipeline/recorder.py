@@ -289,9 +289,14 @@ class Recorder:
             self._wakeup.notify_after(min(delays))
         for outcome, count in Counter(recorded.closed.values()).items():
             emit(ReceiptsClosed(outcome, count))
-        dead_letters = Counter((o.consumer, o.record.dead_reason) for o in batch if o.record.dead_reason is not None)
-        for (consumer, reason), count in dead_letters.items():
-            emit(DeadLettered(consumer, reason, count))
+        dead_letters = Counter(
+            (o.consumer, o.record.dead_reason, o.endpoint.is_customer)
+            for o in batch
+            if o.record.dead_reason is not None
+        )
+        for (consumer, reason, is_customer), count in dead_letters.items():
+            # An internal error is Relay's fault, whoever owns the endpoint.
+            emit(DeadLettered(consumer, reason, count, (), is_customer and reason is not DeadReason.INTERNAL_ERROR))
         self._emit_endpoint_changes(batch, recorded.breakers)
 
     def _emit_endpoint_changes(self, batch: list[PendingOutcome], breakers: Sequence[BreakerTransition]) -> None:

@@ -25,6 +25,7 @@ class AuditAction(StrEnum):
     ENDPOINT_CHANGE = "endpoint.change"
     ENDPOINT_REMOVE = "endpoint.remove"
     ENDPOINT_PAUSE = "endpoint.pause"
+    ENDPOINT_DISABLE = "endpoint.disable"
     ENDPOINT_RESUME = "endpoint.resume"
     ENDPOINT_ROTATE = "endpoint.rotate_secret"
     KEY_CREATE = "key.create"

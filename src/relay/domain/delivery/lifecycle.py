@@ -56,6 +56,8 @@ class DeadReason(StrEnum):
     EVENT_MISSING = "event_missing"
     INTERNAL_ERROR = "internal_error"
     ERASED = "erased"
+    ENDPOINT_DISABLED = "endpoint_disabled"
+    TOO_OLD = "too_old"
 
 
 # This is a named tuple for speed.

@@ -120,6 +120,8 @@ class Destination:
     method: HttpMethod = HttpMethod.POST
     tls: TlsOptions | None = None
     oauth2: OAuth2Options | None = None
+    # Whether the tenant is an organization's customer.
+    is_customer: bool = False
 
 
 @dataclass(frozen=True, slots=True)

@@ -66,6 +66,7 @@ class Loop(StrEnum):
     SWEEP = "sweep"
     TALLY = "tally"
     CONDENSER = "condenser"
+    EXPIRER = "expirer"
 
 
 class Process(StrEnum):
@@ -293,13 +294,14 @@ class DeadLettered:
     """Deliveries were moved to the dead-letter queue.
 
     `consumer` is the endpoint's name, or empty if the event matched no endpoint. `delivery_ids` is empty if the log
-    lines for the failed attempts already contain the IDs.
+    lines for the failed attempts already contain the IDs. `is_customer` is true if a customer's endpoint caused them.
     """
 
     consumer: str
     reason: DeadReason
     count: int = 1
     delivery_ids: tuple[UUID, ...] = ()
+    is_customer: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -350,7 +352,7 @@ class LaneHeld:
 
 @dataclass(frozen=True, slots=True)
 class EndpointDisabled:
-    """An endpoint reported that it no longer exists, so it was disabled until you resume it."""
+    """An endpoint reported that it no longer exists, or failed for too long. It is disabled until you resume it."""
 
     consumer: str
     reason: str

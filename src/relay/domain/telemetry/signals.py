@@ -97,6 +97,11 @@ def dead_letter_verdict(count: int, reasons: Iterable[DeadReason]) -> SignalVerd
     return worst([by_count, SignalVerdict.WARN]) if DeadReason.REFUSED in distinct else by_count
 
 
+def at_most_warning(verdict: SignalVerdict) -> SignalVerdict:
+    """Return the severity for a customer, whose failing endpoints must not page the operator."""
+    return SignalVerdict.WARN if verdict is SignalVerdict.PAGE else verdict
+
+
 def worst(verdicts: Iterable[SignalVerdict]) -> SignalVerdict:
     """Return the highest severity, or `normal` if there are none."""
     return max(verdicts, key=_SEVERITY.index, default=SignalVerdict.NORMAL)

@@ -81,7 +81,10 @@ class MetricsListener:
             t.ClockCompared: (self._on_clock_skew, frozenset({definitions.CLOCK_SKEW})),
             t.LeasesLost: self._add_count(definitions.LEASES_LOST),
             t.LeasesReaped: self._add_count(definitions.LEASES_REAPED),
-            t.DeadLettered: (self._on_dead_letter, frozenset({definitions.DLQ_INFLOW})),
+            t.DeadLettered: (
+                self._on_dead_letter,
+                frozenset({definitions.DLQ_INFLOW, definitions.CUSTOMER_DLQ_INFLOW}),
+            ),
             t.DeliveriesAcked: (self._on_acks, frozenset({definitions.DELIVERY})),
             t.ReceiptsClosed: (self._on_receipts_closed, frozenset({definitions.RECEIPTS_CLOSED})),
             t.ReceiptsRedriven: self._add_count(definitions.RECEIPTS_REDRIVEN),
@@ -176,6 +179,9 @@ class MetricsListener:
     def _on_dead_letter(self, event: t.DeadLettered) -> None:
         if event.reason is DeadReason.NO_ROUTE:
             self._add(definitions.DLQ_INFLOW, event.count, ("", event.reason))
+            return
+        if event.is_customer:
+            self._add(definitions.CUSTOMER_DLQ_INFLOW, event.count)
             return
         row = self._layout.row(self._consumer_labels.index(event.consumer))
         self._values[row + self._layout.row_offset(definitions.DLQ_INFLOW, (event.reason,))] += event.count

@@ -302,6 +302,12 @@ DLQ_INFLOW = Metric(
     ),
     extra=(("", DeadReason.NO_ROUTE.value),),
 )
+CUSTOMER_DLQ_INFLOW = Metric(
+    "relay_customer_dlq_inflow_total",
+    MetricType.COUNTER,
+    "Deliveries to customers' endpoints that were moved to the dead-letter queue; dlq_inflow_total omits them",
+    _BOTH,
+)
 RECEIPTS_OPEN_AGE = _reported_gauge(
     "receipts_open_age_seconds",
     (
@@ -365,6 +371,7 @@ ALL_METRICS: tuple[Metric, ...] = (
     UNACCOUNTED,
     DLQ_DEPTH,
     DLQ_INFLOW,
+    CUSTOMER_DLQ_INFLOW,
     RECEIPTS_OPEN_AGE,
     RECEIPTS_CLOSED,
     RECEIPTS_REDRIVEN,

@@ -20,10 +20,9 @@ from relay.domain import ids
 from relay.domain.auth.credentials import Scope
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.tenants import AllTenants
-from relay.domain.delivery.lifecycle import DeadReason, DeliveryStatus
+from relay.domain.delivery.lifecycle import DeliveryStatus
 from relay.domain.endpoints.config import Destination, Endpoint, EndpointState, Transport
 from relay.domain.endpoints.signing import SECRET_ENTROPY_BYTES, new_secret
-from relay.domain.telemetry.events import DeadLettered
 from relay.services.context import Context, command, query
 from relay.services.deps import ServiceDeps
 from relay.services.endpoints import validation
@@ -192,6 +191,12 @@ async def pause_endpoint(ctx: Context, endpoint_id: UUID) -> Versioned[EndpointS
 
 
 @command()
+async def disable_endpoint(ctx: Context, endpoint_id: UUID) -> Versioned[EndpointShown]:
+    disabled = await ctx.endpoints.set_state(ctx.tenant, endpoint_id, EndpointState.DISABLED, "a user requested it")
+    return _versioned(ctx, disabled)
+
+
+@command()
 async def resume_endpoint(ctx: Context, endpoint_id: UUID) -> Versioned[EndpointShown]:
     resumed = await ctx.endpoints.set_state(ctx.tenant, endpoint_id, EndpointState.ACTIVE)
     ctx.deps.wake()
@@ -268,8 +273,8 @@ async def load_endpoint_page(
 async def _dead_letter_removed(deps: ServiceDeps) -> None:
     try:
         while counts := await deps.queue.dead_letter_removed(batch=_DEAD_LETTER_BATCH):
-            for consumer, count in counts.items():
-                deps.emit(DeadLettered(consumer, DeadReason.ENDPOINT_REMOVED, count))
+            for dead_letters in counts:
+                deps.emit(dead_letters)
     except StoreUnavailable as error:
         logger.warning("burial_left_to_dispatcher", extra={"fields": {"detail": str(error)}})
 

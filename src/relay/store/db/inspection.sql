@@ -57,7 +57,7 @@ order by waiting_for desc, 1;
 -- index: endpoints_page
 select e.id, e.name, e.url, e.transport::text as transport
 from endpoints e
-where e.removed_at is null and e.status = 'active'
+where e.removed_at is null and e.status = 'active' and not is_customer(e.tenant)
 order by e.tenant, e.id desc
 limit $1;
 
@@ -74,6 +74,6 @@ order by e.tenant, e.id;
 -- index: endpoints_page
 select e.name, e.status_reason as reason
 from endpoints e
-where e.removed_at is null and e.status = 'disabled'
+where e.removed_at is null and e.status = 'disabled' and not is_customer(e.tenant)
 order by e.tenant, e.id desc
 limit $1;

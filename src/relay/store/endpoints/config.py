@@ -24,7 +24,7 @@ from relay.domain.auth.audit import AuditAction, AuditActor, FieldChange, config
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.tenants import AllTenants
 from relay.domain.delivery.backoff import RetryPolicy
-from relay.domain.endpoints.config import Destination, Endpoint, EndpointConfig, EndpointState, Transport
+from relay.domain.endpoints.config import Destination, Endpoint, EndpointConfig, EndpointState, Transport, WhenDisabled
 from relay.domain.endpoints.credentials import (
     NO_CREDENTIALS,
     ReceiverCredentials,
@@ -32,6 +32,7 @@ from relay.domain.endpoints.credentials import (
     restore_credentials,
     split_credentials,
 )
+from relay.domain.events.operational import OperationalType
 from relay.store.auth import audit
 from relay.store.auth.tenants import hold_tenant
 from relay.store.db import statements
@@ -41,12 +42,19 @@ from relay.store.encryption.keys import store_secret
 from relay.store.encryption.vault import DecryptionFailed, Vault
 from relay.store.endpoints.rows import config_json, decrypt_credentials, read_config, store_credentials
 from relay.store.journal import routing_rules
+from relay.store.journal.operational import append_endpoint_event
 from relay.store.journal.routing_rules import RoutingSnapshot
 from relay.transports.registry import DRIVERS
 
 ConfigChange = Callable[[EndpointConfig], EndpointConfig]
 
 NEWEST = UUID(int=(1 << 128) - 1)
+
+_STATE_ACTIONS = {
+    EndpointState.ACTIVE: AuditAction.ENDPOINT_RESUME,
+    EndpointState.PAUSED: AuditAction.ENDPOINT_PAUSE,
+    EndpointState.DISABLED: AuditAction.ENDPOINT_DISABLE,
+}
 
 
 class EndpointStore:
@@ -86,6 +94,7 @@ class EndpointStore:
             if (limit := await connection.fetchval(statements.text("exceeded_endpoint_limit"), tenant)) is not None:
                 raise LimitReached(limit)
             await self._audit(connection, row, AuditAction.ENDPOINT_CREATE, details=config_details(config))
+            await append_endpoint_event(connection, OperationalType.ENDPOINT_CREATED, endpoint_id)
         return _endpoint(row, config)
 
     async def get(self, tenant: str, endpoint_id: UUID) -> Endpoint | None:
@@ -135,6 +144,7 @@ class EndpointStore:
             changes = config_changes(old, config)
             if changes:
                 await self._audit(connection, row, AuditAction.ENDPOINT_CHANGE, changes=changes)
+                await _report_update(connection, row, [change.field for change in changes])
         return _endpoint(row, config)
 
     async def remove(self, tenant: str, endpoint_id: UUID) -> bool:
@@ -146,6 +156,7 @@ class EndpointStore:
             if removed is not None:
                 await connection.execute(statements.text("bump_rules"), endpoint_id)
                 await self._audit(connection, removed, AuditAction.ENDPOINT_REMOVE)
+                await append_endpoint_event(connection, OperationalType.ENDPOINT_DELETED, endpoint_id)
         return removed is not None
 
     async def set_state(
@@ -153,8 +164,8 @@ class EndpointStore:
     ) -> Endpoint | None:
         """Pause, resume or disable an endpoint. Return None if it does not exist.
 
-        Pausing a disabled endpoint has no effect. A resumed endpoint is tried immediately, regardless of its circuit
-        breaker or an earlier 429.
+        Pausing or disabling a disabled endpoint has no effect. A resumed endpoint is tried immediately, regardless of
+        its circuit breaker or an earlier 429, and its failure period ends.
         """
         async with self._database.transaction() as connection:
             if state is EndpointState.ACTIVE:
@@ -162,13 +173,21 @@ class EndpointStore:
             row = await connection.fetchrow(statements.text("lock_endpoint"), tenant, endpoint_id)
             if row is None:
                 return None
-            if state is EndpointState.PAUSED and row["status"] != EndpointState.ACTIVE:
-                # The endpoint is already paused or disabled, so keep the original reason.
+            old = EndpointState(row["status"])
+            if state is not EndpointState.ACTIVE and old in (state, EndpointState.DISABLED):
+                # The endpoint is already stopped, so keep the original reason.
                 return await self._read_one(connection, row)
             row = await connection.fetchrow(statements.text("set_endpoint_status"), tenant, endpoint_id, state, reason)
             assert row is not None, "the row is locked"
-            resumed = state is EndpointState.ACTIVE
-            await self._audit(connection, row, AuditAction.ENDPOINT_RESUME if resumed else AuditAction.ENDPOINT_PAUSE)
+            if EndpointState.DISABLED in (old, state) and row["when_disabled"] == WhenDisabled.SKIP:
+                await connection.execute(statements.text("bump_rules"), endpoint_id)
+            await self._audit(connection, row, _STATE_ACTIONS[state])
+            if state is EndpointState.DISABLED:
+                await append_endpoint_event(
+                    connection, OperationalType.ENDPOINT_DISABLED, endpoint_id, cause="manual", failing_since=None
+                )
+            elif state is not old:
+                await _report_update(connection, row, ["state"])
             return await self._read_one(connection, row)
 
     async def rotate_secret(
@@ -198,6 +217,7 @@ class EndpointStore:
             )
             assert row is not None, "the row is locked"
             await self._audit(connection, row, AuditAction.ENDPOINT_ROTATE)
+            await _report_update(connection, row, ["secret"])
             return await self._read_one(connection, row)
 
     async def snapshot(self, known: RoutingSnapshot | None = None) -> RoutingSnapshot:
@@ -316,6 +336,7 @@ class Destinations:
             method=config.method,
             tls=config.tls,
             oauth2=config.oauth2,
+            is_customer=row["is_customer"],
         )
 
     def _decrypt_previous(self, secret_id: UUID, ciphertext: bytes) -> Secret | None:
@@ -344,6 +365,12 @@ async def _write_unique(connection: Connection, statement: str, *arguments: obje
         raise NameTaken("an endpoint with this name already exists") from error
     assert row is not None, "the row was locked or created in this transaction"
     return row
+
+
+async def _report_update(connection: Connection, row: asyncpg.Record, changed: Sequence[str]) -> None:
+    await append_endpoint_event(
+        connection, OperationalType.ENDPOINT_UPDATED, row["id"], changed=changed, state=row["status"]
+    )
 
 
 def _require_revision(locked: asyncpg.Record, revisions: Collection[int] | None) -> None:

@@ -32,13 +32,7 @@ select s.id, s.ciphertext from secrets s where s.id = any ($1::uuid[]);
 -- name: bump_rules
 -- parameters: endpoint id
 -- index: versions_pkey, rule_changes_pkey
--- Invalidate every gateway's routing snapshot at commit. The last 10,000 changes are kept.
-with bumped as (
-    update versions set rules = rules + 1 returning rules
-), forgotten as (
-    delete from rule_changes c using bumped b where c.version = b.rules - 10000
-)
-insert into rule_changes (version, endpoint_id) select b.rules, $1 from bumped b;
+select bump_rules($1);
 
 -- name: exceeded_endpoint_limit
 -- parameters: tenant
@@ -105,9 +99,10 @@ for no key update;
 -- parameters: tenant, id
 -- index: endpoint_state_pkey
 -- Unblock a resumed endpoint: end any pause that it requested, and let an open circuit breaker probe immediately.
--- Setting the times to now also keeps the backlog from counting as late.
+-- Setting the times to now also keeps the backlog from counting as late. The failure period ends too.
 update endpoint_state s
-set held_until = now(), cooldown_until = case when s.breaker = 'open' then now() else s.cooldown_until end
+set held_until = now(), cooldown_until = case when s.breaker = 'open' then now() else s.cooldown_until end,
+    failing_since = null, failed_attempts = null, failed_delivery = null
 where s.endpoint_id = $2 and exists (select from endpoints e where e.id = $2 and e.tenant = $1);
 
 -- name: reset_endpoint_state
@@ -117,7 +112,8 @@ where s.endpoint_id = $2 and exists (select from endpoints e where e.id = $2 and
 -- breaker.
 update endpoint_state s
 set held_until = now(), breaker = 'closed', failures = 0, trips = 0, opened_at = now(), cooldown_until = now(),
-    probe_token = null, probe_until = null, answered_at = null
+    probe_token = null, probe_until = null, answered_at = null,
+    failing_since = null, failed_attempts = null, failed_delivery = null
 where s.endpoint_id = $2 and exists (select from endpoints e where e.id = $2 and e.tenant = $1);
 
 -- name: longest_timeouts
@@ -156,7 +152,8 @@ returning e.id, e.tenant, e.name;
 -- index: endpoints_pkey
 -- Load endpoints of any tenant for the dispatcher. An expired previous secret is omitted, because its encryption key
 -- may no longer exist.
-select e.*, s.ciphertext, p.ciphertext as previous_ciphertext, c.ciphertext as config_ciphertext
+select e.*, s.ciphertext, p.ciphertext as previous_ciphertext, c.ciphertext as config_ciphertext,
+       is_customer(e.tenant) as is_customer
 from endpoints e
 join secrets s on s.id = e.secret_id
 left join secrets p on p.id = e.previous_secret_id and e.previous_secret_expires_at > now()
@@ -167,7 +164,7 @@ where e.id = any ($1::uuid[]);
 -- parameters: after id, limit
 -- index: endpoints_pkey
 -- List the routing rules of all tenants for a gateway. Removed endpoints have null patterns.
-select e.id, e.tenant, e.name, case when e.removed_at is null then e.event_types end as patterns, e.filter::text
+select e.id, e.tenant, e.name, active_patterns(e) as patterns, e.filter::text
 from endpoints e
 where e.id > $1 order by e.id limit $2;
 
@@ -193,7 +190,7 @@ select n.rules, n.credentials, n.schemas, n.mark, n.follows,
            from (select distinct c.endpoint_id from rule_changes c where c.version > $1) c
            cross join lateral (
                select e0.id, e0.tenant, e0.name, e0.filter,
-                      case when e0.removed_at is null then e0.event_types end as patterns
+                      active_patterns(e0) as patterns
                from endpoints e0 where e0.id = c.endpoint_id offset 0
            ) e
        )::text end as changes

@@ -6,9 +6,10 @@
 --
 -- Return one row per attempt. `moved` is true if it was applied, false if its lease was lost, and null if an explicit
 -- ack came first. `outcome` is set if its receipt closed. Additional rows with a null `delivery_id` report endpoint
--- changes from teach_lanes.
+-- changes from teach_lanes, and endpoints that an infinite `o_hold` disabled.
 --
--- Locks are taken in the standard order: deliveries, receipts, then endpoint states, each by id.
+-- Locks are taken in the standard order: deliveries, receipts, then endpoint states, each by id. Operational events
+-- come last.
 create or replace function record_outcomes(
     o_delivery uuid[], o_token uuid[], o_receipt uuid[], o_claimed_at timestamptz[], o_attempt integer[],
     o_generation integer[], o_class text[], o_move text[], o_delay double precision[], o_dead_reason text[],
@@ -39,15 +40,19 @@ declare
     receipts_before uuid[];
     lanes uuid[];
     troubled uuid[];
+    gone uuid[];
+    gone_reasons text[];
+    events jsonb := '[]';
 begin
     -- held: deliveries that still have their claim's token, locked in id order.
     select array_agg(l.id), array_agg(l.lease_token), array_agg(distinct l.endpoint),
-           array_agg(distinct l.endpoint) filter (where l.answered is false or l.hold is not null)
+           array_agg(distinct l.endpoint) filter (where l.is_troubled)
     into held, held_tokens, lanes, troubled
     from (
-        select d.id, d.lease_token, o.endpoint, o.answered, o.hold
-        from unnest(o_delivery, o_token, o_endpoint, o_answered, o_hold)
-            as o (delivery, token, endpoint, answered, hold)
+        select d.id, d.lease_token, o.endpoint,
+               o.answered is false or o.hold is not null or o.class <> 'success' as is_troubled
+        from unnest(o_delivery, o_token, o_endpoint, o_answered, o_hold, o_class)
+            as o (delivery, token, endpoint, answered, hold, class)
         join deliveries d on d.id = o.delivery and d.lease_token = o.token
         order by d.id for no key update of d
     ) l;
@@ -80,12 +85,13 @@ begin
     -- settled: deliveries that an explicit ack completed during the send. Their attempts are not late.
     if coalesce(cardinality(held), 0) < cardinality(o_delivery) then
         select array_agg(s.id), array_agg(s.acked_token), array_agg(distinct s.endpoint),
-               array_agg(distinct s.endpoint) filter (where s.answered is false or s.hold is not null)
+               array_agg(distinct s.endpoint) filter (where s.is_troubled)
         into settled, settled_tokens, settled_lanes, settled_troubled
         from (
-            select d.id, d.acked_token, o.endpoint, o.answered, o.hold
-            from unnest(o_delivery, o_token, o_endpoint, o_answered, o_hold)
-                as o (delivery, token, endpoint, answered, hold)
+            select d.id, d.acked_token, o.endpoint,
+                   o.answered is false or o.hold is not null or o.class <> 'success' as is_troubled
+            from unnest(o_delivery, o_token, o_endpoint, o_answered, o_hold, o_class)
+                as o (delivery, token, endpoint, answered, hold, class)
             join deliveries d on d.id = o.delivery and d.acked_token = o.token
         ) s;
         lanes := lanes || settled_lanes;
@@ -152,6 +158,7 @@ begin
     from endpoint_state s
     where s.endpoint_id = any (lanes)
       and (s.breaker <> 'closed' or s.failures > 0 or s.endpoint_id = any (troubled)
+           or s.failing_since is not null or s.failing_reported_at is not null
            or s.answered_at is null or s.answered_at < now() - interval '1 minute');
     if lanes is not null then
         return query
@@ -159,6 +166,34 @@ begin
             from teach_lanes(lanes, held || settled, held_tokens || settled_tokens, o_delivery, o_token,
                              o_claimed_at, o_endpoint, o_answered, o_hold, o_hold_reason, p_threshold, p_cooldown,
                              p_max_cooldown) m;
+        events := track_failures(lanes, held || settled, held_tokens || settled_tokens, o_delivery, o_token, o_receipt,
+                                 o_endpoint, o_class, o_error_class);
+    end if;
+
+    if 'infinity' = any (o_hold) then
+        select array_agg(g.endpoint), array_agg(g.reason) into gone, gone_reasons from (
+            select o.endpoint, min(o.reason) as reason
+            from unnest(o_delivery, o_token, o_endpoint, o_hold, o_hold_reason)
+                as o (delivery, token, endpoint, hold, reason)
+            join unnest(held || settled, held_tokens || settled_tokens) as h (id, token)
+                on h.id = o.delivery and h.token = o.token
+            where o.hold = 'infinity' group by o.endpoint
+        ) g;
+        events := events || disable_endpoints(gone, gone_reasons, 'gone');
+        return query
+            select null::uuid, null::uuid, false, null::receipt_outcome, g.id, null::breaker_status, null::integer
+            from unnest(gone) as g (id);
+    end if;
+
+    if 'exhausted' = any (o_dead_reason) then
+        events := events || to_jsonb(array(
+            select exhausted_event(o.endpoint, o.delivery, o.reason)
+            from unnest(o_delivery, o_token, o_endpoint, o_dead_reason) as o (delivery, token, endpoint, reason)
+            join unnest(held, held_tokens) as h (id, token) on h.id = o.delivery and h.token = o.token
+            where o.reason = 'exhausted'));
+    end if;
+    if events <> '[]' then
+        perform append_operational_events(events);
     end if;
 
     return query

@@ -1,11 +1,10 @@
--- Apply a batch of attempts to their endpoints' circuit breakers, holds and status. Called by record_outcomes.
+-- Apply a batch of attempts to their endpoints' circuit breakers and holds. Called by record_outcomes.
 --
 -- Only the attempts in `p_held` and `p_held_tokens` count, in the given order. A finite `o_hold` blocks the endpoint,
 -- and all endpoints with the same credential, for that many seconds. If its reason is 'global', it blocks all
--- endpoints of the same chat transport. An infinite hold disables the endpoint. A success refreshes `answered_at` at
--- most once a minute, to limit writes.
+-- endpoints of the same chat transport. A success refreshes `answered_at` at most once a minute, to limit writes.
 --
--- Return one row per breaker transition, and one row with a null `breaker` per endpoint that was held or disabled.
+-- Return one row per breaker transition, and one row with a null `breaker` per endpoint that was held.
 create or replace function teach_lanes(
     p_lanes uuid[], p_held uuid[], p_held_tokens uuid[], o_delivery uuid[], o_token uuid[], o_claimed_at timestamptz[],
     o_endpoint uuid[], o_answered boolean[], o_hold double precision[], o_hold_reason text[],
@@ -18,7 +17,6 @@ declare
     known endpoint_state;
     learned endpoint_state;
     notice record;
-    disabled record;
     global_ids uuid[];
     global_seconds double precision[];
 begin
@@ -116,20 +114,6 @@ begin
         where s.endpoint_id = r.id and s.endpoint_id = any (locked)
         returning s.endpoint_id
     loop
-        return next;
-    end loop;
-
-    for disabled in
-        select o.endpoint, min(o.reason) as reason
-        from unnest(o_delivery, o_token, o_endpoint, o_hold, o_hold_reason) as o (delivery, token, endpoint, hold, reason)
-        join unnest(p_held, p_held_tokens) as h (id, token) on h.id = o.delivery and h.token = o.token
-        where o.hold = 'infinity'
-        group by o.endpoint order by o.endpoint
-    loop
-        update endpoints e
-        set status = 'disabled', status_reason = disabled.reason, revision = e.revision + 1, updated_at = now()
-        where e.id = disabled.endpoint and e.status = 'active' and e.removed_at is null;
-        lane := disabled.endpoint;
         return next;
     end loop;
 end $$;

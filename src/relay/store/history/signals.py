@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from uuid import UUID
 
@@ -137,6 +137,9 @@ class SignalStore:
             commit, commits = await _commit(connection)
             oldest, receipt = await self._oldest_open(connection, tenant)
             inflow, more = await _inflow(connection, tenant)
+            if await connection.fetchval(statements.text("is_customer"), tenant):
+                oldest = replace(oldest, verdict=signals.at_most_warning(oldest.verdict))
+                inflow = tuple(replace(each, verdict=signals.at_most_warning(each.verdict)) for each in inflow)
             return SignalsSnapshot(
                 at=processes["now"],
                 commit=commit,

@@ -348,6 +348,11 @@ select (select count(*) from (
             select from receipts r where r.tenant = $1 and r.unrouted_at is not null
             order by r.unrouted_at limit $2) p) as dead;
 
+-- name: is_customer
+-- parameters: tenant
+-- index: tenants_pkey
+select is_customer($1);
+
 -- name: processes_now
 -- parameters: session name of a gateway text, present seconds double precision
 -- index:

@@ -140,6 +140,11 @@ class SchemaStore:
             frozenset(_TENANTS.decode(row["strict"] or "[]")),
         )
 
+    async def reserves_relay_types(self, tenant: str) -> bool:
+        """Return whether the tenant is a customer or receives operational events, which senders must not forge."""
+        async with self._database.connection() as connection:
+            return bool(await connection.fetchval(statements.text("reserves_relay_types"), tenant))
+
     async def check_before_rejecting(self, tenant: str, source: str, key: str | None) -> tuple[int, bool]:
         """Return the current schema catalog version, and whether the source has already used this idempotency key.
 

@@ -135,7 +135,7 @@ class QueueReporter:
         breakers = await connection.fetch(statements.text("open_breakers"), timeout=timeout)
         assert row is not None, "expected one row, got none"
         ages = json.loads(row["oldest_open_ages"] or "{}")
-        self._oldest_open = {tenant: max(age, 0.0) for tenant, age in ages.items()}
+        self._oldest_open = {tenant: max(age, 0.0) for tenant, (age, _) in ages.items()}
         return QueueMeasured(
             pending=row["pending"],
             in_flight=row["in_flight"],
@@ -143,7 +143,7 @@ class QueueReporter:
             dead=row["dead"],
             # The lag is zero if every endpoint with a backlog is paused, disabled or removed.
             oldest_pending_age=max(late or 0.0, 0.0) if row["pending"] else math.nan,
-            oldest_open_receipt_age=max(self._oldest_open.values(), default=0.0),
+            oldest_open_receipt_age=max([0.0, *(age for age, is_customer in ages.values() if not is_customer)]),
             dead_by_consumer=tuple((each[0], each[1]) for each in dead),
             open_breakers=tuple(each[0] for each in breakers),
             default_partition_rows=row["default_partition_rows"],

@@ -1,4 +1,4 @@
--- Heartbeats, health checks and queue metrics.
+-- Heartbeats, health checks and queue metrics. Values that alert the operator ignore failures of customers' endpoints.
 
 -- name: report_heartbeat
 -- parameters: process uuid, kind text
@@ -142,7 +142,7 @@ select (select count(d.due_at) from deliveries d where d.status = 'pending') as 
        (select count(*) from deliveries where status = 'dead' and discarded_at is null) as dead,
        -- The timestamp in a delivery id comes from the gateway's clock, so take the age from the journal, which uses
        -- the database's clock.
-       (select jsonb_object_agg(o.tenant, o.age)::text from (
+       (select jsonb_object_agg(o.tenant, jsonb_build_array(o.age, is_customer(o.tenant)))::text from (
         select e.tenant, extract(epoch from now() - min(j.committed_at))::double precision as age
         from endpoint_queue l
         cross join lateral (
@@ -180,7 +180,9 @@ select (select count(d.due_at) from deliveries d where d.status = 'pending') as 
 -- if nothing is due yet, and null if no eligible endpoint has a backlog. `last` is the next cursor, or null at the end.
 --
 -- A blocked delivery counts as due once the block ends. Endpoints that are paused, disabled, removed or at their
--- concurrency limit are never late. The skip scan costs about 8 µs per endpoint with a backlog, regardless of its size.
+-- concurrency limit are never late, and neither is a customer's failing endpoint.
+--
+-- The skip scan costs about 8 µs per endpoint with a backlog, regardless of its size.
 with recursive endpoint_queue as (
     (select d.endpoint_id, d.due_at, 1 as visits from deliveries d where d.status = 'pending' and d.endpoint_id > $1
      order by d.endpoint_id, d.due_at limit 1)
@@ -198,7 +200,8 @@ select extract(epoch from now() - min(greatest(l.due_at, g.opens_at)) filter (wh
 from endpoint_queue l
 left join lateral (
     -- Force lookups by key, even in a plan made while there were no endpoints.
-    select e.status = 'active' and e.removed_at is null and not is_full(s) as open,
+    select e.status = 'active' and e.removed_at is null and not is_full(s)
+               and (s.failing_since is null or not is_customer(e.tenant)) as open,
            greatest(opens_at(e, s, true), s.full_at) as opens_at
     from endpoints e join endpoint_state s on s.endpoint_id = e.id
     where e.id = l.endpoint_id
@@ -209,13 +212,16 @@ left join lateral (
 -- parameters:
 -- index: endpoint_state_breaker
 select distinct e.name from endpoint_state s join endpoints e on e.id = s.endpoint_id
-where s.breaker <> 'closed' and e.removed_at is null order by e.name;
+where s.breaker <> 'closed' and e.removed_at is null and not is_customer(e.tenant) order by e.name;
 
 -- name: dead_by_consumer
 -- parameters:
 -- index: deliveries_dead or deliveries_dead_reason or deliveries_dead_endpoint or deliveries_dead_group
-select e.name, count(*) from deliveries d join endpoints e on e.id = d.endpoint_id
-where d.status = 'dead' and d.discarded_at is null group by e.name order by e.name;
+select e.name, sum(d.letters)::bigint as count
+from (select d0.endpoint_id, count(*) as letters from deliveries d0
+      where d0.status = 'dead' and d0.discarded_at is null group by d0.endpoint_id) d
+cross join lateral (select e0.name, e0.tenant from endpoints e0 where e0.id = d.endpoint_id offset 0) e
+where not is_customer(e.tenant) group by e.name order by e.name;
 
 -- name: ensure_partitions
 -- parameters: parent table, days ahead

@@ -6,15 +6,18 @@ is reported as having closed the receipt.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from operator import itemgetter
 from uuid import UUID
 
+from relay.domain.delivery.lifecycle import DeadReason
 from relay.domain.events.receipt import ReceiptOutcome
+from relay.domain.telemetry.events import DeadLettered
 from relay.store.db import statements
 from relay.store.db.database import Database
+from relay.store.journal.operational import append_exhausted_events
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,7 +54,7 @@ class ReconcileResult:
 
     receipts: int
     redriven: int
-    dead: Mapping[str, Sequence[UUID]]
+    dead: Sequence[DeadLettered]
 
 
 class AckStore:
@@ -101,7 +104,7 @@ class AckStore:
         A delivery that has missed the deadline `max_generations` times is dead-lettered instead. A manual re-drive
         resets that count.
         """
-        async with self._database.connection() as connection:
+        async with self._database.transaction() as connection:
             rows = await connection.fetch(
                 statements.text("reconcile"),
                 batch,
@@ -109,9 +112,16 @@ class AckStore:
                 max_generations,
                 f"no ack arrived within {deadline_seconds:g} s of the 2xx response",
             )
+            if last := [row for row in rows if row["is_last"]]:
+                await append_exhausted_events(
+                    connection, [row["endpoint_id"] for row in last], [row["id"] for row in last]
+                )
         redriven = [row["receipt_id"] for row in rows if not row["is_last"]]
-        dead: dict[str, list[UUID]] = {}
-        for row in rows:
-            if row["is_last"]:
-                dead.setdefault(row["consumer"], []).append(row["id"])
+        by_endpoint: dict[tuple[str, bool], list[UUID]] = {}
+        for row in last:
+            by_endpoint.setdefault((row["consumer"], row["is_customer"]), []).append(row["id"])
+        dead = [
+            DeadLettered(consumer, DeadReason.EXHAUSTED, len(deliveries), tuple(deliveries), is_customer)
+            for (consumer, is_customer), deliveries in by_endpoint.items()
+        ]
         return ReconcileResult(len(set(redriven)), len(redriven), dead)

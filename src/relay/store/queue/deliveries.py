@@ -22,6 +22,7 @@ from relay.domain.delivery.outcome import DeferralReason, classify
 from relay.domain.delivery.request import ErrorClass, SendResult
 from relay.domain.events.envelope import JournalPosition
 from relay.domain.events.receipt import ReceiptOutcome
+from relay.domain.telemetry.events import DeadLettered
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database
 from relay.store.replication.quorum import ReplicationStatus, XidEpoch, read_replication_status
@@ -313,10 +314,14 @@ class Queue:
             )
         return len(rows)
 
-    async def dead_letter_removed(self, *, batch: int) -> Mapping[str, int]:
-        """Dead-letter a batch of deliveries to removed endpoints. Return the counts by endpoint name."""
+    async def dead_letter_removed(self, *, batch: int) -> list[DeadLettered]:
+        """Dead-letter a batch of deliveries to removed endpoints. Return the counts by endpoint."""
         async with self._records.connection() as connection:
-            return Counter(row[0] for row in await connection.fetch(statements.text("dead_letter_removed"), batch))
+            rows = await connection.fetch(statements.text("dead_letter_removed"), batch)
+        return [
+            DeadLettered(consumer, DeadReason.ENDPOINT_REMOVED, count, is_customer=is_customer)
+            for (consumer, is_customer), count in Counter(map(tuple, rows)).items()
+        ]
 
     async def unknown_ids(self, deliveries: Sequence[UUID]) -> list[UUID]:
         async with self._claims.connection() as connection:

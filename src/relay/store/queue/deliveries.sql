@@ -441,7 +441,7 @@ set status = 'dead', dead_at = now(), dead_reason = 'endpoint_removed', last_err
 from endpoints e
 where d.id = any (array(select o.id from backlog o union all select a.id from awaited a))
   and (d.status::text = 'pending' or d.status::text = 'in_flight' and d.received_at is not null) and e.id = d.endpoint_id
-returning e.name;
+returning e.name, is_customer(e.tenant);
 
 -- name: next_due
 -- parameters: endpoints uuid[], busy integer[], windows integer[], default window integer, breaker boolean,

@@ -91,9 +91,9 @@ def steps(receipt: Json, delivery: Json, attempts: Iterable[Json], now: datetime
 
 
 def _caused_dead_letter(attempt: Step, step: Step, delivery: Json) -> bool:
-    """Return whether `step` is a dead letter caused by the failed `attempt`, rather than by removing the endpoint."""
-    is_removal = delivery["reason"] == DeadReason.ENDPOINT_REMOVED
-    return attempt.mark is Milestone.FAILED and step.mark is Milestone.DEAD and not is_removal
+    """Return whether `step` is a dead letter caused by the failed `attempt`, rather than one that ended a wait."""
+    was_waiting = delivery["reason"] in (DeadReason.ENDPOINT_REMOVED, DeadReason.ENDPOINT_DISABLED, DeadReason.TOO_OLD)
+    return attempt.mark is Milestone.FAILED and step.mark is Milestone.DEAD and not was_waiting
 
 
 def waits(ordered: Iterable[Step]) -> Iterator[tuple[Step, float, str]]:

@@ -32,6 +32,8 @@ REASONS: Mapping[str, str] = {
     DeadReason.NO_ROUTE: "no endpoint was subscribed to the event type",
     DeadReason.TOO_LARGE: "the payload is too large to send",
     DeadReason.ENDPOINT_REMOVED: "the endpoint was removed before delivery",
+    DeadReason.ENDPOINT_DISABLED: "the endpoint was disabled and skips its deliveries",
+    DeadReason.TOO_OLD: "the delivery exceeded the endpoint's maximum age",
     DeadReason.EVENT_MISSING: "the event is missing from the journal",
     DeadReason.ERASED: "the payload was erased",
     DeadReason.INTERNAL_ERROR: "a lasting error in Relay or on its host prevented delivery",

@@ -1,4 +1,4 @@
-"""Pause, resume, test or remove an endpoint, or rotate its secret.
+"""Pause, disable, resume, test or remove an endpoint, or rotate its secret.
 
 Every action has a confirmation page. A new secret is shown only once. Resubmitting the rotation form has no effect,
 because a second rotation would invalidate the secret that the receiver still uses.
@@ -15,7 +15,7 @@ from starlette.routing import Route
 
 from relay.console.lists import form_errors
 from relay.console.pages.endpoints.snippets import snippets
-from relay.console.pages.endpoints.view import PATH, endpoint_url, format_capped
+from relay.console.pages.endpoints.view import DISABLED_EFFECTS, PATH, endpoint_url, format_capped
 from relay.console.pages.events.routes import receipt_url
 from relay.console.rendering import as_json
 from relay.console.requests import PageVisit, page_endpoint
@@ -25,6 +25,7 @@ from relay.services.endpoints.health import get_endpoint_health
 from relay.services.endpoints.models import EndpointShown, SecretGiven
 from relay.services.endpoints.service import (
     Versioned,
+    disable_endpoint,
     get_endpoint,
     pause_endpoint,
     remove_endpoint,
@@ -78,7 +79,7 @@ def is_chat(endpoint: EndpointShown) -> bool:
 async def show_pause(visit: PageVisit) -> Response:
     endpoint = (await current_endpoint(visit)).value
     if endpoint.state == "disabled":
-        effect = "This endpoint is disabled, so its deliveries are already on hold. It will remain disabled."
+        effect = "This endpoint is disabled, so nothing is sent to it. It will remain disabled."
     else:
         effect = "Attempts in progress will finish. All other deliveries wait until you resume the endpoint."
     queueing = (
@@ -92,6 +93,17 @@ async def pause(visit: PageVisit) -> Response:
     return visit.redirect_with_notice(
         current_endpoint_url(visit), "endpoint_paused" if state == "paused" else "endpoint_still_disabled"
     )
+
+
+async def show_disable(visit: PageVisit) -> Response:
+    endpoint = (await current_endpoint(visit)).value
+    paragraphs = ("Attempts in progress will finish.", DISABLED_EFFECTS[endpoint.when_disabled])
+    return _confirm(visit, endpoint, "disable", Confirmation("Disable", paragraphs))
+
+
+async def disable(visit: PageVisit) -> Response:
+    await disable_endpoint(visit.client, visit.path_id(ids.ENDPOINT))
+    return visit.redirect_with_notice(current_endpoint_url(visit), "endpoint_disabled")
 
 
 async def show_resume(visit: PageVisit) -> Response:
@@ -284,6 +296,7 @@ def _confirm(
 
 _ACTIONS = {
     "pause": (show_pause, pause),
+    "disable": (show_disable, disable),
     "resume": (show_resume, resume),
     "rotate": (show_rotate, rotate),
     "test": (show_test, test),

@@ -10,7 +10,7 @@ from urllib.parse import quote, urlencode
 from relay.console.pages.events.routes import StatusBadge, receipt_url
 from relay.console.rendering import as_json
 from relay.domain.egress.masking import mask_url
-from relay.domain.endpoints.config import OPTIONS, Transport
+from relay.domain.endpoints.config import OPTIONS, Transport, WhenDisabled
 from relay.domain.endpoints.options import Option, format_value
 from relay.services.endpoints.health import BreakerShown, EndpointHealthListed, FailuresShown
 from relay.services.endpoints.models import EndpointShown
@@ -24,6 +24,11 @@ PATH = "/console/endpoints"
 
 
 NO_VALUE = "\N{EN DASH}"
+
+DISABLED_EFFECTS = {
+    WhenDisabled.HOLD: "Its deliveries are on hold until you resume it.",
+    WhenDisabled.SKIP: "Its pending deliveries become dead letters, and it receives no new events until you resume it.",
+}
 
 _BLOCKED_STATES: Mapping[str, StatusBadge] = {
     "breaker": StatusBadge("✗ circuit breaker open", "bad"),
@@ -111,10 +116,7 @@ def blocked_reason(endpoint: EndpointShown) -> str:
     if endpoint.state == "paused":
         return "This endpoint is paused. Its deliveries are on hold until you resume it."
     if endpoint.state == "disabled":
-        return (
-            f"Relay disabled this endpoint after an error response ({endpoint.state_reason}). Its deliveries "
-            "are on hold until you resume it."
-        )
+        return f"This endpoint is disabled ({endpoint.state_reason}). {DISABLED_EFFECTS[endpoint.when_disabled]}"
     limit = endpoint.closed_by
     return "" if limit is None else f"Deliveries are waiting because {describe_limit(limit)}."
 

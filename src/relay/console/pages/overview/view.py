@@ -218,7 +218,7 @@ def _alerts(
         if each.verdict == verdict
     ]
     for endpoint in _endpoint_links(disabled):
-        label = f"{endpoint.name} was disabled after it returned an error response. Its deliveries are on hold."
+        label = f"{endpoint.name} is disabled. Its deliveries are on hold."
         alerts.append(Alert(_state("warn"), label, endpoint.url))
     return alerts
 
@@ -336,7 +336,7 @@ def _facts(signals: SignalsShown) -> list[Statistic]:
 
 def _blocked_group(limit: str, blocked: ClosedLanesShown) -> BlockedGroup:
     first = _endpoint_links(blocked.first)
-    labels = {PAUSED: "paused by an operator", DISABLED: "disabled after it returned an error response"}
+    labels = {PAUSED: "paused by an operator", DISABLED: "disabled"}
     return BlockedGroup(limit, labels.get(limit) or describe_limit(limit), first, blocked.lanes - len(first))
 
 

@@ -1,0 +1,50 @@
+"""Disable endpoints that have failed for too long, and dead-letter deliveries that may no longer wait.
+
+Both limits must hold when no attempt is made, such as behind an open circuit breaker, so they have their own loop.
+"""
+
+from __future__ import annotations
+
+from relay.domain.runtime import Runtime
+from relay.domain.telemetry.events import Listener, Loop, LoopSucceeded
+from relay.domain.telemetry.maintenance import poll_delay
+from relay.store.queue.expiry import ExpiryStore
+
+INTERVAL_SECONDS, MAX_INTERVAL_SECONDS = 1.0, 3.0
+BATCH = 500
+
+
+class Expirer:
+    """The loop that enforces endpoints' time limits for the whole installation. Several can run concurrently."""
+
+    def __init__(self, *, store: ExpiryStore, runtime: Runtime, emit: Listener) -> None:
+        self._store = store
+        self._runtime = runtime
+        self._emit = emit
+
+    async def run(self) -> None:
+        previous_duration = 0.0
+        while True:
+            started = self._runtime.monotonic()
+            if await self._step() < BATCH:
+                duration = self._runtime.monotonic() - started
+                delay = poll_delay(
+                    duration,
+                    previous_duration=previous_duration,
+                    interval=INTERVAL_SECONDS,
+                    maximum=MAX_INTERVAL_SECONDS,
+                )
+                previous_duration = duration
+                await self._runtime.sleep(delay)
+
+    async def _step(self) -> int:
+        """Process one batch of endpoints and one of deliveries. Return the size of the larger batch."""
+        checked = await self._store.check_failing(batch=BATCH)
+        for disabled in checked.disabled:
+            self._emit(disabled)
+        expired = 0
+        for dead_letters in await self._store.expire_deliveries(batch=BATCH):
+            self._emit(dead_letters)
+            expired += dead_letters.count
+        self._emit(LoopSucceeded(Loop.EXPIRER, checked.count + expired))
+        return max(checked.count, expired)

@@ -1,0 +1,23 @@
+"""Operational events, which Relay publishes about endpoints and their deliveries.
+
+The database writes and routes them: see store/functions/append_operational_events.sql.
+"""
+
+from __future__ import annotations
+
+from enum import StrEnum
+
+RESERVED_PREFIX = "relay."
+"""Senders cannot post types with this prefix in customers, or in tenants that receive operational events."""
+
+
+class OperationalType(StrEnum):
+    """The type of an operational event."""
+
+    ENDPOINT_CREATED = "relay.endpoint.created"
+    ENDPOINT_UPDATED = "relay.endpoint.updated"
+    ENDPOINT_DELETED = "relay.endpoint.deleted"
+    ENDPOINT_FAILING = "relay.endpoint.failing"
+    ENDPOINT_RECOVERED = "relay.endpoint.recovered"
+    ENDPOINT_DISABLED = "relay.endpoint.disabled"
+    DELIVERY_EXHAUSTED = "relay.delivery.exhausted"

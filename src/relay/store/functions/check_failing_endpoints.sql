@@ -1,0 +1,54 @@
+-- Act on up to `p_batch` endpoints whose failure period has lasted long enough. Return one row for each, with a
+-- `reason` if it was disabled.
+--
+-- An endpoint is reported as failing after `p_report_seconds`, and disabled after its `disable_after_seconds`. Neither
+-- needs a new attempt, so both happen behind an open circuit breaker. The period of an endpoint that is no longer
+-- active ends, so that later calls do not examine it. Locked endpoints are left for the next call.
+create or replace function check_failing_endpoints(p_batch integer, p_report_seconds double precision)
+returns table (consumer text, reason text) language plpgsql as $$
+declare
+    due record;
+    events jsonb := '[]';
+    overdue uuid[] := '{}';
+    reasons text[] := '{}';
+    inactive uuid[] := '{}';
+begin
+    for due in
+        select s as state, s.endpoint_id as id, e.name, e.is_active, e.disable_after_seconds, c.*
+        from endpoint_state s
+        cross join lateral (
+            select e0.name, e0.disable_after_seconds, e0.status = 'active' and e0.removed_at is null as is_active
+            from endpoints e0 where e0.id = s.endpoint_id offset 0
+        ) e
+        cross join lateral (
+            select s.failing_since + e.disable_after_seconds * interval '1 second' <= now() as is_overdue,
+                   s.failed_delivery is not null and coalesce(s.failing_reported_at < s.failing_since, true)
+                       and s.failing_since + least(p_report_seconds, e.disable_after_seconds) * interval '1 second'
+                           <= now() as is_unreported
+        ) c
+        where s.failing_since is not null and (not e.is_active or c.is_overdue or c.is_unreported)
+        order by s.endpoint_id limit p_batch
+        for no key update of s skip locked
+    loop
+        consumer := due.name;
+        reason := null;
+        if due.is_active and due.is_unreported then
+            update endpoint_state s set failing_reported_at = now() where s.endpoint_id = due.id;
+            events := events || failing_event(due.state);
+        end if;
+        if not due.is_active then
+            inactive := inactive || due.id;
+        elsif due.is_overdue then
+            reason := format('every attempt failed for %s s', due.disable_after_seconds);
+            overdue := overdue || due.id;
+            reasons := reasons || reason;
+        end if;
+        return next;
+    end loop;
+    if found then
+        events := events || disable_endpoints(overdue, reasons, 'failing');
+        update endpoint_state s set failing_since = null, failed_attempts = null, failed_delivery = null
+        where s.endpoint_id = any (inactive || overdue);
+        perform append_operational_events(events);
+    end if;
+end $$;

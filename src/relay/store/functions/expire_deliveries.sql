@@ -1,0 +1,71 @@
+-- Dead-letter up to `p_batch` pending deliveries that are older than their endpoint's `max_age_seconds`, or whose
+-- endpoint is disabled with `skip`. Return the counts by endpoint and reason. Locked deliveries are left for the next
+-- call.
+--
+-- A delivery's age counts from its event, whose time is in its id, or else from its last re-drive. If it was queued
+-- later than its event (`owed_by`), the age counts from its first attempt, or from its due time until then.
+--
+-- The search alternates between the endpoints that expire deliveries and those that have a backlog, so its cost
+-- depends on the smaller set.
+create or replace function expire_deliveries(p_batch integer)
+returns table (consumer text, is_customer boolean, reason text, deliveries integer) language plpgsql as $$
+#variable_conflict use_column
+declare
+    endpoint record;
+    next_id uuid := '00000000-0000-0000-0000-000000000000';
+    done_id uuid := next_id;
+    remaining integer := p_batch;
+    cutoff timestamptz;
+    expired uuid[];
+    events jsonb := '[]';
+begin
+    while remaining > 0 loop
+        select e.id, e.name, e.tenant, e.max_age_seconds, e.status = 'disabled' and e.when_disabled = 'skip' as skips
+        into endpoint from endpoints e
+        where e.id >= next_id and e.id <> done_id and e.removed_at is null
+          and (e.max_age_seconds is not null or e.status = 'disabled' and e.when_disabled = 'skip')
+        order by e.id limit 1;
+        exit when not found;
+        select d.endpoint_id into next_id from deliveries d
+        where d.status = 'pending' and d.endpoint_id >= endpoint.id order by d.endpoint_id, d.due_at limit 1;
+        exit when not found;
+        continue when next_id <> endpoint.id;
+        done_id := endpoint.id;
+
+        if endpoint.skips then
+            reason := 'endpoint_disabled';
+            expired := array(
+                select d.id from deliveries d where d.status = 'pending' and d.endpoint_id = endpoint.id
+                order by d.due_at limit remaining for no key update skip locked);
+        else
+            reason := 'too_old';
+            cutoff := now() - endpoint.max_age_seconds * interval '1 second';
+            expired := array(
+                select d.id from deliveries d
+                where d.endpoint_id = endpoint.id and d.status = 'pending'
+                  and d.id < rpad(lpad(to_hex((extract(epoch from cutoff) * 1000)::bigint), 12, '0'), 32, '0')::uuid
+                  and (d.redriven_at is null or d.redriven_at < cutoff)
+                  and (d.redriven_at is not null or d.owed_by is null
+                       or coalesce(d.generation_started_at, d.due_at) < cutoff)
+                order by d.id limit remaining for no key update skip locked);
+            events := events || to_jsonb(array(
+                select exhausted_event(endpoint.id, x.id, 'too_old') from unnest(expired) as x (id)));
+        end if;
+        continue when expired = '{}';
+
+        update deliveries d
+        set status = 'dead', dead_at = now(), dead_reason = reason::dead_reason,
+            last_error = case when endpoint.skips then 'the endpoint is disabled'
+                              else format('not delivered within %s s', endpoint.max_age_seconds) end
+                         || coalesce('; last error: ' || case when d.generation_attempts > 0 then d.last_error end, '')
+        where d.id = any (expired);
+        consumer := endpoint.name;
+        is_customer := is_customer(endpoint.tenant);
+        deliveries := cardinality(expired);
+        remaining := remaining - cardinality(expired);
+        return next;
+    end loop;
+    if events <> '[]' then
+        perform append_operational_events(events);
+    end if;
+end $$;

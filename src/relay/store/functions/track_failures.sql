@@ -1,0 +1,66 @@
+-- Apply a batch of attempts to their endpoints' failure periods, and return the events for append_operational_events.
+--
+-- A failure period starts with a failed attempt and ends with a success. Unlike the circuit breaker, it counts every
+-- failure, including a 4xx, except for attempts that Relay aborted. The third failure reports the endpoint as failing,
+-- unless check_failing_endpoints has done so. The next success then reports it as recovered.
+--
+-- Attempts to deliver operational events start and end periods but never cause a report. Otherwise, two unreliable
+-- endpoints could report each other forever.
+--
+-- Only the attempts in `p_held` and `p_held_tokens` count. The caller must have locked the states of `p_endpoints`.
+create or replace function track_failures(
+    p_endpoints uuid[], p_held uuid[], p_held_tokens uuid[], o_delivery uuid[], o_token uuid[], o_receipt uuid[],
+    o_endpoint uuid[], o_class text[], o_error_class text[]
+) returns jsonb language plpgsql as $$
+#variable_conflict use_column
+declare
+    events jsonb := '[]';
+    batch record;
+    known endpoint_state;
+    s endpoint_state;
+    place integer;
+begin
+    for batch in
+        select o.endpoint, array_agg(o.place order by o.place) as places
+        from unnest(o_delivery, o_token, o_endpoint, o_class, o_error_class) with ordinality
+            as o (delivery, token, endpoint, class, error_class, place)
+        join unnest(p_held, p_held_tokens) as h (id, token) on h.id = o.delivery and h.token = o.token
+        where o.endpoint = any (p_endpoints) and (o.class = 'success' or o.error_class is distinct from 'cut_short')
+        group by o.endpoint order by o.endpoint
+    loop
+        select k.* into known from endpoint_state k where k.endpoint_id = batch.endpoint;
+        s := known;
+        foreach place in array batch.places loop
+            if o_class[place] = 'success' then
+                s.failing_since := null;
+                s.failed_attempts := null;
+                s.failed_delivery := null;
+                continue when s.failing_reported_at is null;
+            else
+                s.failing_since := coalesce(s.failing_since, now());
+                continue when s.failing_reported_at >= s.failing_since;
+            end if;
+            continue when (select is_operational(r.type) from receipts r where r.id = o_receipt[place]);
+
+            if o_class[place] = 'success' then
+                s.failing_reported_at := null;
+                events := events || jsonb_build_object(
+                    'type', 'relay.endpoint.recovered', 'endpoint_id', s.endpoint_id,
+                    'delivery_id', o_delivery[place]);
+            else
+                s.failed_attempts := coalesce(s.failed_attempts, 0) + 1;
+                s.failed_delivery := o_delivery[place];
+                if s.failed_attempts >= 3 then
+                    s.failing_reported_at := greatest(now(), s.failing_since);
+                    events := events || failing_event(s);
+                end if;
+            end if;
+        end loop;
+        continue when s is not distinct from known;
+        update endpoint_state k
+        set failing_since = s.failing_since, failed_attempts = s.failed_attempts, failed_delivery = s.failed_delivery,
+            failing_reported_at = s.failing_reported_at
+        where k.endpoint_id = batch.endpoint;
+    end loop;
+    return events;
+end $$;

@@ -1,0 +1,28 @@
+"""Append operational events in the transaction of their cause.
+
+Appending locks a journal partition's head, so it must be the last step of its transaction.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Sequence
+from uuid import UUID
+
+from relay.domain.events.operational import OperationalType
+from relay.store.db import statements
+from relay.store.db.database import Connection
+
+
+async def append_endpoint_event(
+    connection: Connection, event_type: OperationalType, endpoint_id: UUID, **fields: object
+) -> None:
+    """Append an event about an endpoint, if it has a subscriber. `fields` are added to the payload."""
+    await connection.execute(statements.text("append_endpoint_event"), event_type, endpoint_id, json.dumps(fields))
+
+
+async def append_exhausted_events(
+    connection: Connection, endpoints: Sequence[UUID], deliveries: Sequence[UUID]
+) -> None:
+    """Append `relay.delivery.exhausted` for each delivery, if it has a subscriber. Both lists have the same order."""
+    await connection.execute(statements.text("append_exhausted_events"), endpoints, deliveries)

@@ -1,0 +1,47 @@
+"""Disable endpoints that have failed for too long, and dead-letter deliveries that may no longer wait.
+
+Each call is one transaction, which also writes the resulting operational events. Several processes can call at once.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from relay.domain.delivery.lifecycle import DeadReason
+from relay.domain.telemetry.events import DeadLettered, EndpointDisabled
+from relay.store.db import statements
+from relay.store.db.database import Database
+
+REPORT_AFTER_SECONDS = 10.0
+"""An endpoint that has only failed for this long is reported as failing, however few attempts it had."""
+
+
+@dataclass(frozen=True, slots=True)
+class FailingChecked:
+    """The number of failing endpoints that needed action, and those among them that were disabled."""
+
+    count: int
+    disabled: Sequence[EndpointDisabled]
+
+
+class ExpiryStore:
+    """Enforces `disable_after_seconds`, `when_disabled` and `max_age_seconds`."""
+
+    def __init__(self, database: Database) -> None:
+        self._database = database
+
+    async def check_failing(self, *, batch: int) -> FailingChecked:
+        """Report or disable up to `batch` endpoints that have been failing for long enough."""
+        async with self._database.connection() as connection:
+            rows = await connection.fetch(statements.text("check_failing_endpoints"), batch, REPORT_AFTER_SECONDS)
+        return FailingChecked(len(rows), [EndpointDisabled(consumer, reason) for consumer, reason in rows if reason])
+
+    async def expire_deliveries(self, *, batch: int) -> list[DeadLettered]:
+        """Dead-letter up to `batch` pending deliveries that are too old or whose disabled endpoint skips them."""
+        async with self._database.connection() as connection:
+            rows = await connection.fetch(statements.text("expire_deliveries"), batch)
+        return [
+            DeadLettered(consumer, DeadReason(reason), count, is_customer=is_customer)
+            for consumer, is_customer, reason, count in rows
+        ]

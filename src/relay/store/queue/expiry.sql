@@ -1,0 +1,11 @@
+-- Time limits on failing endpoints and on pending deliveries.
+
+-- name: check_failing_endpoints
+-- parameters: batch integer, report after seconds double precision
+-- index: endpoint_state_failing
+select * from check_failing_endpoints($1, $2);
+
+-- name: expire_deliveries
+-- parameters: batch integer
+-- index: endpoints_expiring
+select * from expire_deliveries($1);

@@ -1,0 +1,46 @@
+"""Record attempts and let failure periods pass, for tests that use the API harness."""
+
+from __future__ import annotations
+
+from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
+from relay.domain.delivery.outcome import EndpointFeedback, OutcomeClass
+from relay.store.queue.expiry import ExpiryStore
+from tests.api.harness import attempt_record
+
+
+async def _record(harness, claimed, move, outcome_class, feedback=None, **fields):
+    record = attempt_record(claimed or await harness.claim(), move, outcome_class, **fields)
+    await harness.queue.record([record._replace(endpoint_feedback=feedback or EndpointFeedback(responded=True))])
+
+
+async def succeed(harness, claimed=None):
+    await _record(harness, claimed, DeliveryTransition.ACK, OutcomeClass.SUCCESS)
+
+
+async def fail(harness, claimed=None, status_code=408):
+    """Record a failure that is retried immediately and does not open the circuit breaker."""
+    await _record(harness, claimed, DeliveryTransition.RETRY, OutcomeClass.RETRYABLE, status_code=status_code)
+
+
+async def exhaust(harness, claimed=None):
+    fields = {"status_code": 408, "dead_reason": DeadReason.EXHAUSTED}
+    await _record(harness, claimed, DeliveryTransition.DEAD_LETTER, OutcomeClass.RETRYABLE, **fields)
+
+
+async def gone(harness, claimed=None):
+    feedback = EndpointFeedback(responded=True, disable=True)
+    fields = {"status_code": 410, "dead_reason": DeadReason.PERMANENT_FAILURE}
+    await _record(harness, claimed, DeliveryTransition.DEAD_LETTER, OutcomeClass.PERMANENT, feedback, **fields)
+
+
+async def sweep(harness):
+    """Do what a dispatcher does once a second."""
+    store = ExpiryStore(harness.database)
+    await store.check_failing(batch=100)
+    await store.expire_deliveries(batch=100)
+
+
+async def fail_for(harness, seconds):
+    """Make every failure period `seconds` longer, then sweep."""
+    await harness.sql("update endpoint_state set failing_since = failing_since - $1 * interval '1 second'", seconds)
+    await sweep(harness)
