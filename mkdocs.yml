@@ -34,6 +34,8 @@ nav:
       - guides/filters.md
       - guides/replay.md
       - guides/erasure.md
+      - guides/failing-endpoints.md
+      - guides/operational-events.md
       - guides/authentication.md
       - guides/console.md
   - Operations:

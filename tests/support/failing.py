@@ -44,3 +44,8 @@ async def fail_for(harness, seconds):
     """Make every failure period `seconds` longer, then sweep."""
     await harness.sql("update endpoint_state set failing_since = failing_since - $1 * interval '1 second'", seconds)
     await sweep(harness)
+
+
+async def age_deliveries(harness):
+    """Move the time in every delivery's id back by years."""
+    await harness.sql("update deliveries set id = overlay(id::text placing '0100' from 1)::uuid")

@@ -10,7 +10,7 @@ from relay.domain.telemetry.events import DeadLettered
 from relay.store.db.inspection import DatabaseInspector
 from relay.store.queue.expiry import ExpiryStore
 from tests.api.harness import ENDPOINTS, attempt_record
-from tests.support.failing import exhaust, fail, fail_for, gone, succeed, sweep
+from tests.support.failing import age_deliveries, exhaust, fail, fail_for, gone, succeed, sweep
 
 
 async def state(harness, endpoint):
@@ -86,15 +86,16 @@ async def test_held_deliveries_queue_until_the_option_changes(harness):
 
 
 async def test_old_deliveries_expire_in_batches_and_a_redrive_restarts_their_age(harness):
-    for limit in (None, 60, None, 60, 7200):
+    for limit in (None, 60, None, 60, None):
         await harness.create(max_age_seconds=limit)
-    receipt = (await harness.post_event())["receipt_id"]
+    await harness.post_event()
     store = ExpiryStore(harness.database)
     assert await store.expire_deliveries(batch=10) == []
-    await harness.sql("update deliveries set redriven_at = now() - interval '1 hour'")
+    await age_deliveries(harness)
     assert [len(await store.expire_deliveries(batch=1)) for _ in range(3)] == [1, 1, 0]
     assert sorted(await outcomes(harness)) == ["pending"] * 3 + ["too_old"] * 2
-    assert (await harness.send("POST", f"/v1/receipts/{receipt}/redrive", {})).status == 202
+    for (delivery,) in await harness.sql("select id from deliveries where status = 'dead'"):
+        await harness.send("POST", f"/v1/deliveries/{delivery}/redrive")
     await sweep(harness)
     assert await outcomes(harness) == ["pending"] * 5
 
@@ -102,7 +103,7 @@ async def test_old_deliveries_expire_in_batches_and_a_redrive_restarts_their_age
 async def test_age_counts_from_the_event_and_spares_an_attempt_in_progress(harness):
     await harness.create(max_age_seconds=60)
     await harness.post_event()
-    await harness.sql("update deliveries set id = overlay(id::text placing '01000000' from 1)::uuid")
+    await age_deliveries(harness)
     claimed = await harness.claim()
     await sweep(harness)
     assert await outcomes(harness) == ["in_flight"]

@@ -13,7 +13,7 @@ from tests.api.harness import ENDPOINTS, JSON
 from tests.store.verification import run_verification
 from tests.support.asgi import call
 from tests.support.credentials import bearer
-from tests.support.failing import exhaust, fail, fail_for, gone, succeed, sweep
+from tests.support.failing import age_deliveries, exhaust, fail, fail_for, gone, succeed, sweep
 from tests.support.organizations import create_organization
 
 
@@ -95,7 +95,7 @@ async def test_each_cause_is_reported(harness):
     await harness.send("POST", f"{path}/resume")
     await harness.send("POST", f"{path}/disable")
     await harness.post_event()
-    await harness.sql("update deliveries set redriven_at = now() - interval '1 hour'")
+    await age_deliveries(harness)
     await sweep(harness)
     causes = [each.get("cause") or each["reason"] for each in await published(harness)]
     assert causes == ["exhausted", "gone", "manual", "too_old"]
@@ -121,7 +121,7 @@ async def test_senders_cannot_forge_relay_types(harness, kind):
         tenant = organization.id if kind == "organization" else organization.customers["ada"]
     harness.default_headers[:] = [bearer((await harness.credentials.key(tenant=tenant)).secret)]
     endpoint = await harness.create()
-    source = (await harness.send("POST", "/v1/sources", {"name": "shop", "type_from": "header:X-Kind"})).json()
+    source = (await harness.send("POST", "/v1/sources", {"name": "shop", "auth": ["bearer"], "type_from": "header:X-Kind"})).json()
     forged = "relay.endpoint.disabled"
     cloudevent = {"specversion": "1.0", "id": "1", "source": "/shop", "type": forged}
     requests = [
