@@ -27,6 +27,8 @@ CREATE TYPE public.dead_reason AS ENUM (
     'endpoint_removed',
     'event_missing',
     'internal_error',
+    'endpoint_disabled',
+    'too_old',
     'erased'
 );
 
@@ -73,32 +75,6 @@ CREATE TYPE public.transport AS ENUM (
     'discord',
     'slack'
 );
-
-CREATE TABLE public.endpoint_state (
-    endpoint_id uuid NOT NULL,
-    breaker public.breaker_status DEFAULT 'closed'::public.breaker_status NOT NULL,
-    failures integer DEFAULT 0 NOT NULL,
-    trips integer DEFAULT 0 NOT NULL,
-    opened_at timestamp with time zone,
-    cooldown_until timestamp with time zone,
-    probe_token uuid,
-    probe_until timestamp with time zone,
-    tokens double precision,
-    tokens_at timestamp with time zone,
-    held_until timestamp with time zone,
-    held_reason text,
-    found_closed_at timestamp with time zone,
-    found_closed_reason text,
-    full_at timestamp with time zone,
-    answered_at timestamp with time zone,
-    looked_from timestamp with time zone,
-    claimed_second bigint DEFAULT 0 NOT NULL,
-    redrive_from timestamp with time zone,
-    redrive_before timestamp with time zone,
-    redrive_turn integer DEFAULT 0 NOT NULL,
-    past_blocks public.blocked_period[]
-)
-WITH (fillfactor='50');
 
 CREATE TABLE public.endpoints (
     id uuid NOT NULL,
@@ -153,6 +129,36 @@ CREATE TABLE public.endpoints (
     CONSTRAINT endpoints_when_disabled_check CHECK ((when_disabled = ANY (ARRAY['hold'::text, 'skip'::text])))
 );
 
+CREATE TABLE public.endpoint_state (
+    endpoint_id uuid NOT NULL,
+    breaker public.breaker_status DEFAULT 'closed'::public.breaker_status NOT NULL,
+    failures integer DEFAULT 0 NOT NULL,
+    trips integer DEFAULT 0 NOT NULL,
+    opened_at timestamp with time zone,
+    cooldown_until timestamp with time zone,
+    probe_token uuid,
+    probe_until timestamp with time zone,
+    tokens double precision,
+    tokens_at timestamp with time zone,
+    held_until timestamp with time zone,
+    held_reason text,
+    found_closed_at timestamp with time zone,
+    found_closed_reason text,
+    full_at timestamp with time zone,
+    answered_at timestamp with time zone,
+    looked_from timestamp with time zone,
+    claimed_second bigint DEFAULT 0 NOT NULL,
+    redrive_from timestamp with time zone,
+    redrive_before timestamp with time zone,
+    redrive_turn integer DEFAULT 0 NOT NULL,
+    past_blocks public.blocked_period[],
+    failing_since timestamp with time zone,
+    failed_attempts integer,
+    failed_delivery uuid,
+    failing_reported_at timestamp with time zone
+)
+WITH (fillfactor='50');
+
 CREATE TABLE public.acks_counted (
     tenant text NOT NULL,
     at timestamp with time zone NOT NULL,
@@ -196,6 +202,11 @@ CREATE TABLE public.console_sessions (
     expires_at timestamp with time zone NOT NULL,
     CONSTRAINT console_sessions_secret_sha256_check CHECK ((octet_length(secret_sha256) = 32)),
     CONSTRAINT console_sessions_token_sha256_check CHECK ((octet_length(token_sha256) = 32))
+);
+
+CREATE TABLE public.customer_deletions (
+    tenant text NOT NULL,
+    due_at timestamp with time zone DEFAULT now() NOT NULL
 );
 
 CREATE TABLE public.dead_letter_days (
@@ -488,6 +499,7 @@ CREATE TABLE public.pruned_ranges (
     first bigint NOT NULL,
     last bigint NOT NULL,
     pruned_at timestamp with time zone DEFAULT now() NOT NULL,
+    by_retention boolean DEFAULT true NOT NULL,
     CONSTRAINT pruned_ranges_check CHECK ((last >= first)),
     CONSTRAINT pruned_ranges_first_check CHECK ((first >= 1)),
     CONSTRAINT pruned_ranges_partition_check CHECK (((partition >= 0) AND (partition <= 15)))
@@ -700,6 +712,9 @@ ALTER TABLE ONLY public.commit_minutes
 ALTER TABLE ONLY public.console_sessions
     ADD CONSTRAINT console_sessions_pkey PRIMARY KEY (token_sha256);
 
+ALTER TABLE ONLY public.customer_deletions
+    ADD CONSTRAINT customer_deletions_pkey PRIMARY KEY (tenant);
+
 ALTER TABLE ONLY public.dead_letter_days
     ADD CONSTRAINT dead_letter_days_pkey PRIMARY KEY (tenant, day, consumer);
 
@@ -825,6 +840,8 @@ CREATE INDEX audit_page ON public.audit USING btree (tenant, at, id);
 
 CREATE INDEX console_sessions_expiry ON public.console_sessions USING btree (expires_at);
 
+CREATE INDEX customer_deletions_due ON public.customer_deletions USING btree (due_at);
+
 CREATE INDEX dead_letter_days_day ON public.dead_letter_days USING btree (day);
 
 CREATE INDEX dead_letter_minutes_minute ON public.dead_letter_minutes USING btree (minute);
@@ -855,11 +872,15 @@ CREATE INDEX deliveries_troubled ON public.deliveries USING btree (endpoint_id, 
 
 CREATE INDEX endpoint_state_breaker ON public.endpoint_state USING btree (endpoint_id) WHERE (breaker <> 'closed'::public.breaker_status);
 
+CREATE INDEX endpoint_state_failing ON public.endpoint_state USING btree (endpoint_id) WHERE (failing_since IS NOT NULL);
+
 CREATE INDEX endpoints_config_secret ON public.endpoints USING btree (config_secret_id) WHERE (config_secret_id IS NOT NULL);
 
 CREATE INDEX endpoints_credential ON public.endpoints USING btree (credential) WHERE ((credential IS NOT NULL) AND (removed_at IS NULL));
 
 CREATE INDEX endpoints_every_name ON public.endpoints USING btree (tenant, name);
+
+CREATE INDEX endpoints_expiring ON public.endpoints USING btree (id) WHERE ((removed_at IS NULL) AND ((max_age_seconds IS NOT NULL) OR ((status = 'disabled'::public.endpoint_status) AND (when_disabled = 'skip'::text))));
 
 CREATE UNIQUE INDEX endpoints_name ON public.endpoints USING btree (tenant, name) WHERE (removed_at IS NULL);
 
@@ -888,6 +909,8 @@ CREATE INDEX keys_page ON public.keys USING btree (tenant, id) WHERE (revoked_at
 CREATE INDEX keys_source ON public.keys USING btree (source_id);
 
 CREATE INDEX open_receipt_days_day ON public.open_receipt_days USING btree (day);
+
+CREATE INDEX pruned_ranges_by_retention ON public.pruned_ranges USING btree (day) WHERE by_retention;
 
 CREATE INDEX receipts_event ON public.receipts USING btree (tenant, event_id, id) WHERE (event_id <> ('evt_'::text || replace((id)::text, '-'::text, ''::text)));
 
@@ -950,6 +973,9 @@ CREATE TRIGGER an_unrouted_event_is_noted_anew AFTER UPDATE OF void_at ON public
 CREATE TRIGGER audit_is_appended_to BEFORE DELETE OR UPDATE OR TRUNCATE ON public.audit FOR EACH STATEMENT EXECUTE FUNCTION public.refuse_rewriting();
 
 CREATE CONSTRAINT TRIGGER tenants_wait_for_appends AFTER UPDATE OF removed_at ON public.tenants DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN (((new.kind = 'customer'::text) AND (old.removed_at IS NULL))) EXECUTE FUNCTION public.wait_for_appends();
+
+ALTER TABLE ONLY public.customer_deletions
+    ADD CONSTRAINT customer_deletions_tenant_fkey FOREIGN KEY (tenant) REFERENCES public.tenants(id);
 
 ALTER TABLE ONLY public.endpoint_state
     ADD CONSTRAINT endpoint_state_endpoint_id_fkey FOREIGN KEY (endpoint_id) REFERENCES public.endpoints(id);

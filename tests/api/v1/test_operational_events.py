@@ -121,7 +121,9 @@ async def test_senders_cannot_forge_relay_types(harness, kind):
         tenant = organization.id if kind == "organization" else organization.customers["ada"]
     harness.default_headers[:] = [bearer((await harness.credentials.key(tenant=tenant)).secret)]
     endpoint = await harness.create()
-    source = (await harness.send("POST", "/v1/sources", {"name": "shop", "auth": ["bearer"], "type_from": "header:X-Kind"})).json()
+    source = (
+        await harness.send("POST", "/v1/sources", {"name": "shop", "auth": ["bearer"], "type_from": "header:X-Kind"})
+    ).json()
     forged = "relay.endpoint.disabled"
     cloudevent = {"specversion": "1.0", "id": "1", "source": "/shop", "type": forged}
     requests = [

@@ -15,7 +15,7 @@ from tests.store.harness import Harness
 STORE = SOURCE / "store"
 STATEMENTS = list(statements.load().values())
 FUNCTIONS = {name: name for name in ("append_events", "record_outcomes", "void_events", "ack_deliveries")} | {
-    name: name for name in ("expire_dead_letters", "sweep_pruned_day")
+    name: name for name in ("expire_deliveries", "expire_dead_letters", "sweep_pruned_day")
 }
 
 # Writes to deliveries that need no lease token, with the reason. All other writes follow a claim and must be fenced.
@@ -23,6 +23,7 @@ UNFENCED_WRITES = {
     "claim_due": "is the claim",
     "append_events": "creates the deliveries",
     "void_events": "cancels unsent deliveries and their leases",
+    "expire_deliveries": "changes only pending deliveries",
     "dead_letter_removed": "changes only pending deliveries",
     "ack_deliveries": "applies regardless of the lease: it ends the lease and keeps the token",
     "reconcile": "changes only received deliveries, which have no lease",
@@ -37,12 +38,10 @@ UNFENCED_WRITES = {
 
 
 def body(statement: Statement) -> str:
-    """Return the statement's SQL, or the last migration that defines the function that it calls."""
+    """Return the statement's SQL, or the function that it calls."""
     if statement.name not in FUNCTIONS:
         return statement.text
-    migrations = (STORE / "migrations").glob("*.sql")
-    bodies = [text.read_text() for text in sorted(migrations)]
-    return [text for text in bodies if f"function {FUNCTIONS[statement.name]}(" in text][-1]
+    return (STORE / "functions" / f"{FUNCTIONS[statement.name]}.sql").read_text()
 
 
 def writes_deliveries(statement: Statement) -> bool:
@@ -108,7 +107,7 @@ def test_user_facing_statements_filter_by_tenant() -> None:
     }
     tenant_management = {"insert_tenant", "list_tenants", "remove_tenant", "has_tenant", "set_strict_schemas"}
     tenant_management |= {"lock_tenant", "hold_tenant"}
-    tenant_passed_to_function = {"group_dead_letters", "group_unrouted"}
+    tenant_passed_to_function = {"is_customer", "group_dead_letters", "group_unrouted"}
     follow_up_reads = {"delivery_attempts", "closed_receipts", "past_generations"}
     journal_wide = {"add_commits", "recent_commits", "normal_commits", "processes_now"}
     rollups = {"try_signal_days", "days_to_roll_up", "commits_between", "keep_commit_day", "forget_signals"}

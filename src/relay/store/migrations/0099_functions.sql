@@ -1,6 +1,13 @@
 -- Create or replace the functions that the preceding migrations need. Some call others that are defined later.
 set local check_function_bodies = off;
 
+-- Return the type patterns that an endpoint matches now: none while it is disabled with `skip`, and null if it is removed.
+create or replace function active_patterns(e endpoints) returns text[] language sql stable as $$
+    select case when e.removed_at is not null then null
+                when e.status = 'disabled' and e.when_disabled = 'skip' then '{}'
+                else e.event_types end
+$$;
+
 -- Erase the next events of a running erasure, with about `p_batch` deliveries, and finish it if none are left.
 --
 -- The caller has locked the erasure. Return the number of receipts that closed.
@@ -25,6 +32,11 @@ begin
     where e.id = p_erasure;
     return step.closed;
 end $$;
+
+-- Format a time as the API does: in UTC, with milliseconds.
+create or replace function api_timestamp(p_time timestamptz) returns text language sql stable as $$
+    select to_char(p_time at time zone 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"')
+$$;
 
 -- Append a batch of events with their idempotency keys, deliveries and receipts.
 --
@@ -199,6 +211,93 @@ begin
         from unnest(numbers) with ordinality as n (number, o) where n.number is not null;
 end $$;
 
+-- Append operational events to the journal, with their receipts and deliveries.
+--
+-- `p_events` is an array of objects with a `type`, an `endpoint_id` and any other payload fields. An object with a
+-- `delivery_id` also gets that delivery's description. The event belongs to the endpoint's organization, or to its own
+-- tenant if that has enabled operational events. It is stored only if an endpoint there subscribes to it with a pattern
+-- that starts with `relay.`, so it is never unrouted. Nothing is stored about the delivery of another operational
+-- event, so events cannot cause each other forever.
+--
+-- This locks partition heads, in order, as append_events does. Call it once per transaction, after all other locks.
+create or replace function append_operational_events(p_events jsonb) returns void language plpgsql as $$
+declare
+    -- IDs have millisecond precision, and the journal day must be the ID's day.
+    occurred timestamptz := date_trunc('milliseconds', clock_timestamp());
+    event_day date := (occurred at time zone 'UTC')::date;
+    id_prefix text := lpad(to_hex((extract(epoch from occurred) * 1000)::bigint), 12, '0') || '7';
+    event record;
+    fields jsonb;
+    body bytea;
+    receipt text;
+    assigned bigint;
+begin
+    for event in
+        select n.fields, n.fields ->> 'type' as type, e.id as endpoint_id, e.name, e.tenant, t.uid,
+               o.id as owner, o.partition, s.subscribers
+        from jsonb_array_elements(p_events) with ordinality as n (fields, ordinal)
+        -- Force lookups by key, regardless of the planner's row estimate.
+        cross join lateral (
+            select e0.id, e0.name, e0.tenant from endpoints e0 where e0.id = (n.fields ->> 'endpoint_id')::uuid offset 0
+        ) e
+        cross join lateral (select t0.uid, t0.parent from tenants t0 where t0.id = e.tenant offset 0) t
+        cross join lateral (
+            select o0.id, o0.partition from tenants o0
+            where o0.id = coalesce(t.parent, e.tenant) and (o0.kind = 'organization' or o0.operational_events) offset 0
+        ) o
+        cross join lateral (
+            select array_agg(s0.id order by s0.id) as subscribers from endpoints s0
+            where s0.tenant = o.id and s0.removed_at is null
+              and active_patterns(s0) && array[n.fields ->> 'type', 'relay.*',
+                                               'relay.' || split_part(n.fields ->> 'type', '.', 2) || '.*']
+        ) s
+        where s.subscribers is not null
+        order by o.partition, n.ordinal
+    loop
+        fields := event.fields || describe_delivery((event.fields ->> 'delivery_id')::uuid);
+        continue when is_operational(fields ->> 'event_type');
+        body := convert_to((fields || jsonb_build_object(
+            'tenant', event.tenant, 'tenant_uid', event.uid, 'endpoint_name', event.name,
+            'endpoint_id', 'ep_' || replace(event.endpoint_id::text, '-', ''), 'occurred_at', api_timestamp(occurred)
+        ))::text, 'UTF8');
+        -- A version 7 UUID, with the variant and random bits of a version 4 UUID.
+        receipt := id_prefix || right(replace(gen_random_uuid()::text, '-', ''), 19);
+
+        insert into deliveries (id, receipt_id, endpoint_id, tenant, journal_day, due_at)
+        select (left(receipt, 24) || lpad(to_hex(s.ordinal), 8, '0'))::uuid, receipt::uuid, s.id, event.owner, event_day,
+               now()
+        from unnest(event.subscribers) with ordinality as s (id, ordinal);
+
+        insert into receipts (id, tenant, journal_day, event_id, type, rules_version, expected)
+        select receipt::uuid, event.owner, event_day, 'evt_' || receipt, event.type, v.rules,
+               cardinality(event.subscribers)
+        from versions v;
+
+        update journal_heads h set next_number = h.next_number + 1 where h.partition = event.partition
+        returning h.next_number - 1 into assigned;
+
+        insert into journal (day, receipt_id, partition, number, tenant, source, event_id, type, received_at,
+                             content_type, payload, payload_sha256, hops, checked_us, assigned_us)
+        values (event_day, receipt::uuid, event.partition, assigned, event.owner, 'relay:operations', 'evt_' || receipt,
+                event.type, occurred, 'application/json', body, sha256(body), 0, 0, 0);
+    end loop;
+    if assigned is not null then
+        perform pg_notify('relay_wakeups', '');
+    end if;
+end $$;
+
+-- Record that an endpoint's routing changed, which invalidates every gateway's routing snapshot at commit.
+--
+-- The last 10,000 changes are kept.
+create or replace function bump_rules(p_endpoint uuid) returns void language plpgsql as $$
+declare
+    bumped bigint;
+begin
+    update versions v set rules = v.rules + 1 returning v.rules into bumped;
+    delete from rule_changes c where c.version = bumped - 10000;
+    insert into rule_changes (version, endpoint_id) values (bumped, p_endpoint);
+end $$;
+
 -- Return the 1-based positions of the customers that were deleted, or that no longer have the given uid. A null uid is
 -- not checked.
 --
@@ -210,6 +309,61 @@ begin
         select c.position from unnest(p_ids, p_uids) with ordinality as c (id, uid, position)
         left join lateral (select t0.id, t0.uid, t0.removed_at from tenants t0 where t0.id = c.id offset 0) t on true
         where t.id is null or t.removed_at is not null or c.uid is distinct from t.uid and c.uid is not null;
+end $$;
+
+-- Act on up to `p_batch` endpoints whose failure period has lasted long enough. Return one row for each, with a
+-- `reason` if it was disabled.
+--
+-- An endpoint is reported as failing after `p_report_seconds`, and disabled after its `disable_after_seconds`. Neither
+-- needs a new attempt, so both happen behind an open circuit breaker. The period of an endpoint that is no longer
+-- active ends, so that later calls do not examine it. Locked endpoints are left for the next call.
+create or replace function check_failing_endpoints(p_batch integer, p_report_seconds double precision)
+returns table (consumer text, reason text) language plpgsql as $$
+declare
+    due record;
+    events jsonb := '[]';
+    overdue uuid[] := '{}';
+    reasons text[] := '{}';
+    inactive uuid[] := '{}';
+begin
+    for due in
+        select s as state, s.endpoint_id as id, e.name, e.is_active, e.disable_after_seconds, c.*
+        from endpoint_state s
+        cross join lateral (
+            select e0.name, e0.disable_after_seconds, e0.status = 'active' and e0.removed_at is null as is_active
+            from endpoints e0 where e0.id = s.endpoint_id offset 0
+        ) e
+        cross join lateral (
+            select s.failing_since + e.disable_after_seconds * interval '1 second' <= now() as is_overdue,
+                   s.failed_delivery is not null and coalesce(s.failing_reported_at < s.failing_since, true)
+                       and s.failing_since + least(p_report_seconds, e.disable_after_seconds) * interval '1 second'
+                           <= now() as is_unreported
+        ) c
+        where s.failing_since is not null and (not e.is_active or c.is_overdue or c.is_unreported)
+        order by s.endpoint_id limit p_batch
+        for no key update of s skip locked
+    loop
+        consumer := due.name;
+        reason := null;
+        if due.is_active and due.is_unreported then
+            update endpoint_state s set failing_reported_at = now() where s.endpoint_id = due.id;
+            events := events || failing_event(due.state);
+        end if;
+        if not due.is_active then
+            inactive := inactive || due.id;
+        elsif due.is_overdue then
+            reason := format('every attempt failed for %s s', due.disable_after_seconds);
+            overdue := overdue || due.id;
+            reasons := reasons || reason;
+        end if;
+        return next;
+    end loop;
+    if found then
+        events := events || disable_endpoints(overdue, reasons, 'failing');
+        update endpoint_state s set failing_since = null, failed_attempts = null, failed_delivery = null
+        where s.endpoint_id = any (inactive || overdue);
+        perform append_operational_events(events);
+    end if;
 end $$;
 
 -- Return whether an event without deliveries closes as `no_subscribers` instead of becoming a dead letter.
@@ -322,6 +476,49 @@ begin
     return true;
 end $$;
 
+-- Return the fields that describe a delivery in an operational event, or an empty object if it does not exist.
+--
+-- Response bodies and error messages are left out, because they can contain credentials or personal data.
+create or replace function describe_delivery(p_delivery uuid) returns jsonb language plpgsql stable as $$ begin
+    return coalesce((
+        select jsonb_build_object(
+            'receipt_id', 'rcp_' || replace(r.id::text, '-', ''), 'event_id', r.event_id, 'event_type', r.type,
+            'last_attempt', (
+                select jsonb_build_object('attempt', a.attempt, 'at', api_timestamp(a.at),
+                                          'status_code', a.status_code, 'error_class', a.error_class)
+                from delivery_attempts a where a.delivery_id = d.id and a.outcome_class <> 'deferred'
+                order by a.at desc limit 1))
+        from deliveries d join receipts r on r.id = d.receipt_id where d.id = p_delivery
+    ), '{}');
+end $$;
+
+-- Disable the given endpoints that are active, and return their events for append_operational_events.
+--
+-- `p_reasons` holds each endpoint's `state_reason`, and `p_cause` is the events' `cause`. The caller must have locked
+-- the endpoints' states. expire_deliveries later dead-letters the backlog of an endpoint that skips.
+create or replace function disable_endpoints(p_endpoints uuid[], p_reasons text[], p_cause text) returns jsonb
+language plpgsql as $$
+declare
+    events jsonb;
+    skipping uuid[];
+begin
+    perform from endpoints e where e.id = any (p_endpoints) order by e.id for no key update;
+    with disabled as (
+        update endpoints e
+        set status = 'disabled', status_reason = p_reasons[array_position(p_endpoints, e.id)],
+            revision = e.revision + 1, updated_at = now()
+        where e.id = any (p_endpoints) and e.status = 'active' and e.removed_at is null
+        returning e.id, e.when_disabled
+    )
+    select jsonb_agg(jsonb_build_object('type', 'relay.endpoint.disabled', 'endpoint_id', d.id, 'cause', p_cause,
+                                        'failing_since', api_timestamp(s.failing_since))),
+           array_agg(d.id) filter (where d.when_disabled = 'skip')
+    into events, skipping
+    from disabled d cross join lateral state_of(d.id) s;
+    perform bump_rules(k.id) from unnest(skipping) as k (id);
+    return coalesce(events, '[]');
+end $$;
+
 -- Erase the payloads, forwarded headers and stored responses of events, and discard their undelivered deliveries.
 --
 -- The caller has checked the tenant. An erased event gets the hash of its empty payload, because the original hash
@@ -397,6 +594,13 @@ begin
     end loop;
 end $$;
 
+-- Return the event that reports a delivery whose attempts or time ran out, for append_operational_events.
+create or replace function exhausted_event(p_endpoint uuid, p_delivery uuid, p_reason text) returns jsonb
+language sql stable as $$
+    select jsonb_build_object('type', 'relay.delivery.exhausted', 'endpoint_id', p_endpoint, 'delivery_id', p_delivery,
+                              'reason', p_reason)
+$$;
+
 -- Discard dead letters older than `p_days`: up to `p_batch` deliveries and `p_batch` unrouted events.
 --
 -- A receipt with nothing else outstanding closes as `expired`. Age is checked again under the row lock. Return the
@@ -443,6 +647,84 @@ begin
                         closed_now;
 end $$;
 
+-- Dead-letter up to `p_batch` pending deliveries that are older than their endpoint's `max_age_seconds`, or whose
+-- endpoint is disabled with `skip`. Return the counts by endpoint and reason. Locked deliveries are left for the next
+-- call.
+--
+-- A delivery's age counts from its event, whose time is in its id, or else from its last re-drive. If it was queued
+-- later than its event (`owed_by`), the age counts from its first attempt, or from its due time until then.
+--
+-- The search alternates between the endpoints that expire deliveries and those that have a backlog, so its cost
+-- depends on the smaller set.
+create or replace function expire_deliveries(p_batch integer)
+returns table (consumer text, is_customer boolean, reason text, deliveries integer) language plpgsql as $$
+#variable_conflict use_column
+declare
+    endpoint record;
+    next_id uuid := '00000000-0000-0000-0000-000000000000';
+    done_id uuid := next_id;
+    remaining integer := p_batch;
+    cutoff timestamptz;
+    expired uuid[];
+    events jsonb := '[]';
+begin
+    while remaining > 0 loop
+        select e.id, e.name, e.tenant, e.max_age_seconds, e.status = 'disabled' and e.when_disabled = 'skip' as skips
+        into endpoint from endpoints e
+        where e.id >= next_id and e.id <> done_id and e.removed_at is null
+          and (e.max_age_seconds is not null or e.status = 'disabled' and e.when_disabled = 'skip')
+        order by e.id limit 1;
+        exit when not found;
+        select d.endpoint_id into next_id from deliveries d
+        where d.status = 'pending' and d.endpoint_id >= endpoint.id order by d.endpoint_id, d.due_at limit 1;
+        exit when not found;
+        continue when next_id <> endpoint.id;
+        done_id := endpoint.id;
+
+        if endpoint.skips then
+            reason := 'endpoint_disabled';
+            expired := array(
+                select d.id from deliveries d where d.status = 'pending' and d.endpoint_id = endpoint.id
+                order by d.due_at limit remaining for no key update skip locked);
+        else
+            reason := 'too_old';
+            cutoff := now() - endpoint.max_age_seconds * interval '1 second';
+            expired := array(
+                select d.id from deliveries d
+                where d.endpoint_id = endpoint.id and d.status = 'pending'
+                  and d.id < rpad(lpad(to_hex((extract(epoch from cutoff) * 1000)::bigint), 12, '0'), 32, '0')::uuid
+                  and (d.redriven_at is null or d.redriven_at < cutoff)
+                  and (d.redriven_at is not null or d.owed_by is null
+                       or coalesce(d.generation_started_at, d.due_at) < cutoff)
+                order by d.id limit remaining for no key update skip locked);
+            events := events || to_jsonb(array(
+                select exhausted_event(endpoint.id, x.id, 'too_old') from unnest(expired) as x (id)));
+        end if;
+        continue when expired = '{}';
+
+        update deliveries d
+        set status = 'dead', dead_at = now(), dead_reason = reason::dead_reason,
+            last_error = case when endpoint.skips then 'the endpoint is disabled'
+                              else format('not delivered within %s s', endpoint.max_age_seconds) end
+                         || coalesce('; last error: ' || case when d.generation_attempts > 0 then d.last_error end, '')
+        where d.id = any (expired);
+        consumer := endpoint.name;
+        is_customer := is_customer(endpoint.tenant);
+        deliveries := cardinality(expired);
+        remaining := remaining - cardinality(expired);
+        return next;
+    end loop;
+    if events <> '[]' then
+        perform append_operational_events(events);
+    end if;
+end $$;
+
+-- Return the event that reports an endpoint as failing, for append_operational_events.
+create or replace function failing_event(s endpoint_state) returns jsonb language sql stable as $$
+    select jsonb_build_object('type', 'relay.endpoint.failing', 'endpoint_id', s.endpoint_id,
+                              'delivery_id', s.failed_delivery, 'failing_since', api_timestamp(s.failing_since))
+$$;
+
 -- Return the longest prefix of the given receipts that has about `p_deliveries` deliveries, and at least one receipt.
 create or replace function first_events(p_receipts uuid[], p_deliveries integer) returns uuid[] language sql stable as $$
     select array(
@@ -452,6 +734,16 @@ create or replace function first_events(p_receipts uuid[], p_deliveries integer)
               left join lateral (select r0.expected from receipts r0 where r0.id = w.id offset 0) r on true) c
         where coalesce(c.before, 0) < p_deliveries
     )
+$$;
+
+-- Return whether a tenant is an organization's customer. Failures of customers' endpoints do not alert the operator.
+create or replace function is_customer(p_tenant text) returns boolean language plpgsql stable as $$ begin
+    return exists (select from tenants t where t.id = p_tenant and t.kind = 'customer');
+end $$;
+
+-- Return whether an event type is one that Relay uses for operational events.
+create or replace function is_operational(p_type text) returns boolean language sql immutable as $$
+    select p_type like 'relay.endpoint.%' or p_type like 'relay.delivery.%'
 $$;
 
 -- Lock the deliveries and receipts of the given events in the standard order, and return the deliveries' ids.
@@ -569,9 +861,10 @@ end $$;
 --
 -- Return one row per attempt. `moved` is true if it was applied, false if its lease was lost, and null if an explicit
 -- ack came first. `outcome` is set if its receipt closed. Additional rows with a null `delivery_id` report endpoint
--- changes from teach_lanes.
+-- changes from teach_lanes, and endpoints that an infinite `o_hold` disabled.
 --
--- Locks are taken in the standard order: deliveries, receipts, then endpoint states, each by id.
+-- Locks are taken in the standard order: deliveries, receipts, then endpoint states, each by id. Operational events
+-- come last.
 create or replace function record_outcomes(
     o_delivery uuid[], o_token uuid[], o_receipt uuid[], o_claimed_at timestamptz[], o_attempt integer[],
     o_generation integer[], o_class text[], o_move text[], o_delay double precision[], o_dead_reason text[],
@@ -602,15 +895,19 @@ declare
     receipts_before uuid[];
     lanes uuid[];
     troubled uuid[];
+    gone uuid[];
+    gone_reasons text[];
+    events jsonb := '[]';
 begin
     -- held: deliveries that still have their claim's token, locked in id order.
     select array_agg(l.id), array_agg(l.lease_token), array_agg(distinct l.endpoint),
-           array_agg(distinct l.endpoint) filter (where l.answered is false or l.hold is not null)
+           array_agg(distinct l.endpoint) filter (where l.is_troubled)
     into held, held_tokens, lanes, troubled
     from (
-        select d.id, d.lease_token, o.endpoint, o.answered, o.hold
-        from unnest(o_delivery, o_token, o_endpoint, o_answered, o_hold)
-            as o (delivery, token, endpoint, answered, hold)
+        select d.id, d.lease_token, o.endpoint,
+               o.answered is false or o.hold is not null or o.class <> 'success' as is_troubled
+        from unnest(o_delivery, o_token, o_endpoint, o_answered, o_hold, o_class)
+            as o (delivery, token, endpoint, answered, hold, class)
         join deliveries d on d.id = o.delivery and d.lease_token = o.token
         order by d.id for no key update of d
     ) l;
@@ -643,12 +940,13 @@ begin
     -- settled: deliveries that an explicit ack completed during the send. Their attempts are not late.
     if coalesce(cardinality(held), 0) < cardinality(o_delivery) then
         select array_agg(s.id), array_agg(s.acked_token), array_agg(distinct s.endpoint),
-               array_agg(distinct s.endpoint) filter (where s.answered is false or s.hold is not null)
+               array_agg(distinct s.endpoint) filter (where s.is_troubled)
         into settled, settled_tokens, settled_lanes, settled_troubled
         from (
-            select d.id, d.acked_token, o.endpoint, o.answered, o.hold
-            from unnest(o_delivery, o_token, o_endpoint, o_answered, o_hold)
-                as o (delivery, token, endpoint, answered, hold)
+            select d.id, d.acked_token, o.endpoint,
+                   o.answered is false or o.hold is not null or o.class <> 'success' as is_troubled
+            from unnest(o_delivery, o_token, o_endpoint, o_answered, o_hold, o_class)
+                as o (delivery, token, endpoint, answered, hold, class)
             join deliveries d on d.id = o.delivery and d.acked_token = o.token
         ) s;
         lanes := lanes || settled_lanes;
@@ -715,6 +1013,7 @@ begin
     from endpoint_state s
     where s.endpoint_id = any (lanes)
       and (s.breaker <> 'closed' or s.failures > 0 or s.endpoint_id = any (troubled)
+           or s.failing_since is not null or s.failing_reported_at is not null
            or s.answered_at is null or s.answered_at < now() - interval '1 minute');
     if lanes is not null then
         return query
@@ -722,6 +1021,34 @@ begin
             from teach_lanes(lanes, held || settled, held_tokens || settled_tokens, o_delivery, o_token,
                              o_claimed_at, o_endpoint, o_answered, o_hold, o_hold_reason, p_threshold, p_cooldown,
                              p_max_cooldown) m;
+        events := track_failures(lanes, held || settled, held_tokens || settled_tokens, o_delivery, o_token, o_receipt,
+                                 o_endpoint, o_class, o_error_class);
+    end if;
+
+    if 'infinity' = any (o_hold) then
+        select array_agg(g.endpoint), array_agg(g.reason) into gone, gone_reasons from (
+            select o.endpoint, min(o.reason) as reason
+            from unnest(o_delivery, o_token, o_endpoint, o_hold, o_hold_reason)
+                as o (delivery, token, endpoint, hold, reason)
+            join unnest(held || settled, held_tokens || settled_tokens) as h (id, token)
+                on h.id = o.delivery and h.token = o.token
+            where o.hold = 'infinity' group by o.endpoint
+        ) g;
+        events := events || disable_endpoints(gone, gone_reasons, 'gone');
+        return query
+            select null::uuid, null::uuid, false, null::receipt_outcome, g.id, null::breaker_status, null::integer
+            from unnest(gone) as g (id);
+    end if;
+
+    if 'exhausted' = any (o_dead_reason) then
+        events := events || to_jsonb(array(
+            select exhausted_event(o.endpoint, o.delivery, o.reason)
+            from unnest(o_delivery, o_token, o_endpoint, o_dead_reason) as o (delivery, token, endpoint, reason)
+            join unnest(held, held_tokens) as h (id, token) on h.id = o.delivery and h.token = o.token
+            where o.reason = 'exhausted'));
+    end if;
+    if events <> '[]' then
+        perform append_operational_events(events);
     end if;
 
     return query
@@ -864,6 +1191,193 @@ begin
             select o, ceil(least((1 + granted - available) / limited.rate, 86400) * 1000)::bigint
             from unnest(limited.events[granted + 1:]) as o;
     end loop;
+end $$;
+
+-- Apply a batch of attempts to their endpoints' circuit breakers and holds. Called by record_outcomes.
+--
+-- Only the attempts in `p_held` and `p_held_tokens` count, in the given order. A finite `o_hold` blocks the endpoint,
+-- and all endpoints with the same credential, for that many seconds. If its reason is 'global', it blocks all
+-- endpoints of the same chat transport. A success refreshes `answered_at` at most once a minute, to limit writes.
+--
+-- Return one row per breaker transition, and one row with a null `breaker` per endpoint that was held.
+create or replace function teach_lanes(
+    p_lanes uuid[], p_held uuid[], p_held_tokens uuid[], o_delivery uuid[], o_token uuid[], o_claimed_at timestamptz[],
+    o_endpoint uuid[], o_answered boolean[], o_hold double precision[], o_hold_reason text[],
+    p_threshold integer, p_cooldown double precision, p_max_cooldown double precision
+) returns table (lane uuid, breaker breaker_status, trips integer)
+language plpgsql as $$
+#variable_conflict use_column
+declare
+    locked uuid[];
+    known endpoint_state;
+    learned endpoint_state;
+    notice record;
+    global_ids uuid[];
+    global_seconds double precision[];
+begin
+    if 'global' = any (o_hold_reason) then
+        -- Only chat endpoints have a credential, so its index skips the HTTP endpoints.
+        select array_agg(b.id), array_agg(g.seconds) into global_ids, global_seconds
+        from (
+            select a.transport, max(o.hold) as seconds
+            from unnest(o_delivery, o_token, o_endpoint, o_hold, o_hold_reason)
+                as o (delivery, token, endpoint, hold, reason)
+            join unnest(p_held, p_held_tokens) as h (id, token) on h.id = o.delivery and h.token = o.token
+            join endpoints a on a.id = o.endpoint
+            where o.hold < 'infinity' and o.reason = 'global'
+            group by a.transport
+        ) g
+        join endpoints b on b.transport = g.transport and b.credential is not null and b.removed_at is null;
+    end if;
+
+    -- Also lock the endpoints that share a credential with a held one.
+    select array_agg(l.endpoint_id) into locked from (
+        select s.endpoint_id from endpoint_state s
+        where s.endpoint_id = any (p_lanes || global_ids || array(
+            select b.id
+            from (select distinct o.endpoint from unnest(o_endpoint, o_hold) as o (endpoint, hold)
+                  where o.hold < 'infinity') h
+            join endpoints a on a.id = h.endpoint
+            join endpoints b on b.credential = a.credential and b.removed_at is null))
+        order by s.endpoint_id for no key update
+    ) l;
+
+    for notice in
+        select o.endpoint, array_agg(o.token order by o.place) as tokens,
+               array_agg(o.claimed_at order by o.place) as began, array_agg(o.answered order by o.place) as answered,
+               (array_agg(o.answered and o.hold is null order by o.place desc)
+                   filter (where o.answered is not null))[1] as last_welcome
+        from unnest(o_delivery, o_token, o_claimed_at, o_endpoint, o_answered, o_hold) with ordinality
+            as o (delivery, token, claimed_at, endpoint, answered, hold, place)
+        join unnest(p_held, p_held_tokens) as h (id, token) on h.id = o.delivery and h.token = o.token
+        where o.endpoint = any (p_lanes) and o.endpoint = any (locked)
+        group by o.endpoint order by o.endpoint
+    loop
+        select s.* into known from endpoint_state s where s.endpoint_id = notice.endpoint;
+        learned := known;
+        if p_threshold is not null then
+            for place in 1 .. cardinality(notice.tokens) loop
+                learned := breaker_after(
+                    learned, notice.tokens[place], notice.began[place], notice.answered[place],
+                    p_threshold, p_cooldown, p_max_cooldown, now());
+            end loop;
+        end if;
+        if not notice.last_welcome then
+            learned.answered_at := null;
+        elsif notice.last_welcome and (known.answered_at is null or known.answered_at < now() - interval '1 minute') then
+            learned.answered_at := now();
+        end if;
+        continue when learned is not distinct from known;
+        update endpoint_state s
+        set breaker = learned.breaker, failures = learned.failures, trips = learned.trips,
+            opened_at = learned.opened_at, cooldown_until = learned.cooldown_until,
+            probe_token = learned.probe_token, probe_until = learned.probe_until, answered_at = learned.answered_at
+        where s.endpoint_id = notice.endpoint;
+        if learned.breaker <> known.breaker or learned.opened_at is distinct from known.opened_at then
+            lane := notice.endpoint;
+            breaker := learned.breaker;
+            trips := learned.trips;
+            return next;
+        end if;
+    end loop;
+
+    breaker := null;
+    trips := null;
+    -- An existing longer hold is kept, with its reason.
+    for lane in
+        with wished as (
+            select o.endpoint, max(o.hold) as seconds, min(o.reason) as reason
+            from unnest(o_delivery, o_token, o_endpoint, o_hold, o_hold_reason)
+                as o (delivery, token, endpoint, hold, reason)
+            join unnest(p_held, p_held_tokens) as h (id, token) on h.id = o.delivery and h.token = o.token
+            where o.hold < 'infinity' and o.reason is distinct from 'global'
+            group by o.endpoint
+            union all
+            select g.id, g.seconds, 'retry_after' from unnest(global_ids, global_seconds) as g (id, seconds)
+        ), reached as (
+            select b.id, max(w.seconds) as seconds, min(w.reason) as reason
+            from wished w
+            join endpoints a on a.id = w.endpoint
+            join endpoints b on b.id = a.id or (b.credential = a.credential and b.removed_at is null)
+            group by b.id
+        )
+        update endpoint_state s
+        set held_until = greatest(s.held_until, now() + r.seconds * interval '1 second'),
+            held_reason = case when s.held_until >= now() + r.seconds * interval '1 second' then s.held_reason
+                               else r.reason end
+        from reached r
+        where s.endpoint_id = r.id and s.endpoint_id = any (locked)
+        returning s.endpoint_id
+    loop
+        return next;
+    end loop;
+end $$;
+
+-- Apply a batch of attempts to their endpoints' failure periods, and return the events for append_operational_events.
+--
+-- A failure period starts with a failed attempt and ends with a success. Unlike the circuit breaker, it counts every
+-- failure, including a 4xx, except for attempts that Relay aborted. The third failure reports the endpoint as failing,
+-- unless check_failing_endpoints has done so. The next success then reports it as recovered.
+--
+-- Attempts to deliver operational events start and end periods but never cause a report. Otherwise, two unreliable
+-- endpoints could report each other forever.
+--
+-- Only the attempts in `p_held` and `p_held_tokens` count. The caller must have locked the states of `p_endpoints`.
+create or replace function track_failures(
+    p_endpoints uuid[], p_held uuid[], p_held_tokens uuid[], o_delivery uuid[], o_token uuid[], o_receipt uuid[],
+    o_endpoint uuid[], o_class text[], o_error_class text[]
+) returns jsonb language plpgsql as $$
+#variable_conflict use_column
+declare
+    events jsonb := '[]';
+    batch record;
+    known endpoint_state;
+    s endpoint_state;
+    place integer;
+begin
+    for batch in
+        select o.endpoint, array_agg(o.place order by o.place) as places
+        from unnest(o_delivery, o_token, o_endpoint, o_class, o_error_class) with ordinality
+            as o (delivery, token, endpoint, class, error_class, place)
+        join unnest(p_held, p_held_tokens) as h (id, token) on h.id = o.delivery and h.token = o.token
+        where o.endpoint = any (p_endpoints) and (o.class = 'success' or o.error_class is distinct from 'cut_short')
+        group by o.endpoint order by o.endpoint
+    loop
+        select k.* into known from endpoint_state k where k.endpoint_id = batch.endpoint;
+        s := known;
+        foreach place in array batch.places loop
+            if o_class[place] = 'success' then
+                s.failing_since := null;
+                s.failed_attempts := null;
+                s.failed_delivery := null;
+                continue when s.failing_reported_at is null;
+            else
+                s.failing_since := coalesce(s.failing_since, now());
+                continue when s.failing_reported_at >= s.failing_since;
+            end if;
+            continue when (select is_operational(r.type) from receipts r where r.id = o_receipt[place]);
+
+            if o_class[place] = 'success' then
+                s.failing_reported_at := null;
+                events := events || jsonb_build_object(
+                    'type', 'relay.endpoint.recovered', 'endpoint_id', s.endpoint_id,
+                    'delivery_id', o_delivery[place]);
+            else
+                s.failed_attempts := coalesce(s.failed_attempts, 0) + 1;
+                s.failed_delivery := o_delivery[place];
+                if s.failed_attempts >= 3 then
+                    s.failing_reported_at := greatest(now(), s.failing_since);
+                    events := events || failing_event(s);
+                end if;
+            end if;
+        end loop;
+        continue when s is not distinct from known;
+        update endpoint_state k
+        set failing_since = s.failing_since, failed_attempts = s.failed_attempts, failed_delivery = s.failed_delivery,
+            failing_reported_at = s.failing_reported_at
+        where k.endpoint_id = batch.endpoint;
+    end loop;
+    return events;
 end $$;
 
 -- Void events that the quorum did not confirm in time, so that they are never sent.
