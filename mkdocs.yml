@@ -44,6 +44,7 @@ nav:
       - operations/scaling.md
       - operations/monitoring.md
       - operations/security.md
+      - operations/backup.md
       - operations/maintenance.md
       - operations/upgrading.md
       - operations.md

@@ -29,6 +29,7 @@ DEBIAN_PACKAGES = (
     "haproxy",
     "pgbouncer",
     "php-cli",
+    "postgresql-15",
     "prometheus",
     "redis-server",
     "ruby",

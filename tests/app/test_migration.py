@@ -35,7 +35,7 @@ async def test_migration_is_exempt_from_default_timeout(database_dsn: str, monke
 
 async def test_concurrent_migration_waits_and_reports_it(database_dsn: str) -> None:
     first = await asyncpg.connect(database_dsn)
-    await first.execute("select pg_advisory_lock($1)", migrate._LOCK)
+    await first.execute("select pg_advisory_lock($1)", migrate.MIGRATION_LOCK)
     messages: list[str] = []
     waits = asyncio.Event()
 

@@ -10,6 +10,7 @@ from pathlib import Path
 from relay.app.installation import Installation, find_installation
 from relay.app.local_database import LogMessage, local_database
 from relay.app.migration import migrate_database
+from relay.domain.auth.secret import Secret
 from relay.process.errors import CannotRun
 from relay.settings import Settings
 from relay.tools.embedded import EmbeddedError, running_dsn
@@ -24,20 +25,42 @@ async def ensure_database(settings: Settings, log: LogMessage) -> AsyncIterator[
     If this call started the database, it stops the database on exit.
     """
     directory = settings.data_dir.expanduser().absolute()
-    try:
-        is_running = settings.database_url is not None or running_dsn(directory) is not None
-    except EmbeddedError as error:
-        raise CannotRun(str(error)) from error
-    if is_running:
+    if _running_dsn(settings, directory) is not None:
         yield find_installation(settings)
         return
-    async with local_database(settings, _count_replicas(directory), log=log, warn=log):
+    async with local_database(settings, count_replicas(directory), log=log, warn=log):
         installation = find_installation(settings)
         await migrate_database(installation, log)
         yield installation
 
 
-def _count_replicas(directory: Path) -> int:
+@asynccontextmanager
+async def existing_database(settings: Settings, log: LogMessage, programs: Path | None = None) -> AsyncIterator[Secret]:
+    """Yield the database's URL, starting the embedded database if needed, but never creating or migrating it.
+
+    `programs` is a directory of PostgreSQL executables to use instead of the bundled ones.
+    """
+    directory = settings.data_dir.expanduser().absolute()
+    if (dsn := _running_dsn(settings, directory)) is not None:
+        yield dsn
+        return
+    if not any(directory.glob("pg/r[1-9]/PG_VERSION")):
+        raise CannotRun(f"There is no database in {directory}. Set DATABASE_URL or RELAY_DATA_DIR.")
+    async with local_database(settings, count_replicas(directory), log=log, warn=log, programs=programs):
+        yield find_installation(settings).dsn
+
+
+def _running_dsn(settings: Settings, directory: Path) -> Secret | None:
+    if settings.database_url is not None:
+        return settings.database_url
+    try:
+        dsn = running_dsn(directory)
+    except EmbeddedError as error:
+        raise CannotRun(str(error)) from error
+    return None if dsn is None else Secret(dsn)
+
+
+def count_replicas(directory: Path) -> int:
     """Return the number of embedded PostgreSQL servers in the data directory, or 1 if there are none yet."""
     servers_dir = directory / "pg"
     return (

@@ -112,7 +112,9 @@ class Verifier:
         ]
         await self._verify_records(extent, progress)
         await self._verify_keys()
-        return self._builder.build(partitions)
+        # A restore also moves the heads of partitions that never had an event.
+        used = [each for each in partitions if each != PartitionSummary(each.partition)]
+        return replace(self._builder.build(used), restores=await self._store.restores())
 
     async def _verify_partition(self, partition: int, below: int, progress: _Progress) -> PartitionSummary:
         summary = PartitionSummary(partition)

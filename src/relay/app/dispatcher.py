@@ -25,6 +25,7 @@ from relay.app.wiring.key_warnings import log_key_warnings
 from relay.app.wiring.metrics import open_metrics
 from relay.app.wiring.retention import retention_windows
 from relay.app.wiring.runtime import system_runtime
+from relay.app.wiring.service_settings import publish_settings
 from relay.app.wiring.stats_buffer import StatsBuffer
 from relay.app.wiring.telemetry import create_emitter, create_spans, telemetry_tasks
 from relay.dispatcher import (
@@ -108,6 +109,7 @@ async def run_dispatcher(work: WorkerContext) -> None:
         await check_connections(pools.records, dispatcher_connections(work.settings), work.settings)
         await log_key_warnings(pools.records, installation.vault())
         await _apply_settings(pools, installation, work.settings)
+        await publish_settings(pools.housekeeping, Process.DISPATCHER, work.settings)
         with open_metrics(Process.DISPATCHER, work) as metrics:
             spans = create_spans(Process.DISPATCHER, work.settings.otlp_endpoint)
             stats = StatsBuffer(SignalStore(pools.housekeeping), runtime)

@@ -36,6 +36,7 @@ from relay.app.wiring.egress import chat_platforms, egress_policy
 from relay.app.wiring.key_warnings import log_key_warnings
 from relay.app.wiring.metrics import open_metrics
 from relay.app.wiring.runtime import system_runtime
+from relay.app.wiring.service_settings import publish_settings
 from relay.app.wiring.stats_buffer import StatsBuffer
 from relay.app.wiring.telemetry import create_emitter, create_spans, telemetry_tasks
 from relay.console import ConsoleDeps, create_console
@@ -142,6 +143,7 @@ async def run_gateway(work: WorkerContext) -> None:
             emit = create_emitter(metrics, work.log_writer, spans, stats)
             barrier = _barrier(work.settings, pools, runtime, emit)
             await check_quorum(barrier.check)
+            await publish_settings(pools.checks, Process.GATEWAY, work.settings)
             await _warn_of_unused_standbys(pools, work.settings)
             clocks = monitor_clock_skew(
                 HealthStore(pools.checks), runtime, interval_seconds=work.settings.heartbeat_secs, emit=emit

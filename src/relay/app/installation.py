@@ -82,10 +82,7 @@ class Installation:
 
     def vault(self) -> Vault:
         """Return a vault that uses these keys. Raise `CannotRun` if a key is invalid."""
-        try:
-            return Vault(self.keys)
-        except InvalidKey as error:
-            raise CannotRun(str(error)) from error
+        return open_vault(self.keys)
 
     async def open(
         self, name: str, size: int, *, commits: CommitMode = CommitMode.LOCAL, timeout: float | None = None
@@ -127,6 +124,14 @@ class Installation:
             yield database
         finally:
             await database.close()
+
+
+def open_vault(keys: tuple[Secret, ...]) -> Vault:
+    """Return a vault that uses the keys. Raise `CannotRun` if a key is invalid."""
+    try:
+        return Vault(keys)
+    except InvalidKey as error:
+        raise CannotRun(str(error)) from error
 
 
 def find_installation(settings: Settings) -> Installation:
@@ -294,21 +299,21 @@ def _create_atomically(path: Path, text: str) -> None:
             file.write(text)
             file.flush()
             os.fsync(file.fileno())
-        _link_exclusively(path, Path(temporary))
+        link_exclusively(path, Path(temporary))
         fsync_directory(path.parent)
     finally:
         Path(temporary).unlink(missing_ok=True)
 
 
-def _link_exclusively(path: Path, temporary: Path) -> None:
+def link_exclusively(path: Path, temporary: Path) -> None:
     """Give the temporary file its final name. Raise `FileExistsError` if the name is taken."""
     try:
         path.hardlink_to(temporary)
     except OSError as error:
         if error.errno not in _NO_HARD_LINK_ERRNOS:
             raise
-        # This fallback is not atomic. It is still safe, because only the process that holds the embedded server's lock
-        # creates a key.
+        # This fallback is not atomic. It is still safe for a key, which only the process that holds the embedded
+        # server's lock creates.
         if path.exists():
             raise FileExistsError(path) from error
         temporary.rename(path)

@@ -42,16 +42,21 @@ T = TypeVar("T")
 
 @asynccontextmanager
 async def local_database(
-    settings: Settings, replicas: int, *, log: LogMessage, warn: LogMessage
+    settings: Settings, replicas: int, *, log: LogMessage, warn: LogMessage, programs: Path | None = None
 ) -> AsyncIterator[asyncio.Task[None]]:
     """Run `replicas` embedded database servers during the block, creating an encryption key if there is none.
 
     Yield the supervisor task, which restarts failed servers and ends only if it crashes. `log` receives progress
-    messages and `warn` receives warnings. May raise `CannotRun`.
+    messages and `warn` receives warnings. `programs` is a directory of PostgreSQL executables to use instead of the
+    bundled ones. May raise `CannotRun`.
     """
     directory = settings.data_dir.expanduser().absolute()
     database = EmbeddedReplicas(
-        directory, replicas, quorum=settings.journal_quorum, connections=embedded_max_connections(settings)
+        directory,
+        replicas,
+        quorum=settings.journal_quorum,
+        connections=embedded_max_connections(settings),
+        bin_dir=programs,
     )
     servers = "" if replicas == 1 else f" ({replicas} servers, quorum {settings.journal_quorum})"
     log(f"Starting the database{servers} in {directory}")

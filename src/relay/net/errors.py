@@ -98,6 +98,9 @@ CONNECT_CLASSES: dict[int, ErrorClass] = {
     errno.EPERM: ErrorClass.LOCAL,
 }
 
+NO_ROUTE_ERRNOS = frozenset({errno.EAFNOSUPPORT, errno.EADDRNOTAVAIL, errno.ENETUNREACH})
+"""The errors for an IPv6 address on a machine whose kernel lacks IPv6, that has it disabled, or that has no route."""
+
 STALE_CONNECTION_CODES = frozenset(
     {pycurl.E_SEND_ERROR, pycurl.E_RECV_ERROR, pycurl.E_GOT_NOTHING, pycurl.E_FTP_WEIRD_SERVER_REPLY}
 )

@@ -9,6 +9,7 @@ Between requests, a transfer keeps only the URL and its addresses, in case the n
 
 from __future__ import annotations
 
+import os
 import socket
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -333,7 +334,9 @@ class Transfer(Generic[Token]):
             self._context.before_open()
             return _AutoClosingSocket(address.family, address.socktype, address.protocol)
         except OSError as exception:
-            self._local_error = exception.strerror or "could not open a socket"
+            self._local_error = (
+                self._describe_missing_ipv6(exception.errno) or exception.strerror or "could not open a socket"
+            )
         except Exception as exception:  # noqa: BLE001 - an exception cannot propagate through libcurl
             self._local_error = "could not open a socket"
             self._context.on_error("failed to open a socket", exception)
@@ -463,7 +466,17 @@ class Transfer(Generic[Token]):
                 ErrorClass.LOCAL,
                 "the request timed out after spending part of its time limit waiting for a free connection",
             )
-        return error, errors.clean_message(text)
+        cause = self._describe_missing_ipv6(system_error) if code == pycurl.E_COULDNT_CONNECT else None
+        return error, cause or errors.clean_message(text)
+
+    def _describe_missing_ipv6(self, system_error: int | None) -> str | None:
+        """Return a message if the error means that this machine cannot reach an IPv6-only host."""
+        pin = self._proxy_pin or self._pin
+        if system_error not in errors.NO_ROUTE_ERRNOS or pin is None or not all(":" in each for each in pin.addresses):
+            return None
+        return (
+            f"the host has only IPv6 addresses, and this machine cannot connect over IPv6: {os.strerror(system_error)}"
+        )
 
     def _is_connect_timeout(self, now: float) -> bool:
         """Return whether the connect timeout, rather than the total timeout, ended the transfer."""

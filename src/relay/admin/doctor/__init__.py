@@ -16,6 +16,7 @@ from relay.admin.doctor.database import diagnose_database
 from relay.admin.doctor.findings import CHECK_TIMEOUT_SECONDS, Finding, Findings, Level, failure, with_timeout
 from relay.admin.doctor.gateway import GatewayDiagnosis, diagnose_gateway
 from relay.admin.doctor.receivers import diagnose_receivers
+from relay.admin.doctor.running import read_running_settings
 from relay.admin.doctor.threads import DaemonThreadExecutor
 from relay.app.installation import find_installation
 from relay.app.wiring.retention import retention_windows
@@ -38,26 +39,39 @@ async def run_checks(
     asyncio.get_running_loop().set_default_executor(DaemonThreadExecutor())
     gateway = asyncio.create_task(_diagnose_gateway(settings, trust_env=not is_local, verify=verify), name="gateway")
 
+    running = asyncio.create_task(read_running_settings(settings), name="running settings")
+
+    async def effective_settings() -> Settings:
+        return (await running).settings
+
+    async def settings_findings() -> Findings:
+        found = await running
+        return (*await _in_thread("settings", lambda: machine.diagnose_settings(found.settings)), *found.findings)
+
+    async def broker_findings() -> Findings:
+        return await diagnose_broker(await effective_settings())
+
     async def is_remote() -> bool:
         return (await gateway).is_relay and not is_local
 
     async def gateway_findings() -> Findings:
         return (await gateway).findings
 
-    async def is_relay_running() -> bool:
-        return (await gateway).is_relay
+    async def runs_with_unknown_settings() -> bool:
+        return (await gateway).is_relay and not (await running).is_known
 
     async def diagnose_contents(database: Database) -> Findings:
         vault = await asyncio.to_thread(_find_vault, settings)
-        receivers = await diagnose_receivers(database, settings, endpoint, is_relay_running, vault=vault)
+        effective = await effective_settings()
+        receivers = await diagnose_receivers(database, effective, endpoint, runs_with_unknown_settings, vault=vault)
         if endpoint is not None:
             return receivers
-        foreign = await diagnose_shared_stream(settings, database)
-        return (*foreign, *receivers, *await diagnose_backlog(database, retention_windows(settings)))
+        foreign = await diagnose_shared_stream(effective, database)
+        return (*foreign, *receivers, *await diagnose_backlog(database, retention_windows(effective)))
 
     scheme = "http" if settings.tls_cert is None else "https"
     groups = await asyncio.gather(
-        _in_thread("settings", lambda: machine.diagnose_settings(settings)),
+        settings_findings(),
         _in_thread("authorities", machine.diagnose_ca_bundle),
         _in_thread("authorities", lambda: machine.diagnose_ca_file(settings)),
         _in_thread("certificate", lambda: machine.diagnose_certificate(settings)),
@@ -66,8 +80,8 @@ async def run_checks(
         _in_thread("ports", lambda: machine.diagnose_port(settings.metrics_bind, "RELAY_METRICS_BIND")),
         _in_thread("ports", lambda: machine.diagnose_port(settings.testkit_bind, "RELAY_TESTKIT_BIND", required=False)),
         gateway_findings(),
-        diagnose_broker(settings),
-        diagnose_database(settings, is_remote, diagnose_contents),
+        broker_findings(),
+        diagnose_database(settings, effective_settings, is_remote, diagnose_contents),
     )
     return tuple(finding for findings in groups for finding in findings)
 

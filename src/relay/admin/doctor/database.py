@@ -38,11 +38,13 @@ _TIMEOUT_ADVICE = "Check the server's load, its log and the network."
 
 async def diagnose_database(
     settings: Settings,
+    effective_settings: Callable[[], Awaitable[Settings]],
     is_remote: Callable[[], Awaitable[bool]],
     diagnose_contents: Callable[[Database], Awaitable[Findings]],
 ) -> Findings:
     """Run all database checks, then call `diagnose_contents` if the schema is up to date.
 
+    `settings` locate the database, and the checks use `effective_settings`.
     If no database is configured, report a failure, or only a warning if `is_remote` says that Relay runs elsewhere.
     """
     try:
@@ -59,7 +61,7 @@ async def diagnose_database(
     except CannotRun as error:
         return (failure("database", str(error)),)
     try:
-        return await _diagnose(database, installation, settings, diagnose_contents)
+        return await _diagnose(database, installation, await effective_settings(), diagnose_contents)
     finally:
         await database.close(timeout=1.0)
 

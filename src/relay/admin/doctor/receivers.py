@@ -73,8 +73,8 @@ async def diagnose_receivers(
     if not found:
         return (_no_endpoints(endpoint),)
     selected = found[:MAX_ENDPOINTS]
-    # A running Relay may have looser egress settings than this shell's defaults. Endpoints that only the defaults
-    # reject therefore get one warning instead of failures.
+    # A Relay that has not published its settings may have looser ones than this shell's defaults. Endpoints that
+    # only the defaults reject therefore get one warning instead of failures.
     rejected = (
         await asyncio.to_thread(_rejected_by_policy, selected, settings)
         if _has_default_egress(settings) and await is_relay_running()

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from math import isfinite
+from pathlib import Path
 from typing import Any, TypeVar
 
 import click
@@ -57,6 +58,16 @@ def text_option(command: F) -> F:
         help="Print text, even when piped. The width is COLUMNS, or 80 by default.",
     )
     return option(command)
+
+
+def data_option(command: F) -> F:
+    """Add `--data`, which overrides RELAY_DATA_DIR."""
+    return click.option(
+        "--data",
+        type=click.Path(path_type=Path, file_okay=False),
+        metavar="DIR",
+        help="Data directory of the embedded database [RELAY_DATA_DIR].",
+    )(command)
 
 
 def example(*lines: str) -> str:

@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 
 from relay.domain.events.envelope import JournalPosition
+from relay.domain.events.restores import Restore
 
 MAX_EXAMPLES = 20
 
@@ -179,6 +180,7 @@ class VerificationReport:
     partitions: tuple[PartitionSummary, ...]
     faults: tuple[ViolationSummary, ...]
     unaccounted: int
+    restores: tuple[Restore, ...] = ()
 
     @property
     def ok(self) -> bool:
@@ -187,7 +189,7 @@ class VerificationReport:
 
     @property
     def gapless(self) -> bool:
-        """Whether the journal has no gaps other than events that were deleted after their retention period."""
+        """Whether the journal has no gaps other than positions that retention pruned or a restore skipped."""
         return not self.count(ViolationKind.MISSING_POSITION)
 
     def count(self, kind: ViolationKind) -> int:

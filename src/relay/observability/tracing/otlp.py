@@ -18,7 +18,7 @@ from typing import NamedTuple
 from urllib.parse import urlsplit
 
 from opentelemetry.exporter.otlp.proto.http.trace_exporter import OTLPSpanExporter
-from opentelemetry.sdk.resources import Resource
+from opentelemetry.sdk.resources import OTELResourceDetector, Resource
 from opentelemetry.sdk.trace import Event, ReadableSpan
 from opentelemetry.sdk.trace.export import SpanExportResult
 from opentelemetry.sdk.util.instrumentation import InstrumentationScope
@@ -80,14 +80,14 @@ class OtlpExporter:
     def __init__(self, endpoint: str, *, process: str, version: str) -> None:
         base = endpoint.rstrip("/")
         self._exporter = OTLPSpanExporter(endpoint=base if base.endswith(PATH) else base + PATH, timeout=SEND_SECONDS)
-        self._resource = Resource.create(
-            {
-                "service.name": f"relay-{process}",
-                "service.version": version,
-                "service.instance.id": str(os.getpid()),
-                "process.pid": os.getpid(),
-            }
-        )
+        defaults: Attributes = {
+            "service.name": f"relay-{process}",
+            "service.version": version,
+            "service.instance.id": str(os.getpid()),
+            "process.pid": os.getpid(),
+        }
+        # `create` lets its argument override OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES, so apply them again.
+        self._resource = Resource.create(defaults).merge(OTELResourceDetector().detect())
         self._scope = InstrumentationScope("relay", version)
 
     def send(self, batch: Sequence[SpanData]) -> int:

@@ -6,7 +6,7 @@ An applied file must never change, and its hash is checked. An advisory lock ser
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from importlib.resources import files
 
@@ -16,7 +16,9 @@ from relay.store.db.errors import NotMigrated
 MIGRATION_TIMEOUT_SECONDS = 86_400.0
 """Timeout for migrations, including any wait for another process. Rewriting a large table can take hours."""
 
-_LOCK = 0x52454C41
+MIGRATION_LOCK = 0x52454C41
+"""The advisory lock that a process holds while it changes the schema."""
+
 _TABLE = """
 create table if not exists schema_migrations (
     number integer primary key,
@@ -56,9 +58,9 @@ async def migrate(database: Database, report: Callable[[str], None] = lambda _: 
     """
     applied = []
     async with database.connection() as connection:
-        if not await connection.fetchval("select pg_try_advisory_lock($1)", _LOCK):
+        if not await connection.fetchval("select pg_try_advisory_lock($1)", MIGRATION_LOCK):
             report("waiting for another process to finish migrating the database")
-            await connection.execute("select pg_advisory_lock($1)", _LOCK)
+            await connection.execute("select pg_advisory_lock($1)", MIGRATION_LOCK)
         try:
             await connection.execute(_TABLE)
             missing = await _missing(connection)
@@ -81,7 +83,7 @@ async def migrate(database: Database, report: Callable[[str], None] = lambda _: 
             # Closing the session releases the lock, whatever state the session is in.
             discard_connection(connection)
             raise
-        await connection.execute("select pg_advisory_unlock($1)", _LOCK)
+        await connection.execute("select pg_advisory_unlock($1)", MIGRATION_LOCK)
     return applied
 
 
@@ -96,7 +98,11 @@ async def check_migrated(database: Database) -> None:
 
 async def _missing(connection: Connection) -> list[Migration]:
     rows = await connection.fetch("select number, sha256 from schema_migrations order by number")
-    applied = {row["number"]: row["sha256"] for row in rows}
+    return pending_migrations({row["number"]: row["sha256"] for row in rows})
+
+
+def pending_migrations(applied: Mapping[int, bytes]) -> list[Migration]:
+    """Return the migrations that remain, given each applied migration's hash. May raise `NotMigrated`."""
     bundled = migrations()
     unknown = applied.keys() - {migration.number for migration in bundled}
     if unknown:

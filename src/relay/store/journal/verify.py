@@ -14,6 +14,7 @@ import asyncpg
 
 from relay.domain import ids
 from relay.domain.events.envelope import JournalPosition
+from relay.domain.events.restores import Restore
 from relay.domain.events.verification import (
     VerificationCounts,
     VerificationReport,
@@ -110,7 +111,12 @@ class JournalVerifier:
         # counter is final.
         row = await self._row("measure_extent")
         heads = dict(zip(row["partitions"], row["next_numbers"], strict=True))
-        return JournalExtent(heads, row["last_id"], max(sum(heads.values()) - len(heads) - row["pruned"], 0))
+        positions = sum(heads.values()) - len(heads) - row["pruned"] - row["skipped"]
+        return JournalExtent(heads, row["last_id"], max(positions, 0))
+
+    async def restores(self) -> tuple[Restore, ...]:
+        """Return the recorded restores, oldest first."""
+        return tuple(Restore(*row) for row in await self._rows("list_restores"))
 
     async def strays(self) -> StrayScan:
         """Find events at journal positions that their partition has not assigned."""

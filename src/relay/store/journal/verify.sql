@@ -10,7 +10,9 @@ select array(select h.partition::integer from journal_heads h order by h.partiti
        greatest((select r.id from receipts r order by r.id desc limit 1),
                 (select d.id from deliveries d order by d.id desc limit 1),
                 (select j.receipt_id from journal j order by j.day desc, j.receipt_id desc limit 1)) as last_id,
-       (select coalesce(sum(p.last - p.first + 1), 0)::bigint from pruned_ranges p) as pruned;
+       (select coalesce(sum(p.last - p.first + 1), 0)::bigint from pruned_ranges p) as pruned,
+       (select coalesce(sum(r.resumed_at - h.head), 0)::bigint
+        from restores r cross join unnest(r.heads) as h (head)) as skipped;
 
 -- name: stray_positions
 -- parameters: max per partition
@@ -36,7 +38,8 @@ union all
 -- parameters: partition, from number, below number, window
 -- index: journal_partition_number_day_key
 -- Check the next window of positions, including ties on the last number. Report those that are missing but not pruned,
--- present although pruned, or duplicated. The next scan starts at `below`.
+-- present although pruned, or duplicated. Positions that a restore skipped do not count. The next scan starts at
+-- `below`.
 with seen as materialized (
     select j.number from journal j
     where j.partition = $1::smallint and j.number >= $2::bigint and j.number < $3::bigint
@@ -53,7 +56,9 @@ with seen as materialized (
     select coalesce((select range_agg(i.span) from island i), '{}'::int8multirange) as present,
            coalesce((select range_agg(int8range(p.first, p.last, '[]')) from pruned_ranges p
                      where p.partition = $1 and p.last >= $2 and p.first < s.below), '{}'::int8multirange) as pruned,
-           int8multirange(int8range($2, s.below)) as whole
+           int8multirange(int8range($2, s.below))
+               - coalesce((select range_agg(int8range(r.heads[$1 + 1], r.resumed_at)) from restores r),
+                          '{}'::int8multirange) as whole
     from scanned s
 ), missing as (
     select lower(m.span) as first, upper(m.span) - 1 as last

@@ -26,7 +26,7 @@ class EmbeddedServer:
     """One local PostgreSQL server in `DIR/pg/<replica>`. Call `start` to run it. Not thread-safe.
 
     `connections` sets `max_connections`, and `settings` lets tests override other PostgreSQL settings. `group` lists
-    the servers that replicate the database.
+    the servers that replicate the database. `bin_dir` replaces the bundled PostgreSQL executables.
     """
 
     def __init__(
@@ -38,9 +38,10 @@ class EmbeddedServer:
         settings: Mapping[str, str] | None = None,
         group: ReplicationGroup | None = None,
         timing: Timing = DEFAULT_TIMING,
+        bin_dir: Path | None = None,
     ) -> None:
         self._layout = ServerPaths(data_dir, replica)
-        self._spec = ServerSpec(self._layout, connections, dict(settings or {}), group, timing)
+        self._spec = ServerSpec(self._layout, connections, dict(settings or {}), group, timing, bin_dir)
         self._running: RunningServer | None = None
 
     @property

@@ -54,7 +54,7 @@ def test_healthy_relay_passes_all_checks(relay: Service, configured_shell: Shell
     assert {level for check, level in levels.items() if check != "disk"} == {"ok"}
 
 
-def test_settings_mismatch_and_stuck_deliveries_are_warnings(relay: Service, configured_shell: Shell) -> None:
+def test_service_settings_apply_and_stuck_deliveries_are_warnings(relay: Service, configured_shell: Shell) -> None:
     del configured_shell.environment["RELAY_ALLOW_PRIVATE_ENDPOINTS"]
     configured_shell.run_json(
         "endpoints", "add", f"{relay.started['receiver']}/status/410", "--name", "departed", "--type", "departed.now"
@@ -66,8 +66,8 @@ def test_settings_mismatch_and_stuck_deliveries_are_warnings(relay: Service, con
     )
     checks = json.loads(configured_shell.run("doctor").stdout)["checks"]
     findings = {each["check"]: (each["level"], each["text"]) for each in checks}
-    assert findings["egress"][0] == "warning"
-    assert "endpoint local" not in findings
+    assert "egress" not in findings
+    assert findings["endpoint local"][0] == "ok"
     level, text = findings["endpoint departed"]
     assert (level, "relay endpoints resume departed" in text) == ("warning", True)
     level, text = findings["dead letters"]

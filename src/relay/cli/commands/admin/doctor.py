@@ -26,7 +26,8 @@ def command(streams: Streams, endpoint: str | None) -> int:
     """Check for common problems and suggest a fix for each.
 
     Checks settings, ports, disk space, certificates, the gateway, the database (role, schema, encryption keys and
-    dispatchers), clocks, and whether endpoints are reachable.
+    dispatchers), clocks, and whether endpoints are reachable. While Relay runs, the checks use its settings, such as
+    the quorum and the egress policy, instead of those in this shell.
 
     Changes nothing and sends no requests to endpoints. Exits with 1 if a check fails.
     """

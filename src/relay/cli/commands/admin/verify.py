@@ -15,6 +15,7 @@ from relay.cli.errors import DONE, FAILED
 from relay.cli.input.options import example, json_option
 from relay.cli.input.settings import read_settings, startup_errors
 from relay.cli.output.progress import LazyProgressBar
+from relay.cli.output.restores import describe_restore, restore_document
 from relay.cli.output.streams import Streams
 from relay.cli.output.tables import escaped_text, key_values, show, table
 from relay.domain.events.verification import VIOLATION_DESCRIPTIONS, VerificationReport, ViolationKind, ViolationSummary
@@ -83,6 +84,7 @@ def document(report: VerificationReport) -> dict[str, Any]:
         "discarded": counts.discarded,
         "no_route": counts.no_route,
         "void": counts.void,
+        "restores": [restore_document(each) for each in report.restores],
         "faults": [{"fault": each.kind, "count": each.count, "first": each.first} for each in report.faults],
     }
 
@@ -101,6 +103,7 @@ def _show(report: VerificationReport, streams: Streams) -> None:
         ("payloads", _pluralize(report.count(ViolationKind.HASH_MISMATCH), "hash mismatch", "hash mismatches")),
         ("deliveries", f"{counts.matched:,} = {counts.delivered:,} delivered + {counts.waiting:,} waiting + {dead}"),
         ("unaccounted", f"{report.unaccounted:,}"),
+        *(("restores", describe_restore(each)) for each in report.restores),
     ]
     show(streams, key_values(rows))
     if report.faults:
@@ -114,7 +117,8 @@ def _show(report: VerificationReport, streams: Streams) -> None:
         )
     if report.ok:
         streams.line("")
-        show(streams, escaped_text("All events are intact and accounted for.", "bold green"))
+        exception = ", apart from any that a restore lost" if report.restores else ""
+        show(streams, escaped_text(f"All events are intact and accounted for{exception}.", "bold green"))
 
 
 def _positions(report: VerificationReport) -> str:

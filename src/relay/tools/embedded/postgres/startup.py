@@ -65,6 +65,7 @@ class ServerSpec:
     settings: Mapping[str, str]
     group: ReplicationGroup | None
     timing: Timing
+    bin_dir: Path | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -101,7 +102,7 @@ class ServerStartup:
         self._progress = progress
         self._report = progress.report
         self._undo = undo
-        self._programs = find_programs()
+        self._programs = find_programs(spec.bin_dir)
 
     def run(self, source: CopySource | None, *, rebuild: bool) -> RunningServer:
         """Start the server. May raise `EmbeddedError` or `OSError`.

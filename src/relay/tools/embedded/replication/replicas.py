@@ -55,7 +55,8 @@ _POLL_SECONDS = 0.1
 class EmbeddedReplicas:
     """A database made of `count` embedded servers (1 or 3) in `DIR/pg`. Each commit must reach `quorum` of them.
 
-    `connections` sets `max_connections`. Nothing happens until `start` is called. This class is not thread-safe.
+    `connections` sets `max_connections`, and `bin_dir` replaces the bundled PostgreSQL executables.
+    Nothing happens until `start` is called. This class is not thread-safe.
     """
 
     def __init__(
@@ -66,6 +67,7 @@ class EmbeddedReplicas:
         quorum: int = 1,
         connections: int = DEFAULT_MAX_CONNECTIONS,
         timing: Timing = DEFAULT_TIMING,
+        bin_dir: Path | None = None,
     ) -> None:
         self._data_dir = data_dir
         self._layout = ServerPaths(data_dir)
@@ -73,6 +75,7 @@ class EmbeddedReplicas:
         self._group = ReplicationGroup(self._names, quorum) if count > 1 else None
         self._connections = connections
         self._timing = timing
+        self._bin_dir = bin_dir
         self._programs: PostgresPrograms | None = None
         self._lock: FileLock | None = None
         self._servers: dict[str, EmbeddedServer] = {}
@@ -99,7 +102,7 @@ class EmbeddedReplicas:
         progress = _startup_progress(_deduplicated(on_progress), cancel)
         with translate_os_errors(self._layout), contextlib.ExitStack() as undo:
             undo.callback(self.stop)
-            self._acquire(find_programs())
+            self._acquire(find_programs(self._bin_dir))
             roles = self._read_roles()
             if roles.primary is None and not roles.standbys:
                 self._restart(self._names[0], progress)  # This creates a new database.
@@ -161,7 +164,12 @@ class EmbeddedReplicas:
     def _server(self, name: str) -> EmbeddedServer:
         if name not in self._servers:
             self._servers[name] = EmbeddedServer(
-                self._data_dir, name, connections=self._connections, group=self._group, timing=self._timing
+                self._data_dir,
+                name,
+                connections=self._connections,
+                group=self._group,
+                timing=self._timing,
+                bin_dir=self._bin_dir,
             )
         return self._servers[name]
 

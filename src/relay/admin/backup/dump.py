@@ -1,0 +1,74 @@
+"""Write a backup. The file is readable only by its owner, and gets its name only when it is complete and on disk."""
+
+from __future__ import annotations
+
+import os
+import tempfile
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+from relay.admin.backup.programs import TIMEOUT_SECONDS, ProgramFailed, format_size, run_program, show_progress
+from relay.admin.database import existing_database
+from relay.app.installation import Installation, database_errors, link_exclusively
+from relay.app.local_database import LogMessage
+from relay.process.errors import CannotRun
+from relay.settings import Settings
+from relay.store.backup.bridge import dump_session
+from relay.store.backup.restores import describe_schema
+from relay.tools.embedded.files import fsync_directory
+
+
+async def back_up(settings: Settings, path: Path, *, overwrite: bool, programs: Path | None, log: LogMessage) -> int:
+    """Back up the database without migrating it, and return the file's size. May raise `CannotRun`.
+
+    `programs` is a directory of PostgreSQL executables that replace the bundled ones to start the embedded server.
+    """
+    try:
+        with _new_file(path, overwrite=overwrite) as file:
+            async with (
+                existing_database(settings, log, programs) as dsn,
+                show_progress(log, lambda: f"Writing {path}: {format_size(file.stat().st_size)}"),
+            ):
+                await _dump(Installation(dsn, ()), file)
+            return file.stat().st_size
+    except FileExistsError as error:
+        raise CannotRun(f"{path} already exists. Choose another name, or use --force to replace it.") from error
+    except OSError as error:
+        raise CannotRun(f"Cannot write {path}: {error.strerror}.") from error
+    except ProgramFailed as error:
+        raise CannotRun(f"The backup failed, and {path} was not written: {error}") from error
+
+
+async def _dump(installation: Installation, file: Path) -> None:
+    async with installation.database("relay backup", 2, timeout=TIMEOUT_SECONDS) as database:
+        with database_errors():
+            schema = await describe_schema(database)
+            if schema.name is None or not schema.is_relay:
+                raise CannotRun("The database has no Relay tables. Check DATABASE_URL or RELAY_DATA_DIR.")
+            pattern = schema.name.replace('"', '""')
+            options = ("--format=custom", "--compress=1", "--encoding=UTF8", f'--schema="{pattern}"')
+            async with dump_session(database) as session, run_program("pg_dump", *options, f"--file={file}", session):
+                pass
+
+
+@contextmanager
+def _new_file(path: Path, *, overwrite: bool) -> Iterator[Path]:
+    """Yield a temporary file that becomes `path` if the block succeeds. May raise `OSError`."""
+    if path.exists() and not path.is_file():
+        raise CannotRun(f"{path} is not a regular file. Name the file to create.")
+    if os.path.lexists(path) and not overwrite:
+        raise FileExistsError(path)
+    descriptor, name = tempfile.mkstemp(prefix=".relay-backup-", suffix=".partial", dir=path.parent)
+    temporary = Path(name)
+    try:
+        yield temporary
+        os.fsync(descriptor)
+        if overwrite:
+            temporary.replace(path)
+        else:
+            link_exclusively(path, temporary)
+        fsync_directory(path.parent)
+    finally:
+        os.close(descriptor)
+        temporary.unlink(missing_ok=True)

@@ -1,0 +1,80 @@
+"""Run the bundled `pg_dump` and `pg_restore`, and report the progress of long steps."""
+
+from __future__ import annotations
+
+import asyncio
+import tempfile
+import time
+from collections.abc import AsyncIterator, Callable
+from contextlib import asynccontextmanager
+
+from relay.app.installation import one_line
+from relay.app.local_database import LogMessage
+from relay.app.wiring.runtime import background_task
+from relay.process.errors import CannotRun
+from relay.tools.embedded import EmbeddedError
+from relay.tools.embedded.programs import find_programs, program_environment
+
+TIMEOUT_SECONDS = 86_400.0
+"""The time limit for a backup or a restore."""
+
+PROGRESS_SECONDS = 2.0
+
+_BUFFER_BYTES = 16 * 1024 * 1024
+"""The size of the output buffer, which must hold all of a dump's table definitions."""
+
+_MAX_ERROR_BYTES = 1_000
+
+
+class ProgramFailed(CannotRun):
+    """A program exited with an error. The message is the start of its error output."""
+
+
+@asynccontextmanager
+async def run_program(name: str, *arguments: str) -> AsyncIterator[asyncio.subprocess.Process]:
+    """Start a program, and wait for it after the block. Kill it if the block fails. May raise `CannotRun`."""
+    try:
+        path = find_programs().path(name)
+    except EmbeddedError as error:
+        raise CannotRun(f"Cannot run the bundled {name}. {one_line(error)}") from error
+    with tempfile.TemporaryFile() as errors:
+        process = await asyncio.create_subprocess_exec(
+            path,
+            *arguments,
+            stdin=asyncio.subprocess.DEVNULL,
+            stdout=asyncio.subprocess.PIPE,
+            stderr=errors,
+            env=program_environment(),
+            limit=_BUFFER_BYTES,
+            start_new_session=True,  # Ctrl-C reaches only Relay, which then stops the program.
+        )
+        try:
+            yield process
+            await process.wait()
+        finally:
+            if process.returncode is None:
+                process.kill()
+            await process.communicate()
+        if process.returncode != 0:
+            errors.seek(0)
+            message = " ".join(errors.read(_MAX_ERROR_BYTES).decode(errors="replace").split())
+            raise ProgramFailed(message or f"{name} exited with status {process.returncode}")
+
+
+@asynccontextmanager
+async def show_progress(log: LogMessage, status: Callable[[], str]) -> AsyncIterator[None]:
+    """Log `status()` at the start of the block and then periodically."""
+    started = time.monotonic()
+
+    async def repeat() -> None:
+        while True:
+            await asyncio.sleep(PROGRESS_SECONDS)
+            log(f"{status()} ({time.monotonic() - started:.0f} s)")
+
+    log(status())
+    async with background_task(repeat(), name="progress"):
+        yield
+
+
+def format_size(size: int) -> str:
+    return f"{size / 1_000_000:,.1f} MB"

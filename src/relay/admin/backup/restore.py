@@ -1,0 +1,103 @@
+"""Restore a backup, or prepare a database that another tool restored.
+
+The file, its schema version and the encryption keys are checked before the database or data directory is touched.
+"""
+
+from __future__ import annotations
+
+from contextlib import AsyncExitStack, aclosing
+from datetime import datetime
+from pathlib import Path
+
+from relay.admin.backup.archive import Archive, BackupContents
+from relay.admin.backup.programs import TIMEOUT_SECONDS, format_size, show_progress
+from relay.admin.database import count_replicas, existing_database
+from relay.app.installation import KEY_FILE, Installation, database_errors, find_installation, open_vault, read_keys
+from relay.app.local_database import LogMessage, local_database
+from relay.app.migration import migrate_database
+from relay.domain.events.restores import ClockBehind, Restore
+from relay.process.errors import CannotRun
+from relay.settings import Settings, check_database
+from relay.store.backup.restores import RestoreRejected, describe_schema, load_dump, record_restore
+from relay.store.db.database import CommitMode
+from relay.store.db.errors import NotMigrated
+from relay.store.db.inspection import DatabaseInspector
+from relay.store.db.migrate import pending_migrations
+from relay.store.encryption.keys import EncryptionKeyMismatch, check_keys
+
+_COMMITS = CommitMode.SERVER_DEFAULT
+"""A restore waits for synchronous standbys, so that a failover cannot undo the jump in positions."""
+
+
+async def restore_backup(settings: Settings, path: Path, log: LogMessage) -> Restore:
+    """Fill an empty database from a backup, and migrate it. May raise `CannotRun` or `SettingsError`."""
+    check_database(settings)
+    directory = settings.data_dir.expanduser().absolute()
+    archive = Archive(path)
+    async with show_progress(log, lambda: f"Checking {path}: {format_size(archive.bytes_read)} of rows"):
+        contents = await archive.inspect()
+    total = format_size(archive.bytes_read)
+    archive.bytes_read = 0
+    try:
+        pending_migrations(contents.migrations)
+    except NotMigrated as error:
+        raise CannotRun(f"Cannot restore {path}: {error}.") from error
+    _check_backup_keys(settings, directory, contents)
+    async with AsyncExitStack() as stack:
+        if settings.database_url is None:
+            await stack.enter_async_context(local_database(settings, count_replicas(directory), log=log, warn=log))
+        installation = find_installation(settings)
+        async with (
+            installation.database("relay restore", 1, commits=_COMMITS, timeout=TIMEOUT_SECONDS) as database,
+            show_progress(log, lambda: f"Restoring: {format_size(archive.bytes_read)} of {total}, then the indexes"),
+            aclosing(archive.steps(contents.schema)) as steps,
+        ):
+            with database_errors(RestoreRejected, ClockBehind):
+                restore = await load_dump(database, contents.schema, steps)
+        await _migrate(installation, log)
+    if settings.database_url is None and read_keys(directory) is None:
+        log(f"Keep RELAY_SECRET_KEYS set when you start Relay, or put the keys in {directory / KEY_FILE}")
+    return restore
+
+
+async def mark_restored(settings: Settings, since: datetime | None, log: LogMessage) -> Restore:
+    """Do to a restored database what `restore_backup` does after loading. May raise `CannotRun` or `SettingsError`."""
+    async with existing_database(settings, log):
+        installation = find_installation(settings)
+        async with installation.database("relay restore", 1, commits=_COMMITS, timeout=TIMEOUT_SECONDS) as database:
+            with database_errors(RestoreRejected, ClockBehind, EncryptionKeyMismatch, NotMigrated):
+                if not (await describe_schema(database)).is_relay:
+                    raise CannotRun("The database has no Relay tables. Restore it first, or check DATABASE_URL.")
+                sessions = await DatabaseInspector(database).sessions()
+                if any(name.startswith(("relay gateway", "relay dispatcher")) for name in sessions):
+                    raise CannotRun("Relay is running on this database. Stop all gateways and dispatchers first.")
+                await check_keys(database, installation.vault())
+                restore = await record_restore(database, since)
+        await _migrate(installation, log)
+    return restore
+
+
+def _check_backup_keys(settings: Settings, directory: Path, contents: BackupContents) -> None:
+    """Raise `CannotRun` unless the configured keys include every key that the backup's secrets need."""
+    if not contents.key_markers:
+        return
+    keys = settings.secret_keys or read_keys(directory)
+    if keys is None:
+        raise CannotRun(
+            "The backup needs its secret key, so nothing was changed. Set RELAY_SECRET_KEYS, or copy the original "
+            f"data directory's {KEY_FILE} file to {directory / KEY_FILE}."
+        )
+    vault = open_vault(keys)
+    if any(vault.key_of(marker) is None for marker in contents.key_markers):
+        source = "RELAY_SECRET_KEYS" if settings.secret_keys else directory / KEY_FILE
+        raise CannotRun(
+            f"{source} lacks a secret key that the backup needs, so nothing was changed. Use all the keys that "
+            "Relay had when the backup was made."
+        )
+
+
+async def _migrate(installation: Installation, log: LogMessage) -> None:
+    try:
+        await migrate_database(installation, log)
+    except CannotRun as error:
+        raise CannotRun(f"The data is restored, but not migrated. Run `relay migrate`. {error}") from error

@@ -1,0 +1,50 @@
+"""Publish a service's settings in the database, so that `relay doctor` can check those instead of its shell's."""
+
+from __future__ import annotations
+
+import logging
+
+from relay.app.installation import one_line
+from relay.domain.telemetry.events import Process
+from relay.settings import Settings, effective_settings
+from relay.store.db.database import Database
+from relay.store.db.errors import StoreUnavailable
+from relay.store.maintenance.service_settings import save_service_settings
+
+logger = logging.getLogger("relay")
+
+GATEWAY_SETTINGS = frozenset({"RELAY_JOURNAL_QUORUM", "RELAY_WORKERS", "RELAY_DATABASE_POOL", "RELAY_TRUSTED_PROXIES"})
+"""The published settings for which the gateway's value counts. For the others, the dispatcher's does."""
+
+_PUBLISHED = GATEWAY_SETTINGS | {
+    "RELAY_ALLOW_PRIVATE_ENDPOINTS",
+    "RELAY_REQUIRE_HTTPS",
+    "RELAY_ALLOWED_PORTS",
+    "RELAY_EGRESS_ALLOW_CIDRS",
+    "RELAY_EGRESS_PROXY",
+    "RELAY_CA_FILE",
+    "RELAY_CONNECT_TIMEOUT_SECS",
+    "RELAY_READ_TIMEOUT_SECS",
+    "RELAY_TOTAL_TIMEOUT_SECS",
+    "RELAY_RETAIN_DELIVERED_DAYS",
+    "RELAY_RETAIN_DEAD_DAYS",
+    "RELAY_RETAIN_ATTEMPTS_DAYS",
+    "RELAY_BROKER_URL",
+    "RELAY_TELEGRAM_URL",
+    "RELAY_DISCORD_URL",
+    "RELAY_SLACK_URL",
+}
+
+
+def published_settings(settings: Settings) -> dict[str, str]:
+    """Return the settings that `relay doctor` depends on, as `relay config` shows them, with passwords masked."""
+    return {each.name: each.value for each in effective_settings(settings) if each.name in _PUBLISHED}
+
+
+async def publish_settings(database: Database, process: Process, settings: Settings) -> None:
+    """Publish the settings. A failure only affects diagnostics, so it is logged and does not stop the service."""
+    try:
+        await save_service_settings(database, process.value, published_settings(settings))
+    except StoreUnavailable as error:
+        detail = f"`relay doctor` cannot see this service's settings: {one_line(error)}"
+        logger.warning("settings_not_published", extra={"fields": {"detail": detail}})

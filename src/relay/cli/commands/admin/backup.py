@@ -1,0 +1,44 @@
+"""`relay backup`: write the database to a file."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import click
+
+from relay.admin.backup.dump import back_up
+from relay.admin.backup.programs import format_size
+from relay.cli.input.options import data_option, example, json_option
+from relay.cli.input.settings import read_settings
+from relay.cli.interruptible import run_interruptible
+from relay.cli.output.streams import Streams
+
+
+@click.command("backup", epilog=example("relay backup relay.dump"))
+@click.argument("file", type=click.Path(path_type=Path, dir_okay=False, readable=False))
+@click.option("--force", is_flag=True, help="Replace FILE if it exists.")
+@data_option
+@click.option(
+    "--postgres-bin",
+    type=click.Path(path_type=Path, file_okay=False, exists=True, resolve_path=True),
+    metavar="DIR",
+    help="Start the embedded database with these PostgreSQL programs, if an older major version created it.",
+)
+@json_option
+@click.pass_obj
+def command(streams: Streams, file: Path, force: bool, data: Path | None, postgres_bin: Path | None) -> None:
+    """Write a consistent backup of the database to FILE.
+
+    Uses DATABASE_URL, or the embedded database in RELAY_DATA_DIR. Relay may be running or stopped. The backup does not
+    contain the secret keys, and cannot be restored without them, so keep a copy of them too.
+    """
+    if str(file) == "-":
+        raise click.UsageError("A backup cannot be written to stdout. Name a file.")
+    settings = read_settings(command_line={} if data is None else {"RELAY_DATA_DIR": str(data)})
+    size = run_interruptible(back_up(settings, file, overwrite=force, programs=postgres_bin, log=streams.note))
+    streams.mark_done("the backup was written")
+    name = click.format_filename(file)
+    streams.result(
+        {"file": name, "bytes": size},
+        f"Wrote {name} ({format_size(size)}). To restore it, you also need the secret keys.",
+    )

@@ -1,0 +1,29 @@
+"""`relay restore`: fill an empty database from a backup."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import click
+
+from relay.admin.backup.restore import restore_backup
+from relay.cli.input.options import data_option, example, json_option
+from relay.cli.input.settings import read_settings
+from relay.cli.interruptible import run_interruptible
+from relay.cli.output.restores import show_restore
+from relay.cli.output.streams import Streams
+
+
+@click.command("restore", epilog=example("RELAY_SECRET_KEYS_FILE=relay.key relay restore relay.dump"))
+@click.argument("file", type=click.Path(path_type=Path, readable=False))
+@data_option
+@json_option
+@click.pass_obj
+def command(streams: Streams, file: Path, data: Path | None) -> None:
+    """Restore a backup into an empty database.
+
+    Uses DATABASE_URL, or creates the embedded database in RELAY_DATA_DIR. Changes nothing if FILE is damaged, the
+    secret keys are wrong or the database is not empty. Journal positions jump forward, so that none is issued twice.
+    """
+    settings = read_settings(command_line={} if data is None else {"RELAY_DATA_DIR": str(data)})
+    show_restore(streams, run_interruptible(restore_backup(settings, file, streams.note)))

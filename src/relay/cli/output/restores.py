@@ -1,0 +1,26 @@
+"""Show the record of a restore."""
+
+from __future__ import annotations
+
+from relay.cli.output.streams import Streams
+from relay.domain.events.restores import Restore
+from relay.web import timestamps
+
+
+def restore_document(restore: Restore) -> dict[str, str | int]:
+    return {
+        "since": timestamps.write(restore.since),
+        "until": timestamps.write(restore.until),
+        "resumed_at": restore.resumed_at,
+    }
+
+
+def describe_restore(restore: Restore) -> str:
+    return "events accepted from {since} to {until} may be missing; positions resumed at {resumed_at}".format_map(
+        restore_document(restore)
+    )
+
+
+def show_restore(streams: Streams, restore: Restore) -> None:
+    streams.mark_done("the database was restored")
+    streams.result(restore_document(restore), f"The database is restored: {describe_restore(restore)}.")

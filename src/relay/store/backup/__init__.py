@@ -1,0 +1,1 @@
+"""Dump and load the database, and prepare a restored database for use."""

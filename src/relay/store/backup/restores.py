@@ -1,0 +1,120 @@
+"""Load a dump into an empty database, and record a restore.
+
+A load is one transaction that also moves the journal positions forward. If it fails or is killed, the database stays
+empty, so there is never a restored database that could issue a position twice.
+"""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterable, AsyncIterator, Iterator
+from contextlib import asynccontextmanager, contextmanager
+from dataclasses import dataclass
+from datetime import datetime
+
+import asyncpg
+
+from relay.domain.events.restores import Restore, plan_restore
+from relay.store.db import statements
+from relay.store.db.database import Connection, Database
+from relay.store.db.migrate import MIGRATION_LOCK, migrations
+
+
+class RestoreRejected(Exception):
+    """The database cannot take this restore. Nothing was changed."""
+
+
+@dataclass(frozen=True, slots=True)
+class TableData:
+    """A table's rows, as chunks of COPY's text format. Read all chunks before the next step of the dump."""
+
+    schema: str
+    table: str
+    columns: tuple[str, ...]
+    chunks: AsyncIterator[bytes]
+
+
+@dataclass(frozen=True, slots=True)
+class SchemaContents:
+    """The session's current schema, if it has one, with the names of its first few tables."""
+
+    name: str | None
+    is_relay: bool
+    tables: list[str]
+
+
+async def describe_schema(database: Database) -> SchemaContents:
+    async with database.connection() as connection:
+        return await _describe(connection)
+
+
+async def load_dump(database: Database, schema: str, steps: AsyncIterable[str | TableData]) -> Restore:
+    """Run a dump's SQL and load its rows. May raise `RestoreRejected`, `ClockBehind` or `StoreUnavailable`."""
+    async with _restoring(database) as connection:
+        _require_empty(await _describe(connection), schema)
+        search_path = await connection.fetchval("show search_path")
+        async for step in steps:
+            if isinstance(step, str):
+                await connection.execute(f"{step}\nselect")  # asyncpg cannot run a script that has only comments.
+            else:
+                await connection.copy_to_table(
+                    step.table, schema_name=step.schema, columns=step.columns, source=step.chunks
+                )
+        await connection.execute("select pg_catalog.set_config('search_path', $1, false)", search_path)
+        restore = await _record(connection, None)
+        await connection.execute("analyze journal, receipts, deliveries, delivery_attempts, endpoints")
+    return restore
+
+
+async def record_restore(database: Database, since: datetime | None) -> Restore:
+    """Prepare a database that another tool restored to its state at `since`, which defaults to its last activity.
+
+    May raise `RestoreRejected`, `ClockBehind` or `StoreUnavailable`.
+    """
+    async with _restoring(database) as connection:
+        return await _record(connection, since)
+
+
+@asynccontextmanager
+async def _restoring(database: Database) -> AsyncIterator[Connection]:
+    """Open a transaction that excludes migrations and other restores."""
+    with _rejections():
+        async with database.transaction() as connection:
+            await connection.execute(statements.text("prepare_bulk_session"))
+            await connection.execute("select pg_advisory_xact_lock($1)", MIGRATION_LOCK)
+            yield connection
+
+
+@contextmanager
+def _rejections() -> Iterator[None]:
+    try:
+        yield
+    except asyncpg.PostgresError as error:
+        raise RestoreRejected(f"PostgreSQL rejected the restore, and nothing was changed: {error}") from error
+
+
+async def _describe(connection: Connection) -> SchemaContents:
+    (row,) = await connection.fetch(statements.text("describe_schema"))
+    return SchemaContents(*row)
+
+
+def _require_empty(target: SchemaContents, schema: str) -> None:
+    if target.tables:
+        raise RestoreRejected(
+            f"The database is not empty: it has tables such as {', '.join(target.tables)}. Restore into a new database "
+            "or data directory, before you run `relay migrate` or `relay up` there."
+        )
+    if target.name != schema:
+        raise RestoreRejected(
+            f"The backup's tables belong in the schema {schema}, but this connection uses {target.name or 'none'}. "
+            "Create that schema and put it first in the role's search_path."
+        )
+
+
+async def _record(connection: Connection, since: datetime | None) -> Restore:
+    await connection.execute(next(each.sql for each in migrations() if each.name.endswith("_restores")))
+    heads = [row["next_number"] for row in await connection.fetch(statements.text("lock_heads"))]
+    (activity,) = await connection.fetch(statements.text("last_activity"))
+    restore = plan_restore(since or activity["since"], activity["now"], max(heads))
+    await connection.execute(statements.text("record_restore"), restore.resumed_at, heads, restore.since, restore.until)
+    await connection.execute(statements.text("reset_restored_deliveries"))
+    return restore

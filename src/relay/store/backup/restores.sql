@@ -1,0 +1,69 @@
+-- Statements for backups and restores. They must also work on the schema of every earlier release.
+
+-- name: prepare_bulk_session
+-- parameters:
+-- index:
+-- Undo the session settings that suit only short, indexed statements.
+select set_config('enable_seqscan', 'on', false), set_config('plan_cache_mode', 'auto', false),
+       set_config('idle_in_transaction_session_timeout', '0', false);
+
+-- name: describe_schema
+-- parameters:
+-- index:
+-- Describe the schema that holds Relay's tables. Relations that belong to extensions do not count.
+select current_schema()::text as name, to_regclass('journal_heads') is not null as is_relay,
+       array(select c.relname::text from pg_class c join pg_namespace n on n.oid = c.relnamespace
+             where n.nspname = current_schema() and c.relkind in ('r', 'p', 'v', 'm', 'f')
+               and not exists (select from pg_depend d
+                               where d.classid = 'pg_class'::regclass and d.objid = c.oid and d.deptype = 'e')
+             order by 1 limit 3) as tables;
+
+-- name: hold_partitions
+-- parameters:
+-- index:
+-- pg_dump takes its snapshot before its locks. A partition that retention dropped or truncated in between would be
+-- missing from the dump.
+lock table journal, delivery_attempts in access share mode;
+
+-- name: lock_heads
+-- parameters:
+-- index:
+select h.next_number from journal_heads h order by h.partition for update;
+
+-- name: last_activity
+-- parameters:
+-- index:
+-- Return the latest time at which the data is known to be complete, and the current time.
+select greatest(
+           (select j.committed_at from journal j order by j.day desc, j.receipt_id desc limit 1),
+           (select max(h.reported_at) from heartbeats h),
+           (select max(r.restored_at) from restores r),
+           (select min(m.applied_at) from schema_migrations m)) as since,
+       clock_timestamp() as now;
+
+-- name: record_restore
+-- parameters: resumed at, heads bigint[], since, restored at
+-- index:
+-- Move every counter past the values that it may have had since the backup. Processes cache by version and revision,
+-- and clients hold revisions as ETags. Also delete the state of processes and sessions that may have ended.
+with positions as (update journal_heads set next_number = $1),
+     counters as (update versions set rules = $1, credentials = $1, schemas = $1),
+     revisions as (update endpoints set revision = $1),
+     changes as (delete from rule_changes),
+     processes as (delete from heartbeats),
+     settings as (delete from service_settings),
+     sessions as (delete from console_sessions),
+     verification as (delete from last_verification)
+insert into restores (resumed_at, heads, since, restored_at) values ($1, $2, $3, $4);
+
+-- name: reset_restored_deliveries
+-- parameters:
+-- index:
+-- Transaction ids mean nothing on another server. Leases expire now, so that the reaper requeues their deliveries.
+update deliveries d set owed_by = null, lease_until = case when d.lease_until > now() then now() else d.lease_until end
+where d.owed_by is not null or d.lease_until > now();
+
+-- name: list_restores
+-- parameters:
+-- index:
+select r.since, r.restored_at, r.resumed_at from restores r order by r.resumed_at;

@@ -1,0 +1,313 @@
+"""`relay backup`, `relay restore` and `relay mark-restored` with real processes and servers."""
+
+import asyncio
+import itertools
+import json
+import os
+import stat
+import subprocess
+from contextlib import ExitStack, closing
+from datetime import UTC, datetime
+from pathlib import Path
+
+import asyncpg
+import pytest
+
+from relay.store.db.migrate import migrations
+from relay.store.encryption.vault import new_key
+from relay.tools.embedded import running_dsn
+from relay.tools.embedded.account import account_for
+from relay.tools.embedded.files import write_atomically
+from relay.tools.embedded.postgres import data_directory
+from relay.tools.embedded.programs import find_programs
+from relay.tools.embedded.server import EmbeddedServer
+from tests.released.database.restore import Recording
+from tests.support.certificates import issue
+from tests.support.installation import RELAY, START_SECONDS, Installation, add_endpoint, api, eventually, post
+from tests.support.postgres import throwaway_directory
+from tests.support.tools import unpacked_program
+from tests.system.conftest import fresh_database
+
+pytestmark = pytest.mark.slow
+
+EVENT = b'{"type": "invoice.paid"}'
+TABLES = "select count(*) from pg_tables where schemaname = 'public'"
+RELEASED = Path(__file__).parents[2] / "released" / "0.1.0" / "database"
+
+
+def run(installation, *arguments):
+    result = installation.run(*map(str, arguments))
+    assert result.returncode == 0, result.stdout + result.stderr
+    return json.loads(result.stdout)
+
+
+def assert_fails(installation, *arguments):
+    result = installation.run(*map(str, arguments))
+    assert result.returncode == 1, result.stdout + result.stderr
+    assert "Traceback" not in result.stderr
+
+
+def position(service):
+    response = post(service, EVENT)
+    assert response.status_code == 202, response.text
+    return int(response.json()["journal_pos"].partition(":")[2])
+
+
+def keys_of(installation):
+    if installation.dsn is None:
+        return {"RELAY_SECRET_KEYS_FILE": str(installation.directory / "data" / "secret-keys")}
+    return {"RELAY_SECRET_KEYS": installation.environment["RELAY_SECRET_KEYS"]}
+
+
+@pytest.fixture
+def make(tmp_path):
+    """A function that creates an installation with a DSN, or with an embedded database for None."""
+    numbers = itertools.count()
+    with ExitStack() as stack:
+
+        def create(dsn, keys=None):
+            directory = tmp_path / f"i{next(numbers)}"
+            directory.mkdir()
+            made = stack.enter_context(closing(Installation(directory, dsn)))
+            if keys is not None:
+                made.environment.pop("RELAY_SECRET_KEYS", None)
+                made.environment |= keys
+            return made
+
+        yield create
+
+
+@pytest.fixture
+def empty_dsn(database_server, template_database):
+    with fresh_database(database_server, "template0") as dsn:
+        yield dsn
+
+
+@pytest.fixture
+def backup(installation, tmp_path):
+    """A backup of `installation`, which holds two events."""
+    gateway = installation.gateway()
+    assert gateway.started
+    assert [position(gateway), position(gateway)] == [1, 2]
+    assert gateway.stop() == 0
+    run(installation, "backup", tmp_path / "relay.dump")
+    return tmp_path / "relay.dump"
+
+
+async def test_backup_under_load_restores_twice_without_repeating_a_position(make, empty_dsn, receiver, tmp_path):
+    source, file = make(None), tmp_path / "relay.dump"
+    service = source.up()
+    assert service.started
+    endpoint = add_endpoint(service, receiver.url("/verify"))
+    receiver.trust(endpoint["secret"])
+    with api(service) as client:
+        client.post(f"/v1/endpoints/{endpoint['id']}/pause").raise_for_status()
+    issued = [position(service) for _ in range(5)]
+    backing_up = asyncio.create_task(asyncio.to_thread(run, source, "backup", file))
+    while not backing_up.done():
+        issued.append(await asyncio.to_thread(position, service))
+    assert (await backing_up)["bytes"] == file.stat().st_size
+    lost_at = datetime.now(UTC)
+    issued += [position(service) for _ in range(5)]
+    assert service.stop() == 0
+
+    for target in (make(None, keys_of(source)), make(empty_dsn, keys_of(source))):
+        receiver.clear()
+        restore = run(target, "restore", file)
+        service = target.up()
+        assert service.started
+        new = [position(service) for _ in range(3)]
+        assert min(new) == restore["resumed_at"] > max(issued)
+        issued += new
+        with api(service) as client:
+            client.post(f"/v1/endpoints/{endpoint['id']}/resume").raise_for_status()
+        report = run(target, "verify")
+        assert (report["ok"], report["gapless"], report["restores"]) == (True, True, [restore])
+        assert [(each["partition"], each["pruned"]) for each in report["partitions"]] == [(6, 0)]
+        assert datetime.fromisoformat(restore["since"]) < lost_at < datetime.fromisoformat(restore["until"])
+        assert report["events"] >= 8
+        arrivals = await receiver.wait_for_async(report["events"], START_SECONDS)
+        assert {(each.status, each.refusal) for each in arrivals} == {(200, None)}
+        assert len({each.header("relay-journal-position") for each in arrivals}) == report["events"]
+        assert service.stop() == 0
+
+
+def test_backup_is_private_and_replaces_a_file_only_when_forced(installation, backup, make, empty_dsn):
+    assert stat.S_IMODE(backup.stat().st_mode) == 0o600
+    backup.write_bytes(b"precious")
+    assert_fails(installation, "backup", backup)
+    assert_fails(make(empty_dsn), "backup", backup, "--force")
+    without_database = make(None)
+    assert_fails(without_database, "backup", backup, "--force")
+    assert_fails(installation, "backup", backup.parent / "missing" / "relay.dump")
+    assert list(without_database.directory.iterdir()) == []
+    assert backup.read_bytes() == b"precious"
+    run(installation, "backup", backup, "--force")
+    assert backup.read_bytes().startswith(b"PGDMP")
+    assert list(backup.parent.glob("*.partial")) == []
+
+
+async def test_rejected_restore_changes_nothing(installation, backup, make, empty_dsn, tmp_path):
+    content, bad = backup.read_bytes(), tmp_path / "bad.dump"
+    target = make(empty_dsn, keys_of(installation))
+    for damaged in (b"", b"create table t ();", content[:100], content[: len(content) // 2], content[:-20]):
+        bad.write_bytes(damaged)
+        assert_fails(target, "restore", bad)
+    await asyncio.to_thread(subprocess.run, [find_programs().path("pg_dump"), "-Fc", "-f", bad, empty_dsn], check=True)
+    assert_fails(target, "restore", bad)
+    assert_fails(make(empty_dsn), "restore", backup)
+    assert await target.value(TABLES) == 0
+
+    for keys in ({}, {"RELAY_SECRET_KEYS": new_key().expose()}):
+        embedded = make(None, keys)
+        assert_fails(embedded, "restore", backup)
+        assert list(embedded.directory.iterdir()) == []
+
+    assert_fails(installation, "restore", backup)
+    assert await installation.value("select count(*) from restores") == 0
+
+    await installation.fetch("insert into schema_migrations values (9999, 'future', 'x')")
+    run(installation, "backup", bad, "--force")
+    await installation.fetch("delete from schema_migrations where number = 9999")
+    assert_fails(target, "restore", bad)
+    assert await target.value(TABLES) == 0
+
+
+async def test_killed_restore_leaves_the_database_empty_and_can_be_repeated(installation, backup, make, empty_dsn):
+    target = make(empty_dsn, keys_of(installation))
+    # The restore waits for this uncommitted name after it has created the other tables.
+    blocker = await asyncpg.connect(empty_dsn)
+    await blocker.execute("begin; create table deliveries_pkey ()")
+    process = await asyncio.create_subprocess_exec(RELAY, "restore", backup, env=target.environment)
+    waiting = "select count(*) from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'"
+    try:
+        await eventually(lambda: target.value(waiting), START_SECONDS, "the restore has loaded its rows")
+    finally:
+        process.kill()
+        await process.wait()
+    await blocker.close()
+    assert await target.value(TABLES) == 0
+    run(target, "restore", backup)
+    assert run(target, "verify")["events"] == 2
+
+
+async def test_backup_of_the_released_schema_is_migrated(make, empty_dsn, tmp_path):
+    recording = Recording(RELEASED, "http://127.0.0.1:9")
+    await recording.restore(empty_dsn)
+    source = make(empty_dsn, {})
+    await source.fetch("update deliveries set owed_by = '4000000000'")
+    run(source, "backup", tmp_path / "relay.dump")
+    assert await source.value("select count(*) from schema_migrations") < len(migrations())
+    events = await source.value("select count(*) from receipts where void_at is null")
+    await source.fetch("drop schema public cascade")
+    await source.fetch("create schema public")
+    target = make(empty_dsn, {"RELAY_SECRET_KEYS": recording.secret_keys})
+    run(target, "restore", tmp_path / "relay.dump")
+    report = run(target, "verify")
+    assert (report["events"], len(report["restores"])) == (events, 1)
+    assert await target.value("select count(*) from deliveries where owed_by is not null or lease_until > now()") == 0
+
+
+async def test_mark_restored_needs_a_stopped_relay_and_hides_no_real_gap(installation, backup, make, empty_dsn):
+    assert_fails(make(empty_dsn), "mark-restored")
+    assert_fails(make(installation.dsn), "mark-restored")
+    restore = run(installation, "mark-restored", "--since", "2026-01-31T10:00:00+01:00")
+    assert restore["since"] == "2026-01-31T09:00:00.000Z"
+    gateway = installation.gateway()
+    assert gateway.started
+    assert position(gateway) == restore["resumed_at"]
+    assert_fails(installation, "mark-restored")
+    assert run(installation, "verify")["restores"] == [restore]
+
+    await installation.fetch("update journal_heads set next_number = next_number + 1 where partition = 6")
+    faults = json.loads(installation.run("verify").stdout)["faults"]
+    assert faults == [{"fault": "missing_position", "count": 1, "first": [f"p06:{restore['resumed_at'] + 1}"]}]
+    await installation.fetch("update journal_heads set next_number = next_number - 1 where partition = 6")
+
+
+async def test_large_rows_that_look_like_the_end_of_a_table_survive(installation, backup, make, empty_dsn):
+    await installation.fetch("create table notes as select repeat(E'\\n\\\\.\\n FROM stdin;', 2500000) as note")
+    await installation.fetch("insert into notes values (E'\\\\.'), (''), (null)")
+    run(installation, "backup", backup, "--force")
+    target = make(empty_dsn, keys_of(installation))
+    run(target, "restore", backup)
+    digests = "select md5(note) from notes order by 1"
+    assert await target.fetch(digests) == await installation.fetch(digests)
+
+
+@pytest.fixture
+def postgres_15(monkeypatch):
+    """The directory of Debian's PostgreSQL 15 programs."""
+    if (installed := Path("/usr/lib/postgresql/15/bin")).is_dir():
+        return installed
+    program = unpacked_program("usr/lib/postgresql/15/bin/postgres")
+    monkeypatch.setenv("LD_LIBRARY_PATH", program.environment["LD_LIBRARY_PATH"])
+    return program.path.parent
+
+
+@pytest.fixture
+def old_data_dir(postgres_15, monkeypatch):
+    """A data directory in which the first embedded server is created by PostgreSQL 15."""
+
+    def initialize(directory, runner, timeout):
+        options = ("--username=postgres", "--auth=reject", "--encoding=UTF8", "--locale=C", "--no-sync")
+        runner.run("initdb", f"--pgdata={directory}", *options, timeout=timeout)
+        data_directory.append(directory / "postgresql.conf", data_directory.INCLUDE)
+
+    monkeypatch.setattr(data_directory, "initialize", initialize)  # The real one uses options of PostgreSQL 17.
+    with throwaway_directory() as directory:
+        yield directory
+
+
+def test_embedded_database_is_upgraded_from_postgresql_15(make, old_data_dir, postgres_15, tmp_path):
+    keys = {"RELAY_SECRET_KEYS": new_key().expose()}
+    old = make(None, keys | {"RELAY_DATA_DIR": str(old_data_dir), "LD_LIBRARY_PATH": os.getenv("LD_LIBRARY_PATH", "")})
+    server = EmbeddedServer(old_data_dir, bin_dir=postgres_15)
+    server.start()
+    try:
+        run(old, "migrate")
+        gateway = old.gateway()
+        assert gateway.started
+        assert position(gateway) == 1
+        assert gateway.stop() == 0
+    finally:
+        server.stop()
+    assert_fails(old, "backup", tmp_path / "relay.dump")
+    run(old, "backup", tmp_path / "relay.dump", "--postgres-bin", postgres_15)
+    assert running_dsn(old_data_dir) is None
+
+    new = make(None)
+    (new.directory / "data").mkdir()
+    (new.directory / "data" / "secret-keys").write_text(keys["RELAY_SECRET_KEYS"])
+    run(new, "restore", tmp_path / "relay.dump")
+    run(new, "backup", tmp_path / "stopped.dump")
+    assert (new.directory / "data/pg/r1/PG_VERSION").read_text().strip() == find_programs().major
+    assert new.up().started
+    assert run(new, "verify")["events"] == 1
+
+
+@pytest.mark.isolated  # The server listens on port 5432.
+def test_restore_into_and_backup_from_postgresql_15_over_tls(installation, backup, make, old_data_dir, postgres_15):
+    server = EmbeddedServer(old_data_dir, bin_dir=postgres_15)
+    server.start()
+    server.stop()
+    cluster, certificate = old_data_dir / "pg" / "r1", issue(old_data_dir, "127.0.0.1")
+    for name, text in {
+        "server.crt": certificate.certificate.read_text(),
+        "server.key": certificate.key.read_text(),
+        "tls_only.conf": "local all all scram-sha-256\nhostssl all all 127.0.0.1/32 scram-sha-256\n",
+    }.items():
+        write_atomically(cluster / name, text, owner=account_for(cluster).chown_ids)
+    tls = {"ssl": "on", "listen_addresses": "127.0.0.1", "hba_file": str(cluster / "tls_only.conf")}
+    server = EmbeddedServer(old_data_dir, settings=tls, bin_dir=postgres_15)
+    server.start()
+    try:
+        login = server.dsn.partition("@")[0]
+        target = make(
+            f"{login}@127.0.0.1:5432/relay?sslmode=verify-full&sslrootcert={certificate.ca_file}", keys_of(installation)
+        )
+        run(target, "restore", backup)
+        assert run(target, "verify")["events"] == 2
+        run(target, "backup", backup, "--force")
+    finally:
+        server.stop()
