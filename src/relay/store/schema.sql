@@ -560,6 +560,14 @@ CREATE TABLE public.request_keys (
     expires_at timestamp with time zone NOT NULL
 );
 
+CREATE TABLE public.restores (
+    resumed_at bigint NOT NULL,
+    heads bigint[] NOT NULL,
+    since timestamp with time zone NOT NULL,
+    restored_at timestamp with time zone NOT NULL,
+    CONSTRAINT restores_heads_check CHECK ((cardinality(heads) = 16))
+);
+
 CREATE TABLE public.rule_changes (
     version bigint NOT NULL,
     endpoint_id uuid NOT NULL,
@@ -588,6 +596,11 @@ CREATE TABLE public.secrets (
     ciphertext bytea NOT NULL,
     created_at timestamp with time zone DEFAULT now() NOT NULL,
     key_id bytea
+);
+
+CREATE TABLE public.service_settings (
+    kind text NOT NULL,
+    settings jsonb NOT NULL
 );
 
 CREATE VIEW public.shown_deliveries AS
@@ -805,6 +818,9 @@ ALTER TABLE ONLY public.replays
 ALTER TABLE ONLY public.request_keys
     ADD CONSTRAINT request_keys_pkey PRIMARY KEY (tenant, key);
 
+ALTER TABLE ONLY public.restores
+    ADD CONSTRAINT restores_pkey PRIMARY KEY (resumed_at);
+
 ALTER TABLE ONLY public.rule_changes
     ADD CONSTRAINT rule_changes_pkey PRIMARY KEY (version);
 
@@ -816,6 +832,9 @@ ALTER TABLE ONLY public.schemas
 
 ALTER TABLE ONLY public.secrets
     ADD CONSTRAINT secrets_pkey PRIMARY KEY (id);
+
+ALTER TABLE ONLY public.service_settings
+    ADD CONSTRAINT service_settings_pkey PRIMARY KEY (kind);
 
 ALTER TABLE ONLY public.signed_requests
     ADD CONSTRAINT signed_requests_pkey PRIMARY KEY (tenant, source, digest);

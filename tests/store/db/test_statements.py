@@ -20,6 +20,7 @@ FUNCTIONS = {name: name for name in ("append_events", "record_outcomes", "void_e
 
 # Writes to deliveries that need no lease token, with the reason. All other writes follow a claim and must be fenced.
 UNFENCED_WRITES = {
+    "reset_restored_deliveries": "runs while no dispatcher is connected, and keeps the lease token",
     "claim_due": "is the claim",
     "append_events": "creates the deliveries",
     "void_events": "cancels unsent deliveries and their leases",

@@ -60,8 +60,11 @@ insert into restores (resumed_at, heads, since, restored_at) values ($1, $2, $3,
 -- parameters:
 -- index:
 -- Transaction ids mean nothing on another server. Leases expire now, so that the reaper requeues their deliveries.
+with stale as (
+    select d.id from deliveries d where d.owed_by is not null or d.lease_until > now() order by d.id for no key update
+)
 update deliveries d set owed_by = null, lease_until = case when d.lease_until > now() then now() else d.lease_until end
-where d.owed_by is not null or d.lease_until > now();
+from stale s where d.id = s.id;
 
 -- name: list_restores
 -- parameters:
