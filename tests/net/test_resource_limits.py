@@ -338,7 +338,7 @@ async def test_socket_missing_from_epoll_is_registered_again() -> None:
             await server.wait_until_async(lambda: len(server.requests) == 1)
             multi = harness.sender._multi
             for fd in list(multi._watched):
-                multi._epoll.unregister(fd)
+                multi._poller._epoll.unregister(fd)
             go.set()
             result = await future
     assert result.status_code == 200

@@ -16,6 +16,7 @@ from pathlib import Path
 
 from relay.domain.auth.secret import Secret
 from relay.domain.files.text import InvalidFile
+from relay.portability.files import flush_to_disk
 from relay.process.errors import CannotRun
 from relay.settings import BindAddress, Settings, check_database
 from relay.settings.conninfo import InvalidConninfo, parse_conninfo, with_defaults
@@ -298,7 +299,7 @@ def _create_atomically(path: Path, text: str) -> None:
         with os.fdopen(descriptor, "w", encoding="ascii") as file:
             file.write(text)
             file.flush()
-            os.fsync(file.fileno())
+            flush_to_disk(file.fileno())
         link_exclusively(path, Path(temporary))
         fsync_directory(path.parent)
     finally:

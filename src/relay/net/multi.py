@@ -1,43 +1,38 @@
 """Run a libcurl multi handle on the event loop.
 
-libcurl's sockets are in a private epoll set, and the event loop watches only that set's descriptor. Each wakeup handles
-the ready sockets within a time budget, so that TLS handshakes cannot starve other work. There are no threads, futures
-or tasks.
+libcurl's sockets are in a private poller, which wakes the event loop. Each wakeup handles the ready sockets within a
+time budget, so that TLS handshakes cannot starve other work. There are no threads, futures or tasks.
 
 Any call into libcurl can finish transfers, so finished transfers are collected after each call. libcurl can also close
-an idle socket without notice, which leaves a stale epoll registration (see `forget_idle`).
+an idle socket without notice, which leaves a stale registration (see `forget_idle`).
 """
 
 from __future__ import annotations
 
 import asyncio
-import select
 from collections.abc import Callable
-from contextlib import suppress
 
 import pycurl
 
 from relay.net.progress import prevent_reuse
-
-MAX_EVENTS_PER_WAKEUP = 512
+from relay.portability.poller import BROKEN, READ, WRITE, open_poller
 
 FLOOD_CHECK_INTERVAL = 8
-"""Check for an oversized response after this many epoll events on one request's socket. Most requests have fewer."""
+"""Check for an oversized response after this many events on one request's socket. Most requests have fewer."""
 
-_READ, _WRITE, _BROKEN = select.EPOLLIN, select.EPOLLOUT, select.EPOLLERR | select.EPOLLHUP
 _INTERESTS = {
     pycurl.POLL_NONE: 0,
-    pycurl.POLL_IN: _READ,
-    pycurl.POLL_OUT: _WRITE,
-    pycurl.POLL_INOUT: _READ | _WRITE,
+    pycurl.POLL_IN: READ,
+    pycurl.POLL_OUT: WRITE,
+    pycurl.POLL_INOUT: READ | WRITE,
 }
 ACTIONS = tuple(
-    (pycurl.CSELECT_IN if events & _READ else 0)
-    | (pycurl.CSELECT_OUT if events & _WRITE else 0)
-    | (pycurl.CSELECT_ERR if events & _BROKEN else 0)
+    (pycurl.CSELECT_IN if events & READ else 0)
+    | (pycurl.CSELECT_OUT if events & WRITE else 0)
+    | (pycurl.CSELECT_ERR if events & BROKEN else 0)
     for events in range(32)
 )
-"""libcurl's action flags, indexed by the five low bits of the epoll event: in, pri, out, err, hup."""
+"""libcurl's action flags, indexed by the five low bits of the poll event: in, pri, out, err, hup."""
 
 FinishedTransfer = tuple[pycurl.Curl, int, str]
 """A finished transfer: its libcurl handle, error code (0 for none) and error message."""
@@ -69,7 +64,7 @@ class MultiHandle:
         self._on_finished = on_finished
         self._on_busy = on_busy
         self._on_error = on_error
-        self._watched: dict[int, int] = {}
+        self._watched: set[int] = set()
         self._idle: set[int] = set()
         self._multiplexed: set[int] = set()
         self._unserved: list[int] = []
@@ -77,9 +72,8 @@ class MultiHandle:
         self._due_at: float | None = None
         self._timer: asyncio.TimerHandle | None = None
         self._timer_at = 0.0
-        self._epoll = select.epoll()
+        self._poller = open_poller(loop, self._pump)
         self._multi = self._make_multi(connections)
-        loop.add_reader(self._epoll.fileno(), self._pump)
 
     def _make_multi(self, connections: int) -> pycurl.CurlMulti:
         multi = pycurl.CurlMulti()
@@ -115,13 +109,12 @@ class MultiHandle:
             self._multiplexed.discard(fd)
 
     def reregister(self, fd: int) -> None:
-        """Add a socket to the epoll set again, in case its registration was lost."""
-        interest = self._watched.get(fd)
-        if interest is not None:
-            self._register(fd, interest)
+        """Add a socket to the poller again, in case its registration was lost."""
+        if fd in self._watched:
+            self._poller.restore(fd)
 
     def forget_idle(self) -> None:
-        """Remove idle connections from the epoll set. Call this before opening any socket.
+        """Remove idle connections from the poller. Call this before opening any socket.
 
         libcurl can close an idle socket without notice, and a new socket with the same descriptor would be mistaken for
         it.
@@ -131,30 +124,29 @@ class MultiHandle:
 
     def close(self) -> None:
         """Close every transfer and connection without reporting them."""
-        self._loop.remove_reader(self._epoll.fileno())
         if self._timer is not None:
             self._timer.cancel()
             self._timer = None
         self._multi.close()
-        self._epoll.close()
+        self._poller.close()
 
     def _pump(self) -> None:
         until = self._clock() + self._busy_seconds
-        ready = self._epoll.poll(0, MAX_EVENTS_PER_WAKEUP)
+        ready = self._poller.poll()
         self._discard_readable_idle(ready)
         if self._unserved:
             ready = self._fair_order(ready)
         busy = set()
         for index, (fd, events) in enumerate(ready, start=1):
             if fd in self._idle:
-                continue  # The socket has just become idle. epoll reports it again if more data arrives.
+                continue  # The socket has just become idle. The poller reports it again if more data arrives.
             count = self._event_counts[fd] = self._event_counts.get(fd, 0) + 1
             if not count % FLOOD_CHECK_INTERVAL:
                 busy.add(fd)
             self._act(fd, ACTIONS[events & 31])
             if self._clock() > until:
-                # epoll reports the remaining sockets again in the next iteration. They are then handled before sockets
-                # that are receiving data continuously.
+                # The poller reports the remaining sockets again in the next iteration. They are then handled before
+                # sockets that are receiving data continuously.
                 self._unserved = [fd for fd, _ in ready[index:]]
                 break
         if self._due_at is not None and self._due_at <= self._clock():
@@ -186,7 +178,7 @@ class MultiHandle:
         libcurl makes this check at most once a second, so it could mistake such data for the next request's response.
         """
         if self._idle:
-            self._discard_readable_idle(self._epoll.poll(0, len(self._watched)))
+            self._discard_readable_idle(self._poller.poll())
 
     def _discard_readable_idle(self, ready: list[tuple[int, int]]) -> None:
         """Prevent reuse of the idle sockets in `ready`. Their peer has closed them or sent unexpected data.
@@ -225,10 +217,8 @@ class MultiHandle:
         try:
             if action != pycurl.POLL_REMOVE:
                 self._idle.discard(fd)
-                interest = _INTERESTS[action]
-                if self._watched.get(fd) != interest:
-                    self._watched[fd] = interest
-                    self._register(fd, interest)
+                self._watched.add(fd)
+                self._poller.watch(fd, _INTERESTS[action])
                 return
             self._event_counts.pop(fd, None)
             if fd in self._watched:
@@ -238,28 +228,17 @@ class MultiHandle:
 
     def _watch_idle(self, fd: int) -> None:
         """Watch a socket that has become idle, to detect unexpected incoming data."""
-        # If the response arrived immediately, the socket may never have been registered for reading.
-        if self._watched[fd] != _READ:
-            try:
-                self._epoll.modify(fd, _READ)
-            except OSError:  # The socket is already closed.
-                self._forget(fd)
-                return
-            self._watched[fd] = _READ
-        # Idle sockets stay registered to save two system calls per request.
-        self._idle.add(fd)
-
-    def _register(self, fd: int, interest: int) -> None:
         try:
-            self._epoll.modify(fd, interest)
-        except FileNotFoundError:
-            self._epoll.register(fd, interest)
+            self._poller.watch_idle(fd)
+        except OSError:  # The socket is already closed.
+            self._forget(fd)
+        else:
+            self._idle.add(fd)
 
     def _forget(self, fd: int) -> None:
         self._idle.discard(fd)
-        if self._watched.pop(fd, None) is not None:
-            with suppress(OSError):  # Closing a socket already removes it from the set.
-                self._epoll.unregister(fd)
+        self._watched.discard(fd)
+        self._poller.forget(fd)
 
     # libcurl's timer, implemented with one event loop timer.
 

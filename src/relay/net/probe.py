@@ -27,7 +27,7 @@ from relay.net.limits import SendLimits
 from relay.net.multi import OnError
 from relay.net.proxy import ProxyAddress, allow_any_address, authority, tunnel_failure
 from relay.net.resolver import Resolution, Resolver
-from relay.settings.files import memory_file
+from relay.portability.files import memory_file
 
 CLOSE_TIMEOUT_SECONDS = 0.5
 

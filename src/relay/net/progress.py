@@ -2,16 +2,19 @@
 
 The read timeout uses the kernel's TCP counters. libcurl's low-speed timer is unsuitable: it has one-second resolution,
 fires two seconds late and treats a slow transfer as no progress. Here, any byte counts as progress, including request
-bytes that a slow peer has acknowledged. libcurl cannot see those acknowledgments.
+bytes that a slow peer has acknowledged. libcurl cannot see those acknowledgments. On a system without these counters,
+libcurl's byte counts are used instead.
 """
 
 from __future__ import annotations
 
 import socket
-from collections.abc import Iterable, Iterator
-from contextlib import contextmanager, suppress
+from collections.abc import Iterable
+from contextlib import suppress
 
 import pycurl
+
+from relay.portability.network import borrow_socket, tcp_counters
 
 MAX_READS, READ_BYTES = 16, 65536
 """Limits on draining unexpected data from a connection before it is closed. If more remains, the peer gets a TCP reset.
@@ -19,26 +22,11 @@ MAX_READS, READ_BYTES = 16, 65536
 
 _HTTP1_VERSIONS = frozenset({pycurl.CURL_HTTP_VERSION_1_0, pycurl.CURL_HTTP_VERSION_1_1})
 
-_BYTES_ACKED = slice(120, 128)
-_BYTES_RECEIVED = slice(128, 136)
-_INFO_BYTES = 136
-"""Offsets in `struct tcp_info`, available since Linux 4.1."""
-
 
 def socket_of(curl: pycurl.Curl) -> int:
     """Return the file descriptor of the transfer's connection, or a negative number if it has none."""
     fd: int = curl.getinfo(pycurl.ACTIVESOCKET)
     return fd
-
-
-@contextmanager
-def borrow_socket(fd: int) -> Iterator[socket.socket]:
-    """Wrap libcurl's descriptor in a socket object without taking ownership."""
-    connection = socket.socket(socket.AF_INET, socket.SOCK_STREAM, 0, fd)
-    try:
-        yield connection
-    finally:
-        connection.detach()
 
 
 def prevent_reuse(fd: int) -> None:
@@ -71,7 +59,7 @@ def bytes_transferred(curl: pycurl.Curl, fd: int, *, exclusive: bool) -> int:
     libcurl.
     """
     if exclusive and fd >= 0:
-        counters = _tcp_counters(fd)
+        counters = tcp_counters(fd)
         if counters is not None:
             return sum(counters)
     getinfo = curl.getinfo
@@ -83,17 +71,5 @@ def bytes_received(curl: pycurl.Curl, fd: int) -> int | None:
     """Return the number of bytes received on an HTTP/1 connection. Return None for another or unknown HTTP version."""
     if fd < 0 or curl.getinfo(pycurl.INFO_HTTP_VERSION) not in _HTTP1_VERSIONS:
         return None
-    counters = _tcp_counters(fd)
+    counters = tcp_counters(fd)
     return None if counters is None else counters[1]
-
-
-def _tcp_counters(fd: int) -> tuple[int, int] | None:
-    """Return the bytes that the peer has acknowledged and the bytes received from it."""
-    try:
-        with borrow_socket(fd) as connection:
-            info = connection.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, _INFO_BYTES)
-    except OSError:
-        return None
-    if len(info) < _INFO_BYTES:
-        return None
-    return int.from_bytes(info[_BYTES_ACKED], "little"), int.from_bytes(info[_BYTES_RECEIVED], "little")

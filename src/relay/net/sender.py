@@ -29,7 +29,7 @@ from relay.net.request import UnsendableRequest
 from relay.net.resolver import AddressCheck, Resolution, Resolver
 from relay.net.route import ProxyRoute, UrlRouteCache
 from relay.net.transfer import Transfer, TransferContext
-from relay.settings.files import memory_file
+from relay.portability.files import memory_file
 
 Token = TypeVar("Token")
 

@@ -13,7 +13,6 @@ import contextlib
 import gc
 import logging
 import os
-import resource
 import signal
 import socket
 import time
@@ -24,6 +23,7 @@ import uvloop
 
 from relay.observability.logs.formatting import LogHandler, configure, install_exception_hooks
 from relay.observability.metrics import MetricsSlot
+from relay.portability.resources import raise_open_file_limit
 from relay.process.context import WorkerContext, WorkerMain
 from relay.process.control_socket import ControlSocket, Ready, StartupFailure
 from relay.process.errors import CannotRun, import_error_message
@@ -48,7 +48,7 @@ def main(role: Role, body: WorkerMain, arguments: Sequence[str] | None = None) -
     control_socket = ControlSocket(options.control)
     # The parent handles Ctrl-C, even if the signal is sent to the whole process group.
     signal.signal(signal.SIGINT, signal.SIG_IGN)
-    _raise_file_limit()
+    raise_open_file_limit(MAX_OPEN_FILES)
     try:
         settings = read(os.environ)
         log_writer = configure(settings.log_format, settings.log_level, process=role.value)
@@ -74,13 +74,6 @@ def main(role: Role, body: WorkerMain, arguments: Sequence[str] | None = None) -
     finally:
         control_socket.close()
     return 0
-
-
-def _raise_file_limit() -> None:
-    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    desired = MAX_OPEN_FILES if hard == resource.RLIM_INFINITY else min(hard, MAX_OPEN_FILES)
-    if soft != resource.RLIM_INFINITY and soft < desired:
-        resource.setrlimit(resource.RLIMIT_NOFILE, (desired, hard))
 
 
 def _parse_options(role: Role, arguments: Sequence[str] | None) -> argparse.Namespace:

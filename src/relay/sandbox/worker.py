@@ -11,11 +11,13 @@ import resource
 import signal
 import sys
 import traceback
+from contextlib import suppress
 from typing import BinaryIO
 
 import msgspec
 
 from relay.domain.events.schema_limits import InvalidSchema, analyze_schema
+from relay.portability.resources import limit_memory
 from relay.sandbox.json_schema import (
     CompiledSchema,
     InvalidJson,
@@ -119,13 +121,15 @@ def serve(requests: BinaryIO, responses: BinaryIO) -> None:
 
 def main() -> None:
     """Handle requests from the parent process. The only command-line argument is the process's nice value."""
-    os.nice(int(sys.argv[1]))
+    if niceness := int(sys.argv[1]):
+        with suppress(PermissionError):  # A system call filter may deny it. Only fairness depends on the priority.
+            os.nice(niceness)
     # Ctrl-C reaches the whole process group. Ignore it, because this process exits when its pipe closes.
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     signal.signal(LIMIT_SIGNAL, signal.SIG_DFL)
     sys.set_int_max_str_digits(0)  # Error messages can contain huge numbers. The CPU timer bounds the cost.
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
-    resource.setrlimit(resource.RLIMIT_DATA, (MAX_MEMORY_BYTES, MAX_MEMORY_BYTES))
+    limit_memory(MAX_MEMORY_BYTES)
     serve(sys.stdin.buffer, sys.stdout.buffer)
 
 

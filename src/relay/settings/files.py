@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import os
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
 from relay.domain.files.text import InvalidFile, decode_lines, decode_pem
+from relay.portability.files import memory_file
 
 
 def read_lines(path: Path) -> str:
@@ -23,7 +23,7 @@ class InvalidPem(OSError):
 def normalized_pem(path: Path) -> Iterator[str]:
     """Yield the path of a copy of a PEM file that OpenSSL can read. May raise `OSError`.
 
-    The copy exists only in memory, because the file may hold a private key.
+    The copy stays in memory where possible, because the file may hold a private key.
     """
     try:
         text = decode_pem(path.read_bytes())
@@ -31,12 +31,3 @@ def normalized_pem(path: Path) -> Iterator[str]:
         raise InvalidPem(error.describe(str(path)).removesuffix(".")) from error
     with memory_file(text.encode("ascii")) as copy:
         yield str(copy)
-
-
-@contextmanager
-def memory_file(content: bytes) -> Iterator[Path]:
-    """Yield the path of a file that exists only in this process's memory, for libraries that need a path."""
-    with os.fdopen(os.memfd_create("relay-pem"), "wb") as file:
-        file.write(content)
-        file.flush()
-        yield Path(f"/proc/self/fd/{file.fileno()}")

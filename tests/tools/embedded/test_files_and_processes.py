@@ -9,9 +9,10 @@ from pathlib import Path
 
 import pytest
 
+from relay.portability.resources import usable_memory
 from relay.tools.embedded.files import write_atomically
 from relay.tools.embedded.postgres import log
-from relay.tools.embedded.postgres.configuration import PostgresSetting, ServerEnvironment, settings_text, usable_memory
+from relay.tools.embedded.postgres.configuration import PostgresSetting, ServerEnvironment, settings_text
 from relay.tools.embedded.postgres.log import LogFile, LogFollower, LogTrimmer, recovery_progress
 from relay.tools.embedded.postgres.postmaster import (
     PidFile,

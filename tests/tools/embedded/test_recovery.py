@@ -263,7 +263,7 @@ def test_server_of_another_directory_is_left_alone(initialized: Path, make_serve
 def test_server_with_unknown_directory_blocks_start_and_is_not_signaled(
     initialized: Path, make_server: MakeServer, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(postmaster, "_working_directory", lambda _: None)
+    monkeypatch.setattr(postmaster, "working_directory", lambda _: None)
     with server_started_by_hand(initialized / "pg" / "r1") as other:
         with pytest.raises(ServerInUse, match=str(other.pid)):
             EmbeddedServer(initialized, settings={"work_mem": "5MB"}).start()

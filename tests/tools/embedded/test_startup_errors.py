@@ -92,14 +92,6 @@ def test_missing_wheel_suggests_database_url(
     assert not data.exists()
 
 
-def test_unsupported_platform_suggests_database_url(
-    make_server: MakeServer, data: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr("sys.platform", "darwin")
-    with pytest.raises(EmbeddedError, match=message_with("Linux", "DATABASE_URL")):
-        make_server(data).start()
-
-
 @pytest.mark.parametrize("name", ["", "r0", "r10", "../r1", "primary"])
 def test_invalid_replica_name_is_rejected(data: Path, name: str) -> None:
     with pytest.raises(ValueError, match=message_with("r1", "r9")):

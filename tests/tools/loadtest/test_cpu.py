@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import os
 
+from relay.portability.resources import machine_cpu_seconds
 from relay.tools.loadtest.installation import sink_url
-from relay.tools.loadtest.measurement.cpu import child_seconds, machine_seconds, tree_seconds
+from relay.tools.loadtest.measurement.cpu import child_seconds, tree_seconds
 from relay.tools.loadtest.processes import child_process
 
 
@@ -20,4 +21,4 @@ def test_child_is_matched_by_exact_arguments() -> None:
 
 
 def test_machine_cpu_time_exceeds_process_cpu_time() -> None:
-    assert machine_seconds() > tree_seconds(os.getpid()) > 0
+    assert machine_cpu_seconds() > tree_seconds(os.getpid()) > 0

@@ -9,22 +9,17 @@ from __future__ import annotations
 import logging
 import socket
 from collections.abc import Iterator
-from ipaddress import IPv4Address, IPv6Address, ip_address
-from pathlib import Path
+from ipaddress import ip_address
 
 from relay.domain.egress.policy import Address, EgressPolicy
 from relay.net import ca_bundle
 from relay.net.proxy import ProxyAddress
+from relay.portability.network import interface_addresses
 from relay.process.errors import CannotRun
 from relay.settings import BindAddress, Settings
 from relay.transports.interface import Platforms
 
 logger = logging.getLogger("relay")
-
-IPV4_ROUTES = Path("/proc/net/fib_trie")
-IPV6_ADDRESSES = Path("/proc/net/if_inet6")
-
-_LEAF, _LOCAL_ROUTE = "|-- ", "/32 host LOCAL"
 
 
 def egress_policy(settings: Settings) -> EgressPolicy:
@@ -97,49 +92,3 @@ def _resolve_bind(bind: BindAddress) -> list[Address]:
 
 def log_sender_bug(detail: str, bug: BaseException) -> None:
     logger.error("sender_met_bug", exc_info=bug, extra={"fields": {"detail": detail}})
-
-
-def interface_addresses(ipv4_routes: Path = IPV4_ROUTES, ipv6_addresses: Path = IPV6_ADDRESSES) -> frozenset[Address]:
-    """Return all non-loopback interface addresses of this machine or container, read from /proc.
-
-    If a /proc file is missing or malformed, its addresses are omitted and no error is raised.
-    """
-    # Python has no API that lists these addresses. Resolving the hostname returns the hosts file entry (127.0.1.1 on
-    # Debian), and `ioctl` returns only one address per interface.
-    known: set[Address] = {*_ipv4(_lines(ipv4_routes)), *_ipv6(_lines(ipv6_addresses))}
-    return frozenset(each for each in known if not each.is_loopback)
-
-
-def _lines(table: Path) -> list[str]:
-    try:
-        return table.read_text("ascii").splitlines()
-    except (OSError, UnicodeError):  # The system is not Linux, or /proc is not mounted.
-        return []
-
-
-def _ipv4(lines: list[str]) -> Iterator[IPv4Address]:
-    """Yield the local IPv4 addresses in /proc/net/fib_trie, where each address is followed by its route types."""
-    leaf = ""
-    for line in lines:
-        if _LEAF in line:
-            leaf = line.partition(_LEAF)[2].strip()
-        elif line.strip() == _LOCAL_ROUTE:
-            address = _parse_address(leaf)
-            if isinstance(address, IPv4Address):
-                yield address
-
-
-def _ipv6(lines: list[str]) -> Iterator[IPv6Address]:
-    """Yield the IPv6 addresses in /proc/net/if_inet6, where each line starts with 32 hexadecimal digits."""
-    for line in lines:
-        digits = line.partition(" ")[0]
-        address = _parse_address(":".join(digits[start : start + 4] for start in range(0, 32, 4)))
-        if isinstance(address, IPv6Address):
-            yield address
-
-
-def _parse_address(text: str) -> Address | None:
-    try:
-        return ip_address(text)
-    except ValueError:
-        return None

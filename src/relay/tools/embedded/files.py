@@ -8,6 +8,8 @@ from __future__ import annotations
 import os
 from pathlib import Path
 
+from relay.portability.files import flush_to_disk
+
 
 def write_atomically(path: Path, text: str, *, owner: tuple[int, int] | None = None) -> None:
     """Atomically and durably replace `path` with a file of mode 0600.
@@ -22,7 +24,7 @@ def write_atomically(path: Path, text: str, *, owner: tuple[int, int] | None = N
             os.fchown(descriptor, *owner)
         file.write(text)
         file.flush()
-        os.fsync(descriptor)
+        flush_to_disk(descriptor)
     temporary.replace(path)
     fsync_directory(path.parent)
 
@@ -33,14 +35,14 @@ def append(path: Path, text: str) -> None:
     with os.fdopen(descriptor, "a", encoding="utf-8") as file:
         file.write(text)
         file.flush()
-        os.fsync(descriptor)
+        flush_to_disk(descriptor)
 
 
 def fsync_directory(directory: Path) -> None:
     """Flush a directory, so that a rename in it survives a power loss. May raise `OSError`."""
     descriptor = os.open(directory, os.O_RDONLY | os.O_DIRECTORY)
     try:
-        os.fsync(descriptor)
+        flush_to_disk(descriptor)
     finally:
         os.close(descriptor)
 

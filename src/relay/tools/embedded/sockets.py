@@ -12,14 +12,13 @@ import os
 import tempfile
 from pathlib import Path
 
+from relay.portability.network import MAX_SOCKET_PATH_BYTES
 from relay.tools.embedded.account import Account
 from relay.tools.embedded.credentials import PORT
 from relay.tools.embedded.errors import UnusableDataDirectory
 from relay.tools.embedded.layout import ServerPaths
 
 SOCKET_NAME = f".s.PGSQL.{PORT}"
-MAX_SOCKET_PATH_BYTES = 107
-"""The maximum length of a Unix socket path on Linux, excluding the terminating null."""
 
 
 def is_usable_socket_dir(directory: Path) -> bool:

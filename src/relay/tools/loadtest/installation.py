@@ -14,6 +14,7 @@ from collections.abc import AsyncIterator, Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from uuid import UUID
 
+from relay.portability.resources import machine_cpu_seconds
 from relay.store.db.database import Database
 from relay.store.db.inspection import DatabaseInspector
 from relay.store.db.migrate import migrate
@@ -22,7 +23,7 @@ from relay.store.maintenance.health import HealthStore
 from relay.tools.embedded import EmbeddedError, EmbeddedReplicas, running_dsn
 from relay.tools.loadtest import backlog
 from relay.tools.loadtest.backlog import BacklogShape
-from relay.tools.loadtest.measurement.cpu import MACHINE, POSTGRES, ResourceUsage, machine_seconds, tree_seconds
+from relay.tools.loadtest.measurement.cpu import MACHINE, POSTGRES, ResourceUsage, tree_seconds
 from relay.tools.loadtest.processes import ChildProcess, child_process
 
 ProgressCallback = Callable[[str], None]
@@ -72,7 +73,7 @@ class BenchEnvironment:
     async def usage_with(self, cpu: Mapping[str, float], health: HealthStore) -> ResourceUsage:
         """Sample the resource usage of the database and the whole machine. `cpu` adds other components' CPU times."""
         wal = await health.wal_stats()
-        servers = {POSTGRES: self.postgres_seconds(), MACHINE: machine_seconds()}
+        servers = {POSTGRES: self.postgres_seconds(), MACHINE: machine_cpu_seconds()}
         return ResourceUsage(time.monotonic(), {**cpu, **servers}, wal)
 
     @contextlib.asynccontextmanager

@@ -6,6 +6,8 @@ import os
 import tempfile
 from pathlib import Path
 
+from relay.portability.files import flush_to_disk
+
 
 def write_atomically(path: Path, text: str, *, replace: bool = False) -> None:
     """Write a file atomically. Raise `FileExistsError` if it exists and `replace` is false, or another `OSError`."""
@@ -15,7 +17,7 @@ def write_atomically(path: Path, text: str, *, replace: bool = False) -> None:
         with os.fdopen(descriptor, "w", encoding="utf-8") as file:
             file.write(text)
             file.flush()
-            os.fsync(descriptor)
+            flush_to_disk(descriptor)
         temporary.chmod(0o644)
         if replace:
             temporary.replace(path)

@@ -6,10 +6,11 @@ every login requires a password.
 
 from __future__ import annotations
 
-import os
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
+
+from relay.portability.files import fsync_leaves_drive_cache
 
 SETTINGS_FILE = "relay.conf"
 HBA_FILE = "pg_hba.conf"
@@ -30,9 +31,6 @@ local   replication  all   scram-sha-256
 _MIB = 1024 * 1024
 _MIN_BUFFERS = 32 * _MIB
 _MAX_BUFFERS = 256 * _MIB
-# A container's memory limit under cgroups v2 and v1. Outside a container, the files are missing or unlimited.
-_CGROUP_MEMORY_FILES = ("/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes")
-
 
 DEFAULT_MAX_CONNECTIONS = 100
 
@@ -61,17 +59,6 @@ class PostgresSetting:
     def __str__(self) -> str:
         quoted = self.value.replace("\\", "\\\\").replace("'", "''")
         return f"# {self.comment}\n{self.name} = '{quoted}'"
-
-
-def usable_memory(limit_files: tuple[str, ...] = _CGROUP_MEMORY_FILES) -> int:
-    """Return the memory of this machine or container in bytes."""
-    limits = [os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")]
-    for name in limit_files:
-        path = Path(name)
-        text = path.read_text(encoding="ascii").strip() if path.is_file() else "max"
-        if text.isdecimal():
-            limits.append(int(text))
-    return min(limits)
 
 
 def settings_text(
@@ -122,7 +109,9 @@ def _access(environment: ServerEnvironment) -> Sequence[PostgresSetting]:
 
 def _durability(environment: ServerEnvironment) -> Sequence[PostgresSetting]:
     compression = "lz4" if "--with-lz4" in environment.built_with else "off"
+    write_through = PostgresSetting("wal_sync_method", "fsync_writethrough", "Flush the drive's cache too.")
     return (
+        *([write_through] if fsync_leaves_drive_cache() else []),
         PostgresSetting("fsync", "on", "Acknowledged events must survive a power loss."),
         PostgresSetting("synchronous_commit", "on", "A commit returns only when it is on disk."),
         PostgresSetting("full_page_writes", "on", "Allow recovery from torn pages."),

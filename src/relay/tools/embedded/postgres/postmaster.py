@@ -1,4 +1,4 @@
-"""Find and signal server processes using `postmaster.pid` and `/proc`.
+"""Find and signal server processes using `postmaster.pid` and the process table.
 
 Before sending a signal, Relay verifies that the process is this data directory's server or an orphaned child of that
 server. A pid alone is not enough, because it may have been reused after a crash or a reboot.
@@ -13,16 +13,16 @@ import socket
 import subprocess
 import time
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 
+from relay.portability.processes import ProcessInfo, list_processes, read_process, working_directory
 from relay.tools.embedded.errors import ServerInUse
 from relay.tools.embedded.files import read_or_none
 from relay.tools.embedded.sockets import SOCKET_NAME
 
 POLL_SECONDS = 0.02
 _CONNECT_TIMEOUT_SECONDS = 5.0
-_PROC = Path("/proc")
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,6 +32,7 @@ class PidFile:
     pid: int
     sockets: str
     status: str
+    directory: str = field(default="", compare=False)
 
     @classmethod
     def parse(cls, text: str) -> PidFile | None:
@@ -39,7 +40,7 @@ class PidFile:
         lines = [line.strip() for line in text.splitlines()] + [""] * 8
         if not lines[0].lstrip("-").isdecimal():
             return None
-        return cls(pid=abs(int(lines[0])), sockets=lines[4], status=lines[7])
+        return cls(pid=abs(int(lines[0])), sockets=lines[4], status=lines[7], directory=lines[1])
 
     @property
     def ready(self) -> bool:
@@ -56,57 +57,42 @@ def read_pid_file(cluster: Path) -> PidFile | None:
     return PidFile.parse(read_or_none(pid_path(cluster)) or "")
 
 
-@dataclass(frozen=True, slots=True)
-class ProcessInfo:
-    """An entry in the process table. `args` is the command line, or the process title if the process has set one."""
-
-    pid: int
-    parent: int
-    args: tuple[str, ...]
-
-
-def read_process(pid: int) -> ProcessInfo | None:
-    """Return the process with this pid, or None if it does not exist or is a zombie."""
-    directory = _PROC / str(pid)
-    try:
-        args = (directory / "cmdline").read_bytes().rstrip(b"\0").split(b"\0")
-        # The format is "pid (name) state parent ...", and the name may contain spaces and parentheses.
-        state, parent = (directory / "stat").read_bytes().rpartition(b")")[2].split()[:2]
-    except (FileNotFoundError, ProcessLookupError, PermissionError):  # It exited or is hidden.
-        return None
-    if state in (b"Z", b"X"):
-        return None
-    return ProcessInfo(pid, int(parent), tuple(os.fsdecode(arg) for arg in args))
-
-
 def is_server_of(process: ProcessInfo, cluster: Path) -> bool:
     """Return whether the process is the PostgreSQL server for this data directory.
 
     If the server's data directory cannot be determined, return True, so that a running server is never mistaken for a
     stopped one.
     """
+    if _is_confirmed_by_socket(process, cluster):
+        return True
     if Path(process.args[0]).name not in ("postgres", "postmaster") or process.args[0].startswith("postgres:"):
         return False
     directory = _data_directory(process)
     return directory is None or _is_same(directory, cluster)
 
 
+def _is_confirmed_by_socket(process: ProcessInfo, cluster: Path) -> bool:
+    """Identify a server whose command line is unreliable: the pid file names it, and its socket is open."""
+    if process.is_exact:
+        return False
+    pid_file = read_pid_file(cluster)
+    return (
+        pid_file is not None
+        and pid_file.pid == process.pid
+        and _is_same(Path(pid_file.directory), cluster)  # A copy of a data directory has the original's pid file.
+        and is_listening(pid_file.sockets)
+    )
+
+
 def _data_directory(process: ProcessInfo) -> Path | None:
     """Return a server's data directory, or None if it cannot be determined."""
-    return _directory_argument(process) or _working_directory(process.pid)
+    return _directory_argument(process) or working_directory(process.pid)
 
 
 def _directory_argument(process: ProcessInfo) -> Path | None:
     """Return the server's `-D` argument if it is an absolute path."""
     named = next((after for arg, after in zip(process.args, process.args[1:], strict=False) if arg == "-D"), None)
     return Path(named) if named is not None and Path(named).is_absolute() else None
-
-
-def _working_directory(pid: int) -> Path | None:
-    try:
-        return (_PROC / str(pid) / "cwd").readlink()
-    except OSError:  # It exited or belongs to another user.
-        return None
 
 
 def _is_same(directory: Path, cluster: Path) -> bool:
@@ -183,13 +169,15 @@ class Postmaster:
         if not self.alive():
             return
         self._check_identity()
-        for pid in (self.pid, *(found.pid for found in _processes() if found.parent == self.pid)):
+        for pid in (self.pid, *(found.pid for found in list_processes() if found.parent == self.pid)):
             with contextlib.suppress(ProcessLookupError):
                 os.kill(pid, signal.SIGCONT)
 
     def _check_identity(self) -> None:
         process = None if self._child is not None else read_process(self.pid)
-        if process is not None and _data_directory(process) is None:
+        if process is None or _is_confirmed_by_socket(process, self._cluster):
+            return
+        if _data_directory(process) is None:
             raise ServerInUse(
                 f"Process {self.pid} is a PostgreSQL server that may be using {self._cluster}, but Relay "
                 "cannot inspect it. Log in as the user who owns the process and stop it. If the process uses "
@@ -201,7 +189,7 @@ def find_strays(cluster: Path) -> list[int]:
     """Return the pids of running servers whose data directory at this path has been deleted or replaced."""
     return [
         found.pid
-        for found in _processes()
+        for found in list_processes()
         if Path(found.args[0]).name in ("postgres", "postmaster")
         and _is_same_path(_directory_argument(found), cluster)
         and _works_elsewhere(found.pid, cluster)
@@ -215,14 +203,11 @@ def _is_same_path(directory: Path | None, cluster: Path) -> bool:
 def _works_elsewhere(pid: int, cluster: Path) -> bool:
     if not cluster.exists():
         return True
+    directory = working_directory(pid)
     try:
-        return not (_PROC / str(pid) / "cwd").samefile(cluster)
-    except OSError:  # It exited or belongs to another user, so leave it alone.
+        return directory is not None and not directory.samefile(cluster)
+    except OSError:  # It exited, so leave it alone.
         return False
-
-
-def _processes() -> list[ProcessInfo]:
-    return [found for entry in _PROC.iterdir() if entry.name.isdecimal() if (found := read_process(int(entry.name)))]
 
 
 def find_orphans(cluster_name: str) -> list[int]:
@@ -230,7 +215,7 @@ def find_orphans(cluster_name: str) -> list[int]:
 
     They are identified by the `cluster_name` in their process titles. Children of a running server are excluded.
     """
-    processes = _processes()
+    processes = list_processes()
     servers = {found.pid for found in processes if Path(found.args[0]).name in ("postgres", "postmaster")}
     title = f"postgres: {cluster_name}: "
     return [found.pid for found in processes if found.args[0].startswith(title) and found.parent not in servers]

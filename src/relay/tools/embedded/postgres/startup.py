@@ -12,6 +12,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+from relay.portability.resources import usable_memory
 from relay.tools.embedded.account import Account, ProgramRunner, RunMode, account_for, find_runner
 from relay.tools.embedded.credentials import PORT, DatabasePasswords, read_credentials, write_credentials
 from relay.tools.embedded.errors import NoUsableAccount, UnusableDataDirectory
@@ -25,7 +26,6 @@ from relay.tools.embedded.postgres.configuration import (
     SETTINGS_FILE,
     ServerEnvironment,
     settings_text,
-    usable_memory,
 )
 from relay.tools.embedded.postgres.launch import (
     StartupProgress,

@@ -1,6 +1,6 @@
-"""Measure CPU time per process tree from /proc, along with WAL usage. Linux only.
+"""Measure CPU time per process tree, along with WAL usage.
 
-A tree's time includes children that have exited, as long as its root is still running.
+On Linux, a tree's time includes children that have exited, as long as its root is still running.
 """
 
 from __future__ import annotations
@@ -8,11 +8,9 @@ from __future__ import annotations
 import os
 from collections.abc import Mapping
 from dataclasses import dataclass
-from pathlib import Path
 
+from relay.portability.processes import ProcessInfo, list_processes
 from relay.store.maintenance.health import WalStats
-
-_TICKS = os.sysconf("SC_CLK_TCK")
 
 POSTGRES = "postgres"
 MACHINE = "machine"
@@ -53,25 +51,18 @@ class DeliveryCost:
     commits: float
 
 
-def machine_seconds() -> float:
-    """Return the total CPU time that this machine has used since boot."""
-    all_cores = Path("/proc/stat").read_text(encoding="ascii").split("\n", 1)[0]
-    user, nice, system, _idle, _waiting, irq, softirq, *_ = map(int, all_cores.split()[1:])
-    return (user + nice + system + irq + softirq) / _TICKS
-
-
 def tree_seconds(root: int) -> float:
-    """Return the user and system time of a process and its descendants, including those that have exited."""
-    return sum(_seconds(pid) for pid in tree(root))
+    """Return the user and system time of a process and its descendants."""
+    return sum(process.cpu_seconds for process in tree(root))
 
 
-def tree(root: int) -> set[int]:
-    """Return the PIDs of a process and its current descendants."""
-    parents = dict(_parents())
+def tree(root: int) -> list[ProcessInfo]:
+    """Return a process and its current descendants."""
+    processes = list_processes()
     members = {root}
-    while children := {pid for pid, parent in parents.items() if parent in members} - members:
+    while children := {each.pid for each in processes if each.parent in members} - members:
         members |= children
-    return members
+    return [each for each in processes if each.pid in members]
 
 
 def child_seconds(*arguments: str) -> float | None:
@@ -79,38 +70,7 @@ def child_seconds(*arguments: str) -> float | None:
 
     Their descendants are included. Return None if no child matches.
     """
-    pattern = b"\0" + b"\0".join(each.encode() for each in arguments) + b"\0"
-    own_pid = os.getpid()
-    found = [pid for pid, parent in _parents() if parent == own_pid and pattern in _command_line(pid)]
+    pattern = f" {' '.join(arguments)} "
+    children = (each for each in list_processes() if each.parent == os.getpid())
+    found = [each.pid for each in children if pattern in f"{' '.join(each.args)} "]
     return sum(tree_seconds(pid) for pid in found) if found else None
-
-
-def _command_line(pid: int) -> bytes:
-    try:
-        return Path(f"/proc/{pid}/cmdline").read_bytes()
-    except OSError:
-        return b""
-
-
-def _parents() -> list[tuple[int, int]]:
-    pairs = []
-    for entry in Path("/proc").iterdir():
-        if entry.name.isdecimal():
-            fields = _fields(int(entry.name))
-            if fields:
-                pairs.append((int(entry.name), int(fields[1])))
-    return pairs
-
-
-def _seconds(pid: int) -> float:
-    fields = _fields(pid)
-    # These fields are utime, stime, cutime and cstime.
-    return sum(int(ticks) for ticks in fields[11:15]) / _TICKS if fields else 0.0
-
-
-def _fields(pid: int) -> list[str]:
-    """Return the fields of /proc/PID/stat that follow the process name, or an empty list if the process has exited."""
-    try:
-        return Path(f"/proc/{pid}/stat").read_text(encoding="ascii", errors="replace").rpartition(")")[2].split()
-    except OSError:
-        return []

@@ -1,7 +1,7 @@
-"""Measure the memory of process trees from /proc, and whether it grows. Linux only.
+"""Measure the memory of process trees, and whether it grows.
 
-This uses proportional set size (PSS), because forked workers share much of their memory. A process that has exited
-counts as zero.
+On Linux this uses proportional set size (PSS), because forked workers share much of their memory. A process that has
+exited counts as zero.
 """
 
 from __future__ import annotations
@@ -9,8 +9,8 @@ from __future__ import annotations
 import statistics
 from collections.abc import Sequence
 from dataclasses import dataclass
-from pathlib import Path
 
+from relay.portability.processes import memory_kib
 from relay.tools.loadtest.measurement.cpu import tree
 
 WARMUP_FRACTION = 0.25
@@ -36,7 +36,7 @@ class MemoryUsage:
 
 def tree_mib(root: int) -> float:
     """Return the memory of a process and its descendants in MiB."""
-    return round(sum(_kib(pid) for pid in tree(root)) / 1024, 2)
+    return round(sum(memory_kib(process.pid) for process in tree(root)) / 1024, 2)
 
 
 def summarize_memory(samples: Sequence[tuple[float, float]]) -> MemoryUsage:
@@ -58,11 +58,3 @@ def slope(points: Sequence[tuple[float, float]]) -> float:
     if len({x for x, _ in points}) < 2:
         return 0.0
     return statistics.linear_regression([x for x, _ in points], [y for _, y in points]).slope
-
-
-def _kib(pid: int) -> int:
-    try:
-        text = Path(f"/proc/{pid}/smaps_rollup").read_text(encoding="ascii")
-    except OSError:
-        return 0
-    return next((int(line.split()[1]) for line in text.splitlines() if line.startswith("Pss:")), 0)

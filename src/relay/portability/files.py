@@ -1,0 +1,49 @@
+"""Files in memory, and writes that survive a power loss."""
+
+from __future__ import annotations
+
+import errno
+import fcntl
+import os
+import tempfile
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+
+from relay.portability.processes import has_procfs
+
+
+@contextmanager
+def memory_file(content: bytes) -> Iterator[Path]:
+    """Yield the path of a file in this process's memory, for libraries that need a path.
+
+    The fallback is a temporary file that only this user can read.
+    """
+    with ExitStack() as stack:
+        if hasattr(os, "memfd_create") and has_procfs():
+            descriptor = os.memfd_create("relay-pem")
+            path = Path(f"/proc/self/fd/{descriptor}")
+        else:
+            descriptor, name = tempfile.mkstemp(prefix="relay-pem-")
+            path = Path(name)
+            stack.callback(path.unlink, missing_ok=True)
+        file = stack.enter_context(os.fdopen(descriptor, "wb"))
+        file.write(content)
+        file.flush()
+        yield path
+
+
+def fsync_leaves_drive_cache() -> bool:
+    """Return whether fsync(2) returns before the drive has flushed its cache, as on macOS."""
+    return hasattr(fcntl, "F_FULLFSYNC")
+
+
+def flush_to_disk(descriptor: int) -> None:
+    """Flush a file or directory to permanent storage. May raise `OSError`."""
+    os.fsync(descriptor)
+    if (full_sync := getattr(fcntl, "F_FULLFSYNC", None)) is not None:
+        try:
+            fcntl.fcntl(descriptor, full_sync)
+        except OSError as error:
+            if error.errno not in (errno.ENOTSUP, errno.ENOTTY, errno.EINVAL):  # Network file systems lack it.
+                raise

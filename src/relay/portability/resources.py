@@ -1,0 +1,68 @@
+"""This machine's CPUs and memory, and this process's limits."""
+
+from __future__ import annotations
+
+import os
+import platform
+import resource
+from contextlib import suppress
+from pathlib import Path
+
+from relay.portability.processes import has_procfs, list_processes, run_system_tool
+
+# A container's memory limit under cgroups v2 and v1. Outside a container, the files are missing or unlimited.
+_CGROUP_MEMORY_FILES = ("/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes")
+
+
+def usable_cores() -> int:
+    return len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
+
+
+def processor_name() -> str:
+    if has_procfs():
+        lines = Path("/proc/cpuinfo").read_text(encoding="utf-8", errors="replace").splitlines()
+        name = next((line.partition(":")[2] for line in lines if line.startswith("model name")), "")
+    else:
+        name = run_system_tool("sysctl", "-n", "machdep.cpu.brand_string")
+    return name.strip() or platform.machine()
+
+
+def machine_cpu_seconds() -> float:
+    """Return the CPU time that this machine has used since boot. The fallback counts only running processes."""
+    if not has_procfs():
+        return sum(process.cpu_seconds for process in list_processes())
+    all_cores = Path("/proc/stat").read_text(encoding="ascii").split("\n", 1)[0]
+    user, nice, system, _idle, _waiting, irq, softirq, *_ = map(int, all_cores.split()[1:])
+    return (user + nice + system + irq + softirq) / os.sysconf("SC_CLK_TCK")
+
+
+def physical_memory() -> int:
+    """Return the memory of this machine in bytes."""
+    return os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")
+
+
+def usable_memory(limit_files: tuple[str, ...] = _CGROUP_MEMORY_FILES) -> int:
+    """Return the memory of this machine or container in bytes."""
+    limits = [physical_memory()]
+    for name in limit_files:
+        with suppress(OSError, ValueError):  # The file is missing or says "max".
+            limits.append(int(Path(name).read_text(encoding="ascii")))
+    return min(limits)
+
+
+def limit_memory(size: int) -> None:
+    """Limit this process's heap where possible. macOS rejects the limit, and a lower hard limit cannot be raised."""
+    with suppress(ValueError, OSError):
+        resource.setrlimit(resource.RLIMIT_DATA, (size, size))
+
+
+def raise_open_file_limit(desired: int) -> None:
+    """Raise the soft limit on open files as far toward `desired` as the system allows."""
+    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    limit = desired if hard == resource.RLIM_INFINITY else min(hard, desired)
+    while soft != resource.RLIM_INFINITY and soft < limit:
+        try:
+            resource.setrlimit(resource.RLIMIT_NOFILE, (limit, hard))
+            return
+        except (ValueError, OSError):  # macOS reports no hard limit, but enforces `kern.maxfilesperproc`.
+            limit //= 2
