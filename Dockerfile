@@ -12,9 +12,10 @@ RUN python -m venv --without-pip /opt/relay \
 RUN sed -n '/^setuptools==/,/[^\\]$/p' requirements-dev.lock > build.lock \
     && python -m pip install --require-hashes --no-deps -r build.lock
 COPY pyproject.toml README.md LICENSE ./
+COPY ops ops
 COPY src src
 RUN python -m pip wheel --no-deps --no-build-isolation --wheel-dir wheels . \
-    && python -m pip --python /opt/relay/bin/python install --no-deps --no-index wheels/relay-*.whl
+    && python -m pip --python /opt/relay/bin/python install --no-deps --no-index wheels/relay_webhooks-*.whl
 COPY ops/docker/healthy.py /opt/relay/healthy.py
 
 FROM ${PYTHON} AS runtime

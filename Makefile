@@ -10,7 +10,7 @@ PIP_TOOLS := pip-tools==7.6.2
 # The first suitable Python in this list is used. Choose another with `make setup PYTHON=...`. A distribution's 3.11
 # comes before the one on the PATH, which is often a pyenv build without optimizations and about a fifth slower.
 PYTHON ?=
-PYTHONS := $(or $(PYTHON),python3.13 python3.12 /usr/bin/python3.11 python3.11 python3)
+PYTHONS := $(or $(PYTHON),python3.13 python3.12 /usr/bin/python3.11 python3.11 python3.14 python3)
 define make_venv
 @for python in $(PYTHONS); do \
 	if $$python -c 'import ensurepip, sys, venv; sys.exit(sys.version_info < (3, 11))' >/dev/null 2>&1; then \
@@ -46,11 +46,12 @@ setup: $(VENV)/.compiled  ## Install Relay and the development tools into .venv
 $(BIN)/python:
 	$(call make_venv,$(VENV))
 
-# setuptools builds the editable install. The development lock pins it.
+# setuptools builds the editable install. The development lock pins it. Version 0.1.0 was installed as `relay`.
 $(RUNTIME): requirements.lock pyproject.toml | $(BIN)/python
 	@echo "Installing Relay and its dependencies into $(VENV)"
 	@sed -n '/^setuptools==/,/[^\\]$$/p' requirements-dev.lock > $(VENV)/build.lock
 	@$(BIN)/python $(INSTALL_LOCK) -r requirements.lock -r $(VENV)/build.lock
+	@rm -rf src/relay.egg-info $(VENV)/lib/*/site-packages/relay-0.1.0.dist-info
 	@$(BIN)/python $(PIP_INSTALL) --quiet --no-deps --no-build-isolation --editable .
 	@touch $@
 
@@ -71,7 +72,7 @@ run: $(RUNTIME)  ## Start Relay on this machine, send a first event and show its
 .PHONY: test-tools
 test-tools: .tools/debian .tools/npm  ## Download the programs that the tests need (Chromium, Prometheus and others)
 
-.tools/npm .tools/wheels: | $(DEV)
+.tools/npm .tools/wheels .tools/kubernetes: | $(DEV)
 .tools/%: scripts/install_test_tools.py | $(BIN)/python
 	@$(BIN)/python -m scripts.install_test_tools $*
 
@@ -93,7 +94,7 @@ test:  ## Run every check and all tests except the slow ones (under 10 minutes)
 	@$(PYTEST) -m "not slow" --ignore tests/domain
 
 .PHONY: test-full
-test-full: test .tools/wheels  ## Run `make test`, then the long drills, soaks and repeated failovers
+test-full: test .tools/wheels .tools/kubernetes  ## Run `make test`, then the long drills, soaks and repeated failovers
 	@$(PYTEST) -m slow
 
 FUZZ_SECONDS ?= 600

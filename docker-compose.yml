@@ -16,7 +16,8 @@ x-relay: &relay
   deploy: {resources: {limits: {cpus: "2", memory: 1G}}}
 
 x-settings: &settings
-  DATABASE_URL: postgresql://relay:${POSTGRES_RELAY_PASSWORD:-relay}@postgres:5432/relay
+  DATABASE_URL: postgresql://relay@postgres:5432/relay
+  PGPASSWORD: ${POSTGRES_RELAY_PASSWORD:-relay} # Outside the URL, so that it needs no percent-encoding.
   RELAY_SECRET_KEYS_FILE: /keys/secret.key
   # Production receivers are public and use HTTPS on port 443. The test receiver is private and uses HTTP, so these
   # settings allow only its network and port. Other private addresses, including PostgreSQL and Relay, stay blocked.
@@ -49,7 +50,7 @@ services:
   init:
     <<: *relay
     build: {context: ., target: gateway}
-    image: relay-gateway
+    image: relay-init # Two services that build the same tag race with each other.
     restart: "no"
     entrypoint: [python, -I, /prepare.py]
     command: []

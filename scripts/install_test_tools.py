@@ -41,6 +41,7 @@ NPM_PACKAGES = (
     "standardwebhooks@1.1.1",
     "stripe@23.1.0",
 )
+KUBERNETES_VALIDATE = "kubernetes-validate==1.37.0"
 STEP_SECONDS = 600.0
 
 
@@ -101,9 +102,16 @@ def download_wheels(target: Path) -> None:
         run(sys.executable, "-m", "pip", "download", "--no-deps", "--dest", target, "--requirement", lock)
 
 
+def install_kubernetes(target: Path) -> None:
+    """Install kubectl, which contains Kustomize, and a validator that contains the Kubernetes API schemas."""
+    unpack_debian(["kubernetes-client"], target)
+    run(sys.executable, "-m", "pip", "install", "--no-compile", "--target", target / "python", KUBERNETES_VALIDATE)
+
+
 INSTALLERS: dict[str, Callable[[Path], None]] = {
     "debian": partial(unpack_debian, DEBIAN_PACKAGES),
     "etcd": partial(unpack_debian, ["etcd-server"]),
+    "kubernetes": install_kubernetes,
     "npm": install_npm,
     "wheels": download_wheels,
 }

@@ -39,6 +39,11 @@ def test_bind_mount_sources_exist() -> None:
     assert sources
 
 
+def test_each_image_is_built_once() -> None:
+    images = [each["image"] for each in compose()["services"].values() if "build" in each]
+    assert len(set(images)) == len(images) == len(RELAY_SERVICES)
+
+
 def test_ports_are_published_on_loopback_only() -> None:
     published = {
         port["published"]: (name, port.get("host_ip"))

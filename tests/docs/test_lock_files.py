@@ -30,13 +30,13 @@ def _locked(name: str) -> dict[str, str]:
     return {canonicalize_name(each): version for each, version in PINNED.findall((ROOT / name).read_text())}
 
 
-def _applicable(requirements: list[str], python: str, extras: set[str]) -> list[Requirement]:
-    """Return the requirements that apply to this Python version on Linux."""
+def _applicable(requirements: list[str], python: str, extras: set[str], system: str) -> list[Requirement]:
+    """Return the requirements that apply to this Python version and operating system."""
     environment = {
         "python_version": ".".join(python.split(".")[:2]),
         "python_full_version": python,
-        "sys_platform": "linux",
-        "platform_system": "Linux",
+        "sys_platform": system.lower(),
+        "platform_system": system,
         "os_name": "posix",
         "implementation_name": "cpython",
         "platform_python_implementation": "CPython",
@@ -49,10 +49,10 @@ def _applicable(requirements: list[str], python: str, extras: set[str]) -> list[
     ]
 
 
-def _missing(locked: dict[str, str], python: str, extras: set[str]) -> list[str]:
+def _missing(locked: dict[str, str], python: str, extras: set[str], system: str = "Linux") -> list[str]:
     """Return a message for each requirement that the lock file omits or pins to an incompatible version."""
     own = [*PROJECT["dependencies"], *(each for extra in extras for each in PROJECT["optional-dependencies"][extra])]
-    pending, seen, missing = [("relay", each) for each in _applicable(own, python, {""})], set(), []
+    pending, seen, missing = [("relay", each) for each in _applicable(own, python, {""}, system)], set(), []
     while pending:
         parent, requirement = pending.pop()
         name, requested_extras = canonicalize_name(requirement.name), frozenset(requirement.extras) | {""}
@@ -63,7 +63,7 @@ def _missing(locked: dict[str, str], python: str, extras: set[str]) -> list[str]
         elif (name, requested_extras) not in seen:
             seen.add((name, requested_extras))
             needs = distribution(name).requires or []
-            pending += [(name, each) for each in _applicable(needs, python, set(requested_extras))]
+            pending += [(name, each) for each in _applicable(needs, python, set(requested_extras), system)]
     return missing
 
 
@@ -71,6 +71,10 @@ def _missing(locked: dict[str, str], python: str, extras: set[str]) -> list[str]
 @pytest.mark.parametrize(("name", "extras"), [("requirements.lock", set()), ("requirements-dev.lock", {"dev"})])
 def test_lock_is_complete_on_each_supported_python(name: str, extras: set[str], python: str) -> None:
     assert _missing(_locked(name), python, extras) == []
+
+
+def test_lock_is_complete_on_macos() -> None:
+    assert _missing(_locked("requirements.lock"), PYTHONS[-1], set(), "Darwin") == []
 
 
 @pytest.mark.parametrize("python", PYTHONS)

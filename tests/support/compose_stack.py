@@ -22,11 +22,13 @@ from tests.support.installation import LOOPBACK, Installation, Service, eventual
 HEALTHY_SECONDS = 60.0
 COMMAND_SECONDS = 60.0
 PORTS = ("8080", "9091", "9099")
+PASSWORD = {"POSTGRES_RELAY_PASSWORD": "a/b@c:d#e?f%g h"}
+"""A password that would break a URL."""
 
 
 def create_role(superuser_dsn: str) -> None:
     """Create Relay's role and database with the mounted init script. Raises `AssertionError`."""
-    postgres = compose()["services"]["postgres"]
+    postgres = compose(**PASSWORD)["services"]["postgres"]
     (script,) = (mount["source"] for mount in postgres["volumes"] if mount["target"].endswith(".sql"))
     args = ["--no-psqlrc", "--set=ON_ERROR_STOP=1", f"--file={script}", superuser_dsn]
     result = _run([find_programs().path("psql"), *args], postgres["environment"])
@@ -58,7 +60,7 @@ class ComposeStack:
 
     def __init__(self, installation: Installation, postgres: str) -> None:
         self.installation = installation
-        self.services: dict[str, Any] = compose()["services"]
+        self.services: dict[str, Any] = compose(**PASSWORD)["services"]
         self._stages = dockerfile()
         directory = installation.directory
         self.keys = directory / "keys"

@@ -141,10 +141,11 @@ class Service:
         environment: Mapping[str, str],
         log: Path,
         wrapper: tuple[str, ...] = (),
+        program: Path = RELAY,
     ) -> None:
         self.name = name
         self.log = log
-        self._command = [*wrapper, str(RELAY), *args]
+        self._command = [*wrapper, str(program), *args]
         self._environment = dict(environment)
         self._process: subprocess.Popen[bytes] | None = None
         self._changed = threading.Condition()

@@ -7,6 +7,7 @@ import socket
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
+from enum import Enum
 from ipaddress import IPv4Address, IPv6Address, ip_address
 from pathlib import Path
 
@@ -53,23 +54,19 @@ def tcp_counters(fd: int) -> tuple[int, int] | None:
     return int.from_bytes(info[_BYTES_ACKED], "little"), int.from_bytes(info[_BYTES_RECEIVED], "little")
 
 
-def set_unacknowledged_timeout(connection: socket.socket, seconds: float) -> None:
-    """Close the connection if the peer accepts no data for this long. The fallback is the system's own timeout."""
-    _set_tcp_option(connection, int(seconds * 1000), "TCP_USER_TIMEOUT")
+class TcpOption(Enum):
+    """A TCP socket option. Its value lists the names that it has on different systems."""
+
+    IDLE_SECONDS = ("TCP_KEEPIDLE", "TCP_KEEPALIVE")
+    PROBE_INTERVAL_SECONDS = ("TCP_KEEPINTVL",)
+    PROBE_COUNT = ("TCP_KEEPCNT",)
+    UNACKNOWLEDGED_MS = ("TCP_USER_TIMEOUT",)
 
 
-def enable_keepalive(connection: socket.socket, *, idle: int, interval: int, count: int) -> None:
-    """Send `count` probes, `interval` seconds apart, after `idle` seconds without traffic."""
-    connection.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
-    _set_tcp_option(connection, idle, "TCP_KEEPIDLE", "TCP_KEEPALIVE")  # macOS uses the second name.
-    _set_tcp_option(connection, interval, "TCP_KEEPINTVL")
-    _set_tcp_option(connection, count, "TCP_KEEPCNT")
-
-
-def _set_tcp_option(connection: socket.socket, value: int, *names: str) -> None:
-    """Set the first of the named options that this system has, if any."""
-    if options := [getattr(socket, name) for name in names if hasattr(socket, name)]:
-        connection.setsockopt(socket.IPPROTO_TCP, options[0], value)
+def set_tcp_option(connection: socket.socket, option: TcpOption, value: int) -> None:
+    """Set an option if this system has it. Otherwise the system's default applies."""
+    if numbers := [getattr(socket, name) for name in option.value if hasattr(socket, name)]:
+        connection.setsockopt(socket.IPPROTO_TCP, numbers[0], value)
 
 
 def interface_addresses(ipv4_routes: Path = IPV4_ROUTES, ipv6_addresses: Path = IPV6_ADDRESSES) -> frozenset[Address]:

@@ -8,7 +8,7 @@ from __future__ import annotations
 import errno
 import socket
 
-from relay.portability.network import set_unacknowledged_timeout
+from relay.portability.network import TcpOption, set_tcp_option
 from relay.process.errors import CannotRun
 from relay.settings import BindAddress
 
@@ -35,7 +35,7 @@ def listen(bind: BindAddress, setting: str, *, unread_seconds: float = UNREAD_TI
         # Allow binding while earlier connections are in TIME_WAIT.
         listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         # Accepted connections inherit this option.
-        set_unacknowledged_timeout(listener, unread_seconds)
+        set_tcp_option(listener, TcpOption.UNACKNOWLEDGED_MS, int(unread_seconds * 1000))
         if family == socket.AF_INET6:
             # Make [::] mean IPv6 only, regardless of the system's default.
             listener.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY, 1)

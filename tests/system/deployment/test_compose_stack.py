@@ -7,13 +7,12 @@ import stat
 from collections.abc import AsyncIterator, Iterator
 from dataclasses import dataclass
 from pathlib import Path
-from urllib.parse import urlsplit, urlunsplit
+from urllib.parse import quote, urlsplit, urlunsplit
 
 import httpx
 import pytest
 
-from tests.support.compose_stack import ComposeStack, create_role, is_ready
-from tests.support.containers import compose
+from tests.support.compose_stack import PASSWORD, ComposeStack, create_role, is_ready
 from tests.support.database import Server
 from tests.support.faulty_proxy import FaultyProxy
 from tests.support.installation import NO_CA_CONTEXT, Installation, eventually
@@ -38,7 +37,7 @@ def relay_dsn(container: Server) -> Iterator[str]:
     _reset(container)
     create_role(container.superuser_dsn)
     parts = urlsplit(container.dsn("relay"))
-    password = compose()["services"]["postgres"]["environment"]["POSTGRES_RELAY_PASSWORD"]
+    password = quote(PASSWORD["POSTGRES_RELAY_PASSWORD"], safe="")
     yield urlunsplit(parts._replace(netloc=f"relay:{password}@"))
     _reset(container)
 

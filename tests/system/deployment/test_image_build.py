@@ -45,7 +45,9 @@ def _copy(args: list[str], directory: Path, output: Path) -> None:
         assert any(f"!{parent}" in allowed for parent in (source, *map(str, Path(source).parents)))
         destination = output if target.startswith("/") else directory / target
         if (ROOT / source).is_dir():
-            shutil.copytree(ROOT / source, destination, ignore=shutil.ignore_patterns("__pycache__", "*.egg-info"))
+            shutil.copytree(
+                ROOT / source, destination, symlinks=True, ignore=shutil.ignore_patterns("__pycache__", "*.egg-info")
+            )
         else:
             shutil.copy(ROOT / source, destination)
 
@@ -90,7 +92,7 @@ def test_only_runtime_dependencies_are_installed(built: Path, tmp_path: Path) ->
     result = _run(built / "bin" / "python", "-I", "-c", names, environment={}, directory=tmp_path)
     locked = re.findall(r"^([\w.-]+)==", (ROOT / "requirements.lock").read_text(), re.MULTILINE)
     normalized = {re.sub(r"[-_.]+", "-", name) for name in result.stdout.split()}
-    assert normalized == {"relay", *(re.sub(r"[-_.]+", "-", name.lower()) for name in locked)}
+    assert normalized == {"relay-webhooks", *(re.sub(r"[-_.]+", "-", name.lower()) for name in locked)}
 
 
 def test_installed_relay_migrates_a_database(built: Path, database_server: Server, tmp_path: Path) -> None:

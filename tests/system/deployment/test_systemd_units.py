@@ -1,18 +1,23 @@
 """Run the systemd units' commands with their environments and credentials.
 
-The units' sandboxing is not applied, except for MemoryDenyWriteExecute, which a process can enable for itself.
+Of the units' sandboxing, only the parts that a process can enable for itself are applied: the system call filter and
+MemoryDenyWriteExecute.
 """
 
 from __future__ import annotations
 
 import ctypes
+import signal
+import subprocess
 import sys
 from pathlib import Path
 
 import pytest
 
 from tests.support.installation import Installation, Service, add_endpoint, post
+from tests.support.main_job import run_main_job
 from tests.support.receiver import Receiver
+from tests.support.seccomp import filtered
 from tests.support.systemd_units import NAMES, command, environment, unit
 
 pytestmark = pytest.mark.slow
@@ -74,3 +79,21 @@ async def test_relay_runs_under_memory_deny_write_execute(
     if ctypes.CDLL(None).prctl(PR_GET_MDWE, 0, 0, 0, 0) < 0:
         pytest.skip("this kernel does not support PR_SET_MDWE")
     await _deliver_one(installation, credentials, receiver, (sys.executable, "-c", SHIM))
+
+
+@pytest.mark.requires_tool("systemd-analyze")
+async def test_main_job_runs_under_each_units_filter(installation: Installation, credentials: Path) -> None:
+    migrate, gateway, dispatcher = NAMES
+    installation.environment |= {"RELAY_BIND": "127.0.0.1:0", "RELAY_METRICS_BIND": "127.0.0.1:0"}
+    installation.environment |= environment(migrate, credentials)
+    assert _start(installation, migrate, filtered(migrate)).wait() == 0
+    services = [_start(installation, name, filtered(name)) for name in (gateway, dispatcher)]
+    await run_main_job(services[0])
+    assert [service.stop() for service in services] == [0, 0]
+
+
+@pytest.mark.requires_tool("systemd-analyze")
+@pytest.mark.parametrize(("name", "status"), [("relay-gateway", 0), ("relay-dispatcher", -signal.SIGSYS)])
+def test_only_the_gateway_may_start_a_low_priority_validator(name: str, status: int, tmp_path: Path) -> None:
+    validator = (*filtered(name), sys.executable, "-m", "relay.sandbox.worker", "10")
+    assert subprocess.run(validator, input=b"", cwd=tmp_path, timeout=60, check=False).returncode == status

@@ -12,6 +12,7 @@ from relay.admin.backup.programs import TIMEOUT_SECONDS, ProgramFailed, format_s
 from relay.admin.database import existing_database
 from relay.app.installation import Installation, database_errors, link_exclusively
 from relay.app.local_database import LogMessage
+from relay.portability.files import flush_to_disk
 from relay.process.errors import CannotRun
 from relay.settings import Settings
 from relay.store.backup.bridge import dump_session
@@ -63,7 +64,7 @@ def _new_file(path: Path, *, overwrite: bool) -> Iterator[Path]:
     temporary = Path(name)
     try:
         yield temporary
-        os.fsync(descriptor)
+        flush_to_disk(descriptor)
         if overwrite:
             temporary.replace(path)
         else:

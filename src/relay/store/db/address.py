@@ -15,6 +15,7 @@ from typing import Any
 import asyncpg
 from asyncpg.connect_utils import SessionAttribute
 
+from relay.portability.network import TcpOption, set_tcp_option
 from relay.settings.conninfo import ConnectionInfo, InvalidConninfo, parse_conninfo, startup_options
 from relay.store.db import errors
 from relay.store.db.driver_arguments import driver_arguments
@@ -23,12 +24,12 @@ NEXT_HOST_DELAY_SECONDS = 0.25
 """How long to wait for a host before also trying the next one, as in Happy Eyeballs (RFC 8305)."""
 
 _TCP_OPTIONS = (
-    ("keepalives_idle", "TCP_KEEPIDLE", 10),
-    ("keepalives_interval", "TCP_KEEPINTVL", 5),
-    ("keepalives_count", "TCP_KEEPCNT", 3),
-    ("tcp_user_timeout", "TCP_USER_TIMEOUT", 25_000),
+    ("keepalives_idle", TcpOption.IDLE_SECONDS, 10),
+    ("keepalives_interval", TcpOption.PROBE_INTERVAL_SECONDS, 5),
+    ("keepalives_count", TcpOption.PROBE_COUNT, 3),
+    ("tcp_user_timeout", TcpOption.UNACKNOWLEDGED_MS, 25_000),
 )
-"""Rows of (libpq parameter, socket option, default). `tcp_user_timeout` is in milliseconds, other times in seconds."""
+"""Rows of (libpq parameter, socket option, default)."""
 
 BEGIN_READ_WRITE = "begin read write"
 """The statement that starts a writable transaction. On a standby, it fails with one of `STANDBY_ERRORS`."""
@@ -136,8 +137,8 @@ def _set_tcp_options(sock: socket.socket, parameters: Mapping[str, str]) -> None
     sock.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, int(parameters.get("keepalives", 1)) != 0)
     for parameter, option, default in _TCP_OPTIONS:
         value = int(parameters.get(parameter, default))
-        if value > 0 and hasattr(socket, option):  # As in libpq, 0 selects the system's default.
-            sock.setsockopt(socket.IPPROTO_TCP, getattr(socket, option), value)
+        if value > 0:  # As in libpq, 0 selects the system's default.
+            set_tcp_option(sock, option, value)
 
 
 def _rank(error: Exception) -> int:

@@ -1,0 +1,80 @@
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: relay-dispatcher
+spec:
+  replicas: 2
+  selector:
+    matchLabels: {app.kubernetes.io/name: relay, app.kubernetes.io/component: dispatcher}
+  template:
+    metadata:
+      labels: {app.kubernetes.io/name: relay, app.kubernetes.io/component: dispatcher}
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 70
+      securityContext:
+        runAsNonRoot: true
+        fsGroup: 10001
+        seccompProfile: {type: RuntimeDefault}
+      initContainers:
+        # Concurrent migrations wait for each other, so every pod can run this.
+        - name: migrate
+          image: relay-dispatcher
+          args: [migrate]
+          envFrom: &settings
+            - configMapRef: {name: relay}
+          volumeMounts: &mounts
+            - {name: secrets, mountPath: /etc/relay, readOnly: true}
+            - {name: tmp, mountPath: /tmp}
+          securityContext: &unprivileged
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          resources: &resources
+            requests: {cpu: 250m, memory: 256Mi}
+            limits: {memory: 1Gi}
+      containers:
+        - name: dispatcher
+          image: relay-dispatcher
+          args: [dispatcher]
+          envFrom: *settings
+          volumeMounts: *mounts
+          securityContext: *unprivileged
+          resources: *resources
+          ports:
+            - {name: metrics, containerPort: 9091}
+          startupProbe:
+            httpGet: {path: /healthz, port: metrics}
+            periodSeconds: 2
+            failureThreshold: 60
+          livenessProbe:
+            httpGet: {path: /healthz, port: metrics}
+            timeoutSeconds: 5
+          readinessProbe:
+            httpGet: {path: "/readyz", port: metrics}
+            periodSeconds: 5
+            timeoutSeconds: 5
+      volumes:
+        - name: secrets
+          secret: {secretName: relay, defaultMode: 288} # 0440
+        - name: tmp
+          emptyDir: {}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: relay-dispatcher
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app.kubernetes.io/name: relay, app.kubernetes.io/component: dispatcher}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: relay-dispatcher
+spec:
+  selector: {app.kubernetes.io/name: relay, app.kubernetes.io/component: dispatcher}
+  ports:
+    - {name: metrics, port: 9091, targetPort: metrics}

@@ -1,0 +1,38 @@
+"""`relay ops-files`: write the alert rules, the dashboard and the systemd units to a directory."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import click
+
+from relay.admin.ops import FilesDiffer, write_ops_files
+from relay.cli.errors import CommandFailed
+from relay.cli.input.options import example, json_option
+from relay.cli.output.streams import Streams
+
+
+@click.command("ops-files", epilog=example("relay ops-files relay-ops"))
+@click.argument("directory", type=click.Path(file_okay=False, path_type=Path))
+@click.option("--force", is_flag=True, help="Replace files that differ from this version's.")
+@json_option
+@click.pass_obj
+def command(streams: Streams, directory: Path, force: bool) -> None:
+    """Write the alert rules, dashboard and systemd units to DIRECTORY.
+
+    The Prometheus rules go in prometheus/rules, the Grafana dashboard in grafana/dashboards, and the units in systemd.
+    Missing directories are created.
+    """
+    try:
+        paths = write_ops_files(directory, overwrite=force)
+    except FilesDiffer as error:
+        raise CommandFailed(
+            f"These files differ from this version's, so nothing was written: {error}. Use --force to replace them."
+        ) from error
+    except OSError as error:
+        raise CommandFailed(
+            f"Cannot write {error.filename or directory}: {error.strerror}. Choose another directory."
+        ) from error
+    streams.mark_done("the files were written")
+    names = [str(path) for path in paths]
+    streams.result({"files": names}, "\n".join(names))

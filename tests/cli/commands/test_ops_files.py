@@ -1,0 +1,22 @@
+"""Tests for `relay ops-files`."""
+
+import json
+from pathlib import Path
+
+from tests.cli.conftest import Shell
+from tests.docs.tree import ROOT
+
+
+def test_edited_file_is_replaced_only_with_force(tmp_path):
+    written = json.loads(Shell().run("ops-files", str(tmp_path)).stdout)["files"]
+    assert {Path(path).suffix for path in written} == {".yml", ".json", ".service"}
+    edited = Path(written[0])
+    edited.write_text("mine")
+    assert (Shell().run("ops-files", str(tmp_path)).returncode, edited.read_text()) == (1, "mine")
+    assert Shell().run("ops-files", str(tmp_path), "--force").returncode == 0
+    assert edited.read_bytes() == (ROOT / "ops" / edited.relative_to(tmp_path)).read_bytes()
+
+
+def test_unwritable_directory_is_an_error(tmp_path):
+    (tmp_path / "systemd").touch()
+    assert Shell().run("ops-files", str(tmp_path)).returncode == 1
