@@ -113,6 +113,10 @@ class MultiHandle:
         if fd in self._watched:
             self._poller.restore(fd)
 
+    def event_count(self, fd: int) -> int:
+        """Return how often a socket has been ready since it was last idle."""
+        return self._event_counts.get(fd, 0)
+
     def forget_idle(self) -> None:
         """Remove idle connections from the poller. Call this before opening any socket.
 

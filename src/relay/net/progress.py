@@ -52,11 +52,11 @@ def shared_descriptors(fds: Iterable[int]) -> set[int]:
     return repeated
 
 
-def bytes_transferred(curl: pycurl.Curl, fd: int, *, exclusive: bool) -> int:
-    """Return a byte count that changes whenever the transfer sends or receives data.
+def bytes_transferred(curl: pycurl.Curl, fd: int, events: int, *, exclusive: bool) -> int:
+    """Return a count that changes whenever the transfer sends or receives data.
 
-    If the transfer has the connection to itself (`exclusive`), the count comes from the kernel. Otherwise it comes from
-    libcurl.
+    If the transfer has the connection to itself (`exclusive`), the count comes from the kernel, or else includes
+    the socket's `events`, because libcurl counts only complete header lines. Otherwise it comes from libcurl.
     """
     if exclusive and fd >= 0:
         counters = tcp_counters(fd)
@@ -64,7 +64,7 @@ def bytes_transferred(curl: pycurl.Curl, fd: int, *, exclusive: bool) -> int:
             return sum(counters)
     getinfo = curl.getinfo
     stream: int = getinfo(pycurl.SIZE_UPLOAD_T) + getinfo(pycurl.SIZE_DOWNLOAD_T) + getinfo(pycurl.HEADER_SIZE)
-    return stream
+    return stream + events if exclusive else stream
 
 
 def bytes_received(curl: pycurl.Curl, fd: int) -> int | None:

@@ -438,7 +438,7 @@ class HttpSender(Generic[Token]):
         self._multi.reregister(fd)
         if self._abort_if_flooded(fd, transfer, now):
             return
-        transferred = progress.bytes_transferred(transfer.curl, fd, exclusive=exclusive)
+        transferred = progress.bytes_transferred(transfer.curl, fd, self._multi.event_count(fd), exclusive=exclusive)
         if transferred != transfer.transferred or not transfer.is_connected:
             transfer.transferred, transfer.last_progress_at = transferred, now
             return

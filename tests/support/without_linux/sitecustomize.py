@@ -7,6 +7,7 @@ import errno
 import os
 import resource
 import select
+import selectors
 import socket
 import sys
 
@@ -36,5 +37,6 @@ def _setrlimit_like_macos(kind, limits):
 for module, prefixes in _LINUX_ONLY.items():
     for name in [name for name in vars(module) if name.startswith(prefixes)]:
         delattr(module, name)
+selectors.DefaultSelector = selectors.PollSelector
 resource.setrlimit = _setrlimit_like_macos
 sys.addaudithook(_hide_kernel_files)
