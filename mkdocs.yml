@@ -40,6 +40,7 @@ nav:
       - guides/console.md
   - Operations:
       - operations/deployment.md
+      - operations/managed-postgresql.md
       - operations/high-availability.md
       - operations/scaling.md
       - operations/monitoring.md

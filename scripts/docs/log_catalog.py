@@ -118,8 +118,10 @@ DIRECT_EVENTS: dict[str, tuple[str, str]] = {
     "secret_keys": ("warning", "RELAY_SECRET_KEYS needs attention. `detail` says what to do."),
     "standbys_not_waited_for": (
         "warning",
-        "The database has standbys, but Relay returns 202 without waiting for them.",
+        "The database has synchronous standbys, but its `synchronous_commit` does not wait for them.",
     ),
+    "fsync_off": ("warning", "The database runs with `fsync=off`, so a power failure can lose accepted events."),
+    "connection_parameter_ignored": ("warning", "Relay ignores or replaces a parameter of a connection string."),
     "append_failed": ("warning", "A journal append failed, and its senders received 503."),
     "append_met_bug": ("error", "A journal append raised an unexpected exception."),
     "event_refused_by_database": ("error", "The database cannot store an event, and its sender received an error."),

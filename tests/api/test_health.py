@@ -15,6 +15,7 @@ from relay.services import readiness
 from relay.store.db.database import Database
 from relay.store.maintenance.health import DISPATCHER, GATEWAY, HealthStore, LagSample
 from relay.store.queue.deliveries import FIRST_ENDPOINT
+from relay.store.replication.commit_settings import FSYNC_OFF
 from tests.api.harness import DEADLINE, Harness, new_id
 from tests.support.quorum import single_node_barrier
 from tests.support.runtime import real_runtime
@@ -35,7 +36,7 @@ async def test_ready_with_database_and_dispatcher(harness: Harness) -> None:
     reply = await harness.get("/readyz")
     assert reply.status == 200
     checks = {"database": "ok", "journal": "ok", "dispatcher": "ok", "queue": "ok"}
-    assert reply.json() == {"ready": True, "checks": checks, "durability": {"confirmed": 1, "of": 1}}
+    assert reply.json() == {"ready": True, "checks": checks, **TEST_SERVER}
 
 
 async def test_not_ready_without_dispatcher(harness: Harness) -> None:
@@ -111,6 +112,7 @@ async def test_hanging_database_does_not_hang_readiness(harness: Harness) -> Non
         assert failing(await checker.checks()) == {"dispatcher"}
 
 
+TEST_SERVER = {"durability": {"confirmed": 1, "of": 1}, "warnings": [FSYNC_OFF]}
 INTAKE = "/readyz?for=intake"
 
 
@@ -121,7 +123,7 @@ async def test_intake_readiness_ignores_dispatcher_and_backlog(harness: Harness)
     checks = {"database": "ok", "journal": "ok"}
     assert (reply.status, reply.json()) == (
         200,
-        {"ready": True, "checks": checks, "durability": {"confirmed": 1, "of": 1}},
+        {"ready": True, "checks": checks, **TEST_SERVER},
     )
     assert (await harness.get("/readyz")).status == 503
 

@@ -42,6 +42,7 @@ async def healthz() -> Alive:
 @router.get(
     "/readyz",
     operation_id="readyz",
+    response_model_exclude_none=True,
     responses={
         **problems_at_root(ErrorCode.BAD_FILTER),
         503: {

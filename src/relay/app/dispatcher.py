@@ -19,6 +19,7 @@ from relay import __version__, broker
 from relay.app.connections import check_connections, dispatcher_connections
 from relay.app.installation import Installation, check_quorum, check_ready, find_installation
 from relay.app.wiring.broker import broker_address
+from relay.app.wiring.database_warnings import log_database_warnings
 from relay.app.wiring.dispatcher_http import dispatcher_http
 from relay.app.wiring.egress import chat_platforms, egress_policy, egress_proxy, log_sender_bug, private_cas
 from relay.app.wiring.key_warnings import log_key_warnings
@@ -105,9 +106,11 @@ async def run_dispatcher(work: WorkerContext) -> None:
     runtime = system_runtime()
     async with _pools(installation, work.settings) as pools:
         await check_ready(pools.records, installation.vault())
-        await check_quorum(partial(check_quorum_configuration, pools.records, work.settings.journal_quorum))
+        if work.settings.journal_quorum > 1:
+            await check_quorum(partial(check_quorum_configuration, pools.records, work.settings.journal_quorum))
         await check_connections(pools.records, dispatcher_connections(work.settings), work.settings)
         await log_key_warnings(pools.records, installation.vault())
+        await log_database_warnings(installation, pools.records)
         await _apply_settings(pools, installation, work.settings)
         await publish_settings(pools.housekeeping, Process.DISPATCHER, work.settings)
         with open_metrics(Process.DISPATCHER, work) as metrics:

@@ -28,10 +28,10 @@ from relay.app.installation import (
     check_ready,
     database_errors,
     find_installation,
-    unused_standbys_warning,
 )
 from relay.app.wiring.clock_skew import monitor_clock_skew
 from relay.app.wiring.credential_conversion import convert_credentials
+from relay.app.wiring.database_warnings import log_database_warnings
 from relay.app.wiring.egress import chat_platforms, egress_policy
 from relay.app.wiring.key_warnings import log_key_warnings
 from relay.app.wiring.metrics import open_metrics
@@ -80,8 +80,8 @@ from relay.store.queue.deliveries import Queue
 from relay.store.queue.wakeups import WakeupSender
 from relay.store.replays.jobs import ReplayStore
 from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
-from relay.store.replication.barrier import Barrier
-from relay.store.replication.quorum import check_quorum_configuration, fetch_replication_status
+from relay.store.replication.barrier import SERVER_COMMIT_SECONDS, Barrier
+from relay.store.replication.quorum import fetch_replication_status
 from relay.web.auth.authenticator import Authenticator
 from relay.web.auth.caller import CredentialCache
 from relay.web.auth.customers import CustomerCache
@@ -137,6 +137,7 @@ async def run_gateway(work: WorkerContext) -> None:
         await check_public_bind(CredentialStore(pools.api, vault), bound_address(work.listener))
         await check_connections(pools.api, gateway_connections(work.settings), work.settings)
         await log_key_warnings(pools.api, vault)
+        await log_database_warnings(installation, pools.api)
         with open_metrics(Process.GATEWAY, work) as metrics:
             spans = create_spans(Process.GATEWAY, work.settings.otlp_endpoint)
             stats = StatsBuffer(_signals(pools, work.settings), runtime)
@@ -144,7 +145,7 @@ async def run_gateway(work: WorkerContext) -> None:
             barrier = _barrier(work.settings, pools, runtime, emit)
             await check_quorum(barrier.check)
             await publish_settings(pools.checks, Process.GATEWAY, work.settings)
-            await _warn_of_unused_standbys(pools, work.settings)
+            await _warn_of_unused_standbys(pools)
             clocks = monitor_clock_skew(
                 HealthStore(pools.checks), runtime, interval_seconds=work.settings.heartbeat_secs, emit=emit
             )
@@ -189,15 +190,14 @@ async def _report_drain(stop: asyncio.Event, emit: Listener) -> None:
 
 
 def _barrier(settings: Settings, pools: _Pools, runtime: Runtime, emit: Listener) -> Barrier:
-    seconds = settings.journal_timeout_ms / 1000
+    seconds = settings.journal_timeout_ms / 1000 if settings.journal_quorum > 1 else SERVER_COMMIT_SECONDS
     return Barrier(pools.barrier, quorum=settings.journal_quorum, seconds=seconds, runtime=runtime, emit=emit)
 
 
-async def _warn_of_unused_standbys(pools: _Pools, settings: Settings) -> None:
-    """Warn if Relay is configured to return 202 without waiting for the database's synchronous standbys."""
-    unused = unused_standbys_warning(
-        await check_quorum_configuration(pools.checks, settings.journal_quorum), settings.journal_quorum
-    )
+async def _warn_of_unused_standbys(pools: _Pools) -> None:
+    """Warn if the server is configured to commit without waiting for its synchronous standbys."""
+    with database_errors():
+        unused = (await HealthStore(pools.barrier).commit_settings()).unused_standbys_warning
     if unused is not None:
         logger.warning("standbys_not_waited_for", extra={"fields": {"detail": unused}})
 

@@ -40,7 +40,6 @@ from relay.store.db.migrate import check_migrated
 from relay.store.encryption.keys import EncryptionKeyMismatch, register_keys
 from relay.store.encryption.vault import InvalidKey, Vault, new_key
 from relay.store.maintenance.health import HealthStore
-from relay.store.replication.quorum import ReplicationStatus
 from relay.tools.embedded import EmbeddedError, running_dsn
 from relay.tools.embedded.files import fsync_directory, write_atomically
 
@@ -206,16 +205,6 @@ async def check_public_bind(credentials: CredentialStore, address: BindAddress) 
     raise CannotRun(
         f"RELAY_BIND is {address}, which other machines can reach, but no credential exists yet. Create one "
         f"with `relay keys create --local`, or set RELAY_BIND to 127.0.0.1:{address.port}."
-    )
-
-
-def unused_standbys_warning(status: ReplicationStatus, quorum: int) -> str | None:
-    """Return a warning if the server has synchronous standbys but the quorum is 1."""
-    if quorum > 1 or not status.listed.names:
-        return None
-    return (
-        f"The server has synchronous standbys ({', '.join(status.listed.names)}), but RELAY_JOURNAL_QUORUM is "
-        "1, so Relay returns 202 as soon as one server has the event. Set RELAY_JOURNAL_QUORUM to 2."
     )
 
 

@@ -110,7 +110,7 @@ def quorum_problem(settings: ReplicationSettings, quorum: int) -> str | None:
             "flush to disk: set it to 'on' with ALTER ROLE, ALTER DATABASE or the server configuration"
         )
     if settings.fsync != "on":
-        return "the server runs with fsync off, so a crash can lose confirmed commits: turn fsync on"
+        return "the server runs with fsync=off, so a crash can lose confirmed commits: turn fsync on"
     if not settings.sees_standbys:
         return "Relay's role cannot see standby replication progress: grant it access with GRANT pg_monitor TO <role>"
     return None

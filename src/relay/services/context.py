@@ -177,21 +177,19 @@ def command(scope: Scope = Scope.ADMIN, *, confirms_itself: bool = False) -> _De
 
 
 def require_quorum(barrier: Barrier) -> None:
-    if barrier.standbys_needed and barrier.missing is not None:
+    if barrier.missing is not None:
         raise ProblemError(_NO_QUORUM)
 
 
 @asynccontextmanager
 async def _confirmed(barrier: Barrier) -> AsyncIterator[None]:
     """Run the `with` block, then wait until enough standbys have confirmed its writes."""
-    if not barrier.standbys_needed:
-        yield
-        return
     require_quorum(barrier)
     # After a failover, the old primary may briefly accept writes on existing connections, and those writes are lost.
     # To detect this, the confirmation must come from the same PostgreSQL timeline as the writes.
-    current = barrier.timeline
-    with track_timelines() as timelines:
+    has_quorum = barrier.standbys_needed > 0
+    current = barrier.timeline if has_quorum else None
+    with track_timelines(quorum=has_quorum) as timelines:
         yield
         # If the block used two database servers because of a failover, it is unknown which server made the change.
         if len(timelines) > 1 or not await barrier.confirmed(next(iter(timelines), current)):

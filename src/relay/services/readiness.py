@@ -16,7 +16,8 @@ from relay.domain.runtime import Runtime
 from relay.store.db.errors import CannotWrite, StoreUnavailable
 from relay.store.maintenance.health import DISPATCHER, HealthStore
 from relay.store.queue.deliveries import FIRST_ENDPOINT
-from relay.store.replication.barrier import Barrier
+from relay.store.replication.barrier import NO_CONFIRMATION, Barrier
+from relay.store.replication.commit_settings import FSYNC_OFF
 
 CHECK_SECONDS = 2.0
 
@@ -59,6 +60,9 @@ class Readiness:
         self._ingest_only = _CachedChecks(partial(self._storage_checks, intake), runtime, self._lacks_quorum)
         self._scan_position = FIRST_ENDPOINT
         self._late_so_far = self._late_before = 0.0
+        self._epoch: int | None = None
+        self.warnings: tuple[str, ...] = ()
+        """Problems that the latest checks found, but that do not affect readiness."""
 
     async def checks(self) -> Checks:
         """Return `ok` or an error message for each readiness check. Results are cached for a few seconds."""
@@ -80,16 +84,30 @@ class Readiness:
         return {**storage, "dispatcher": dispatcher, "queue": queue}
 
     async def _storage_checks(self, health: HealthStore) -> Checks:
-        database, journal = await asyncio.gather(
-            _checked(self._database(health), self._check_seconds), _checked(self._journal(), self._check_seconds)
-        )
-        if journal == OK and not self._barrier.standbys_needed:
-            journal = database  # With a quorum of one, the journal is available whenever the database is.
+        if self._barrier.standbys_needed:
+            database, journal = await asyncio.gather(
+                _checked(self._database(health), self._check_seconds), _checked(self._journal(), self._check_seconds)
+            )
+        else:
+            database = await _checked(self._database(health), self._check_seconds)
+            journal = await self._synchronous_standbys() if database == OK else database
         return {"database": database, "journal": journal}
 
     async def _database(self, health: HealthStore) -> str:
         await health.check_writable()
+        settings = await health.commit_settings()
+        self._epoch, self.warnings = settings.epoch, () if settings.fsync else (FSYNC_OFF,)
         return OK
+
+    async def _synchronous_standbys(self) -> str:
+        """Check that the server's synchronous standbys, if it has any, confirm a commit."""
+        if self._barrier.missing is not None:
+            return self._barrier.missing
+        try:
+            async with asyncio.timeout(self._check_seconds):
+                return OK if await self._barrier.confirmed(self._epoch) else NO_CONFIRMATION
+        except TimeoutError:
+            return NO_CONFIRMATION
 
     async def _journal(self) -> str:
         if await self._barrier.confirmed(now=True):
@@ -185,3 +203,6 @@ class ReadinessShown(BaseModel):
     ready: bool = Field(examples=[True])
     checks: dict[str, str] = Field(examples=[{"database": OK, "journal": OK, "dispatcher": OK, "queue": OK}])
     durability: DurabilityShown
+    warnings: list[str] | None = Field(
+        default=None, description="Problems that do not affect readiness. Omitted if none.", examples=[[FSYNC_OFF]]
+    )

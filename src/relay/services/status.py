@@ -12,4 +12,5 @@ async def check_readiness(deps: ServiceDeps, *, ingest_only: bool = False) -> Re
         checks["gateway"] = "this process is stopping"
     confirmed, of = deps.barrier.durability
     ready = all(result == OK for result in checks.values())
-    return ReadinessShown(ready=ready, checks=checks, durability=DurabilityShown(confirmed=confirmed, of=of))
+    durability, warnings = DurabilityShown(confirmed=confirmed, of=of), list(deps.readiness.warnings)
+    return ReadinessShown(ready=ready, checks=checks, durability=durability, warnings=warnings or None)

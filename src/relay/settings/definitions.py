@@ -73,7 +73,7 @@ class Settings:
         parsers.DATABASE_URL,
         "embedded server",
         (
-            "URL of PostgreSQL 15 or newer. To follow a failover, list several hosts and add "
+            "URL or libpq keyword string of PostgreSQL 15 or newer. To follow a failover, list several hosts and add "
             "`target_session_attrs=read-write`."
         ),
     )

@@ -11,10 +11,11 @@ from urllib.parse import urlencode
 import pytest
 
 from relay.console.notices import NOTICES
-from relay.console.pages.settings.durability import describe_durability
+from relay.console.pages.settings.durability import describe_commit, describe_durability
 from relay.console.sessions import SESSION_SECONDS
 from relay.domain.quorum import ReplicationSettings, parse_standby_names
 from relay.store.maintenance.health import DISPATCHER
+from relay.store.replication.commit_settings import CommitSettings
 from relay.store.replication.quorum import ReplicatedSnapshot, ReplicationStatus, XidEpoch
 from tests.api.database import async_fixture
 from tests.api.harness import new_id
@@ -489,13 +490,13 @@ def replication_status(*, standby_names: str = "", standbys: int = 0, fsync: str
 
 
 def test_single_server_guarantee_is_described() -> None:
-    durability = describe_durability(replication_status(), 1)
+    durability = describe_commit(CommitSettings(True, "", "on", None))
     assert durability.shortcoming is None
     assert durability.guarantee != describe_durability(replication_status(), 2).guarantee
 
 
 def test_fsync_off_is_reported() -> None:
-    assert describe_durability(replication_status(fsync="off"), 1).shortcoming is not None
+    assert describe_commit(CommitSettings(False, "", "on", None)).shortcoming is not None
 
 
 def test_available_quorum_is_described() -> None:
@@ -511,7 +512,7 @@ def test_missing_quorum_is_reported(status: ReplicationStatus) -> None:
 async def test_page_shows_durability_health_and_version(browser: Browser) -> None:
     page = await browser.get(SETTINGS)
     assert page.values("data-durability") == ["1/1"]
-    for displayed in (describe_durability(replication_status(), 1).guarantee, "database", "journal", "1.2.3"):
+    for displayed in (describe_commit(CommitSettings(True, "", "on", None)).guarantee, "database", "journal", "1.2.3"):
         assert displayed in page.text
 
 

@@ -12,16 +12,17 @@ from datetime import UTC, datetime
 from relay.admin.doctor.clocks import compare_clocks
 from relay.admin.doctor.findings import Finding, Findings, failure, ok, warning, with_timeout
 from relay.admin.doctor.sessions import diagnose_connections, diagnose_locks
-from relay.app.installation import Installation, check_pooler, find_installation, one_line, unused_standbys_warning
+from relay.app.installation import Installation, check_pooler, find_installation, one_line
 from relay.app.wiring.key_warnings import key_warnings
 from relay.process.errors import CannotRun
 from relay.settings import Settings, SettingsError
-from relay.store.db.database import Database
+from relay.store.db.database import CommitMode, Database
 from relay.store.db.errors import NotMigrated, QuorumNotConfigured, StoreUnavailable
 from relay.store.db.inspection import MIN_POSTGRES_VERSION, DatabaseInspector
 from relay.store.db.migrate import check_migrated
 from relay.store.encryption.keys import EncryptionKeyMismatch, check_keys
 from relay.store.maintenance.health import DISPATCHER, HealthStore
+from relay.store.replication.commit_settings import FSYNC_OFF
 from relay.store.replication.quorum import check_quorum_configuration
 
 CONNECTIONS = 5
@@ -61,7 +62,8 @@ async def diagnose_database(
     except CannotRun as error:
         return (failure("database", str(error)),)
     try:
-        return await _diagnose(database, installation, await effective_settings(), diagnose_contents)
+        findings = await _diagnose(database, installation, await effective_settings(), diagnose_contents)
+        return (*findings, *(warning("database", message) for message in installation.warnings()))
     finally:
         await database.close(timeout=1.0)
 
@@ -82,7 +84,7 @@ async def _diagnose(
         return tuple(basics)
     rest = asyncio.gather(
         _run_check("keys", _keys(database, installation)),
-        _run_check("quorum", _quorum(database, settings.journal_quorum)),
+        _run_check("quorum", _quorum(database, installation, settings.journal_quorum)),
         _run_check("dispatcher", _dispatcher(database)),
         with_timeout("pooler", _pooler(database, installation), _TIMEOUT_ADVICE),
         diagnose_contents(database),
@@ -157,16 +159,33 @@ async def _keys(database: Database, installation: Installation) -> Findings:
     return (ok("keys", "The encryption keys match the database" if has_secrets else "No secrets are encrypted yet"),)
 
 
-async def _quorum(database: Database, quorum: int) -> Findings:
+async def _server_commit(installation: Installation) -> Finding:
+    """Describe the guarantee at quorum 1. Only a session that does not override `synchronous_commit` can see it."""
+    try:
+        async with installation.database(
+            "relay doctor", 1, commits=CommitMode.SERVER_DEFAULT, timeout=STATEMENT_SECONDS
+        ) as database:
+            server = await HealthStore(database).commit_settings()
+    except CannotRun as error:
+        return failure("quorum", str(error))
+    if not server.fsync:
+        return warning("quorum", FSYNC_OFF)
+    if server.unused_standbys_warning is not None:
+        return warning("quorum", server.unused_standbys_warning)
+    if server.standby_names:
+        return ok(
+            "quorum", f"Relay returns 202 once the synchronous standbys ({server.standby_names}) confirm an event"
+        )
+    return ok("quorum", "Relay returns 202 once an event is on the disk of one server")
+
+
+async def _quorum(database: Database, installation: Installation, quorum: int) -> Findings:
+    if quorum == 1:
+        return (await _server_commit(installation),)
     try:
         status = await check_quorum_configuration(database, quorum)
     except QuorumNotConfigured as error:
         return (failure("quorum", str(error)),)
-    unused = unused_standbys_warning(status, quorum)
-    if unused is not None:
-        return (warning("quorum", unused),)
-    if quorum == 1:
-        return (ok("quorum", "Relay returns 202 once an event is on the disk of one server"),)
     if status.streaming < quorum - 1:
         return (failure("quorum", status.describe_missing(quorum)),)
     return (ok("quorum", f"Relay returns 202 once an event is on {quorum} of {1 + len(status.listed.names)} servers"),)

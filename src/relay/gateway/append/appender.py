@@ -343,7 +343,7 @@ class Appender:
             self._bisect(group, error)
         else:
             self._pacer.record_append(started, self._runtime.monotonic(), group.requests)
-            if self._barrier.standbys_needed:
+            if self._barrier.standbys_needed or any(result.timeline for result in appended):
                 self._confirmer.submit(group, appended)
             else:
                 self._finish(group, appended)

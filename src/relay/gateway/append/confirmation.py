@@ -2,6 +2,8 @@
 
 A confirmed event gets a 202. A canceled ("voided") event is not delivered unless the client sends it again with the
 same idempotency key. If neither outcome is certain, the response says that the event may be delivered.
+
+With a quorum of 1, this module waits only if the server has synchronous standbys, and it cancels nothing.
 """
 
 from __future__ import annotations
@@ -199,10 +201,12 @@ class QuorumConfirmer:
         timeout.
         """
         self._emit(QuorumFailed(len(group.submissions)))
-        # Dispatchers rely on no event being voided sooner than `VOID_AFTER_SECONDS` after its append.
-        await self._runtime.sleep(max(0.0, appended_at + VOID_AFTER_SECONDS - self._runtime.monotonic()))
         pairs = zip(group.members, appended, strict=True)
         written = {_receipt(member, result): result for member, result in pairs if result.result in _WRITTEN_HERE}
+        if not self._barrier.standbys_needed:  # Dispatchers do not wait either, so they may have sent the events.
+            return dict.fromkeys(written, VoidResult.UNKNOWN)
+        # Dispatchers rely on no event being voided sooner than `VOID_AFTER_SECONDS` after its append.
+        await self._runtime.sleep(max(0.0, appended_at + VOID_AFTER_SECONDS - self._runtime.monotonic()))
         if not written:
             return {}
         voiding = asyncio.create_task(self._void(written), name="void")

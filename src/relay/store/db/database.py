@@ -14,7 +14,7 @@ import asyncio
 import math
 import weakref
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Iterator
-from contextlib import asynccontextmanager, contextmanager
+from contextlib import asynccontextmanager, contextmanager, nullcontext
 from enum import Enum
 from functools import partial
 from typing import Any, Literal
@@ -35,6 +35,8 @@ CONNECT_TIMEOUT = 10.0
 
 STATEMENT_CACHE_SIZE = 100
 """Number of prepared statements cached per connection. This is asyncpg's default."""
+
+_WARNING = "01000"
 
 _REPEATABLE_READ = "set transaction isolation level repeatable read"
 
@@ -100,12 +102,14 @@ class Database:
         connections: Iterable[asyncpg.Connection] = (),
         timeout: float = DEFAULT_TIMEOUT_SECONDS,
         setup_sql: str | None = None,
+        commits: CommitMode = CommitMode.LOCAL,
     ) -> None:
         """Wrap a pool. `setup_sql` runs at the start of each transaction when the pool connects through a pooler."""
         self._pool = pool
         self._connections = connections
         self._timeout = timeout
         self._setup_sql = setup_sql
+        self._waits_for_standbys = commits is CommitMode.SERVER_DEFAULT
         self._borrowed: set[int] = set()
 
     @classmethod
@@ -153,7 +157,7 @@ class Database:
                 reset=_skip_reset,
             )
         setup_sql = "; ".join(f"set local {setting} = '{value}'" for setting, value in settings.items())
-        database = cls(pool, connections, timeout, setup_sql if pooled else None)
+        database = cls(pool, connections, timeout, setup_sql if pooled else None, commits)
         try:
             async with database.connection() as connection:
                 await _check_session_settings(connection)
@@ -213,7 +217,8 @@ class Database:
         effective_timeout = self._timeout if timeout is None else min(timeout, self._timeout)
         with errors.translate_errors(), self._discard_idle_on_timeout():
             async with asyncio.timeout(effective_timeout), self._pool.acquire() as connection:
-                with self._mark_borrowed(connection), _discard_if_interrupted(connection):
+                strict = reject_canceled_wait(connection) if self._waits_for_standbys else nullcontext()
+                with self._mark_borrowed(connection), _discard_if_interrupted(connection), strict:
                     yield connection
 
     @contextmanager
@@ -286,6 +291,28 @@ async def _rollback_on_error(connection: Connection, roll_back: Callable[[], Awa
         if not _is_closed(connection):
             await roll_back()
         raise
+
+
+@contextmanager
+def reject_canceled_wait(connection: Connection) -> Iterator[None]:
+    """Raise `CommitUnconfirmed` if a commit in the block stopped waiting for the standbys.
+
+    PostgreSQL reports such a commit as successful, with a warning. Its text depends on the server's language, so every
+    warning with the generic code counts.
+    """
+    codes: list[str | None] = []
+
+    def on_message(_: object, message: asyncpg.PostgresLogMessage) -> None:
+        codes.append(message.sqlstate)
+
+    connection.add_log_listener(on_message)
+    try:
+        yield
+    finally:
+        if not _is_closed(connection):
+            connection.remove_log_listener(on_message)
+    if _WARNING in codes:
+        raise errors.CommitUnconfirmed("the commit's wait for a synchronous standby was canceled")
 
 
 async def set_lock_timeout(connection: Connection) -> None:

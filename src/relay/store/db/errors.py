@@ -19,8 +19,12 @@ _ERRNO_PREFIX = re.compile(r"\[Errno -?[0-9]+\] ")
 class StoreUnavailable(Exception):
     """The database did not respond, so the operation may or may not have happened.
 
-    Subclasses identify specific causes. When a subclass is raised, nothing was changed.
+    Subclasses identify specific causes. With any subclass but `CommitUnconfirmed`, nothing was changed.
     """
+
+
+class CommitUnconfirmed(StoreUnavailable):
+    """The primary committed, but its synchronous standbys have not confirmed the commit."""
 
 
 class TooManyConnections(StoreUnavailable):
@@ -204,7 +208,8 @@ def translate_connect_errors() -> Iterator[None]:
             raise
         raise ConnectionRejected(f"cannot log in to the database: {_summary(error)}") from error
     except asyncpg.PostgresError as error:
-        if isinstance(_translate(error), StoreUnavailable):
+        is_setting = isinstance(error, asyncpg.CantChangeRuntimeParamError)
+        if isinstance(_translate(error), StoreUnavailable) and not is_setting:
             raise
         raise ConnectionRejected(f"the database server rejected the connection: {_summary(error)}") from error
 

@@ -2,6 +2,8 @@
 
 A failover starts a new timeline and can lose recent commits, so a caller that waits for the quorum must know which
 timeline it wrote to. Inside `track_timelines`, every connection that can write records its server's timeline.
+
+Without a quorum, the server's epoch stands in for its timeline, and is recorded only if it has synchronous standbys.
 """
 
 from __future__ import annotations
@@ -20,6 +22,7 @@ from relay.store.db import statements
 class TimelineTracker:
     """The PostgreSQL timelines seen in a `track_timelines` block. `is_open` becomes false when the block ends."""
 
+    statement: str
     timelines: set[int] = field(default_factory=set)
     is_open: bool = True
 
@@ -28,9 +31,9 @@ _TRACKER: ContextVar[TimelineTracker | None] = ContextVar("timelines", default=N
 
 
 @contextmanager
-def track_timelines() -> Iterator[set[int]]:
+def track_timelines(*, quorum: bool = True) -> Iterator[set[int]]:
     """Collect the timelines of the servers used inside the block, including by tasks that it starts."""
-    tracker = TimelineTracker()
+    tracker = TimelineTracker("read_timeline" if quorum else "read_synchronous_epoch")
     token = _TRACKER.set(tracker)
     try:
         yield tracker.timelines
@@ -40,7 +43,9 @@ def track_timelines() -> Iterator[set[int]]:
 
 
 async def record_timeline(connection: asyncpg.pool.PoolConnectionProxy | asyncpg.Connection) -> None:
-    """Record the connection's timeline if tracking is active. The query fails on a standby, just as a write does."""
+    """Record the connection's timeline if tracking is active."""
     tracker = _TRACKER.get()
     if tracker is not None and tracker.is_open:
-        tracker.timelines.add(await connection.fetchval(statements.text("read_timeline")))
+        timeline = await connection.fetchval(statements.text(tracker.statement))
+        if timeline is not None:
+            tracker.timelines.add(timeline)

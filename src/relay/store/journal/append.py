@@ -81,7 +81,7 @@ class Appended:
         response: If the request is a retry, the response to the original request.
         earlier: If the request is a retry, the original receipt id.
         lsn_before: A WAL position before the commit, or 0 for a conflict or without a quorum.
-        timeline: The server's PostgreSQL timeline, or 0 for a conflict or without a quorum.
+        timeline: The argument for `Barrier.confirmed`, or 0 if there is nothing to wait for.
         is_closed: Whether the receipt closed at once with the outcome `no_subscribers`.
         wait_seconds: If the event was rate limited, the time until its tenant may post again.
     """

@@ -14,7 +14,7 @@ select a.*, t.timeline,
 from append_events(
     $1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20, $21, $22, $23, $24,
     $25, $26, $27, $28, $29, $30, $31, $32, $33) a
-cross join (select case when $30 then wal_timeline() end as timeline offset 0) t;
+cross join (select case when $30 then wal_timeline() else synchronous_epoch() end as timeline offset 0) t;
 
 -- name: read_payload
 -- parameters: tenant text, receipt uuid, journal_day date

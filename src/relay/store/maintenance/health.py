@@ -23,6 +23,7 @@ from relay.store.db import statements
 from relay.store.db.database import Connection, Database, discard_connection, set_lock_timeout
 from relay.store.db.errors import CannotWrite, StoreBusy, StoreUnavailable
 from relay.store.queue.deliveries import FIRST_ENDPOINT
+from relay.store.replication.commit_settings import CommitSettings
 
 DISPATCHER = "dispatcher"
 GATEWAY = "gateway"
@@ -222,11 +223,17 @@ class HealthStore:
         return min(limits, key=lambda limit: limit.connections)
 
     async def identity(self) -> tuple[int, int]:
-        """Return the cluster's system identifier, which its standbys share, and the database's OID."""
+        """Return the running server's epoch and the database's OID."""
         async with self._database.connection() as connection:
             row = await connection.fetchrow(statements.text("read_identity"))
         assert row is not None, "a session has a database"
-        return row["cluster"], row["database"]
+        return row["server"], row["database"]
+
+    async def commit_settings(self) -> CommitSettings:
+        async with self._database.connection() as connection:
+            row = await connection.fetchrow(statements.text("read_commit_settings"))
+        assert row is not None, "expected one row, got none"
+        return CommitSettings(**row)
 
     async def wal_stats(self) -> WalStats:
         async with self._database.connection() as connection:

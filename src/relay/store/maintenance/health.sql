@@ -65,9 +65,13 @@ where r.rolname = session_user and d.datname = current_database();
 -- name: read_identity
 -- parameters:
 -- index:
-select c.system_identifier as cluster, d.oid::bigint as database
-from pg_control_system() c cross join pg_database d
-where d.datname = current_database();
+select server_epoch() as server, d.oid::bigint as database from pg_database d where d.datname = current_database();
+
+-- name: read_commit_settings
+-- parameters:
+-- index:
+select current_setting('fsync')::boolean as fsync, current_setting('synchronous_standby_names') as standby_names,
+       current_setting('synchronous_commit') as level, synchronous_epoch() as epoch;
 
 -- name: try_reporting_lock
 -- parameters: lock number

@@ -1105,6 +1105,13 @@ create or replace function schema_owner(p_tenant text, p_type text) returns text
     from tenants t where t.id = p_tenant
 $$;
 
+-- Return a number that changes when the server restarts or a standby takes its place: its start time in microseconds.
+--
+-- Without a quorum, it stands in for the timeline, because it needs no WAL function.
+create or replace function server_epoch() returns bigint language sql stable as $$
+    select (extract(epoch from pg_postmaster_start_time()) * 1000000)::bigint
+$$;
+
 -- Return the keyed hash under which a tenant's subject is stored. `p_digest` is the subject's SHA-256.
 create or replace function subject_hash(p_tenant text, p_digest bytea) returns bytea language sql stable as $$
     select sha256(k.key || p_digest || convert_to(p_tenant, 'UTF8')) from subject_key k
@@ -1154,6 +1161,11 @@ begin
     get diagnostics swept = row_count;
     return query select furthest, swept, parts_swept;
 end $$;
+
+-- Return `server_epoch()` if the server has synchronous standbys, or null if a commit has none to wait for.
+create or replace function synchronous_epoch() returns bigint language sql stable as $$
+    select case when current_setting('synchronous_standby_names') <> '' then server_epoch() end
+$$;
 
 -- Take one token per new event from the bucket of each tenant that has a rate limit. The arrays hold one element per
 -- event. Return the 1-based index of each event that got no token, and the milliseconds until its tenant has one.

@@ -3,7 +3,10 @@
 The check first polls the standbys briefly, because they usually catch up almost immediately. If they lag, it makes an
 empty synchronous commit, called a barrier, which PostgreSQL completes only when the standbys have flushed it.
 
-While the quorum is unavailable, repeated barriers detect when it returns. A barrier holds no locks.
+While the quorum is unavailable, repeated barriers detect when it returns. A barrier blocks no other work.
+
+With a quorum of 1, Relay does not count standbys. If the server has synchronous standbys, the barrier alone decides, so
+earlier commits get the guarantee of the server's own `synchronous_commit`.
 """
 
 from __future__ import annotations
@@ -17,8 +20,9 @@ from typing import Any, NamedTuple
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import DurabilityKnown, Listener, QuorumLost, QuorumRegained
 from relay.store.db import statements
-from relay.store.db.database import Connection, Database
-from relay.store.db.errors import CannotWrite, StoreUnavailable
+from relay.store.db.database import Connection, Database, reject_canceled_wait
+from relay.store.db.errors import CannotWrite, CommitUnconfirmed, StoreUnavailable
+from relay.store.maintenance.health import HealthStore
 from relay.store.replication.quorum import Lsn, ReplicationStatus, check_quorum_configuration, read_replication_status
 
 logger = logging.getLogger(__name__)
@@ -30,6 +34,11 @@ BARRIER_TIMEOUT_SECONDS = 5.0
 
 After this time, the commit is canceled and sent again, in case the connection was silently lost.
 """
+
+SERVER_COMMIT_SECONDS = 3.0
+"""How long a caller waits for the server's synchronous standbys at quorum 1. A request must get its 503 within 5 s."""
+
+NO_CONFIRMATION = "the database server's synchronous standbys do not confirm commits: check that they are running"
 
 FORGOTTEN_FACTOR = 2
 """A multiple of `BARRIER_TIMEOUT_SECONDS`. A commit that has waited that long for standbys is canceled, because the
@@ -80,8 +89,8 @@ class _Waiter(NamedTuple):
 class Barrier:
     """Waits until commits have reached enough standbys. Use it inside `async with barrier.running():`.
 
-    `quorum` is the number of servers that must have a commit, including the primary, so a quorum of 1 never waits.
-    `seconds` is each caller's timeout. Concurrent callers share one check.
+    `quorum` is the number of servers that must have a commit, including the primary. `seconds` is each caller's
+    timeout. Concurrent callers share one check.
     """
 
     def __init__(
@@ -121,10 +130,11 @@ class Barrier:
 
         Args:
             timeline: The PostgreSQL timeline of the commit, such as `self.timeline` read before committing. It prevents
-                a commit that was lost in a failover from being confirmed.
+                a commit that was lost in a failover from being confirmed. With a quorum of 1, pass the server's
+                epoch, or None if it has no synchronous standbys.
             now: Also require that the standbys are still responding, by making a new synchronous commit.
         """
-        if self._quorum == 1:
+        if self._quorum == 1 and timeline is None:
             return True
         waiter = _Waiter(asyncio.get_running_loop().create_future(), timeline, now)
         self._waiting.append(waiter)
@@ -141,15 +151,16 @@ class Barrier:
 
         The standbys do not need to be connected. Can raise `StoreUnavailable`.
         """
-        self._update_state(await check_quorum_configuration(self._database, self._quorum, check_session=True))
+        if self._quorum == 1:
+            self.durability = Durability(1, (await HealthStore(self._database).commit_settings()).servers)
+        else:
+            self._update_state(await check_quorum_configuration(self._database, self._quorum, check_session=True))
 
     @asynccontextmanager
     async def running(self) -> AsyncIterator[None]:
         """Run the background task that checks the standbys while callers are waiting or the quorum is unavailable."""
         if self._quorum == 1:
             self._emit(DurabilityKnown(*self.durability))
-            yield
-            return
         task = asyncio.create_task(self._run(), name="barriers")
         try:
             yield
@@ -164,6 +175,9 @@ class Barrier:
             waiters, self._waiting = self._waiting, []
             self._wakeup.clear()
             try:
+                if self._quorum == 1:
+                    await self._confirm_by_commit(waiters)
+                    continue
                 async with asyncio.timeout(self._longest_seconds):
                     status = await self._check_standbys(
                         probing=self.missing is not None or any(each.now for each in waiters)
@@ -190,6 +204,27 @@ class Barrier:
             await self._wakeup.wait()
         elif not self._waiting:
             await self._runtime.sleep(MISSING_PAUSE_SECONDS)
+
+    async def _confirm_by_commit(self, waiters: list[_Waiter]) -> None:
+        """Confirm the waiters' commits with one commit that waits as long as the server's settings require."""
+        try:
+            async with asyncio.timeout(self._longest_seconds), self._database.dedicated_connection() as connection:
+                self._barrier_pid = connection.get_server_pid()
+                with reject_canceled_wait(connection):
+                    statement = statements.text("emit_plain_barrier")
+                    epoch = await connection.fetchval(statement, timeout=2 * self._longest_seconds)
+                self._barrier_pid = None
+        except TimeoutError:
+            self._mark_quorum_lost(NO_CONFIRMATION)
+            raise
+        except CommitUnconfirmed:
+            await self._runtime.sleep(PAUSE_SECONDS)
+            self._wait_again(waiters)
+            return
+        self._mark_quorum_regained()
+        # A server that has restarted or taken over since a commit may lack it.
+        self._settle([each for each in waiters if each.timeline == epoch], confirmed=True)
+        self._settle(waiters, confirmed=False)
 
     async def _check_standbys(self, *, probing: bool) -> ReplicationStatus:
         async with self._database.dedicated_connection() as connection:

@@ -13,6 +13,19 @@ select case when not pg_is_in_recovery() then pg_logical_emit_message(true, 'rel
 -- Return the server's timeline id, which changes when a standby is promoted.
 select ('x' || left(pg_walfile_name(pg_current_wal_insert_lsn()), 8))::bit(32)::bigint;
 
+-- name: emit_plain_barrier
+-- parameters:
+-- index:
+-- Like emit_barrier, without WAL functions. A commit waits for the standbys only if it wrote WAL, so lock a row that
+-- never changes. PostgreSQL reports a canceled wait only as a warning, so make sure that the client gets warnings.
+select server_epoch(), set_config('client_min_messages', 'warning', true)
+from schema_migrations limit 1 for key share;
+
+-- name: read_synchronous_epoch
+-- parameters:
+-- index:
+select synchronous_epoch();
+
 -- name: read_replication_status
 -- parameters: log_to pg_lsn or null, whether this session's own commits wait boolean
 -- index:

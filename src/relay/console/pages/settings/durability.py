@@ -11,6 +11,7 @@ from relay.console.requests import PageVisit, page_endpoint
 from relay.services.readiness import OK
 from relay.services.status import check_readiness
 from relay.store.db.errors import StoreUnavailable
+from relay.store.replication.commit_settings import CommitSettings
 from relay.store.replication.quorum import ReplicationStatus
 
 PATH = "/console/settings"
@@ -38,21 +39,28 @@ class Durability:
     guarantee: str
     shortcoming: str | None
     standby_names: str
-    streaming: int
-    caught_up: int
     fsync: str
+    streaming: int | None = None
+    caught_up: int | None = None
+
+
+def describe_commit(settings: CommitSettings) -> Durability:
+    """Describe the guarantee at quorum 1, where Relay does not read the replication status."""
+    where = (
+        "confirmed as the server's synchronous_commit requires" if settings.standby_names else "on disk on one server"
+    )
+    return Durability(
+        guarantee=f"Relay returns 202 once the event is {where}.",
+        shortcoming=None if settings.fsync else "the server runs with fsync=off",
+        standby_names=settings.standby_names,
+        fsync="on" if settings.fsync else "off",
+    )
 
 
 def describe_durability(replication: ReplicationStatus, quorum: int) -> Durability:
-    if quorum == 1:
-        guarantee = "Relay returns 202 once the event is on disk on one server."
-        shortcoming = None if replication.settings.fsync == "on" else "the server runs with fsync off"
-    else:
-        guarantee = f"Relay returns 202 once the event is on disk on {quorum} servers."
-        shortcoming = None if replication.confirms(quorum) else replication.describe_missing(quorum)
     return Durability(
-        guarantee=guarantee,
-        shortcoming=shortcoming,
+        guarantee=f"Relay returns 202 once the event is on disk on {quorum} servers.",
+        shortcoming=None if replication.confirms(quorum) else replication.describe_missing(quorum),
         standby_names=replication.settings.standby_names,
         streaming=replication.streaming,
         caught_up=replication.standbys,
@@ -63,7 +71,10 @@ def describe_durability(replication: ReplicationStatus, quorum: int) -> Durabili
 async def show_durability(visit: PageVisit) -> Response:
     health = await check_readiness(visit.deps.services)
     try:
-        durability = describe_durability(await visit.deps.sight(), visit.deps.quorum)
+        if visit.deps.quorum == 1:
+            durability = describe_commit(await visit.deps.services.health.commit_settings())
+        else:
+            durability = describe_durability(await visit.deps.sight(), visit.deps.quorum)
         heartbeats = await visit.deps.services.health.heartbeats()
     except StoreUnavailable:
         durability, heartbeats = None, ()
