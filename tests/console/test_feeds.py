@@ -73,6 +73,7 @@ def stream(
     tenant: str = "acct_one",
     key: str = "key",
     is_session_valid: Callable[[], Awaitable[bool]] = always_valid,
+    until: float = float("inf"),
 ) -> StreamingResponse:
     return feeds.stream(
         tenant,
@@ -81,6 +82,7 @@ def stream(
         interval=0.001,
         write=lambda snapshot: [ServerSentEvent("seen", str(snapshot), "7")],
         is_session_valid=is_session_valid,
+        until=until,
     )
 
 
