@@ -31,12 +31,10 @@ _INHERITED = Problem(
 
 
 def _check_example(example: object) -> object:
-    level = [example]
-    for _ in range(MAX_EXAMPLE_DEPTH + 1):
-        containers = [
-            each.values() if isinstance(each, dict) else each for each in level if isinstance(each, dict | list)
-        ]
-        level = [child for container in containers for child in container]
+    containers = [example] if isinstance(example, dict | list) else []
+    for _ in range(MAX_EXAMPLE_DEPTH):
+        children = (child for each in containers for child in (each.values() if isinstance(each, dict) else each))
+        containers = [child for child in children if isinstance(child, dict | list)]
     if containers:
         raise ValueError(f"An example can be nested at most {MAX_EXAMPLE_DEPTH} levels deep")
     if len(msgspec.json.encode(example)) > MAX_EXAMPLE_BYTES:

@@ -44,6 +44,8 @@ BY_ID: dict[str, tuple[str, object]] = {
     "get_delivery": ("delivery", None),
     "redrive_delivery": ("delivery", None),
     "get_schema": ("schema", None),
+    "get_event_type": ("schema", None),
+    "remove_event_type": ("schema", None),
     "change_source": ("source", {"auth": ["bearer"]}),
     "rotate_source": ("source", None),
     "remove_source": ("source", None),
@@ -74,6 +76,7 @@ CREATES: dict[str, Any] = {
     "post_batch": [{"type": "invoice.paid", "payload": {}}],
     "create_endpoint": {"url": "https://example.com/", "name": "ours"},
     "put_schema": {"type": "object"},
+    "put_event_type": {"description": "theirs"},
     "create_source": {"name": "new-source", "auth": ["hmac"]},
     "create_erasure": {"subject": "ours"},
     "create_key": {"name": "new-key", "scopes": ["read"]},
@@ -153,6 +156,7 @@ async def create_tenants(harness: Harness) -> TwoTenants:
         harness.app, "PUT", "/v1/schemas/our.type/v1", headers=[*ours, ("Content-Type", "application/json")], body=b"{}"
     )
     assert schema.status == 201, schema
+    await harness.send("PUT", "/v1/event-types/our.type", {"description": "ours"})
     replay = await harness.send("POST", f"/v1/endpoints/{endpoint['id']}/replays", BY_ID["create_replay"][1])
     resource_ids = {
         "replay": replay.json()["id"],

@@ -48,7 +48,7 @@ def list_all(streams: Streams, limit: int | None) -> None:
         show(streams, table(("type", "schema", "archived", "description"), rows))
 
 
-@command.command("put", epilog=example('relay event-types put invoice.paid --description "An invoice was paid."'))
+@command.command("put", epilog=example("relay event-types put invoice.paid --description 'An invoice was paid.'"))
 @click.argument("name", metavar="TYPE")
 @click.option("--description", default="", help="When you send events of this type.")
 @click.option(

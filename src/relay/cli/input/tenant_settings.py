@@ -46,7 +46,7 @@ def settings_options(command: F) -> F:
             click.option(
                 "--endpoint-defaults",
                 metavar="JSON",
-                help="An organization's default options for its customers' endpoints.",
+                help="An organization's default options for new endpoints. Omitted ones are kept. Null removes one.",
             ),
             click.option(
                 "--unrouted",

@@ -210,7 +210,7 @@ class QuorumConfirmer:
         if not written:
             return {}
         voiding = asyncio.create_task(self._void(written), name="void")
-        self._tasks[voiding] = 0
+        self._tasks[voiding] = ()
         voiding.add_done_callback(self._tasks.__delitem__)
         await asyncio.wait([voiding], timeout=self._void_seconds)
         return voiding.result() if voiding.done() else {}

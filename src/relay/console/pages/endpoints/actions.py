@@ -6,7 +6,7 @@ because a second rotation would invalidate the secret that the receiver still us
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from urllib.parse import urlencode
 
@@ -277,6 +277,7 @@ def _confirm(
     test_result: dict[str, object] | None = None,
     *,
     seen: str = "",
+    examples: Sequence[tuple[str, str]] = (),
 ) -> Response:
     return visit.page(
         "endpoints/confirm.html",
@@ -290,6 +291,7 @@ def _confirm(
         asks_secret=action == "rotate",
         is_chat=is_chat(endpoint),
         test_result=test_result,
+        examples=examples,
         errors=errors or {},
     )
 
