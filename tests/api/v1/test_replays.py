@@ -123,6 +123,15 @@ async def test_replay_skips_void_erased_and_test_events(harness):
     assert await replay(harness, await harness.create(event_types=["*", "relay.test"]), "all") == 0
 
 
+async def test_operational_events_are_not_replayed_to_a_wildcard(harness):
+    await harness.sql("update tenants set operational_events = true")
+    await harness.create(event_types=["relay.*"])
+    everything = await harness.create(event_types=["*"])
+
+    assert await replay(harness, everything) == 0
+    assert await replay(harness, await harness.create(event_types=["relay.*"])) > 0
+
+
 async def test_large_payloads_are_filtered_over_several_steps(harness):
     await harness.post_batch(3)
     await harness.sql("update journal set payload = payload || convert_to(repeat(' ', $1), 'UTF8')", MAX_BYTES)

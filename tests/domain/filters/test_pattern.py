@@ -1,11 +1,13 @@
 """Test the rules of payload filters."""
 
 import json
+from dataclasses import replace
 from datetime import UTC, datetime
 from uuid import UUID
 
 import pytest
 
+from relay.domain.events.operational import OPERATIONAL_SOURCE
 from relay.domain.events.routing import Rule
 from relay.domain.filters.event import MAX_STEPS, FilterInput
 from relay.domain.filters.pattern import MAX_BYTES, MAX_CONDITIONS, MAX_DEPTH, InvalidFilter, check_filter
@@ -107,6 +109,13 @@ def test_rule_applies_its_filter():
 
     assert (plain.is_conditional, plain.accepts(event())) == (False, True)
     assert (filtered.is_conditional, filtered.accepts(event())) == (True, False)
+
+
+@pytest.mark.parametrize(("patterns", "accepted"), [(("relay.*",), True), (("*", "*.created", "relay.other"), False)])
+def test_operational_event_needs_a_relay_pattern(patterns, accepted):
+    operational = replace(event(), type="relay.endpoint.created", source=OPERATIONAL_SOURCE)
+
+    assert Rule(UUID(int=1), "a", "acct_a", patterns).accepts(operational) is accepted
 
 
 @pytest.mark.parametrize(

@@ -30,6 +30,7 @@ UNFENCED_WRITES = {
     "reconcile": "changes only received deliveries, which have no lease",
     "redrive_deliveries": "skips leased deliveries",
     "queue_behind_live": "changes only deliveries that its transaction queued",
+    "mark_replayed": "changes only deliveries that its transaction queued",
     "insert_routed_deliveries": "creates deliveries for unrouted events",
     "discard_deliveries": "changes only dead deliveries",
     "expire_dead_letters": "changes only dead deliveries",
@@ -127,7 +128,9 @@ def test_user_facing_statements_filter_by_tenant() -> None:
         "history/listing.sql",
         "history/receipts.sql",
         "history/signals.sql",
+        "journal/matching.sql",
         "journal/schemas.sql",
+        "replays/jobs.sql",
     )
     for file in user_facing_files:
         text = (STORE / file).read_text(encoding="utf-8")

@@ -18,6 +18,7 @@ from relay.domain.auth.credentials import Scope
 TAGS = [
     {"name": "events", "description": "Send events to Relay."},
     {"name": "endpoints", "description": "Manage the endpoints that receive events."},
+    {"name": "replays", "description": "Send past events to one endpoint."},
     {"name": "receipts", "description": "Track deliveries and retry failed ones."},
     {"name": "schemas", "description": "Manage the JSON Schemas that validate events."},
     {"name": "credentials", "description": "Manage sources, API keys and tenants, and read the audit log."},

@@ -7,6 +7,8 @@ from __future__ import annotations
 
 from enum import StrEnum
 
+OPERATIONAL_SOURCE = "relay:operations"
+
 RESERVED_PREFIX = "relay."
 """Senders cannot post types with this prefix in customers, or in tenants that receive operational events."""
 

@@ -18,6 +18,7 @@ from itertools import chain
 from typing import NamedTuple
 from uuid import UUID
 
+from relay.domain.events.operational import OPERATIONAL_SOURCE, RESERVED_PREFIX
 from relay.domain.filters.event import FilterInput
 from relay.domain.filters.pattern import Filter
 
@@ -76,11 +77,15 @@ class Rule:
 
     @property
     def is_conditional(self) -> bool:
-        """Whether `accepts` can reject an event."""
+        """Whether `accepts` can reject an event that a sender posted."""
         return self.filter is not None
 
     def accepts(self, event: FilterInput) -> bool:
         """Return whether the endpoint wants an event of a type that it subscribes to."""
+        if event.source == OPERATIONAL_SOURCE:
+            # Replays follow the rule by which the database routes operational events. It does not apply filters.
+            patterns = set(self.patterns).intersection(matching_patterns(event.type))
+            return any(pattern.startswith(RESERVED_PREFIX) for pattern in patterns)
         return self.filter is None or self.filter.matches(event)
 
 

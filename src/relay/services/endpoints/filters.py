@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from uuid import UUID
 
 from relay.domain import ids
@@ -28,8 +29,8 @@ MAX_WORK = 16 * MAX_STEPS
 @query(Scope.ADMIN)
 async def try_filter(ctx: Context, endpoint_id: UUID, given: FilterToTest) -> FilterTested:
     config = (await load_endpoint(ctx, endpoint_id)).config
-    rule = Rule(endpoint_id, config.name, ctx.tenant, config.event_types, check_filter(given.filter or {}))
-    rules = RuleSet(0, [rule])
+    unfiltered = Rule(endpoint_id, config.name, ctx.tenant, config.event_types)
+    rule, rules = replace(unfiltered, filter=check_filter(given.filter or {})), RuleSet(0, [unfiltered])
     recent = await ctx.deps.stored_events.recent_types(ctx.tenant, MAX_SCANNED)
     subscribed = {event_type for event_type in set(recent.values()) if rules.route(ctx.tenant, event_type)}
     unread: Sequence[UUID] = [receipt for receipt in recent if recent[receipt] in subscribed][:MAX_EXAMINED]
@@ -47,6 +48,6 @@ async def try_filter(ctx: Context, endpoint_id: UUID, given: FilterToTest) -> Fi
                         received_at=timestamps.write(event.received_at),
                     )
                 )
-            examined += 1
+            examined += unfiltered.accepts(event)
             work += len(event.payload) + MAX_STEPS - event.steps_left
     return FilterTested(examined=examined, matched=len(matches), samples=matches[:MAX_SAMPLES])

@@ -14,6 +14,7 @@ from uuid import UUID
 from relay.domain import ids
 from relay.domain.delivery.replay import DeliveryHistory, Replay, ReplayStatus
 from relay.domain.endpoints.config import EndpointState
+from relay.domain.events.operational import RESERVED_PREFIX
 from relay.domain.events.routing import Rule, RuleSet
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database
@@ -80,7 +81,7 @@ class ReplaySteps:
         rules = RuleSet(0, [rule])
         wanted = [receipt for receipt, kind in page if replay.spec.includes(kind) and rules.route(replay.tenant, kind)]
         unread: Sequence[UUID] = ()
-        if rule.is_conditional:
+        if rule.is_conditional or any(kind.startswith(RESERVED_PREFIX) for _, kind in page):
             events, unread = await read_events(connection, replay.tenant, wanted)
             wanted = [receipt for receipt, event in events.items() if rule.accepts(event)]
         examined = [receipt for receipt, _ in page if not unread or receipt < unread[0]]

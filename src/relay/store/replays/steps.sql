@@ -74,7 +74,11 @@ where r.id = any ($2::uuid[]) and r.tenant is not distinct from $1;
 -- name: mark_replayed
 -- parameters: tenant, deliveries uuid[]
 -- index: deliveries_pkey
-update deliveries d set is_replayed = true where d.id = any ($2::uuid[]) and d.tenant is not distinct from $1;
+update deliveries d set is_replayed = true
+where d.id = any (array(
+    select d.id from deliveries d where d.id = any ($2::uuid[]) and d.tenant is not distinct from $1
+    order by d.id for no key update
+));
 
 -- name: advance_replay
 -- parameters: id, status, reached receipt, newly examined, newly counted, seconds until the next step
