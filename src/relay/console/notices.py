@@ -28,7 +28,7 @@ NOTICES: Mapping[str, str] = {
     "source_changed": "Source updated. The change takes effect with its next request.",
     "tenant_made": "Tenant created. To create keys for it, switch to it and open Keys.",
     "tenant_changed": "Tenant updated.",
-    "tenant_removed": "Tenant removed. Its events are kept for the usual retention period.",
+    "tenant_removed": "Tenant removed. A customer's data is deleted now. Other tenants' events expire as usual.",
     "event_type_put": "Event type saved.",
     "event_type_removed": "Event type removed from the catalog.",
     "schema_put": "Schema saved. Events of this type are now validated against it.",

@@ -20,6 +20,7 @@ TAGS = [
     {"name": "endpoints", "description": "Manage the endpoints that receive events."},
     {"name": "replays", "description": "Send past events to one endpoint."},
     {"name": "receipts", "description": "Track deliveries and retry failed ones."},
+    {"name": "erasures", "description": "Erase payloads, one at a time or by subject."},
     {"name": "schemas", "description": "Manage the JSON Schemas that validate events."},
     {"name": "credentials", "description": "Manage sources, API keys and tenants, and read the audit log."},
     {"name": "health", "description": "Health checks and metrics."},

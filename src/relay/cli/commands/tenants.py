@@ -119,13 +119,14 @@ def change(streams: Streams, /, tenant: str, **options: object) -> None:
 @json_option
 @click.pass_obj
 def remove(streams: Streams, tenant: str, yes: bool) -> None:
-    """Remove a tenant that has no endpoints, sources or keys.
+    """Delete a customer with all its data, or remove another tenant.
 
-    Its events are kept for the normal retention period.
+    Any other tenant must have no customers, endpoints, sources or keys. Its events are kept for the normal retention
+    period.
     """
     require_terminal_unless(yes)
     path = _path(tenant)
-    if not (yes or confirm(f"Remove {tenant}? Its ID cannot be reused.")):
+    if not (yes or confirm(f"Remove {tenant}? Its ID cannot be reused, and a customer's data is deleted.")):
         raise CommandFailed("Canceled. The tenant was not removed.")
     with connect(read_settings()) as relay:
         relay.call("DELETE", path)
