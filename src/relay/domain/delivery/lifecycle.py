@@ -55,9 +55,9 @@ class DeadReason(StrEnum):
     ENDPOINT_REMOVED = "endpoint_removed"
     EVENT_MISSING = "event_missing"
     INTERNAL_ERROR = "internal_error"
-    ERASED = "erased"
     ENDPOINT_DISABLED = "endpoint_disabled"
     TOO_OLD = "too_old"
+    ERASED = "erased"
 
 
 # This is a named tuple for speed.
