@@ -23,6 +23,7 @@ nav:
   - getting-started.md
   - concepts.md
   - Guides:
+      - guides/customers.md
       - guides/publishing.md
       - guides/files.md
       - guides/endpoints.md

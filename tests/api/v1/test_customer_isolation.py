@@ -63,13 +63,21 @@ class Victim:
         pattern = id_pattern(operation)
         return pattern and next((each for each in (self.tenant, *self.ids) if re.match(pattern, each)), None)
 
+    def body_for(self, operation):
+        """Return the operation's example body, with the example's ids replaced by the victim's."""
+
+        def own(match):
+            return next((each for each in self.ids if len(each) == len(match[0])), match[0])
+
+        return json.loads(ID.sub(own, json.dumps(example_body(operation))))
+
     async def call(self, operation):
         path = path_of(operation, self.resource_for(operation))
-        return await send(self.harness, operation, path, self.headers, example_body(operation))
+        return await send(self.harness, operation, path, self.headers, self.body_for(operation))
 
     async def fill(self):
         self.harness.default_headers[:] = self.headers
-        self.ids += ID.findall(json.dumps([await self.harness.create(name="first"), await self.harness.post_event()]))
+        self.ids += ID.findall(json.dumps([await self.harness.create(name="ledger"), await self.harness.post_event()]))
         await self.harness.attempt(
             DeliveryTransition.DEAD_LETTER, OutcomeClass.PERMANENT, dead_reason=DeadReason.PERMANENT_FAILURE
         )
@@ -97,7 +105,7 @@ class Victim:
 
 def attempts(operation, victim, names, headers):
     """Yield each way to aim an operation at the victim as (path, headers, body, whether it must be rejected)."""
-    resource, body = victim.resource_for(operation), example_body(operation)
+    resource, body = victim.resource_for(operation), victim.body_for(operation)
     path = path_of(operation, resource)
     yield path, headers, body, resource is not None
     has_filter = any((each["in"], each["name"]) == ("query", "tenant") for each in operation["parameters"])

@@ -1,0 +1,39 @@
+"""Run the commands in docs/guides/customers.md against a real Relay."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+
+import pytest
+
+from tests.cli.conftest import Shell
+from tests.support.doc_blocks import blocks
+from tests.support.installation import RELAY, START_SECONDS, Installation
+
+pytestmark = [pytest.mark.slow, pytest.mark.requires_tool("jq", "curl")]
+
+WAIT_FOR_RECEIPTS = """
+for id in $(relay receipt --tenant cus_42 | jq -r '.[].receipt_id'); do
+  curl -fsS "$RELAY_URL/v1/receipts/$id/wait" -H "Authorization: Bearer $RELAY_API_KEY" -H 'Relay-Tenant: cus_42'
+done | jq -s 'map(.outcome)' > outcomes.json
+"""
+
+
+def test_guide_delivers_to_a_customer(tmp_path):
+    script = "\n".join(each.text for each in blocks() if each.page.endswith("guides/customers.md"))
+    installation = Installation(tmp_path, None)
+    try:
+        relay = installation.up("--dev")
+        shell = Shell(RELAY_URL=relay.url)
+        environment = {
+            "PATH": f"{RELAY.parent}:{shell.environment['PATH']}",
+            "RELAY_URL": relay.url,
+            "RELAY_API_KEY": shell.run_json("keys", "create", "ops", "--scope", "operator")["secret"],
+            "HOOK_URL": f"{relay.testkit}/ok",
+        }
+        command = ["bash", "-euo", "pipefail", "-c", script + WAIT_FOR_RECEIPTS]
+        subprocess.run(command, env=environment, cwd=tmp_path, timeout=3 * START_SECONDS, check=True)
+    finally:
+        installation.close()
+    assert json.loads((tmp_path / "outcomes.json").read_text()) == ["delivered", "delivered"]
