@@ -8,7 +8,7 @@ import subprocess
 import pytest
 
 from tests.cli.conftest import Shell
-from tests.support.doc_blocks import blocks
+from tests.support.doc_blocks import all_blocks
 from tests.support.installation import RELAY, START_SECONDS, Installation
 
 pytestmark = [pytest.mark.slow, pytest.mark.requires_tool("jq", "curl")]
@@ -21,7 +21,7 @@ done | jq -s 'map(.outcome)' > outcomes.json
 
 
 def test_guide_delivers_to_a_customer(tmp_path):
-    script = "\n".join(each.text for each in blocks() if each.page.endswith("guides/customers.md"))
+    script = "\n".join(each.text for each in all_blocks() if each.page.endswith("guides/customers.md"))
     installation = Installation(tmp_path, None)
     try:
         relay = installation.up("--dev")
@@ -30,7 +30,7 @@ def test_guide_delivers_to_a_customer(tmp_path):
             "PATH": f"{RELAY.parent}:{shell.environment['PATH']}",
             "RELAY_URL": relay.url,
             "RELAY_API_KEY": shell.run_json("keys", "create", "ops", "--scope", "operator")["secret"],
-            "HOOK_URL": f"{relay.testkit}/ok",
+            "HOOK_URL": f"http://{relay.settings['testkit_bind']}/ok",
         }
         command = ["bash", "-euo", "pipefail", "-c", script + WAIT_FOR_RECEIPTS]
         subprocess.run(command, env=environment, cwd=tmp_path, timeout=3 * START_SECONDS, check=True)

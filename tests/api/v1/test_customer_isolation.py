@@ -67,7 +67,7 @@ class Victim:
         """Return the operation's example body, with the example's ids replaced by the victim's."""
 
         def own(match):
-            return next((each for each in self.ids if len(each) == len(match[0])), match[0])
+            return next((each for each in self.ids if each.rpartition("_")[0] == match[0].rpartition("_")[0]), match[0])
 
         return json.loads(ID.sub(own, json.dumps(example_body(operation))))
 

@@ -27,6 +27,8 @@ MAX_EVENT_TYPE_LENGTH = 128
 
 TEST_EVENT_TYPE = "relay.test"
 
+MAX_RECENT_TENANTS = 1_000
+
 SEPARATORS = "./:"
 
 TYPE_SYNTAX = r"[A-Za-z0-9_/:-]+(\.[A-Za-z0-9_/:-]+)*"
@@ -95,7 +97,7 @@ class RuleSet:
     If an endpoint has several rules, their patterns are merged into its first rule.
     """
 
-    __slots__ = ("_tenants", "version")
+    __slots__ = ("_recent", "_tenants", "version")
 
     def __init__(self, version: int, rules: Iterable[Rule]) -> None:
         self.version = version
@@ -103,17 +105,22 @@ class RuleSet:
         for rule in rules:
             by_tenant.setdefault(rule.tenant, []).append(rule)
         self._tenants = {tenant: _TenantRules(tuple(tenant_rules)) for tenant, tenant_rules in by_tenant.items()}
+        # Recently changed tenants, which override `_tenants`.
+        self._recent: dict[str, _TenantRules] = {}
+
+    def _of(self, tenant: str) -> _TenantRules:
+        return self._recent.get(tenant) or self._tenants.get(tenant, _NO_RULES)
 
     @property
     def rules(self) -> tuple[Rule, ...]:
-        return tuple(chain.from_iterable(tenant_rules.rules for tenant_rules in self._tenants.values()))
+        return tuple(chain.from_iterable(tenant_rules.rules for tenant_rules in (self._tenants | self._recent).values()))
 
     def for_tenant(self, tenant: str) -> tuple[Rule, ...]:
-        return self._tenants.get(tenant, _NO_RULES).rules
+        return self._of(tenant).rules
 
     def route(self, tenant: str, event_type: str) -> tuple[Rule, ...]:
         """Return one matching rule per endpoint, or an empty tuple if the event has no route."""
-        tenant_rules = self._tenants.get(tenant, _NO_RULES)
+        tenant_rules = self._of(tenant)
         by_pattern, prefix_separators, suffix_separators = tenant_rules.index
         candidates = matching_patterns(event_type, prefix_separators, suffix_separators)
         found = [by_pattern[pattern] for pattern in candidates if pattern in by_pattern]
@@ -122,7 +129,7 @@ class RuleSet:
         return tuple([tenant_rules.rules[position] for position in positions])
 
     def patterns(self, tenant: str) -> Iterable[str]:
-        return self._tenants.get(tenant, _NO_RULES).index.positions.keys()
+        return self._of(tenant).index.positions.keys()
 
     def with_changes(self, version: int, rules: Iterable[Rule], removed: Iterable[tuple[str, UUID]] = ()) -> RuleSet:
         """Return a copy of the rule set with changes applied.
@@ -136,12 +143,17 @@ class RuleSet:
         for rule in rules:
             changes.setdefault(rule.tenant, {})[rule.endpoint_id] = rule
         rule_set = RuleSet(version, ())
-        # Only the affected tenants are rebuilt. Copying the table for the others takes about 2 ms per 100,000 tenants.
-        rule_set._tenants = dict(self._tenants)  # The new instance is not shared yet.
-        for tenant, tenant_rules in changes.items():
-            rule_set._tenants.pop(tenant, None)
-            if remaining := tuple(_apply_changes(self.for_tenant(tenant), tenant_rules)):
-                rule_set._tenants[tenant] = _TenantRules(remaining)
+        recent = self._recent | {
+            tenant: _TenantRules(tuple(_apply_changes(self.for_tenant(tenant), tenant_rules)))
+            for tenant, tenant_rules in changes.items()
+        }
+        # Copying the table of all tenants takes milliseconds, so rule sets share it until many tenants have changed.
+        if len(recent) <= MAX_RECENT_TENANTS:
+            rule_set._tenants, rule_set._recent = self._tenants, recent
+        else:
+            rule_set._tenants = self._tenants | recent
+            for tenant in [tenant for tenant, tenant_rules in recent.items() if not tenant_rules.rules]:
+                del rule_set._tenants[tenant]
         return rule_set
 
 

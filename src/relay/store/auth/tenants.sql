@@ -37,7 +37,7 @@ select t.* from tenants t where t.id = $1 and t.removed_at is null for no key up
 select w.organization, w.reference, c.id, c.parent
 from unnest($1::text[], $2::text[]) as w (organization, reference)
 cross join lateral (
-    select t.id, t.parent from tenants t where t.id = w.reference and t.kind = 'customer' and t.removed_at is null
+    select t.id, t.parent from tenants t where t.id = w.reference and t.parent is not null and t.removed_at is null
     union all
     select t.id, t.parent from tenants t where t.parent = w.organization and t.uid = w.reference and t.removed_at is null
     limit 1
@@ -52,7 +52,7 @@ cross join lateral (
  order by t.id limit $3)
 union all
 (select t.* from tenants t
- where coalesce($1, 'customer') = 'customer' and t.kind = 'customer' and t.id > $2 and t.removed_at is null
+ where coalesce($1, 'customer') = 'customer' and t.parent is not null and t.id > $2 and t.removed_at is null
  order by t.id limit $3)
 order by id limit $3;
 
@@ -62,7 +62,8 @@ order by id limit $3;
 (select t.* from tenants t where t.id = $1 and ($2::text is null or t.kind = $2) and t.id > $3 and t.removed_at is null)
 union all
 (select t.* from tenants t
- where coalesce($2, 'customer') = 'customer' and t.parent = $1 and t.id > $3 and t.removed_at is null
+ where coalesce($2, 'customer') = 'customer' and t.kind = 'customer' and t.parent = $1 and t.id > $3
+   and t.removed_at is null
  order by t.id limit $4)
 order by id limit $4;
 
@@ -75,4 +76,4 @@ select t.id from tenants t where t.id = $1 and t.kind = 'organization' and t.rem
 -- name: has_customers
 -- parameters: tenant
 -- index: tenants_of_parent
-select exists (select from tenants t where t.parent = $1 and t.removed_at is null);
+select exists (select from tenants t where t.kind = 'customer' and t.parent = $1 and t.removed_at is null);

@@ -15,7 +15,8 @@ alter table tenants
     add constraint tenants_parent_check check ((kind = 'customer') = (parent is not null));
 
 create unique index tenants_uid on tenants (parent, uid) where uid is not null and removed_at is null;
-create index tenants_of_parent on tenants (parent, id) where parent is not null;
+-- Lookups by id or uid do not mention `kind`, so that a plan made while the table was small cannot choose this index.
+create index tenants_of_parent on tenants (parent, id) where kind = 'customer';
 -- Gateways load these two small sets, however many customers there are.
 create index tenants_top_level on tenants (id) where parent is null;
 create index tenants_strict on tenants (id) where strict_schemas;
