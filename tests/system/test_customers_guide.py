@@ -20,11 +20,11 @@ done | jq -s 'map(.outcome)' > outcomes.json
 """
 
 
-def test_guide_delivers_to_a_customer(tmp_path):
+def test_guide_delivers_to_a_customer(tmp_path, receiver):
     script = "\n".join(each.text for each in all_blocks() if each.page.endswith("guides/customers.md"))
     installation = Installation(tmp_path, None)
     try:
-        relay = installation.up("--dev")
+        relay = installation.up()
         shell = Shell(RELAY_URL=relay.url)
         environment = {
             "PATH": f"{RELAY.parent}:{shell.environment['PATH']}",

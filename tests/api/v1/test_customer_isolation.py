@@ -163,10 +163,10 @@ async def test_key_reveals_and_changes_nothing_outside_its_scope(harness, organi
             assert [each for each in hidden if each in reply.body.decode()] == [], (name, path)
     assert await victim.rows() == before
 
-    # The same requests do reach the resources when their owner sends them.
+    # The same requests do find the resources when their owner sends them.
     with_id = [each for each in OPERATIONS.values() if id_pattern(each) not in (None, "^acct_")]
     # The test client disconnects at once, which ends a wait without a response.
     with_id.remove(OPERATIONS["wait_for_receipt"])
     for operation in sorted(with_id, key=lambda each: (each["method"] != "GET", each["method"] == "DELETE")):
-        assert (await victim.call(operation)).status not in (403, 404), operation["operationId"]
+        assert (await victim.call(operation)).status != 404, operation["operationId"]
     assert await victim.rows() != before

@@ -9,6 +9,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from relay.domain.events.routing import (
+    MAX_RECENT_TENANTS,
     InvalidEventType,
     InvalidPattern,
     Rule,
@@ -199,3 +200,12 @@ def test_incremental_changes_match_full_reload(before: bytes, after: bytes) -> N
         assert set(changed.for_tenant(tenant)) == set(reloaded.for_tenant(tenant))
         for event_type in TYPES:
             assert set(changed.route(tenant, event_type)) == set(reloaded.route(tenant, event_type))
+
+
+def test_changes_to_many_tenants_leave_earlier_rule_sets_alone():
+    first = RuleSet(1, [rule(0, "*"), rule(1, "*", tenant="acct_kept")])
+    second = first.with_changes(2, [], [("acct_a", rule(0).endpoint_id)])
+    added = [rule(n + 2, "*", tenant=f"acct_{n}") for n in range(MAX_RECENT_TENANTS)]
+    third = second.with_changes(3, added)
+    assert [len(each.route("acct_a", "a")) for each in (first, second, third)] == [1, 0, 0]
+    assert set(third.rules) == {*second.rules, *added}

@@ -113,7 +113,9 @@ class RuleSet:
 
     @property
     def rules(self) -> tuple[Rule, ...]:
-        return tuple(chain.from_iterable(tenant_rules.rules for tenant_rules in (self._tenants | self._recent).values()))
+        return tuple(
+            chain.from_iterable(tenant_rules.rules for tenant_rules in (self._tenants | self._recent).values())
+        )
 
     def for_tenant(self, tenant: str) -> tuple[Rule, ...]:
         return self._of(tenant).rules

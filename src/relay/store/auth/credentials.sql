@@ -137,7 +137,7 @@ returning s.name;
 -- A tenant that still owns anything is not removed. That includes the default tenant, which owns the anonymous source.
 update tenants t set removed_at = now()
 where t.id = $1 and t.removed_at is null
-  and not exists (select from tenants c where c.kind = 'customer' and c.parent = $1 and c.removed_at is null)
+  and not exists (select from tenants c where c.parent <> '' and c.parent = $1 and c.removed_at is null)
   and not exists (select from keys k where k.tenant = $1 and k.revoked_at is null)
   and not exists (select from sources s where s.tenant = $1 and s.removed_at is null)
   and not exists (select from endpoints e where e.tenant = $1 and e.removed_at is null)

@@ -62,7 +62,7 @@ order by id limit $3;
 (select t.* from tenants t where t.id = $1 and ($2::text is null or t.kind = $2) and t.id > $3 and t.removed_at is null)
 union all
 (select t.* from tenants t
- where coalesce($2, 'customer') = 'customer' and t.kind = 'customer' and t.parent = $1 and t.id > $3
+ where coalesce($2, 'customer') = 'customer' and t.parent <> '' and t.parent = $1 and t.id > $3
    and t.removed_at is null
  order by t.id limit $4)
 order by id limit $4;
@@ -76,4 +76,4 @@ select t.id from tenants t where t.id = $1 and t.kind = 'organization' and t.rem
 -- name: has_customers
 -- parameters: tenant
 -- index: tenants_of_parent
-select exists (select from tenants t where t.kind = 'customer' and t.parent = $1 and t.removed_at is null);
+select exists (select from tenants t where t.parent <> '' and t.parent = $1 and t.removed_at is null);

@@ -111,18 +111,19 @@ select (select s.at from seen s order by s.at desc, s.id desc offset $5::bigint 
 --             receipt
 -- index: deliveries_dead_of_all, receipts_unrouted_of_all, tenants_pkey, receipts_pkey
 -- Like walk_dead_letters, for an organization and its customers, or for all tenants if the organization is null. Other
--- tenants' rows do not count toward the window, so that a cursor never points at one of them.
+-- tenants' rows do not count toward the window, so that a cursor never points at one of them. `tenant <> ''`
+-- selects the indexes across tenants.
 with dead as (
     select d.dead_at as at, d.id, d.tenant, d.receipt_id, d.endpoint_id, d.dead_reason::text as reason from deliveries d
     cross join lateral (select t0.id, t0.parent, t0.removed_at from tenants t0 where t0.id = d.tenant offset 0) t
     where (d.dead_at, d.id) < ($2::timestamptz, $3::uuid) and d.dead_at >= $4::timestamptz
-      and d.status = 'dead' and d.discarded_at is null
+      and d.status = 'dead' and d.discarded_at is null and d.tenant <> ''
       and ($1::text is null or $1 in (t.id, t.parent)) and t.removed_at is null
     order by d.dead_at desc, d.id desc limit $5
 ), unrouted as (
     select r.unrouted_at as at, r.id, r.tenant, r.id, null::uuid, 'no_route' from receipts r
     cross join lateral (select t0.id, t0.parent, t0.removed_at from tenants t0 where t0.id = r.tenant offset 0) t
-    where (r.unrouted_at, r.id) < ($2::timestamptz, $3::uuid) and r.unrouted_at >= $4::timestamptz
+    where (r.unrouted_at, r.id) < ($2::timestamptz, $3::uuid) and r.unrouted_at >= $4::timestamptz and r.tenant <> ''
       and ($1::text is null or $1 in (t.id, t.parent)) and t.removed_at is null
     order by r.unrouted_at desc, r.id desc limit $5
 ), seen as materialized (

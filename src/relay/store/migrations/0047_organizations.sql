@@ -15,8 +15,9 @@ alter table tenants
     add constraint tenants_parent_check check ((kind = 'customer') = (parent is not null));
 
 create unique index tenants_uid on tenants (parent, uid) where uid is not null and removed_at is null;
--- Lookups by id or uid do not mention `kind`, so that a plan made while the table was small cannot choose this index.
-create index tenants_of_parent on tenants (parent, id) where kind = 'customer';
+-- A statement opts in to an index with `<> ''` in its predicate by repeating that condition. Otherwise, a plan made while
+-- the table was small could use the index for a lookup that then reads all of it.
+create index tenants_of_parent on tenants (parent, id) where parent <> '';
 -- Gateways load these two small sets, however many customers there are.
 create index tenants_top_level on tenants (id) where parent is null;
 create index tenants_strict on tenants (id) where strict_schemas;
@@ -24,8 +25,9 @@ create index tenants_removed on tenants (removed_at) where removed_at is not nul
 
 -- Dead letters by age across tenants, for an organization's list and for expiry.
 create index deliveries_dead_of_all on deliveries (dead_at, id) include (tenant)
-    where status = 'dead' and discarded_at is null and dead_at is not null;
-create index receipts_unrouted_of_all on receipts (unrouted_at, id) include (tenant) where unrouted_at is not null;
+    where status = 'dead' and discarded_at is null and tenant <> '';
+create index receipts_unrouted_of_all on receipts (unrouted_at, id) include (tenant)
+    where unrouted_at is not null and tenant <> '';
 
 -- Trigger: just before a customer's deletion commits, wait for the appends that have already checked their customers.
 --
