@@ -873,7 +873,7 @@ CREATE INDEX deliveries_dead_endpoint ON public.deliveries USING btree (endpoint
 
 CREATE INDEX deliveries_dead_group ON public.deliveries USING btree (tenant, endpoint_id, dead_reason, dead_at) WHERE ((status = 'dead'::public.delivery_status) AND (discarded_at IS NULL));
 
-CREATE INDEX deliveries_dead_of_all ON public.deliveries USING btree (dead_at, id) INCLUDE (tenant) WHERE ((status = 'dead'::public.delivery_status) AND (discarded_at IS NULL) AND (dead_at IS NOT NULL));
+CREATE INDEX deliveries_dead_of_all ON public.deliveries USING btree (dead_at, id) INCLUDE (tenant) WHERE ((status = 'dead'::public.delivery_status) AND (discarded_at IS NULL) AND (tenant <> ''::text));
 
 CREATE INDEX deliveries_dead_reason ON public.deliveries USING btree (tenant, dead_reason, dead_at, id) INCLUDE (receipt_id, endpoint_id) WHERE ((status = 'dead'::public.delivery_status) AND (discarded_at IS NULL));
 
@@ -939,7 +939,7 @@ CREATE INDEX receipts_type ON public.receipts USING btree (tenant, type, id);
 
 CREATE INDEX receipts_unrouted ON public.receipts USING btree (tenant, unrouted_at, id) INCLUDE (type) WHERE (unrouted_at IS NOT NULL);
 
-CREATE INDEX receipts_unrouted_of_all ON public.receipts USING btree (unrouted_at, id) INCLUDE (tenant) WHERE (unrouted_at IS NOT NULL);
+CREATE INDEX receipts_unrouted_of_all ON public.receipts USING btree (unrouted_at, id) INCLUDE (tenant) WHERE ((unrouted_at IS NOT NULL) AND (tenant <> ''::text));
 
 CREATE INDEX receipts_unrouted_page ON public.receipts USING btree (tenant, id) WHERE (unrouted_at IS NOT NULL);
 
@@ -963,7 +963,7 @@ CREATE INDEX sources_secret_id ON public.sources USING btree (secret_id) WHERE (
 
 CREATE UNIQUE INDEX sources_subject ON public.sources USING btree (certificate_subject) WHERE (removed_at IS NULL);
 
-CREATE INDEX tenants_of_parent ON public.tenants USING btree (parent, id) WHERE (parent IS NOT NULL);
+CREATE INDEX tenants_of_parent ON public.tenants USING btree (parent, id) WHERE (parent <> ''::text);
 
 CREATE INDEX tenants_rate_limited ON public.tenants USING btree (id) WHERE (events_per_second IS NOT NULL);
 

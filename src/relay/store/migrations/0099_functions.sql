@@ -604,7 +604,7 @@ $$;
 -- Discard dead letters older than `p_days`: up to `p_batch` deliveries and `p_batch` unrouted events.
 --
 -- A receipt with nothing else outstanding closes as `expired`. Age is checked again under the row lock. Return the
--- numbers of deliveries, unrouted events and closed receipts.
+-- numbers of deliveries, unrouted events and closed receipts. `tenant <> ''` selects the indexes across tenants.
 create or replace function expire_dead_letters(p_days double precision, p_batch integer)
 returns table (deliveries bigint, events bigint, closed bigint) language plpgsql as $$
 #variable_conflict use_column
@@ -617,7 +617,7 @@ declare
 begin
     select array_agg(d.id) into dead
     from (select d0.id from deliveries d0
-          where d0.dead_at <= before and d0.status = 'dead' and d0.discarded_at is null
+          where d0.dead_at <= before and d0.status = 'dead' and d0.discarded_at is null and d0.tenant <> ''
           order by d0.dead_at, d0.id limit p_batch) d;
     perform from deliveries d where d.id = any (dead) order by d.id for no key update of d;
     with given_up as (
@@ -627,7 +627,8 @@ begin
     )
     select array_agg(g.receipt_id) into of_receipts from given_up g;
     select array_agg(u.id) into unrouted
-    from (select r0.id from receipts r0 where r0.unrouted_at <= before order by r0.unrouted_at, r0.id limit p_batch) u;
+    from (select r0.id from receipts r0 where r0.unrouted_at <= before and r0.tenant <> ''
+          order by r0.unrouted_at, r0.id limit p_batch) u;
     perform from receipts r where r.id = any (of_receipts || unrouted) order by r.id for no key update;
     with changed as (
         update receipts r
