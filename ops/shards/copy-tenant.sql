@@ -1,5 +1,5 @@
 -- Prints a script that copies a tenant to another database with the same schema version. It copies the tenant's
--- endpoints and their state, encrypted secrets, sources, keys and schemas, but not its events or receipts.
+-- endpoints and their state, encrypted secrets, sources, keys, schemas and event catalog, but not its events or receipts.
 --
 --   psql "$FROM" --no-psqlrc -qAt -v tenant=acct_acme -f ops/shards/copy-tenant.sql | psql "$TO" --no-psqlrc -q
 --
@@ -70,6 +70,9 @@ copy (
 \echo '\\.'
 \echo 'copy schemas from stdin;'
 copy (select * from schemas where tenant = :'tenant') to stdout;
+\echo '\\.'
+\echo 'copy event_types from stdin;'
+copy (select * from event_types where tenant = :'tenant') to stdout;
 \echo '\\.'
 
 select 'do $check$ begin if exists (select from secrets s where not exists (
