@@ -7,7 +7,7 @@ from uuid import UUID
 
 from relay.domain import ids
 from relay.domain.events.idempotency import InvalidIdempotencyKey, check_key
-from relay.domain.events.routing import InvalidEventType, check_event_type
+from relay.domain.events.routing import TEST_EVENT_TYPE, InvalidEventType, check_event_type
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import IdempotentReplay, Listener
 from relay.gateway.append.appender import Appender
@@ -17,7 +17,6 @@ from relay.gateway.parsing.headers import CONTENT_TYPE, read_any_content_type
 from relay.gateway.routes.senders import IngestAuth
 from relay.gateway.validation import PayloadValidator, ValidationRequest
 from relay.services.fields import Idempotent
-from relay.services.ingest import TEST_EVENT_TYPE
 from relay.services.publisher import EventAccepted, NewEvent
 from relay.web.auth.caller import Caller
 from relay.web.problems import ErrorCode, Problem, ProblemError, reject
