@@ -75,6 +75,7 @@ async def test_endpoint_needs_only_url(harness: Harness) -> None:
         "metadata": {},
         "tls": None,
         "oauth2": None,
+        "filter": None,
         "state": "active",
         "state_reason": None,
         "closed_by": None,

@@ -1,6 +1,10 @@
 """Test the commands for filters and replays against a running Relay."""
 
+import shlex
+
 import pytest
+
+from tests.support.doc_blocks import block
 
 pytestmark = pytest.mark.slow
 
@@ -26,3 +30,14 @@ def test_filter_is_tried_saved_and_applied_to_a_replay(relay, shell, tmp_path):
     assert shell.run_json("replays", "cancel", replayed["id"]) == replayed
     assert shell.run_json("endpoints", "change", "replayed", "--reset", "filter")["filter"] is None
     shell.run_json("endpoints", "remove", "replayed", "--yes")
+
+
+@pytest.mark.parametrize("page", ["docs/guides/filters.md", "docs/guides/replay.md"])
+def test_documented_commands_succeed(relay, shell, page):
+    endpoint = shell.run_json("endpoints", "add", f"{relay.started['receiver']}/ok", "--type", "documented.only")
+
+    for line in block(page, "relay ").text.replace("ledger", endpoint["id"]).splitlines():
+        done = shell.run(*shlex.split(line)[1:])
+        assert done.returncode == 0, done.stderr
+
+    shell.run_json("endpoints", "remove", endpoint["id"], "--yes")

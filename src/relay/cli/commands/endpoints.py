@@ -232,9 +232,7 @@ def test(streams: Streams, endpoint: str, event_type: str | None) -> None:
         streams.line(f"relay receipt {accepted['receipt_id']} --watch")
 
 
-@command.command(
-    "test-filter", epilog=example("""relay endpoints test-filter ledger --filter '{"data": {"status": "paid"}}'""")
-)
+@command.command("test-filter", epilog=example("relay endpoints test-filter ledger --filter-file filter.json"))
 @endpoint_argument
 @filter_options
 @json_option
