@@ -28,7 +28,7 @@ def no_procfs(monkeypatch):
 
 @pytest.mark.requires_tool("ps")
 def test_ps_reports_a_process_until_it_exits(no_procfs):
-    args = (sys.executable, "-c", "input()", "-D", "/Users/zoë/Application Support/a - b")
+    args = (sys.executable, "-c", "input()", "-D", "/data/zoë/Application Support/a - b")
     with subprocess.Popen(args, stdin=subprocess.PIPE) as child:
         found = processes.read_process(child.pid)
         assert (found.parent, found.args) == (os.getpid(), args)
