@@ -7,7 +7,7 @@ from uuid import UUID
 
 from relay.domain import ids
 from relay.domain.events.idempotency import InvalidIdempotencyKey, check_key
-from relay.domain.events.routing import TEST_EVENT_TYPE, InvalidEventType, check_event_type
+from relay.domain.events.routing import InvalidEventType, check_event_type
 from relay.domain.runtime import Runtime
 from relay.domain.telemetry.events import IdempotentReplay, Listener
 from relay.gateway.append.appender import Appender
@@ -53,8 +53,6 @@ class JournalPublisher:
 
         If the endpoint has been removed, store nothing and raise `ProblemError` (`not_found`).
         """
-        if event.type != TEST_EVENT_TYPE and (problem := await self.validator.check_type(caller.tenant, event.type)):
-            raise ProblemError(problem)
         return await self._append(caller, _parse(event), NOT_VALIDATED, endpoint)
 
     async def _append(

@@ -91,22 +91,14 @@ class PayloadValidator:
 
         A payload is never rejected if an event with the same idempotency key has already been accepted.
         """
-        if problem := await self.check_type(request.tenant, request.type):
-            return problem
         try:
+            if request.type.startswith(RESERVED_PREFIX) and await self._schemas.reserves_relay_types(request.tenant):
+                return RESERVED_TYPE
             return await self._validate(request)
         except StoreUnavailable:
             return UNAVAILABLE
         except ProblemError as error:
             return error.problem
-
-    async def check_type(self, tenant: str, event_type: str) -> Problem | None:
-        """Return the problem to report if only Relay may publish this type in the tenant."""
-        try:
-            is_reserved = event_type.startswith(RESERVED_PREFIX) and await self._schemas.reserves_relay_types(tenant)
-        except StoreUnavailable:
-            return UNAVAILABLE
-        return RESERVED_TYPE if is_reserved else None
 
     async def _validate(self, request: ValidationRequest) -> Validated | Problem:
         changes = 0

@@ -112,6 +112,7 @@ CASES: dict[tuple[str, str], Case] = {
     ("PATCH", "/v1/endpoints/{id}"): endpoint_case("endpoint.change", body={"burst": 7}),
     ("DELETE", "/v1/endpoints/{id}"): endpoint_case("endpoint.remove"),
     ("POST", "/v1/endpoints/{id}/pause"): endpoint_case("endpoint.pause", "/pause"),
+    ("POST", "/v1/endpoints/{id}/disable"): endpoint_case("endpoint.disable", "/disable"),
     ("POST", "/v1/endpoints/{id}/resume"): endpoint_case("endpoint.resume", "/resume"),
     ("POST", "/v1/endpoints/{id}/rotate-secret"): endpoint_case("endpoint.rotate_secret", "/rotate-secret"),
     ("POST", "/v1/keys"): plain_case("/v1/keys", "key.create", None, KEY),

@@ -143,3 +143,5 @@ async def test_senders_cannot_forge_relay_types(harness, kind):
         None,
     ]
     assert (await harness.send("POST", f"{ENDPOINTS}/{endpoint['id']}/test")).status == 202
+    await harness.send("PUT", f"/v1/event-types/{forged}", {"example": {}})
+    assert (await harness.send("POST", f"{ENDPOINTS}/{endpoint['id']}/test", {"type": forged})).status == 422

@@ -51,6 +51,7 @@ BOTH = {
     "relay_workers_lost_total",
     "relay_delivery_seconds",
     "dlq_inflow_total{consumer,reason}",
+    "relay_customer_dlq_inflow_total",
     "receipts_closed_total{outcome}",
     "receipts_redriven_total",
     "relay_log_lines_dropped_total",
@@ -115,7 +116,10 @@ def test_every_metric_has_help_text() -> None:
         (definitions.RECEIPTS_OPEN_AGE, "max"),
         (
             definitions.DLQ_INFLOW,
-            "exhausted permanent_failure refused too_large endpoint_removed event_missing internal_error",
+            (
+                "exhausted permanent_failure refused too_large endpoint_removed event_missing internal_error "
+                "endpoint_disabled too_old"
+            ),
         ),
     ],
     ids=lambda value: value.name if isinstance(value, Metric) else "",

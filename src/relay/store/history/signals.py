@@ -139,7 +139,7 @@ class SignalStore:
             inflow, more = await _inflow(connection, tenant)
             if await connection.fetchval(statements.text("is_customer"), tenant):
                 oldest = replace(oldest, verdict=signals.at_most_warning(oldest.verdict))
-                inflow = tuple(replace(each, verdict=signals.at_most_warning(each.verdict)) for each in inflow)
+                inflow = [replace(each, verdict=signals.at_most_warning(each.verdict)) for each in inflow]
             return SignalsSnapshot(
                 at=processes["now"],
                 commit=commit,
