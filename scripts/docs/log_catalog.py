@@ -118,7 +118,7 @@ DIRECT_EVENTS: dict[str, tuple[str, str]] = {
     "secret_keys": ("warning", "RELAY_SECRET_KEYS needs attention. `detail` says what to do."),
     "standbys_not_waited_for": (
         "warning",
-        "The database has synchronous standbys, but its `synchronous_commit` does not wait for them.",
+        "The database has synchronous standbys, but is configured to commit without waiting for them.",
     ),
     "fsync_off": ("warning", "The database runs with `fsync=off`, so a power failure can lose accepted events."),
     "connection_parameter_ignored": ("warning", "Relay ignores or replaces a parameter of a connection string."),

@@ -109,7 +109,8 @@ async def test_overly_broad_egress_networks_are_a_warning(shared_dsn: str) -> No
 async def test_fresh_installation_only_lacks_its_processes(shared_dsn: str) -> None:
     found = await run_doctor(shared_dsn)
     errors = [name for name, each in found.items() if each.level is not Level.OK]
-    assert errors == ["gateway", "dispatcher"]
+    assert errors == ["gateway", "quorum", "dispatcher"]
+    assert (found["quorum"].level, "fsync=off" in found["quorum"].text) == (Level.WARNING, True)  # The test server's.
     assert "`relay dispatcher`" in found["dispatcher"].text
     assert {
         "settings",
@@ -130,13 +131,13 @@ async def test_unconfigured_quorum_is_an_error_naming_the_setting(shared_dsn: st
     assert "ANY 1 (" in text
 
 
-async def test_quorum_is_reported_and_unused_quorum_is_a_warning(cluster: Cluster, cluster_database: str) -> None:
+async def test_quorum_is_reported_and_unused_standbys_are_a_warning(cluster: Cluster, cluster_database: str) -> None:
     dsn = cluster.dsn(cluster_database)
     requested = (await run_doctor(dsn, RELAY_JOURNAL_QUORUM="2"))["quorum"]
     assert (requested.level, {2, 3} <= set(numbers(requested.text))) == (Level.OK, True)
-    unused = (await run_doctor(dsn))["quorum"]
-    assert unused.level is Level.WARNING
-    assert ("RELAY_JOURNAL_QUORUM" in unused.text, 2 in numbers(unused.text)) == (True, True)
+    assert (await run_doctor(dsn))["quorum"].level is Level.OK
+    unused = (await run_doctor(f"{dsn}&synchronous_commit=local"))["quorum"]
+    assert (unused.level, "synchronous_commit" in unused.text) == (Level.WARNING, True)
 
 
 async def test_dispatcher_with_recent_heartbeat_is_ok(database_dsn: str, database: Database) -> None:

@@ -49,9 +49,8 @@ def with_defaults(text: str, environ: Mapping[str, str]) -> str:
     """
     parse_conninfo(text)
     given = split(text)
-    defaults = {
-        name: environ[rule.variable] for name, rule in LIBPQ_PARAMETERS.items() if environ.get(rule.variable or "")
-    }
+    variables = {name: rule.variable for name, rule in LIBPQ_PARAMETERS.items() if rule.variable}
+    defaults = {name: environ[variable] for name, variable in variables.items() if environ.get(variable)}
     if environ.get("PGREQUIRESSL") == "1":
         defaults.setdefault("sslmode", "require")
     if service := given.get("service", defaults.get("service")):

@@ -83,7 +83,8 @@ def _url_pairs(text: str, url: UrlAuthority) -> list[tuple[str, str]]:
 
 
 def _keyword_pairs(text: str) -> list[tuple[str, str]]:
-    pairs, at = [], 0
+    pairs: list[tuple[str, str]] = []
+    at = 0
     while at < len(text) or not pairs:
         pair = _PAIR.match(text, at)
         if pair is None:
