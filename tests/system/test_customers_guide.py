@@ -30,7 +30,7 @@ def test_guide_delivers_to_a_customer(tmp_path, receiver):
             "PATH": f"{RELAY.parent}:{shell.environment['PATH']}",
             "RELAY_URL": relay.url,
             "RELAY_API_KEY": shell.run_json("keys", "create", "ops", "--scope", "operator")["secret"],
-            "HOOK_URL": f"http://{relay.settings['testkit_bind']}/ok",
+            "HOOK_URL": receiver.url("/ok"),
         }
         command = ["bash", "-euo", "pipefail", "-c", script + WAIT_FOR_RECEIPTS]
         subprocess.run(command, env=environment, cwd=tmp_path, timeout=3 * START_SECONDS, check=True)

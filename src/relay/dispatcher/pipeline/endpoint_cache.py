@@ -20,7 +20,7 @@ from relay.store.encryption.vault import DecryptionFailed
 from relay.store.endpoints.config import Destinations
 from relay.transports.interface import PreparedDestination
 
-MAX_CACHED_ENDPOINTS = 20_000
+MAX_CACHED_ENDPOINTS = 150_000
 """Maximum number of cached endpoints. The cache is cleared when it would exceed this."""
 
 
