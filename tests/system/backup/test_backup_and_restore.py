@@ -4,6 +4,7 @@ import asyncio
 import itertools
 import json
 import os
+import shlex
 import stat
 import subprocess
 from contextlib import ExitStack, closing
@@ -21,8 +22,10 @@ from relay.tools.embedded.files import write_atomically
 from relay.tools.embedded.postgres import data_directory
 from relay.tools.embedded.programs import find_programs
 from relay.tools.embedded.server import EmbeddedServer
+from tests.docs.tree import ROOT
 from tests.released.database.restore import Recording
 from tests.support.certificates import issue
+from tests.support.doc_blocks import blocks
 from tests.support.installation import RELAY, START_SECONDS, Installation, add_endpoint, api, eventually, post
 from tests.support.postgres import throwaway_directory
 from tests.support.tools import unpacked_program
@@ -32,7 +35,23 @@ pytestmark = pytest.mark.slow
 
 EVENT = b'{"type": "invoice.paid"}'
 TABLES = "select count(*) from pg_tables where schemaname = 'public'"
+WAITING = "select count(*) from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'"
 RELEASED = Path(__file__).parents[2] / "released" / "0.1.0" / "database"
+BACK_UP, RESTORE, MARK, MOVE, UPGRADE = (each.text for each in blocks(ROOT / "docs/operations/backup.md"))
+
+
+def run_documented(installation, script):
+    environment = installation.environment | {"PATH": f"{RELAY.parent}{os.pathsep}{os.defpath}"}
+    result = subprocess.run(
+        ["sh", "-ec", script],
+        cwd=installation.directory,
+        env=environment,
+        capture_output=True,
+        text=True,
+        check=False,
+        timeout=10 * START_SECONDS,
+    )
+    assert result.returncode == 0, result.stdout + result.stderr
 
 
 def run(installation, *arguments):
@@ -132,6 +151,37 @@ async def test_backup_under_load_restores_twice_without_repeating_a_position(mak
         assert service.stop() == 0
 
 
+def test_documented_commands_work_on_a_stopped_embedded_database(make, empty_dsn):
+    embedded = make(None)
+    del embedded.environment["RELAY_DATA_DIR"]
+    run(embedded, "keys", "create", "--local")
+    for script in (
+        BACK_UP,
+        RESTORE,
+        MARK,
+        MOVE.replace("postgresql://relay@db.example.com/relay", shlex.quote(empty_dsn)),
+    ):
+        run_documented(embedded, script)
+    assert embedded.processes() == []
+    external = make(empty_dsn, {"RELAY_SECRET_KEYS_FILE": str(embedded.directory / ".relay" / "secret-keys")})
+    assert len(run(external, "verify")["restores"]) == 2
+
+
+async def test_terminated_backup_leaves_no_file(installation):
+    blocker = await asyncpg.connect(installation.dsn)
+    await blocker.execute("begin; lock table receipts")
+    file = installation.directory / "relay.dump"
+    process = await asyncio.create_subprocess_exec(RELAY, "backup", file, env=installation.environment)
+    try:
+        await eventually(lambda: installation.value(WAITING), START_SECONDS, "pg_dump waits for the table")
+    finally:
+        process.terminate()
+        await process.wait()
+        await blocker.close()
+    assert process.returncode == 130
+    assert (list(installation.directory.iterdir()), installation.processes()) == ([], [])
+
+
 def test_backup_is_private_and_replaces_a_file_only_when_forced(installation, backup, make, empty_dsn):
     assert stat.S_IMODE(backup.stat().st_mode) == 0o600
     backup.write_bytes(b"precious")
@@ -179,9 +229,8 @@ async def test_killed_restore_leaves_the_database_empty_and_can_be_repeated(inst
     blocker = await asyncpg.connect(empty_dsn)
     await blocker.execute("begin; create table deliveries_pkey ()")
     process = await asyncio.create_subprocess_exec(RELAY, "restore", backup, env=target.environment)
-    waiting = "select count(*) from pg_stat_activity where datname = current_database() and wait_event_type = 'Lock'"
     try:
-        await eventually(lambda: target.value(waiting), START_SECONDS, "the restore has loaded its rows")
+        await eventually(lambda: target.value(WAITING), START_SECONDS, "the restore has loaded its rows")
     finally:
         process.kill()
         await process.wait()
@@ -273,14 +322,13 @@ def test_embedded_database_is_upgraded_from_postgresql_15(make, old_data_dir, po
     finally:
         server.stop()
     assert_fails(old, "backup", tmp_path / "relay.dump")
-    run(old, "backup", tmp_path / "relay.dump", "--postgres-bin", postgres_15)
+    run_documented(old, UPGRADE.replace("/usr/lib/postgresql/15/bin", str(postgres_15)))
     assert running_dsn(old_data_dir) is None
 
     new = make(None)
     (new.directory / "data").mkdir()
     (new.directory / "data" / "secret-keys").write_text(keys["RELAY_SECRET_KEYS"])
-    run(new, "restore", tmp_path / "relay.dump")
-    run(new, "backup", tmp_path / "stopped.dump")
+    run(new, "restore", old.directory / "relay.dump")
     assert (new.directory / "data/pg/r1/PG_VERSION").read_text().strip() == find_programs().major
     assert new.up().started
     assert run(new, "verify")["events"] == 1

@@ -36,14 +36,14 @@ async def diagnose_connections(database: Database, settings: Settings) -> Findin
     ) // settings.workers
     connected = (
         f"{gateways} gateway and {dispatchers} dispatcher workers are connected and may open up to {possible} "
-        f"connections (RELAY_DATABASE_POOL is {settings.database_pool})"
+        "connections (based on RELAY_DATABASE_POOL)"
     )
     if possible > allowed.connections:
         limit = f"the database allows only {allowed.connections}. Raise its {allowed.limit}."
         return (warning("connections", f"{connected}; {limit}"),)
     sufficient = (
         f"The database allows the {needed} connections that one gateway and one dispatcher need "
-        f"(RELAY_WORKERS is {settings.workers})"
+        "(based on RELAY_WORKERS)"
     )
     return (ok("connections", f"{sufficient}; {connected}" if possible else f"{sufficient}; no workers are connected"),)
 
