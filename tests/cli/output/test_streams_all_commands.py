@@ -200,6 +200,8 @@ WRITE_COMMANDS = [
 LOCAL_WRITE_COMMANDS = ["migrate", "keys create --local", "keys reencrypt", "secret-key --add"]
 """Commands that make changes without a running Relay."""
 
+BACKUP_COMMANDS = ["backup {folder}/relay.dump", "mark-restored", "restore {folder}/relay.dump"]
+
 READ_ONLY = {
     *("audit", "config", "deliveries", "doctor", "endpoints list", "endpoints show", "keys list", "receipt", "verify"),
     *("schemas list", "schemas show", "sources list", "tenants list", "top", "dlq list"),
@@ -226,7 +228,10 @@ def test_every_command_is_classified() -> None:
     """Add each new command to one of the lists above."""
     every = {" ".join(context.command_path.split()[1:]) for context, _ in commands()}
     done = {
-        name for name in every for line in (*WRITE_COMMANDS, *LOCAL_WRITE_COMMANDS) if f"{line} ".startswith(f"{name} ")
+        name
+        for name in every
+        for line in (*WRITE_COMMANDS, *LOCAL_WRITE_COMMANDS, *BACKUP_COMMANDS)
+        if f"{line} ".startswith(f"{name} ")
     }
     load_tests = {name for name in every if name.startswith("loadtest ")}
     assert every == done | READ_ONLY | SERVICES | load_tests
@@ -320,6 +325,17 @@ def test_local_write_command_succeeds_when_output_fails(
         )
     assert done.returncode == 0, done.stderr
     assert DISK_FULL in done.stderr.decode().splitlines()[-1]
+
+
+@pytest.mark.slow
+def test_backup_commands_succeed_when_output_fails(offline: Shell, database_dsn: str, tmp_path: Path) -> None:
+    for line in BACKUP_COMMANDS:
+        target = {"RELAY_DATA_DIR": str(tmp_path)} if line.startswith("restore") else {"DATABASE_URL": database_dsn}
+        with Path("/dev/full").open("wb") as full:
+            environment = {**ASCII, "RELAY_SECRET_KEYS": EXAMPLE_KEY, **target}
+            done = offline.run(*line.format(folder=tmp_path).split(), stdout=full, environment=environment)
+        assert done.returncode == 0, done.stderr
+        assert DISK_FULL in done.stderr.decode().splitlines()[-1]
 
 
 @pytest.mark.parametrize("command", READ_COMMANDS)
