@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import signal
+import threading
 from collections.abc import Coroutine
 from typing import TypeVar
 
@@ -17,7 +18,8 @@ def run_interruptible(work: Coroutine[None, None, T]) -> T:
 
     async def main() -> T:
         task = asyncio.create_task(work, name="command")
-        for number in (signal.SIGTERM, signal.SIGHUP):
+        can_handle_signals = threading.current_thread() is threading.main_thread()
+        for number in (signal.SIGTERM, signal.SIGHUP) if can_handle_signals else ():
             if signal.getsignal(number) is not signal.SIG_IGN:  # `nohup` ignores SIGHUP.
                 asyncio.get_running_loop().add_signal_handler(number, task.cancel)
         return await task
