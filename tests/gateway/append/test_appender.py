@@ -154,7 +154,7 @@ async def test_gateway_recovers_after_connections_are_killed(harness: Harness) -
 async def test_bug_in_append_returns_500_and_next_append_works(
     harness: Harness, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
-    async def broken(*_: object) -> None:
+    async def broken(*_: object, **options) -> None:
         raise RuntimeError("a bug")
 
     with monkeypatch.context() as patched:

@@ -86,9 +86,9 @@ async def test_bisection_needs_logarithmic_appends(harness: Harness, monkeypatch
     await install_trigger(harness, DATA_ERROR)
     counted, append = itertools.count(), Journal.append
 
-    async def counting(*arguments: object) -> object:
+    async def counting(*arguments: object, **options) -> object:
         next(counted)
-        return await append(*arguments)  # type: ignore[arg-type] # arguments are passed through
+        return await append(*arguments, **options)  # type: ignore[arg-type] # arguments are passed through
 
     monkeypatch.setattr(Journal, "append", counting)
     await post_in_one_append(harness, *("innocent" if n != 37 else "guilty" for n in range(64)))
