@@ -88,6 +88,8 @@ async def test_scope_grants_exactly_its_operations(harness: Harness, scope: str)
         path = operation["path"].replace("{id}", f"rcp_{unknown_id}").replace("{type}", "a").replace("{version}", "v1")
         reply = await call(harness.app, operation["method"], path, headers=[bearer(key["secret"])])
         is_missing = reply.status == 403 and reply.code == "scope_missing"
+        # Outside an organization, managing tenants takes an operator. The other routes reject the empty body first.
+        scope_needed = Scope.OPERATOR if name == "remove_tenant" else scope_needed
         assert is_missing == (scope_needed not in effective_scopes([Scope(scope)])), name
         assert reply.status != 401, name
     assert await harness.count("endpoints") == 0

@@ -44,6 +44,9 @@ SLOW_SECONDS, SLOW_SECONDS_PER_ROW = 0.030, 0.000_150
 """A claim is slow if it takes longer than `SLOW_SECONDS` plus `SLOW_SECONDS_PER_ROW` for each claimed row."""
 NARROW_SECONDS, NARROW_TO_WIDE_RATIO = 2.0, 40.0
 
+MAX_ENDPOINTS_PER_CLAIM = 64
+"""The number of endpoints that `claim_due` takes deliveries from."""
+
 
 @dataclass(frozen=True, slots=True)
 class ClaimConfig:
@@ -85,7 +88,7 @@ class Claimer:
         self._emit = emit
         self._after = self._after_announced = FIRST_ENDPOINT
         self._empty_rounds = 0
-        self._narrow_until = self._last_wide_seconds = 0.0
+        self._narrow_until = self._last_wide_seconds = self._idle_scan_seconds = 0.0
 
     async def run(self, should_continue: Callable[[], bool] = lambda: True) -> None:
         """Claim due deliveries until canceled or `should_continue` returns false.
@@ -188,9 +191,16 @@ class Claimer:
         return self._runtime.monotonic() < self._narrow_until
 
     def _update_scan_mode(self, claim: Claim, requested_at: float) -> None:
-        if requested_at < self._narrow_until:
-            return
         now = self._runtime.monotonic()
+        if requested_at < self._narrow_until:
+            # A narrow scan also visits idle endpoints. With very many of them, one round costs more than a full scan.
+            if claim.wrapped_around:
+                self._idle_scan_seconds = 0.0
+            elif len(claim.deliveries) < min(MAX_ENDPOINTS_PER_CLAIM, self._config.batch):
+                self._idle_scan_seconds += now - requested_at
+                if self._idle_scan_seconds > self._last_wide_seconds:
+                    self._narrow_until = self._idle_scan_seconds = 0.0
+            return
         previous, duration = self._last_wide_seconds, now - requested_at
         self._last_wide_seconds = duration
         # Claims become slow when a long-running transaction prevents PostgreSQL from vacuuming dead rows. The claimer
