@@ -11,8 +11,8 @@ from pathlib import Path
 
 from relay import __version__
 from relay.api.app import openapi_document
-from relay.console.pages.endpoints import snippets
 from relay.tools.loadtest.reports import sweep as sweep_report
+from relay.ui import snippets
 from scripts.docs import (
     api_examples,
     errors_table,
@@ -80,7 +80,7 @@ SWEEP = GeneratedSection(
 )
 SECTIONS = (SETTINGS, METRICS, LOGS, COMMANDS, ERROR_CODES, CALLS, RESPONSES, SCHEDULES, REJECTIONS, VIOLATIONS, SWEEP)
 
-RECEIVERS = ROOT / "src" / "relay" / "console" / "receivers"
+RECEIVERS = ROOT / "src" / "relay" / "ui" / "receivers"
 
 
 def receivers() -> dict[Path, str]:

@@ -9,8 +9,8 @@ import re
 import pytest
 from starlette.responses import Response
 
-from relay.console.assets import asset_url, assets
 from relay.console.notices import NOTICES, notice
+from relay.console.rendering import ASSETS
 from relay.console.requests import PageVisit
 from relay.console.security_headers import POLICY
 from tests.api.harness import DEADLINE
@@ -23,10 +23,10 @@ PUBLISHED = {
     "htmx.min.js": "d6fdc75f204e6bdefa99b69bf1e6d4ac69b8a364f77929f45c13476b4000f717",
     "sse.min.js": "98a46496de0c3605fbffdce9167ba427bdd9553184f83f149c261891a92c0136",
 }
-"""Digests of the vendored scripts listed in src/relay/console/static/README.md."""
+"""Digests of the vendored scripts listed in src/relay/ui/static/README.md."""
 
 
-@pytest.mark.parametrize("path", [HOME, "/console", "/console/nowhere", asset_url("console.css")])
+@pytest.mark.parametrize("path", [HOME, "/console", "/console/nowhere", ASSETS.url("console.css")])
 async def test_every_response_has_security_headers(browser: Browser, path: str) -> None:
     headers = (await browser.get(path)).reply.headers
     assert headers["content-security-policy"] == POLICY
@@ -39,20 +39,20 @@ async def test_pages_are_not_cached(browser: Browser) -> None:
 
 
 async def test_assets_are_immutable_and_addressed_by_digest(browser: Browser) -> None:
-    page = await browser.get(asset_url("console.css"))
+    page = await browser.get(ASSETS.url("console.css"))
     assert "immutable" in page.reply.headers["cache-control"]
-    assert page.reply.body == assets()["console.css"].body
+    assert page.reply.body == ASSETS.contents["console.css"]
     assert (await browser.get("/console/static/0000/console.css")).status == 404
 
 
 @pytest.mark.parametrize("name", ["../app.py", "%2e%2e%2fapp.py", "console.py", ""])
 async def test_only_known_assets_are_served(browser: Browser, name: str) -> None:
-    assert (await browser.get(f"/console/static/{assets()['console.css'].digest}/{name}")).status == 404
+    assert (await browser.get(f"/console/static/{ASSETS.digest}/{name}")).status == 404
 
 
 @pytest.mark.parametrize("name", PUBLISHED)
 def test_vendored_scripts_match_published_digests(name: str) -> None:
-    assert hashlib.sha256(assets()[name].body).hexdigest() == PUBLISHED[name]
+    assert hashlib.sha256(ASSETS.contents[name]).hexdigest() == PUBLISHED[name]
 
 
 async def test_every_referenced_asset_exists(browser: Browser) -> None:

@@ -12,8 +12,6 @@ from starlette.responses import RedirectResponse, Response
 from starlette.routing import Match, Route
 from starlette.types import ASGIApp
 
-from relay.console.assets import PREFIX as STATIC
-from relay.console.assets import serve_asset
 from relay.console.deps import ConsoleDeps
 from relay.console.feeds import Feeds
 from relay.console.pages.customers import routes as customers
@@ -30,6 +28,7 @@ from relay.console.pages.replays import routes as replays
 from relay.console.pages.settings import audit, credentials, durability, event_types, schemas, tenants
 from relay.console.pages.sign_in import routes as signing_in
 from relay.console.pages.tail import routes as tail
+from relay.console.rendering import ASSETS
 from relay.console.requests import ERROR_HANDLERS, FORM_BYTES, PageVisit, error_page, page_endpoint
 from relay.console.security_headers import SecurityHeadersMiddleware
 from relay.web.bodies import BodyReader
@@ -68,7 +67,7 @@ def create_console(deps: ConsoleDeps) -> ASGIApp:
     """Create the application that serves `/console` and every path under it."""
     routes = [
         Route(PREFIX, _to_overview, methods=["GET"]),
-        Route(f"{STATIC}/{{digest}}/{{name}}", serve_asset, methods=["GET"]),
+        ASSETS.route(),
         *(route for module in PAGE_MODULES for route in module.routes),
         Route(_ANY, page_endpoint(_not_found, is_page=False), methods=["GET"]),
     ]

@@ -1,63 +1,47 @@
-"""Render templates, escaping every value.
+"""The console's templates, static files and navigation.
 
-Shared templates are in `templates`. A page's own templates are beside its code and are named like `events/list.html`.
+The layout is in `templates`. A page's own templates are beside its code and are named like `events/list.html`.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from datetime import UTC, datetime
-from functools import cache
-from typing import Any
+from jinja2 import PackageLoader
 
-from jinja2 import ChoiceLoader, Environment, PackageLoader, StrictUndefined
-from pydantic import BaseModel
+from relay.ui.assets import Assets
+from relay.ui.rendering import Renderer
 
-from relay.console.assets import asset_url
-from relay.web.story.signals import format_count
+NAVIGATION_GROUPS = {
+    "Monitor": (("/console/", "Overview"), ("/console/events", "Events"), ("/console/tail", "Live tail")),
+    "Deliver": (("/console/endpoints", "Endpoints"), ("/console/dead-letters", "Dead letters")),
+    "Catalog": (("/console/settings/event-types", "Event types"), ("/console/settings/schemas", "Schemas")),
+    "Manage": (
+        ("/console/settings/tenants", "Tenants"),
+        ("/console/settings/keys", "Keys"),
+        ("/console/settings/sources", "Sources"),
+        ("/console/settings/audit", "Audit log"),
+        ("/console/settings", "Settings"),
+    ),
+}
+NAVIGATION = tuple(link for links in NAVIGATION_GROUPS.values() for link in links)
 
-NAVIGATION = (
-    ("/console/", "Overview"),
-    ("/console/events", "Events"),
-    ("/console/endpoints", "Endpoints"),
-    ("/console/dead-letters", "Dead letters"),
-    ("/console/tail", "Live tail"),
-    ("/console/settings", "Settings"),
+ASSETS = Assets("/console/static", "relay.console")
+
+
+def current_section(path: str) -> str:
+    """Return the navigation link that a page belongs to."""
+    if path.startswith(("/console/receipts", "/console/erasures")):
+        return "/console/events"
+    if path.startswith("/console/customers"):
+        return "/console/settings/tenants"
+    return max((href for href, _ in NAVIGATION if path == href or path.startswith(f"{href}/")), key=len, default="")
+
+
+_RENDERER = Renderer(
+    ASSETS,
+    PackageLoader("relay.console"),
+    PackageLoader("relay.console", "pages"),
+    navigation=NAVIGATION_GROUPS,
+    current_section=current_section,
 )
-
-
-@cache
-def _environment() -> Environment:
-    environment = Environment(
-        loader=ChoiceLoader([PackageLoader("relay.console"), PackageLoader("relay.console", "pages")]),
-        autoescape=True,
-        undefined=StrictUndefined,
-        trim_blocks=True,
-        lstrip_blocks=True,
-        auto_reload=False,
-    )
-    environment.globals |= {"asset": asset_url, "navigation": NAVIGATION}
-    environment.filters |= {"timestamp": instant, "thousands": format_count}
-    return environment
-
-
-def render(template: str, view: Mapping[str, Any]) -> str:
-    """Render a template. Raise `jinja2.UndefinedError` if it uses a missing value."""
-    return _environment().get_template(template).render(view)
-
-
-def render_macro(template: str, macro: str, *args: object) -> str:
-    return str(getattr(_environment().get_template(template).module, macro)(*args))
-
-
-def instant(text: str | None) -> str:
-    """Format an RFC 3339 timestamp in UTC, to the millisecond."""
-    if text is None:
-        return "\N{EN DASH}"
-    at = datetime.fromisoformat(text).astimezone(UTC)
-    return f"{at:%Y-%m-%d %H:%M:%S}.{at.microsecond // 1000:03d}"
-
-
-def as_json(model: BaseModel) -> dict[str, Any]:
-    """Convert a model to the JSON object that the API would return."""
-    return model.model_dump(mode="json", by_alias=True)
+render = _RENDERER.render
+render_macro = _RENDERER.render_macro

@@ -6,8 +6,8 @@ import re
 
 import pytest
 
-from relay.console.pages.endpoints.snippets import SECRET_PLACEHOLDER, snippets
 from relay.domain.endpoints.config import SignatureProfile
+from relay.ui.snippets import SECRET_PLACEHOLDER, snippets
 from tests.api.harness import ENDPOINTS
 from tests.console.harness import Browser, ConsoleHarness
 
@@ -64,7 +64,7 @@ async def test_snippets_contain_secret_only_on_creation(harness: ConsoleHarness,
     page = await browser.get(f"{PATH}/{endpoint['id']}")
     assert found[1] not in page.markup
     assert page.text.count("compare_digest(expected, each)") == 1
-    assert page.markup.count('class="snippet"') == len(snippets("relay"))
+    assert page.markup.count('<pre id="snippet-') == len(snippets("relay"))
 
 
 async def test_snippets_contain_new_secret_after_rotation(harness: ConsoleHarness, browser: Browser) -> None:

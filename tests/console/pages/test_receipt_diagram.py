@@ -11,7 +11,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from relay.console.pages.receipts.diagram import (
+from relay.ui.timeline.diagram import (
     PHASES,
     SWIMLANE_HEIGHT,
     SWIMLANES_Y,
@@ -20,7 +20,7 @@ from relay.console.pages.receipts.diagram import (
     Diagram,
     draw,
 )
-from relay.console.pages.receipts.time_scale import LEFT, RIGHT, TimeScale, fit_scale
+from relay.ui.timeline.time_scale import LEFT, RIGHT, TimeScale, fit_scale
 from relay.web.story.timeline import steps
 from tests.support.receipts import RECEIVED, at, attempt, deferral, delivery, receipt, timeline_entry
 

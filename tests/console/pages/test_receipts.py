@@ -17,13 +17,14 @@ import pytest
 
 from relay.console.feeds import _Feed
 from relay.console.pages.events.routes import OUTCOMES
-from relay.console.pages.receipts import actions, loader, payloads, routes
+from relay.console.pages.receipts import actions, loader, routes
 from relay.console.pages.receipts.loader import ReceiptPoller, Selection
 from relay.console.pages.receipts.view import durability, redrive_button
 from relay.domain import ids
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import OutcomeClass
 from relay.services.context import UNAVAILABLE, Client
+from relay.ui import payloads
 from relay.web.auth.caller import ANONYMOUS
 from relay.web.problems import ProblemError
 from relay.web.story.limits import describe_limit

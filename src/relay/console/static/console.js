@@ -1,27 +1,4 @@
-// Progressive enhancements: copy buttons, live status and state preservation. Every page also works without JavaScript.
-document.addEventListener("click", (event) => {
-  const button = event.target.closest("button[data-copy]");
-  if (!button) return;
-  const source = document.getElementById(button.dataset.copy);
-  // The clipboard API is unavailable over plain HTTP from another host.
-  (navigator.clipboard?.writeText(source.value ?? source.textContent) ?? Promise.reject()).then(
-    () => { button.textContent = "Copied"; },
-    () => { button.textContent = "Select the text to copy it"; },
-  );
-});
-
-document.querySelectorAll("button[data-copy]").forEach((button) => { button.hidden = false; });
-
-// A double click would make the browser drop the first response, which may contain a secret that is shown only once.
-// The form can be submitted again after a timeout, or when the user returns to the page.
-const SENDING_MS = 10000;
-const sentAt = new Map();
-document.addEventListener("submit", (event) => {
-  if (event.defaultPrevented || event.target.method !== "post") return;
-  if (event.timeStamp - (sentAt.get(event.target) ?? -Infinity) < SENDING_MS) event.preventDefault();
-  else sentAt.set(event.target, event.timeStamp);
-});
-window.addEventListener("pageshow", () => sentAt.clear());
+// Live sections, bulk jobs and the live tail. Every page also works without JavaScript.
 
 // An EventSource for htmx that is connected only while its tab is visible. Browsers allow six connections per host
 // across all tabs, so six open streams would block the next page load.

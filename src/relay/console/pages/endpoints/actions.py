@@ -14,10 +14,8 @@ from starlette.responses import RedirectResponse, Response
 from starlette.routing import Route
 
 from relay.console.lists import form_errors
-from relay.console.pages.endpoints.snippets import snippets
 from relay.console.pages.endpoints.view import DISABLED_EFFECTS, PATH, endpoint_url, format_capped
 from relay.console.pages.events.routes import receipt_url
-from relay.console.rendering import as_json
 from relay.console.requests import PageVisit, page_endpoint
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
@@ -38,6 +36,8 @@ from relay.services.ingest import send_test_event
 from relay.services.parsing import parse_body, parse_id
 from relay.services.receipts.service import get_receipt
 from relay.transports.registry import CHAT_TRANSPORTS
+from relay.ui.rendering import as_json
+from relay.ui.snippets import snippets
 from relay.web.auth.caller import require_scope
 from relay.web.paging import MAX_LIMIT
 from relay.web.problems import ErrorCode, ProblemError, reject

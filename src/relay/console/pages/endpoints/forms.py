@@ -23,7 +23,6 @@ from relay.console.pages.endpoints.fields import (
     with_summary,
 )
 from relay.console.pages.endpoints.view import PATH
-from relay.console.rendering import as_json
 from relay.console.requests import Form, PageVisit, page_endpoint
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
@@ -31,6 +30,7 @@ from relay.services.endpoints.credentials import TOKEN_URL_PREFIX
 from relay.services.endpoints.models import EndpointChange, EndpointNew, EndpointShown
 from relay.services.endpoints.service import change_endpoint, create_endpoint, get_endpoint_defaults
 from relay.services.parsing import parse_body
+from relay.ui.rendering import as_json
 from relay.web.auth.caller import require_scope
 from relay.web.problems import ErrorCode, ProblemError
 

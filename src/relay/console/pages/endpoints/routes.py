@@ -7,7 +7,6 @@ from starlette.routing import Route
 
 from relay.console.lists import FROM, ListRequest, PageLinks, filter_errors
 from relay.console.pages.endpoints.charts import attempts_chart, bucket_width
-from relay.console.pages.endpoints.snippets import snippets
 from relay.console.pages.endpoints.view import (
     PATH,
     blocked_reason,
@@ -33,6 +32,7 @@ from relay.services.endpoints.service import (
     list_deliveries,
     list_endpoints,
 )
+from relay.ui.snippets import snippets
 from relay.web.problems import ProblemError
 
 STATES = ("active", "paused", "disabled")

@@ -8,7 +8,6 @@ from dataclasses import dataclass
 from urllib.parse import quote, urlencode
 
 from relay.console.pages.events.routes import StatusBadge, receipt_url
-from relay.console.rendering import as_json
 from relay.domain.egress.masking import mask_url
 from relay.domain.endpoints.config import OPTIONS, Transport, WhenDisabled
 from relay.domain.endpoints.options import Option, format_value
@@ -16,6 +15,7 @@ from relay.services.endpoints.health import BreakerShown, EndpointHealthListed, 
 from relay.services.endpoints.models import EndpointShown
 from relay.services.receipts.models import DeliveryListed
 from relay.store.endpoints.health import MAX_COUNTED
+from relay.ui.rendering import as_json
 from relay.web.story.limits import describe_limit, wait_reason
 from relay.web.story.signals import format_count
 from relay.web.story.timeline import attempt_result
@@ -31,16 +31,16 @@ DISABLED_EFFECTS = {
 }
 
 _BLOCKED_STATES: Mapping[str, StatusBadge] = {
-    "breaker": StatusBadge("✗ circuit breaker open", "bad"),
-    "retry_after": StatusBadge("… active, delayed by Retry-After", "warn"),
-    "rate_limit": StatusBadge("… active, rate limited", "wait"),
-    "endpoint_concurrency": StatusBadge("… active, at concurrency limit", "wait"),
+    "breaker": StatusBadge("circuit breaker open", "bad"),
+    "retry_after": StatusBadge("active, delayed by Retry-After", "warn"),
+    "rate_limit": StatusBadge("active, rate limited", "wait"),
+    "endpoint_concurrency": StatusBadge("active, at concurrency limit", "wait"),
 }
 _STATUSES: Mapping[str, StatusBadge] = {
-    "delivered": StatusBadge("✓ delivered", "good"),
-    "pending": StatusBadge("… pending", "wait"),
-    "in_flight": StatusBadge("… in flight", "wait"),
-    "dead": StatusBadge("✗ dead", "bad"),
+    "delivered": StatusBadge("delivered", "good"),
+    "pending": StatusBadge("pending", "wait"),
+    "in_flight": StatusBadge("in flight", "wait"),
+    "dead": StatusBadge("dead", "bad"),
 }
 _HEALTHY_RATE, _DEGRADED_RATE = 1.0, 0.5
 
@@ -103,12 +103,12 @@ def redacted_url(endpoint: EndpointShown) -> str:
 
 def endpoint_status(endpoint: EndpointShown) -> StatusBadge:
     if endpoint.state == "disabled":
-        return StatusBadge("✗ disabled", "bad")
+        return StatusBadge("disabled", "bad")
     if endpoint.state == "paused":
-        return StatusBadge("‖ paused", "warn")
+        return StatusBadge("paused", "warn")
     if endpoint.closed_by is None:
-        return StatusBadge("✓ active", "good")
-    return _BLOCKED_STATES.get(endpoint.closed_by, StatusBadge("… active, blocked", "wait"))
+        return StatusBadge("active", "good")
+    return _BLOCKED_STATES.get(endpoint.closed_by, StatusBadge("active, blocked", "wait"))
 
 
 def blocked_reason(endpoint: EndpointShown) -> str:
@@ -137,8 +137,8 @@ def success_status(attempts: int, succeeded: int) -> StatusBadge:
     share = succeeded / attempts
     label = f"{succeeded} of {attempts}"
     if share >= _HEALTHY_RATE:
-        return StatusBadge(f"✓ {label}", "good")
-    return StatusBadge(f"! {label}", "warn") if share >= _DEGRADED_RATE else StatusBadge(f"✗ {label}", "bad")
+        return StatusBadge(f"{label}", "good")
+    return StatusBadge(f"{label}", "warn") if share >= _DEGRADED_RATE else StatusBadge(f"{label}", "bad")
 
 
 def format_rate(share: float | None) -> str:
@@ -170,7 +170,7 @@ def failure_row(group: FailuresShown) -> FailureRow:
     is_final = group.outcome_class == "permanent"
     return FailureRow(
         cause=attempt_result(as_json(group)) or "failed",
-        outcome=StatusBadge("✗ permanent", "bad") if is_final else StatusBadge("! retryable", "warn"),
+        outcome=StatusBadge("permanent", "bad") if is_final else StatusBadge("retryable", "warn"),
         count=group.count,
         last_at=group.last_at,
         href=receipt_url(group.receipt_id),
@@ -186,7 +186,7 @@ def delivery_row(delivery: DeliveryListed) -> DeliveryRow:
     return DeliveryRow(
         receipt_id=delivery.receipt_id,
         href=receipt_url(delivery.receipt_id),
-        state=StatusBadge("✗ discarded", "bad") if delivery.discarded_at else _STATUSES[delivery.status],
+        state=StatusBadge("discarded", "bad") if delivery.discarded_at else _STATUSES[delivery.status],
         attempts=delivery.attempts,
         summary=f"waiting for {waiting_for}{f'; {summary}' if summary else ''}" if waiting_for else summary,
         at=at,

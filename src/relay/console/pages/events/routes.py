@@ -10,7 +10,6 @@ from starlette.responses import RedirectResponse, Response
 from starlette.routing import Route
 
 from relay.console.lists import FROM, ListRequest, PageLinks, filter_errors
-from relay.console.rendering import as_json
 from relay.console.requests import PageVisit, if_found, page_endpoint
 from relay.domain import ids
 from relay.services.context import Client
@@ -18,6 +17,7 @@ from relay.services.parsing import parse_delivery_id, parse_id
 from relay.services.receipts.models import ReceiptShown
 from relay.services.receipts.service import ReceiptQuery, get_delivery, get_receipt, list_receipts
 from relay.store.journal.tail import EventStatus
+from relay.ui.rendering import as_json
 from relay.web.problems import ErrorCode, ProblemError
 from relay.web.story.limits import DISABLED, LIMIT_DESCRIPTIONS, PAUSED, wait_reason
 
@@ -49,23 +49,23 @@ class EventRow:
 
 
 OUTCOMES: Mapping[str, StatusBadge] = {
-    "delivered": StatusBadge("✓ delivered", "good"),
-    "delivered_after_redrive": StatusBadge("✓ delivered after a re-drive", "good"),
-    "closed_incomplete": StatusBadge("✗ closed incomplete", "bad"),
-    "no_subscribers": StatusBadge("✓ no subscribers", "good"),
-    "expired": StatusBadge("✗ expired", "bad"),
+    "delivered": StatusBadge("delivered", "good"),
+    "delivered_after_redrive": StatusBadge("delivered after a re-drive", "good"),
+    "closed_incomplete": StatusBadge("closed incomplete", "bad"),
+    "no_subscribers": StatusBadge("no subscribers", "good"),
+    "expired": StatusBadge("expired", "bad"),
 }
 """The status badge for each outcome of a closed receipt."""
 
 
-_IN_PROGRESS = StatusBadge("… open: in progress", "wait")
+_IN_PROGRESS = StatusBadge("open: in progress", "wait")
 
 _WAITING_STATES: Mapping[str, StatusBadge] = {
-    DISABLED: StatusBadge("✗ open: endpoint disabled", "bad"),
-    PAUSED: StatusBadge("‖ open: paused", "warn"),
-    **{limit: StatusBadge(f"… open: waiting for {limit}", "warn") for limit in LIMIT_DESCRIPTIONS},
-    "retry": StatusBadge("… open: waiting for retry", "warn"),
-    "ack": StatusBadge("… open: waiting for ack", "wait"),
+    DISABLED: StatusBadge("open: endpoint disabled", "bad"),
+    PAUSED: StatusBadge("open: paused", "warn"),
+    **{limit: StatusBadge(f"open: waiting for {limit}", "warn") for limit in LIMIT_DESCRIPTIONS},
+    "retry": StatusBadge("open: waiting for retry", "warn"),
+    "ack": StatusBadge("open: waiting for ack", "wait"),
 }
 """The status badge for each reason that a delivery may be waiting. If several apply, the first one listed is shown."""
 
@@ -80,9 +80,9 @@ def _status(outcome: str | None, reason: str | None, dead: int, waiting_for: Col
     if outcome is not None:
         return OUTCOMES[outcome]
     if reason is not None:
-        return StatusBadge("✗ open: no matching endpoint", "bad")
+        return StatusBadge("open: no matching endpoint", "bad")
     if dead:
-        return StatusBadge(f"✗ open: {dead} dead letter{'s' if dead > 1 else ''}", "bad")
+        return StatusBadge(f"open: {dead} dead letter{'s' if dead > 1 else ''}", "bad")
     return next((state for wait, state in _WAITING_STATES.items() if wait in waiting_for), _IN_PROGRESS)
 
 

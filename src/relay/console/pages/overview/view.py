@@ -11,7 +11,6 @@ from dataclasses import dataclass
 from urllib.parse import quote, urlencode
 
 from relay.console.pages.events.routes import StatusBadge
-from relay.console.rendering import as_json
 from relay.services.signals.service import (
     ClosedLanesShown,
     CommitShown,
@@ -22,6 +21,7 @@ from relay.services.signals.service import (
     OldestOpenShown,
     SignalsShown,
 )
+from relay.ui.rendering import as_json
 from relay.web.story.limits import DISABLED, PAUSED, describe_limit
 from relay.web.story.signals import (
     COMMIT,

@@ -18,7 +18,6 @@ from relay.console.pages.events.routes import receipt_url
 from relay.console.pages.receipts.loader import load_endpoints, require_consumer
 from relay.console.pages.receipts.routes import PATH
 from relay.console.pages.receipts.view import can_redrive, redrive_button
-from relay.console.rendering import as_json
 from relay.console.requests import PageVisit, page_endpoint
 from relay.console.sessions import new_token
 from relay.domain import ids
@@ -29,6 +28,7 @@ from relay.services.parsing import parse_body, parse_filter
 from relay.services.receipts.models import AckGiven, DeliveryShown, ReceiptShown, ReceiptToRedrive
 from relay.services.receipts.service import acknowledge, get_receipt
 from relay.store.dead_letters.idempotency import RequestKey
+from relay.ui.rendering import as_json
 from relay.web.auth.caller import require_scope
 from relay.web.story.limits import describe_limit, wait_reason
 from relay.web.story.stages import has_no_endpoint, is_dead

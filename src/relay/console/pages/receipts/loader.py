@@ -11,7 +11,6 @@ from dataclasses import dataclass
 from typing import NamedTuple
 from uuid import UUID
 
-from relay.console.rendering import as_json
 from relay.console.requests import if_found
 from relay.domain import ids
 from relay.services.context import Client
@@ -19,6 +18,7 @@ from relay.services.endpoints.models import EndpointShown
 from relay.services.endpoints.service import get_endpoint
 from relay.services.receipts.models import AttemptShown, DeliveryShown, ReceiptShown
 from relay.services.receipts.service import get_delivery, get_receipt
+from relay.ui.rendering import as_json
 from relay.web.problems import ErrorCode, ProblemError, reject
 from relay.web.story.limits import PAUSED
 from relay.web.story.stages import MAX_TIMELINES, is_outstanding, status_rank

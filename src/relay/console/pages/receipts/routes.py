@@ -14,7 +14,6 @@ from starlette.routing import Route
 
 from relay.console.feeds import END, ServerSentEvent
 from relay.console.pages.events.routes import receipt_url
-from relay.console.pages.receipts import payloads
 from relay.console.pages.receipts.loader import (
     FIELDS,
     ReceiptPoller,
@@ -30,6 +29,7 @@ from relay.console.requests import PageVisit, if_found, layout_context, page_end
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
 from relay.services.receipts.service import get_payload, get_receipt
+from relay.ui import payloads
 
 PATH = "/console/receipts/{id}"
 

@@ -14,11 +14,11 @@ from typing import Any
 from urllib.parse import quote, urlencode
 
 from relay.console.pages.events.routes import StatusBadge, receipt_status, receipt_url
-from relay.console.pages.receipts.diagram import PHASES, DeliveryTimeline, Diagram, draw
 from relay.console.pages.receipts.loader import DELIVERY_FILTERS, ROWS, ReceiptSnapshot, Selection
-from relay.console.pages.receipts.payloads import escape_controls
-from relay.console.rendering import as_json
 from relay.services.receipts.models import AttemptShown, DeliveryShown, ReceiptShown
+from relay.ui.payloads import escape_controls
+from relay.ui.rendering import as_json
+from relay.ui.timeline.diagram import PHASES, DeliveryTimeline, Diagram, draw
 from relay.web import timestamps
 from relay.web.story.durations import format_duration, milliseconds_between, parse_timestamp
 from relay.web.story.explanation import due_time, explain
@@ -268,13 +268,13 @@ def status_text(delivery: DeliveryShown, acked: str | None) -> str:
 
 def _state(delivery: DeliveryShown) -> StatusBadge:
     if delivery.status == "delivered":
-        return StatusBadge("✓ acked", "good")
+        return StatusBadge("acked", "good")
     if delivery.status == "dead":
-        return StatusBadge("✗ discarded" if delivery.discarded_at else "✗ dead letter", "bad")
+        return StatusBadge("discarded" if delivery.discarded_at else "dead letter", "bad")
     if delivery.waiting_for == PAUSED:
-        return StatusBadge("‖ on hold", "warn")
+        return StatusBadge("on hold", "warn")
     waits = delivery.waiting_for
-    return StatusBadge(f"… waiting: {waits}", "warn") if waits else StatusBadge("… in progress", "wait")
+    return StatusBadge(f"waiting: {waits}", "warn") if waits else StatusBadge("in progress", "wait")
 
 
 def _is_stopped(receipt: ReceiptShown) -> bool:
@@ -370,10 +370,10 @@ def _duration_ms(attempt: AttemptShown) -> float:
 
 
 _OUTCOMES = {
-    "success": StatusBadge("✓ 2xx", "good"),
-    "retryable": StatusBadge("✗ failed, retryable", "warn"),
-    "permanent": StatusBadge("✗ failed permanently", "bad"),
-    "deferred": StatusBadge("‖ deferred", "wait"),
+    "success": StatusBadge("2xx", "good"),
+    "retryable": StatusBadge("failed, retryable", "warn"),
+    "permanent": StatusBadge("failed permanently", "bad"),
+    "deferred": StatusBadge("deferred", "wait"),
 }
 
 

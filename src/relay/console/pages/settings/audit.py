@@ -10,7 +10,7 @@ from starlette.responses import Response
 from starlette.routing import Route
 
 from relay.console.lists import FROM, ListRequest, PageLinks, filter_errors
-from relay.console.pages.settings.durability import PAGES, PATH
+from relay.console.pages.settings.durability import PATH
 from relay.console.requests import PageVisit, page_endpoint
 from relay.domain.auth.audit import AuditAction
 from relay.domain.auth.credentials import Scope
@@ -80,7 +80,6 @@ async def show_audit(visit: PageVisit) -> Response:
         "settings/audit.html",
         status=400 if errors else 200,
         title="Audit log",
-        pages=PAGES,
         listing=listing,
         actions=_ACTIONS,
         errors=errors,

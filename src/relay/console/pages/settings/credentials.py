@@ -9,7 +9,7 @@ from starlette.responses import Response
 from starlette.routing import Route
 
 from relay.console.lists import FROM, ListRequest, form_errors
-from relay.console.pages.settings.durability import PAGES, PATH
+from relay.console.pages.settings.durability import PATH
 from relay.console.requests import PageVisit, page_endpoint
 from relay.domain import ids
 from relay.domain.auth.credentials import KEY_ACTOR_PREFIX, Proof, Scope
@@ -44,7 +44,6 @@ async def show_keys(visit: PageVisit, errors: dict[str, str] | None = None) -> R
         "settings/keys.html",
         status=422 if errors else 200,
         title="Keys",
-        pages=PAGES,
         keys=result.data,
         own=own,
         links=listing.links(result.next_cursor),
@@ -81,7 +80,6 @@ async def show_sources(visit: PageVisit, errors: dict[str, str] | None = None, e
         "settings/sources.html",
         status=422 if errors else 200,
         title="Sources",
-        pages=PAGES,
         sources=result.data,
         links=listing.links(result.next_cursor),
         auth_methods=_AUTH_METHODS,

@@ -16,17 +16,6 @@ from relay.store.replication.quorum import ReplicationStatus
 
 PATH = "/console/settings"
 
-PAGES = (
-    (PATH, "Durability"),
-    (f"{PATH}/keys", "Keys"),
-    (f"{PATH}/sources", "Sources"),
-    (f"{PATH}/event-types", "Event types"),
-    (f"{PATH}/schemas", "Schemas"),
-    (f"{PATH}/tenants", "Tenants"),
-    (f"{PATH}/audit", "Audit"),
-)
-"""The settings tabs."""
-
 
 @dataclass(frozen=True, slots=True)
 class Durability:
@@ -81,7 +70,6 @@ async def show_durability(visit: PageVisit) -> Response:
     return visit.page(
         "settings/durability.html",
         title="Settings",
-        pages=PAGES,
         health=[(name, result, result == OK) for name, result in health.checks.items()],
         confirmed=health.durability.confirmed,
         of=health.durability.of,

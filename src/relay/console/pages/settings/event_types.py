@@ -9,7 +9,7 @@ from starlette.responses import Response
 from starlette.routing import Route
 
 from relay.console.lists import FROM, ListRequest, form_errors
-from relay.console.pages.settings.durability import PAGES, PATH
+from relay.console.pages.settings.durability import PATH
 from relay.console.requests import PageVisit, page_endpoint
 from relay.services.event_types import EventTypeGiven, list_event_types, put_event_type, remove_event_type
 from relay.services.fields import PageQuery
@@ -28,7 +28,6 @@ async def show_catalog(visit: PageVisit, errors: dict[str, str] | None = None) -
         "settings/event_types.html",
         status=422 if errors else 200,
         title="Event types",
-        pages=PAGES,
         types=[(each, _format_example(each.example)) for each in result.data],
         links=listing.links(result.next_cursor),
         form=visit.form,

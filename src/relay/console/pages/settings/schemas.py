@@ -7,7 +7,7 @@ from starlette.responses import Response
 from starlette.routing import Route
 
 from relay.console.lists import FROM, ListRequest, form_errors
-from relay.console.pages.settings.durability import PAGES, PATH
+from relay.console.pages.settings.durability import PATH
 from relay.console.requests import PageVisit, page_endpoint
 from relay.services.event_types import list_event_types
 from relay.services.fields import PageQuery
@@ -27,7 +27,6 @@ async def show_schemas(visit: PageVisit, errors: dict[str, str] | None = None) -
         "settings/schemas.html",
         status=422 if errors else 200,
         title="Schemas",
-        pages=PAGES,
         types=result.data,
         links=listing.links(result.next_cursor),
         form=visit.form,
@@ -39,7 +38,7 @@ async def show_schema(visit: PageVisit) -> Response:
     name = visit.request.path_params["name"]
     event_type, _, version = name.rpartition("/")
     text = await get_schema(visit.client, event_type, version)
-    return visit.page("settings/schema.html", title=name, pages=PAGES, name=name, text=text.decode("utf-8", "replace"))
+    return visit.page("settings/schema.html", title=name, name=name, text=text.decode("utf-8", "replace"))
 
 
 async def add_schema(visit: PageVisit) -> Response:

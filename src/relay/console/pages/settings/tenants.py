@@ -12,7 +12,7 @@ from starlette.responses import Response
 from starlette.routing import Route
 
 from relay.console.lists import FROM, ListRequest, form_errors
-from relay.console.pages.settings.durability import PAGES, PATH
+from relay.console.pages.settings.durability import PATH
 from relay.console.requests import PageVisit, page_endpoint
 from relay.domain.auth.credentials import Scope
 from relay.services.credentials import tenants
@@ -37,7 +37,6 @@ async def show_tenants(visit: PageVisit, errors: dict[str, str] | None = None) -
         "settings/tenants.html",
         status=422 if errors else 200,
         title="Customers" if visit.own_client.caller.is_organization and not visit.is_operator else "Tenants",
-        pages=PAGES,
         tenants=result.data,
         links=listing.links(result.next_cursor),
         form=visit.form,

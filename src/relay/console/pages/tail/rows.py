@@ -65,13 +65,13 @@ def event_status(status: EventStatus, limits: frozenset[str]) -> StatusBadge:
     if status.outcome is not None:
         return OUTCOMES[status.outcome]
     if status.reason is not None:
-        return StatusBadge("✗ no matching endpoint", "bad")
+        return StatusBadge("no matching endpoint", "bad")
     if status.dead:
-        return StatusBadge(f"✗ {status.dead} dead letter{'s' if status.dead > 1 else ''}", "bad")
+        return StatusBadge(f"{status.dead} dead letter{'s' if status.dead > 1 else ''}", "bad")
     if DISABLED in limits:
-        return StatusBadge("✗ endpoint disabled", "bad")
+        return StatusBadge("endpoint disabled", "bad")
     if limits:
-        return StatusBadge("‖ paused" if PAUSED in limits else f"… waiting for {min(limits)}", "warn")
+        return StatusBadge("paused" if PAUSED in limits else f"waiting for {min(limits)}", "warn")
     if status.retrying:
-        return StatusBadge("… retrying", "warn")
-    return StatusBadge("… received, waiting for ack" if status.received else "… pending", "wait")
+        return StatusBadge("retrying", "warn")
+    return StatusBadge("received, waiting for ack" if status.received else "pending", "wait")

@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 from itertools import pairwise
 from typing import Any
 
-from relay.console.pages.receipts.time_scale import LEFT, RIGHT, Tick, TimeScale, fit_scale
+from relay.ui.timeline.time_scale import LEFT, RIGHT, Tick, TimeScale, fit_scale
 from relay.web.story.durations import format_duration
 from relay.web.story.stages import Stage, StageStatus, is_complete, stages
 from relay.web.story.timeline import Interval, Milestone, Step

@@ -81,4 +81,4 @@ def _library_snippets(profile: str, secret: str) -> Iterator[Snippet]:
 
 @cache
 def _read(name: str) -> str:
-    return files("relay.console").joinpath("receivers", name).read_text(encoding="utf-8")
+    return files("relay.ui").joinpath("receivers", name).read_text(encoding="utf-8")

@@ -1,0 +1,126 @@
+// Enhances the components in macros.html: copy buttons, times and pickers. Content that is added later is enhanced too.
+(() => {
+  // ---- Copy buttons ----
+
+  // The clipboard API is unavailable over plain HTTP from another host, and in a frame without the permission.
+  const copyBySelection = (text) => {
+    const focused = document.activeElement;
+    const area = Object.assign(document.createElement("textarea"), { value: text, className: "visually-hidden" });
+    focused.after(area);
+    area.select();
+    const isCopied = document.execCommand("copy");
+    area.remove();
+    focused.focus();
+    return isCopied;
+  };
+  const copy = async (text) =>
+    navigator.clipboard?.writeText(text).then(() => true, () => copyBySelection(text)) ?? copyBySelection(text);
+
+  const FEEDBACK_MS = 2000;
+  document.addEventListener("click", async (event) => {
+    const button = event.target.closest("button[data-copy], button[data-copy-text]");
+    if (!button) return;
+    const source = document.getElementById(button.dataset.copy);
+    const isCopied = await copy(button.dataset.copyText ?? source.value ?? source.textContent);
+    if (button.dataset.copied) return;
+    const label = [...button.childNodes];
+    button.dataset.copied = isCopied;
+    if (label.length) button.textContent = isCopied ? "Copied" : "Select the text to copy it";
+    setTimeout(() => {
+      delete button.dataset.copied;
+      button.replaceChildren(...label);
+    }, FEEDBACK_MS);
+  });
+
+  // ---- Forms ----
+
+  // A double click would make the browser drop the first response, which may contain a secret that is shown only once.
+  // The form can be submitted again after a timeout, or when the user returns to the page.
+  const SENDING_MS = 10000;
+  const sentAt = new Map();
+  document.addEventListener("submit", (event) => {
+    if (event.defaultPrevented || event.target.method !== "post") return;
+    if (event.timeStamp - (sentAt.get(event.target) ?? -Infinity) < SENDING_MS) event.preventDefault();
+    else sentAt.set(event.target, event.timeStamp);
+  });
+  window.addEventListener("pageshow", () => sentAt.clear());
+
+  // ---- Times ----
+
+  const dateFormat = (options) => new Intl.DateTimeFormat(undefined, {
+    month: "short", day: "numeric", hour: "2-digit", minute: "2-digit", second: "2-digit", ...options,
+  });
+  const THIS_YEAR = dateFormat({}), OTHER_YEAR = dateFormat({ year: "numeric" });
+  const WITH_ZONE = dateFormat({ year: "numeric", timeZoneName: "short" });
+  const RELATIVE = new Intl.RelativeTimeFormat("en", { style: "short" });
+  const UNITS = [[86400, "day"], [3600, "hour"], [60, "minute"], [1, "second"]];
+  const MAX_RELATIVE_SECONDS = 30 * 86400, REFRESH_MS = 10000;
+
+  const local = (at) => (at.getFullYear() === new Date().getFullYear() ? THIS_YEAR : OTHER_YEAR).format(at);
+  const relative = (at) => {
+    const seconds = (at - Date.now()) / 1000;
+    if (Math.abs(seconds) > MAX_RELATIVE_SECONDS) return local(at);
+    if (seconds > -10 && seconds < 1) return "just now";
+    const [size, unit] = UNITS.find(([each]) => Math.abs(seconds) >= each);
+    return RELATIVE.format(Math.trunc(seconds / size), unit).replace(".", "");
+  };
+  const showTime = (element) => {
+    const at = new Date(element.dateTime);
+    const text = element.dataset.show === "local" ? local(at) : relative(at);
+    if (element.textContent !== text) element.textContent = text;
+    element.title ||= `${WITH_ZONE.format(at)}\n${at.toISOString()}`;
+  };
+  setInterval(() => document.querySelectorAll("time[data-show=relative]").forEach(showTime), REFRESH_MS);
+
+  // ---- Pickers ----
+
+  // The visible input holds local time, and a hidden one submits the same instant in UTC.
+  const useLocalTime = (input) => {
+    const submitted = Object.assign(document.createElement("input"), { type: "hidden", name: input.name });
+    const utc = input.defaultValue;
+    submitted.value = input.dataset.utc;
+    input.removeAttribute("name");
+    input.after(submitted);
+    if (utc) {
+      const at = new Date(`${utc}Z`);
+      input.value = new Date(at - at.getTimezoneOffset() * 60000).toISOString().slice(0, Math.min(utc.length, 19));
+    }
+    input.addEventListener("input", () => {
+      submitted.value = input.value && new Date(input.value).toISOString().replace(".000", "");
+    });
+    input.labels[0].querySelector("[data-zone]").textContent = "(local time)";
+  };
+
+  const pickEventTypes = (options) => {
+    const area = document.getElementById(options.dataset.picks);
+    const boxes = [...options.querySelectorAll("[type=checkbox]")];
+    const lines = () => area.value.split("\n").map((line) => line.trim()).filter(Boolean);
+    const check = () => boxes.forEach((box) => { box.checked = lines().includes(box.value); });
+    area.addEventListener("input", check);
+    options.addEventListener("input", ({ target }) => {
+      if (target.type === "search") {
+        const query = target.value.toLowerCase();
+        for (const { parentElement: label } of boxes) label.hidden = !label.textContent.toLowerCase().includes(query);
+      } else {
+        // Picking a type replaces "*", which would make the choice meaningless.
+        const others = lines().filter((line) => line !== target.value && line !== "*");
+        area.value = (target.checked ? [...others, target.value] : others).join("\n");
+      }
+    });
+    check();
+  };
+
+  const ENHANCERS = { "time[data-show]": showTime, "input[data-utc]": useLocalTime, "[data-picks]": pickEventTypes };
+  const enhanced = new WeakSet();
+  const enhance = () => {
+    for (const [selector, enhancer] of Object.entries(ENHANCERS)) {
+      for (const element of document.querySelectorAll(selector)) {
+        if (!enhanced.has(element)) enhancer(element);
+        enhanced.add(element);
+      }
+    }
+  };
+  document.documentElement.dataset.script = "";
+  new MutationObserver(enhance).observe(document.documentElement, { childList: true, subtree: true });
+  enhance();
+})();
