@@ -184,7 +184,7 @@ def test_unknown_name_is_reported(admin: Shell) -> None:
         (("sources", "change", "a"), "--auth"),
         (("sources", "change", "a", "--subject", "b", "--no-certificate"), "--subject"),
         (("tenants", "remove", "acct_a"), "--yes"),
-        (("tenants", "remove", "a", "--yes"), "acct_"),
+        (("tenants", "remove", "acct_!", "--yes"), "acct_"),
         (("tenants", "change", "acct_a"), "--strict-schemas"),
     ],
 )

@@ -86,3 +86,23 @@ async def test_narrow_period_is_short_after_one_slow_claim_and_long_after_two(
     ):
         await harness.until(lambda: len(narrow) >= 6)
     assert narrow[:6] == [*expected, expected[-1], expected[-1]]
+
+
+async def test_narrow_period_ends_when_idle_endpoints_cost_more_than_a_full_scan(
+    harness: DispatchHarness, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """On the claimer's clock, a wide claim takes an hour, and a narrow one 40 minutes without ending its round."""
+    offset, narrow = 0.0, list[bool]()
+    claim_due = Queue.claim_due
+
+    async def slow_claim(queue: Queue, **kwargs: Any) -> Claim:
+        nonlocal offset
+        narrow.append(kwargs["narrow"])
+        offset += 2400.0 if kwargs["narrow"] else 3600.0
+        return replace(await claim_due(queue, **kwargs), wrapped_around=not kwargs["narrow"])
+
+    monkeypatch.setattr(Queue, "claim_due", slow_claim)
+    runtime = replace(real_runtime(), monotonic=lambda: time.monotonic() + offset)
+    async with harness.dispatching(config_with(narrow_seconds=1e9), runtime=runtime):
+        await harness.until(lambda: len(narrow) >= 4)
+    assert narrow[:4] == [False, True, True, False]

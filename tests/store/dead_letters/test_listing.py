@@ -187,6 +187,7 @@ async def test_dead_letter_includes_failure_details(harness: Harness, store: Dea
     await harness.record(record)
     (letter,) = await read_all(store, DeadLetterFilter())
     assert letter == DeadLetter(
+        tenant=TENANT,
         receipt_id=added.envelope.receipt_id,
         delivery_id=claimed.id,
         endpoint_id=endpoint,
