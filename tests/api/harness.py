@@ -32,6 +32,7 @@ from relay.sandbox.pool import ValidatorLimits, ValidatorPool
 from relay.services import EndpointLimits, ServiceDeps
 from relay.store.auth.audit import AuditLog
 from relay.store.auth.credentials import CredentialStore
+from relay.store.auth.portal import PortalSessions
 from relay.store.auth.signed_requests import SignedRequests
 from relay.store.auth.tenants import TenantStore
 from relay.store.db.database import CommitMode, Database
@@ -272,6 +273,7 @@ class Harness:
                 replays=ReplayStore(database),
                 stored_events=StoredEvents(database),
                 redrives=RedriveStore(database, entropy=runtime.entropy, key_retention_seconds=86_400.0),
+                portal_sessions=PortalSessions(database),
                 deletions=CustomerDeletions(database),
                 erasures=ErasureStore(database),
                 acks=AckStore(database),

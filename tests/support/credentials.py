@@ -20,6 +20,7 @@ from relay.domain.endpoints.signing import SECRET_ENTROPY_BYTES, new_secret
 from relay.domain.runtime import Runtime
 from relay.gateway import IngestAuth
 from relay.store.auth.credentials import CredentialStore
+from relay.store.auth.portal import PortalSessions
 from relay.store.auth.signed_requests import SignedRequests
 from relay.store.auth.snapshot import CredentialReader
 from relay.store.auth.tenants import TenantStore
@@ -42,7 +43,13 @@ def make_authenticator(database: Database, vault: Vault, runtime: Runtime, *, is
     reader = CredentialReader(database, vault, monotonic=runtime.monotonic)
     cache = CredentialCache(reader.read, monotonic=runtime.monotonic, is_private=is_private)
     customers = CustomerCache(TenantStore(database).find_customers)
-    return Authenticator(credential_cache=cache, customers=customers, signers=reader.signer, runtime=runtime)
+    return Authenticator(
+        credential_cache=cache,
+        customers=customers,
+        portal_sessions=PortalSessions(database).read,
+        signers=reader.signer,
+        runtime=runtime,
+    )
 
 
 def make_senders(database: Database, vault: Vault, runtime: Runtime, *, is_private: bool = True) -> IngestAuth:

@@ -20,16 +20,16 @@ from relay.services.context import UNAVAILABLE, require_quorum
 from relay.services.deps import ServiceDeps
 from relay.store.db.errors import StoreUnavailable
 from relay.web.auth.authenticator import HEADERS, Authenticated
-from relay.web.auth.caller import require_scope
+from relay.web.auth.caller import Permission, require_permission
 from relay.web.auth.certificates import get_peer
 from relay.web.auth.replay_guard import ReplayGuard
 from relay.web.bodies import BodyReader, RequestBody
 from relay.web.middleware import ErrorMiddleware
 from relay.web.problems import ProblemError
 
-_SCOPES = [
-    (re.compile("/v1/events(/batch)?"), "POST", Scope.INGEST),
-    *(each for router in ROUTERS for each in router.scopes),
+_PERMISSIONS = [
+    (re.compile("/v1/events(/batch)?"), "POST", Permission(Scope.INGEST)),
+    *(each for router in ROUTERS for each in router.permissions),
 ]
 
 
@@ -43,11 +43,21 @@ def required_scope(method: str, path: str) -> Scope | None:
         return None
     is_read = method in READ_METHODS
     declared = (
-        scope
-        for pattern, route_method, scope in _SCOPES
+        permission.scope
+        for pattern, route_method, permission in _PERMISSIONS
         if (route_method in READ_METHODS) == is_read and pattern.fullmatch(path)
     )
     return next(declared, Scope.READ if is_read else Scope.ADMIN)
+
+
+def admits_portal(method: str, path: str) -> bool:
+    """Return whether a portal token can call a route. `path` may be a path template."""
+    declared = (
+        each.portal
+        for pattern, route_method, each in _PERMISSIONS
+        if route_method == method and pattern.fullmatch(path)
+    )
+    return next(declared, False)
 
 
 class AuthMiddleware:
@@ -84,7 +94,8 @@ class AuthMiddleware:
             authenticated = await self._deps.authenticator.authenticate_fresh(
                 get_peer(scope), _headers(scope), lambda: self._bodies.read(scope[ErrorMiddleware.REQUEST_BODY])
             )
-            require_scope(authenticated.caller, required)
+            permission = Permission(required, admits_portal(scope["method"], scope["path"]))
+            require_permission(authenticated.caller, permission)
             if scope["method"] not in READ_METHODS:
                 await self._replay_guard.check(authenticated, fingerprint(scope["path"], None, None))
             return authenticated

@@ -32,6 +32,7 @@ from relay.services.fields import (
     id_schema,
 )
 from relay.services.parsing import parse_delivery_id, parse_id, parse_tenant_id
+from relay.web.auth.caller import Permission
 from relay.web.problems import ErrorCode
 from relay.web.queries import check_query_names
 
@@ -58,13 +59,13 @@ class Router:
     def __init__(self, tag: str) -> None:
         self._router = APIRouter(prefix="/v1", tags=[tag])
         self.routes = self._router.routes
-        self.scopes: list[tuple[re.Pattern[str], str, Scope]] = []
+        self.permissions: list[tuple[re.Pattern[str], str, Permission]] = []
 
     def operation(
         self,
         operation_id: str,
         request_line: str,
-        scope: Scope,
+        permission: Permission | Scope,
         *errors: ErrorCode,
         status: int = 200,
         responses: Responses | None = None,
@@ -73,13 +74,17 @@ class Router:
     ) -> Callable[[F], F]:
         """Register a route handler. The first sentence of its docstring becomes the OpenAPI summary.
 
-        `operation_id` is public and must not change. Callers without `scope` are rejected before the body is parsed.
-        Set `raw` if `responses` declares its own content type.
+        `operation_id` is public and must not change. Callers without `permission` are rejected before the body is
+        parsed. Set `raw` if `responses` declares its own content type.
         """
         method, path = request_line.split()
         if method not in READ_METHODS:
             errors = (*errors, ErrorCode.JOURNAL_QUORUM)
-        self.scopes.append((compile_path(self._router.prefix + path)[0], method, scope))
+        if isinstance(permission, Scope):
+            permission = Permission(permission)
+        if permission.portal and permission.scope is not Scope.READ and ErrorCode.RATE_LIMITED not in errors:
+            errors = (*errors, ErrorCode.RATE_LIMITED)
+        self.permissions.append((compile_path(self._router.prefix + path)[0], method, permission))
 
         def register(handler: F) -> F:
             self._router.add_api_route(

@@ -54,6 +54,7 @@ from relay.settings import Settings
 from relay.settings.loader import LEASE_MARGIN_SECS
 from relay.store.auth.audit import AuditLog
 from relay.store.auth.credentials import CredentialStore
+from relay.store.auth.portal import PortalSessions
 from relay.store.auth.sessions import Sessions
 from relay.store.auth.signed_requests import SignedRequests
 from relay.store.auth.snapshot import CredentialReader
@@ -211,7 +212,13 @@ def _authenticator(work: WorkerContext, pools: _Pools, vault: Vault, runtime: Ru
         reader.read, monotonic=runtime.monotonic, is_private=bound_address(work.listener).is_loopback
     )
     customers = CustomerCache(TenantStore(pools.appends).find_customers)
-    return Authenticator(credential_cache=cache, customers=customers, signers=reader.signer, runtime=runtime)
+    return Authenticator(
+        credential_cache=cache,
+        customers=customers,
+        portal_sessions=PortalSessions(pools.api).read,
+        signers=reader.signer,
+        runtime=runtime,
+    )
 
 
 def _signals(pools: _Pools, settings: Settings) -> SignalStore:
@@ -268,6 +275,8 @@ def _deps(work: WorkerContext, pools: _Pools, vault: Vault, parts: _Parts) -> Se
         validators=parts.validators,
         credentials=CredentialStore(pools.api, vault),
         tenants=TenantStore(pools.api),
+        portal_sessions=PortalSessions(pools.api),
+        portal_origin=settings.portal_origin,
         authenticator=parts.authenticator,
         health=HealthStore(pools.checks),
         intake=HealthStore(pools.appends),

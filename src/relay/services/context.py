@@ -1,5 +1,7 @@
 """The rules shared by all use cases: authorization, tenant scoping, audit logging and waiting for replication.
 
+A use case is closed to portal sessions unless it is declared with `portal=True`.
+
 The `@query` and `@command` decorators apply these rules and turn the caller's `Client` into a `Context`. Every use case
 needs a `Context`, so it cannot skip the rules by accident.
 """
@@ -7,8 +9,8 @@ needs a `Context`, so it cannot skip the rules by accident.
 from __future__ import annotations
 
 import logging
-from collections.abc import AsyncIterator, Awaitable, Callable
-from contextlib import asynccontextmanager, nullcontext
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
+from contextlib import asynccontextmanager, contextmanager, nullcontext
 from dataclasses import dataclass
 from functools import cached_property
 from typing import Concatenate, Generic, ParamSpec, TypeVar
@@ -17,6 +19,7 @@ from uuid import UUID
 from relay.domain import ids
 from relay.domain.auth.audit import AuditActor
 from relay.domain.auth.credentials import Scope
+from relay.domain.auth.portal import PER_MINUTE, PortalQuota
 from relay.domain.auth.tenants import ALL_TENANTS, AllTenants
 from relay.services.deps import ServiceDeps
 from relay.services.parsing import MAX_ECHOED_CHARACTERS, bad_filter
@@ -28,7 +31,7 @@ from relay.store.db.timelines import track_timelines
 from relay.store.endpoints.config import EndpointStore
 from relay.store.journal.schemas import SchemaStore
 from relay.store.replication.barrier import Barrier
-from relay.web.auth.caller import NO_SUCH_CUSTOMER, Caller, require_scope, tenant_gone
+from relay.web.auth.caller import NO_SUCH_CUSTOMER, Caller, Permission, require_permission, require_scope, tenant_gone
 from relay.web.problems import ErrorCode, Problem, ProblemError
 
 P = ParamSpec("P")
@@ -74,6 +77,7 @@ class Context:
         self.tenant = client.caller.tenant
         self.is_operator = Scope.OPERATOR in client.caller.scopes
         self.is_organization = client.caller.is_organization
+        self.is_portal = client.caller.portal is not None
         self.selected_tenant = client.selected_tenant
 
     @cached_property
@@ -99,6 +103,16 @@ class Context:
     def new_id(self) -> UUID:
         runtime = self.deps.runtime
         return ids.uuid7(int(runtime.now().timestamp() * 1000), runtime.entropy(ids.ENTROPY_BYTES))
+
+    async def use_portal_quota(self, quota: PortalQuota) -> None:
+        """Count a portal session's request. Raise `ProblemError` (`rate_limited`) if its customer made too many."""
+        if not self.is_portal:
+            return
+        used, seconds_left = await self.deps.portal_sessions.count_request(self.tenant, quota)
+        if used > PER_MINUTE[quota]:
+            detail = f"The limit is {PER_MINUTE[quota]} {quota} a minute. Try again in {seconds_left} seconds."
+            retry_after = (b"retry-after", b"%d" % seconds_left)
+            raise ProblemError(Problem(ErrorCode.RATE_LIMITED, detail, headers=(retry_after,)))
 
     async def resolve_tenant(self, requested: str | None, reject: Callable[[str, str], ProblemError]) -> str:
         """Return the id of the `requested` tenant, or of the caller's tenant by default.
@@ -136,44 +150,59 @@ class Context:
 
 @dataclass(frozen=True, slots=True)
 class UseCase(Generic[P, R]):
-    """A service function and the scope that it requires. Calling it raises `ProblemError` on any rejection."""
+    """A service function and the permission that it requires. Calling it raises `ProblemError` on any rejection."""
 
-    scope: Scope
+    permission: Permission
     waits_for_quorum: bool
     _run: Callable[Concatenate[Context, P], Awaitable[R]]
 
+    @property
+    def scope(self) -> Scope:
+        return self.permission.scope
+
     async def __call__(self, client: Client, /, *args: P.args, **kwargs: P.kwargs) -> R:
-        require_scope(client.caller, self.scope)
+        require_permission(client.caller, self.permission)
+        ctx = Context(client)
         try:
-            async with _confirmed(client.deps.barrier) if self.waits_for_quorum else nullcontext():
-                return await self._run(Context(client), *args, **kwargs)
+            with store_errors():
+                async with _confirmed(client.deps.barrier) if self.waits_for_quorum else nullcontext():
+                    if self.permission.scope is not Scope.READ:
+                        await ctx.use_portal_quota(PortalQuota.CHANGES)
+                    return await self._run(ctx, *args, **kwargs)
         except NoSuchTenant:
             # The selected tenant was removed after authentication.
             raise ProblemError(tenant_gone(client.caller)) from None
-        except StoreUnavailable as error:
-            logger.warning("call_failed", extra={"fields": {"detail": str(error)}})
-            raise ProblemError(UNAVAILABLE) from None
+
+
+@contextmanager
+def store_errors() -> Iterator[None]:
+    """Log a database outage in the `with` block, and raise it as `ProblemError` (`database_unavailable`)."""
+    try:
+        yield
+    except StoreUnavailable as error:
+        logger.warning("call_failed", extra={"fields": {"detail": str(error)}})
+        raise ProblemError(UNAVAILABLE) from None
 
 
 @dataclass(frozen=True, slots=True)
 class _Decorator:
-    scope: Scope
+    permission: Permission
     waits_for_quorum: bool
 
     def __call__(self, run: Callable[Concatenate[Context, P], Awaitable[R]]) -> UseCase[P, R]:
-        return UseCase(self.scope, self.waits_for_quorum, run)
+        return UseCase(self.permission, self.waits_for_quorum, run)
 
 
-def query(scope: Scope = Scope.READ) -> _Decorator:
-    return _Decorator(scope, waits_for_quorum=False)
+def query(scope: Scope = Scope.READ, *, portal: bool = False) -> _Decorator:
+    return _Decorator(Permission(scope, portal), waits_for_quorum=False)
 
 
-def command(scope: Scope = Scope.ADMIN, *, confirms_itself: bool = False) -> _Decorator:
+def command(scope: Scope = Scope.ADMIN, *, portal: bool = False, confirms_itself: bool = False) -> _Decorator:
     """Declare a use case that writes data, and that returns only after the replicas have confirmed the write.
 
     Set `confirms_itself` if the use case already waits for that confirmation.
     """
-    return _Decorator(scope, waits_for_quorum=not confirms_itself)
+    return _Decorator(Permission(scope, portal), waits_for_quorum=not confirms_itself)
 
 
 def require_quorum(barrier: Barrier) -> None:

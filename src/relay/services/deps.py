@@ -18,6 +18,7 @@ from relay.services.receipts.waiting import ReceiptWatcher
 from relay.services.signals.cache import SignalsCache
 from relay.store.auth.audit import AuditLog
 from relay.store.auth.credentials import CredentialStore
+from relay.store.auth.portal import PortalSessions
 from relay.store.auth.tenants import TenantStore
 from relay.store.dead_letters.listing import DeadLetters
 from relay.store.dead_letters.redrive import RedriveStore
@@ -61,7 +62,7 @@ class ServiceDeps:
 
     `wake` notifies dispatchers that deliveries are due. `is_leaving` is true once the process has been asked to stop,
     and `is_draining` once it accepts no more work. `credential_turn_seconds` limits how long a credential change waits
-    for earlier changes in the same process.
+    for earlier changes in the same process. `portal_origin` is the base of portal links, if it is configured.
     """
 
     endpoints: EndpointStore
@@ -84,6 +85,7 @@ class ServiceDeps:
     validators: ValidatorPool
     credentials: CredentialStore
     tenants: TenantStore
+    portal_sessions: PortalSessions
     authenticator: Authenticator
     health: HealthStore
     intake: HealthStore
@@ -99,6 +101,7 @@ class ServiceDeps:
     wake: Callable[[], None]
     is_leaving: Callable[[], bool]
     is_draining: Callable[[], bool]
+    portal_origin: str | None = None
     ready_check_seconds: float = CHECK_SECONDS
     credential_turn_seconds: float = 5.0
 

@@ -128,7 +128,7 @@ async def remove_event_type(ctx: Context, name: str) -> None:
         raise ProblemError(_INHERITED) from None
 
 
-@query()
+@query(portal=True)
 async def get_event_type(ctx: Context, name: str) -> EventTypeShown:
     found = await find_event_type(ctx, name)
     if found is None:
@@ -136,7 +136,7 @@ async def get_event_type(ctx: Context, name: str) -> EventTypeShown:
     return EventTypeShown.of(found)
 
 
-@query()
+@query(portal=True)
 async def list_event_types(ctx: Context, params: PageQuery) -> EventTypePage:
     after = "" if params.cursor is None else _LISTING.read_cursor(params.cursor)
     rows = await ctx.deps.event_types.page(ctx.tenant, after=after, limit=params.limit + 1)

@@ -9,6 +9,7 @@ from pydantic import BaseModel, Field
 
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
+from relay.domain.auth.portal import PortalQuota
 from relay.domain.events.routing import TEST_EVENT_TYPE
 from relay.services.context import Context, command
 from relay.services.endpoints.service import load_endpoint
@@ -31,10 +32,11 @@ async def publish(ctx: Context, event: NewEvent) -> Idempotent[EventAccepted]:
     return await ctx.deps.publisher.publish(ctx.caller, event)
 
 
-@command()
+@command(portal=True)
 async def send_test_event(ctx: Context, endpoint_id: UUID, event_type: str | None = None) -> Idempotent[EventAccepted]:
     """Send a test event to one endpoint, regardless of its subscriptions. `event_type` selects a catalog example."""
     endpoint = await load_endpoint(ctx, endpoint_id)
+    await ctx.use_portal_quota(PortalQuota.TEST_EVENTS)
     if event_type is not None:
         found = await find_event_type(ctx, event_type)
         if found is None or found.entry.example is None:

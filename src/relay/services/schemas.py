@@ -97,7 +97,7 @@ async def put_schema(ctx: Context, event_type: str, version: str, text: bytes) -
     return SchemaSaved(SchemaShown.of(listed), put.is_new)
 
 
-@query()
+@query(portal=True)
 async def get_schema(ctx: Context, event_type: str, version: str) -> bytes:
     try:
         stored = await ctx.schemas.read(ctx.tenant, parse_schema_name(f"{event_type}/{version}"))

@@ -135,6 +135,11 @@ class Settings:
         "TLS-terminating proxies whose `Client-Cert` header the gateway trusts.",
     )
     console: bool = setting(parsers.BOOLEAN, "true", "Whether the gateway serves the console at `/console`.")
+    portal_origin: str | None = optional(
+        parsers.ORIGIN,
+        "the origin of the request that creates the session",
+        "Where customers reach the portal, such as `https://webhooks.example.com`. Portal links start with it.",
+    )
 
     max_payload_bytes: int = setting(
         parsers.integer(1, 64 * MIB),

@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Generic, TypeVar
 from urllib.parse import SplitResult, urlsplit
 
+from relay.domain.auth.portal import check_origin
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.tenants import ALL_TENANTS, check_reference
 from relay.domain.url_authority import parse_authority
@@ -245,6 +246,8 @@ def _base_url(text: str) -> str:
 BASE_URL: SettingType[str] = SettingType(
     "an http:// or https:// URL without credentials, query or fragment", _base_url, quotable=False
 )
+
+ORIGIN: SettingType[str] = SettingType("an http:// or https:// URL without a path", check_origin, quotable=False)
 
 
 def mask(url: str) -> str:

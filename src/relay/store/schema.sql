@@ -114,6 +114,8 @@ CREATE TABLE public.endpoints (
     disable_after_seconds double precision,
     when_disabled text DEFAULT 'hold'::text NOT NULL,
     filter jsonb,
+    public_only boolean DEFAULT false NOT NULL,
+    portal_fields text[] DEFAULT '{}'::text[] NOT NULL,
     CONSTRAINT endpoints_burst_check CHECK (((burst >= 1) AND (burst <= 100000))),
     CONSTRAINT endpoints_check CHECK (((previous_secret_id IS NULL) = (previous_secret_expires_at IS NULL))),
     CONSTRAINT endpoints_disable_after_seconds_check CHECK ((disable_after_seconds >= (1)::double precision)),
@@ -493,6 +495,22 @@ CREATE TABLE public.past_generations (
     on_demand boolean DEFAULT false NOT NULL
 );
 
+CREATE TABLE public.portal_tokens (
+    sha256 bytea NOT NULL,
+    is_code boolean NOT NULL,
+    session_id uuid NOT NULL,
+    tenant text NOT NULL,
+    read_only boolean NOT NULL,
+    expires_at timestamp with time zone NOT NULL
+);
+
+CREATE TABLE public.portal_usage (
+    tenant text NOT NULL,
+    quota text NOT NULL,
+    since timestamp with time zone NOT NULL,
+    used integer NOT NULL
+);
+
 CREATE TABLE public.pruned_ranges (
     day date NOT NULL,
     partition smallint NOT NULL,
@@ -688,6 +706,7 @@ CREATE TABLE public.tenants (
     events_per_second double precision,
     max_endpoints integer,
     operational_events boolean DEFAULT false NOT NULL,
+    portal jsonb,
     CONSTRAINT tenants_events_per_second_check CHECK ((events_per_second > (0)::double precision)),
     CONSTRAINT tenants_id_check CHECK ((id ~ '^acct_[A-Za-z0-9_-]{1,64}$'::text)),
     CONSTRAINT tenants_kind_check CHECK ((kind = ANY (ARRAY['standard'::text, 'organization'::text, 'customer'::text]))),
@@ -805,6 +824,12 @@ ALTER TABLE ONLY public.open_receipt_days
 
 ALTER TABLE ONLY public.past_generations
     ADD CONSTRAINT past_generations_pkey PRIMARY KEY (delivery_id, generation);
+
+ALTER TABLE ONLY public.portal_tokens
+    ADD CONSTRAINT portal_tokens_pkey PRIMARY KEY (sha256);
+
+ALTER TABLE ONLY public.portal_usage
+    ADD CONSTRAINT portal_usage_pkey PRIMARY KEY (tenant, quota);
 
 ALTER TABLE ONLY public.pruned_ranges
     ADD CONSTRAINT pruned_ranges_pkey PRIMARY KEY (day, partition, first);
@@ -929,6 +954,10 @@ CREATE INDEX keys_source ON public.keys USING btree (source_id);
 
 CREATE INDEX open_receipt_days_day ON public.open_receipt_days USING btree (day);
 
+CREATE INDEX portal_tokens_expiry ON public.portal_tokens USING btree (expires_at);
+
+CREATE INDEX portal_tokens_of_tenant ON public.portal_tokens USING btree (tenant);
+
 CREATE INDEX pruned_ranges_by_retention ON public.pruned_ranges USING btree (day) WHERE by_retention;
 
 CREATE INDEX receipts_event ON public.receipts USING btree (tenant, event_id, id) WHERE (event_id <> ('evt_'::text || replace((id)::text, '-'::text, ''::text)));
@@ -1019,6 +1048,12 @@ ALTER TABLE ONLY public.keys
 
 ALTER TABLE ONLY public.keys
     ADD CONSTRAINT keys_tenant_fkey FOREIGN KEY (tenant) REFERENCES public.tenants(id);
+
+ALTER TABLE ONLY public.portal_tokens
+    ADD CONSTRAINT portal_tokens_tenant_fkey FOREIGN KEY (tenant) REFERENCES public.tenants(id);
+
+ALTER TABLE ONLY public.portal_usage
+    ADD CONSTRAINT portal_usage_tenant_fkey FOREIGN KEY (tenant) REFERENCES public.tenants(id);
 
 ALTER TABLE ONLY public.replays
     ADD CONSTRAINT replays_endpoint_id_fkey FOREIGN KEY (endpoint_id) REFERENCES public.endpoints(id) ON DELETE CASCADE;

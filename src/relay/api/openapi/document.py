@@ -23,6 +23,7 @@ TAGS = [
     {"name": "erasures", "description": "Erase payloads, one at a time or by subject."},
     {"name": "schemas", "description": "Manage the JSON Schemas that validate events."},
     {"name": "credentials", "description": "Manage sources, API keys and tenants, and read the audit log."},
+    {"name": "portal", "description": "Let an organization's customers manage their own endpoints."},
     {"name": "health", "description": "Health checks and metrics."},
 ]
 

@@ -1,6 +1,6 @@
 """The routes under `/v1`."""
 
-from relay.api.v1 import credentials, endpoints, erasures, receipts, replays, schemas, signals
+from relay.api.v1 import credentials, endpoints, erasures, portal, receipts, replays, schemas, signals
 
 ROUTERS = (
     endpoints.router,
@@ -10,4 +10,5 @@ ROUTERS = (
     signals.router,
     schemas.router,
     credentials.router,
+    portal.router,
 )

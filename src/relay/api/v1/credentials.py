@@ -30,7 +30,7 @@ _ERRORS = (*BODY_ERRORS, ErrorCode.INVALID)
 
 
 @router.operation(
-    "create_source", "POST /sources", sources.create_source.scope, *_ERRORS, ErrorCode.FIRST_KEY, status=201
+    "create_source", "POST /sources", sources.create_source.permission, *_ERRORS, ErrorCode.FIRST_KEY, status=201
 )
 async def create_source(client: ApiClient, body: SourceNew, response: Response) -> SourceCreated:
     """Create a source. A source identifies a system that sends events. The response includes its secret, which is not
@@ -44,13 +44,15 @@ async def create_source(client: ApiClient, body: SourceNew, response: Response) 
     return source
 
 
-@router.operation("list_sources", "GET /sources", sources.list_sources.scope, *LIST_ERRORS)
+@router.operation("list_sources", "GET /sources", sources.list_sources.permission, *LIST_ERRORS)
 async def list_sources(client: ApiClient, params: PageParams) -> SourcePage:
     """List sources, newest first."""
     return await sources.list_sources(client, params)
 
 
-@router.operation("change_source", "PATCH /sources/{id}", sources.change_source.scope, ErrorCode.NOT_FOUND, *_ERRORS)
+@router.operation(
+    "change_source", "PATCH /sources/{id}", sources.change_source.permission, ErrorCode.NOT_FOUND, *_ERRORS
+)
 async def change_source(client: ApiClient, source_id: SourceId, body: SourceChange) -> SourceChanged:
     """Update how a source authenticates. The change applies to its next request.
 
@@ -63,7 +65,7 @@ async def change_source(client: ApiClient, source_id: SourceId, body: SourceChan
 @router.operation(
     "rotate_source",
     "POST /sources/{id}/rotate",
-    sources.rotate_source.scope,
+    sources.rotate_source.permission,
     ErrorCode.NOT_FOUND,
     ErrorCode.INVALID,
     ErrorCode.OVERLOADED,
@@ -73,14 +75,16 @@ async def rotate_source(client: ApiClient, source_id: SourceId) -> SourceRotated
     return await sources.rotate_source(client, source_id)
 
 
-@router.operation("remove_source", "DELETE /sources/{id}", sources.remove_source.scope, ErrorCode.NOT_FOUND, status=204)
+@router.operation(
+    "remove_source", "DELETE /sources/{id}", sources.remove_source.permission, ErrorCode.NOT_FOUND, status=204
+)
 async def remove_source(client: ApiClient, source_id: SourceId) -> Response:
     """Remove a source and its keys. Its next request is rejected. Events that it already sent are kept."""
     await sources.remove_source(client, source_id)
     return Response(status_code=204)
 
 
-@router.operation("create_key", "POST /keys", keys.create_key.scope, *_ERRORS, ErrorCode.FIRST_KEY, status=201)
+@router.operation("create_key", "POST /keys", keys.create_key.permission, *_ERRORS, ErrorCode.FIRST_KEY, status=201)
 async def create_key(client: ApiClient, body: KeyNew, response: Response) -> KeyCreated:
     """Create an API key. Its secret is shown only in this response. Once the first key exists, requests must be
     authenticated.
@@ -90,14 +94,14 @@ async def create_key(client: ApiClient, body: KeyNew, response: Response) -> Key
     return key
 
 
-@router.operation("list_keys", "GET /keys", keys.list_keys.scope, *LIST_ERRORS)
+@router.operation("list_keys", "GET /keys", keys.list_keys.permission, *LIST_ERRORS)
 async def list_keys(client: ApiClient, params: PageParams) -> KeyPage:
     """List API keys, newest first."""
     return await keys.list_keys(client, params)
 
 
 @router.operation(
-    "revoke_key", "DELETE /keys/{id}", keys.revoke_key.scope, ErrorCode.NOT_FOUND, ErrorCode.LAST_KEY, status=204
+    "revoke_key", "DELETE /keys/{id}", keys.revoke_key.permission, ErrorCode.NOT_FOUND, ErrorCode.LAST_KEY, status=204
 )
 async def revoke_key(client: ApiClient, key_id: KeyId) -> Response:
     """Revoke an API key. Its next request is rejected. Events that it already sent are kept."""
@@ -105,19 +109,19 @@ async def revoke_key(client: ApiClient, key_id: KeyId) -> Response:
     return Response(status_code=204)
 
 
-@router.operation("create_tenant", "POST /tenants", tenants.create_tenant.scope, *_ERRORS, status=201)
+@router.operation("create_tenant", "POST /tenants", tenants.create_tenant.permission, *_ERRORS, status=201)
 async def create_tenant(client: ApiClient, body: TenantNew) -> TenantShown:
     """Create a tenant. An operator can create any kind of tenant. An organization's admin key creates a customer."""
     return await tenants.create_tenant(client, body)
 
 
-@router.operation("list_tenants", "GET /tenants", tenants.list_tenants.scope, *LIST_ERRORS)
+@router.operation("list_tenants", "GET /tenants", tenants.list_tenants.permission, *LIST_ERRORS)
 async def list_tenants(client: ApiClient, params: Annotated[TenantQuery, Query()]) -> TenantPage:
     """List tenants, ordered by id. Unless you are an operator, you see only your own tenant and its customers."""
     return await tenants.list_tenants(client, params)
 
 
-@router.operation("get_tenant", "GET /tenants/{id}", tenants.get_tenant.scope, ErrorCode.NOT_FOUND)
+@router.operation("get_tenant", "GET /tenants/{id}", tenants.get_tenant.permission, ErrorCode.NOT_FOUND)
 async def get_tenant(client: ApiClient, tenant: TenantInPath) -> TenantShown:
     """Get a tenant by its id, or a customer by its uid."""
     return await tenants.get_tenant(client, tenant)
@@ -126,7 +130,7 @@ async def get_tenant(client: ApiClient, tenant: TenantInPath) -> TenantShown:
 @router.operation(
     "change_tenant",
     "PATCH /tenants/{id}",
-    tenants.change_tenant.scope,
+    tenants.change_tenant.permission,
     ErrorCode.NOT_FOUND,
     ErrorCode.TENANT_IN_USE,
     *_ERRORS,
@@ -143,7 +147,7 @@ async def change_tenant(client: ApiClient, tenant: TenantInPath, body: TenantCha
 @router.operation(
     "remove_tenant",
     "DELETE /tenants/{id}",
-    tenants.remove_tenant.scope,
+    tenants.remove_tenant.permission,
     ErrorCode.NOT_FOUND,
     ErrorCode.TENANT_IN_USE,
     status=204,
@@ -159,7 +163,7 @@ async def remove_tenant(client: ApiClient, tenant: TenantInPath) -> Response:
     return Response(status_code=204)
 
 
-@router.operation("list_audit", "GET /audit", audit.list_audit.scope, *LIST_ERRORS)
+@router.operation("list_audit", "GET /audit", audit.list_audit.permission, *LIST_ERRORS)
 async def list_audit(client: ApiClient, params: Annotated[AuditQuery, Query()]) -> AuditPage:
     """List audit log entries, newest first. Entries are never changed or removed, and contain no secrets."""
     return await audit.list_audit(client, params)

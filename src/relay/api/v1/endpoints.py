@@ -69,7 +69,7 @@ def _with_etag(response: Response, result: Versioned[T]) -> T:
 @router.operation(
     "create_endpoint",
     "POST /endpoints",
-    service.create_endpoint.scope,
+    service.create_endpoint.permission,
     ErrorCode.LIMIT_REACHED,
     *BODY_ERRORS,
     ErrorCode.INVALID,
@@ -84,14 +84,18 @@ async def create_endpoint(client: ApiClient, body: EndpointNew, response: Respon
     return _with_etag(response, result)
 
 
-@router.operation("list_endpoints", "GET /endpoints", service.list_endpoints.scope, *LIST_ERRORS)
+@router.operation("list_endpoints", "GET /endpoints", service.list_endpoints.permission, *LIST_ERRORS)
 async def list_endpoints(client: ApiClient, params: Annotated[EndpointListQuery, Query()]) -> EndpointPage:
     """List endpoints, newest first."""
     return await service.list_endpoints(client, params)
 
 
 @router.operation(
-    "get_endpoint", "GET /endpoints/{id}", service.get_endpoint.scope, ErrorCode.NOT_FOUND, responses={200: _WITH_ETAG}
+    "get_endpoint",
+    "GET /endpoints/{id}",
+    service.get_endpoint.permission,
+    ErrorCode.NOT_FOUND,
+    responses={200: _WITH_ETAG},
 )
 async def get_endpoint(client: ApiClient, endpoint_id: EndpointId, response: Response) -> EndpointShown:
     """Retrieve an endpoint."""
@@ -101,7 +105,7 @@ async def get_endpoint(client: ApiClient, endpoint_id: EndpointId, response: Res
 @router.operation(
     "list_deliveries",
     "GET /endpoints/{id}/deliveries",
-    service.list_deliveries.scope,
+    service.list_deliveries.permission,
     ErrorCode.NOT_FOUND,
     *LIST_ERRORS,
 )
@@ -115,7 +119,7 @@ async def list_deliveries(
 @router.operation(
     "change_endpoint",
     "PATCH /endpoints/{id}",
-    service.change_endpoint.scope,
+    service.change_endpoint.permission,
     *_CHANGE_ERRORS,
     ErrorCode.URL_REFUSED,
     responses={200: _WITH_ETAG},
@@ -128,7 +132,7 @@ async def change_endpoint(
 
 
 @router.operation(
-    "remove_endpoint", "DELETE /endpoints/{id}", service.remove_endpoint.scope, ErrorCode.NOT_FOUND, status=204
+    "remove_endpoint", "DELETE /endpoints/{id}", service.remove_endpoint.permission, ErrorCode.NOT_FOUND, status=204
 )
 async def remove_endpoint(client: ApiClient, endpoint_id: EndpointId) -> Response:
     """Remove an endpoint. Its pending deliveries become dead letters with the reason `endpoint_removed`."""
@@ -138,7 +142,7 @@ async def remove_endpoint(client: ApiClient, endpoint_id: EndpointId) -> Respons
 @router.operation(
     "pause_endpoint",
     "POST /endpoints/{id}/pause",
-    service.pause_endpoint.scope,
+    service.pause_endpoint.permission,
     ErrorCode.NOT_FOUND,
     responses={200: _WITH_ETAG},
 )
@@ -154,7 +158,7 @@ async def pause_endpoint(client: ApiClient, endpoint_id: EndpointId, response: R
 @router.operation(
     "disable_endpoint",
     "POST /endpoints/{id}/disable",
-    service.disable_endpoint.scope,
+    service.disable_endpoint.permission,
     ErrorCode.NOT_FOUND,
     responses={200: _WITH_ETAG},
 )
@@ -166,7 +170,7 @@ async def disable_endpoint(client: ApiClient, endpoint_id: EndpointId, response:
 @router.operation(
     "resume_endpoint",
     "POST /endpoints/{id}/resume",
-    service.resume_endpoint.scope,
+    service.resume_endpoint.permission,
     ErrorCode.NOT_FOUND,
     responses={200: _WITH_ETAG},
 )
@@ -178,7 +182,7 @@ async def resume_endpoint(client: ApiClient, endpoint_id: EndpointId, response: 
 @router.operation(
     "send_test_event",
     "POST /endpoints/{id}/test",
-    ingest.send_test_event.scope,
+    ingest.send_test_event.permission,
     *BODY_ERRORS,
     ErrorCode.INVALID,
     ErrorCode.RATE_LIMITED,
@@ -205,7 +209,7 @@ async def send_test_event(
 @router.operation(
     "test_filter",
     "POST /endpoints/{id}/filter/test",
-    filters.try_filter.scope,
+    filters.try_filter.permission,
     ErrorCode.NOT_FOUND,
     *BODY_ERRORS,
     ErrorCode.INVALID,
@@ -218,7 +222,7 @@ async def test_filter(client: ApiClient, endpoint_id: EndpointId, body: FilterTo
 @router.operation(
     "rotate_secret",
     "POST /endpoints/{id}/rotate-secret",
-    service.rotate_secret.scope,
+    service.rotate_secret.permission,
     *_CHANGE_ERRORS,
     responses={200: _WITH_ETAG},
 )
@@ -234,14 +238,14 @@ async def rotate_secret(
     return _with_etag(response, await service.rotate_secret(client, endpoint_id, body, revisions))
 
 
-@router.operation("list_endpoint_health", "GET /endpoint-health", health.list_endpoint_health.scope, *LIST_ERRORS)
+@router.operation("list_endpoint_health", "GET /endpoint-health", health.list_endpoint_health.permission, *LIST_ERRORS)
 async def list_endpoint_health(client: ApiClient, params: Annotated[EndpointQuery, Query()]) -> EndpointHealthPage:
     """List the health of endpoints, newest first. Pagination is the same as for `GET /v1/endpoints`."""
     return await health.list_endpoint_health(client, params)
 
 
 @router.operation(
-    "get_endpoint_health", "GET /endpoints/{id}/health", health.get_endpoint_health.scope, ErrorCode.NOT_FOUND
+    "get_endpoint_health", "GET /endpoints/{id}/health", health.get_endpoint_health.permission, ErrorCode.NOT_FOUND
 )
 async def get_endpoint_health(client: ApiClient, endpoint_id: EndpointId) -> EndpointHealthShown:
     """Retrieve an endpoint's health. Includes its circuit breaker, rate limit, recent attempts and failure causes."""

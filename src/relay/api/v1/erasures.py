@@ -13,7 +13,7 @@ router = Router("erasures")
 
 
 @router.operation(
-    "erase_payload", "DELETE /receipts/{id}/payload", erasure.erase_payload.scope, ErrorCode.NOT_FOUND, status=204
+    "erase_payload", "DELETE /receipts/{id}/payload", erasure.erase_payload.permission, ErrorCode.NOT_FOUND, status=204
 )
 async def erase_payload(client: ApiClient, receipt_id: ReceiptId) -> Response:
     """Erase an event's payload. This also erases its forwarded headers and the endpoints' stored responses.
@@ -25,7 +25,7 @@ async def erase_payload(client: ApiClient, receipt_id: ReceiptId) -> Response:
 
 
 @router.operation(
-    "create_erasure", "POST /erasures", erasure.create_erasure.scope, *BODY_ERRORS, ErrorCode.INVALID, status=202
+    "create_erasure", "POST /erasures", erasure.create_erasure.permission, *BODY_ERRORS, ErrorCode.INVALID, status=202
 )
 async def create_erasure(client: ApiClient, body: ErasureNew) -> ErasureShown:
     """Erase the payloads of a subject's events. This covers every event that the tenant accepted before the request.
@@ -35,7 +35,7 @@ async def create_erasure(client: ApiClient, body: ErasureNew) -> ErasureShown:
     return await erasure.create_erasure(client, body)
 
 
-@router.operation("get_erasure", "GET /erasures/{id}", erasure.get_erasure.scope, ErrorCode.NOT_FOUND)
+@router.operation("get_erasure", "GET /erasures/{id}", erasure.get_erasure.permission, ErrorCode.NOT_FOUND)
 async def get_erasure(client: ApiClient, erasure_id: ErasureId) -> ErasureShown:
     """Retrieve an erasure's progress."""
     return await erasure.get_erasure(client, erasure_id)

@@ -12,7 +12,6 @@ from relay.api.json_route import FilterRoute
 from relay.api.openapi.problems import IDEMPOTENCY_KEY, REPLAY, Responses
 from relay.api.routing import BODY_ERRORS, LIST_ERRORS, ApiClient, DeliveryId, F, PageParams, ReceiptId, Router
 from relay.domain import ids
-from relay.domain.auth.credentials import Scope
 from relay.services.dead_letters import redrive
 from relay.services.dead_letters import service as dead_letters
 from relay.services.dead_letters.models import (
@@ -36,6 +35,7 @@ from relay.services.receipts.models import (
 )
 from relay.services.receipts.service import ReceiptQuery
 from relay.store.dead_letters.idempotency import RequestKey
+from relay.web.auth.caller import Permission
 from relay.web.problems import ErrorCode
 
 router = Router("receipts")
@@ -61,7 +61,7 @@ _REDRIVE_ERRORS = (ErrorCode.MALFORMED, ErrorCode.BAD_FILTER, ErrorCode.IDEMPOTE
 _ALL_ENDPOINTS = ReceiptToRedrive()
 
 
-@router.operation("list_receipts", "GET /receipts", service.list_receipts.scope, *LIST_ERRORS)
+@router.operation("list_receipts", "GET /receipts", service.list_receipts.permission, *LIST_ERRORS)
 async def list_receipts(client: ApiClient, params: Annotated[ReceiptQuery, Query()]) -> ReceiptPage:
     """List receipts, newest first. Each includes up to 100 deliveries, and `delivery_count` has the total.
 
@@ -71,7 +71,7 @@ async def list_receipts(client: ApiClient, params: Annotated[ReceiptQuery, Query
     return await service.list_receipts(client, params)
 
 
-@router.operation("get_receipt", "GET /receipts/{id}", service.get_receipt.scope, ErrorCode.NOT_FOUND)
+@router.operation("get_receipt", "GET /receipts/{id}", service.get_receipt.permission, ErrorCode.NOT_FOUND)
 async def get_receipt(client: ApiClient, receipt_id: ReceiptId) -> ReceiptShown:
     """Retrieve an event's receipt."""
     return await service.get_receipt(client, receipt_id)
@@ -80,7 +80,7 @@ async def get_receipt(client: ApiClient, receipt_id: ReceiptId) -> ReceiptShown:
 @router.operation(
     "wait_for_receipt",
     "GET /receipts/{id}/wait",
-    service.wait_for_receipt.scope,
+    service.wait_for_receipt.permission,
     ErrorCode.NOT_FOUND,
     ErrorCode.BAD_FILTER,
     ErrorCode.OVERLOADED,
@@ -102,7 +102,7 @@ async def wait_for_receipt(
 @router.operation(
     "get_payload",
     "GET /receipts/{id}/payload",
-    service.get_payload.scope,
+    service.get_payload.permission,
     ErrorCode.NOT_FOUND,
     ErrorCode.PAYLOAD_ERASED,
     raw=True,
@@ -119,7 +119,7 @@ async def get_payload(client: ApiClient, receipt_id: ReceiptId) -> Response:
     )
 
 
-@router.operation("get_delivery", "GET /deliveries/{id}", service.get_delivery.scope, ErrorCode.NOT_FOUND)
+@router.operation("get_delivery", "GET /deliveries/{id}", service.get_delivery.permission, ErrorCode.NOT_FOUND)
 async def get_delivery(client: ApiClient, delivery_id: DeliveryId) -> DeliveryDetail:
     """Retrieve a delivery and its attempts."""
     return await service.get_delivery(client, delivery_id)
@@ -128,7 +128,7 @@ async def get_delivery(client: ApiClient, delivery_id: DeliveryId) -> DeliveryDe
 @router.operation(
     "acknowledge",
     "POST /receipts/{id}/acks",
-    service.acknowledge.scope,
+    service.acknowledge.permission,
     *BODY_ERRORS,
     ErrorCode.BAD_FILTER,
     ErrorCode.NOT_FOUND,
@@ -143,13 +143,15 @@ async def acknowledge(client: ApiClient, receipt_id: ReceiptId, body: AckGiven) 
     return await service.acknowledge(client, receipt_id, body)
 
 
-@router.operation("list_dead_letters", "GET /dead-letters", dead_letters.list_dead_letters.scope, *LIST_ERRORS)
+@router.operation("list_dead_letters", "GET /dead-letters", dead_letters.list_dead_letters.permission, *LIST_ERRORS)
 async def list_dead_letters(client: ApiClient, params: Annotated[DeadLetterQuery, Query()]) -> DeadLetterPage:
     """List dead letters, newest first. Events that matched no endpoint have the reason `no_route`."""
     return await dead_letters.list_dead_letters(client, params)
 
 
-@router.operation("group_dead_letters", "GET /dead-letters/groups", dead_letters.group_dead_letters.scope, *LIST_ERRORS)
+@router.operation(
+    "group_dead_letters", "GET /dead-letters/groups", dead_letters.group_dead_letters.permission, *LIST_ERRORS
+)
 async def group_dead_letters(client: ApiClient, params: PageParams) -> DeadGroupPage:
     """Count dead letters by endpoint and reason. Each page counts at most 10,000 dead letters in total."""
     return await dead_letters.group_dead_letters(client, params)
@@ -174,13 +176,13 @@ IdempotencyKey = Annotated[RequestKey | None, Depends(_idempotency_key)]
 
 
 def _redrive_operation(
-    operation_id: str, path: str, scope: Scope, model: type[BaseModel], *errors: ErrorCode
+    operation_id: str, path: str, permission: Permission, model: type[BaseModel], *errors: ErrorCode
 ) -> Callable[[F], F]:
     responses: Responses = {202: {"model": model, "headers": REPLAY}}
     return router.operation(
         operation_id,
         f"POST {path}",
-        scope,
+        permission,
         *_REDRIVE_ERRORS,
         *errors,
         status=202,
@@ -198,7 +200,7 @@ def _accepted(result: Idempotent[M]) -> Response:
 @_redrive_operation(
     "redrive_receipt",
     "/receipts/{id}/redrive",
-    redrive.redrive_receipt.scope,
+    redrive.redrive_receipt.permission,
     ReceiptRedriven,
     *BODY_ERRORS,
     ErrorCode.NOT_FOUND,
@@ -221,7 +223,7 @@ async def redrive_receipt(
 @_redrive_operation(
     "redrive_delivery",
     "/deliveries/{id}/redrive",
-    redrive.redrive_delivery.scope,
+    redrive.redrive_delivery.permission,
     DeliveryListed,
     ErrorCode.NOT_FOUND,
     ErrorCode.NOT_REDRIVABLE,
@@ -237,7 +239,7 @@ async def redrive_delivery(client: ApiClient, delivery_id: DeliveryId, key: Idem
 @_redrive_operation(
     "redrive_dead_letters",
     "/dead-letters/redrive",
-    redrive.redrive_dead_letters.scope,
+    redrive.redrive_dead_letters.permission,
     DeadLettersCounted,
     *BODY_ERRORS,
     ErrorCode.BAD_CURSOR,
@@ -252,7 +254,7 @@ async def redrive_dead_letters(client: ApiClient, key: IdempotencyKey, body: Dea
 @_redrive_operation(
     "discard_dead_letters",
     "/dead-letters/discard",
-    redrive.discard_dead_letters.scope,
+    redrive.discard_dead_letters.permission,
     DeadLettersCounted,
     *BODY_ERRORS,
     ErrorCode.BAD_CURSOR,

@@ -15,7 +15,7 @@ router = Router("replays")
 @router.operation(
     "create_replay",
     "POST /endpoints/{id}/replays",
-    service.create_replay.scope,
+    service.create_replay.permission,
     ErrorCode.NOT_FOUND,
     *BODY_ERRORS,
     ErrorCode.INVALID,
@@ -30,20 +30,20 @@ async def create_replay(client: ApiClient, endpoint_id: EndpointId, body: Replay
 
 
 @router.operation(
-    "list_replays", "GET /endpoints/{id}/replays", service.list_replays.scope, ErrorCode.NOT_FOUND, *LIST_ERRORS
+    "list_replays", "GET /endpoints/{id}/replays", service.list_replays.permission, ErrorCode.NOT_FOUND, *LIST_ERRORS
 )
 async def list_replays(client: ApiClient, endpoint_id: EndpointId, params: PageParams) -> ReplayPage:
     """List an endpoint's replays, newest first."""
     return await service.list_replays(client, endpoint_id, params)
 
 
-@router.operation("get_replay", "GET /replays/{id}", service.get_replay.scope, ErrorCode.NOT_FOUND)
+@router.operation("get_replay", "GET /replays/{id}", service.get_replay.permission, ErrorCode.NOT_FOUND)
 async def get_replay(client: ApiClient, replay_id: ReplayId) -> ReplayShown:
     """Retrieve a replay and its progress."""
     return await service.get_replay(client, replay_id)
 
 
-@router.operation("cancel_replay", "DELETE /replays/{id}", service.cancel_replay.scope, ErrorCode.NOT_FOUND)
+@router.operation("cancel_replay", "DELETE /replays/{id}", service.cancel_replay.permission, ErrorCode.NOT_FOUND)
 async def cancel_replay(client: ApiClient, replay_id: ReplayId) -> ReplayShown:
     """Cancel a replay. Deliveries that it has already queued are still sent. A finished replay does not change."""
     return await service.cancel_replay(client, replay_id)

@@ -34,7 +34,7 @@ SchemaBody = Annotated[object, Body(json_schema_extra={"type": ["object", "boole
 @router.operation(
     "put_schema",
     "PUT /schemas/{type:path}/{version}",
-    schemas.put_schema.scope,
+    schemas.put_schema.permission,
     *BODY_ERRORS,
     ErrorCode.NOT_FOUND,
     ErrorCode.SCHEMA_EXISTS,
@@ -64,7 +64,8 @@ async def put_schema(
 @router.operation(
     "get_schema",
     "GET /schemas/{type:path}/{version}",
-    schemas.get_schema.scope,
+    # The portal's catalog shows schemas, but a portal token cannot call any route under /v1/schemas.
+    schemas.get_schema.permission._replace(portal=False),
     ErrorCode.NOT_FOUND,
     raw=True,
     responses={200: {"description": "The schema.", "content": {_MEDIA_TYPE: {"schema": {}, "example": _EXAMPLE}}}},
@@ -74,13 +75,13 @@ async def get_schema(client: ApiClient, event_type: TypeInPath, version: Version
     return Response(await schemas.get_schema(client, event_type, version), media_type=_MEDIA_TYPE)
 
 
-@router.operation("list_schemas", "GET /schemas", schemas.list_schemas.scope, *LIST_ERRORS)
+@router.operation("list_schemas", "GET /schemas", schemas.list_schemas.permission, *LIST_ERRORS)
 async def list_schemas(client: ApiClient, params: Annotated[SchemaQuery, Query()]) -> SchemaPage:
     """List schemas, ordered by type and version."""
     return await schemas.list_schemas(client, params)
 
 
-@router.operation("list_event_types", "GET /event-types", event_types.list_event_types.scope, *LIST_ERRORS)
+@router.operation("list_event_types", "GET /event-types", event_types.list_event_types.permission, *LIST_ERRORS)
 async def list_event_types(client: ApiClient, params: PageParams) -> EventTypePage:
     """List the event types that have a catalog entry or a schema. A customer also sees those of its organization."""
     return await event_types.list_event_types(client, params)
@@ -89,7 +90,7 @@ async def list_event_types(client: ApiClient, params: PageParams) -> EventTypePa
 @router.operation(
     "put_event_type",
     "PUT /event-types/{type:path}",
-    event_types.put_event_type.scope,
+    event_types.put_event_type.permission,
     *BODY_ERRORS,
     ErrorCode.NOT_FOUND,
     ErrorCode.LIMIT_REACHED,
@@ -107,7 +108,7 @@ async def put_event_type(
 
 
 @router.operation(
-    "get_event_type", "GET /event-types/{type:path}", event_types.get_event_type.scope, ErrorCode.NOT_FOUND
+    "get_event_type", "GET /event-types/{type:path}", event_types.get_event_type.permission, ErrorCode.NOT_FOUND
 )
 async def get_event_type(client: ApiClient, event_type: TypeInPath) -> EventTypeShown:
     """Retrieve an event type."""
@@ -117,7 +118,7 @@ async def get_event_type(client: ApiClient, event_type: TypeInPath) -> EventType
 @router.operation(
     "remove_event_type",
     "DELETE /event-types/{type:path}",
-    event_types.remove_event_type.scope,
+    event_types.remove_event_type.permission,
     ErrorCode.NOT_FOUND,
     status=204,
     raw=True,

@@ -10,7 +10,7 @@ from relay.web.problems import ErrorCode
 router = Router("health")
 
 
-@router.operation("read_signals", "GET /signals", service.read_signals.scope, ErrorCode.BAD_FILTER)
+@router.operation("read_signals", "GET /signals", service.read_signals.permission, ErrorCode.BAD_FILTER)
 async def read_signals(client: ApiClient) -> SignalsShown:
     """Retrieve the three health signals. They are commit latency, the age of the oldest open receipt, and new dead
     letters. The response includes their normal ranges and related statistics.

@@ -28,6 +28,7 @@ class AuditAction(StrEnum):
     ENDPOINT_DISABLE = "endpoint.disable"
     ENDPOINT_RESUME = "endpoint.resume"
     ENDPOINT_ROTATE = "endpoint.rotate_secret"
+    ENDPOINT_READ_SECRET = "endpoint.read_secret"  # noqa: S105 - an action, not a secret
     KEY_CREATE = "key.create"
     KEY_REVOKE = "key.revoke"
     SOURCE_CREATE = "source.create"
@@ -37,6 +38,8 @@ class AuditAction(StrEnum):
     TENANT_CREATE = "tenant.create"
     TENANT_CHANGE = "tenant.change"
     TENANT_REMOVE = "tenant.remove"
+    PORTAL_SESSION_CREATE = "portal_session.create"
+    PORTAL_SESSION_REVOKE = "portal_session.revoke"
     SCHEMA_PUT = "schema.put"
     EVENT_TYPE_PUT = "event_type.put"
     EVENT_TYPE_REMOVE = "event_type.remove"
@@ -69,8 +72,8 @@ class FieldChange:
     new: object = None
 
 
-_SENSITIVE_FIELDS = frozenset({"url", "headers", "tls", "oauth2", "metadata"})
-"""Fields whose values are omitted from the audit log, because they may contain credentials or personal data."""
+_SENSITIVE_FIELDS = frozenset({"url", "headers", "tls", "oauth2", "metadata", "portal"})
+"""Fields whose values are omitted from the audit log, because they may contain credentials, personal data or images."""
 
 
 def config_changes(old: EndpointConfig, new: EndpointConfig) -> tuple[FieldChange, ...]:

@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any, NamedTuple
 
+from relay.domain.auth.portal import PortalSettings
 from relay.domain.auth.source_names import InvalidName, check_tenant_id
 
 ID_PREFIX = "acct_"
@@ -53,6 +54,7 @@ class TenantConfig:
     max_endpoints: int | None = None
     operational_events: bool = False
     strict_schemas: bool = False
+    portal: PortalSettings | None = None
 
 
 class Customer(NamedTuple):
@@ -110,6 +112,8 @@ def check_config(config: TenantConfig) -> TenantConfig:
         raise InvalidTenant("uid", "Only a customer can have a uid.")
     if config.endpoint_defaults is not None and config.kind is not TenantKind.ORGANIZATION:
         raise InvalidTenant("endpoint_defaults", "Only an organization can have endpoint defaults.")
+    if config.portal is not None and config.kind is not TenantKind.ORGANIZATION:
+        raise InvalidTenant("portal", "Only an organization can have portal settings.")
     if config.operational_events and is_customer:
         raise InvalidTenant("operational_events", "A customer's operational events go to its organization.")
     return config

@@ -7,9 +7,11 @@ from typing import Annotated, Any
 
 from pydantic import AfterValidator, BaseModel, Field, field_validator
 
+from relay.domain.auth.portal import PortalSettings
 from relay.domain.auth.tenants import MAX_UID_LENGTH, TenantKind, Unrouted, check_uid
 from relay.services.credentials.models import Name, TenantId
 from relay.services.fields import PageQuery, Text, Timestamp, reject_null, request_config
+from relay.services.portal.models import PortalChange, PortalShown
 from relay.store.auth.tenants import TenantRow
 from relay.web import timestamps
 
@@ -95,13 +97,14 @@ class _TenantFields(BaseModel):
         None, description="Whether a standard tenant receives `relay.` events. An organization always does."
     )
     strict_schemas: Flag | None = Field(None, description="Whether to reject an event if its event type has no schema.")
+    portal: PortalChange | None = Field(None, description="An organization's portal settings. Null resets all of them.")
 
     _not_null = field_validator("kind", "metadata", "unrouted", "operational_events", "strict_schemas", mode="before")(
         reject_null
     )
 
 
-_NULLABLE = ("uid", "endpoint_defaults", "limits")
+_NULLABLE = ("uid", "endpoint_defaults", "limits", "portal")
 
 
 class TenantNew(_TenantFields):
@@ -148,11 +151,13 @@ class TenantShown(BaseModel):
     limits: LimitsShown
     operational_events: bool
     strict_schemas: bool
+    portal: PortalShown | None = Field(description="Null unless the tenant is an organization.")
     created_at: Timestamp
 
     @classmethod
     def of(cls, tenant: TenantRow) -> TenantShown:
         config = tenant.config
+        is_organization = config.kind is TenantKind.ORGANIZATION
         return cls(
             id=tenant.id,
             name=config.name,
@@ -163,8 +168,9 @@ class TenantShown(BaseModel):
             endpoint_defaults=None if config.endpoint_defaults is None else dict(config.endpoint_defaults),
             unrouted=config.unrouted,
             limits=LimitsShown(events_per_second=config.events_per_second, max_endpoints=config.max_endpoints),
-            operational_events=config.operational_events or config.kind is TenantKind.ORGANIZATION,
+            operational_events=config.operational_events or is_organization,
             strict_schemas=config.strict_schemas,
+            portal=PortalShown.of(config.portal or PortalSettings()) if is_organization else None,
             created_at=timestamps.write(tenant.created_at),
         )
 

@@ -10,6 +10,7 @@ from collections.abc import Awaitable, Callable
 from dataclasses import replace
 
 from relay.domain.auth.credentials import Scope
+from relay.domain.auth.portal import PortalSettings
 from relay.domain.auth.source_names import check_tenant_id
 from relay.domain.auth.tenants import ID_PREFIX, InvalidTenant, TenantConfig, TenantKind, Unrouted, check_config
 from relay.services.context import Context, command, query
@@ -144,7 +145,10 @@ def _with_fields(ctx: Context, config: TenantConfig, request: TenantNew | Tenant
         given |= (
             TenantLimits().model_dump() if request.limits is None else request.limits.model_dump(exclude_unset=True)
         )
+    if request.portal is not None:
+        given["portal"] = request.portal.applied_to(config.portal or PortalSettings())
     if request.kind is TenantKind.STANDARD:
+        given.setdefault("portal", None)
         given.setdefault("endpoint_defaults", None)
     elif (request.kind or config.kind) is TenantKind.ORGANIZATION:
         change = given.get("endpoint_defaults", {})

@@ -56,7 +56,7 @@ def request_key(key: str, *request: bytes) -> RequestKey:
         raise reject(ErrorCode.MALFORMED, str(error)) from None
 
 
-@command()
+@command(portal=True)
 async def redrive_receipt(
     ctx: Context, receipt_id: UUID, target: ReceiptToRedrive, key: RequestKey | None = None
 ) -> Idempotent[ReceiptRedriven]:
@@ -79,7 +79,7 @@ async def redrive_receipt(
         return await _run_once(ctx, key, ReceiptRedriven, work)
 
 
-@command()
+@command(portal=True)
 async def redrive_delivery(
     ctx: Context, delivery_id: UUID, key: RequestKey | None = None
 ) -> Idempotent[DeliveryListed]:
@@ -92,7 +92,7 @@ async def redrive_delivery(
     return await _run_once(ctx, key, DeliveryListed, work)
 
 
-@command()
+@command(portal=True)
 async def redrive_dead_letters(
     ctx: Context, selection: DeadLettersWanted, key: RequestKey | None = None
 ) -> Idempotent[DeadLettersCounted]:

@@ -32,7 +32,7 @@ from relay.web import paging, timestamps
 _REASONS = tuple(DeadReason)
 
 
-@query()
+@query(portal=True)
 async def list_dead_letters(ctx: Context, params: DeadLetterQuery) -> DeadLetterPage:
     matching = store_filter(params)
     listing = listing_of("dead letters", matching)
@@ -49,7 +49,7 @@ async def list_dead_letters(ctx: Context, params: DeadLetterQuery) -> DeadLetter
     )
 
 
-@query()
+@query(portal=True)
 async def group_dead_letters(ctx: Context, params: PageQuery) -> DeadGroupPage:
     after = FIRST_GROUP if params.cursor is None else _GROUPS.read_cursor(params.cursor)
     page = await ctx.deps.dead_letters.groups(ctx.tenant, after=after, limit=params.limit)

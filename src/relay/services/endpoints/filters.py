@@ -26,7 +26,7 @@ MAX_WORK = 16 * MAX_STEPS
 """The payload bytes and filter steps, added together, after which a test examines no further events."""
 
 
-@query(Scope.ADMIN)
+@query(Scope.ADMIN, portal=True)
 async def try_filter(ctx: Context, endpoint_id: UUID, given: FilterToTest) -> FilterTested:
     config = (await load_endpoint(ctx, endpoint_id)).config
     unfiltered = Rule(endpoint_id, config.name, ctx.tenant, config.event_types)

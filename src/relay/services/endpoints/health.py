@@ -261,7 +261,7 @@ def _failures(group: FailureGroup) -> FailuresShown:
     )
 
 
-@query()
+@query(portal=True)
 async def list_endpoint_health(ctx: Context, params: EndpointQuery) -> EndpointHealthPage:
     endpoints, cursor = await load_endpoint_page(ctx, params, ctx.tenant)
     found = await ctx.deps.endpoints_health.get_many(ctx.tenant, [endpoint.id for endpoint in endpoints])
@@ -271,7 +271,7 @@ async def list_endpoint_health(ctx: Context, params: EndpointQuery) -> EndpointH
     return EndpointHealthPage(data=data, next_cursor=cursor)
 
 
-@query()
+@query(portal=True)
 async def get_endpoint_health(ctx: Context, endpoint_id: UUID) -> EndpointHealthShown:
     endpoint = await load_endpoint(ctx, endpoint_id)
     health = await ctx.deps.endpoints_health.get(ctx.tenant, endpoint_id)

@@ -88,7 +88,7 @@ class DeliveryQuery(PageQuery):
     status: Status | None = Field(None, description="Filter by status.", json_schema_extra={"example": "dead"})
 
 
-@command()
+@command(portal=True)
 async def create_endpoint(ctx: Context, new: EndpointNew) -> Versioned[EndpointCreated]:
     new = await with_defaults(ctx, new)
     secret = validation.read_secret(new)
@@ -110,23 +110,23 @@ async def create_endpoint(ctx: Context, new: EndpointNew) -> Versioned[EndpointC
     raise invalid_field("name", _NAME_TAKEN)
 
 
-@query()
+@query(portal=True)
 async def get_endpoint_defaults(ctx: Context) -> dict[str, Any]:
     return await inherited_defaults(ctx)
 
 
-@query()
+@query(portal=True)
 async def list_endpoints(ctx: Context, params: EndpointListQuery) -> EndpointPage:
     endpoints, cursor = await load_endpoint_page(ctx, params, await ctx.resolve_tenants(params.tenant))
     return EndpointPage(data=[_shown(ctx, endpoint) for endpoint in endpoints], next_cursor=cursor)
 
 
-@query()
+@query(portal=True)
 async def get_endpoint(ctx: Context, endpoint_id: UUID) -> Versioned[EndpointShown]:
     return _versioned(ctx, await load_endpoint(ctx, endpoint_id))
 
 
-@query()
+@query(portal=True)
 async def list_deliveries(ctx: Context, endpoint_id: UUID, params: DeliveryQuery) -> DeliveryPage:
     await load_endpoint(ctx, endpoint_id)
     listing = paging.Paginator("deliveries", paging.BY_ID, (endpoint_id.hex, params.status))
@@ -139,7 +139,7 @@ async def list_deliveries(ctx: Context, endpoint_id: UUID, params: DeliveryQuery
     )
 
 
-@command()
+@command(portal=True)
 async def change_endpoint(
     ctx: Context, endpoint_id: UUID, change: EndpointChange, revisions: frozenset[int] | None = None
 ) -> Versioned[EndpointShown]:
@@ -174,7 +174,7 @@ async def _change(
     return changed
 
 
-@command()
+@command(portal=True)
 async def remove_endpoint(ctx: Context, endpoint_id: UUID) -> Callable[[], Awaitable[None]]:
     """Remove an endpoint, and return a function that moves its pending deliveries to the dead-letter queue.
 
@@ -185,25 +185,25 @@ async def remove_endpoint(ctx: Context, endpoint_id: UUID) -> Callable[[], Await
     return partial(_dead_letter_removed, ctx.deps)
 
 
-@command()
+@command(portal=True)
 async def pause_endpoint(ctx: Context, endpoint_id: UUID) -> Versioned[EndpointShown]:
     return _versioned(ctx, await ctx.endpoints.set_state(ctx.tenant, endpoint_id, EndpointState.PAUSED))
 
 
-@command()
+@command(portal=True)
 async def disable_endpoint(ctx: Context, endpoint_id: UUID) -> Versioned[EndpointShown]:
     disabled = await ctx.endpoints.set_state(ctx.tenant, endpoint_id, EndpointState.DISABLED, "a user requested it")
     return _versioned(ctx, disabled)
 
 
-@command()
+@command(portal=True)
 async def resume_endpoint(ctx: Context, endpoint_id: UUID) -> Versioned[EndpointShown]:
     resumed = await ctx.endpoints.set_state(ctx.tenant, endpoint_id, EndpointState.ACTIVE)
     ctx.deps.wake()
     return _versioned(ctx, resumed)
 
 
-@command()
+@command(portal=True)
 async def rotate_secret(
     ctx: Context, endpoint_id: UUID, given: SecretGiven, revisions: frozenset[int] | None = None
 ) -> Versioned[SecretRotated]:

@@ -54,7 +54,7 @@ class ReceiptQuery(PageQuery):
     )
 
 
-@query()
+@query(portal=True)
 async def list_receipts(ctx: Context, params: ReceiptQuery) -> ReceiptPage:
     is_open = None if params.state is None else params.state == "open"
     matching = ReceiptFilter(
@@ -79,12 +79,12 @@ async def list_receipts(ctx: Context, params: ReceiptQuery) -> ReceiptPage:
     )
 
 
-@query()
+@query(portal=True)
 async def get_receipt(ctx: Context, receipt_id: UUID) -> ReceiptShown:
     return _show(ctx, await ctx.deps.receipts.get(ctx.tenant, receipt_id))
 
 
-@query()
+@query(portal=True)
 async def wait_for_receipt(
     ctx: Context, receipt_id: UUID, seconds: float, until_disconnected: Callable[[], Awaitable[None]]
 ) -> ReceiptShown:
@@ -102,7 +102,7 @@ async def wait_for_receipt(
     return _show(ctx, receipt)
 
 
-@query()
+@query(portal=True)
 async def get_payload(ctx: Context, receipt_id: UUID) -> Payload:
     payload = await ctx.deps.receipts.payload(ctx.tenant, receipt_id)
     if payload is None:
@@ -112,7 +112,7 @@ async def get_payload(ctx: Context, receipt_id: UUID) -> Payload:
     return payload
 
 
-@query()
+@query(portal=True)
 async def get_delivery(ctx: Context, delivery_id: UUID) -> DeliveryDetail:
     delivery = await ctx.deps.receipts.delivery(ctx.tenant, delivery_id)
     if delivery is None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from uuid import UUID
 
 from relay.domain import ids
+from relay.domain.auth.portal import PortalQuota
 from relay.domain.delivery.replay import Replay, ReplaySpec
 from relay.services.context import Context, command, query
 from relay.services.endpoints.service import load_endpoint
@@ -17,10 +18,11 @@ from relay.web import paging
 from relay.web.problems import ErrorCode, reject
 
 
-@command()
+@command(portal=True)
 async def create_replay(ctx: Context, endpoint_id: UUID, new: ReplayNew) -> ReplayShown:
     if new.until is not None and new.until <= new.since:
         raise invalid_field("until", "Must be later than `since`.")
+    await ctx.use_portal_quota(PortalQuota.REPLAYS)
     types = None if new.types is None else tuple(new.types)
     now = ctx.deps.runtime.now()
     since, until = (min(max(time, ids.EPOCH), now) for time in (new.since, new.until or now))
@@ -35,7 +37,7 @@ async def create_replay(ctx: Context, endpoint_id: UUID, new: ReplayNew) -> Repl
     return ReplayShown.of(replay)
 
 
-@query()
+@query(portal=True)
 async def list_replays(ctx: Context, endpoint_id: UUID, params: PageQuery) -> ReplayPage:
     await load_endpoint(ctx, endpoint_id)
     listing = paging.Paginator("replays", paging.BY_ID, (endpoint_id.hex,))
@@ -45,12 +47,12 @@ async def list_replays(ctx: Context, endpoint_id: UUID, params: PageQuery) -> Re
     return ReplayPage(data=[ReplayShown.of(replay) for replay in replays], next_cursor=cursor)
 
 
-@query()
+@query(portal=True)
 async def get_replay(ctx: Context, replay_id: UUID) -> ReplayShown:
     return _shown(await ctx.deps.replays.get(ctx.tenant, replay_id))
 
 
-@command()
+@command(portal=True)
 async def cancel_replay(ctx: Context, replay_id: UUID) -> ReplayShown:
     return _shown(await ctx.deps.replays.cancel(ctx.tenant, replay_id, ctx.author))
 

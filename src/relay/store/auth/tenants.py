@@ -15,6 +15,7 @@ import asyncpg
 import msgspec
 
 from relay.domain.auth.audit import AuditAction, AuditActor, FieldChange, tenant_changes
+from relay.domain.auth.portal import PortalSettings
 from relay.domain.auth.source_names import tenant_partition
 from relay.domain.auth.tenants import Customer, TenantConfig, TenantKind, Unrouted
 from relay.store.auth import audit
@@ -163,7 +164,7 @@ def _unique() -> Iterator[None]:
         raise NameTaken("uid" if error.constraint_name == "tenants_uid" else "id") from error
 
 
-_JSON_COLUMNS = ("metadata", "endpoint_defaults")
+_JSON_COLUMNS = ("metadata", "endpoint_defaults", "portal")
 
 
 def _columns(config: TenantConfig) -> Iterator[object]:
@@ -177,4 +178,5 @@ def _tenant(row: asyncpg.Record) -> TenantRow:
     values = {each.name: row[each.name] for each in fields(TenantConfig)}
     values |= {name: msgspec.json.decode(row[name] or "null") for name in _JSON_COLUMNS}
     values |= {"kind": TenantKind(row["kind"]), "unrouted": Unrouted(row["unrouted"])}
+    values["portal"] = values["portal"] and msgspec.convert(values["portal"], PortalSettings)
     return TenantRow(row["id"], TenantConfig(**values), row["created_at"])

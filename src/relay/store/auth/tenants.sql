@@ -2,20 +2,21 @@
 
 -- name: insert_tenant
 -- parameters: tenant, name, kind, parent, uid, metadata, endpoint defaults, unrouted, events per second, max endpoints,
---             operational events, strict schemas, partition
+--             operational events, strict schemas, portal, partition
 -- index: tenants_pkey
 insert into tenants (id, name, kind, parent, uid, metadata, endpoint_defaults, unrouted, events_per_second,
-                     max_endpoints, operational_events, strict_schemas, partition)
-values ($1, $2, $3, $4, $5, $6::text::jsonb, $7::text::jsonb, $8, $9, $10, $11, $12, $13)
+                     max_endpoints, operational_events, strict_schemas, portal, partition)
+values ($1, $2, $3, $4, $5, $6::text::jsonb, $7::text::jsonb, $8, $9, $10, $11, $12, $13::text::jsonb, $14)
 returning created_at;
 
 -- name: update_tenant
 -- parameters: tenant, name, kind, parent, uid, metadata, endpoint defaults, unrouted, events per second, max endpoints,
---             operational events, strict schemas
+--             operational events, strict schemas, portal
 -- index: tenants_pkey
 update tenants t
 set name = $2, kind = $3, parent = $4, uid = $5, metadata = $6::text::jsonb, endpoint_defaults = $7::text::jsonb,
-    unrouted = $8, events_per_second = $9, max_endpoints = $10, operational_events = $11, strict_schemas = $12
+    unrouted = $8, events_per_second = $9, max_endpoints = $10, operational_events = $11, strict_schemas = $12,
+    portal = $13::text::jsonb
 where t.id = $1;
 
 -- name: get_tenant

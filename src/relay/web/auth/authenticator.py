@@ -12,6 +12,7 @@ from typing import NamedTuple
 from uuid import UUID
 
 from relay.domain.auth.credentials import NO_CREDENTIALS, CredentialSet, PresentedCredentials, Proof, Source
+from relay.domain.auth.portal import PortalSession
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.signed_requests import InvalidSignature, RequestSignature, parse_signature
 from relay.domain.endpoints.config import SignatureProfile
@@ -22,10 +23,14 @@ from relay.web.auth.caller import (
     ANONYMOUS,
     BAD_SIGNATURE,
     CROSS_SITE,
+    REVOKED,
+    WRONG_TENANT,
     Caller,
     CredentialCache,
     in_tenant,
+    is_portal_token,
     may_name_customer,
+    portal_caller,
     read_bearer,
 )
 from relay.web.auth.certificates import CLIENT_CERT, Peer, client_subjects
@@ -43,6 +48,9 @@ HEADERS = frozenset({AUTHORIZATION, SOURCE, TIMESTAMP, SIGNATURE, TENANT, CLIENT
 
 Signers = Callable[[UUID], Signer | None]
 """A function that returns the signer for a secret id, or None if the secret is not active."""
+
+FindPortalSession = Callable[[bytes], Awaitable[PortalSession | None]]
+"""A function that returns the active session for the SHA-256 of a portal token."""
 
 ReadBody = Callable[[], Awaitable[bytes]]
 
@@ -72,10 +80,17 @@ class Authenticator:
     """Authenticates the requests that one process receives."""
 
     def __init__(
-        self, *, credential_cache: CredentialCache, customers: CustomerCache, signers: Signers, runtime: Runtime
+        self,
+        *,
+        credential_cache: CredentialCache,
+        customers: CustomerCache,
+        portal_sessions: FindPortalSession,
+        signers: Signers,
+        runtime: Runtime,
     ) -> None:
         self.credential_cache = credential_cache
         self.customers = customers
+        self._portal_sessions = portal_sessions
         self._signers = signers
         self._runtime = runtime
 
@@ -125,6 +140,15 @@ class Authenticator:
         if isinstance(result, Problem):
             raise ProblemError(result)
         return result
+
+    async def authenticate_portal(self, token_sha256: bytes, tenant: str | None = None) -> Caller:
+        """Authenticate a portal token. Raise `ProblemError` if it is invalid, or if `tenant` is not its customer."""
+        session = await self._portal_sessions(token_sha256)
+        if session is None:
+            raise ProblemError(REVOKED)
+        if tenant not in (None, session.tenant, session.uid):
+            raise ProblemError(WRONG_TENANT)
+        return portal_caller(session, (await self.credential_cache.cached()).version)
 
     async def switch(self, caller: Caller, tenants: Collection[str]) -> dict[str, Caller | Problem]:
         """Switch a caller from its own tenant to each of `tenants`, given as ids or uids. Raises `StoreUnavailable`.
@@ -177,6 +201,10 @@ class Authenticator:
         *,
         fresh: bool = False,
     ) -> Authenticated:
+        if presented.bearer is not None and is_portal_token(headers[AUTHORIZATION]):
+            # This comes first, so that a portal token never gains anonymous access.
+            tenant = headers[TENANT].decode("latin-1") if TENANT in headers else None
+            return Authenticated(await self.authenticate_portal(presented.bearer, tenant))
         signed, body = None, None
         if credentials.is_empty and (presented != NO_CREDENTIALS or SOURCE in headers):
             # The request's credential may have been created after the cache was loaded.

@@ -10,7 +10,7 @@ import asyncio
 import re
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, replace
-from typing import assert_never
+from typing import NamedTuple, assert_never
 
 from relay.domain.auth.credentials import (
     KEY_ACTOR_PREFIX,
@@ -27,6 +27,7 @@ from relay.domain.auth.credentials import (
     effective_scopes,
     hash_secret,
 )
+from relay.domain.auth.portal import TEST_SOURCE, TOKEN_PREFIX, PortalSession
 from relay.domain.auth.tenants import Customer
 from relay.domain.events.type_from import TypeFrom
 from relay.store.db.errors import StoreUnavailable
@@ -46,7 +47,7 @@ class Caller:
     tenant: str
     source: str
     actor: str
-    """The credential's name in the audit log: `key:<name>`, `source:<name>` or `anonymous`."""
+    """The credential's name in the audit log: `key:<name>`, `source:<name>`, `portal:<session id>` or `anonymous`."""
     scopes: frozenset[Scope]
     """The granted scopes and all scopes that they imply."""
     presented: PresentedCredentials = NO_CREDENTIALS
@@ -65,6 +66,8 @@ class Caller:
     """Set if `tenant` is a customer."""
     expiry: Expiry | None = None
     """Set if the credential is an API key that expires."""
+    portal: PortalSession | None = None
+    """Set if the credential is a portal token."""
 
     @property
     def actors_tenant(self) -> str:
@@ -75,6 +78,13 @@ class Caller:
     def is_organization(self) -> bool:
         """Whether the request acts in an organization itself."""
         return self.organization == self.tenant
+
+
+class Permission(NamedTuple):
+    """What an operation requires: a scope, and an API key or a source unless `portal` admits portal tokens."""
+
+    scope: Scope
+    portal: bool = False
 
 
 ANONYMOUS = Caller("acct_default", "anonymous", "anonymous", effective_scopes({Scope.OPERATOR}))
@@ -175,6 +185,9 @@ class CredentialCache:
 
         This does not check that a customer named in the request still exists. The caller's write must check that.
         """
+        if caller.portal is not None:
+            # A portal token is not among the credentials. It was looked up for this request.
+            return None
         result = self.identify(credentials, caller.presented)
         if isinstance(result, Problem):
             return result
@@ -247,6 +260,24 @@ def read_bearer(authorization: bytes | None) -> bytes | None:
     return hash_secret(match[1])
 
 
+def is_portal_token(authorization: bytes) -> bool:
+    """Return whether an Authorization header that `read_bearer` accepted holds a portal token."""
+    return authorization.split()[-1].startswith(TOKEN_PREFIX.encode())
+
+
+def portal_caller(session: PortalSession, version: int) -> Caller:
+    return Caller(
+        session.tenant,
+        TEST_SOURCE,
+        session.actor,
+        session.scopes,
+        version=version,
+        organization=session.organization,
+        customer=Customer(session.tenant, session.organization),
+        portal=session,
+    )
+
+
 def _with_organization(caller: Caller, credentials: CredentialSet) -> Caller:
     """Set `organization` and `customer` for the caller's current tenant."""
     tenant, parent = caller.tenant, credentials.parents.get(caller.tenant)
@@ -299,6 +330,14 @@ def in_tenant(
 def tenant_gone(caller: Caller) -> Problem:
     """Return the error for a caller whose tenant was removed after authentication."""
     return WRONG_TENANT if caller.customer is None else NO_SUCH_CUSTOMER
+
+
+def require_permission(caller: Caller, permission: Permission) -> None:
+    """Raise `ProblemError` (`scope_missing`) unless the caller has the permission."""
+    if caller.portal is not None and not (permission.portal and permission.scope in caller.scopes):
+        detail = "The portal session is read-only." if permission.portal else "A portal session cannot do this."
+        raise reject(ErrorCode.SCOPE_MISSING, detail, scope=str(permission.scope))
+    require_scope(caller, permission.scope)
 
 
 def require_scope(caller: Caller, scope: Scope) -> None:

@@ -1,0 +1,1 @@
+"""Portal sessions and the settings of an organization's portal."""

@@ -1,0 +1,90 @@
+"""Request and response models for portal sessions and portal settings."""
+
+from __future__ import annotations
+
+from dataclasses import asdict, replace
+from typing import Annotated
+
+from pydantic import AfterValidator, BaseModel, Field
+
+from relay.domain.auth.portal import (
+    DEFAULT_SESSION_SECONDS,
+    MAX_SESSION_SECONDS,
+    PortalSettings,
+    check_color,
+    check_logo,
+    check_origin,
+)
+from relay.services.fields import Text, Timestamp, request_config, without_duplicates, without_nul
+
+MAX_FRAME_ANCESTORS = 20
+MAX_NAME_LENGTH = 100
+
+Origins = Annotated[
+    list[Annotated[Text, AfterValidator(check_origin)]],
+    Field(max_length=MAX_FRAME_ANCESTORS),
+    AfterValidator(without_duplicates),
+]
+
+
+class PortalSessionNew(BaseModel):
+    """The parameters for creating a portal session."""
+
+    model_config = request_config({"expires_in_seconds": 900})
+
+    expires_in_seconds: Annotated[int, Field(strict=True, ge=1, le=MAX_SESSION_SECONDS)] = Field(
+        DEFAULT_SESSION_SECONDS, description="How long the session lasts."
+    )
+    read_only: Annotated[bool, Field(strict=True)] = Field(
+        False, description="Whether to refuse changes and access to signing secrets."
+    )
+
+
+class PortalSessionCreated(BaseModel):
+    """A new portal session. Its URL and token are not shown again."""
+
+    url: str = Field(
+        description="A link that signs the customer in to the portal, once.",
+        examples=["https://webhooks.example.com/portal/acct_acme#rlc_Zm9vYmFy..."],
+    )
+    token: str = Field(description="A bearer token for the customer's part of the API.", examples=["rlp_C2FVsBQI..."])
+    expires_at: Timestamp
+
+
+class PortalChange(BaseModel):
+    """Changes to an organization's portal settings. An omitted setting keeps its value, and null removes it."""
+
+    model_config = request_config(
+        {"frame_ancestors": ["https://app.example.com"], "name": "Acme", "color": "#4f46e5"},
+        nullable=("frame_ancestors", "name", "logo", "color"),
+    )
+
+    frame_ancestors: Origins | None = Field(None, description="The origins that may embed the portal in an iframe.")
+    name: Annotated[Text, Field(min_length=1, max_length=MAX_NAME_LENGTH), AfterValidator(without_nul)] | None = Field(
+        None, description="The name in the portal's header."
+    )
+    logo: Annotated[Text, AfterValidator(check_logo)] | None = Field(
+        None, description="A base64 `data:` URL of an image of up to 64 KiB, or an HTTPS URL that the browser loads."
+    )
+    color: Annotated[Text, AfterValidator(check_color)] | None = Field(
+        None, description="The accent color, such as `#4f46e5`."
+    )
+
+    def applied_to(self, settings: PortalSettings) -> PortalSettings:
+        given = self.model_dump(exclude_unset=True)
+        if "frame_ancestors" in given:
+            given["frame_ancestors"] = tuple(self.frame_ancestors or ())
+        return replace(settings, **given)
+
+
+class PortalShown(BaseModel):
+    """Who may embed an organization's portal, and how it looks."""
+
+    frame_ancestors: list[str] = Field(examples=[["https://app.example.com"]])
+    name: str | None
+    logo: str | None
+    color: str | None
+
+    @classmethod
+    def of(cls, settings: PortalSettings) -> PortalShown:
+        return cls(**asdict(settings))

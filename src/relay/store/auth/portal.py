@@ -1,0 +1,74 @@
+"""Store portal sessions.
+
+Only the hashes of tokens and codes are stored. Every request looks its token up, so a session stops working in all
+processes as soon as it expires or is revoked, or its customer is deleted.
+"""
+
+from __future__ import annotations
+
+from datetime import datetime
+from uuid import UUID
+
+from relay.domain.auth.audit import AuditAction, AuditActor
+from relay.domain.auth.portal import PortalQuota, PortalSession, session_actor
+from relay.store.auth import audit
+from relay.store.auth.tenants import hold_tenant
+from relay.store.db import statements
+from relay.store.db.database import Database
+
+PRUNE_BATCH_SIZE = 100
+"""Maximum number of expired tokens and codes to delete whenever a session is opened."""
+
+
+class PortalSessions:
+    """Storage for portal sessions. `token` and `code` are SHA-256 digests. All methods can raise `StoreUnavailable`."""
+
+    def __init__(self, database: Database) -> None:
+        self._database = database
+
+    async def open(
+        self,
+        tenant: str,
+        session_id: UUID,
+        *,
+        token: bytes,
+        code: bytes,
+        read_only: bool,
+        seconds: int,
+        author: AuditActor,
+    ) -> datetime:
+        """Store a session and return when it expires. Raise `NoSuchTenant` if the customer was deleted."""
+        async with self._database.transaction() as connection:
+            await hold_tenant(connection, tenant)
+            await connection.execute(statements.text("prune_portal_sessions"), PRUNE_BATCH_SIZE)
+            expires_at: datetime = await connection.fetchval(
+                statements.text("open_portal_session"), token, code, session_id, tenant, read_only, seconds
+            )
+            details = {"read_only": read_only, "expires_in_seconds": seconds}
+            action, name = AuditAction.PORTAL_SESSION_CREATE, session_actor(session_id)
+            await audit.append(connection, author, tenant, action, tenant, name=name, details=details)
+        return expires_at
+
+    async def read(self, token: bytes) -> PortalSession | None:
+        """Return the token's session if it is active."""
+        async with self._database.connection() as connection:
+            row = await connection.fetchrow(statements.text("read_portal_session"), token)
+        return None if row is None else PortalSession(*row)
+
+    async def redeem(self, organization: str, *, code: bytes, token: bytes) -> PortalSession | None:
+        """Replace an unused code with `token`. Return its session if that is active and belongs to `organization`."""
+        async with self._database.connection() as connection:
+            await connection.execute(statements.text("redeem_portal_code"), code, organization, token)
+        return await self.read(token)
+
+    async def revoke_all(self, tenant: str, author: AuditActor) -> None:
+        async with self._database.transaction() as connection:
+            await connection.execute(statements.text("revoke_portal_sessions"), tenant)
+            await audit.append(connection, author, tenant, AuditAction.PORTAL_SESSION_REVOKE, tenant)
+
+    async def count_request(self, tenant: str, quota: PortalQuota) -> tuple[int, int]:
+        """Count a request. Return how many there were in the current minute, and the seconds left in that minute."""
+        async with self._database.connection() as connection:
+            row = await connection.fetchrow(statements.text("count_portal_request"), tenant, quota)
+        assert row is not None, "an upsert returns its row"
+        return row[0], row[1]

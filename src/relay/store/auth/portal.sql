@@ -1,0 +1,47 @@
+-- Portal sessions, keyed by the hashes of their tokens and codes.
+
+-- name: open_portal_session
+-- parameters: token's sha256, code's sha256, session id, tenant, read only, seconds
+-- index:
+insert into portal_tokens (sha256, is_code, session_id, tenant, read_only, expires_at)
+select s.sha256, s.is_code, $3, $4, $5, now() + $6::integer * interval '1 second'
+from (values ($1::bytea, false), ($2::bytea, true)) as s (sha256, is_code)
+returning expires_at;
+
+-- name: read_portal_session
+-- parameters: token's sha256
+-- index: portal_tokens_pkey, tenants_pkey
+select p.session_id, t.id, t.name, t.uid, t.parent, p.read_only, p.expires_at
+from portal_tokens p
+cross join lateral (select t0.* from tenants t0 where t0.id = p.tenant offset 0) t
+where p.sha256 = $1 and not p.is_code and clock_timestamp() < p.expires_at and t.removed_at is null;
+
+-- name: redeem_portal_code
+-- parameters: code's sha256, organization, new token's sha256
+-- index: portal_tokens_pkey, tenants_pkey
+update portal_tokens p set sha256 = $3, is_code = false
+where p.sha256 = $1 and p.is_code and $2 = (select t.parent from tenants t where t.id = p.tenant);
+
+-- name: revoke_portal_sessions
+-- parameters: tenant
+-- index: portal_tokens_of_tenant
+delete from portal_tokens p where p.tenant = $1;
+
+-- name: prune_portal_sessions
+-- parameters: limit
+-- index: portal_tokens_expiry
+-- Delete expired tokens and codes, skipping those that another transaction is deleting.
+delete from portal_tokens
+where sha256 = any (array(
+    select p.sha256 from portal_tokens p where p.expires_at <= now() order by p.expires_at limit $1 for update skip locked
+));
+
+-- name: count_portal_request
+-- parameters: tenant, quota
+-- index: portal_usage_pkey
+-- Count a request, and return the number in the current minute and the seconds until that minute ends.
+insert into portal_usage as u values ($1, $2, now(), 1)
+on conflict (tenant, quota) do update
+set since = case when u.since > now() - interval '1 minute' then u.since else now() end,
+    used = case when u.since > now() - interval '1 minute' then u.used + 1 else 1 end
+returning u.used, ceil(extract(epoch from u.since + interval '1 minute' - now()))::integer;
