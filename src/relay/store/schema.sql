@@ -66,7 +66,8 @@ CREATE TYPE public.signature_profile AS ENUM (
     'standard',
     'stripe',
     'github',
-    'none'
+    'none',
+    'svix'
 );
 
 CREATE TYPE public.transport AS ENUM (
@@ -116,6 +117,9 @@ CREATE TABLE public.endpoints (
     filter jsonb,
     public_only boolean DEFAULT false NOT NULL,
     portal_fields text[] DEFAULT '{}'::text[] NOT NULL,
+    channels text[] DEFAULT '{}'::text[] NOT NULL,
+    uid text,
+    svix_id text,
     CONSTRAINT endpoints_burst_check CHECK (((burst >= 1) AND (burst <= 100000))),
     CONSTRAINT endpoints_check CHECK (((previous_secret_id IS NULL) = (previous_secret_expires_at IS NULL))),
     CONSTRAINT endpoints_disable_after_seconds_check CHECK ((disable_after_seconds >= (1)::double precision)),
@@ -125,7 +129,7 @@ CREATE TABLE public.endpoints (
     CONSTRAINT endpoints_method_check CHECK ((method = ANY (ARRAY['POST'::text, 'PUT'::text, 'PATCH'::text]))),
     CONSTRAINT endpoints_name_check CHECK ((name <> ''::text)),
     CONSTRAINT endpoints_rate_per_second_check CHECK (((rate_per_second > (0)::double precision) AND (rate_per_second <= (100000)::double precision))),
-    CONSTRAINT endpoints_retry_on_check CHECK ((retry_on = ANY (ARRAY['transient'::text, 'any'::text]))),
+    CONSTRAINT endpoints_retry_on_check CHECK ((retry_on = ANY (ARRAY['transient'::text, 'any'::text, 'all'::text]))),
     CONSTRAINT endpoints_secret_check CHECK (((secret_id IS NOT NULL) OR (removed_at IS NOT NULL))),
     CONSTRAINT endpoints_timeout_seconds_check CHECK ((timeout_seconds > (0)::double precision)),
     CONSTRAINT endpoints_when_disabled_check CHECK ((when_disabled = ANY (ARRAY['hold'::text, 'skip'::text])))
@@ -935,6 +939,10 @@ CREATE INDEX endpoints_previous_secret ON public.endpoints USING btree (previous
 CREATE INDEX endpoints_removed ON public.endpoints USING btree (id) WHERE (removed_at IS NOT NULL);
 
 CREATE INDEX endpoints_secret ON public.endpoints USING btree (secret_id);
+
+CREATE UNIQUE INDEX endpoints_svix_id ON public.endpoints USING btree (tenant, svix_id) WHERE ((svix_id IS NOT NULL) AND (removed_at IS NULL));
+
+CREATE UNIQUE INDEX endpoints_uid ON public.endpoints USING btree (tenant, uid) WHERE ((uid IS NOT NULL) AND (removed_at IS NULL));
 
 CREATE INDEX endpoints_unmasked ON public.endpoints USING btree (id) WHERE (NOT is_masked);
 

@@ -38,6 +38,7 @@ _LANGUAGES = {
 }
 _LIBRARIES: Mapping[str, tuple[str, ...]] = {
     SignatureProfile.STANDARD: ("standardwebhooks.", "svix.", "new Webhook("),
+    SignatureProfile.SVIX: ("svix.", "new Webhook("),
     SignatureProfile.STRIPE: ("stripe.", "new Stripe("),
     SignatureProfile.GITHUB: ("await verifyWithFallback(",),
 }

@@ -16,12 +16,20 @@ from relay.domain.endpoints.config import (
     SignatureProfile,
     TlsOptions,
     Transport,
+    WhenDisabled,
 )
 
 OLD = EndpointConfig(name="ledger", url="https://example.com/old-token", headers={"X-Api-Key": "old-token"})
 NEW = EndpointConfig(
     retry_on=RetryOn.ANY,
     success_statuses=(302,),
+    channels=("eu",),
+    uid="books",
+    svix_id="ep_1",
+    max_age_seconds=1.0,
+    disable_after_seconds=1.0,
+    when_disabled=WhenDisabled.SKIP,
+    filter={"type": "a"},
     method=HttpMethod.PUT,
     description="The ledger",
     metadata={"team": "billing"},
@@ -52,7 +60,8 @@ def test_unchanged_fields_are_omitted() -> None:
 
 
 def test_sensitive_values_are_hidden() -> None:
-    assert [each.field for each in config_changes(OLD, NEW) if each.hidden] == ["url", "headers", "tls", "oauth2"]
+    hidden = [each.field for each in config_changes(OLD, NEW) if each.hidden]
+    assert hidden == ["url", "headers", "metadata", "tls", "oauth2"]
     assert "token" not in repr(config_changes(OLD, NEW))
     assert "token" not in repr(config_details(NEW))
 

@@ -42,7 +42,7 @@ def test_signature_headers_collide_only_with_their_own_profile() -> None:
     secret = signing.new_secret(bytes(signing.SECRET_ENTROPY_BYTES))
     signers = [signing.create_signer(profile, (secret,)) for profile in SignatureProfile]
     names = {name for signer in signers for name, _ in signer.headers(0, UUID(int=1), "invoice.paid", b"")}
-    assert len(names) == 9
+    assert len(names) == 12
     for signer in signers:
         own = {name for name, _ in signer.headers(0, UUID(int=1), "invoice.paid", b"")}
         assert set(signature_collisions(names, signer.profile)) == own

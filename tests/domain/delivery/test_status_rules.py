@@ -22,6 +22,11 @@ def test_any_retries_every_failure_status_except_410():
     assert [status for status in range(300, 600) if verdict(SendResult(status), ANY) is not Retry] == [410]
 
 
+def test_all_retries_410_too():
+    rules = StatusRules(retry_on=RetryOn.ALL)
+    assert {verdict(SendResult(status), rules) for status in range(300, 600)} == {Retry}
+
+
 def test_any_keeps_the_attempt_limit_and_the_egress_policy():
     assert verdict(SendResult(404), ANY, attempt=DEFAULT.max_attempts) is MoveToDeadLetters
     assert verdict(SendResult(error_class=ErrorClass.REFUSED_ADDRESS), ANY) is MoveToDeadLetters

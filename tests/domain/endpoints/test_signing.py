@@ -15,13 +15,14 @@ from hypothesis import strategies as st
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import SignatureProfile
 from relay.domain.endpoints.signing import InvalidSecret, Signer, check_secret, create_signer, new_secret
+from relay.domain.svix import ids
 
 DELIVERY = UUID("0197c0de-0000-7000-8000-000000000001")
 AT = 1_614_265_330
 BODY = b'{"test": 2432232314}'
 NEW, OLD = new_secret(bytes(range(32))), new_secret(bytes(range(1, 33)))
 SIGNING = [profile for profile in SignatureProfile if profile is not SignatureProfile.NONE]
-TEXT_PROFILES = [profile for profile in SignatureProfile if profile is not SignatureProfile.STANDARD]
+TEXT_PROFILES = [profile for profile in SignatureProfile if profile not in ("standard", "svix")]
 
 
 class MessageId(UUID):
@@ -50,6 +51,20 @@ def test_standard_matches_reference_test_vector() -> None:
         "webhook-timestamp": "1614265330",
         "webhook-signature": "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=",
     }
+
+
+def test_svix_sends_the_message_id_under_both_sets_of_names() -> None:
+    headers = _sign(SignatureProfile.SVIX, NEW, OLD)
+    assert headers["svix-id"] == ids.encode(ids.MESSAGE, DELIVERY)
+    for name in ("id", "timestamp", "signature"):
+        assert headers[f"svix-{name}"] == headers[f"webhook-{name}"]
+
+
+def test_svix_accepts_longer_keys_than_standard() -> None:
+    secret = "whsec_" + base64.b64encode(bytes(75)).decode()
+    assert check_secret(SignatureProfile.SVIX, secret).expose() == secret
+    with pytest.raises(InvalidSecret):
+        check_secret(SignatureProfile.STANDARD, secret)
 
 
 def test_github_matches_documented_test_vector() -> None:
@@ -117,7 +132,7 @@ def test_signer_repr_hides_secret() -> None:
 def test_new_secret_is_valid_for_every_profile() -> None:
     entropy = bytes(range(100, 132))
     secret = new_secret(entropy)
-    assert [check_secret(profile, secret.expose()) for profile in SignatureProfile] == [secret] * 5
+    assert [check_secret(profile, secret.expose()) for profile in SignatureProfile] == [secret] * 6
     assert base64.b64decode(secret.expose().removeprefix("whsec_")) == entropy
 
 

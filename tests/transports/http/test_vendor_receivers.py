@@ -61,6 +61,7 @@ def github_documented_check(secret: str, headers: dict[str, str], body: bytes) -
 RECEIVERS: list[tuple[SignatureProfile, Receiver]] = [
     (SignatureProfile.STANDARD, standard_webhooks),
     (SignatureProfile.STANDARD, svix_library),
+    (SignatureProfile.SVIX, svix_library),
     (SignatureProfile.STRIPE, stripe_library),
     (SignatureProfile.RELAY, stripe_library_with_relay_headers),
     (SignatureProfile.GITHUB, github_documented_check),

@@ -34,6 +34,7 @@ FIELD_FLAGS = {
     "name": "--name",
     "event_types": "--event-type",
     "filter": "--filter",
+    "channels": "--channel",
     "headers": "--header",
     "retry": "--retry",
     "secret": "--secret-file",
@@ -57,6 +58,7 @@ RESETTABLE: Mapping[str, tuple[str, object]] = {
     "success-statuses": ("success_statuses", []),
     "metadata": ("metadata", {}),
     "filter": ("filter", None),
+    "channels": ("channels", []),
     "tls": ("tls", None),
     "oauth2": ("oauth2", None),
 }
@@ -87,6 +89,13 @@ def endpoint_options(*, defaults: bool) -> Callable[[F], F]:
             help=describe("An event type to subscribe to. Can be repeated.", "Default: all types."),
         ),
         filter_options,
+        click.option(
+            "--channel",
+            "channels",
+            multiple=True,
+            metavar="NAME",
+            help="Receive only events that have this channel. Can be repeated.",
+        ),
         *(
             click.option(
                 option.flag,
@@ -107,7 +116,9 @@ def endpoint_options(*, defaults: bool) -> Callable[[F], F]:
             help="A custom header whose value, such as a credential, is read from a file. Can be repeated.",
         ),
         click.option(
-            "--preset", type=click.Choice(list(PRESETS)), help="Retry for three days instead of half an hour."
+            "--preset",
+            type=click.Choice(list(PRESETS)),
+            help="Retry for three days (patient) or 28 hours (svix) instead of half an hour.",
         ),
         click.option(
             "--retry",
@@ -164,6 +175,7 @@ def read_body(given: Mapping[str, Any], streams: Streams) -> dict[str, Any]:
         "name": given["name"],
         "event_types": list(given["types"]) or None,
         "filter": read_filter(given["filter_text"], given["filter_file"], streams),
+        "channels": list(given["channels"]) or None,
         **{option.name: given[option.name] for option in OPTIONS},
         "headers": headers or None,
         "retry": _retry(given["preset"], given["retry"]) or None,

@@ -30,7 +30,7 @@ class RetryPolicy:
     def with_overrides(self, overrides: Mapping[str, object]) -> RetryPolicy:
         """Return this policy with an endpoint's validated overrides applied.
 
-        The overrides are either `{"preset": "patient"}` or any of `max_attempts`, `base_seconds`, `max_seconds` and
+        The overrides are either a `preset` from `PRESETS` or any of `max_attempts`, `base_seconds`, `max_seconds` and
         `window_seconds`.
         """
         if "preset" in overrides:
@@ -71,12 +71,15 @@ PATIENT = RetryPolicy(
 min, which is still within `window_seconds`.
 """
 
+SVIX = replace(PATIENT, max_attempts=8, max_seconds=10 * _HOUR, schedule=(*PATIENT.schedule[:6], 10 * _HOUR))
+"""The schedule of Svix: eight attempts over 27 h 35 min."""
+
 
 # These settings allow 57 attempts in one day, or up to 70 if jitter shortens the delays.
 CHAT_RETRY_OVERRIDES: Mapping[str, object] = {"max_attempts": 75, "max_seconds": 1800.0, "window_seconds": _DAY}
 """The retry settings for chat endpoints, which can be rate limited for hours."""
 
-PRESETS = {"patient": PATIENT}
+PRESETS = {"patient": PATIENT, "svix": SVIX}
 
 
 def delay(policy: RetryPolicy, failed_attempt: int, draw: float) -> float:

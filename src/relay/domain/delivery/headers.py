@@ -31,6 +31,9 @@ RESERVED_PREFIXES = ("ce-", "proxy-", "relay-")
 SIGNATURE_HEADERS: Mapping[SignatureProfile, frozenset[str]] = {
     SignatureProfile.RELAY: frozenset({"relay-signature", "relay-timestamp"}),
     SignatureProfile.STANDARD: frozenset({"webhook-id", "webhook-signature", "webhook-timestamp"}),
+    SignatureProfile.SVIX: frozenset(
+        {"svix-id", "svix-signature", "svix-timestamp", "webhook-id", "webhook-signature", "webhook-timestamp"}
+    ),
     SignatureProfile.STRIPE: frozenset({"stripe-signature"}),
     SignatureProfile.GITHUB: frozenset({"x-github-delivery", "x-github-event", "x-hub-signature-256"}),
     SignatureProfile.NONE: frozenset(),

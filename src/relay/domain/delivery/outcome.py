@@ -30,7 +30,7 @@ the circuit breaker tracks the endpoint and not its proxy. A request that Relay 
 because it may have been sent, but it counts toward a separate limit: see `internal_failure`.
 
 Two endpoint options change the table. A status in `success_statuses` is `accepted`. With `retry_on` set to `any`, the
-`redirected` and `rejected` rows are retryable.
+`redirected` and `rejected` rows are retryable. With `all`, so is 410.
 """
 
 from __future__ import annotations
@@ -237,6 +237,12 @@ _BY_PLATFORM_STATUS = {
     PlatformStatus.UNPROVEN: _ODD_STATUS,
 }
 
+_ALSO_RETRIED = {
+    RetryOn.TRANSIENT: (),
+    RetryOn.ANY: (_REDIRECTED, _REJECTED),
+    RetryOn.ALL: (_REDIRECTED, _REJECTED, _GONE),
+}
+
 _RESPONDED = EndpointFeedback(responded=True)
 _ACKED = Decision(OutcomeClass.SUCCESS, OutcomeReason.ACCEPTED, Acked(), _RESPONDED)
 _RECEIVED = Decision(OutcomeClass.SUCCESS, OutcomeReason.ACCEPTED, Received(), _RESPONDED)
@@ -294,7 +300,7 @@ def decide(  # noqa: PLR0913 - grouping the arguments would create an object for
         return Decision(classification.outcome_class, classification.reason, HandBack(HandBackReason.LOCAL), None)
     if classification is _CUT_SHORT:
         return _interrupted(internal_failure.delay_after_cut_short(retry, internal_failures, cut_short_tries))
-    if rules.retry_on is RetryOn.ANY and classification in (_REDIRECTED, _REJECTED):
+    if classification in _ALSO_RETRIED[rules.retry_on]:
         classification = replace(classification, outcome_class=OutcomeClass.RETRYABLE)
     if classification.outcome_class is OutcomeClass.PERMANENT:
         return _permanent_failure(classification)

@@ -33,6 +33,7 @@ class SignatureProfile(StrEnum):
 
     RELAY = "relay"
     STANDARD = "standard"
+    SVIX = "svix"
     STRIPE = "stripe"
     GITHUB = "github"
     NONE = "none"
@@ -46,10 +47,11 @@ class AckMode(StrEnum):
 
 
 class RetryOn(StrEnum):
-    """Which failed responses are retried: only those that are usually temporary, or all except 410."""
+    """Which failed responses are retried: those that are usually temporary, any except 410, or all."""
 
     TRANSIENT = "transient"
     ANY = "any"
+    ALL = "all"
 
 
 class HttpMethod(StrEnum):
@@ -217,8 +219,8 @@ class EndpointConfig:
             flag="--retry-on",
             label="Retry on",
             description=(
-                "Which failed responses are retried: those that are usually temporary (`transient`), or all except "
-                "410 (`any`)."
+                "Which failed responses are retried: those that are usually temporary (`transient`), all except "
+                "410 (`any`), or 410 too (`all`)."
             ),
             section="retries",
         ),
@@ -277,6 +279,11 @@ class EndpointConfig:
     tls: TlsOptions | None = None
     oauth2: OAuth2Options | None = None
     filter: dict[str, object] | None = None
+    # If not empty, the endpoint receives only events that have one of these channels.
+    channels: tuple[str, ...] = ()
+    uid: str | None = None
+    # The ID that the endpoint had in Svix, if it was imported.
+    svix_id: str | None = None
 
 
 OPTIONS = declared_options(EndpointConfig)

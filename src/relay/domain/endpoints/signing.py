@@ -5,9 +5,12 @@ Every profile is an HMAC-SHA256 over the exact body bytes, arranged so that the 
     profile    key                           signed                  header
     relay      UTF-8 of the whole secret     <seconds>.<body>        Relay-Signature: v1=<hex>[,v1=<hex>]
     standard   base64-decoded after whsec_   <id>.<seconds>.<body>   webhook-signature: v1,<base64>[ v1,<base64>]
+    svix       as `standard`                 as `standard`           webhook-signature, and the same in svix-signature
     stripe     UTF-8 of the whole secret     <seconds>.<body>        Stripe-Signature: t=<seconds>,v1=<hex>[,v1=<hex>]
     github     UTF-8 of the whole secret     <body>                  X-Hub-Signature-256: sha256=<hex>
     none       –                             –                       –
+
+The ID is the delivery's for `standard`. For `svix`, it is the message ID, which is the same for all endpoints.
 
 During the overlap period of a rotation, both secrets sign, newest first. GitHub's header holds one signature, so that
 profile uses only the new secret. A signer keeps secrets only as hash states, which are never printed.
@@ -16,6 +19,7 @@ Secrets are validated when they are saved, so signing cannot fail:
 
 - A generated secret is `whsec_` + base64 of 32 random bytes, and works with every profile.
 - A custom secret for `standard` is `whsec_` + base64 (standard alphabet, padded) of 24 to 64 bytes.
+  `svix` allows up to 75 bytes, as Svix does.
 - A custom secret for any other profile is 16 to 256 printable ASCII characters without leading or trailing spaces. The
   whole string is the key, including any `whsec_` prefix.
 """
@@ -31,11 +35,15 @@ from uuid import UUID
 
 from relay.domain.auth.secret import Secret
 from relay.domain.endpoints.config import SignatureProfile
+from relay.domain.svix import ids
 
 SECRET_PREFIX = "whsec_"  # noqa: S105 - a prefix, not a secret
 SECRET_ENTROPY_BYTES = 32
 
-_MIN_KEY_BYTES, _MAX_KEY_BYTES = 24, 64
+_MIN_KEY_BYTES = 24
+_MAX_KEY_BYTES = {SignatureProfile.STANDARD: 64, SignatureProfile.SVIX: 75}
+"""The profiles whose secret is a base64-encoded key, and that key's maximum size."""
+
 _BLOCK_BYTES = 64
 _INNER_PAD = bytes(byte ^ 0x36 for byte in range(256))
 _OUTER_PAD = bytes(byte ^ 0x5C for byte in range(256))
@@ -80,17 +88,22 @@ class Signer:
     profile: SignatureProfile
     keys: tuple[_HmacKey, ...] = field(repr=False)
 
-    def headers(self, timestamp: int, delivery_id: UUID, event_type: str, body: bytes) -> Headers:
-        """Return the signature headers for one attempt. `timestamp` is in Unix seconds."""
+    def headers(self, timestamp: int, signed_id: UUID, event_type: str, body: bytes) -> Headers:
+        """Return the signature headers for one attempt.
+
+        `timestamp` is in Unix seconds. `signed_id` is the receipt's ID for `svix`, and otherwise the delivery's.
+        """
         match self.profile:
             case SignatureProfile.RELAY:
                 return _relay(self.keys, timestamp, body)
             case SignatureProfile.STANDARD:
-                return _standard(self.keys, timestamp, str(delivery_id), body)
+                return _standard(self.keys, timestamp, str(signed_id), body)
+            case SignatureProfile.SVIX:
+                return _svix(self.keys, timestamp, signed_id, body)
             case SignatureProfile.STRIPE:
                 return _stripe(self.keys, timestamp, body)
             case SignatureProfile.GITHUB:
-                return _github(self.keys[0], str(delivery_id), event_type, body)
+                return _github(self.keys[0], str(signed_id), event_type, body)
             case SignatureProfile.NONE:
                 return ()
             case _:
@@ -100,14 +113,13 @@ class Signer:
 def create_signer(profile: SignatureProfile, secrets: tuple[Secret, ...]) -> Signer:
     """Build a signer from one secret, or from two (newest first) while a replaced secret is still valid.
 
-    Raises `InvalidSecret` if a `standard` secret is malformed, and `ValueError` if there are no secrets.
+    Raises `InvalidSecret` if a base64 secret is malformed, and `ValueError` if there are no secrets.
     """
     if profile is SignatureProfile.NONE:
         return Signer(profile, ())
     if not secrets:
         raise ValueError(f"the signature profile {profile} needs a secret")
-    to_bytes = _decode_standard if profile is SignatureProfile.STANDARD else str.encode
-    return Signer(profile, tuple(_HmacKey(to_bytes(secret.expose())) for secret in secrets))
+    return Signer(profile, tuple(_HmacKey(_key(profile, secret.expose())) for secret in secrets))
 
 
 def new_secret(entropy: bytes) -> Secret:
@@ -128,12 +140,15 @@ def check_secret(profile: SignatureProfile, text: str) -> Secret:
         raise InvalidSecret(
             "the secret must be 16 to 256 printable ASCII characters without leading or trailing spaces"
         )
-    if profile is SignatureProfile.STANDARD:
-        _decode_standard(text)
+    _key(profile, text)
     return Secret(text)
 
 
-def _decode_standard(text: str) -> bytes:
+def _key(profile: SignatureProfile, text: str) -> bytes:
+    return _decode_standard(text, _MAX_KEY_BYTES[profile]) if profile in _MAX_KEY_BYTES else text.encode()
+
+
+def _decode_standard(text: str, max_bytes: int) -> bytes:
     encoded = text.removeprefix(SECRET_PREFIX)
     if len(encoded) == len(text):
         raise InvalidSecret("a Standard Webhooks secret must start with whsec_")
@@ -146,10 +161,8 @@ def _decode_standard(text: str) -> bytes:
         raise InvalidSecret(
             "whsec_ must be followed by standard base64 (using + and /), padded with = to a multiple of four characters"
         )
-    if not _MIN_KEY_BYTES <= len(key) <= _MAX_KEY_BYTES:
-        raise InvalidSecret(
-            f"whsec_ must be followed by the base64 of {_MIN_KEY_BYTES} to {_MAX_KEY_BYTES} random bytes"
-        )
+    if not _MIN_KEY_BYTES <= len(key) <= max_bytes:
+        raise InvalidSecret(f"whsec_ must be followed by the base64 of {_MIN_KEY_BYTES} to {max_bytes} random bytes")
     return key
 
 
@@ -166,6 +179,11 @@ def _standard(keys: tuple[_HmacKey, ...], timestamp: int, message_id: str, body:
     # Separate signatures with exactly one space. The Python Standard Webhooks library fails on more than one.
     signature = " ".join(["v1," + b64encode(key.mac(prefix, body)).decode() for key in keys])
     return ("webhook-id", message_id), ("webhook-timestamp", seconds), ("webhook-signature", signature)
+
+
+def _svix(keys: tuple[_HmacKey, ...], timestamp: int, receipt_id: UUID, body: bytes) -> Headers:
+    standard = _standard(keys, timestamp, ids.encode(ids.MESSAGE, receipt_id), body)
+    return (*standard, *[(name.replace("webhook-", "svix-"), value) for name, value in standard])
 
 
 def _stripe(keys: tuple[_HmacKey, ...], timestamp: int, body: bytes) -> Headers:

@@ -44,8 +44,9 @@ from relay.web import timestamps
 
 MAX_NAME_LENGTH = 100
 MAX_PATTERNS = 100
+MAX_CHANNELS = 10
 _DAY = 86_400.0
-_NULLABLE = ("retry", "tls", "oauth2", "filter", *(option.name for option in OPTIONS if option.nullable))
+_NULLABLE = ("uid", "retry", "tls", "oauth2", "filter", *(option.name for option in OPTIONS if option.nullable))
 
 CLOSED_BY_HELP = (
     "Why deliveries to the endpoint are currently blocked, such as `breaker` (the circuit breaker) or "
@@ -76,6 +77,12 @@ Patterns = Annotated[
     Field(min_length=1, max_length=MAX_PATTERNS),
     AfterValidator(without_duplicates),
 ]
+Channels = Annotated[
+    list[Annotated[Text, Field(pattern=r"^[A-Za-z0-9_.:-]{1,128}$")]],
+    Field(max_length=MAX_CHANNELS),
+    AfterValidator(without_duplicates),
+]
+Uid = Annotated[Text, Field(pattern=r"^[A-Za-z0-9_.-]{1,256}$")]
 CustomHeaders = Annotated[dict[Text, Text], AfterValidator(_check_headers)]
 Statuses = Annotated[
     list[Annotated[int, Field(strict=True, ge=200, le=599)]], Field(max_length=400), AfterValidator(without_duplicates)
@@ -139,7 +146,7 @@ class RetryRule(BaseModel):
 
     model_config = request_config({"preset": "patient"})
 
-    preset: Literal["patient"] | None = None
+    preset: Literal["patient", "svix"] | None = None
     max_attempts: Annotated[int, Field(strict=True, ge=1, le=1000)] | None = None
     base_seconds: Annotated[float, Field(strict=True, ge=0.001, le=_DAY)] | None = None
     max_seconds: Annotated[float, Field(strict=True, ge=0.001, le=7 * _DAY)] | None = None
@@ -185,6 +192,8 @@ class EndpointNew(BaseModel):
         description="The types to subscribe to: exact types, patterns such as `invoice.*` and `*.created`, or `*`.",
     )
     filter: FilterPattern | None = Field(None, description=FILTER_HELP)
+    channels: Channels = Field([], description="If not empty, events must have at least one of these channels.")
+    uid: Uid | None = Field(None, description="Your own ID for the endpoint in `/api/v1`. Unique within the tenant.")
     retry: RetryRule | None = Field(None, description="The retry policy. Null uses the installation's default.")
     headers: CustomHeaders = Field(
         {}, description="Additional request headers, such as Authorization. Not supported for chat endpoints."
@@ -207,7 +216,8 @@ class EndpointNew(BaseModel):
 @_with_options(_change_field)
 class EndpointChange(BaseModel):
     """Changes to an endpoint. Omitted fields keep their values, and so do masked values that you send back. Null resets
-    `retry`, `timeout_seconds`, `max_age_seconds`, `disable_after_seconds`, `description`, `filter`, `tls` or `oauth2`.
+    `retry`, `timeout_seconds`, `max_age_seconds`, `disable_after_seconds`, `description`, `filter`, `uid`, `tls` or
+    `oauth2`.
     """
 
     model_config = request_config(
@@ -219,6 +229,8 @@ class EndpointChange(BaseModel):
     name: Name | None = None
     event_types: Patterns | None = None
     filter: FilterPattern | None = None
+    channels: Channels | None = None
+    uid: Uid | None = None
     retry: RetryRule | None = None
     headers: CustomHeaders | None = None
     success_statuses: Statuses | None = None
@@ -246,6 +258,8 @@ class EndpointShown(BaseModel, _OptionTypes):
     transport: Transport
     event_types: list[str] = Field(examples=[["invoice.*"]])  # type: ignore[assignment]  # JSON has no tuples
     filter: dict[str, Any] | None
+    channels: list[str]  # type: ignore[assignment]  # JSON has no tuples
+    uid: str | None
     retry: dict[str, Any] | None
     headers: dict[str, str] = Field(
         description="Values that may be credentials appear as `***`. Sending `***` back keeps the stored value."
@@ -314,6 +328,8 @@ def _fields(endpoint: Endpoint, *, full_url: bool) -> dict[str, Any]:
         "transport": config.transport,
         "event_types": list(config.event_types),
         "filter": config.filter,
+        "channels": list(config.channels),
+        "uid": config.uid,
         "retry": config.retry,
         "headers": mask_headers(config.headers),
         "success_statuses": list(config.success_statuses),

@@ -41,7 +41,14 @@ from relay.services.fields import TENANT_HELP, FilterText, PageQuery
 from relay.services.parsing import invalid_field, not_found
 from relay.services.receipts.models import DeliveryPage, Status
 from relay.services.receipts.views import list_delivery
-from relay.store.db.errors import CredentialsUnreadable, EndpointChanged, LimitReached, NameTaken, StoreUnavailable
+from relay.store.db.errors import (
+    CredentialsUnreadable,
+    EndpointChanged,
+    EndpointUidTaken,
+    LimitReached,
+    NameTaken,
+    StoreUnavailable,
+)
 from relay.store.endpoints.config import NEWEST
 from relay.web import paging, timestamps
 from relay.web.problems import ErrorCode, FieldError, Problem, ProblemError, invalid, pointer, reject
@@ -54,6 +61,7 @@ _NAME_ATTEMPTS = 5
 _CHANGE_ATTEMPTS = 5
 _DEAD_LETTER_BATCH = 500
 
+UID_TAKEN = "Another endpoint already has this uid."
 _NAME_TAKEN = "Another endpoint already has this name."
 _UNREADABLE = "No encryption key can decrypt the stored value. Send the real value in the same request."
 _STALE = Problem(
@@ -103,6 +111,8 @@ async def create_endpoint(ctx: Context, new: EndpointNew) -> Versioned[EndpointC
             )
         except NameTaken:
             continue
+        except EndpointUidTaken:
+            raise invalid_field("uid", UID_TAKEN) from None
         except LimitReached as error:
             detail = f"The tenant's max_endpoints is {error.limit}. Remove an endpoint, or ask for a higher limit."
             raise reject(ErrorCode.LIMIT_REACHED, detail, limit=error.limit) from None
@@ -148,6 +158,8 @@ async def change_endpoint(
         changed = await _retry_if_changed(partial(_change, ctx, endpoint_id, change, revisions), revisions)
     except NameTaken:
         raise invalid_field("name", _NAME_TAKEN) from None
+    except EndpointUidTaken:
+        raise invalid_field("uid", UID_TAKEN) from None
     except CredentialsUnreadable as error:
         raise invalid([FieldError(pointer(field), _UNREADABLE) for field in error.fields]) from None
     return _versioned(ctx, changed)

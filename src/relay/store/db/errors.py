@@ -122,6 +122,10 @@ class NameTaken(Exception):
     """The name is already in use."""
 
 
+class EndpointUidTaken(Exception):
+    """Another endpoint of the tenant has the uid or the imported ID."""
+
+
 _Classes = tuple[type[Exception], ...]
 
 _TRANSLATIONS: tuple[tuple[_Classes, type[Exception], str], ...] = (

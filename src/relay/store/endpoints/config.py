@@ -37,7 +37,7 @@ from relay.store.auth import audit
 from relay.store.auth.tenants import hold_tenant
 from relay.store.db import statements
 from relay.store.db.database import Connection, Database
-from relay.store.db.errors import CredentialsUnreadable, EndpointChanged, LimitReached, NameTaken
+from relay.store.db.errors import CredentialsUnreadable, EndpointChanged, EndpointUidTaken, LimitReached, NameTaken
 from relay.store.encryption.keys import store_secret
 from relay.store.encryption.vault import DecryptionFailed, Vault
 from relay.store.endpoints.rows import config_json, decrypt_credentials, read_config, store_credentials
@@ -362,6 +362,8 @@ async def _write_unique(connection: Connection, statement: str, *arguments: obje
     try:
         row = await connection.fetchrow(statements.text(statement), *arguments)
     except asyncpg.UniqueViolationError as error:
+        if error.constraint_name in ("endpoints_uid", "endpoints_svix_id"):
+            raise EndpointUidTaken from error
         raise NameTaken("an endpoint with this name already exists") from error
     assert row is not None, "the row was locked or created in this transaction"
     return row

@@ -7,11 +7,11 @@ with made as (
     insert into endpoints (id, tenant, secret_id, credential, name, url, transport, event_types, rate_per_second, burst,
                            max_in_flight, timeout_seconds, retry, ack, signature, headers, retry_on, success_statuses, method,
                            description, metadata, tls, oauth2, filter, config_secret_id, is_masked,
-                           max_age_seconds, disable_after_seconds, when_disabled)
+                           max_age_seconds, disable_after_seconds, when_disabled, channels, uid, svix_id)
     select $1, $2, $4, $5, c.name, c.url, c.transport, c.event_types, c.rate_per_second, c.burst,
            c.max_in_flight, c.timeout_seconds, c.retry, c.ack, c.signature, c.headers, c.retry_on, c.success_statuses,
            c.method, c.description, c.metadata, c.tls, c.oauth2, c.filter, $6, true,
-           c.max_age_seconds, c.disable_after_seconds, c.when_disabled
+           c.max_age_seconds, c.disable_after_seconds, c.when_disabled, c.channels, c.uid, c.svix_id
     from jsonb_populate_record(null::endpoints, $3::text::jsonb) c
     returning *
 ), state as (
@@ -81,7 +81,7 @@ set name = c.name, url = c.url, event_types = c.event_types, rate_per_second = c
     signature = c.signature, headers = c.headers, retry_on = c.retry_on, success_statuses = c.success_statuses,
     method = c.method, description = c.description, metadata = c.metadata, tls = c.tls, oauth2 = c.oauth2,
     filter = c.filter, max_age_seconds = c.max_age_seconds, disable_after_seconds = c.disable_after_seconds,
-    when_disabled = c.when_disabled,
+    when_disabled = c.when_disabled, channels = c.channels, uid = c.uid,
     config_secret_id = $4, is_masked = true, revision = e.revision + 1, updated_at = now()
 from jsonb_populate_record(null::endpoints, $3::text::jsonb) c
 where e.tenant = $1 and e.id = $2 and e.removed_at is null

@@ -1,6 +1,6 @@
 """Verify a delivery's signature, timestamp and digest, as a real endpoint would.
 
-The four signature profiles are implemented from their published specifications and share no code with Relay's signing.
+The signature profiles are implemented from their published specifications and share no code with Relay's signing.
 A request passes only if it has at least one signature header and all of them are valid.
 """
 
@@ -14,6 +14,7 @@ import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
+from functools import partial
 
 from relay.domain.auth.secret import Secret
 
@@ -181,13 +182,18 @@ def _check_github(received: _Received) -> None:
     received.require_match([digest], (_hex_hmac(secret, received.body) for secret in received.secrets))
 
 
-def _check_standard(received: _Received) -> None:
-    """Check Standard Webhooks' space-separated `v1,<base64>` signatures over `<id>.<timestamp>.<body>`."""
-    message_id = received.require_header(b"webhook-id")
-    timestamp = received.require_header(b"webhook-timestamp")
-    signature = received.require_header(b"webhook-signature")
+def _check_standard(received: _Received, prefix: bytes = b"webhook") -> None:
+    """Check Standard Webhooks' space-separated `v1,<base64>` signatures over `<id>.<timestamp>.<body>`.
+
+    Svix's scheme is the same, with another `prefix` in the header names.
+    """
+    message_id = received.require_header(prefix + b"-id")
+    timestamp = received.require_header(prefix + b"-timestamp")
+    signature = received.require_header(prefix + b"-signature")
     if b"." in message_id:
-        raise _Rejected(VerificationFailureReason.SIGNATURE_MALFORMED, "webhook-id must not contain a period.")
+        raise _Rejected(
+            VerificationFailureReason.SIGNATURE_MALFORMED, f"{prefix.decode()}-id must not contain a period."
+        )
     if not _STANDARD_SIGNATURE.fullmatch(signature):
         raise _Rejected(VerificationFailureReason.SIGNATURE_MALFORMED, "Expected the format v1,<base64>[ v1,<base64>].")
     received.require_fresh(timestamp)
@@ -219,6 +225,7 @@ def _check_digest(received: _Received) -> None:
 _CHECKS: Mapping[bytes, Callable[[_Received], None]] = {
     b"relay-signature": _check_relay,
     b"webhook-signature": _check_standard,
+    b"svix-signature": partial(_check_standard, prefix=b"svix"),
     b"stripe-signature": _check_stripe,
     b"x-hub-signature-256": _check_github,
 }

@@ -16,7 +16,7 @@ from relay.domain.delivery.lifecycle import ClaimedDelivery
 from relay.domain.delivery.request import OutboundRequest, RequestOptions, SendResult
 from relay.domain.delivery.trace_context import next_traceparent, parse_traceparent
 from relay.domain.egress.masking import mask_url
-from relay.domain.endpoints.config import Destination, HttpMethod
+from relay.domain.endpoints.config import Destination, HttpMethod, SignatureProfile
 from relay.domain.endpoints.signing import Headers, Signer, create_signer
 from relay.transports.http.redaction import SIGNATURE, build_redactor
 from relay.transports.http.redirects import describe_redirect
@@ -95,12 +95,13 @@ def build(claimed: ClaimedDelivery, prepared: HttpDestination, *, timestamp: int
     # Also sign with the previous secret if the endpoint changed after the claim, as it does in a rotation.
     rotating = claimed.sign_with_previous or claimed.endpoint_revision < prepared.revision
     signer = prepared.overlap_signer if rotating else prepared.signer
+    signed_id = claimed.receipt_id if signer.profile is SignatureProfile.SVIX else claimed.id
     return OutboundRequest(
         url=prepared.url,
         display_url=prepared.display_url,
         headers=(
             ("Content-Type", prepared.content_type or encode_header_value(claimed.content_type)),
-            *signer.headers(timestamp, claimed.id, claimed.type, claimed.payload),
+            *signer.headers(timestamp, signed_id, claimed.type, claimed.payload),
             ("Relay-Delivery-Id", str(claimed.id)),
             ("Relay-Receipt-Id", ids.write(ids.RECEIPT, claimed.receipt_id)),
             ("Relay-Event-Id", encode_header_id(claimed.event_id)),

@@ -1,4 +1,4 @@
-"""Convert the filter, success statuses, metadata, TLS and OAuth2 settings of an endpoint to and from form values."""
+"""Convert an endpoint's filter, channels, success statuses, metadata, TLS and OAuth2 to and from form values."""
 
 from __future__ import annotations
 
@@ -15,6 +15,7 @@ _TLS = ("ca", "client_certificate", "client_key")
 _OAUTH2 = ("token_url", "client_id", "client_secret", "scopes")
 _GROUPS = {
     "filter": ("filter",),
+    "channels": ("channels",),
     "success_statuses": ("success_statuses",),
     "metadata": ("metadata",),
     "tls": _TLS,
@@ -29,6 +30,7 @@ def form_values(endpoint: Mapping[str, Any]) -> dict[str, str]:
     tls, oauth2 = endpoint["tls"] or {}, endpoint["oauth2"] or {}
     return {
         "filter": filter_text(endpoint["filter"]),
+        "channels": ", ".join(endpoint["channels"]),
         "success_statuses": ", ".join(map(str, endpoint["success_statuses"])),
         "metadata": "\n".join(f"{name}={value}" for name, value in endpoint["metadata"].items()),
         **{name: tls.get(name) or "" for name in _TLS},
@@ -50,6 +52,7 @@ def edited_body(form: Form, before: Mapping[str, str]) -> tuple[dict[str, Any], 
     pattern, errors = read_filter(form)
     values = {
         "filter": pattern,
+        "channels": form.text("channels").replace(",", " ").split(),
         "success_statuses": [_status(word) for word in form.text("success_statuses").replace(",", " ").split()],
         "metadata": {name.strip(): value.strip() for name, _, value in pairs},
         "tls": form.filled(*_TLS) or None,

@@ -203,6 +203,7 @@ def configuration_rows(endpoint: EndpointShown) -> Sequence[tuple[str, str]]:
         ("Transport", endpoint.transport),
         ("Event types", ", ".join(endpoint.event_types)),
         ("Filter", json.dumps(endpoint.filter, ensure_ascii=False) if endpoint.filter else "none"),
+        ("Channels", ", ".join(endpoint.channels) or "all"),
         *((option.label, format_value(getattr(endpoint, option.name)) or _unset(option)) for option in OPTIONS),
         ("Retry", describe_retry(endpoint.retry)),
         ("Success statuses", ", ".join(["2xx", *map(str, endpoint.success_statuses)])),

@@ -1,0 +1,1 @@
+"""Rules of the Svix-compatible API that other packages share."""
