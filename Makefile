@@ -70,9 +70,9 @@ run: $(RUNTIME)  ## Start Relay on this machine, send a first event and show its
 	$(BIN)/relay up --dev --demo
 
 .PHONY: test-tools
-test-tools: .tools/debian .tools/npm  ## Download the programs that the tests need (Chromium, Prometheus and others)
+test-tools: .tools/debian .tools/npm .tools/svix  ## Download the programs that the tests need (Chromium, Prometheus and others)
 
-.tools/npm .tools/wheels .tools/kubernetes: | $(DEV)
+.tools/npm .tools/svix .tools/wheels .tools/kubernetes: | $(DEV)
 .tools/%: scripts/install_test_tools.py | $(BIN)/python
 	@$(BIN)/python -m scripts.install_test_tools $*
 

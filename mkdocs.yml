@@ -39,6 +39,7 @@ nav:
       - guides/operational-events.md
       - guides/authentication.md
       - guides/console.md
+      - guides/migrating-from-svix.md
   - Operations:
       - operations/deployment.md
       - operations/managed-postgresql.md

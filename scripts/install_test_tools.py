@@ -40,8 +40,10 @@ NPM_PACKAGES = (
     "axe-core@4.14.1",
     "standardwebhooks@1.1.1",
     "stripe@23.1.0",
+    "svix@2.8.0",
 )
 KUBERNETES_VALIDATE = "kubernetes-validate==1.37.0"
+SVIX_SDK_1 = "svix==1.99.1"
 STEP_SECONDS = 600.0
 
 
@@ -108,11 +110,17 @@ def install_kubernetes(target: Path) -> None:
     run(sys.executable, "-m", "pip", "install", "--no-compile", "--target", target / "python", KUBERNETES_VALIDATE)
 
 
+def install_svix(target: Path) -> None:
+    """Install version 1 of Svix's Python SDK. The development lock has version 2 and the dependencies of both."""
+    run(sys.executable, "-m", "pip", "install", "--no-deps", "--target", target, SVIX_SDK_1)
+
+
 INSTALLERS: dict[str, Callable[[Path], None]] = {
     "debian": partial(unpack_debian, DEBIAN_PACKAGES),
     "etcd": partial(unpack_debian, ["etcd-server"]),
     "kubernetes": install_kubernetes,
     "npm": install_npm,
+    "svix": install_svix,
     "wheels": download_wheels,
 }
 

@@ -17,7 +17,7 @@ from functools import partial
 
 from starlette.types import ASGIApp
 
-from relay import __version__
+from relay import __version__, svix
 from relay.api import create_api
 from relay.app.connections import GATEWAY_DIRECT_CONNECTIONS, check_connections, gateway_connections
 from relay.app.installation import (
@@ -87,7 +87,7 @@ from relay.web.auth.authenticator import Authenticator
 from relay.web.auth.caller import CredentialCache
 from relay.web.auth.customers import CustomerCache
 from relay.web.auth.replay_guard import ReplayGuard
-from relay.web.middleware import mount, route_by_path
+from relay.web.middleware import mount, route_by_path, route_by_prefix
 from relay.web.server.peers import PeerIdentifier
 from relay.web.server.server import serve
 from relay.web.server.tls import tls_from_settings
@@ -160,7 +160,8 @@ async def run_gateway(work: WorkerContext) -> None:
                 gateway = _gateway(work.settings, pools, rules, authenticator, runtime, barrier, emit)
                 parts = _Parts(gateway, authenticator, validators, barrier, emit)
                 deps = _deps(work, pools, vault, parts)
-                await _serve(work, gateway, _api_and_console(work.settings, deps, pools, metrics), emit)
+                app = _with_svix_api(work.settings, deps, _api_and_console(work.settings, deps, pools, metrics))
+                await _serve(work, gateway, app, emit)
 
 
 async def _serve(work: WorkerContext, gateway: Gateway, fallback: ASGIApp, emit: Listener) -> None:
@@ -308,6 +309,11 @@ def _api_and_console(settings: Settings, deps: ServiceDeps, pools: _Pools, metri
     if not settings.console:
         return api
     return mount("/console", create_console(_console_deps(settings, deps, pools)), api)
+
+
+def _with_svix_api(settings: Settings, deps: ServiceDeps, fallback: ASGIApp) -> ASGIApp:
+    api = svix.SvixApi(deps, max_body_bytes=settings.max_payload_bytes + API_BODY_BYTES)
+    return route_by_prefix(svix.PREFIX, api, fallback)
 
 
 def _console_deps(settings: Settings, deps: ServiceDeps, pools: _Pools) -> ConsoleDeps:

@@ -711,6 +711,9 @@ CREATE TABLE public.tenants (
     max_endpoints integer,
     operational_events boolean DEFAULT false NOT NULL,
     portal jsonb,
+    svix_id text,
+    throttle_rate integer,
+    updated_at timestamp with time zone,
     CONSTRAINT tenants_events_per_second_check CHECK ((events_per_second > (0)::double precision)),
     CONSTRAINT tenants_id_check CHECK ((id ~ '^acct_[A-Za-z0-9_-]{1,64}$'::text)),
     CONSTRAINT tenants_kind_check CHECK ((kind = ANY (ARRAY['standard'::text, 'organization'::text, 'customer'::text]))),
@@ -1000,6 +1003,8 @@ CREATE INDEX sources_secret_id ON public.sources USING btree (secret_id) WHERE (
 
 CREATE UNIQUE INDEX sources_subject ON public.sources USING btree (certificate_subject) WHERE (removed_at IS NULL);
 
+CREATE UNIQUE INDEX tenants_live_svix_id ON public.tenants USING btree (svix_id, parent) WHERE ((svix_id <> ''::text) AND (removed_at IS NULL));
+
 CREATE INDEX tenants_of_parent ON public.tenants USING btree (parent, id) WHERE (parent <> ''::text);
 
 CREATE INDEX tenants_rate_limited ON public.tenants USING btree (id) WHERE (events_per_second IS NOT NULL);
@@ -1007,6 +1012,8 @@ CREATE INDEX tenants_rate_limited ON public.tenants USING btree (id) WHERE (even
 CREATE INDEX tenants_removed ON public.tenants USING btree (removed_at) WHERE (removed_at IS NOT NULL);
 
 CREATE INDEX tenants_strict ON public.tenants USING btree (id) WHERE strict_schemas;
+
+CREATE INDEX tenants_svix_id ON public.tenants USING btree (parent, svix_id) WHERE (svix_id IS NOT NULL);
 
 CREATE INDEX tenants_top_level ON public.tenants USING btree (id) WHERE (parent IS NULL);
 

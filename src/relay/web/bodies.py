@@ -201,6 +201,8 @@ async def send_response(
         (b"content-length", b"%d" % len(response.body)),
         *response.headers,
     ]
+    if response.status == 204:
+        del headers[:2]
     if request_body.ended:
         await send({"type": "http.response.start", "status": response.status, "headers": headers})
         await send({"type": "http.response.body", "body": response.body})

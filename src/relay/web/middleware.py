@@ -30,18 +30,25 @@ def route_by_path(exact: Mapping[str, ASGIApp], fallback: ASGIApp) -> ASGIApp:
     return dispatch
 
 
-def mount(prefix: str, mounted: ASGIApp, fallback: ASGIApp) -> ASGIApp:
-    """Return an app that routes `prefix` and its subpaths to `mounted`, and all others to `fallback`.
+def route_by_prefix(prefix: str, mounted: ASGIApp, fallback: ASGIApp) -> ASGIApp:
+    """Return an app that routes `prefix` and its subpaths to `mounted`, and all others to `fallback`."""
 
-    A browser that opens `/` is redirected to the prefix.
-    """
+    async def dispatch(scope: Scope, receive: Receive, send: Send) -> None:
+        is_mounted = scope["type"] == "http" and f"{scope['path']}/".startswith(f"{prefix}/")
+        await (mounted if is_mounted else fallback)(scope, receive, send)
+
+    return dispatch
+
+
+def mount(prefix: str, mounted: ASGIApp, fallback: ASGIApp) -> ASGIApp:
+    """Like `route_by_prefix`, but also redirect a browser that opens `/` to the prefix."""
+    routed = route_by_prefix(prefix, mounted, fallback)
 
     async def dispatch(scope: Scope, receive: Receive, send: Send) -> None:
         if scope["type"] == "http" and _is_browser_at_root(scope):
             await RedirectResponse(f"{prefix}/", 303, {"vary": "accept"})(scope, receive, send)
             return
-        is_mounted = scope["type"] == "http" and f"{scope['path']}/".startswith(f"{prefix}/")
-        await (mounted if is_mounted else fallback)(scope, receive, send)
+        await routed(scope, receive, send)
 
     return dispatch
 

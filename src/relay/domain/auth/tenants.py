@@ -55,6 +55,10 @@ class TenantConfig:
     operational_events: bool = False
     strict_schemas: bool = False
     portal: PortalSettings | None = None
+    svix_id: str | None = None
+    """The id that a customer had as an application in Svix, if it was imported."""
+    throttle_rate: int | None = None
+    """A field of Svix's applications. Like Svix's open-source server, Relay only stores it."""
 
 
 class Customer(NamedTuple):

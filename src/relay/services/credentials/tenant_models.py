@@ -30,7 +30,7 @@ def _check_nested(value: object, depth: int) -> None:
             _check_nested(each, depth + 1)
 
 
-def _check_storable(value: dict[str, Any]) -> dict[str, Any]:
+def check_storable(value: dict[str, Any]) -> dict[str, Any]:
     _check_nested(value, 0)
     try:
         size = len(json.dumps(value, ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode())
@@ -41,7 +41,7 @@ def _check_storable(value: dict[str, Any]) -> dict[str, Any]:
     return value
 
 
-JsonObject = Annotated[dict[str, Any], AfterValidator(_check_storable)]
+JsonObject = Annotated[dict[str, Any], AfterValidator(check_storable)]
 Uid = Annotated[Text, Field(min_length=1, max_length=MAX_UID_LENGTH, examples=["cus_42"]), AfterValidator(check_uid)]
 Flag = Annotated[bool, Field(strict=True)]
 

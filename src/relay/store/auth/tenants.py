@@ -36,6 +36,7 @@ class TenantRow:
     id: str
     config: TenantConfig
     created_at: datetime
+    updated_at: datetime
 
 
 async def hold_tenant(connection: Connection, tenant: str) -> None:
@@ -75,7 +76,7 @@ class TenantStore:
                 )
             if config.strict_schemas:
                 await connection.execute(statements.text("bump_schemas"))
-            row = TenantRow(tenant, config, created_at)
+            row = TenantRow(tenant, config, created_at, created_at)
             await self._audit(connection, row, AuditAction.TENANT_CREATE, ())
         return row
 
@@ -103,15 +104,15 @@ class TenantStore:
             ):
                 raise HasCustomers
             with _unique():
-                await connection.execute(statements.text("update_tenant"), tenant, *_columns(config))
+                updated_at = await connection.fetchval(statements.text("update_tenant"), tenant, *_columns(config))
             if config.strict_schemas != before.config.strict_schemas:
                 await connection.execute(statements.text("bump_schemas"))
-            row = TenantRow(tenant, config, before.created_at)
+            row = TenantRow(tenant, config, before.created_at, updated_at)
             await self._audit(connection, row, AuditAction.TENANT_CHANGE, changes)
         return row
 
     async def get(self, reference: str, organization: str | None = None) -> TenantRow | None:
-        """Return the tenant with this id, or the customer of `organization` with this uid."""
+        """Return the tenant with this id, or the customer of `organization` with this uid or Svix id."""
         async with self._database.connection() as connection:
             row = await connection.fetchrow(statements.text("get_tenant"), reference, organization)
         return None if row is None else _tenant(row)
@@ -127,6 +128,25 @@ class TenantStore:
                 rows = await connection.fetch(statements.text("list_tenant_and_customers"), only, kind, after, limit)
         return [_tenant(row) for row in rows]
 
+    async def customers(self, organization: str, *, start: str | None, ascending: bool, limit: int) -> list[TenantRow]:
+        """List an organization's customers in id order, starting just past the tenant id `start`."""
+        async with self._database.connection() as connection:
+            if ascending:
+                rows = await connection.fetch(
+                    statements.text("list_customers_ascending"), organization, start or "", limit
+                )
+            else:
+                rows = await connection.fetch(statements.text("list_customers_descending"), organization, start, limit)
+        return [_tenant(row) for row in rows]
+
+    async def find_imported(self, organization: str, svix_id: str) -> str | None:
+        """Return the id of the current or deleted customer that was imported with this Svix id."""
+        async with self._database.connection() as connection:
+            tenant: str | None = await connection.fetchval(
+                statements.text("find_imported_customer"), organization, svix_id
+            )
+        return tenant
+
     async def find_customers(self, wanted: Collection[tuple[str, str]]) -> dict[tuple[str, str], Customer]:
         """Look customers up by (organization, id or uid), and return those that exist.
 
@@ -135,8 +155,8 @@ class TenantStore:
         async with self._database.connection() as connection:
             rows = await connection.fetch(statements.text("find_customers"), *zip(*wanted, strict=True))
         return {
-            (organization, reference): Customer(tenant, parent, None if reference == tenant else reference)
-            for organization, reference, tenant, parent in rows
+            (organization, reference): Customer(tenant, parent, uid)
+            for organization, reference, tenant, parent, uid in rows
         }
 
     async def _audit(
@@ -179,4 +199,4 @@ def _tenant(row: asyncpg.Record) -> TenantRow:
     values |= {name: msgspec.json.decode(row[name] or "null") for name in _JSON_COLUMNS}
     values |= {"kind": TenantKind(row["kind"]), "unrouted": Unrouted(row["unrouted"])}
     values["portal"] = values["portal"] and msgspec.convert(values["portal"], PortalSettings)
-    return TenantRow(row["id"], TenantConfig(**values), row["created_at"])
+    return TenantRow(row["id"], TenantConfig(**values), row["created_at"], row["updated_at"] or row["created_at"])

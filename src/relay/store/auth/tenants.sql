@@ -2,30 +2,33 @@
 
 -- name: insert_tenant
 -- parameters: tenant, name, kind, parent, uid, metadata, endpoint defaults, unrouted, events per second, max endpoints,
---             operational events, strict schemas, portal, partition
+--             operational events, strict schemas, portal, svix id, throttle rate, partition
 -- index: tenants_pkey
 insert into tenants (id, name, kind, parent, uid, metadata, endpoint_defaults, unrouted, events_per_second,
-                     max_endpoints, operational_events, strict_schemas, portal, partition)
-values ($1, $2, $3, $4, $5, $6::text::jsonb, $7::text::jsonb, $8, $9, $10, $11, $12, $13::text::jsonb, $14)
+                     max_endpoints, operational_events, strict_schemas, portal, svix_id, throttle_rate, partition)
+values ($1, $2, $3, $4, $5, $6::text::jsonb, $7::text::jsonb, $8, $9, $10, $11, $12, $13::text::jsonb, $14, $15, $16)
 returning created_at;
 
 -- name: update_tenant
 -- parameters: tenant, name, kind, parent, uid, metadata, endpoint defaults, unrouted, events per second, max endpoints,
---             operational events, strict schemas, portal
+--             operational events, strict schemas, portal, svix id, throttle rate
 -- index: tenants_pkey
 update tenants t
 set name = $2, kind = $3, parent = $4, uid = $5, metadata = $6::text::jsonb, endpoint_defaults = $7::text::jsonb,
     unrouted = $8, events_per_second = $9, max_endpoints = $10, operational_events = $11, strict_schemas = $12,
-    portal = $13::text::jsonb
-where t.id = $1;
+    portal = $13::text::jsonb, svix_id = $14, throttle_rate = $15, updated_at = now()
+where t.id = $1
+returning t.updated_at;
 
 -- name: get_tenant
 -- parameters: id or uid, organization
--- index: tenants_pkey, tenants_uid
--- A uid never looks like an id, so at most one branch finds a row.
+-- index: tenants_pkey, tenants_uid, tenants_svix_id
 select t.* from tenants t where t.id = $1 and t.removed_at is null
 union all
-select t.* from tenants t where t.parent = $2 and t.uid = $1 and t.removed_at is null;
+select t.* from tenants t where t.parent = $2 and t.uid = $1 and t.removed_at is null
+union all
+select t.* from tenants t where t.parent = $2 and t.svix_id = $1 and t.removed_at is null
+limit 1;
 
 -- name: get_tenant_for_update
 -- parameters: tenant
@@ -34,13 +37,15 @@ select t.* from tenants t where t.id = $1 and t.removed_at is null for no key up
 
 -- name: find_customers
 -- parameters: organization[], id or uid[]
--- index: tenants_pkey, tenants_uid
-select w.organization, w.reference, c.id, c.parent
+-- index: tenants_pkey, tenants_uid, tenants_svix_id
+select w.organization, w.reference, c.id, c.parent, case when c.uid = w.reference then c.uid end
 from unnest($1::text[], $2::text[]) as w (organization, reference)
 cross join lateral (
-    select t.id, t.parent from tenants t where t.id = w.reference and t.parent is not null and t.removed_at is null
+    select t.* from tenants t where t.id = w.reference and t.parent is not null and t.removed_at is null
     union all
-    select t.id, t.parent from tenants t where t.parent = w.organization and t.uid = w.reference and t.removed_at is null
+    select t.* from tenants t where t.parent = w.organization and t.uid = w.reference and t.removed_at is null
+    union all
+    select t.* from tenants t where t.parent = w.organization and t.svix_id = w.reference and t.removed_at is null
     limit 1
 ) c;
 
@@ -67,6 +72,27 @@ union all
    and t.removed_at is null
  order by t.id limit $4)
 order by id limit $4;
+
+-- name: list_customers_ascending
+-- parameters: organization, after tenant, limit
+-- index: tenants_of_parent
+select t.* from tenants t where t.parent <> '' and t.parent = $1 and t.id > $2 and t.removed_at is null
+order by t.id limit $3;
+
+-- name: list_customers_descending
+-- parameters: organization, before tenant, limit
+-- index: tenants_of_parent
+select t.* from tenants t
+where t.parent <> '' and t.parent = $1 and t.removed_at is null
+  and t.id <= coalesce($2, (select max(m.id) from tenants m where m.parent <> '' and m.parent = $1))
+  and t.id is distinct from $2
+order by t.id desc limit $3;
+
+-- name: find_imported_customer
+-- parameters: organization, svix id
+-- index: tenants_svix_id
+-- The customer may have been deleted.
+select t.id from tenants t where t.parent = $1 and t.svix_id = $2 order by t.removed_at desc limit 1;
 
 -- name: hold_organization
 -- parameters: tenant

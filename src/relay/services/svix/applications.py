@@ -1,0 +1,77 @@
+"""Manage an organization's customers as Svix applications.
+
+An application is named by its Svix-format id, its uid or its tenant id.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import Any
+
+from relay.domain.auth.tenants import ID_PREFIX, TenantConfig, TenantKind, Unrouted, is_reference
+from relay.domain.svix import ids
+from relay.services.context import Context, command, query
+from relay.services.credentials.tenants import require_manager
+from relay.store.auth.tenants import TenantRow
+from relay.store.db.errors import NameTaken, NoSuchTenant
+from relay.web.problems import ErrorCode, Problem
+
+NO_SUCH_APPLICATION = Problem(ErrorCode.NOT_FOUND, "No application with that id or uid exists.")
+
+
+class ApplicationExists(Exception):
+    """Another application of the organization has the same uid or imported id."""
+
+
+@command()
+async def create_application(ctx: Context, name: str, settings: Mapping[str, Any]) -> TenantRow:
+    """Create a customer with these other fields of `TenantConfig`. Raise `ApplicationExists` on a conflict."""
+    require_manager(ctx)
+    config = TenantConfig(name, TenantKind.CUSTOMER, ctx.tenant, unrouted=Unrouted.CLOSE, **settings)
+    if config.svix_id is not None and await _find(ctx, config.svix_id) is not None:
+        raise ApplicationExists
+    try:
+        return await ctx.tenants.create(ID_PREFIX + ctx.new_id().hex, config)
+    except NameTaken:
+        raise ApplicationExists from None
+
+
+@command()
+async def change_application(ctx: Context, reference: str, settings: Mapping[str, Any]) -> TenantRow | None:
+    """Change these fields of `TenantConfig`. Return None if there is no such application.
+
+    Raise `ApplicationExists` on a conflict.
+    """
+    require_manager(ctx)
+    found = await _find(ctx, reference)
+    try:
+        return found and await ctx.tenants.change(found.id, lambda old: replace(old, **settings))
+    except NoSuchTenant:
+        return None
+    except NameTaken:
+        raise ApplicationExists from None
+
+
+@query(portal=True)
+async def find_application(ctx: Context, reference: str) -> TenantRow | None:
+    return await _find(ctx, reference)
+
+
+@query()
+async def list_applications(ctx: Context, *, start: str | None, ascending: bool, limit: int) -> list[TenantRow]:
+    """List applications by creation time, starting just past the application id `start`, which need not exist."""
+    require_manager(ctx)
+    if start is not None:
+        start = await ctx.tenants.find_imported(ctx.tenant, start) or ids.customer_references(start)[-1]
+    return await ctx.tenants.customers(ctx.tenant, start=start, ascending=ascending, limit=limit)
+
+
+async def _find(ctx: Context, application: str) -> TenantRow | None:
+    """Find an application of the caller's organization. A caller that acts in an application finds only that one."""
+    organization = ctx.caller.organization
+    for reference in filter(is_reference, ids.customer_references(application)):
+        found = await ctx.tenants.get(reference, organization)
+        if found and organization and found.config.parent == organization and ctx.tenant in (found.id, organization):
+            return found
+    return None

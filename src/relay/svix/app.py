@@ -1,0 +1,122 @@
+"""The ASGI application: routing, authentication, CORS and error responses.
+
+It uses plain ASGI, so that posting a message costs about as much as posting an event.
+"""
+
+from __future__ import annotations
+
+import logging
+from collections import defaultdict
+from collections.abc import Mapping
+
+from starlette.types import Receive, Scope, Send
+
+from relay.domain.telemetry.events import RejectReason, RequestRefused
+from relay.services.context import UNAVAILABLE, Client
+from relay.services.deps import ServiceDeps
+from relay.store.db.errors import StoreUnavailable
+from relay.svix.errors import SvixError, error, translate
+from relay.svix.resources import ROUTES
+from relay.svix.routing import Request, Route
+from relay.web.auth import origin
+from relay.web.auth.authenticator import AUTHORIZATION
+from relay.web.auth.caller import Caller, require_permission
+from relay.web.bodies import BodyReader, Disconnected, RequestBody, send_response
+from relay.web.middleware import INTERNAL_ERROR
+from relay.web.problems import Problem, ProblemError
+from relay.web.responses import Headers, HttpResponse
+
+PREFIX = "/api/v1"
+
+logger = logging.getLogger(__name__)
+
+_AUTHENTICATION_HEADERS = (AUTHORIZATION, *origin.HEADERS)
+_NOT_AN_ORGANIZATION = (
+    "This API needs an organization's key. Create an organization with `relay tenants create`, then create a key in it."
+)
+
+
+class SvixApi:
+    """An ASGI app that serves the paths below `PREFIX`, with request bodies of up to `max_body_bytes`."""
+
+    def __init__(self, deps: ServiceDeps, *, max_body_bytes: int) -> None:
+        self._deps = deps
+        self._reader = BodyReader(max_body_bytes)
+        self._routes: dict[tuple[str, int], list[Route]] = defaultdict(list)
+        for route in ROUTES:
+            self._routes[route.method, route.path.count("/")].append(route)
+
+    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        headers = dict(scope["headers"])
+        body = RequestBody(
+            receive, content_length=headers.get(b"content-length"), chunked=b"transfer-encoding" in headers
+        )
+        try:
+            response = await self._handle(scope, headers, body)
+        except SvixError as failure:
+            response = failure.response
+        except ProblemError as failure:
+            response = self._problem_response(failure.problem)
+        except StoreUnavailable:
+            response = self._problem_response(UNAVAILABLE)
+        except Disconnected:
+            return
+        except Exception:
+            logger.exception("request_met_bug")
+            response = self._problem_response(INTERNAL_ERROR)
+        if b"origin" in headers:
+            response = response._replace(headers=(*response.headers, *_cors_headers(scope["method"], headers)))
+        await send_response(response, body, send)
+
+    async def _handle(self, scope: Scope, headers: Mapping[bytes, bytes], body: RequestBody) -> HttpResponse:
+        method, path = scope["method"], scope["path"].removeprefix(PREFIX).rstrip("/")
+        if method == "OPTIONS":
+            return HttpResponse(200, b"text/plain", b"")
+        route, parameters = self._match("GET" if method == "HEAD" else method, path)
+        caller = await self._authenticate(route, headers)
+        return await route.handler(Request(Client(self._deps, caller), parameters, headers, scope, body, self._reader))
+
+    def _match(self, method: str, path: str) -> tuple[Route, dict[str, str]]:
+        for route in self._routes.get((method, path.count("/")), ()):
+            if match := route.pattern.fullmatch(path):
+                return route, match.groupdict()
+        if allowed := ", ".join(sorted({route.method for route in ROUTES if route.pattern.fullmatch(path)})):
+            raise error(405, f"Allowed methods: {allowed}.", "method_not_allowed", ((b"allow", allowed.encode()),))
+        raise error(404, "No such path exists.")
+
+    async def _authenticate(self, route: Route, headers: Mapping[bytes, bytes]) -> Caller:
+        authenticator = self._deps.authenticator
+        authenticate = authenticator.authenticate if route.ingests else authenticator.authenticate_fresh
+        relevant = {name: headers[name] for name in _AUTHENTICATION_HEADERS if name in headers}
+        caller = (await authenticate(None, relevant, _no_body)).caller
+        if route.ingests and not caller.is_organization:
+            # The tenant may have become an organization since the credentials were cached.
+            caller = (await authenticator.authenticate_fresh(None, relevant, _no_body)).caller
+        if not caller.is_organization and caller.portal is None:
+            raise error(403, _NOT_AN_ORGANIZATION)
+        require_permission(caller, route.permission)
+        return caller
+
+    def _problem_response(self, problem: Problem) -> HttpResponse:
+        if isinstance(problem.kind.counted_as, RejectReason):
+            self._deps.emit(RequestRefused(problem.kind.counted_as))
+        return translate(problem).response
+
+
+async def _no_body() -> bytes:
+    """Stand in for the body during authentication, which reads it only for a signed request."""
+    return b""
+
+
+def _cors_headers(method: str, headers: Mapping[bytes, bytes]) -> Headers:
+    """Allow every origin. This is safe because the API does not use cookies."""
+    any_origin = (b"access-control-allow-origin", b"*")
+    if method != "OPTIONS":
+        return (any_origin,)
+    return (
+        any_origin,
+        (b"access-control-allow-methods", b"*"),
+        # A wildcard would not cover the Authorization header.
+        (b"access-control-allow-headers", headers.get(b"access-control-request-headers", AUTHORIZATION)),
+        (b"access-control-max-age", b"600"),
+    )

@@ -1,0 +1,130 @@
+"""The base classes and field types of request bodies and query strings.
+
+As in Svix, unknown fields and parameters are ignored. To tell null from absent in a PATCH, declare a field that cannot
+be null with a non-optional type and any default, and read only the fields that `Body.given` returns.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from datetime import datetime
+from typing import Annotated, Any, TypeVar
+
+import msgspec
+from pydantic import AfterValidator, AliasChoices, BaseModel, BeforeValidator, ConfigDict, Field, ValidationError
+from pydantic.alias_generators import to_camel
+from pydantic_core import ErrorDetails, PydanticCustomError
+
+from relay.domain.svix import ids
+from relay.services.credentials.tenant_models import check_storable
+from relay.services.fields import parse_timestamp
+from relay.svix.errors import DECODE_ERROR, VALUE_ERROR, error, invalid, invalid_values
+from relay.web.json_bodies import decode_json
+from relay.web.problems import ProblemError
+
+_CONTROL_CHARACTER = re.compile(r"[\x00-\x08]")
+
+
+class Body(BaseModel):
+    """A JSON request body with camelCase fields. Validators are built on first use, which keeps startup fast."""
+
+    model_config = ConfigDict(alias_generator=to_camel, strict=True, defer_build=True)
+
+    def given(self) -> dict[str, Any]:
+        """Return the fields that the request contains, including null ones, by their Python names."""
+        return {name: getattr(self, name) for name in self.model_fields_set}
+
+
+class Query(BaseModel):
+    """The parameters of a query string."""
+
+    model_config = ConfigDict(defer_build=True)
+
+
+B = TypeVar("B", bound=Body)
+Q = TypeVar("Q", bound=Query)
+
+
+def parse_body(model: type[B], body: bytes) -> B:
+    """Parse and validate a JSON body. Raise `SvixError` (422) if it is invalid."""
+    try:
+        return model.model_validate(decode_json(msgspec.json.decode, body))
+    except ProblemError as malformed:
+        raise invalid(("body",), malformed.problem.detail, DECODE_ERROR) from None
+    except msgspec.ValidationError:
+        raise invalid(("body",), "A number in the body is too large.", DECODE_ERROR) from None
+    except ValidationError as failure:
+        raise invalid_values(_describe("body", each) for each in failure.errors()) from None
+
+
+def parse_query(model: type[Q], parameters: Mapping[str, object]) -> Q:
+    """Validate query parameters. Raise `SvixError`: 400 if one cannot be parsed, and 422 if one breaks a rule."""
+    try:
+        return model.model_validate(parameters)
+    except ValidationError as failure:
+        errors = [_describe("query", each) for each in failure.errors()]
+    for location, message, kind in errors:
+        if kind == DECODE_ERROR:
+            raise error(400, f"Invalid query parameter {location[1]}: {message}.")
+    raise invalid_values(errors)
+
+
+def _describe(part: str, details: ErrorDetails) -> tuple[list[str], str, str]:
+    kind = details["type"]
+    is_undecodable = kind in ("missing", "enum", "literal_error") or kind.endswith(("_type", "_parsing"))
+    message = "Input should be an object" if kind == "model_type" else details["msg"].removeprefix("Value error, ")
+    return [part, *map(str, details["loc"])], message, DECODE_ERROR if is_undecodable else VALUE_ERROR
+
+
+def _without_control_characters(text: str) -> str:
+    if _CONTROL_CHARACTER.search(text):
+        raise ValueError("Input must not contain the control characters 0x00 to 0x08")
+    return text
+
+
+def _parse_timestamp(value: object) -> datetime:
+    try:
+        return parse_timestamp(value)
+    except ValueError:
+        raise PydanticCustomError("datetime_parsing", "Input should be an RFC 3339 timestamp") from None
+
+
+def not_an_id(prefix: str) -> AfterValidator:
+    """Return a validator that rejects a uid with the prefix of its resource's ids."""
+
+    def check(uid: str) -> str:
+        if uid.startswith(prefix):
+            raise ValueError(f"A uid cannot start with {prefix}")
+        return uid
+
+    return AfterValidator(check)
+
+
+def an_id(prefix: str) -> AfterValidator:
+    """Return a validator that accepts only ids with this prefix."""
+
+    def check(text: str) -> str:
+        if ids.decode_number(prefix, text) is None:
+            raise ValueError(f"Input should be {prefix} followed by 27 letters and digits")
+        return text
+
+    return AfterValidator(check)
+
+
+Text = Annotated[str, AfterValidator(_without_control_characters)]
+Identifier = Annotated[str, Field(min_length=1, max_length=256, pattern=r"^[a-zA-Z0-9\-_.]+$")]
+"""The syntax of uids, event type names and feature flags."""
+Metadata = Annotated[dict[str, str], AfterValidator(check_storable)]
+Timestamp = Annotated[datetime, BeforeValidator(_parse_timestamp)]
+ThrottleRate = Annotated[
+    Annotated[int, Field(ge=1, le=65_535)] | None, Field(validation_alias=AliasChoices("throttleRate", "rateLimit"))
+]
+"""A rate under the name that either SDK generation gives it."""
+
+
+def metadata_out(metadata: Mapping[str, object]) -> dict[str, str]:
+    """Return metadata with string values only. Relay's own API also accepts other values, which become JSON text."""
+    return {
+        key: value if isinstance(value, str) else msgspec.json.encode(value).decode() for key, value in metadata.items()
+    }

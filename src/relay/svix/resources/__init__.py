@@ -1,0 +1,7 @@
+"""The operations of the Svix-compatible API, in one module per resource."""
+
+from relay.svix.resources import applications
+
+_MODULES = (applications,)
+
+ROUTES = [route for module in _MODULES for route in module.router.routes]
