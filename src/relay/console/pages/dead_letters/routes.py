@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from starlette.responses import Response
 from starlette.routing import Route
 
+from relay.console.catalog import event_type_choices
 from relay.console.lists import FROM, ListRequest, PageLinks, filter_errors
 from relay.console.requests import PageVisit, page_endpoint
 from relay.domain.delivery.lifecycle import DeadReason
@@ -126,6 +127,7 @@ async def show_dead_letters(visit: PageVisit) -> Response:
         letters=letters,
         links=links,
         reasons=[("", "any"), *((reason.value, reason.value) for reason in DeadReason)],
+        catalog=await event_type_choices(visit),
         redrive=REDRIVE,
         discard=DISCARD,
     )

@@ -11,6 +11,7 @@ from collections.abc import Mapping
 from starlette.responses import Response
 from starlette.routing import Route
 
+from relay.console.catalog import event_type_choices
 from relay.console.lists import form_errors
 from relay.console.pages.endpoints.actions import current_endpoint, current_endpoint_url, etag, show_secret
 from relay.console.pages.endpoints.fields import (
@@ -41,7 +42,7 @@ _STALE_FORM = "Nothing was saved because the endpoint changed while you were edi
 
 async def show_new(visit: PageVisit) -> Response:
     require_scope(visit.caller, Scope.ADMIN)
-    return _form(visit, submitted_values(Form({})), {}, inherited=await get_endpoint_defaults(visit.client))
+    return await _form(visit, submitted_values(Form({})), {}, inherited=await get_endpoint_defaults(visit.client))
 
 
 async def create(visit: PageVisit) -> Response:
@@ -54,12 +55,12 @@ async def create(visit: PageVisit) -> Response:
         else:
             return show_secret(visit, created, f"Endpoint {created.name} created", created.secret)
     inherited = await get_endpoint_defaults(visit.client)
-    return _form(visit, submitted_values(visit.form), with_summary(errors), inherited=inherited)
+    return await _form(visit, submitted_values(visit.form), with_summary(errors), inherited=inherited)
 
 
 async def show_edit(visit: PageVisit, errors: dict[str, str] | None = None) -> Response:
     current = await current_endpoint(visit)
-    return _form(visit, form_values(as_json(current.value)), errors or {}, current.value, etag(current))
+    return await _form(visit, form_values(as_json(current.value)), errors or {}, current.value, etag(current))
 
 
 async def change(visit: PageVisit) -> Response:
@@ -78,7 +79,7 @@ async def change(visit: PageVisit) -> Response:
             errors = _errors_by_field(rejection)
         else:
             return visit.redirect_with_notice(current_endpoint_url(visit), "endpoint_changed")
-    return _form(visit, submitted_values(visit.form), with_summary(errors), current.value, etag(current))
+    return await _form(visit, submitted_values(visit.form), with_summary(errors), current.value, etag(current))
 
 
 def _errors_by_field(rejection: ProblemError) -> dict[str, str]:
@@ -89,7 +90,7 @@ def _errors_by_field(rejection: ProblemError) -> dict[str, str]:
     return form_errors(rejection, (*FIELDS, "tls", "oauth2"), nested=("/retry/", "/tls/", "/oauth2/"))
 
 
-def _form(
+async def _form(
     visit: PageVisit,
     fields: dict[str, str],
     errors: dict[str, str],
@@ -109,6 +110,7 @@ def _form(
         inherited=inherited or {},
         fields=fields,
         errors=errors,
+        catalog=await event_type_choices(visit),
         **FORM_CONTEXT,
     )
 

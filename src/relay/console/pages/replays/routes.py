@@ -5,6 +5,7 @@ from __future__ import annotations
 from starlette.responses import RedirectResponse, Response
 from starlette.routing import Route
 
+from relay.console.catalog import event_type_choices
 from relay.console.lists import form_errors, to_rfc3339
 from relay.console.pages.endpoints.view import PATH as ENDPOINTS
 from relay.console.pages.endpoints.view import endpoint_url
@@ -34,6 +35,7 @@ async def show_list(visit: PageVisit, errors: dict[str, str] | None = None) -> R
         back=endpoint_url(endpoint.id),
         replays=(await list_replays(visit.client, endpoint_id, PageQuery(limit=KEPT, cursor=None))).data,
         replays_url=PATH,
+        catalog=await event_type_choices(visit),
         may_change=visit.may_change,
         fields={name: visit.form.text(name) for name in _FIELDS},
         errors=errors or {},

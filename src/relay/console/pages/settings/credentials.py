@@ -8,7 +8,7 @@ from __future__ import annotations
 from starlette.responses import Response
 from starlette.routing import Route
 
-from relay.console.lists import FROM, ListRequest, form_errors
+from relay.console.lists import FROM, ListRequest, form_errors, to_rfc3339
 from relay.console.pages.settings.durability import PATH
 from relay.console.requests import PageVisit, page_endpoint
 from relay.domain import ids
@@ -55,7 +55,8 @@ async def show_keys(visit: PageVisit, errors: dict[str, str] | None = None) -> R
 
 async def create_key(visit: PageVisit) -> Response:
     await visit.reject_duplicate()
-    body = visit.form.filled("name", "source", "expires_at") | {"scopes": visit.form.many("scopes")}
+    expiry = {name: to_rfc3339(text) for name, text in visit.form.filled("expires_at").items()}
+    body = visit.form.filled("name", "source") | expiry | {"scopes": visit.form.many("scopes")}
     try:
         created = await keys.create_key(visit.client, parse_body(KeyNew, body))
     except ProblemError as rejection:

@@ -1,0 +1,23 @@
+"""The event types that the console's pickers offer."""
+
+from __future__ import annotations
+
+from relay.console.requests import PageVisit
+from relay.services.event_types import list_event_types
+from relay.services.fields import PageQuery
+from relay.web.paging import MAX_LIMIT
+
+MAX_PAGES = 5
+"""A picker offers the first 500 types. The user can type any other."""
+
+
+async def event_type_choices(visit: PageVisit) -> list[tuple[str, str]]:
+    """Return the name and description of the catalog's event types, except archived ones."""
+    choices: list[tuple[str, str]] = []
+    cursor = None
+    for _ in range(MAX_PAGES):
+        page = await list_event_types(visit.client, PageQuery(limit=MAX_LIMIT, cursor=cursor))
+        choices += [(each.type, each.description) for each in page.data if not each.archived]
+        if (cursor := page.next_cursor) is None:
+            break
+    return choices
