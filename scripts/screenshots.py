@@ -1,11 +1,14 @@
 """Take the console screenshots for the README and docs: `make screenshots`.
 
 They show a real Relay with real deliveries, set up as in the console's tests. Each must be small enough to commit.
+To review the design, `python -m scripts.screenshots --all DIRECTORY` captures every page in every variant instead.
 """
 
 from __future__ import annotations
 
+import argparse
 import asyncio
+import re
 import sys
 import tempfile
 from collections.abc import Mapping
@@ -18,6 +21,7 @@ from playwright.async_api import Browser
 
 from relay.store.db.database import Database
 from tests.console.browser.conftest import sign_in
+from tests.console.browser.pages import key_for, patterns, urls
 from tests.docs.tree import ROOT
 from tests.support.browser import DARK, LIGHT, PHONE, find_browser, monitored, running_browser
 from tests.support.installation import eventually
@@ -30,11 +34,12 @@ VARIANTS: Mapping[str, Mapping[str, Any]] = {
     "": {**DESKTOP, **LIGHT},
     "-dark": {**DESKTOP, **DARK},
     "-phone": {**PHONE, **LIGHT},
+    "-phone-dark": {**PHONE, **DARK},
 }
 """Browser options by file name suffix."""
 LIVE_SECONDS = 2.5
-MAX_HEIGHT = 1400
-"""Screenshots are cropped to this many pixels."""
+MAX_HEIGHT, MAX_REVIEW_HEIGHT = 1400, 4000
+"""Screenshots for the docs and for review are cropped to this many pixels."""
 
 
 class Screenshot(NamedTuple):
@@ -43,11 +48,14 @@ class Screenshot(NamedTuple):
     name: str
     path: str
     variants: tuple[str, ...] = ("",)
+    key: str | None = None
+    """The key to sign in with. The default is the admin key."""
+    max_height: int = MAX_HEIGHT
 
 
 def shots(scene: Showcase) -> list[Screenshot]:
-    """List the screenshots to take."""
-    all_variants = tuple(VARIANTS)
+    """List the screenshots for the docs."""
+    all_variants = ("", "-dark", "-phone")
     return [
         Screenshot("overview", "/console/", all_variants),
         Screenshot("events", "/console/events", ("", "-phone")),
@@ -62,6 +70,19 @@ def shots(scene: Showcase) -> list[Screenshot]:
         Screenshot("settings", "/console/settings"),
         *(Screenshot(name, f"/console/settings/{name}") for name in ("keys", "sources", "schemas", "audit")),
     ]
+
+
+def every_page(scene: Showcase) -> list[Screenshot]:
+    """List one screenshot per route in every variant, and one per state of the receipt and endpoint pages."""
+    found = []
+    for pattern in (each for each in patterns() if not each.endswith("/payload")):
+        name = "-".join(re.findall(r"[a-z]+", pattern.removeprefix("/console"))) or "overview"
+        first, *others = urls(pattern, scene)
+        shot = Screenshot(name, first, tuple(VARIANTS), key_for(pattern, scene), MAX_REVIEW_HEIGHT)
+        found.append(shot)
+        if pattern.endswith("{id}"):
+            found += [shot._replace(name=f"{name}-{number}", path=url) for number, url in enumerate(others, 2)]
+    return found
 
 
 _INSERT_HISTORY = """
@@ -101,22 +122,29 @@ def write_small(png: bytes, path: Path) -> None:
     )
 
 
-async def take(scene: Showcase, browser: Browser, variant: str, directory: Path) -> list[Path]:
-    """Take all screenshots of one variant and return their paths."""
+async def take(scene: Showcase, browser: Browser, wanted: list[Screenshot], variant: str, into: Path) -> list[Path]:
+    """Take the screenshots of one variant and return their paths."""
     taken = []
     async with monitored(browser, scene.gateway.url, **VARIANTS[variant]) as watch:
         page = await watch.context.new_page()
-        await sign_in(page, scene.admin)
-        await page.wait_for_url("**/console/?*")
-        for shot in (each for each in shots(scene) if variant in each.variants):
+        signed_in_with = None
+        for shot in (each for each in wanted if variant in each.variants):
+            key = None if shot.name == "sign-in" else shot.key or scene.admin
+            if key != signed_in_with:
+                await watch.context.clear_cookies()
+                if key:
+                    await sign_in(page, key)
+                    await page.wait_for_url("**/console/?*")
+                signed_in_with = key
             await page.goto(shot.path)
             if shot.name == "tail":
                 await asyncio.to_thread(_send_events, scene)
-            await page.wait_for_timeout(LIVE_SECONDS * 1000)
-            height = min(MAX_HEIGHT, await page.evaluate("document.documentElement.scrollHeight"))
+            if await page.locator(".live-part").count():
+                await page.wait_for_timeout(LIVE_SECONDS * 1000)
+            height = min(shot.max_height, await page.evaluate("document.documentElement.scrollHeight"))
             width = VARIANTS[variant]["viewport"]["width"]
             picture = await page.screenshot(full_page=True, clip={"x": 0, "y": 0, "width": width, "height": height})
-            path = directory / f"console-{shot.name}{variant}.png"
+            path = into / f"console-{shot.name}{variant}.png"
             write_small(picture, path)
             taken.append(path)
     return taken
@@ -128,23 +156,28 @@ def _send_events(scene: Showcase) -> None:
         scene.send(kind)
 
 
-async def run(scene: Showcase, directory: Path) -> list[Path]:
+async def run(scene: Showcase, wanted: list[Screenshot], into: Path) -> list[Path]:
     """Take all screenshots and return their paths."""
     await settle(scene)
     with tempfile.TemporaryDirectory(prefix="relay-browser-") as home:
         async with running_browser(find_browser(Path(home)), Path(home)) as browser:
-            return [path for variant in VARIANTS for path in await take(scene, browser, variant, directory)]
+            return [path for variant in VARIANTS for path in await take(scene, browser, wanted, variant, into)]
 
 
 def main() -> int:
-    """Write the screenshots. Return 1 if any is too large."""
-    IMAGE_DIRECTORY.mkdir(exist_ok=True)
+    """Write the screenshots. Return 1 if one for the docs is too large."""
+    parser = argparse.ArgumentParser(description="Take screenshots of the console.")
+    parser.add_argument("--all", type=Path, metavar="DIRECTORY", help="capture every page into this directory")
+    parser.add_argument("--match", default="", metavar="REGEX", help="capture only the pages whose name matches")
+    arguments = parser.parse_args()
+    directory = arguments.all or IMAGE_DIRECTORY
+    directory.mkdir(parents=True, exist_ok=True)
     with standalone_showcase() as scene:
-        taken = asyncio.run(run(scene, IMAGE_DIRECTORY))
+        listed = every_page(scene) if arguments.all else shots(scene)
+        taken = asyncio.run(run(scene, [each for each in listed if re.search(arguments.match, each.name)], directory))
     for path in taken:
-        size = path.stat().st_size
-        print(f"{path.relative_to(ROOT)} {size // 1000} kB")
-    return int(any(path.stat().st_size > MAX_BYTES for path in taken))
+        print(f"{path} {path.stat().st_size // 1000} kB")
+    return int(not arguments.all and any(path.stat().st_size > MAX_BYTES for path in taken))
 
 
 if __name__ == "__main__":

@@ -170,6 +170,11 @@ async def populate(showcase: Showcase, receiver: Receiver) -> None:
     showcase.sample_endpoints = ["ledger-writer", "crm", "archive"]
     showcase.call("POST", f"/v1/endpoints/{showcase.endpoints['archive']}/pause")
     showcase.schema("stock.counted/v1", {"type": "object", "required": ["data"]})
+    for name, description in (
+        ("order.paid", "A customer paid for an order."),
+        ("order.shipped", "A parcel is on its way."),
+    ):
+        showcase.call("PUT", f"/v1/event-types/{name}", {"description": description, "example": {"order": "o-7"}})
     showcase.call("POST", "/v1/sources", {"name": "billing", "auth": ["bearer"]})
 
     receipts["delivered"] = showcase.send("order.paid")

@@ -20,6 +20,13 @@ EXAMPLES: Mapping[str, Callable[[Showcase], list[str]]] = {
     "/console/settings/schemas/{name:path}": lambda showcase: [
         f"/console/settings/schemas/{each}" for each in showcase.schemas
     ],
+    "/console/settings/tenants/{id}": lambda showcase: [
+        f"/console/settings/tenants/{showcase.call('GET', '/v1/tenants')['data'][0]['id']}"
+    ],
+    "/console/replays/{id}": lambda showcase: [f"/console/replays/{_dry_run(showcase)}"],
+    "/console/erasures/{id}": lambda showcase: [
+        f"/console/erasures/{showcase.call('POST', '/v1/erasures', {'subject': 'nobody'})['id']}"
+    ],
 }
 """Example paths, keyed by the route prefix that contains all of the route's parameters."""
 
@@ -39,11 +46,22 @@ def patterns() -> list[str]:
     return sorted(path for path in paths if not path.endswith("/live"))
 
 
+def key_for(pattern: str, showcase: Showcase) -> str:
+    """Return a key that may open the route. The pages across tenants are closed to a tenant's own admin."""
+    return showcase.operator if pattern.startswith("/console/customers") else showcase.admin
+
+
 def urls(pattern: str, showcase: Showcase) -> Iterator[str]:
     """Yield the example URLs of a route. Raise `KeyError` if its parameters have no example."""
     queries = QUERIES[pattern](showcase) if pattern in QUERIES else [""]
     for path in _paths(pattern, showcase):
         yield from (f"{path}?{query}" if query else path for query in queries)
+
+
+def _dry_run(showcase: Showcase) -> str:
+    endpoint = showcase.endpoints[showcase.sample_endpoints[0]]
+    body = {"since": "2026-01-01T00:00:00Z", "mode": "all", "dry_run": True}
+    return str(showcase.call("POST", f"/v1/endpoints/{endpoint}/replays", body)["id"])
 
 
 def _paths(pattern: str, showcase: Showcase) -> list[str]:

@@ -8,7 +8,7 @@ from playwright.async_api import ViewportSize
 from relay.console.rendering import NAVIGATION
 from relay.console.security_headers import POLICY
 from tests.console.browser.conftest import Visitor, http_client, session_token
-from tests.console.browser.pages import patterns, urls
+from tests.console.browser.pages import key_for, patterns, urls
 from tests.support.browser import assert_accessible, assert_fits_viewport
 from tests.support.showcase import Showcase
 
@@ -32,8 +32,9 @@ async def pages(pattern: str, showcase: Showcase, cookie: str) -> list[str]:
 
 
 async def test_every_page_renders_with_its_security_headers(relay: Showcase) -> None:
-    token = await session_token(relay, relay.admin)
-    found = [url for each in patterns() if each != "/console/sign-in" for url in await pages(each, relay, token)]
+    tokens = {key: await session_token(relay, key) for key in (relay.admin, relay.operator)}
+    signed_in = [each for each in patterns() if each != "/console/sign-in"]
+    found = [url for each in signed_in for url in await pages(each, relay, tokens[key_for(each, relay)])]
     assert {path for path, _ in NAVIGATION} <= set(found)
 
 
@@ -48,7 +49,7 @@ async def test_the_main_pages_are_accessible_in_the_light_scheme(visitor: Visito
 @pytest.mark.parametrize("pattern", [each for each in patterns() if each != "/console/sign-in"])
 async def test_page_is_accessible(visitor: Visitor, axe_script: str, pattern: str) -> None:
     """Run axe-core in light, dark and forced colors, and on a phone, where the page must not scroll horizontally."""
-    monitor, page = await visitor.signed_in()
+    monitor, page = await visitor.signed_in(key=key_for(pattern, visitor.relay))
     (cookie,) = await monitor.context.cookies()
     for url in await pages(pattern, visitor.relay, cookie["value"]):
         await page.set_viewport_size(LAPTOP)
