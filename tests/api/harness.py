@@ -93,6 +93,7 @@ def attempt_record(
     reason: str | None = None,
     dead_reason: DeadReason | None = None,
     delay_seconds: float = 0.0,
+    response_headers: str | None = None,
 ) -> AttemptRecord:
     """Build the record of an attempt at a claimed delivery."""
     return AttemptRecord(
@@ -113,6 +114,7 @@ def attempt_record(
         snippet="thanks",
         phases=PhaseTimings(wait_ms=1.0, connect_ms=2.0, send_ms=0.5, first_byte_ms=3.0, total_ms=7.0),
         display_url=URL,
+        response_headers=response_headers,
     )
 
 

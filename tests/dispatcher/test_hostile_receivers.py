@@ -234,3 +234,23 @@ async def test_credentials_echoed_in_response_are_redacted(harness: DispatchHarn
     output = f"{await harness.receipt(receipt)}{attempt}{harness.emitted(AttemptsRecorded)}"
     assert token not in output
     assert bearer not in output
+
+
+async def test_response_headers_are_stored_without_credentials_or_routine_ones(harness: DispatchHarness) -> None:
+    routine = b"Content-Type: text/plain\r\nDate: today\r\nContent-Length: 0\r\n"
+    echo = b"X-Seen: value-of-a-header v1=%s\r\nSet-Cookie: a=b\r\n" % (b"ab" * 32)
+    stored = {
+        b"HTTP/1.1 200 OK\r\n" + routine: None,
+        b"HTTP/1.1 103 Hints\r\nLink: x\r\n\r\nHTTP/1.1 200 OK\r\n"
+        + routine
+        + echo: "x-seen: *** v1=***\nset-cookie: ***",
+        b"HTTP/1.1 400 No\r\n" + routine: "content-type: text/plain\ndate: today\ncontent-length: 0",
+    }
+    async with harness.dispatching():
+        for count, (response, expected) in enumerate(stored.items(), 1):
+            with ScriptedServer(responding(response + b"\r\n")) as server:
+                endpoint = await harness.endpoint(server.url("/"), headers={"X-Team": "value-of-a-header"})
+                receipt = await harness.event(endpoint)
+                await harness.until(lambda count=count: len(harness.emitted(AttemptsRecorded)) == count)
+            (attempt,) = await harness.receipts.attempts(await harness.delivery(receipt))
+            assert attempt.response_headers == expected

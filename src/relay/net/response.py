@@ -21,6 +21,18 @@ _COMMON_STATUS_LINES = frozenset({b"HTTP/1.1 200 ", b"HTTP/1.1 202 ", b"HTTP/1.1
 
 _BLANK = (b"\r\n", b"\n")
 
+_HEADER = rb"[!#-'*+.0-9A-Z^-z|~-]+:[^\r\n]*"
+_ROUTINE = (
+    rb"(?:content-length|date|connection|keep-alive|transfer-encoding|vary|etag|cache-control|expires|pragma|alt-svc"
+    rb"|nel|report-to|strict-transport-security|origin-agent-cluster|(?:access-control|cross-origin)-[a-z-]+"
+    rb"|(?:content-security|referrer|permissions)-policy|x-(?:frame|content-type|download)-options|x-xss-protection):"
+    rb"|content-type: ?text/plain"
+)
+"""Headers about framing, caching and browser policy, which say nothing about a successful delivery."""
+
+_ANY_HEADER = re.compile(rb"\n(%b)" % _HEADER)
+_NOTABLE_HEADER = re.compile(rb"\n(?!%b)(%b)" % (_ROUTINE, _HEADER), re.IGNORECASE)
+
 
 def parse_headers(lines: Sequence[bytes]) -> tuple[tuple[str, str], ...]:
     """Return the final response's headers in order, with lowercase names. Folded lines are omitted.
@@ -37,6 +49,19 @@ def parse_headers(lines: Sequence[bytes]) -> tuple[tuple[str, str], ...]:
         if colon and not name[:1].isspace():
             headers.append((name.strip().lower(), value.strip()))
     return tuple(headers)
+
+
+def lines_to_store(lines: Sequence[bytes], *, is_success: bool) -> bytes:
+    """Return the final response's header lines, without the routine ones if it is a success.
+
+    Only whole lines are returned, so that a credential in them can be recognized and redacted.
+    """
+    if lines[0][:13] not in _COMMON_STATUS_LINES:
+        lines = lines[_last_status_line(lines) :]
+    text = b"".join(lines)
+    if len(text) > MAX_HEADER_BYTES:
+        text = text[:MAX_HEADER_BYTES].rpartition(b"\n")[0]
+    return b"\n".join((_NOTABLE_HEADER if is_success else _ANY_HEADER).findall(text))
 
 
 def has_status_line(lines: Sequence[bytes]) -> bool:

@@ -368,9 +368,10 @@ class Transfer(Generic[Token]):
         elif not response.has_status_line(self._header_lines):
             status, error, detail = None, ErrorClass.PROTOCOL, "the response status line is malformed"
             self._prevent_reuse()
-        # Headers of successful responses are never used, and parsing them would add a tenth to the cost of a send.
+        # No decision depends on a 2xx response's headers, and parsing them would add a tenth to the cost of a send.
         headers = () if status is None or status < 300 else response.parse_headers(self._header_lines)
-        return SendResult(status, error, headers, self._snippet, detail, self._phases(now))
+        lines = b"" if status is None else response.lines_to_store(self._header_lines, is_success=status < 300)
+        return SendResult(status, error, headers, self._snippet, detail, self._phases(now), None, lines)
 
     def adjust_local_error(self, error: ErrorClass) -> ErrorClass:
         """Change the error class `LOCAL` (nothing was sent) to `CUT_SHORT` if some data may have been sent."""

@@ -294,7 +294,8 @@ CREATE TABLE public.delivery_attempts (
     first_byte_ms real,
     total_ms real,
     display_url text,
-    late boolean DEFAULT false NOT NULL
+    late boolean DEFAULT false NOT NULL,
+    response_headers text
 )
 PARTITION BY RANGE (at);
 
@@ -316,7 +317,8 @@ CREATE TABLE public.delivery_attempts_default (
     first_byte_ms real,
     total_ms real,
     display_url text,
-    late boolean DEFAULT false NOT NULL
+    late boolean DEFAULT false NOT NULL,
+    response_headers text
 );
 
 CREATE TABLE public.erasures (

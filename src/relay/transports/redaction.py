@@ -31,7 +31,11 @@ class Redactor:
         self._prefixes = re.compile(b"|".join(sorted(prefixes)) if prefixes else rb"(?!)")
 
     def redact(self, result: SendResult) -> SendResult:
-        """Replace the endpoint's credentials with asterisks in the result's snippet and detail."""
+        """Replace the endpoint's credentials with asterisks in the result's snippet, header lines and detail."""
+        if result.header_lines and self._prefixes.search(lines := result.header_lines):
+            for value in self._values:
+                lines = lines.replace(value.encode(), MASK.encode())
+            result = result._replace(header_lines=lines)
         snippet, detail = result.snippet, result.detail
         # Remove NUL bytes before searching. Otherwise, a credential in a UTF-16 response would be missed but would
         # still be readable when displayed.

@@ -238,6 +238,7 @@ async def test_delivery_lists_every_attempt(harness: Harness) -> None:
         (1, "retryable", 503, "server_error")
     )
     assert TIMESTAMP.fullmatch(second.pop("at"))
+    assert (second.pop("request")["method"], second.pop("response_headers")) == ("POST", {})
     assert second == {
         "attempt": 2,
         "generation": 0,

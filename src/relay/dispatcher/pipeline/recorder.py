@@ -20,6 +20,7 @@ from uuid import UUID
 from relay.dispatcher.pipeline.endpoint_cache import CachedEndpoint
 from relay.dispatcher.pipeline.in_flight import InFlightDeliveries, InFlightDelivery
 from relay.dispatcher.pipeline.wakeup import Wakeup
+from relay.domain.delivery import response_headers
 from relay.domain.delivery.attempt import AttemptRecord, AttemptTelemetry, response_summary, snippet_text
 from relay.domain.delivery.lifecycle import DeadReason, DeliveryTransition
 from relay.domain.delivery.outcome import (
@@ -230,7 +231,7 @@ class Recorder:
         try:
             await self._write(await self._retry_if_reconfigured([outcome]), [outcome])
         except WriteRejected:
-            bare = outcome.record._replace(snippet="", reason=None, status_code=None)
+            bare = outcome.record._replace(snippet="", reason=None, status_code=None, response_headers=None)
             try:
                 await self._write([outcome._replace(record=bare)], [outcome])
             except WriteRejected as error:
@@ -403,6 +404,7 @@ def _build_outcome(
         result.phases._replace(wait_ms=wait_ms),
         endpoint.prepared.display_url,
         decision.endpoint_feedback,
+        response_headers.to_text(result.header_lines) if result.header_lines else None,
     )
     age_at_claim = (claimed.claimed_at - claimed.received_at).total_seconds()
     return PendingOutcome(

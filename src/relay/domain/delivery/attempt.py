@@ -42,6 +42,8 @@ class AttemptRecord(NamedTuple):
     display_url: str
     # None if the attempt revealed nothing about the endpoint's health.
     endpoint_feedback: EndpointFeedback | None = None
+    # See `relay.domain.delivery.response_headers`.
+    response_headers: str | None = None
 
 
 # This is a named tuple for speed.

@@ -40,7 +40,7 @@ SIGNATURE_HEADERS: Mapping[SignatureProfile, frozenset[str]] = {
 }
 """The headers that each signature profile sets. They are reserved only on endpoints that use the profile."""
 
-_CREDENTIAL = re.compile("auth|cookie|credential|key|pass|secret|session|sign|token", re.IGNORECASE)
+CREDENTIAL_NAME = re.compile("auth|cookie|credential|key|pass|secret|session|sign|token", re.IGNORECASE)
 _TOKEN = re.compile(r"[A-Za-z0-9!#$%&'*+.^_`|~-]{1,256}")
 # RFC 9110, 5.5, without obs-text: non-ASCII bytes have no agreed meaning, and some clients cannot send them.
 _VALUE = re.compile(r"(?:[!-~](?:[ \t!-~]*[!-~])?)?")
@@ -88,7 +88,7 @@ def mask_headers(headers: Mapping[str, str]) -> dict[str, str]:
 
 def _is_credential(name: str, value: str) -> bool:
     has_scheme = value.lower().startswith(("basic ", "bearer "))
-    return bool(_CREDENTIAL.search(name)) or has_scheme or any(map(looks_random, value.split()))
+    return bool(CREDENTIAL_NAME.search(name)) or has_scheme or any(map(looks_random, value.split()))
 
 
 def unmask_headers(requested: Mapping[str, str], current: Mapping[str, str]) -> dict[str, str]:

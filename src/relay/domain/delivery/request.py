@@ -111,3 +111,5 @@ class SendResult(NamedTuple):
     phases: PhaseTimings = PhaseTimings()
     # A chat transport may set this from the response body. It overrides `status_code`.
     platform_status: PlatformStatus | None = None
+    # The raw header lines to store with the attempt. For a 2xx response, routine headers are omitted.
+    header_lines: bytes = b""

@@ -10,7 +10,7 @@ from pydantic import AfterValidator, BaseModel, Field, field_validator
 from relay.domain.auth.portal import PortalSettings
 from relay.domain.auth.tenants import MAX_UID_LENGTH, TenantKind, Unrouted, check_uid
 from relay.services.credentials.models import Name, TenantId
-from relay.services.fields import PageQuery, Text, Timestamp, reject_null, request_config
+from relay.services.fields import FilterText, PageQuery, Text, Timestamp, reject_null, request_config
 from relay.services.portal.models import PortalChange, PortalShown
 from relay.store.auth.tenants import TenantRow
 from relay.web import timestamps
@@ -186,3 +186,6 @@ class TenantQuery(PageQuery):
     """A filter for listing tenants."""
 
     kind: TenantKind | None = Field(None, description="Filter by kind.")
+    search: FilterText | None = Field(
+        None, description="Only tenants whose id, uid or name contains this text, in any case."
+    )

@@ -59,7 +59,7 @@ async def list_tenants(ctx: Context, params: TenantQuery) -> TenantPage:
     listing = paging.Paginator("tenants", _BY_ID, () if params.kind is None else (params.kind,))
     after = "" if params.cursor is None else listing.read_cursor(params.cursor)
     only = None if ctx.is_operator and not ctx.manages_own_customers else ctx.tenant
-    rows = await ctx.tenants.page(only, kind=params.kind, after=after, limit=params.limit + 1)
+    rows = await ctx.tenants.page(only, kind=params.kind, search=params.search, after=after, limit=params.limit + 1)
     tenants, cursor = listing.page(rows, params.limit, lambda tenant: tenant.id)
     return TenantPage(data=[TenantShown.of(tenant) for tenant in tenants], next_cursor=cursor)
 

@@ -40,7 +40,7 @@ from relay.services.endpoints.models import (
 from relay.services.fields import TENANT_HELP, FilterText, PageQuery
 from relay.services.parsing import invalid_field, not_found
 from relay.services.receipts.models import DeliveryPage, Status
-from relay.services.receipts.views import list_delivery
+from relay.services.receipts.views import endpoint_delivery
 from relay.store.db.errors import (
     CredentialsUnreadable,
     EndpointChanged,
@@ -82,6 +82,9 @@ class EndpointQuery(PageQuery):
     """A filter for listing endpoints."""
 
     state: EndpointState | None = Field(None, description="Filter by state.")
+    search: FilterText | None = Field(
+        None, description="Only endpoints whose id, name, URL or description contains this text, in any case."
+    )
 
 
 class EndpointListQuery(EndpointQuery):
@@ -144,7 +147,7 @@ async def list_deliveries(ctx: Context, endpoint_id: UUID, params: DeliveryQuery
     before = NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
     page = await ctx.deps.history.deliveries(ctx.tenant, endpoint_id, status=status, before=before, limit=params.limit)
     return DeliveryPage(
-        data=[list_delivery(delivery) for delivery in page.items],
+        data=[endpoint_delivery(delivery) for delivery in page.items],
         next_cursor=None if page.next is None else listing.write_cursor(page.next),
     )
 
@@ -276,9 +279,11 @@ async def load_endpoint_page(
     ctx: Context, params: EndpointQuery, tenant: str | AllTenants
 ) -> tuple[Sequence[Endpoint], str | None]:
     """Return a page of endpoints and the next page's cursor."""
-    listing = paging.Paginator("endpoints", paging.BY_ID, (params.state,))
+    listing = paging.Paginator("endpoints", paging.BY_ID, (params.state, *filter(None, [params.search])))
     before = NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
-    rows = await ctx.endpoints.list(tenant, state=params.state, before=before, limit=params.limit + 1)
+    rows = await ctx.endpoints.list(
+        tenant, state=params.state, search=params.search, before=before, limit=params.limit + 1
+    )
     return listing.page(rows, params.limit, lambda endpoint: endpoint.id)
 
 

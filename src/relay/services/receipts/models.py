@@ -70,10 +70,17 @@ class DeliveryListed(DeliveryShown):
     receipt_id: ReceiptText
 
 
+class EndpointDelivery(DeliveryListed):
+    """A delivery and the event that it carries."""
+
+    event_id: str = Field(examples=["invoice-4711-paid"])
+    type: str = Field(description="The event's type.", examples=["invoice.paid"])
+
+
 class DeliveryPage(BaseModel):
     """A page of an endpoint's deliveries, newest first."""
 
-    data: list[DeliveryListed]
+    data: list[EndpointDelivery]
     next_cursor: str | None
 
 
@@ -126,6 +133,9 @@ class ReceiptPage(BaseModel):
 
     data: list[ReceiptShown]
     next_cursor: str | None
+    searched_to: Timestamp | None = Field(
+        None, description="With `search`, how far back this page looked. Older events were not examined."
+    )
 
 
 class ReceiptToRedrive(BaseModel):
@@ -193,6 +203,23 @@ class AckShown(BaseModel):
     outcome: ReceiptOutcome | None = Field(examples=["delivered"])
 
 
+class RequestShown(BaseModel):
+    """An attempt's request, reconstructed from the event and the endpoint's current configuration."""
+
+    method: str = Field(examples=["POST"])
+    url: str = Field(examples=["https://ledger.example.com/hooks/relay"])
+    headers: dict[str, str] = Field(
+        description="Signatures and custom header values are masked. `traceparent` is omitted.",
+        examples=[{"Content-Type": "application/json", "Relay-Signature": "v1=***"}],
+    )
+    body_is_payload: bool = Field(
+        description="Whether the body was the event's payload. A chat endpoint gets a message instead.", examples=[True]
+    )
+    endpoint_changed: bool = Field(
+        description="Whether the endpoint changed after the attempt. If so, the method and headers may have differed."
+    )
+
+
 class AttemptShown(BaseModel):
     """A delivery attempt, or a deferral (`deferred`): a period in which a limit kept the delivery from being sent.
 
@@ -216,6 +243,14 @@ class AttemptShown(BaseModel):
     first_byte_ms: float | None = Field(examples=[21.7])
     total_ms: float | None = Field(examples=[31.0])
     display_url: str | None = Field(examples=["https://ledger.example.com/hooks/relay"])
+    request: RequestShown | None = Field(
+        None, description="Null for a deferral, and if the event was erased or the endpoint's secrets are gone."
+    )
+    response_headers: dict[str, str] = Field(
+        default_factory=dict,
+        description="Credentials are masked. For a 2xx response, routine headers such as `date` are omitted.",
+        examples=[{"x-request-id": "req_8f3a"}],
+    )
 
 
 class DeliveryDetail(BaseModel):
@@ -223,6 +258,8 @@ class DeliveryDetail(BaseModel):
 
     id: DeliveryText
     receipt_id: ReceiptText
+    event_id: str | None = Field(None, examples=["invoice-4711-paid"])
+    type: str | None = Field(None, description="The event's type.", examples=["invoice.paid"])
     endpoint_id: EndpointText
     consumer: str = Field(examples=["ledger"])
     endpoint_state: EndpointNow

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable
+from datetime import datetime, timedelta
 from typing import Literal
 from uuid import UUID
 
@@ -17,6 +18,7 @@ from relay.services.fields import (
     TYPE_HELP,
     Consumer,
     EventId,
+    FilterText,
     PageQuery,
     TimestampInput,
     TypePattern,
@@ -24,8 +26,10 @@ from relay.services.fields import (
 )
 from relay.services.parsing import not_found, parse_delivery_id
 from relay.services.receipts.models import AckGiven, AckShown, DeliveryDetail, ReceiptPage, ReceiptShown
+from relay.services.receipts.requests import reconstruct_requests
 from relay.services.receipts.views import show_delivery, show_receipt
 from relay.store.db.filters import ReceiptFilter
+from relay.store.history import search as event_search
 from relay.store.history.listing import MAX_DELIVERIES, NEWEST
 from relay.store.history.receipts import Payload, ReceiptView
 from relay.store.queue.acks import AckRequest
@@ -33,12 +37,28 @@ from relay.web import paging, timestamps
 from relay.web.bodies import Disconnected
 from relay.web.problems import ErrorCode, reject
 
+SEARCH_RANGE = timedelta(days=7)
+"""How far back a search looks unless it has a start time."""
+
 
 class ReceiptQuery(PageQuery):
     """A filter for listing receipts."""
 
-    state: Literal["open", "closed"] | None = Field(
-        None, description="Filter by state.", json_schema_extra={"example": "open"}
+    state: Literal["open", "closed", "failed"] | None = Field(
+        None,
+        description=(
+            "Filter by state. `failed` selects the open receipts that have a dead letter or a delivery whose last "
+            "attempt failed."
+        ),
+        json_schema_extra={"example": "open"},
+    )
+    search: FilterText | None = Field(
+        None,
+        description=(
+            "Only events whose id or payload contains this text, ignoring ASCII case. Without `since`, the search "
+            f"covers {SEARCH_RANGE.days} days. A page examines at most {sum(event_search.WINDOWS):,} events or "
+            f"{event_search.MAX_BYTES >> 20} MiB, and `searched_to` says how far back it looked."
+        ),
     )
     type: TypePattern | None = Field(None, description=TYPE_HELP)
     event_id: EventId | None = Field(None, description="Filter by event id, whether you or Relay assigned it.")
@@ -56,18 +76,23 @@ class ReceiptQuery(PageQuery):
 
 @query(portal=True)
 async def list_receipts(ctx: Context, params: ReceiptQuery) -> ReceiptPage:
-    is_open = None if params.state is None else params.state == "open"
+    is_open = None if params.state is None else params.state != "closed"
+    since = params.since
+    if params.search is not None and since is None:
+        since = max(params.until or ctx.deps.runtime.now(), ids.EPOCH) - SEARCH_RANGE
     matching = ReceiptFilter(
         open=is_open,
         type=params.type,
         event_id=params.event_id,
         consumer=params.consumer,
-        since=params.since,
+        since=since,
         until=params.until,
+        failed=params.state == "failed",
+        search=params.search,
     )
-    state = None if is_open is None else str(is_open)
+    state = {"open": "True", "closed": "False", "failed": "failed"}.get(params.state or "")
     bound_to = (state, params.type, params.event_id, params.consumer, isoformat(params.since), isoformat(params.until))
-    listing = paging.Paginator("receipts", paging.BY_ID, bound_to)
+    listing = paging.Paginator("receipts", paging.BY_ID, (*bound_to, *filter(None, [params.search])))
     before = NEWEST if params.cursor is None else listing.read_cursor(params.cursor)
     async with known_consumer(ctx, params.consumer):
         page = await ctx.deps.history.receipts(
@@ -76,7 +101,12 @@ async def list_receipts(ctx: Context, params: ReceiptQuery) -> ReceiptPage:
     return ReceiptPage(
         data=[_show(ctx, receipt) for receipt in page.items],
         next_cursor=None if page.next is None else listing.write_cursor(page.next),
+        searched_to=None if params.search is None else timestamps.write_optional(_reached(page.next) or since),
     )
+
+
+def _reached(cursor: UUID | None) -> datetime | None:
+    return None if cursor is None else ids.EPOCH + timedelta(milliseconds=ids.unix_ms(cursor))
 
 
 @query(portal=True)
@@ -117,7 +147,9 @@ async def get_delivery(ctx: Context, delivery_id: UUID) -> DeliveryDetail:
     delivery = await ctx.deps.receipts.delivery(ctx.tenant, delivery_id)
     if delivery is None:
         raise not_found("delivery")
-    return show_delivery(delivery, await ctx.deps.receipts.attempts(delivery))
+    attempts = await ctx.deps.receipts.attempts(delivery)
+    event = await ctx.deps.receipts.event_of(delivery)
+    return show_delivery(delivery, event, attempts, await reconstruct_requests(ctx.deps, delivery, event, attempts))
 
 
 @command(Scope.INGEST)

@@ -7,6 +7,7 @@ from datetime import datetime
 from typing import Any
 
 from relay.domain import ids
+from relay.domain.delivery import response_headers
 from relay.domain.delivery.lifecycle import DeliveryStatus
 from relay.domain.delivery.outcome import DeferralReason
 from relay.domain.egress.masking import mask_echoes, mask_error, mask_tokens
@@ -18,10 +19,12 @@ from relay.services.receipts.models import (
     DeliveryDetail,
     DeliveryListed,
     DeliveryShown,
+    EndpointDelivery,
     Moment,
     ReceiptShown,
+    RequestShown,
 )
-from relay.store.history.receipts import AttemptView, DeliveryView, ReceiptView
+from relay.store.history.receipts import AttemptView, DeliveryEvent, DeliveryView, ReceiptView
 from relay.web import timestamps
 
 WAITS_FOR_RETRY = "retry"
@@ -64,15 +67,22 @@ def show_receipt(view: ReceiptView, *, confirmed_by_commit: bool) -> ReceiptShow
     )
 
 
-def show_delivery(view: DeliveryView, attempts: Sequence[AttemptView]) -> DeliveryDetail:
+def show_delivery(
+    view: DeliveryView,
+    event: DeliveryEvent | None,
+    attempts: Sequence[AttemptView],
+    requests: Sequence[RequestShown | None],
+) -> DeliveryDetail:
     fields = _delivery_fields(view)
     for url in {attempt.display_url for attempt in attempts}:
         fields["last_error"] = mask_error(fields["last_error"], url)
     return DeliveryDetail(
         **fields,
         receipt_id=ids.write(ids.RECEIPT, view.receipt_id),
+        event_id=event and event.event_id,
+        type=event and event.type,
         attempt_count=view.attempts,
-        attempts=[_attempt(attempt) for attempt in attempts],
+        attempts=list(map(_attempt, attempts, requests)),
     )
 
 
@@ -80,6 +90,10 @@ def list_delivery(view: DeliveryView) -> DeliveryListed:
     return DeliveryListed(
         **_delivery_fields(view), attempts=view.attempts, receipt_id=ids.write(ids.RECEIPT, view.receipt_id)
     )
+
+
+def endpoint_delivery(view: DeliveryView) -> EndpointDelivery:
+    return EndpointDelivery(**dict(list_delivery(view)), event_id=view.event_id, type=view.event_type)
 
 
 def waiting_for(view: DeliveryView) -> str | None:
@@ -187,7 +201,7 @@ def _routing(view: ReceiptView) -> Iterator[receipt.TimelineEvent]:
         yield receipt.TimelineEvent(TimelineWhat.DEAD_LETTERED, view.committed_at)
 
 
-def _attempt(view: AttemptView) -> AttemptShown:
+def _attempt(view: AttemptView, request: RequestShown | None) -> AttemptShown:
     # An attempt that an earlier version stored may still contain a token.
     url = view.display_url
     return AttemptShown(
@@ -206,4 +220,6 @@ def _attempt(view: AttemptView) -> AttemptShown:
         first_byte_ms=view.first_byte_ms,
         total_ms=view.total_ms,
         display_url=url and mask_tokens(url),
+        request=request,
+        response_headers=response_headers.from_text(view.response_headers),
     )

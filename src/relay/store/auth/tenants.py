@@ -118,11 +118,13 @@ class TenantStore:
         return None if row is None else _tenant(row)
 
     async def page(
-        self, only: str | None, *, kind: TenantKind | None = None, after: str, limit: int
+        self, only: str | None, *, kind: TenantKind | None = None, search: str | None = None, after: str, limit: int
     ) -> list[TenantRow]:
         """List tenants in id order, starting after `after`. `only` restricts the list to a tenant and its customers."""
         async with self._database.connection() as connection:
-            if only is None:
+            if search is not None:
+                rows = await connection.fetch(statements.text("search_tenants"), only, kind, after, limit, search)
+            elif only is None:
                 rows = await connection.fetch(statements.text("list_tenants"), kind, after, limit)
             else:
                 rows = await connection.fetch(statements.text("list_tenant_and_customers"), only, kind, after, limit)

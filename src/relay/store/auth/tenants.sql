@@ -104,3 +104,13 @@ select t.id from tenants t where t.id = $1 and t.kind = 'organization' and t.rem
 -- parameters: tenant
 -- index: tenants_of_parent
 select exists (select from tenants t where t.parent <> '' and t.parent = $1 and t.removed_at is null);
+
+-- name: search_tenants
+-- parameters: tenant, kind, after tenant, limit, search text
+-- index: tenants_pkey
+-- Search a tenant and its customers, or all tenants if the tenant is null.
+select t.* from tenants t
+where t.id > $3 and t.removed_at is null and ($1::text is null or $1 in (t.id, t.parent))
+  and ($2::text is null or t.kind = $2)
+  and strpos(lower(t.name || ' ' || coalesce(t.uid, '') || ' ' || t.id), (select lower($5::text))) > 0
+order by t.id limit $4;

@@ -26,7 +26,10 @@ class UnknownConsumer(ValueError):
 
 @dataclass(frozen=True, slots=True)
 class ReceiptFilter:
-    """Filters for receipts. `type` is an event type pattern. `since` is inclusive and `until` is exclusive."""
+    """Filters for receipts. `type` is an event type pattern. `since` is inclusive and `until` is exclusive.
+
+    `failed` requires `open`. `search` is text in the event's id or payload.
+    """
 
     open: bool | None = None
     type: str | None = None
@@ -34,6 +37,8 @@ class ReceiptFilter:
     consumer: str | None = None
     since: datetime | None = None
     until: datetime | None = None
+    failed: bool = False
+    search: str | None = None
 
 
 @dataclass(frozen=True, slots=True)

@@ -103,14 +103,20 @@ class EndpointStore:
             return await self._read_one(connection, row) if row else None
 
     async def list(
-        self, tenant: str | AllTenants, *, state: EndpointState | None = None, before: UUID = NEWEST, limit: int
+        self,
+        tenant: str | AllTenants,
+        *,
+        state: EndpointState | None = None,
+        search: str | None = None,
+        before: UUID = NEWEST,
+        limit: int,
     ) -> list[Endpoint]:
         """List the tenant's endpoints older than `before`, newest first."""
         name, scope = (
             ("list_endpoints", tenant) if isinstance(tenant, str) else ("list_endpoints_of_all", tenant.organization)
         )
         async with self._database.connection() as connection:
-            rows = await connection.fetch(statements.text(name), scope, before, limit, state)
+            rows = await connection.fetch(statements.text(name), scope, before, limit, state, search)
             return await self._read(connection, rows)
 
     async def update(

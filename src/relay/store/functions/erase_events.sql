@@ -20,8 +20,9 @@ begin
     end loop;
     delete from event_subjects s where s.receipt_id = any (p_receipts);
 
-    update delivery_attempts a set snippet = null, reason = null
-    where a.delivery_id = any (parts) and a.outcome_class <> 'deferred' and num_nonnulls(a.snippet, a.reason) > 0;
+    update delivery_attempts a set snippet = null, reason = null, response_headers = null
+    where a.delivery_id = any (parts) and a.outcome_class <> 'deferred'
+      and num_nonnulls(a.snippet, a.reason, a.response_headers) > 0;
     update deliveries d set last_error = null where d.id = any (parts) and d.last_error is not null;
     -- The stored response to a delivery's re-drive includes `last_error`.
     update request_keys k

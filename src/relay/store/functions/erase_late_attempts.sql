@@ -13,7 +13,7 @@ begin
     loop
         if (select j.erased_at is not null from journal j
             where j.day = sent.journal_day and j.receipt_id = sent.receipt_id for share) then
-            update delivery_attempts a set snippet = null, reason = null
+            update delivery_attempts a set snippet = null, reason = null, response_headers = null
             where a.delivery_id = sent.id and a.outcome_class <> 'deferred';
         elsif not exists (select from deliveries d where d.id = sent.id) then
             delete from delivery_attempts a where a.delivery_id = sent.id;

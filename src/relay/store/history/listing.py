@@ -16,6 +16,7 @@ from relay.store.db import statements
 from relay.store.db.database import Connection, Database
 from relay.store.db.filters import ReceiptFilter, endpoints_named, type_match
 from relay.store.db.paging import WINDOWS, Page, WindowScan, scan_page
+from relay.store.history import search
 from relay.store.history.receipts import (
     DeliveryView,
     PastGeneration,
@@ -58,6 +59,7 @@ class History:
         before: UUID = NEWEST,
         limit: int,
         deliveries: int = MAX_DELIVERIES,
+        search_bytes: int = search.MAX_BYTES,
     ) -> Page[ReceiptView, UUID]:
         """List the tenant's receipts older than `before`, with up to `deliveries` deliveries each.
 
@@ -66,9 +68,14 @@ class History:
         first = ids.first_at(filters.since) if filters.since else OLDEST
         before = min(before, ids.first_at(filters.until)) if filters.until else before
         async with self._database.snapshot() as connection:
-            plan = _choose_scan(filters, await endpoints_named(connection, tenant, filters.consumer))
+            endpoints = await endpoints_named(connection, tenant, filters.consumer)
+            plan = _choose_scan(filters, endpoints)
             scan = _window_scan(connection, plan, tenant, first)
-            windows = (limit + 1,) if plan.arguments == _NO_FILTERS else WINDOWS
+            windows: Sequence[int] = (limit + 1,) if plan.arguments == _NO_FILTERS else WINDOWS
+            if filters.failed:
+                scan, windows = search.only_failed(scan, connection, endpoints), search.WINDOWS
+            if filters.search is not None:
+                scan, windows = search.only_containing(scan, connection, filters.search, search_bytes), search.WINDOWS
             page = await scan_page(scan, before, limit, windows)
             return Page(await _load(connection, tenant, page.items, deliveries), page.next)
 

@@ -167,7 +167,7 @@ order by d.id;
 
 -- name: list_endpoint_deliveries
 -- parameters: tenant, endpoint, before id, limit, statuses text[]
--- index: deliveries_of_endpoint, deliveries_pkey
+-- index: deliveries_of_endpoint, deliveries_pkey, receipts_pkey
 with chosen as materialized (
     select d.id from unnest($5::text[]::delivery_status[]) as s (status)
     cross join lateral (
@@ -178,7 +178,8 @@ with chosen as materialized (
     ) d
     order by d.id desc limit $4
 )
-select d.* from shown_deliveries d
+select d.*, r.event_id, r.type as event_type from shown_deliveries d
+cross join lateral (select r0.event_id, r0.type from receipts r0 where r0.id = d.receipt_id offset 0) r
 where d.tenant = $1 and d.id = any (array(select c.id from chosen c))
 order by d.id desc;
 

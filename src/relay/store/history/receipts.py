@@ -5,6 +5,7 @@ Every query filters by tenant or takes ids that were already checked against the
 
 from __future__ import annotations
 
+import json
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
@@ -31,6 +32,7 @@ class DeliveryView:
         was_received: Whether the endpoint returned a 2xx that did not count as an ack. A re-drive resets this.
         held_reason: Why sending to the endpoint is blocked, or None if it is not.
         held_until: When that block ends.
+        event_id: The event's id. Like `event_type`, it is set only in the list of an endpoint's deliveries.
     """
 
     id: UUID
@@ -53,6 +55,8 @@ class DeliveryView:
     endpoint_removed: bool
     held_reason: str | None
     held_until: datetime | None
+    event_id: str | None = None
+    event_type: str | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -127,6 +131,23 @@ class AttemptView:
     first_byte_ms: float | None
     total_ms: float | None
     display_url: str | None
+    response_headers: str | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class DeliveryEvent:
+    """The event data that a delivery's request headers are built from, and when its endpoint last changed."""
+
+    event_id: str
+    type: str
+    received_at: datetime
+    position: JournalPosition
+    content_type: str
+    payload_sha256: bytes
+    forwarded: tuple[tuple[str, str], ...]
+    hops: int
+    is_erased: bool
+    endpoint_updated_at: datetime
 
 
 @dataclass(frozen=True, slots=True)
@@ -178,6 +199,19 @@ class ReceiptReader:
             rows = await connection.fetch(statements.text("delivery_attempts"), delivery.id, not_before)
         return [AttemptView(*row) for row in rows]
 
+    async def event_of(self, delivery: DeliveryView) -> DeliveryEvent | None:
+        """Return a delivery's event without its payload, or None if the event is no longer stored."""
+        receipt = delivery.receipt_id
+        async with self._database.connection() as connection:
+            row = await connection.fetchrow(
+                statements.text("delivery_event"), receipt, ids.day_of(receipt), delivery.endpoint_id
+            )
+        if row is None:
+            return None
+        values: dict[str, Any] = {**dict(row), "forwarded": tuple(map(tuple, json.loads(row["forwarded"] or "[]")))}
+        position = JournalPosition(values.pop("partition"), values.pop("number"))
+        return DeliveryEvent(**values, position=position)
+
 
 def delivery_view(row: asyncpg.Record) -> DeliveryView:
     held = bool(row["lane_held"])
@@ -202,6 +236,8 @@ def delivery_view(row: asyncpg.Record) -> DeliveryView:
         endpoint_removed=row["endpoint_removed"],
         held_reason=row["held_reason"] if held else None,
         held_until=row["held_until"] if held else None,
+        event_id=row.get("event_id"),
+        event_type=row.get("event_type"),
     )
 
 

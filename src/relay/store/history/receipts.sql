@@ -49,8 +49,16 @@ select r.id from receipts r where r.id = any ($1::uuid[]) and r.outcome is not n
 -- The caller has checked the delivery's tenant. An attempt is never older than its delivery.
 select a.attempt, a.generation, a.at, a.outcome_class::text as outcome_class, a.reason, a.deferred_for_ms,
        a.status_code, a.error_class, a.snippet, a.wait_ms, a.connect_ms, a.send_ms, a.first_byte_ms, a.total_ms,
-       a.display_url
+       a.display_url, a.response_headers
 from delivery_attempts a
 where a.delivery_id = $1 and a.at >= $2
 order by a.at, a.attempt
 limit 1000;
+
+-- name: delivery_event
+-- parameters: receipt, journal day, endpoint
+-- index: journal_pkey, endpoints_pkey
+-- The caller has checked the delivery's tenant.
+select j.event_id, j.type, j.received_at, j.partition, j.number, j.content_type, j.payload_sha256, j.forwarded, j.hops,
+       j.erased_at is not null as is_erased, (select e.updated_at from endpoints e where e.id = $3) as endpoint_updated_at
+from journal j where j.day = $2 and j.receipt_id = $1;

@@ -541,8 +541,9 @@ begin
     end loop;
     delete from event_subjects s where s.receipt_id = any (p_receipts);
 
-    update delivery_attempts a set snippet = null, reason = null
-    where a.delivery_id = any (parts) and a.outcome_class <> 'deferred' and num_nonnulls(a.snippet, a.reason) > 0;
+    update delivery_attempts a set snippet = null, reason = null, response_headers = null
+    where a.delivery_id = any (parts) and a.outcome_class <> 'deferred'
+      and num_nonnulls(a.snippet, a.reason, a.response_headers) > 0;
     update deliveries d set last_error = null where d.id = any (parts) and d.last_error is not null;
     -- The stored response to a delivery's re-drive includes `last_error`.
     update request_keys k
@@ -586,7 +587,7 @@ begin
     loop
         if (select j.erased_at is not null from journal j
             where j.day = sent.journal_day and j.receipt_id = sent.receipt_id for share) then
-            update delivery_attempts a set snippet = null, reason = null
+            update delivery_attempts a set snippet = null, reason = null, response_headers = null
             where a.delivery_id = sent.id and a.outcome_class <> 'deferred';
         elsif not exists (select from deliveries d where d.id = sent.id) then
             delete from delivery_attempts a where a.delivery_id = sent.id;
@@ -872,7 +873,7 @@ create or replace function record_outcomes(
     o_reason text[], o_status_code smallint[], o_error_class text[], o_snippet text[], o_wait_ms real[],
     o_connect_ms real[], o_send_ms real[], o_first_byte_ms real[], o_total_ms real[], o_display_url text[],
     o_endpoint uuid[], o_answered boolean[], o_hold double precision[], o_hold_reason text[],
-    p_threshold integer, p_cooldown double precision, p_max_cooldown double precision
+    p_threshold integer, p_cooldown double precision, p_max_cooldown double precision, o_headers text[] default null
 ) returns table (
     delivery_id uuid, lease_token uuid, moved boolean, outcome receipt_outcome, lane uuid, breaker breaker_status,
     trips integer
@@ -956,15 +957,15 @@ begin
 
     insert into delivery_attempts (delivery_id, at, lease_token, attempt, generation, outcome_class, reason,
                                    status_code, error_class, snippet, wait_ms, connect_ms, send_ms, first_byte_ms,
-                                   total_ms, display_url, late)
+                                   total_ms, display_url, late, response_headers)
     select o.delivery, o.claimed_at + o.wait_ms * interval '1 millisecond', o.token, o.attempt, o.generation,
            o.class::outcome_class, o.reason, o.status_code, o.error_class, o.snippet, o.wait_ms, o.connect_ms,
-           o.send_ms, o.first_byte_ms, o.total_ms, o.display_url, h.id is null
+           o.send_ms, o.first_byte_ms, o.total_ms, o.display_url, h.id is null, o.headers
     from unnest(o_delivery, o_claimed_at, o_token, o_attempt, o_generation, o_class, o_reason, o_status_code,
                 o_error_class, o_snippet, o_wait_ms, o_connect_ms, o_send_ms, o_first_byte_ms, o_total_ms,
-                o_display_url)
+                o_display_url, o_headers)
         as o (delivery, claimed_at, token, attempt, generation, class, reason, status_code, error_class, snippet,
-              wait_ms, connect_ms, send_ms, first_byte_ms, total_ms, display_url)
+              wait_ms, connect_ms, send_ms, first_byte_ms, total_ms, display_url, headers)
     left join unnest(held || settled, held_tokens || settled_tokens) as h (id, token)
         on h.id = o.delivery and h.token = o.token
     order by o.delivery, o.token

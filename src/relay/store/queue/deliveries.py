@@ -223,6 +223,7 @@ class Queue:
                 None if policy is None else policy.threshold,
                 None if policy is None else policy.cooldown_seconds,
                 None if policy is None else policy.max_cooldown_seconds,
+                [a.response_headers for a in attempts],
             )
         moves = [row for row in rows if row[0] is None]
         moved = {(row[0], row[1]) for row in rows if row[2]}

@@ -22,6 +22,10 @@ also matches a signature that is cut off at the end of the stored response, beca
 """
 
 
+def mask_signatures(text: bytes) -> bytes:
+    return SIGNATURE.sub(rb"\g<kept>***", text)
+
+
 def build_redactor(destination: Destination) -> Redactor:
     """Return a redactor for the secrets, custom header values, query values and any token in the URL's path."""
     values = [destination.secret.expose(), *url_credentials(destination.url)]

@@ -18,7 +18,7 @@ from relay.domain.delivery.trace_context import next_traceparent, parse_tracepar
 from relay.domain.egress.masking import mask_url
 from relay.domain.endpoints.config import Destination, HttpMethod, SignatureProfile
 from relay.domain.endpoints.signing import Headers, Signer, create_signer
-from relay.transports.http.redaction import SIGNATURE, build_redactor
+from relay.transports.http.redaction import build_redactor, mask_signatures
 from relay.transports.http.redirects import describe_redirect
 from relay.transports.redaction import Redactor
 
@@ -53,11 +53,12 @@ class HttpDestination:
         if result.headers:
             result = describe_redirect(result)
         result = self.redactor.redact(result)
-        snippet = result.snippet
-        if b"v1" not in snippet and b"sha256=" not in snippet:
+        echoed = result.snippet + result.header_lines
+        if b"v1" not in echoed and b"sha256=" not in echoed:
             return result
-        unsigned = SIGNATURE.sub(rb"\g<kept>***", snippet)
-        return result if unsigned == snippet else result._replace(snippet=unsigned)
+        return result._replace(
+            snippet=mask_signatures(result.snippet), header_lines=mask_signatures(result.header_lines)
+        )
 
 
 def prepare(

@@ -1,0 +1,61 @@
+"""Convert a response's header lines to the text that is stored with an attempt, and back.
+
+The text has one `name: value` line per header. Its size is bounded, and values that may be credentials are masked.
+"""
+
+from __future__ import annotations
+
+import re
+
+from relay.domain.delivery.attempt import snippet_text
+from relay.domain.delivery.headers import CREDENTIAL_NAME
+from relay.domain.egress.masking import MASK, mask_url
+
+MAX_CHARACTERS = 2048
+MAX_VALUE_CHARACTERS = 256
+
+_CHALLENGES = ("www-authenticate", "proxy-authenticate")
+_URL_HEADERS = ("location", "content-location", "link", "refresh")
+_SCHEME = re.compile(r"(?:basic|bearer) ", re.IGNORECASE)
+
+
+def to_text(lines: bytes) -> str | None:
+    """Return the text to store for raw header lines, or None if there is none. Headers past the limit are omitted."""
+    kept, size = [], 0
+    for line in snippet_text(lines).split("\n"):
+        name, colon, value = line.partition(":")
+        if not colon:
+            continue
+        name = name.lower()
+        value = _mask(name, value.strip())
+        if len(value) > MAX_VALUE_CHARACTERS:
+            value = f"{value[: MAX_VALUE_CHARACTERS - 1]}…"
+        header = f"{name}: {value}"
+        size += len(header) + 1
+        if size > MAX_CHARACTERS:
+            break
+        kept.append(header)
+    return "\n".join(kept) or None
+
+
+def from_text(text: str | None) -> dict[str, str]:
+    """Parse stored text. The values of a repeated header are joined with commas."""
+    headers: dict[str, str] = {}
+    for line in text.split("\n") if text else ():
+        name, _, value = line.partition(": ")
+        headers[name] = f"{headers[name]}, {value}" if name in headers else value
+    return headers
+
+
+def _mask(name: str, value: str) -> str:
+    # Values that only look random stay visible, because receivers find requests in their logs by such ids.
+    if name in _CHALLENGES:
+        return value
+    if CREDENTIAL_NAME.search(name) or _SCHEME.match(value):
+        return MASK
+    return _mask_link(value) if name in _URL_HEADERS else value
+
+
+def _mask_link(value: str) -> str:
+    url, mark, _ = re.sub(r"//[^/?#]*@", f"//{MASK}@", value).partition("#")
+    return mask_url(url) + (mark and mark + MASK)

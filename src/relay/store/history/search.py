@@ -1,0 +1,53 @@
+"""Narrow a scan of receipts to failed events, or to events that contain some text.
+
+No index covers these filters, because it would slow down every write. One page therefore examines a limited number of
+events and payload bytes, and its cursor continues from there.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Sequence
+from uuid import UUID
+
+from relay.store.db import statements
+from relay.store.db.database import Connection
+from relay.store.db.paging import WindowScan
+
+WINDOWS = (200, 1_000, 3_800)
+"""Number of events in each successive batch that is examined to fill one page."""
+
+MAX_BYTES = 8 * 1024 * 1024
+"""A page's search stops after the payload that reaches this total."""
+
+
+def only_failed(scan: WindowScan[UUID], connection: Connection, endpoints: list[UUID] | None) -> WindowScan[UUID]:
+    """Narrow a scan of open receipts to unrouted events and those with a dead or failing delivery to `endpoints`."""
+
+    async def read(before: UUID, window: int, _: int) -> tuple[UUID | None, Sequence[UUID]]:
+        # A scan of open receipts merges two indexes, and each can supply a whole window.
+        end, candidates = await scan(before, window, 2 * window)
+        return end, [row[0] for row in await connection.fetch(statements.text("failed_among"), candidates, endpoints)]
+
+    return read
+
+
+def only_containing(scan: WindowScan[UUID], connection: Connection, text: str, max_bytes: int) -> WindowScan[UUID]:
+    """Narrow a scan to events whose id or payload contains `text`, as it is or escaped for JSON. Ignore ASCII case."""
+    escaped = (json.dumps(text, ensure_ascii=only_ascii)[1:-1] for only_ascii in (True, False))
+    spellings = [each.encode() for each in {text, *escaped}]
+    remaining = max_bytes
+
+    async def read(before: UUID, window: int, _: int) -> tuple[UUID | None, Sequence[UUID]]:
+        nonlocal remaining
+        if remaining <= 0:
+            return before, ()
+        end, candidates = await scan(before, window, 2 * window)
+        row = await connection.fetchrow(statements.text("search_among"), candidates, remaining, spellings)
+        assert row is not None, "an aggregate returns one row"
+        remaining -= row["bytes"] or 0
+        if remaining <= 0 and row["examined"] < len(candidates):
+            end = candidates[row["examined"] - 1]
+        return end, row["found"] or ()
+
+    return read
