@@ -7,6 +7,7 @@ import pytest
 from tests.api.database import async_fixture
 from tests.console.harness import HOST, Browser, ConsoleHarness
 from tests.support.credentials import IssuedCredential
+from tests.support.organizations import create_organization
 
 HOME = "/console/"
 SIGN_IN = "/console/sign-in"
@@ -23,6 +24,15 @@ async def signed_in(harness: ConsoleHarness, key: IssuedCredential) -> Browser:
     page = await browser.sign_in(key.secret)
     assert (page.status, page.location) == (303, f"{HOME}?said=signed_in")
     return browser
+
+
+async def test_portal_token_opens_no_page(harness: ConsoleHarness, browser: Browser) -> None:
+    await create_organization(harness.relay, uids=("ada",))
+    session = (await harness.relay.send("POST", "/v1/tenants/ada/portal-sessions")).json()
+    for secret in (session["token"], session["url"].partition("#")[2]):
+        assert (await browser.sign_in(secret)).status == 401
+    browser.headers = [("Authorization", f"Bearer {session['token']}")]
+    assert (await browser.get(HOME)).location.startswith(SIGN_IN)
 
 
 async def test_local_access_needs_no_sign_in_without_keys(browser: Browser) -> None:

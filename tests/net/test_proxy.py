@@ -11,7 +11,7 @@ from relay.domain.auth.secret import Secret
 from relay.domain.delivery.request import ErrorClass
 from relay.net.proxy import ProxyAddress
 from tests.net.certificate_authority import CertificateAuthority
-from tests.net.conftest import LONG_TIMEOUTS, ONE_ADDRESS, sending
+from tests.net.conftest import LONG_TIMEOUTS, ONE_ADDRESS, PERMISSIVE_POLICY, request, sending
 from tests.support.connect_proxy import tunneling
 from tests.support.scripted_dns import NxDomain, Records, ScriptedDns
 from tests.support.scripted_server import OK, Peer, ScriptedServer, never_accepting, responding
@@ -56,6 +56,25 @@ async def test_tunnel_goes_to_the_pinned_address_and_is_reused(secure):
         assert each.line == "POST /hook?a=1 HTTP/1.1"
         assert each.values("host") == [f"receiver.test:{server.port}"]
         assert each.values("proxy-authorization") == []
+
+
+@pytest.mark.parametrize("proxied", [False, True])
+@pytest.mark.parametrize("host", ["receiver.test", "127.0.0.1"])
+async def test_public_only_request_cannot_use_an_allowed_network_or_its_open_connections(host, proxied):
+    with (
+        ScriptedServer(responding(OK)) as server,
+        ScriptedServer(tunneling(server.port)) as proxy,
+        ScriptedDns(zone) as dns,
+    ):
+        allowed = request(server.url(host=host))
+        public_only = replace(allowed, public_only=True)
+        limits = through(proxy.port) if proxied else LONG_TIMEOUTS
+        async with sending(policy=ONE_ADDRESS, limits=limits, dns=dns.address) as harness:
+            results = [await harness.send(each) for each in (public_only, allowed, public_only, allowed)]
+        assert [each.error_class for each in results] == [ErrorClass.REFUSED_ADDRESS, None] * 2
+        assert len(server.requests) == 2
+        async with sending(policy=replace(PERMISSIVE_POLICY, allow_private=True), dns=dns.address) as harness:
+            assert (await harness.send(public_only)).status_code == 200
 
 
 async def test_forbidden_target_never_reaches_the_proxy():

@@ -291,6 +291,7 @@ def _deps(work: WorkerContext, pools: _Pools, vault: Vault, parts: _Parts) -> Se
             max_in_flight=settings.global_concurrency // 2,
             max_timeout_seconds=settings.lease_secs - LEASE_MARGIN_SECS,
             retry=settings.retry,
+            timeout_seconds=settings.total_timeout_secs,
         ),
         secret_overlap_seconds=settings.secret_overlap_secs,
         ready_late_seconds=settings.ready_late_secs,

@@ -42,6 +42,7 @@ COMMANDS = {
     "keys": _CommandEntry("keys", "Manage API keys and re-encrypt stored secrets."),
     "sources": _CommandEntry("sources", "Manage the sources that send events."),
     "tenants": _CommandEntry("tenants", "Manage tenants."),
+    "portal": _CommandEntry("portal", "Manage portal sessions and portal settings."),
     "deliveries": _CommandEntry("deliveries", "List an endpoint's deliveries, or show one delivery."),
     "redrive": _CommandEntry("redrive", "Retry an event's unacknowledged deliveries."),
     "replays": _CommandEntry("replays", "Send past events to one endpoint."),

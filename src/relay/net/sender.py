@@ -12,7 +12,8 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack
-from functools import partial
+from dataclasses import replace
+from functools import lru_cache, partial
 from math import inf
 from typing import Generic, TypeVar
 
@@ -27,7 +28,7 @@ from relay.net.multi import FinishedTransfer, MultiHandle, OnError
 from relay.net.proxy import allow_any_address
 from relay.net.request import UnsendableRequest
 from relay.net.resolver import AddressCheck, Resolution, Resolver
-from relay.net.route import ProxyRoute, UrlRouteCache
+from relay.net.route import MAX_CACHED_ROUTES, ProxyRoute, UrlRouteCache
 from relay.net.transfer import Transfer, TransferContext
 from relay.portability.files import memory_file
 
@@ -69,6 +70,7 @@ class HttpSender(Generic[Token]):
         self._clock = clock
         self._on_results = on_results
         self._on_error = on_error or self._report_to_loop
+        self._check_public = lru_cache(MAX_CACHED_ROUTES)(partial(check_addresses, replace(policy, public_only=True)))
         self._routes = UrlRouteCache(policy)
         self._proxy = None if limits.proxy is None else ProxyRoute(limits.proxy)
         self._live: dict[pycurl.Curl, Transfer[Token]] = {}
@@ -274,6 +276,11 @@ class HttpSender(Generic[Token]):
 
     def _launch(self, transfer: Transfer[Token], now: float) -> None:
         """Start a transfer, or queue it if no connection slot is free."""
+        # Endpoints share routes, DNS results and connections, so check the addresses that this request is pinned to.
+        pin = transfer.route.pin
+        if transfer.request.public_only and pin and (rejection := self._check_public(pin.addresses)):
+            self._abort(transfer, errors.rejection_class(rejection.reason), rejection.detail, now)
+            return
         if not self._limiter.has_capacity(transfer.route.origin):
             transfer.had_to_wait = True
             self._limiter.enqueue(transfer.route.origin, transfer)

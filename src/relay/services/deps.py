@@ -47,13 +47,14 @@ class EndpointLimits:
 
     `in_flight` is an endpoint's default concurrency limit, and `max_in_flight` is the highest allowed.
     `max_timeout_seconds` is the longest request timeout that leaves time to record the result before the delivery's
-    lease expires. `retry` is the default retry policy.
+    lease expires. `retry` and `timeout_seconds` are the defaults for those options.
     """
 
     in_flight: int
     max_in_flight: int
     max_timeout_seconds: float
     retry: RetryPolicy
+    timeout_seconds: float = 10.0
 
 
 @dataclass(frozen=True)

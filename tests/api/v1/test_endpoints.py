@@ -89,6 +89,7 @@ async def test_endpoint_needs_only_url(harness: Harness) -> None:
         "uid": None,
         "state": "active",
         "state_reason": None,
+        "public_only": False,
         "closed_by": None,
         "opens_at": None,
         "previous_secret_expires_at": None,

@@ -69,12 +69,13 @@ async def oauth2_endpoint(token_url, *, secret=SECRET, tls=None, limits=LONG_TIM
         emit=bugs.append,
     )
 
-    async def send(server, count=1, seconds=30.0):
+    async def send(server, count=1, seconds=30.0, public_only=False):
         endpoint = SimpleNamespace(tokens=tokens)
         deliveries = [
             InFlightDelivery(None, endpoint, requested_at=0, claimed_at=0, lease_seconds=60) for _ in range(count)
         ]
-        sender.submit([(each, request(server.url(), seconds=seconds)) for each in deliveries])
+        outbound = replace(request(server.url(), seconds=seconds), public_only=public_only)
+        sender.submit([(each, outbound) for each in deliveries])
         async with asyncio.timeout(DEADLINE_SECONDS):
             return [await results.get() for _ in deliveries]
 
@@ -95,6 +96,13 @@ async def test_deliveries_share_one_token_until_shortly_before_it_expires():
     assert {(each.status_code, each.snippet) for each in results} == {(200, b"Bearer ***")}
     assert bearers(receiver) == ["access-token-1"] * 6 + ["access-token-2"]
     assert [each.body for each in issuer.requests] == [b"grant_type=client_credentials&scope=read+write"] * 2
+
+
+async def test_token_request_of_a_public_only_endpoint_has_no_allowances():
+    with ScriptedServer(issuing()) as issuer, ScriptedServer(rejecting()) as receiver:
+        async with oauth2_endpoint(issuer.url()) as endpoint:
+            (result,) = await endpoint.send(receiver, public_only=True)
+    assert (result.error_class, issuer.connections, receiver.connections) == (ErrorClass.REFUSED_ADDRESS, 0, 0)
 
 
 async def test_concurrent_401s_refresh_the_token_once():

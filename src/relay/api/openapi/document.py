@@ -10,7 +10,7 @@ from typing import Any
 from fastapi import FastAPI
 from fastapi.openapi.utils import get_openapi
 
-from relay.api.authorization import required_scope
+from relay.api.authorization import admits_portal, required_scope
 from relay.api.openapi import ingest
 from relay.api.openapi.problems import PROBLEM_SCHEMA
 from relay.domain.auth.credentials import Scope
@@ -90,6 +90,8 @@ def describe(app: FastAPI) -> dict[str, Any]:
                 _add_tenant_header(operation)
             _add_examples(operation, schemas)
             _add_security(operation, scope)
+            if admits_portal(method.upper(), path):
+                operation["description"] += " Portal tokens can call it."
     return document
 
 

@@ -11,7 +11,7 @@ from starlette.background import BackgroundTask
 from relay.api.openapi.ingest import ACCEPTED
 from relay.api.routing import BODY_ERRORS, LIST_ERRORS, ApiClient, EndpointId, Router
 from relay.services import ingest
-from relay.services.endpoints import filters, health, service
+from relay.services.endpoints import filters, health, secret, service
 from relay.services.endpoints.filter_models import FilterTested, FilterToTest
 from relay.services.endpoints.health import EndpointHealthPage, EndpointHealthShown
 from relay.services.endpoints.models import (
@@ -23,6 +23,7 @@ from relay.services.endpoints.models import (
     SecretGiven,
     SecretRotated,
 )
+from relay.services.endpoints.secret import SecretShown
 from relay.services.endpoints.service import DeliveryQuery, EndpointListQuery, EndpointQuery, Versioned
 from relay.services.receipts.models import DeliveryPage
 from relay.web.problems import ErrorCode
@@ -78,7 +79,7 @@ def _with_etag(response: Response, result: Versioned[T]) -> T:
     responses={201: _WITH_ETAG},
 )
 async def create_endpoint(client: ApiClient, body: EndpointNew, response: Response) -> EndpointCreated:
-    """Create an endpoint. The response includes its secret, which is not shown again."""
+    """Create an endpoint. The response includes its secret. Only organizations can read it again."""
     result = await service.create_endpoint(client, body)
     response.headers["location"] = f"/v1/endpoints/{result.value.id}"
     return _with_etag(response, result)
@@ -217,6 +218,13 @@ async def send_test_event(
 async def test_filter(client: ApiClient, endpoint_id: EndpointId, body: FilterToTest) -> FilterTested:
     """Try a filter on recent events of the endpoint's types. Nothing is saved or sent."""
     return await filters.try_filter(client, endpoint_id, body)
+
+
+@router.operation("get_secret", "GET /endpoints/{id}/secret", secret.get_secret.permission, ErrorCode.NOT_FOUND)
+async def get_secret(client: ApiClient, endpoint_id: EndpointId, response: Response) -> SecretShown:
+    """Retrieve an endpoint's signing secret. This works only in organizations and their customers, and is audited."""
+    response.headers["cache-control"] = "no-store"
+    return await secret.get_secret(client, endpoint_id)
 
 
 @router.operation(

@@ -250,6 +250,17 @@ def test_filter(streams: Streams, endpoint: str, filter_text: str | None, filter
         show(streams, table(("receipt", "type", "received"), rows))
 
 
+@command.command("secret", epilog=example("relay endpoints secret shop --tenant cus_42"))
+@endpoint_argument
+@json_option
+@click.pass_obj
+def show_secret(streams: Streams, endpoint: str) -> None:
+    """Show the signing secret. This works only in organizations and their customers, and is audited."""
+    with connect(read_settings()) as relay:
+        shown = relay.call("GET", f"{endpoint_path(relay, endpoint)}/secret")
+    streams.result(shown, shown["secret"])
+
+
 @command.command(
     "rotate-secret",
     epilog=example(

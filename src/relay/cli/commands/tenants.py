@@ -56,7 +56,7 @@ def list_all(streams: Streams, kind: str | None) -> None:
 @click.pass_obj
 def show_one(streams: Streams, tenant: str) -> None:
     """Show a tenant. ID can also be a customer's uid."""
-    path = _path(tenant)
+    path = tenant_path(tenant)
     with connect(read_settings()) as relay:
         _print_tenant(streams, relay.call("GET", path))
 
@@ -106,7 +106,7 @@ def change(streams: Streams, /, tenant: str, **options: object) -> None:
     body = settings_body(options)
     if not body:
         raise click.UsageError("Nothing to change. Add an option such as --name or --strict-schemas.")
-    path = _path(tenant)
+    path = tenant_path(tenant)
     with connect(read_settings()) as relay, errors_as_options({**FIELD_OPTIONS, "name": "--name"}):
         changed = relay.call("PATCH", path, body=body)
     streams.mark_done("the tenant was changed")
@@ -125,7 +125,7 @@ def remove(streams: Streams, tenant: str, yes: bool) -> None:
     period.
     """
     require_terminal_unless(yes)
-    path = _path(tenant)
+    path = tenant_path(tenant)
     if not (yes or confirm(f"Remove {tenant}? Its ID cannot be reused, and a customer's data is deleted.")):
         raise CommandFailed("Canceled. The tenant was not removed.")
     with connect(read_settings()) as relay:
@@ -134,7 +134,7 @@ def remove(streams: Streams, tenant: str, yes: bool) -> None:
     streams.result({"id": tenant, "removed": True}, "removed")
 
 
-def _path(tenant: str) -> str:
+def tenant_path(tenant: str) -> str:
     try:
         return f"{PATH}/{quote(check_reference(tenant), safe='')}"
     except InvalidName as error:
@@ -151,6 +151,7 @@ def _print_tenant(streams: Streams, tenant: dict[str, Any]) -> None:
     else:
         fields = {**tenant, **tenant["limits"], _STRICT_LABEL: _mode(tenant)}
         del fields["limits"], fields["strict_schemas"]
+        fields.pop("portal", None)  # `relay portal settings` shows it.
         for name in ("metadata", "endpoint_defaults"):
             fields[name] = json.dumps(fields[name], ensure_ascii=False) if fields[name] else None
         show(streams, key_values(fields.items()))

@@ -107,6 +107,7 @@ class TokenCache:
             silence_seconds=request.silence_seconds,
             # The token server is often a public service, even if the receiver's certificate is from a private CA.
             options=RequestOptions(tls=self.tls, keep_default_cas=True, snippet_bytes=oauth2.MAX_RESPONSE_BYTES),
+            public_only=request.public_only,
         )
 
     def _build_redactor(self) -> Redactor:

@@ -75,6 +75,9 @@ class FieldChange:
 _SENSITIVE_FIELDS = frozenset({"url", "headers", "tls", "oauth2", "metadata", "portal"})
 """Fields whose values are omitted from the audit log, because they may contain credentials, personal data or images."""
 
+_INTERNAL_FIELDS = frozenset({"public_only", "portal_fields"})
+"""Fields that Relay derives from a change, and that no request sets."""
+
 
 def config_changes(old: EndpointConfig, new: EndpointConfig) -> tuple[FieldChange, ...]:
     return tuple(_changes(old, new))
@@ -94,7 +97,7 @@ _Config = EndpointConfig | SourceConfig | TenantConfig
 def _changes(old: _Config, new: _Config) -> Iterator[FieldChange]:
     for each in fields(old):
         before, after = getattr(old, each.name), getattr(new, each.name)
-        if before != after:
+        if before != after and each.name not in _INTERNAL_FIELDS:
             hidden = each.name in _SENSITIVE_FIELDS
             yield FieldChange(each.name, hidden) if hidden else FieldChange(each.name, hidden, before, after)
 
@@ -102,4 +105,4 @@ def _changes(old: _Config, new: _Config) -> Iterator[FieldChange]:
 def config_details(config: EndpointConfig) -> Mapping[str, object]:
     """Return a new endpoint's configuration for the audit log, without sensitive fields."""
     values = ((each.name, getattr(config, each.name)) for each in fields(EndpointConfig))
-    return {name: value for name, value in values if name not in _SENSITIVE_FIELDS | {"name"}}
+    return {name: value for name, value in values if name not in _SENSITIVE_FIELDS | _INTERNAL_FIELDS | {"name"}}

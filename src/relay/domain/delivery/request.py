@@ -77,6 +77,8 @@ class OutboundRequest:
     # The endpoint's own timeout, or 0 if it has none. It replaces the default read timeout if it is longer.
     silence_seconds: float = 0.0
     options: RequestOptions | None = None
+    # Whether the operator's allowances for private networks are off, because a customer chose the URL.
+    public_only: bool = False
 
 
 # This is a named tuple for speed.

@@ -71,6 +71,8 @@ class EgressPolicy:
     own_addresses: frozenset[Address] = frozenset()
     # Relay's own ports, which stay blocked on loopback even if `allow_cidrs` includes loopback.
     own_loopback_ports: frozenset[int] = frozenset()
+    # For URLs that customers chose in the portal: `allow_cidrs` does not apply, and messages name no settings.
+    public_only: bool = False
 
 
 def check_url(policy: EgressPolicy, url: str) -> ParsedUrl | EgressRejection:
@@ -117,13 +119,12 @@ def check_addresses(policy: EgressPolicy, addresses: Iterable[str | bytes]) -> E
 
 def _check_scheme_and_port(policy: EgressPolicy, target: ParsedUrl) -> EgressRejection | None:
     if policy.require_https and target.scheme != "https":
-        return EgressRejection(
-            EgressRejectionReason.SCHEME,
-            "the URL must start with https://; set RELAY_REQUIRE_HTTPS=false to allow http://",
-        )
+        hint = "" if policy.public_only else "; set RELAY_REQUIRE_HTTPS=false to allow http://"
+        return EgressRejection(EgressRejectionReason.SCHEME, f"the URL must start with https://{hint}")
     if policy.allowed_ports is not None and target.port not in policy.allowed_ports:
         allowed = ", ".join(map(str, sorted(policy.allowed_ports))) or "none"
-        detail = f"port {target.port} is not allowed; RELAY_ALLOWED_PORTS allows: {allowed}"
+        hint = "use one of these" if policy.public_only else "RELAY_ALLOWED_PORTS allows"
+        detail = f"port {target.port} is not allowed; {hint}: {allowed}"
         return EgressRejection(EgressRejectionReason.PORT, detail)
     return None
 
@@ -144,6 +145,8 @@ def _check_parsed_address(policy: EgressPolicy, address: Address, port: int | No
         return _OWN_ADDRESS
     if special is None or (policy.allow_private and special.reason in ALLOWED_IN_DEVELOPMENT):
         return None
+    if policy.public_only:
+        return EgressRejection(special.reason, "the address is not public; use a URL that the internet can reach")
     if not any(_allows(network, special, address) for network in policy.allow_cidrs):
         return _reject(special)
     if special.reason is EgressRejectionReason.LOOPBACK and port in policy.own_loopback_ports:

@@ -124,6 +124,7 @@ class Destination:
     oauth2: OAuth2Options | None = None
     # Whether the tenant is an organization's customer.
     is_customer: bool = False
+    public_only: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -279,6 +280,9 @@ class EndpointConfig:
     tls: TlsOptions | None = None
     oauth2: OAuth2Options | None = None
     filter: dict[str, object] | None = None
+    # Relay maintains these two: see `relay.domain.endpoints.portal`.
+    public_only: bool = False
+    portal_fields: tuple[str, ...] = ()
     # If not empty, the endpoint receives only events that have one of these channels.
     channels: tuple[str, ...] = ()
     uid: str | None = None

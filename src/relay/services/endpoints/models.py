@@ -268,6 +268,9 @@ class EndpointShown(BaseModel, _OptionTypes):
     metadata: dict[str, str]
     tls: TlsShown | None  # type: ignore[assignment]  # the key is masked
     oauth2: OAuth2Shown | None  # type: ignore[assignment]  # the secret is masked
+    public_only: bool = Field(
+        description="Whether a portal session has chosen a URL, so that the endpoint cannot reach private networks."
+    )
     state: EndpointState
     state_reason: str | None
     closed_by: str | None = Field(description=CLOSED_BY_HELP)
@@ -282,7 +285,7 @@ class EndpointShown(BaseModel, _OptionTypes):
 
 
 class EndpointCreated(EndpointShown):
-    """A new endpoint and its secret, which is not shown again."""
+    """A new endpoint and its secret."""
 
     secret: str = Field(examples=["whsec_C2FVsBQI..."])
 
@@ -298,8 +301,8 @@ class SecretGiven(BaseModel):
 
 
 class SecretRotated(BaseModel):
-    """The new secret, which is not shown again. Requests are also signed with the previous secret until it expires. For
-    a chat endpoint, the new token replaces the old one immediately.
+    """The new secret. Requests are also signed with the previous secret until it expires. For a chat
+    endpoint, the new token replaces the old one immediately.
     """
 
     id: EndpointText
@@ -337,6 +340,7 @@ def _fields(endpoint: Endpoint, *, full_url: bool) -> dict[str, Any]:
         "tls": TlsShown.of(config.tls) if config.tls else None,
         "oauth2": OAuth2Shown.of(config.oauth2) if config.oauth2 else None,
         **{option.name: getattr(config, option.name) for option in OPTIONS},
+        "public_only": config.public_only,
         "state": endpoint.state,
         "state_reason": endpoint.state_reason,
         "closed_by": endpoint.closed_by,

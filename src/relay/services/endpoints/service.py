@@ -1,7 +1,6 @@
 """Create, read, change and remove endpoints.
 
-A secret is returned only when it is created or rotated. If the caller passes `revisions`, a change is applied only if
-the endpoint's current revision is among them.
+If the caller passes `revisions`, a change is applied only if the endpoint's current revision is among them.
 """
 
 from __future__ import annotations
@@ -9,7 +8,7 @@ from __future__ import annotations
 import logging
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any, Generic, TypeVar
 from uuid import UUID
@@ -22,10 +21,11 @@ from relay.domain.auth.secret import Secret
 from relay.domain.auth.tenants import AllTenants
 from relay.domain.delivery.lifecycle import DeliveryStatus
 from relay.domain.endpoints.config import Destination, Endpoint, EndpointState, Transport
+from relay.domain.endpoints.portal import DEFAULT_MAX_ENDPOINTS, shown_to_portal
 from relay.domain.endpoints.signing import SECRET_ENTROPY_BYTES, new_secret
 from relay.services.context import Context, command, query
 from relay.services.deps import ServiceDeps
-from relay.services.endpoints import validation
+from relay.services.endpoints import portal, validation
 from relay.services.endpoints.defaults import inherited_defaults, with_defaults
 from relay.services.endpoints.models import (
     EndpointChange,
@@ -102,15 +102,17 @@ class DeliveryQuery(PageQuery):
 @command(portal=True)
 async def create_endpoint(ctx: Context, new: EndpointNew) -> Versioned[EndpointCreated]:
     new = await with_defaults(ctx, new)
+    portal.require_http(ctx, validation.requested_transport(new), "transport")
+    limit = DEFAULT_MAX_ENDPOINTS if ctx.is_portal else None
     secret = validation.read_secret(new)
     if secret is None:
         secret = new_secret(ctx.deps.runtime.entropy(SECRET_ENTROPY_BYTES))
     # A generated name can collide with an existing one.
     for _ in range(1 if new.name else _NAME_ATTEMPTS):
-        config = validation.read_new(ctx.deps, new)
+        config = await portal.read_new(ctx, new)
         try:
             endpoint = await ctx.endpoints.create(
-                ctx.tenant, ctx.new_id(), config, secret_id=ctx.new_id(), secret=secret
+                ctx.tenant, ctx.new_id(), config, secret_id=ctx.new_id(), secret=secret, default_limit=limit
             )
         except NameTaken:
             continue
@@ -174,7 +176,7 @@ async def _change(
     endpoint = await _load_revision(ctx, endpoint_id, None if change.model_fields_set else revisions)
     if not change.model_fields_set:
         return endpoint
-    update = validation.read_change(ctx.deps, endpoint.config.transport, change)
+    update = await portal.read_change(ctx, endpoint.config, change)
     signature = validation.given_fields(change).get("signature")
     if signature is not None and endpoint.config.transport is Transport.HTTP:
         destination = (await ctx.deps.destinations.read([endpoint_id]))[endpoint_id]
@@ -236,6 +238,7 @@ async def _rotate(
     ctx: Context, endpoint_id: UUID, given: SecretGiven, revisions: frozenset[int] | None
 ) -> tuple[Endpoint | None, Secret]:
     endpoint = await _load_revision(ctx, endpoint_id, revisions)
+    portal.require_http(ctx, endpoint.config.transport, "secret")
     supplied = validation.read_rotation(endpoint, given)
     signs = endpoint.config.transport is Transport.HTTP
     if supplied and signs:
@@ -297,6 +300,8 @@ async def _dead_letter_removed(deps: ServiceDeps) -> None:
 
 
 def _shown(ctx: Context, endpoint: Endpoint) -> EndpointShown:
+    if ctx.is_portal:
+        endpoint = replace(endpoint, config=shown_to_portal(endpoint.config))
     return EndpointShown.of(endpoint, full_url=Scope.ADMIN in ctx.caller.scopes)
 
 

@@ -12,6 +12,7 @@ from pydantic import Field
 
 from relay.domain import ids
 from relay.domain.auth.credentials import Scope
+from relay.domain.auth.portal import TEST_SOURCE
 from relay.services.context import Context, command, known_consumer, query
 from relay.services.fields import (
     CONSUMER_HELP,
@@ -175,4 +176,8 @@ async def acknowledge(ctx: Context, receipt_id: UUID, given: AckGiven) -> AckSho
 def _show(ctx: Context, receipt: ReceiptView | None) -> ReceiptShown:
     if receipt is None:
         raise not_found("receipt")
-    return show_receipt(receipt, confirmed_by_commit=not ctx.deps.barrier.standbys_needed)
+    shown = show_receipt(receipt, confirmed_by_commit=not ctx.deps.barrier.standbys_needed)
+    if ctx.caller.portal is not None and shown.source != TEST_SOURCE:
+        # The names of the organization's keys and sources are not the customer's business.
+        shown.source = ctx.caller.portal.organization
+    return shown

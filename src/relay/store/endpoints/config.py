@@ -70,9 +70,19 @@ class EndpointStore:
         return EndpointStore(self._database, self._vault, author)
 
     async def create(
-        self, tenant: str, endpoint_id: UUID, config: EndpointConfig, *, secret_id: UUID, secret: Secret
+        self,
+        tenant: str,
+        endpoint_id: UUID,
+        config: EndpointConfig,
+        *,
+        secret_id: UUID,
+        secret: Secret,
+        default_limit: int | None = None,
     ) -> Endpoint:
-        """Store a new endpoint and its secret. Raise `LimitReached`, `NameTaken` or `NoSuchTenant` on failure."""
+        """Store a new endpoint and its secret. Raise `LimitReached`, `NameTaken` or `NoSuchTenant` on failure.
+
+        `default_limit` applies if the tenant has no `max_endpoints`.
+        """
         async with self._database.transaction() as connection:
             await hold_tenant(connection, tenant)
             await store_secret(connection, self._vault, secret_id, secret)
@@ -91,7 +101,8 @@ class EndpointStore:
             )
             await connection.execute(statements.text("bump_rules"), endpoint_id)
             # The previous statement serializes creations, so this count includes every concurrent one that succeeded.
-            if (limit := await connection.fetchval(statements.text("exceeded_endpoint_limit"), tenant)) is not None:
+            limit = await connection.fetchval(statements.text("exceeded_endpoint_limit"), tenant, default_limit)
+            if limit is not None:
                 raise LimitReached(limit)
             await self._audit(connection, row, AuditAction.ENDPOINT_CREATE, details=config_details(config))
             await append_endpoint_event(connection, OperationalType.ENDPOINT_CREATED, endpoint_id)
@@ -226,6 +237,16 @@ class EndpointStore:
             await _report_update(connection, row, ["secret"])
             return await self._read_one(connection, row)
 
+    async def reveal_secret(self, tenant: str, endpoint_id: UUID) -> Secret | None:
+        """Return an endpoint's secret, if it exists, and audit the access. Can raise `DecryptionFailed`."""
+        async with self._database.connection() as connection:
+            row = await connection.fetchrow(statements.text("get_signing_secret"), tenant, endpoint_id)
+            if row is None:
+                return None
+            secret = self._vault.decrypt(row["ciphertext"])
+            await self._audit(connection, row, AuditAction.ENDPOINT_READ_SECRET)
+        return secret
+
     async def snapshot(self, known: RoutingSnapshot | None = None) -> RoutingSnapshot:
         """Return the current routing rules and their versions."""
         return await routing_rules.snapshot(self._database, known)
@@ -343,6 +364,7 @@ class Destinations:
             tls=config.tls,
             oauth2=config.oauth2,
             is_customer=row["is_customer"],
+            public_only=config.public_only,
         )
 
     def _decrypt_previous(self, secret_id: UUID, ciphertext: bytes) -> Secret | None:

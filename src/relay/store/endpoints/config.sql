@@ -7,11 +7,13 @@ with made as (
     insert into endpoints (id, tenant, secret_id, credential, name, url, transport, event_types, rate_per_second, burst,
                            max_in_flight, timeout_seconds, retry, ack, signature, headers, retry_on, success_statuses, method,
                            description, metadata, tls, oauth2, filter, config_secret_id, is_masked,
-                           max_age_seconds, disable_after_seconds, when_disabled, channels, uid, svix_id)
+                           max_age_seconds, disable_after_seconds, when_disabled, channels, uid, svix_id,
+                           public_only, portal_fields)
     select $1, $2, $4, $5, c.name, c.url, c.transport, c.event_types, c.rate_per_second, c.burst,
            c.max_in_flight, c.timeout_seconds, c.retry, c.ack, c.signature, c.headers, c.retry_on, c.success_statuses,
            c.method, c.description, c.metadata, c.tls, c.oauth2, c.filter, $6, true,
-           c.max_age_seconds, c.disable_after_seconds, c.when_disabled, c.channels, c.uid, c.svix_id
+           c.max_age_seconds, c.disable_after_seconds, c.when_disabled, c.channels, c.uid, c.svix_id,
+           c.public_only, c.portal_fields
     from jsonb_populate_record(null::endpoints, $3::text::jsonb) c
     returning *
 ), state as (
@@ -35,17 +37,24 @@ select s.id, s.ciphertext from secrets s where s.id = any ($1::uuid[]);
 select bump_rules($1);
 
 -- name: exceeded_endpoint_limit
--- parameters: tenant
+-- parameters: tenant, default limit
 -- index: tenants_pkey
 -- Return the tenant's limit if it has more endpoints than that.
-select t.max_endpoints from tenants t
-where t.id = $1 and t.max_endpoints is not null
-  and t.max_endpoints < (select count(*) from endpoints e where e.tenant = t.id and e.removed_at is null);
+select coalesce(t.max_endpoints, $2) from tenants t
+where t.id = $1 and coalesce(t.max_endpoints, $2) is not null
+  and coalesce(t.max_endpoints, $2) < (select count(*) from endpoints e where e.tenant = t.id and e.removed_at is null);
 
 -- name: get_endpoint
 -- parameters: tenant, id
 -- index: endpoints_page
 select e.*, e.lane_closed_by, e.lane_opens_at from endpoints e
+where e.tenant = $1 and e.id = $2 and e.removed_at is null;
+
+-- name: get_signing_secret
+-- parameters: tenant, id
+-- index: endpoints_page, secrets_pkey
+select e.id, e.tenant, e.name, (select s.ciphertext from secrets s where s.id = e.secret_id) as ciphertext
+from endpoints e
 where e.tenant = $1 and e.id = $2 and e.removed_at is null;
 
 -- name: lock_endpoint
@@ -87,7 +96,7 @@ set name = c.name, url = c.url, event_types = c.event_types, rate_per_second = c
     signature = c.signature, headers = c.headers, retry_on = c.retry_on, success_statuses = c.success_statuses,
     method = c.method, description = c.description, metadata = c.metadata, tls = c.tls, oauth2 = c.oauth2,
     filter = c.filter, max_age_seconds = c.max_age_seconds, disable_after_seconds = c.disable_after_seconds,
-    when_disabled = c.when_disabled, channels = c.channels, uid = c.uid,
+    when_disabled = c.when_disabled, public_only = c.public_only, portal_fields = c.portal_fields, channels = c.channels, uid = c.uid,
     config_secret_id = $4, is_masked = true, revision = e.revision + 1, updated_at = now()
 from jsonb_populate_record(null::endpoints, $3::text::jsonb) c
 where e.tenant = $1 and e.id = $2 and e.removed_at is null

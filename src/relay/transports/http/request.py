@@ -44,6 +44,7 @@ class HttpDestination:
     # A custom `Content-Type` header, which replaces the event's.
     content_type: str | None = None
     options: RequestOptions | None = None
+    public_only: bool = False
 
     def request(self, claimed: ClaimedDelivery, *, timestamp: int, entropy: bytes) -> OutboundRequest:
         return build(claimed, self, timestamp=timestamp, entropy=entropy)
@@ -89,6 +90,7 @@ def prepare(
         traces=traces,
         content_type=None if content_type is None else content_type[1],
         options=None if is_plain else RequestOptions(destination.method, destination.tls),
+        public_only=destination.public_only,
     )
 
 
@@ -120,6 +122,7 @@ def build(claimed: ClaimedDelivery, prepared: HttpDestination, *, timestamp: int
         timeout_seconds=prepared.timeout_seconds,
         silence_seconds=prepared.silence_seconds,
         options=prepared.options,
+        public_only=prepared.public_only,
     )
 
 

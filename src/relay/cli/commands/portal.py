@@ -1,0 +1,108 @@
+"""`relay portal`: manage portal sessions and an organization's portal settings."""
+
+from __future__ import annotations
+
+import mimetypes
+from base64 import b64encode
+from typing import Any
+
+import click
+
+from relay.cli.api.client import connect
+from relay.cli.api.field_errors import errors_as_options
+from relay.cli.commands.tenants import tenant_path
+from relay.cli.errors import CommandFailed
+from relay.cli.input.files import read_bytes
+from relay.cli.input.options import example, json_option
+from relay.cli.input.settings import read_settings
+from relay.cli.output.streams import Streams
+from relay.cli.output.tables import key_values, show
+from relay.domain.auth.portal import DEFAULT_SESSION_SECONDS, MAX_SESSION_SECONDS
+
+_SETTINGS = {"frame_ancestors": "--frame-ancestor", "name": "--name", "logo": "--logo", "color": "--color"}
+
+
+@click.group("portal", epilog=example("relay portal session cus_42"))
+def command() -> None:
+    """Manage portal sessions and portal settings. Use an organization's admin key."""
+
+
+@command.command("session", epilog=example("relay portal session cus_42 --expires-in 900 --read-only"))
+@click.argument("customer")
+@click.option(
+    "--expires-in",
+    type=click.IntRange(1, MAX_SESSION_SECONDS),
+    default=DEFAULT_SESSION_SECONDS,
+    show_default=True,
+    metavar="SECONDS",
+    help="How long the session lasts.",
+)
+@click.option("--read-only", is_flag=True, help="Refuse changes and access to signing secrets.")
+@json_option
+@click.pass_obj
+def session(streams: Streams, customer: str, expires_in: int, read_only: bool) -> None:
+    """Create a session, and show its one-time link and its token. CUSTOMER is an ID or a uid."""
+    path = f"{tenant_path(customer)}/portal-sessions"
+    with connect(read_settings()) as relay:
+        created = relay.call("POST", path, body={"expires_in_seconds": expires_in, "read_only": read_only})
+    streams.mark_done("the session was created")
+    # A table would wrap the link.
+    streams.result(created, "\n".join(f"{name:<12}{value}" for name, value in created.items()))
+
+
+@command.command("revoke", epilog=example("relay portal revoke cus_42"))
+@click.argument("customer")
+@json_option
+@click.pass_obj
+def revoke(streams: Streams, customer: str) -> None:
+    """Revoke all of a customer's sessions."""
+    path = f"{tenant_path(customer)}/portal-sessions"
+    with connect(read_settings()) as relay:
+        relay.call("DELETE", path)
+    streams.mark_done("the sessions were revoked")
+    streams.result({"id": customer, "revoked": True}, "revoked")
+
+
+@command.command(
+    "settings",
+    epilog=example("relay portal settings acct_acme --frame-ancestor https://app.example.com --logo logo.png"),
+)
+@click.argument("organization")
+@click.option(
+    "--frame-ancestor",
+    "frame_ancestors",
+    multiple=True,
+    metavar="ORIGIN",
+    help="An origin that may embed the portal. Can be repeated. Replaces all earlier origins.",
+)
+@click.option("--name", help="The name in the portal's header.")
+@click.option("--logo", metavar="FILE|URL", help="An image file of up to 64 KiB, or an HTTPS URL.")
+@click.option("--color", metavar="#RRGGBB", help="The accent color.")
+@click.option("--reset", multiple=True, type=click.Choice(list(_SETTINGS)), help="Remove a setting. Can be repeated.")
+@json_option
+@click.pass_obj
+def settings(streams: Streams, /, organization: str, reset: tuple[str, ...], **options: Any) -> None:  # noqa: ANN401 - Click's values
+    """Show or change who may embed an organization's portal, and how it looks."""
+    given = {name: value for name, value in options.items() if value not in (None, ())}
+    if "logo" in given:
+        given["logo"] = _logo_url(given["logo"], streams)
+    path, change = tenant_path(organization), dict.fromkeys(reset) | given
+    flags = {f"portal/{name}": flag for name, flag in _SETTINGS.items()}
+    with connect(read_settings()) as relay, errors_as_options(flags):
+        portal = (relay.call("PATCH", path, body={"portal": change}) if change else relay.call("GET", path))["portal"]
+    if portal is None:
+        raise CommandFailed("The tenant is not an organization, so it has no portal.")
+    if change:
+        streams.mark_done("the settings were changed")
+    if streams.json:
+        streams.document(portal)
+    else:
+        logo = portal["logo"] and portal["logo"].partition(";base64,")[0]
+        show(streams, key_values({**portal, "logo": logo}.items()))
+
+
+def _logo_url(logo: str, streams: Streams) -> str:
+    if logo.startswith(("https://", "http://", "data:")):
+        return logo
+    media_type = "image/webp" if logo.lower().endswith(".webp") else mimetypes.guess_type(logo)[0]
+    return f"data:{media_type};base64,{b64encode(read_bytes(logo, streams)).decode()}"

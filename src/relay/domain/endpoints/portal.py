@@ -1,0 +1,121 @@
+"""The rules for endpoints that customers configure through portal sessions.
+
+- A session cannot raise an option above the organization's default.
+- Once a session has chosen a URL, the endpoint reaches only public addresses, for the rest of its life.
+- The organization's credentials are never shown to a session, and never follow the endpoint to another origin.
+
+`EndpointConfig.portal_fields` lists the credentials that a session set. All others are the organization's.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+from dataclasses import dataclass, replace
+from math import inf
+from urllib.parse import urlsplit
+
+from relay.domain.delivery.backoff import RetryPolicy
+from relay.domain.egress.masking import MASK
+from relay.domain.endpoints.config import AckMode, EndpointConfig, WhenDisabled
+from relay.domain.endpoints.credentials import masked_url
+
+DEFAULT_MAX_ENDPOINTS = 50
+"""How many endpoints portal sessions can create for a customer that has no `max_endpoints`."""
+
+
+@dataclass(frozen=True, slots=True)
+class PortalCaps:
+    """The highest values that a session can choose.
+
+    `defaults` is an endpoint with the organization's defaults. `retry` and `timeout_seconds` are the installation's
+    defaults, which apply to an endpoint that has none of its own.
+    """
+
+    defaults: EndpointConfig
+    retry: RetryPolicy
+    timeout_seconds: float
+
+    def errors(self, old: EndpointConfig | None, new: EndpointConfig) -> Iterator[tuple[str, str]]:
+        """Yield a field and a message for each exceeded cap. A higher value that `old` already has can stay."""
+        defaults, current = self.defaults, old or self.defaults
+        default_amounts, current_amounts = self._amounts(defaults), self._amounts(current)
+        for name, amount in self._amounts(new).items():
+            if amount > (cap := max(default_amounts[name], current_amounts[name])):
+                yield name.partition(".")[0], f"{name} must be set to at most {cap:.10g}."
+        if new.when_disabled not in (WhenDisabled.SKIP, defaults.when_disabled, current.when_disabled):
+            yield "when_disabled", "A portal session cannot hold deliveries for a disabled endpoint."
+        if new.ack not in (AckMode.RESPONSE, defaults.ack, current.ack):
+            yield "ack", "A portal session cannot choose explicit acknowledgments."
+
+    def _amounts(self, config: EndpointConfig) -> dict[str, float]:
+        retry = self.retry.with_overrides(config.retry or {})
+        return {
+            "rate_per_second": config.rate_per_second,
+            "burst": config.burst,
+            "max_in_flight": config.max_in_flight,
+            "timeout_seconds": config.timeout_seconds or self.timeout_seconds,
+            "retry.max_attempts": retry.max_attempts,
+            "retry.window_seconds": retry.window_seconds,
+            "max_age_seconds": config.max_age_seconds or inf,
+            "disable_after_seconds": config.disable_after_seconds or inf,
+        }
+
+
+def header_field(name: str) -> str:
+    """Return a header's entry in `portal_fields`."""
+    return f"header:{name.lower()}"
+
+
+def created_by_portal(config: EndpointConfig) -> EndpointConfig:
+    return replace(config, public_only=True, portal_fields=tuple(_credentials(config)))
+
+
+def changed_by_organization(old: EndpointConfig, new: EndpointConfig) -> EndpointConfig:
+    """Return `new`, in which every credential that changed now belongs to the organization."""
+    before, after = _credentials(old), _credentials(new)
+    return replace(new, portal_fields=tuple(name for name in old.portal_fields if before.get(name) == after.get(name)))
+
+
+def changed_by_portal(old: EndpointConfig, new: EndpointConfig, supplied: Collection[str]) -> EndpointConfig:
+    """Return `new` without the credentials that the session may not send to its new URL or token URL.
+
+    `supplied` names the credentials whose real values were in the request. Sending the current URL again does not count
+    as choosing it.
+    """
+    owned = {*old.portal_fields, *supplied, *(["url"] if new.url != old.url else [])}
+    new_urls = changed_urls(old, new)
+    if any(_origin(url) != _origin(_urls(old).get(name, "")) for name, url in new_urls.items()):
+        new = replace(
+            new,
+            headers={name: value for name, value in new.headers.items() if header_field(name) in owned},
+            tls=new.tls if "tls" in owned else None,
+            oauth2=new.oauth2 if "oauth2" in owned else None,
+        )
+    fields = tuple(name for name in _credentials(new) if name in owned)
+    return replace(new, public_only=old.public_only or bool(new_urls), portal_fields=fields)
+
+
+def changed_urls(old: EndpointConfig | None, new: EndpointConfig) -> dict[str, str]:
+    """Return the endpoint's `url` and `token_url`, if they differ from those of `old`."""
+    return {name: url for name, url in _urls(new).items() if old is None or _urls(old).get(name) != url}
+
+
+def shown_to_portal(config: EndpointConfig) -> EndpointConfig:
+    """Mask the header values and the credentials in the URL that the organization set."""
+    owned = config.portal_fields
+    headers = {name: value if header_field(name) in owned else MASK for name, value in config.headers.items()}
+    return replace(config, url=config.url if "url" in owned else masked_url(config), headers=headers)
+
+
+def _credentials(config: EndpointConfig) -> dict[str, object]:
+    values: dict[str, object] = {"url": config.url, "tls": config.tls, "oauth2": config.oauth2}
+    values |= {header_field(name): value for name, value in config.headers.items()}
+    return {name: value for name, value in values.items() if value is not None}
+
+
+def _urls(config: EndpointConfig) -> dict[str, str]:
+    return {"url": config.url} | ({"token_url": config.oauth2.token_url} if config.oauth2 else {})
+
+
+def _origin(url: str) -> tuple[str, str]:
+    return urlsplit(url)[:2]

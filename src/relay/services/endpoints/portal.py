@@ -1,0 +1,94 @@
+"""Apply the rules of `relay.domain.endpoints.portal` to requests. The functions here raise `ProblemError`."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from relay.domain.egress.masking import MASK
+from relay.domain.egress.policy import EgressRejection, check_url
+from relay.domain.endpoints import portal
+from relay.domain.endpoints.config import EndpointConfig, Transport
+from relay.services.context import Context
+from relay.services.endpoints import validation
+from relay.services.endpoints.credentials import TOKEN_URL_PREFIX
+from relay.services.endpoints.defaults import inherited_defaults
+from relay.services.endpoints.models import EndpointChange, EndpointNew
+from relay.services.parsing import invalid_field, parse_body
+from relay.store.endpoints.config import ConfigChange
+from relay.web.problems import ErrorCode, FieldError, invalid, pointer, reject
+
+
+async def read_new(ctx: Context, new: EndpointNew) -> EndpointConfig:
+    """Return the configuration of a new endpoint, within the rules for the caller."""
+    if not ctx.is_portal:
+        return validation.read_new(ctx.deps, new)
+    _check_public(ctx, {"url": new.url})
+    config = portal.created_by_portal(validation.read_new(ctx.deps, new))
+    _check_public(ctx, portal.changed_urls(None, config))
+    _check_caps(await _load_caps(ctx), None, config)
+    return config
+
+
+async def read_change(ctx: Context, current: EndpointConfig, body: EndpointChange) -> ConfigChange:
+    """Return a function that applies the change to the latest configuration, within the rules for the caller."""
+    if ctx.is_portal and body.url is not None and body.url != current.url and MASK not in body.url:
+        require_http(ctx, current.transport, "url")
+        _check_public(ctx, {"url": body.url})
+    change = validation.read_change(ctx.deps, current.transport, body)
+    caps = await _load_caps(ctx) if ctx.is_portal else None
+
+    def apply(old: EndpointConfig) -> EndpointConfig:
+        if caps is None:
+            new = portal.changed_by_organization(old, change(old))
+        else:
+            new = _changed_by_portal(old, change(old), body)
+            _check_caps(caps, old, new)
+        if new.public_only:
+            _check_public(ctx, portal.changed_urls(old, new))
+        return new
+
+    return apply
+
+
+def require_http(ctx: Context, transport: Transport, field: str) -> None:
+    """Keep portal sessions away from chat transports, whose hosts the operator configures."""
+    if ctx.is_portal and transport is not Transport.HTTP:
+        raise invalid_field(field, "A portal session can set up only HTTP endpoints. Use an https:// URL.")
+
+
+def _changed_by_portal(old: EndpointConfig, new: EndpointConfig, body: EndpointChange) -> EndpointConfig:
+    supplied = {portal.header_field(name) for name, value in (body.headers or {}).items() if value != MASK}
+    if body.tls is not None:
+        key = body.tls.client_key
+        if new.tls != old.tls if key is None else key.get_secret_value() != MASK:
+            supplied.add("tls")
+    if body.oauth2 is not None and body.oauth2.client_secret.get_secret_value() != MASK:
+        supplied.add("oauth2")
+    elif new.oauth2 not in (None, old.oauth2) and "oauth2" not in old.portal_fields:
+        raise invalid(
+            [FieldError(pointer("oauth2", "client_secret"), "To change oauth2, send the real client secret.")]
+        )
+    # A session sees every header of the organization as masked, not only those that look like credentials.
+    stored = {name.lower(): value for name, value in old.headers.items()}
+    headers = {name: stored[name.lower()] if value == MASK else value for name, value in new.headers.items()}
+    return portal.changed_by_portal(old, replace(new, headers=headers), supplied)
+
+
+async def _load_caps(ctx: Context) -> portal.PortalCaps:
+    limits = ctx.deps.limits
+    inherited = validation.given_fields(parse_body(EndpointChange, await inherited_defaults(ctx)))
+    defaults = EndpointConfig(name="", url="", **{"max_in_flight": limits.in_flight, **inherited})
+    return portal.PortalCaps(defaults, limits.retry, limits.timeout_seconds)
+
+
+def _check_caps(caps: portal.PortalCaps, old: EndpointConfig | None, new: EndpointConfig) -> None:
+    if errors := [FieldError(pointer(field), detail) for field, detail in caps.errors(old, new)]:
+        raise invalid(errors)
+
+
+def _check_public(ctx: Context, urls: dict[str, str]) -> None:
+    policy = replace(ctx.deps.egress, public_only=True)
+    for name, url in urls.items():
+        if isinstance(result := check_url(policy, url), EgressRejection):
+            prefix = TOKEN_URL_PREFIX if name == "token_url" else ""
+            raise reject(ErrorCode.URL_REFUSED, prefix + result.detail, reason=str(result.reason))

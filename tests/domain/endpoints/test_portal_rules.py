@@ -1,0 +1,65 @@
+"""The caps on portal sessions, and which credentials follow an endpoint to a new URL."""
+
+from dataclasses import replace
+from ipaddress import ip_network
+
+import pytest
+
+from relay.domain.auth.secret import Secret
+from relay.domain.delivery.backoff import DEFAULT
+from relay.domain.egress.policy import EgressPolicy, check_address
+from relay.domain.endpoints import portal
+from relay.domain.endpoints.config import AckMode, EndpointConfig, OAuth2Options, TlsOptions, WhenDisabled
+
+PLAIN = EndpointConfig("shop", "https://a.test/hook?key=1")
+OAUTH2 = OAuth2Options("https://auth.test/token", "id", Secret("secret"))
+FULL = replace(PLAIN, headers={"X-Key": "1"}, tls=TlsOptions("ca"), oauth2=OAUTH2)
+DEFAULTS = replace(PLAIN, timeout_seconds=5, max_age_seconds=60, when_disabled=WhenDisabled.SKIP)
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        {"timeout_seconds": None},
+        {"max_age_seconds": None},
+        {"retry": {"preset": "patient"}},
+        {"when_disabled": WhenDisabled.HOLD},
+        {"ack": AckMode.EXPLICIT},
+    ],
+)
+def test_value_above_the_default_can_only_be_kept(change):
+    caps, raised = portal.PortalCaps(DEFAULTS, DEFAULT, 10), replace(DEFAULTS, **change)
+    assert [field for field, _ in caps.errors(None, raised)] == list(change)
+    assert list(caps.errors(raised, raised)) == []
+
+
+@pytest.mark.parametrize("url", ["https://b.test/hook", "https://a.test:8443/hook", "http://a.test/hook"])
+def test_only_the_sessions_credentials_follow_to_another_origin(url):
+    moved = portal.changed_by_portal(FULL, replace(FULL, url=url), ())
+    assert moved == replace(PLAIN, url=url, public_only=True, portal_fields=("url",))
+    own = portal.created_by_portal(FULL)
+    assert portal.changed_by_portal(own, replace(own, url=url), ()) == replace(own, url=url)
+
+
+def test_new_token_origin_drops_the_organizations_credentials():
+    oauth2 = replace(OAUTH2, token_url="https://b.test/token")
+    changed = portal.changed_by_portal(FULL, replace(FULL, oauth2=oauth2), ["oauth2"])
+    assert changed == replace(PLAIN, oauth2=oauth2, public_only=True, portal_fields=("oauth2",))
+
+
+def test_unchanged_urls_change_nothing():
+    assert portal.changed_by_portal(FULL, FULL, ()) == FULL
+
+
+def test_value_that_the_organization_overwrites_becomes_hidden():
+    own = portal.created_by_portal(FULL)
+    assert portal.shown_to_portal(own) == own
+    changed = portal.changed_by_organization(own, replace(own, url="https://a.test/?key=2", headers={"x-key": "2"}))
+    shown = portal.shown_to_portal(changed)
+    assert (shown.url, shown.headers, shown.public_only) == ("https://a.test/?key=***", {"x-key": "***"}, True)
+
+
+def test_only_the_development_switch_relaxes_public_only():
+    policy = EgressPolicy(allow_cidrs=(ip_network("10.0.0.0/8"),), public_only=True)
+    assert check_address(policy, "10.0.0.1") is not None
+    assert check_address(replace(policy, allow_private=True), "10.0.0.1") is None
