@@ -21,11 +21,12 @@ def test_settings_options_become_the_request_body(tmp_path):
 
 @pytest.mark.slow
 @pytest.mark.requires_tool("jq", "curl")
-def test_guide_and_a_token_work_against_a_real_relay(tmp_path, receiver):
+def test_guide_and_a_token_work_against_a_real_relay(tmp_path):
     script = "\n".join(each.text for each in all_blocks() if each.page.endswith("guides/portal-sessions.md"))
     installation = Installation(tmp_path, None)
     try:
-        url = installation.up().url
+        relay = installation.up()
+        url = relay.url
         key = Shell(RELAY_URL=url).run_json("keys", "create", "ops", "--scope", "operator")["secret"]
         operator = Shell(RELAY_URL=url, RELAY_API_KEY=key)
         operator.run_json("tenants", "create", "Acme", "--id", "acct_acme", "--kind", "organization")
@@ -39,7 +40,7 @@ def test_guide_and_a_token_work_against_a_real_relay(tmp_path, receiver):
         session = admin.run_json("portal", "session", "cus_42")
         assert session["url"].startswith(f"{url}/portal/acct_acme#")
         customer = Shell(RELAY_URL=url, RELAY_API_KEY=session["token"])
-        endpoint = customer.run_json("endpoints", "add", receiver.url("/ok"), "--name", "shop")
+        endpoint = customer.run_json("endpoints", "add", f"{relay.started['receiver']}/ok", "--name", "shop")
         assert customer.run_json("endpoints", "secret", "shop")["secret"] == endpoint["secret"]
         receipt = customer.run_json("endpoints", "test", "shop")["receipt_id"]
         assert customer.run_json("receipt", receipt, "--watch")["outcome"] == "delivered"
