@@ -69,6 +69,7 @@ class Conformance:
 
     async def test_blocking_read_does_not_block_other_calls(self, backend: Backend) -> None:
         broker = backend.consumer()
+        await broker.receive(count=1, wait_seconds=NO_WAIT)  # The first read creates the group and does not wait.
         waiting = asyncio.create_task(broker.receive(count=1, wait_seconds=LONG_WAIT))
         await asyncio.sleep(0)
         assert (await broker.backlog()).unread == 0

@@ -30,7 +30,7 @@ def naming_the_client(*headers):
     def script(peer):
         certificate = peer.socket.getpeercert()
         while peer.read_request() is not None:
-            peer.respond(200, certificate["subjectAltName"][0][1].encode() if certificate else b"nobody", *headers)
+            peer.respond(200, certificate["subjectAltName"][0][1].encode() if certificate else b"anonymous", *headers)
 
     return script
 
@@ -40,8 +40,8 @@ def naming_the_client(*headers):
 async def test_requests_never_present_each_others_certificate(version, headers):
     context = CA.server_context(clients=ssl.CERT_OPTIONAL)
     context.maximum_version = version
-    options = {"alice": {"tls": client("alice")}, "bob": {"tls": client("bob")}, "nobody": {}}
-    names = ["alice", "nobody", "bob", "alice", "bob", "nobody"]
+    options = {"alice": {"tls": client("alice")}, "bob": {"tls": client("bob")}, "anonymous": {}}
+    names = ["alice", "anonymous", "bob", "alice", "bob", "anonymous"]
     with ScriptedServer(naming_the_client(*headers), tls=context) as server:
         requests = [to(server, **options[name]) for name in names]
         async with sending(limits=TRUSTING) as harness:

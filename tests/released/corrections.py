@@ -1,4 +1,4 @@
-"""Released behavior that was wrong and has been corrected on purpose. Each correction is in the changelog."""
+"""Released behavior that has been changed on purpose. Each change is in the changelog."""
 
 import re
 
@@ -8,6 +8,13 @@ def corrected_chat_path(path):
     return re.sub(r"(?<!/v10)/webhooks/", "/v10/webhooks/", path)
 
 
+NEWEST_SCHEMA = "/v1/event-types GET response 200 application/json $.data[].newest"
+"""Null for a type that is in the catalog but has no schema. Only a tenant that uses the catalog has such types."""
+
+
 def corrected_snapshot(snapshot):
-    deliveries = snapshot["deliveries"]
-    return snapshot | {"deliveries": deliveries | {"discord path": corrected_chat_path(deliveries["discord path"])}}
+    deliveries, openapi = snapshot["deliveries"], snapshot["openapi"]
+    return snapshot | {
+        "deliveries": deliveries | {"discord path": corrected_chat_path(deliveries["discord path"])},
+        "openapi": openapi | {NEWEST_SCHEMA: openapi[NEWEST_SCHEMA] | {"nullable": True}},
+    }

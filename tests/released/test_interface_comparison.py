@@ -167,9 +167,16 @@ def test_metric_may_gain_a_label_value_but_not_a_label() -> None:
     assert changes('rejects{reason="size",tenant="a"} 0\n')[0].startswith("changed: gateway rejects labels")
 
 
+@pytest.mark.parametrize(("member", "is_compatible"), [("patient", True), ("other", False)])
+def test_constant_may_become_an_enum_that_contains_it(member: str, is_compatible: bool) -> None:
+    current = {"preset": {"type": "string", "enum": True}, f"preset enum {member}": True}
+    assert (breaking_changes({"preset": {"type": "string", "const": "patient"}}, current) == []) == is_compatible
+
+
 @pytest.mark.parametrize(("released", "widened"), WIDENED_PATTERNS.items())
 def test_widened_pattern_accepts_released_values(released: str, widened: str) -> None:
     texts = ["".join(each) for length in range(5) for each in product("aZ0_/-.*:", repeat=length)]
+    texts += [f"acct_{text}" for text in texts]
 
     assert set(filter(re.compile(released).search, texts)) < set(filter(re.compile(widened).search, texts))
     assert breaking_changes({"type": {"pattern": released}}, {"type": {"pattern": widened}}) == []

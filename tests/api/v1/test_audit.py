@@ -104,6 +104,37 @@ async def delivery_case(harness: Harness) -> Change:
     return Change(f"/v1/deliveries/{delivery}/redrive", "delivery.redrive", delivery)
 
 
+async def event_type_removal_case(harness: Harness) -> Change:
+    await harness.send("PUT", "/v1/event-types/invoice.paid", {"description": "Paid"})
+    return Change("/v1/event-types/invoice.paid", "event_type.remove", "invoice.paid")
+
+
+async def payload_case(harness: Harness) -> Change:
+    receipt = (await harness.post_event())["receipt_id"]
+    return Change(f"/v1/receipts/{receipt}/payload", "payload.erase", receipt)
+
+
+async def replay_case(harness: Harness) -> Change:
+    return Change(f"{ENDPOINTS}/{await create_endpoint(harness)}/replays", "replay.create", None, REPLAY)
+
+
+async def replay_cancel_case(harness: Harness) -> Change:
+    replay = (await harness.send("POST", (await replay_case(harness)).path, REPLAY)).json()["id"]
+    return Change(f"/v1/replays/{replay}", "replay.cancel", replay)
+
+
+def portal_sessions_case(action: str) -> Case:
+    async def prepare(harness: Harness) -> Change:
+        await harness.send("PATCH", f"/v1/tenants/{TENANT}", {"kind": "organization"})
+        customer = (await harness.send("POST", "/v1/tenants", {"name": "Ada", "uid": "ada"})).json()["id"]
+        path = f"/v1/tenants/{customer}/portal-sessions"
+        await harness.send("POST", path, {})
+        return Change(path, action, customer)
+
+    return prepare
+
+
+REPLAY = {"since": "2026-01-01", "mode": "all"}
 KEY = {"name": "spare", "scopes": ["read"]}
 SOURCE = {"name": "billing", "auth": ["hmac"]}
 
@@ -133,11 +164,22 @@ CASES: dict[tuple[str, str], Case] = {
     ("POST", "/v1/deliveries/{id}/redrive"): delivery_case,
     ("POST", "/v1/dead-letters/redrive"): dead_letters_case("redrive"),
     ("POST", "/v1/dead-letters/discard"): dead_letters_case("discard"),
+    ("PUT", "/v1/event-types/{type:path}"): plain_case(
+        "/v1/event-types/invoice.paid", "event_type.put", "invoice.paid", {"description": "Paid"}
+    ),
+    ("DELETE", "/v1/event-types/{type:path}"): event_type_removal_case,
+    ("DELETE", "/v1/receipts/{id}/payload"): payload_case,
+    ("POST", "/v1/erasures"): plain_case("/v1/erasures", "erasure.create", None, {"subject": "user-7"}),
+    ("POST", "/v1/endpoints/{id}/replays"): replay_case,
+    ("DELETE", "/v1/replays/{id}"): replay_cancel_case,
+    ("POST", "/v1/tenants/{id}/portal-sessions"): portal_sessions_case("portal_session.create"),
+    ("DELETE", "/v1/tenants/{id}/portal-sessions"): portal_sessions_case("portal_session.revoke"),
 }
 
 NOT_AUDITED = {
     ("POST", "/v1/receipts/{id}/acks"): "recorded in the receipt's timeline",
     ("POST", "/v1/endpoints/{id}/test"): "recorded as an event, whose receipt names the source",
+    ("POST", "/v1/endpoints/{id}/filter/test"): "changes nothing",
 }
 
 each_change = pytest.mark.parametrize(("method", "route"), CASES)
@@ -195,11 +237,18 @@ async def test_forbidden_change_is_not_audited(harness: Harness, method: str, ro
 @pytest.mark.parametrize(("method", "route"), [each for each in CASES if "{id}" in each[1]])
 async def test_change_to_unknown_resource_is_not_audited(harness: Harness, method: str, route: str) -> None:
     await as_operator(harness)
-    prefixes = {"endpoints": "ep_", "keys": "key_", "sources": "src_", "tenants": "acct_", "receipts": "rcp_"}
+    prefixes = {
+        "endpoints": "ep_",
+        "keys": "key_",
+        "sources": "src_",
+        "tenants": "acct_",
+        "receipts": "rcp_",
+        "replays": "rpl_",
+    }
     kind = route.split("/")[2]
     unknown_id = prefixes[kind] + UNKNOWN_ID if kind in prefixes else "00000000-0000-7000-8000-000000000000"
     bodies = {"endpoints": {"burst": 7}, "sources": {"auth": ["hmac"]}, "tenants": {"strict_schemas": True}}
-    body = bodies[kind] if method == "PATCH" else None
+    body = bodies[kind] if method == "PATCH" else REPLAY if route.endswith("/replays") else None
     assert (await harness.send(method, route.replace("{id}", unknown_id), body)).status == 404
     assert await entries(harness) == []
 

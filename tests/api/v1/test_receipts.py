@@ -76,6 +76,7 @@ async def test_receipt_has_envelope_and_deliveries(harness: Harness) -> None:
         "event_id": "order-17",
         "type": "invoice.paid",
         "schema": None,
+        "erased_at": None,
         "tenant": "acct_default",
         "source": "anonymous",
         "received_at": accepted["received_at"],

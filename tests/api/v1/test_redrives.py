@@ -209,6 +209,7 @@ async def test_dead_letter_list_fields(harness: Harness) -> None:
     assert (newer["delivery_id"], newer["endpoint_id"], newer["consumer"]) == (None, None, None)
     assert older.pop("dead_at") <= newer["dead_at"]
     assert older == {
+        "tenant": "acct_default",
         "receipt_id": accepted["receipt_id"],
         "delivery_id": accepted["deliveries"][0]["id"],
         "endpoint_id": endpoint["id"],

@@ -106,12 +106,15 @@ def test_every_metric_has_help_text() -> None:
 @pytest.mark.parametrize(
     ("metric", "values"),
     [
-        (definitions.GATEWAY_REJECTS, "credential signature scope size content_type malformed schema idempotency loop"),
+        (
+            definitions.GATEWAY_REJECTS,
+            "credential signature scope size content_type malformed schema idempotency loop rate_limit",
+        ),
         (definitions.GATEWAY_FAILURES, "internal journal_quorum database_unavailable overloaded draining"),
         (definitions.ATTEMPTS, "success retryable permanent deferred"),
         (definitions.DEFERRED, "breaker rate_limit endpoint_concurrency retry_after paused"),
         (definitions.QUEUE_DEPTH, "pending in_flight dead"),
-        (definitions.RECEIPTS_CLOSED, "delivered delivered_after_redrive closed_incomplete expired"),
+        (definitions.RECEIPTS_CLOSED, "delivered delivered_after_redrive closed_incomplete expired no_subscribers"),
         (definitions.JOURNAL_DURABILITY, "confirmed of"),
         (definitions.RECEIPTS_OPEN_AGE, "max"),
         (

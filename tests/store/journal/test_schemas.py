@@ -8,7 +8,8 @@ import pytest
 
 from relay.domain.events.schema import SchemaName
 from relay.store.journal.append import StaleSnapshot
-from relay.store.journal.schemas import EventType, SchemaStore
+from relay.store.journal.event_types import EventTypeStore
+from relay.store.journal.schemas import SchemaStore
 from tests.store.harness import SOURCE, TENANT, Harness, event
 from tests.store.reuse import reuse_database
 
@@ -66,7 +67,8 @@ async def test_catalog_lists_types_and_versions_in_order(harness: Harness, schem
     listed = await schemas.page(TENANT, after=FIRST, limit=10)
     assert [str(each.name) for each in listed] == ["a.x/v1", "b/v9", "b/v10"]
     assert await schemas.page("acct_other", after=FIRST, event_type="a.x", limit=10) == []
-    assert await schemas.event_types(TENANT, after="a.x", limit=10) == [EventType("b", (9, 10))]
+    types = await EventTypeStore(harness.database).page(TENANT, after="a.x", limit=10)
+    assert [(each.type, each.numbers) for each in types] == [("b", (9, 10))]
 
 
 async def test_check_before_rejecting_finds_keys_not_about_to_expire(harness: Harness, schemas: SchemaStore) -> None:

@@ -179,7 +179,7 @@ async def test_claim_by_ids_cost_is_independent_of_backlog(harness: Harness) -> 
         plan_json = await connection.fetchval(
             f"explain (analyze, buffers, format json) {statements.text('claim_due')}",
             FIRST_ENDPOINT, 100, new_id(), 60.0, allowance.endpoints, allowance.busy, allowance.windows, UNBOUNDED,
-            UNBOUNDED, [], True, 10.0, 5.0, False, announced,
+            UNBOUNDED, [], True, 10.0, 5.0, False, announced, False,
         )  # fmt: skip
     top = json.loads(plan_json)[0]["Plan"]
     assert top["Actual Rows"] == 20

@@ -115,6 +115,7 @@ async def claim_blocks(session: asyncpg.Connection, *, narrow: bool) -> int:
         plan_json = await session.fetchval(
             f"explain (analyze, buffers, format json) {statements.text('claim_due')}",
             FIRST_ENDPOINT, 300, new_id(), 60.0, [], [], [], UNBOUNDED, UNBOUNDED, [], True, 10.0, 5.0, narrow, None,
+            False,
         )  # fmt: skip
         top = json.loads(plan_json)[0]["Plan"]
         assert top["Actual Rows"] == 300

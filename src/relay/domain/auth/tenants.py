@@ -21,7 +21,8 @@ ALL_TENANTS = "*"
 MAX_UID_LENGTH = 256
 
 # Visible ASCII without the slash, so that a uid fits in a header and in one segment of a path.
-_UID = re.compile(rf"[!-.0-~]{{1,{MAX_UID_LENGTH}}}")
+UID = rf"[!-.0-~]{{1,{MAX_UID_LENGTH}}}"
+_UID = re.compile(UID)
 
 
 class TenantKind(StrEnum):

@@ -17,7 +17,7 @@ from relay.domain.auth.source_names import (
     check_source_name,
     check_tenant_id,
 )
-from relay.domain.auth.tenants import check_reference
+from relay.domain.auth.tenants import UID, check_reference
 from relay.domain.events.type_from import MAX_TYPE_FROM_LENGTH, check_type_from
 from relay.services.fields import (
     KeyText,
@@ -44,7 +44,11 @@ TenantId = Annotated[
     AfterValidator(check_tenant_id),
     Field(json_schema_extra={"pattern": f"^{TENANT_ID}$", "examples": ["acct_acme"]}),
 ]
-TenantReference = Annotated[Text, AfterValidator(check_reference), Field(examples=["acct_acme"])]
+TenantReference = Annotated[
+    Text,
+    AfterValidator(check_reference),
+    Field(json_schema_extra={"pattern": f"^{UID}$", "examples": ["acct_acme"]}),
+]
 Subject = Annotated[Text, Field(min_length=1, max_length=MAX_SUBJECT_LENGTH), AfterValidator(normalize_subject)]
 TypeFromText = Annotated[
     Text,
