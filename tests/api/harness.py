@@ -57,6 +57,7 @@ from relay.store.queue.wakeups import WakeupSender
 from relay.store.replays.jobs import ReplayStore
 from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
 from relay.store.replication.barrier import Barrier
+from relay.store.svix.responses import ResponseStore
 from relay.transports.interface import Platforms
 from relay.web.auth.authenticator import Authenticator
 from relay.web.auth.replay_guard import ReplayGuard
@@ -287,6 +288,7 @@ class Harness:
                 validators=validator_pool,
                 credentials=CredentialStore(database, vault),
                 tenants=TenantStore(database),
+                responses=ResponseStore(database),
                 authenticator=authenticator,
                 health=health,
                 intake=health,

@@ -64,6 +64,9 @@ class Organization:
     api: httpx.Client
     native: httpx.Client
 
+    def portal_token(self, app, **options):
+        return self.api.post(f"/auth/app-portal-access/{app}", json=options).raise_for_status().json()["token"]
+
 
 @dataclass(frozen=True)
 class Sdk:
@@ -76,7 +79,7 @@ class Sdk:
 
     @contextmanager
     def client(self, url, token):
-        client = self.api.Svix(token, self.api.SvixOptions(server_url=url, timeout=DEADLINE))
+        client = self.api.Svix(token, self.api.SvixOptions(server_url=url, timeout=DEADLINE, retry_schedule=[]))
         with client._httpx_client:  # The SDK has no public way to close its connections.
             yield client
 

@@ -83,6 +83,7 @@ from relay.store.replays.jobs import ReplayStore
 from relay.store.replication.barrier import APPLICATION_NAME as BARRIER
 from relay.store.replication.barrier import SERVER_COMMIT_SECONDS, Barrier
 from relay.store.replication.quorum import fetch_replication_status
+from relay.store.svix.responses import ResponseStore
 from relay.web.auth.authenticator import Authenticator
 from relay.web.auth.caller import CredentialCache
 from relay.web.auth.customers import CustomerCache
@@ -276,6 +277,7 @@ def _deps(work: WorkerContext, pools: _Pools, vault: Vault, parts: _Parts) -> Se
         validators=parts.validators,
         credentials=CredentialStore(pools.api, vault),
         tenants=TenantStore(pools.api),
+        responses=ResponseStore(pools.api),
         portal_sessions=PortalSessions(pools.api),
         portal_origin=settings.portal_origin,
         authenticator=parts.authenticator,
@@ -314,7 +316,7 @@ def _api_and_console(settings: Settings, deps: ServiceDeps, pools: _Pools, metri
 
 def _with_svix_api(settings: Settings, deps: ServiceDeps, fallback: ASGIApp) -> ASGIApp:
     api = svix.SvixApi(deps, max_body_bytes=settings.max_payload_bytes + API_BODY_BYTES)
-    return route_by_prefix(svix.PREFIX, api, fallback)
+    return route_by_prefix(svix.PREFIX, api, route_by_prefix(svix.INGEST_PREFIX, api, fallback))
 
 
 def _console_deps(settings: Settings, deps: ServiceDeps, pools: _Pools) -> ConsoleDeps:

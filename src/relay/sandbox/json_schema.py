@@ -14,7 +14,14 @@ from itertools import islice
 from typing import NoReturn, Protocol
 
 import msgspec
-from jsonschema_rs import Draft7Validator, Draft201909Validator, Draft202012Validator, RegexOptions, ValidationError
+from jsonschema_rs import (
+    Draft7Validator,
+    Draft201909Validator,
+    Draft202012Validator,
+    RegexOptions,
+    ValidationError,
+    meta,
+)
 
 from relay.domain.events.schema_dialects import DEFAULT_DIALECT, Dialect, dialect_of
 from relay.web.json_bodies import allow_lone_surrogates, check_utf8, replace_lone_surrogates
@@ -92,6 +99,14 @@ def compile_schema(schema: object) -> CompiledSchema:
         raise SchemaCompileError(
             FieldError(location, _UNSUPPORTED_PATTERN if is_pattern else _truncate(error.message))
         ) from None
+
+
+def check_draft_7(schema: dict[str, object]) -> None:
+    """Check a schema against the Draft 7 metaschema, without compiling it. Raises `SchemaCompileError`."""
+    try:
+        meta.validate({**schema, "$schema": "http://json-schema.org/draft-07/schema#"})
+    except ValidationError as error:
+        raise SchemaCompileError(FieldError(pointer(*error.instance_path), _truncate(error.message))) from None
 
 
 def validation_errors(compiled: CompiledSchema, value: object) -> list[FieldError]:

@@ -37,6 +37,7 @@ from relay.store.queue.acks import AckStore
 from relay.store.queue.deliveries import Queue
 from relay.store.replays.jobs import ReplayStore
 from relay.store.replication.barrier import Barrier
+from relay.store.svix.responses import ResponseStore
 from relay.transports.interface import Platforms
 from relay.web.auth.authenticator import Authenticator
 
@@ -87,6 +88,7 @@ class ServiceDeps:
     credentials: CredentialStore
     tenants: TenantStore
     portal_sessions: PortalSessions
+    responses: ResponseStore
     authenticator: Authenticator
     health: HealthStore
     intake: HealthStore

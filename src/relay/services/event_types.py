@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from collections.abc import Callable
+from dataclasses import dataclass, replace
 from typing import Annotated, Any
 
 import msgspec
@@ -15,7 +16,7 @@ from relay.services.fields import PageQuery, Text, request_config, without_nul
 from relay.services.parsing import invalid_field
 from relay.services.schemas import VersionText
 from relay.store.db.errors import LimitReached
-from relay.store.journal.event_types import CatalogEntry, CatalogInherited, EventType
+from relay.store.journal.event_types import CatalogEntry, CatalogInherited, CatalogRow, EventType
 from relay.web import paging
 from relay.web.problems import ErrorCode, Problem, ProblemError, reject
 
@@ -24,18 +25,22 @@ MAX_EXAMPLE_BYTES = 64 * 1024
 MAX_EXAMPLE_DEPTH = 64
 
 _LISTING: paging.Paginator[str] = paging.Paginator("event types", paging.CursorCodec(str.encode, bytes.decode))
-_NOT_FOUND = Problem(ErrorCode.NOT_FOUND, "The catalog has no event type with that name.")
+NO_SUCH_EVENT_TYPE = Problem(ErrorCode.NOT_FOUND, "The catalog has no event type with that name.")
 _INHERITED = Problem(
     ErrorCode.SCOPE_MISSING, "A customer inherits its event catalog. Change the catalog in the organization."
 )
 
 
-def _check_example(example: object) -> object:
-    containers = [example] if isinstance(example, dict | list) else []
-    for _ in range(MAX_EXAMPLE_DEPTH):
+def is_deeper_than(value: object, levels: int) -> bool:
+    containers = [value] if isinstance(value, dict | list) else []
+    for _ in range(levels):
         children = (child for each in containers for child in (each.values() if isinstance(each, dict) else each))
         containers = [child for child in children if isinstance(child, dict | list)]
-    if containers:
+    return bool(containers)
+
+
+def _check_example(example: object) -> object:
+    if is_deeper_than(example, MAX_EXAMPLE_DEPTH):
         raise ValueError(f"An example can be nested at most {MAX_EXAMPLE_DEPTH} levels deep")
     if len(msgspec.json.encode(example)) > MAX_EXAMPLE_BYTES:
         raise ValueError(f"An example can be at most {MAX_EXAMPLE_BYTES} bytes")
@@ -98,24 +103,14 @@ class EventTypeSaved:
 
 @command()
 async def put_event_type(ctx: Context, name: str, given: EventTypeGiven) -> EventTypeSaved:
-    try:
-        check_event_type(name)
-    except InvalidEventType as error:
-        raise invalid_field(None, str(error)) from None
-    if name.startswith("relay."):
-        # A test event of such a type would pass for one of Relay's own events.
-        raise invalid_field(None, "Types that start with `relay.` are reserved. Choose another name.")
     example = None if given.example is None else msgspec.json.encode(given.example)
-    entry = CatalogEntry(given.description, example, given.archived)
-    try:
-        is_new = await ctx.deps.event_types.put(ctx.tenant, name, entry, ctx.author)
-    except CatalogInherited:
-        raise ProblemError(_INHERITED) from None
-    except LimitReached as error:
-        detail = f"A catalog can have at most {error.limit:,} event types. Remove one first."
-        raise reject(ErrorCode.LIMIT_REACHED, detail, limit=error.limit) from None
+
+    def decide(old: CatalogEntry | None) -> CatalogEntry:
+        return replace(old or CatalogEntry(), description=given.description, example=example, archived=given.archived)
+
+    row, is_new = await store_entry(ctx, name, decide)
     stored = await find_event_type(ctx, name)
-    return EventTypeSaved(EventTypeShown.of(EventType(name, entry, stored.numbers if stored else ())), is_new)
+    return EventTypeSaved(EventTypeShown.of(EventType(name, row.entry, stored.numbers if stored else ())), is_new)
 
 
 @command()
@@ -123,7 +118,7 @@ async def remove_event_type(ctx: Context, name: str) -> None:
     """Remove a catalog entry. The type's schemas remain."""
     try:
         if not (await find_event_type(ctx, name) and await ctx.deps.event_types.remove(ctx.tenant, name, ctx.author)):
-            raise ProblemError(_NOT_FOUND)
+            raise ProblemError(NO_SUCH_EVENT_TYPE)
     except CatalogInherited:
         raise ProblemError(_INHERITED) from None
 
@@ -132,7 +127,7 @@ async def remove_event_type(ctx: Context, name: str) -> None:
 async def get_event_type(ctx: Context, name: str) -> EventTypeShown:
     found = await find_event_type(ctx, name)
     if found is None:
-        raise ProblemError(_NOT_FOUND)
+        raise ProblemError(NO_SUCH_EVENT_TYPE)
     return EventTypeShown.of(found)
 
 
@@ -141,11 +136,39 @@ async def list_event_types(ctx: Context, params: PageQuery) -> EventTypePage:
     after = "" if params.cursor is None else _LISTING.read_cursor(params.cursor)
     rows = await ctx.deps.event_types.page(ctx.tenant, after=after, limit=params.limit + 1)
     types, cursor = _LISTING.page(rows, params.limit, lambda row: row.type)
-    return EventTypePage(data=[EventTypeShown.of(row) for row in types], next_cursor=cursor)
+    shown = [EventTypeShown.of(row) for row in types if is_visible(ctx, row.entry)]
+    return EventTypePage(data=shown, next_cursor=cursor)
 
 
 async def find_event_type(ctx: Context, name: str) -> EventType | None:
     try:
-        return await ctx.deps.event_types.get(ctx.tenant, check_event_type(name))
+        found = await ctx.deps.event_types.get(ctx.tenant, check_event_type(name))
     except InvalidEventType:
         return None
+    return found if found is not None and is_visible(ctx, found.entry) else None
+
+
+def is_visible(ctx: Context, entry: CatalogEntry) -> bool:
+    """Return whether the caller may see a type. Feature flags hide it from portal sessions that have none of them."""
+    session = ctx.caller.portal
+    return session is None or not entry.feature_flags or not set(entry.feature_flags).isdisjoint(session.feature_flags)
+
+
+async def store_entry(
+    ctx: Context, name: str, decide: Callable[[CatalogEntry | None], CatalogEntry]
+) -> tuple[CatalogRow, bool]:
+    """Store the entry that `decide` returns for the current one, if any. Return it, and whether it is new."""
+    try:
+        check_event_type(name)
+    except InvalidEventType as error:
+        raise invalid_field(None, str(error)) from None
+    if name.startswith("relay."):
+        # A test event of such a type would pass for one of Relay's own events.
+        raise invalid_field(None, "Types that start with `relay.` are reserved. Choose another name.")
+    try:
+        return await ctx.deps.event_types.put(ctx.tenant, name, decide, ctx.author)
+    except CatalogInherited:
+        raise ProblemError(_INHERITED) from None
+    except LimitReached as error:
+        detail = f"A catalog can have at most {error.limit:,} event types. Remove one first."
+        raise reject(ErrorCode.LIMIT_REACHED, detail, limit=error.limit) from None

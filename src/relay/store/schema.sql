@@ -363,6 +363,12 @@ CREATE TABLE public.event_types (
     description text NOT NULL,
     example bytea,
     archived boolean NOT NULL,
+    deprecated boolean DEFAULT false NOT NULL,
+    schemas bytea,
+    feature_flags text[] DEFAULT '{}'::text[] NOT NULL,
+    group_name text,
+    created_at timestamp with time zone DEFAULT now() NOT NULL,
+    updated_at timestamp with time zone DEFAULT now() NOT NULL,
     CONSTRAINT event_types_type_check CHECK ((type <> ''::text))
 );
 
@@ -507,7 +513,8 @@ CREATE TABLE public.portal_tokens (
     session_id uuid NOT NULL,
     tenant text NOT NULL,
     read_only boolean NOT NULL,
-    expires_at timestamp with time zone NOT NULL
+    expires_at timestamp with time zone NOT NULL,
+    feature_flags text[] DEFAULT '{}'::text[] NOT NULL
 );
 
 CREATE TABLE public.portal_usage (

@@ -1,5 +1,5 @@
 """The Svix-compatible API under `/api/v1`. An application is a customer, and a message is an event."""
 
-from relay.svix.app import PREFIX, SvixApi
+from relay.svix.app import INGEST_PREFIX, PREFIX, SvixApi
 
-__all__ = ["PREFIX", "SvixApi"]
+__all__ = ["INGEST_PREFIX", "PREFIX", "SvixApi"]

@@ -15,7 +15,9 @@ from relay.domain.telemetry.events import RejectReason, RequestRefused
 from relay.services.context import UNAVAILABLE, Client
 from relay.services.deps import ServiceDeps
 from relay.store.db.errors import StoreUnavailable
+from relay.svix import idempotency
 from relay.svix.errors import SvixError, error, translate
+from relay.svix.hosted import reject_hosted_only
 from relay.svix.resources import ROUTES
 from relay.svix.routing import Request, Route
 from relay.web.auth import origin
@@ -24,13 +26,19 @@ from relay.web.auth.caller import Caller, require_permission
 from relay.web.bodies import BodyReader, Disconnected, RequestBody, send_response
 from relay.web.middleware import INTERNAL_ERROR
 from relay.web.problems import Problem, ProblemError
-from relay.web.responses import Headers, HttpResponse
+from relay.web.responses import HttpResponse
 
 PREFIX = "/api/v1"
+INGEST_PREFIX = "/ingest/api/v1"
+"""The paths of a product that only hosted Svix has. They are served so that the SDKs get a clear error."""
 
 logger = logging.getLogger(__name__)
 
 _AUTHENTICATION_HEADERS = (AUTHORIZATION, *origin.HEADERS)
+_COMMON_HEADERS = ((b"access-control-allow-origin", b"*"), (b"cache-control", b"no-store"))
+"""Any site may call the API, because it does not use cookies. Some responses contain secrets."""
+_NOBODY = Caller("", "", "", frozenset())
+"""The caller of public operations. It has no scopes."""
 _NOT_AN_ORGANIZATION = (
     "This API needs an organization's key. Create an organization with `relay tenants create`, then create a key in it."
 )
@@ -64,27 +72,32 @@ class SvixApi:
         except Exception:
             logger.exception("request_met_bug")
             response = self._problem_response(INTERNAL_ERROR)
-        if b"origin" in headers:
-            response = response._replace(headers=(*response.headers, *_cors_headers(scope["method"], headers)))
-        await send_response(response, body, send)
+        status, media_type, content, own_headers = response
+        await send_response(HttpResponse(status, media_type, content, (*own_headers, *_COMMON_HEADERS)), body, send)
 
     async def _handle(self, scope: Scope, headers: Mapping[bytes, bytes], body: RequestBody) -> HttpResponse:
         method, path = scope["method"], scope["path"].removeprefix(PREFIX).rstrip("/")
         if method == "OPTIONS":
-            return HttpResponse(200, b"text/plain", b"")
+            return _preflight_response(headers)
         route, parameters = self._match("GET" if method == "HEAD" else method, path)
         caller = await self._authenticate(route, headers)
-        return await route.handler(Request(Client(self._deps, caller), parameters, headers, scope, body, self._reader))
+        request = Request(Client(self._deps, caller), parameters, headers, scope, body, self._reader)
+        if method == "POST" and not route.ingests and headers.get(idempotency.HEADER):
+            return await idempotency.run_once(route.handler, request)
+        return await route.handler(request)
 
     def _match(self, method: str, path: str) -> tuple[Route, dict[str, str]]:
         for route in self._routes.get((method, path.count("/")), ()):
             if match := route.pattern.fullmatch(path):
                 return route, match.groupdict()
+        reject_hosted_only(path)
         if allowed := ", ".join(sorted({route.method for route in ROUTES if route.pattern.fullmatch(path)})):
             raise error(405, f"Allowed methods: {allowed}.", "method_not_allowed", ((b"allow", allowed.encode()),))
         raise error(404, "No such path exists.")
 
     async def _authenticate(self, route: Route, headers: Mapping[bytes, bytes]) -> Caller:
+        if route.permission is None:
+            return _NOBODY
         authenticator = self._deps.authenticator
         authenticate = authenticator.authenticate if route.ingests else authenticator.authenticate_fresh
         relevant = {name: headers[name] for name in _AUTHENTICATION_HEADERS if name in headers}
@@ -108,15 +121,11 @@ async def _no_body() -> bytes:
     return b""
 
 
-def _cors_headers(method: str, headers: Mapping[bytes, bytes]) -> Headers:
-    """Allow every origin. This is safe because the API does not use cookies."""
-    any_origin = (b"access-control-allow-origin", b"*")
-    if method != "OPTIONS":
-        return (any_origin,)
-    return (
-        any_origin,
+def _preflight_response(headers: Mapping[bytes, bytes]) -> HttpResponse:
+    allowed = (
         (b"access-control-allow-methods", b"*"),
         # A wildcard would not cover the Authorization header.
         (b"access-control-allow-headers", headers.get(b"access-control-request-headers", AUTHORIZATION)),
         (b"access-control-max-age", b"600"),
     )
+    return HttpResponse(200, b"text/plain", b"", allowed)

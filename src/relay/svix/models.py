@@ -18,7 +18,7 @@ from pydantic_core import ErrorDetails, PydanticCustomError
 
 from relay.domain.svix import ids
 from relay.services.credentials.tenant_models import check_storable
-from relay.services.fields import parse_timestamp
+from relay.services.fields import parse_timestamp, without_duplicates
 from relay.svix.errors import DECODE_ERROR, VALUE_ERROR, error, invalid, invalid_values
 from relay.web.json_bodies import decode_json
 from relay.web.problems import ProblemError
@@ -115,6 +115,7 @@ def an_id(prefix: str) -> AfterValidator:
 Text = Annotated[str, AfterValidator(_without_control_characters)]
 Identifier = Annotated[str, Field(min_length=1, max_length=256, pattern=r"^[a-zA-Z0-9\-_.]+$")]
 """The syntax of uids, event type names and feature flags."""
+FeatureFlags = Annotated[list[Identifier], Field(max_length=100), AfterValidator(without_duplicates)]
 Metadata = Annotated[dict[str, str], AfterValidator(check_storable)]
 Timestamp = Annotated[datetime, BeforeValidator(_parse_timestamp)]
 ThrottleRate = Annotated[

@@ -47,6 +47,7 @@ class Request:
     scope: AsgiScope
     _body: RequestBody
     _reader: BodyReader
+    _content: bytes | None = None
 
     @cached_property
     def parameters(self) -> list[tuple[str, str]]:
@@ -57,9 +58,10 @@ class Request:
         return parse_query(model, dict(self.parameters))
 
     async def body(self) -> bytes:
-        """Read the body. Call this or `json` only once."""
-        self._body.tenant = self.client.caller.tenant
-        return await self._reader.read(self._body)
+        if self._content is None:
+            self._body.tenant = self.client.caller.tenant
+            self._content = await self._reader.read(self._body)
+        return self._content
 
     async def json(self, model: type[B]) -> B:
         """Read the body as JSON. Like Svix, this ignores the `Content-Type` header."""
@@ -95,7 +97,7 @@ class Route:
     method: str
     path: str
     handler: Handler
-    permission: Permission
+    permission: Permission | None
     ingests: bool
 
     @cached_property
@@ -110,19 +112,25 @@ class Router:
         self.routes: list[Route] = []
 
     def operation(
-        self, request_line: str, scope: Scope | None = None, *, portal: bool = False, ingests: bool = False
+        self,
+        request_line: str,
+        scope: Scope | None = None,
+        *,
+        portal: bool = False,
+        public: bool = False,
+        ingests: bool = False,
     ) -> Callable[[Handler], Handler]:
         """Register a handler for a method and a path below `/api/v1`, such as `GET /app/{app}`.
 
         `scope` defaults to `read` for GET and to `admin` for other methods. Portal tokens get 403 unless `portal` is
-        set. Set `ingests` if the handler appends an event: the token is then checked against cached credentials, which
-        the append verifies, and the handler applies `Idempotency-Key` itself.
+        set, and a `public` operation needs no token. Set `ingests` if the handler appends an event: the token is then
+        checked against cached credentials, which the append verifies, and the handler applies `Idempotency-Key` itself.
         """
         method, path = request_line.split()
 
         def register(handler: Handler) -> Handler:
             required = scope or (Scope.READ if method in READ_METHODS else Scope.ADMIN)
-            self.routes.append(Route(method, path, handler, Permission(required, portal), ingests))
+            self.routes.append(Route(method, path, handler, None if public else Permission(required, portal), ingests))
             return handler
 
         return register

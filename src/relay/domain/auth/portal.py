@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from base64 import b64decode, urlsafe_b64encode
+from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from enum import StrEnum
@@ -57,6 +58,8 @@ class PortalSession:
     organization: str
     read_only: bool
     expires_at: datetime
+    feature_flags: Sequence[str] = ()
+    """The session also sees the event types that have one of these flags."""
 
     @property
     def actor(self) -> str:

@@ -6,9 +6,10 @@ The portal's pages use three functions before they have a caller: `load_portal` 
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from relay.domain.auth.credentials import SECRET_ENTROPY_BYTES, hash_secret
+from relay.domain.auth.credentials import SECRET_ENTROPY_BYTES, Scope, hash_secret
 from relay.domain.auth.portal import CODE_PREFIX, TOKEN_PREFIX, PortalSession, PortalSettings, new_portal_secret
 from relay.domain.auth.secret import Secret
 from relay.domain.auth.tenants import TenantKind, is_reference
@@ -32,7 +33,7 @@ class PortalSignIn:
 
 @command()
 async def create_portal_session(
-    ctx: Context, reference: str, new: PortalSessionNew, origin: str
+    ctx: Context, reference: str, new: PortalSessionNew, origin: str, feature_flags: Sequence[str] = ()
 ) -> PortalSessionCreated:
     """Create a session for the customer with this id or uid. `origin` is the URL's base unless a setting gives one."""
     customer = await _find_customer(ctx, reference)
@@ -45,6 +46,7 @@ async def create_portal_session(
         read_only=new.read_only,
         seconds=new.expires_in_seconds,
         author=ctx.author,
+        feature_flags=feature_flags,
     )
     return PortalSessionCreated(
         url=f"{ctx.deps.portal_origin or origin}/portal/{customer.config.parent}#{code.expose()}",
@@ -56,7 +58,15 @@ async def create_portal_session(
 @command()
 async def revoke_portal_sessions(ctx: Context, reference: str) -> None:
     customer = await _find_customer(ctx, reference)
-    await ctx.deps.portal_sessions.revoke_all(customer.id, ctx.author)
+    await ctx.deps.portal_sessions.revoke(customer.id, ctx.author)
+
+
+@command(Scope.READ, portal=True)
+async def end_own_session(ctx: Context) -> bool:
+    """Revoke the caller's portal session. Return false if the caller is not one."""
+    if ctx.caller.portal is not None:
+        await ctx.deps.portal_sessions.revoke(ctx.tenant, ctx.author, ctx.caller.portal.id)
+    return ctx.is_portal
 
 
 async def load_portal(deps: ServiceDeps, organization: str) -> PortalSettings | None:

@@ -6,6 +6,7 @@ processes as soon as it expires or is revoked, or its customer is deleted.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from datetime import datetime
 from uuid import UUID
 
@@ -36,13 +37,21 @@ class PortalSessions:
         read_only: bool,
         seconds: int,
         author: AuditActor,
+        feature_flags: Sequence[str] = (),
     ) -> datetime:
         """Store a session and return when it expires. Raise `NoSuchTenant` if the customer was deleted."""
         async with self._database.transaction() as connection:
             await hold_tenant(connection, tenant)
             await connection.execute(statements.text("prune_portal_sessions"), PRUNE_BATCH_SIZE)
             expires_at: datetime = await connection.fetchval(
-                statements.text("open_portal_session"), token, code, session_id, tenant, read_only, seconds
+                statements.text("open_portal_session"),
+                token,
+                code,
+                session_id,
+                tenant,
+                read_only,
+                seconds,
+                feature_flags,
             )
             details = {"read_only": read_only, "expires_in_seconds": seconds}
             action, name = AuditAction.PORTAL_SESSION_CREATE, session_actor(session_id)
@@ -61,9 +70,10 @@ class PortalSessions:
             await connection.execute(statements.text("redeem_portal_code"), code, organization, token)
         return await self.read(token)
 
-    async def revoke_all(self, tenant: str, author: AuditActor) -> None:
+    async def revoke(self, tenant: str, author: AuditActor, session_id: UUID | None = None) -> None:
+        """Revoke one of a customer's sessions, or by default all of them."""
         async with self._database.transaction() as connection:
-            await connection.execute(statements.text("revoke_portal_sessions"), tenant)
+            await connection.execute(statements.text("revoke_portal_sessions"), tenant, session_id)
             await audit.append(connection, author, tenant, AuditAction.PORTAL_SESSION_REVOKE, tenant)
 
     async def count_request(self, tenant: str, quota: PortalQuota) -> tuple[int, int]:

@@ -2,7 +2,11 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from collections.abc import Callable, Sequence
+from dataclasses import astuple, dataclass, fields
+from datetime import datetime
+
+import asyncpg
 
 from relay.domain.auth.audit import AuditAction, AuditActor
 from relay.store.auth import audit
@@ -21,11 +25,29 @@ class CatalogInherited(Exception):
 
 @dataclass(frozen=True, slots=True)
 class CatalogEntry:
-    """The description of an event type. `example` is a payload as JSON text."""
+    """The description of an event type. `example` is a payload as JSON text.
 
-    description: str
-    example: bytes | None
-    archived: bool
+    Only the Svix-compatible API sets the fields after `archived`. `schemas` is a JSON object of JSON Schemas by
+    version, which are never enforced. A type with `feature_flags` is hidden from portal sessions without one of them.
+    """
+
+    description: str = ""
+    example: bytes | None = None
+    archived: bool = False
+    deprecated: bool = False
+    schemas: bytes | None = None
+    feature_flags: Sequence[str] = ()
+    group_name: str | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class CatalogRow:
+    """A stored catalog entry."""
+
+    type: str
+    entry: CatalogEntry
+    created_at: datetime
+    updated_at: datetime
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,29 +65,32 @@ class EventTypeStore:
     def __init__(self, database: Database) -> None:
         self._database = database
 
-    async def put(self, tenant: str, event_type: str, entry: CatalogEntry, author: AuditActor) -> bool:
-        """Create or replace an entry, and return whether it is new.
+    async def put(
+        self, tenant: str, event_type: str, decide: Callable[[CatalogEntry | None], CatalogEntry], author: AuditActor
+    ) -> tuple[CatalogRow, bool]:
+        """Store the entry that `decide` returns for the current one, if any. Return it, and whether it is new.
 
-        Raise `CatalogInherited`, `LimitReached` or `NoSuchTenant` on failure.
+        Raise `CatalogInherited`, `LimitReached`, `NoSuchTenant` or any error from `decide`.
         """
         async with self._database.transaction() as connection:
-            await _hold_own_catalog(connection, tenant)
-            values = (entry.description, entry.example, entry.archived)
-            is_new: bool | None = await connection.fetchval(
-                statements.text("put_event_type"), tenant, event_type, *values, MAX_EVENT_TYPES
+            await _hold_own_entry(connection, tenant, event_type)
+            before = await connection.fetchrow(statements.text("get_catalog_entry"), tenant, event_type)
+            entry = decide(None if before is None else _catalog_row(before).entry)
+            row = await connection.fetchrow(
+                statements.text("put_event_type"), tenant, event_type, *astuple(entry), MAX_EVENT_TYPES
             )
-            if is_new is None:
+            if row is None:
                 raise LimitReached(MAX_EVENT_TYPES)
             details = {"archived": entry.archived}
             await audit.append(
                 connection, author, tenant, AuditAction.EVENT_TYPE_PUT, event_type, name=event_type, details=details
             )
-        return is_new
+        return _catalog_row(row), before is None
 
     async def remove(self, tenant: str, event_type: str, author: AuditActor) -> bool:
         """Remove an entry, and return whether it existed. Raise `CatalogInherited` or `NoSuchTenant` on failure."""
         async with self._database.transaction() as connection:
-            await _hold_own_catalog(connection, tenant)
+            await _hold_own_entry(connection, tenant, event_type)
             if await connection.fetchval(statements.text("delete_event_type"), tenant, event_type) is None:
                 return False
             await audit.append(connection, author, tenant, AuditAction.EVENT_TYPE_REMOVE, event_type, name=event_type)
@@ -79,17 +104,51 @@ class EventTypeStore:
         """List the event types that have a catalog entry or a schema, starting after `after`."""
         return await self._list(tenant, after, after, limit)
 
+    async def entry(self, organization: str, event_type: str) -> CatalogRow | None:
+        """Return an entry with all of its fields. `get` and `page` omit most of those that only Svix has."""
+        async with self._database.connection() as connection:
+            row = await connection.fetchrow(statements.text("get_catalog_entry"), organization, event_type)
+        return None if row is None else _catalog_row(row)
+
+    async def entries(
+        self,
+        organization: str,
+        *,
+        start: str | None,
+        ascending: bool,
+        limit: int,
+        with_archived: bool,
+        with_schemas: bool,
+        feature_flags: Sequence[str] | None,
+    ) -> list[CatalogRow]:
+        """List entries by name, starting just past `start`, without their examples.
+
+        Unless `feature_flags` is None, skip the types that are hidden from a portal session with those flags.
+        """
+        statement = statements.text("list_catalog_ascending" if ascending else "list_catalog_descending")
+        async with self._database.connection() as connection:
+            rows = await connection.fetch(
+                statement, organization, start, with_archived, feature_flags, with_schemas, limit
+            )
+        return [_catalog_row(row) for row in rows]
+
     async def _list(self, tenant: str, start: str, skipped: str, limit: int) -> list[EventType]:
         async with self._database.connection() as connection:
             owner = await connection.fetchval(statements.text("catalog_owner"), tenant)
             rows = await connection.fetch(statements.text("list_event_types"), tenant, owner, start, skipped, limit)
         return [
-            EventType(name, CatalogEntry(description, example, archived), tuple(versions))
-            for name, description, example, archived, versions in rows
+            EventType(name, CatalogEntry(description, example, archived, feature_flags=flags), tuple(versions))
+            for name, description, example, archived, flags, versions in rows
         ]
 
 
-async def _hold_own_catalog(connection: Connection, tenant: str) -> None:
+async def _hold_own_entry(connection: Connection, tenant: str, event_type: str) -> None:
     await hold_tenant(connection, tenant)
     if await connection.fetchval(statements.text("catalog_owner"), tenant) != tenant:
         raise CatalogInherited
+    await connection.execute(statements.text("lock_event_type"), tenant, event_type)
+
+
+def _catalog_row(row: asyncpg.Record) -> CatalogRow:
+    entry = CatalogEntry(*(row[each.name] for each in fields(CatalogEntry)))
+    return CatalogRow(row["type"], entry, row["created_at"], row["updated_at"])

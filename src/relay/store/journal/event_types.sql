@@ -5,16 +5,51 @@
 -- index: tenants_pkey
 select coalesce(t.parent, t.id) from tenants t where t.id = $1;
 
--- name: put_event_type
--- parameters: tenant, type, description, example, archived, max
+-- name: lock_event_type
+-- parameters: tenant, type
+-- index:
+-- Serialize changes to one type until the transaction ends. A row lock could not cover a type that does not exist yet.
+select pg_advisory_xact_lock(hashtextextended($2, hashtextextended('event_types ' || $1, 0)));
+
+-- name: get_catalog_entry
+-- parameters: tenant, type
 -- index: event_types_pkey
--- Return whether the type is new, or no row if a new type would exceed the limit.
-insert into event_types as c (tenant, type, description, example, archived)
-select $1, $2, $3, $4, $5
-where (select count(*) from event_types o where o.tenant = $1 and o.type <> $2) < $6::integer
+select c.* from event_types c where c.tenant = $1 and c.type = $2;
+
+-- name: put_event_type
+-- parameters: tenant, type, description, example, archived, deprecated, schemas, feature flags, group name, max
+-- index: event_types_pkey
+-- Return no row if a new type would exceed the limit.
+insert into event_types as c (tenant, type, description, example, archived, deprecated, schemas, feature_flags, group_name)
+select $1, $2, $3, $4, $5, $6, $7, $8, $9
+where (select count(*) from event_types o where o.tenant = $1 and o.type <> $2) < $10::integer
 on conflict (tenant, type) do update
-    set description = excluded.description, example = excluded.example, archived = excluded.archived
-returning c.xmax = 0;
+    set description = excluded.description, example = excluded.example, archived = excluded.archived,
+        deprecated = excluded.deprecated, schemas = excluded.schemas, feature_flags = excluded.feature_flags,
+        group_name = excluded.group_name, updated_at = now()
+returning c.*;
+
+-- name: list_catalog_ascending
+-- parameters: tenant, after type, with archived, feature flags, with schemas, limit
+-- index: event_types_pkey
+-- Null feature flags show every type.
+select c.type, c.description, null::bytea as example, c.archived, c.deprecated, c.feature_flags, c.group_name,
+       c.created_at, c.updated_at, case when $5::boolean then c.schemas end as schemas
+from event_types c
+where c.tenant = $1 and c.type > coalesce($2, '') and ($3::boolean or not c.archived)
+  and ($4::text[] is null or c.feature_flags = '{}' or c.feature_flags && $4)
+order by c.type limit $6;
+
+-- name: list_catalog_descending
+-- parameters: tenant, before type, with archived, feature flags, with schemas, limit
+-- index: event_types_pkey
+-- Every type sorts before a tilde.
+select c.type, c.description, null::bytea as example, c.archived, c.deprecated, c.feature_flags, c.group_name,
+       c.created_at, c.updated_at, case when $5::boolean then c.schemas end as schemas
+from event_types c
+where c.tenant = $1 and c.type < coalesce($2, '~') and ($3::boolean or not c.archived)
+  and ($4::text[] is null or c.feature_flags = '{}' or c.feature_flags && $4)
+order by c.type desc limit $6;
 
 -- name: delete_event_type
 -- parameters: tenant, type
@@ -26,6 +61,7 @@ delete from event_types c where c.tenant = $1 and c.type = $2 returning c.type;
 -- index: event_types_pkey, schemas_pkey
 -- List the types that have a catalog entry or a schema. A customer's own schemas for a type replace the inherited ones.
 select n.type, coalesce(c.description, '') as description, c.example, coalesce(c.archived, false) as archived,
+       coalesce(c.feature_flags, '{}') as feature_flags,
        array(select s.version from schemas s where s.tenant = schema_owner($1, n.type) and s.type = n.type
              order by s.version) as versions
 from (

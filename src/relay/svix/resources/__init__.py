@@ -1,7 +1,12 @@
 """The operations of the Svix-compatible API, in one module per resource."""
 
-from relay.svix.resources import applications
+from relay.svix.resources import applications, authentication, event_types, health
 
-_MODULES = (applications,)
+_MODULES = (
+    applications,
+    authentication,
+    event_types,
+    health,
+)
 
 ROUTES = [route for module in _MODULES for route in module.router.routes]

@@ -103,7 +103,8 @@ async def find_or_create(request: Request, given: ApplicationIn | None) -> Clien
     """Return a client that acts in the path's application. If that does not exist, create it from `given`."""
     if given is not None and await applications.find_application(request.client, request.path["app"]) is None:
         if given.uid != request.path["app"]:
-            raise invalid(("body", "application", "uid"), "The uid must equal the application in the path.")
+            kind = "application_uid_missing" if given.uid is None else "application_uid_mismatch"
+            raise invalid(("body", "application", "uid"), "The uid must equal the application in the path.", kind)
         await _get_or_create(request.client, given)
     return await request.application()
 

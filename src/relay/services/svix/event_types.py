@@ -1,0 +1,78 @@
+"""Manage the event catalog as Svix's event types. A type that has only enforced schemas is not one of them."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import Any
+
+from relay.domain.events.routing import InvalidEventType, check_event_type
+from relay.services.context import Context, command, query
+from relay.services.event_types import NO_SUCH_EVENT_TYPE, is_visible, store_entry
+from relay.store.journal.event_types import CatalogEntry, CatalogRow
+from relay.web.problems import ProblemError
+
+
+class EventTypeExists(Exception):
+    """The catalog already has this type, and it is not archived."""
+
+
+@command()
+async def create_event_type(ctx: Context, name: str, fields: Mapping[str, Any]) -> CatalogRow:
+    """Create a type with these fields of `CatalogEntry`, or revive an archived one. Raise `EventTypeExists`."""
+
+    def decide(old: CatalogEntry | None) -> CatalogEntry:
+        if old is not None and not old.archived:
+            raise EventTypeExists
+        return replace(old or CatalogEntry(), **fields)
+
+    return (await store_entry(ctx, name, decide))[0]
+
+
+@command()
+async def put_event_type(ctx: Context, name: str, fields: Mapping[str, Any]) -> tuple[CatalogRow, bool]:
+    """Set these fields of `CatalogEntry`. Return the type, and whether it is new."""
+    return await store_entry(ctx, name, lambda old: replace(old or CatalogEntry(), **fields))
+
+
+@command()
+async def change_event_type(ctx: Context, name: str, fields: Mapping[str, Any]) -> CatalogRow:
+    """Set these fields of `CatalogEntry` in a type that exists."""
+
+    def decide(old: CatalogEntry | None) -> CatalogEntry:
+        if old is None:
+            raise ProblemError(NO_SUCH_EVENT_TYPE)
+        return replace(old, **fields)
+
+    await _find(ctx, name)  # An invalid name is not found, rather than rejected.
+    return (await store_entry(ctx, name, decide))[0]
+
+
+@query(portal=True)
+async def get_event_type(ctx: Context, name: str) -> CatalogRow:
+    return await _find(ctx, name)
+
+
+@query(portal=True)
+async def list_event_types(
+    ctx: Context, *, start: str | None, ascending: bool, limit: int, with_archived: bool, with_schemas: bool
+) -> list[CatalogRow]:
+    return await ctx.deps.event_types.entries(
+        ctx.caller.organization or ctx.tenant,
+        start=start,
+        ascending=ascending,
+        limit=limit,
+        with_archived=with_archived,
+        with_schemas=with_schemas,
+        feature_flags=None if ctx.caller.portal is None else ctx.caller.portal.feature_flags,
+    )
+
+
+async def _find(ctx: Context, name: str) -> CatalogRow:
+    try:
+        found = await ctx.deps.event_types.entry(ctx.caller.organization or ctx.tenant, check_event_type(name))
+    except InvalidEventType:
+        found = None
+    if found is None or not is_visible(ctx, found.entry):
+        raise ProblemError(NO_SUCH_EVENT_TYPE)
+    return found

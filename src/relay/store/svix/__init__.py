@@ -1,0 +1,1 @@
+"""Storage that only the Svix-compatible API needs."""

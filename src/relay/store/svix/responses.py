@@ -1,0 +1,53 @@
+"""Store the responses that are repeated for an idempotency key.
+
+A request leases its key while it runs, without holding a connection. If its process dies, the lease expires.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from relay.store.db import statements
+from relay.store.db.database import Database
+from relay.store.dead_letters.idempotency import RequestInProgress, StoredResponse
+
+
+@dataclass(frozen=True, slots=True)
+class KeyLease:
+    """One request's claim on a key. `token` is random."""
+
+    tenant: str
+    key: str
+    token: bytes
+
+
+class ResponseStore:
+    """Storage for repeatable responses. All methods can raise `StoreUnavailable`."""
+
+    def __init__(self, database: Database) -> None:
+        self._database = database
+
+    async def claim(self, lease: KeyLease, seconds: float) -> StoredResponse | None:
+        """Lease the key and return None, or return its response. Raise `RequestInProgress` if it is leased."""
+        async with self._database.connection() as connection:
+            if await connection.fetch(
+                statements.text("claim_request_key"), lease.tenant, lease.key, lease.token, seconds
+            ):
+                return None
+            row = await connection.fetchrow(statements.text("read_request_key"), lease.tenant, lease.key)
+        if row is None or row["status"] is None:
+            raise RequestInProgress("a request with this idempotency key is in progress")
+        return StoredResponse(row["status"], row["answer"])
+
+    async def keep(self, lease: KeyLease, response: StoredResponse, seconds: float) -> None:
+        """Store the response, unless another request has taken over the key."""
+        async with self._database.connection() as connection:
+            await connection.execute(
+                statements.text("keep_response"),
+                *(lease.tenant, lease.key, lease.token),
+                *(response.status, response.body, seconds),
+            )
+
+    async def release(self, lease: KeyLease) -> None:
+        async with self._database.connection() as connection:
+            await connection.execute(statements.text("release_response_key"), lease.tenant, lease.key, lease.token)

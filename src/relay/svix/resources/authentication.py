@@ -1,0 +1,53 @@
+"""App portal access, which is a portal session."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+from pydantic import Field
+from starlette.datastructures import URL
+
+from relay.domain.auth.credentials import Scope
+from relay.domain.auth.portal import MAX_SESSION_SECONDS
+from relay.services.portal import sessions
+from relay.services.portal.models import PortalSessionNew
+from relay.svix.errors import error
+from relay.svix.models import Body, FeatureFlags
+from relay.svix.resources.applications import ApplicationIn, find_or_create
+from relay.svix.routing import NO_CONTENT, Request, Router, respond
+from relay.web.auth.origin import request_origin
+from relay.web.responses import HttpResponse
+
+router = Router()
+
+
+class AppPortalAccessIn(Body):
+    """The parameters of a portal session. Only hosted Svix has those after `featureFlags`."""
+
+    application: ApplicationIn | None = None
+    feature_flags: FeatureFlags = Field(default_factory=list)
+    expiry: Annotated[int, Field(ge=1, le=MAX_SESSION_SECONDS)] | None = None
+    read_only: bool | None = None
+    capabilities: list[str] | None = None
+
+    @property
+    def is_read_only(self) -> bool:
+        return bool(self.read_only) or (self.capabilities is not None and "ManageEndpoint" not in self.capabilities)
+
+
+@router.operation("POST /auth/app-portal-access/{app}")
+async def create_portal_access(request: Request) -> HttpResponse:
+    given = await request.json(AppPortalAccessIn)
+    customer = (await find_or_create(request, given.application)).caller.tenant
+    new = PortalSessionNew(expires_in_seconds=given.expiry or MAX_SESSION_SECONDS, read_only=given.is_read_only)
+    url = URL(scope=request.scope)
+    origin = request_origin(url.scheme, url.netloc, request.headers.get(b"x-forwarded-proto", b"").decode("latin-1"))
+    session = await sessions.create_portal_session(request.client, customer, new, origin, given.feature_flags)
+    return respond({"url": session.url, "token": session.token})
+
+
+@router.operation("POST /auth/logout", Scope.READ, portal=True)
+async def logout(request: Request) -> HttpResponse:
+    if not await sessions.end_own_session(request.client):
+        raise error(501, "Logging out is not supported for API keys. Revoke the key with `relay keys revoke`.")
+    return NO_CONTENT

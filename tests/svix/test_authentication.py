@@ -1,0 +1,52 @@
+"""App portal access and logging out."""
+
+from datetime import UTC, datetime, timedelta
+
+import pytest
+
+from tests.svix.harness import error_of
+
+
+def test_sdk_opens_and_ends_a_portal_session(sdk, svix, organization):
+    server = organization.server
+    application = sdk.api.ApplicationIn(name="Ada", uid="ada")
+    access = svix.authentication.app_portal_access("ada", sdk.api.AppPortalAccessIn(application=application))
+    other = svix.authentication.app_portal_access("ada", sdk.api.AppPortalAccessIn())
+    assert access.url.startswith(f"{server.url}/portal/{organization.id}#")
+    with sdk.client(server.url, access.token) as portal:
+        assert portal.application.get("ada").name == "Ada"
+        portal.authentication.logout()
+        with pytest.raises(sdk.exceptions.HttpError) as rejection:
+            portal.application.get("ada")
+    assert (rejection.value.status_code, rejection.value.code) == (401, "authentication_failed")
+    assert server.client(other.token).get("/app/ada").status_code == 200
+
+
+def test_api_key_cannot_log_out(api):
+    assert error_of(api.post("/auth/logout")) == (501, "not_implemented")
+    assert api.get("/app").status_code == 200
+
+
+def test_missing_application_is_created_only_with_the_uid_in_the_path(api):
+    assert error_of(api.post("/auth/app-portal-access/ada", json={})) == (404, "not_found")
+    for uid in (None, "bob"):
+        response = api.post("/auth/app-portal-access/ada", json={"application": {"name": "Ada", "uid": uid}})
+        assert error_of(response) == (422, "body.application.uid")
+    assert api.get("/app").json()["data"] == []
+
+
+async def test_options_limit_the_session(organization, app):
+    cases = [
+        ({}, False, timedelta(days=7)),
+        ({"readOnly": True, "expiry": 7_200}, True, timedelta(hours=2)),
+        ({"capabilities": ["ViewBase"]}, True, timedelta(days=7)),
+        ({"capabilities": ["ViewBase", "ManageEndpoint"]}, False, timedelta(days=7)),
+    ]
+    for options, read_only, lifetime in cases:
+        before = datetime.now(UTC)
+        token = organization.portal_token(app, **options)
+        (row,) = await organization.server.installation.fetch(
+            "select read_only, expires_at from portal_tokens where sha256 = sha256($1)", token.encode()
+        )
+        assert row["read_only"] == read_only
+        assert before <= row["expires_at"] - lifetime <= datetime.now(UTC)
